@@ -124,6 +124,7 @@ export async function openGateway({
     live.applyProcesses(processControl.rows());
     processControl.onChange(() => live.applyProcesses(processControl.rows()));
   }
+  const labCredentials = () => (start.security === undefined ? {} : { auth, tls: nodeSecurity.peerTls() });
   const clusters = start.attached.length === 0 ? null : new ClusterList();
   const ownUrl = `${scheme}://${hostPort(reachable(spec.host), spec.port)}`;
   const app = await createHttpServer({
@@ -140,7 +141,7 @@ export async function openGateway({
     },
     pathPrefix: start.httpAccess.pathPrefix,
     version: VERSION,
-    ...(processControl ? { processControl, lab: new ClusterLab(processControl) } : {}),
+    ...(processControl ? { processControl, lab: new ClusterLab(processControl, labCredentials) } : {}),
     topicRates: () => live.topicRates(),
     live: liveEndpoints(live),
     schemas: schemaValuesOnDemand(() => engine),

@@ -1,5 +1,5 @@
 import { encodeRequest, type ApiKeyNumber, type RequestOf, type ResponseOf } from "@vitrine/protocol";
-import { RequestChannel, type ChannelAuth } from "./request-channel.ts";
+import { RequestChannel, type ChannelAuth, type TlsChoice } from "./request-channel.ts";
 
 export interface ClientOptions {
   readonly host: string;
@@ -7,6 +7,7 @@ export interface ClientOptions {
   readonly clientId?: string;
   /** Credentials for a peer listener. */
   readonly auth?: ChannelAuth;
+  readonly tls?: TlsChoice;
   readonly connectTimeoutMs?: number;
 }
 
@@ -38,6 +39,7 @@ export class ClientConnection {
         port: options.port,
         clientId,
         auth: options.auth ?? null,
+        tls: options.tls ?? null,
         connectTimeoutMs: options.connectTimeoutMs ?? 5_000,
         frameBytesMax: 0x7fff_ffff,
         onOpen: () => {

@@ -3,15 +3,18 @@ import { httpProblem, type LabLine, type LabScenarioName, labScenario } from "@v
 import type { Engine } from "@vitrine/engine";
 import { foreseenProblem, type Lab, type LabPrognosis, type LabRun, type ProcessControl } from "@vitrine/operations";
 import { castOf, sickness } from "./cluster-health.ts";
+import type { NodeCredentials } from "./producer.ts";
 import { SCRIPTS } from "./scenarios/index.ts";
 import { LabStopped, Stage, type StageParts } from "./stage.ts";
 
 export class ClusterLab implements Lab {
   readonly topics: ReadonlySet<string> = new Set(Object.values(SCRIPTS).flatMap(({ topics }) => topics));
   readonly #processControl: ProcessControl;
+  readonly #credentials: NodeCredentials;
   #running: { readonly scenario: LabScenarioName; readonly stop: AbortController } | null = null;
 
-  constructor(processControl: ProcessControl) {
+  constructor(processControl: ProcessControl, credentials: NodeCredentials = () => ({})) {
+    this.#credentials = credentials;
     this.#processControl = processControl;
   }
 
@@ -58,6 +61,7 @@ export class ClusterLab implements Lab {
       await this.#play(scenario, keepsTopics, {
         engine,
         processControl: this.#processControl,
+        credentials: this.#credentials,
         cast: castOf(engine),
         tell,
         acted,

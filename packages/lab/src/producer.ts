@@ -6,7 +6,7 @@ import type { LabClient } from "@vitrine/api";
 import { errorFromCode, type ErrorName, type NodeId, ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { sleep } from "@vitrine/kafka-client";
-import { ClientConnection } from "@vitrine/kafka-connections";
+import { type ChannelAuth, ClientConnection, type TlsChoice } from "@vitrine/kafka-connections";
 import { waitAtMost } from "@vitrine/operations";
 import { ApiKey, buildBatch, newInitProducerIdRequest, newProduceRequest } from "@vitrine/protocol";
 import { Ledger } from "./ledger.ts";
@@ -25,6 +25,9 @@ export interface ProducerPlan {
   /** How long a batch is tried (`delivery.timeout.ms`); 0: once. */
   readonly deliveryTimeoutMs: number;
 }
+
+/** Returns the current credentials for the brokers' internal listeners. */
+export type NodeCredentials = () => { readonly auth?: ChannelAuth; readonly tls?: TlsChoice };
 
 const BATCH_RECORDS = 5;
 const BATCH_EVERY_MS = 20;
@@ -45,13 +48,15 @@ export class Producer {
   readonly errors = new Set<ErrorName>();
   longestWaitMs = 0;
   readonly #engine: Engine;
+  readonly #credentials: NodeCredentials;
   #line: { readonly node: NodeId; readonly connection: ClientConnection } | null = null;
   #running: Promise<void> | null = null;
   #stopping = false;
   #losesAnswer = false;
   #producerId = -1;
 
-  constructor(engine: Engine, plan: ProducerPlan) {
+  constructor(engine: Engine, plan: ProducerPlan, credentials: NodeCredentials) {
+    this.#credentials = credentials;
     this.#engine = engine;
     this.plan = plan;
   }
@@ -153,9 +158,8 @@ export class Producer {
     if (broker === undefined) return null;
     const { host, port } = broker.internal ?? { host: broker.host, port: broker.kafkaPort };
     const clientId = `lab ${this.plan.name}`;
-    const connection = await ClientConnection.open({ host, port, clientId, connectTimeoutMs: CONNECT_MS }).catch(
-      () => null,
-    );
+    const options = { host, port, clientId, connectTimeoutMs: CONNECT_MS, ...(broker.internal && this.#credentials()) };
+    const connection = await ClientConnection.open(options).catch(() => null);
     if (connection !== null) this.#line = { node, connection };
     return connection;
   }

@@ -8,7 +8,7 @@ import type { Engine, PartitionInfo } from "@vitrine/engine";
 import { Admin, untilMetadata } from "@vitrine/kafka-client";
 import { type LabRun, type ProcessControl, putTopic } from "@vitrine/operations";
 import { type Cast, sickness } from "./cluster-health.ts";
-import { Producer, type ProducerPlan } from "./producer.ts";
+import { type NodeCredentials, Producer, type ProducerPlan } from "./producer.ts";
 import { readBack, type ReadBack } from "./read-back.ts";
 
 /** Thrown when the scenario is stopped before it finishes. */
@@ -17,6 +17,7 @@ export class LabStopped extends Error {}
 export interface StageParts {
   readonly engine: Engine;
   readonly processControl: ProcessControl;
+  readonly credentials: NodeCredentials;
   /** Who plays which part; decided before, so that it could be told. */
   readonly cast: Cast;
   readonly tell: (line: LabLine) => void;
@@ -102,7 +103,7 @@ export class Stage {
   }
 
   produce(plans: readonly ProducerPlan[]): readonly Producer[] {
-    const producers = plans.map((plan) => new Producer(this.engine, plan));
+    const producers = plans.map((plan) => new Producer(this.engine, plan, this.#parts.credentials));
     this.#producers.push(...producers);
     for (const producer of producers) producer.start();
     return producers;
