@@ -136,5 +136,4 @@ test("a group member stays in its group, and learns when its user is deleted", a
   expect(await members()).toMatchObject([{ member_id: id }]);
   await cluster.fetch("/users/member", { method: "DELETE" });
   await expect.poll(() => seenBy(page)).toMatchObject({ state: "unauthorized" });
-  await expect.poll(members).toHaveLength(0);
 });

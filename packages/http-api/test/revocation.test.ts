@@ -1,5 +1,6 @@
 /** Open requests, streams and group members end when their caller loses access. The broker here denies nothing. */
-import { request as httpRequest } from "node:http";
+import { once } from "node:events";
+import { request as httpRequest, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text as readText } from "node:stream/consumers";
 import { CLOSE } from "@vitrine/api";
@@ -140,4 +141,21 @@ test("a stream of several views reports a denied one and sends the others", asyn
   let text = "";
   for await (const chunk of body!.pipeThrough(new TextDecoderStream())) if ((text += chunk).includes("snap")) break;
   expect(text).toMatch(/event: error\ndata: {"view":"clients",.*"status":403.*event: snap\n.*"view":"topics"/s);
+});
+
+test("a stream whose client has stopped reading is closed too", async () => {
+  users.set("erin", "READ TOPIC large");
+  for (let count = 0; count < 40; count++) await node.write("large", [{ value: "x".repeat(500_000) }]);
+  const served = new Promise<ServerResponse>((resolve) => app.server.once("request", (_request, one) => resolve(one)));
+  const path = "/topics/large/records?offset=earliest&accept=text/event-stream";
+  const request = httpRequest(base + path, { headers: headersOf("erin") }, (unread) => unread.on("error", () => {}));
+  request.end();
+  const response = await served;
+  await expect.poll(() => response.writableLength).toBeGreaterThan(400_000);
+  const closed = once(response, "close");
+  users.set("erin");
+  checkAccess();
+  await closed;
+  expect(response.destroyed).toBe(true);
+  request.destroy();
 });
