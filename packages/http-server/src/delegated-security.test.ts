@@ -46,6 +46,7 @@ function serve(respond: (request: Request) => Response | Promise<Response>, secr
     routedPath: (path) => path,
   });
   app.get("/who", { config: { permission: [] } }, ({ principal }) => principal);
+  app.get("/health", { config: { permission: "public" } }, () => ({}));
   app.get("/admin", { config: { permission: ADMINISTRATOR_ONLY } }, () => ({}));
   const get = (authorization?: string, url = "/who", remoteAddress = "127.0.0.1") =>
     app.inject({ url, remoteAddress, headers: authorization === undefined ? {} : { authorization } });
@@ -111,6 +112,20 @@ test("a cluster without authentication admits callers only to its own services",
     expect((await serve(respond).get()).statusCode).toBe(200);
     expect((await serve(respond, null).get()).statusCode).toBe(503);
   }
+});
+
+test("pending lookups of one address block neither other addresses nor a health check", async () => {
+  const released = Promise.withResolvers<void>();
+  const { get } = serve(async ({ headers }) => {
+    if (headers.get("vitrine-client-address") === "127.0.0.1") await released.promise;
+    return sessionOf(VIEWER);
+  });
+  const pending = Array.from({ length: 129 }, async (_, index) => get(`Basic ${index}`));
+  expect((await Promise.race(pending)).statusCode).toBe(503);
+  expect((await get("Basic a", "/who", "127.0.0.2")).statusCode).toBe(200);
+  expect((await get("Basic 0", "/health")).statusCode).toBe(200);
+  released.resolve();
+  await Promise.all(pending);
 });
 
 test("a denial is reported to the cluster", async () => {

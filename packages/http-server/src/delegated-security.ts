@@ -25,7 +25,9 @@ export interface DelegationOptions {
 /** How long a revoked credential or ACL may still take effect. */
 const CACHE_MS = 2_000;
 const CACHED_MAX = 1_000;
-const LOOKUPS_MAX = 256;
+const LOOKUPS_MAX = 1_024;
+/** So that one client with invalid credentials cannot occupy all of them. */
+const LOOKUPS_PER_ADDRESS_MAX = 128;
 const REPORTS_MAX = 16;
 /** For each endpoint. */
 const RESPONSE_MS = 5_000;
@@ -34,8 +36,12 @@ const NODE: Identity = { ...UNSECURED, principal: NODE_PRINCIPAL, method: "node"
 
 export function delegatedAuthentication(options: DelegationOptions): HttpSecurity["authenticate"] {
   const delegation = new Delegation(options);
-  return ({ headers, socket }) =>
-    delegation.authenticate(headers.authorization, canonicalAddress(socket.remoteAddress?.replace(/%.*/, "") ?? ""));
+  return ({ headers, socket, routeOptions }) => {
+    // A health check must not wait for the cluster. The guard admits it as signed out.
+    if (routeOptions.config.permission === "public") return unavailable("the route is public");
+    const address = canonicalAddress(socket.remoteAddress?.replace(/%.*/, "") ?? "");
+    return delegation.authenticate(headers.authorization, address);
+  };
 }
 
 class Delegation {
@@ -45,7 +51,7 @@ class Delegation {
   readonly #hashKey = randomBytes(32);
   /** Oldest first. */
   readonly #cache = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
-  readonly #lookups = new Map<string, Promise<Authentication>>();
+  readonly #lookups = new Map<string, { readonly source: string; readonly result: Promise<Authentication> }>();
   /** The endpoint that responded last is tried first. */
   #preferredUrl: string | undefined;
   #reports = 0;
@@ -67,12 +73,15 @@ class Delegation {
     const cached = this.#cache.get(key);
     if (cached !== undefined && cached.untilMs > this.#nowMs() && cached.identity.isValid()) return cached.identity;
     const pending = this.#lookups.get(key);
-    if (pending !== undefined) return pending;
-    if (this.#lookups.size >= LOOKUPS_MAX) return unavailable("too many credentials are being checked");
+    if (pending !== undefined) return pending.result;
+    const source = asserted?.host ?? address;
+    const ofSource = [...this.#lookups.values()].filter((lookup) => lookup.source === source).length;
+    if (this.#lookups.size >= LOOKUPS_MAX || ofSource >= LOOKUPS_PER_ADDRESS_MAX)
+      return unavailable("too many credentials are being checked");
     const lookup = this.#lookUp(authorization, address)
       .then((result) => this.#remember(key, result))
       .finally(() => this.#lookups.delete(key));
-    this.#lookups.set(key, lookup);
+    this.#lookups.set(key, { source, result: lookup });
     return lookup;
   }
 
