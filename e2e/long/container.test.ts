@@ -101,11 +101,25 @@ describeWith(namespaces(), "the container entry point", () => {
     expect(existsSync(lock)).toBe(false);
   });
 
-  test("rejects a TLS listener and a volume with Apache Kafka's data", async () => {
+  test("VITRINE_SECURE secures the published listener, and the health check uses TLS", async () => {
+    const volume = host.newVolume();
+    await using container = host.start({ ...EXAMPLE_ENV, VITRINE_SECURE: "true" }, volume, ["--host", "0.0.0.0"]);
+    await container.ready();
+    expect(await container.healthCheck()).toEqual(HEALTHY);
+    const security = join(volume, "security");
+    const login = ["-F", join(security, "librdkafka.properties"), "-X", `ssl.ca.location=${security}/ca.pem`];
+    for (const server of ["localhost:9092", "kafka:19092"])
+      expect(await host.run([...produce(server), ...login], "secured\n")).toMatchObject({ exitCode: 0 });
+    const anonymous = await host.run(["curl", "-s", "--cacert", `${security}/ca.pem`, "https://kafka:8080/topics"]);
+    expect(anonymous.output).toContain('"status":401');
+    expect((await container.exec(["vitrine", "consume", "orders", "--exit-at-end"])).output).toBe("secured\nsecured\n");
+  });
+
+  test("rejects a TLS listener without a certificate, and a volume with Apache Kafka's data", async () => {
     const volume = host.newVolume();
     expect(await host.start({ KAFKA_LISTENERS: "SSL://:9093" }, volume).exited).toEqual({
       exitCode: 1,
-      output: expect.stringContaining("listener SSL uses SSL, but Vitrine does not support TLS or SASL yet"),
+      output: expect.stringMatching(/listener SSL: .*ssl\.keystore/),
     });
     writeFileSync(join(volume, "meta.properties"), "node.id=1\n");
     expect(await host.start({}, volume).exited).toEqual({

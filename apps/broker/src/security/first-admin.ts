@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { saltPassword, SCRAM_MECHANISMS, verifyPassword } from "@vitrine/authentication";
 import type { Broker, Logger } from "@vitrine/broker";
-import { errorMessageOf, NODE_PRINCIPAL } from "@vitrine/core";
+import { errorMessageOf, NODE_PRINCIPAL, principalText } from "@vitrine/core";
 import { hasScramCredential, isAdminFileApplied, scramKey } from "@vitrine/metadata";
 import { ApiKey, FIRST_ADMIN_TAG, jsonTag, newAlterUserScramCredentialsRequest } from "@vitrine/protocol/types";
 import { type AdminFile, readAdminFile } from "./admin-file.ts";
@@ -89,6 +89,7 @@ async function apply({ broker, logger }: FirstAdminOptions, admin: AdminFile, fi
   await new Promise((resolve) =>
     broker.callController(ApiKey.AlterUserScramCredentials, request, REQUEST_TIMEOUT_MS, resolve, {
       principal: NODE_PRINCIPAL,
+      actor: { principal: principalText(NODE_PRINCIPAL), via: "kafka", address: null, software: "vitrine.admin.file" },
     }),
   );
   if (existed) logger("info", `replacing the password of the existing user ${name} with the one in vitrine.admin.file`);

@@ -101,8 +101,9 @@ function planGateway(raw: RawGatewayOptions) {
   const bootstrap = config.value.bootstrap === undefined ? undefined : parseServers(config.value.bootstrap);
   if (bootstrap === null)
     return refused(`${raw.config}: bootstrap.servers must look like host:8392, not ${config.value.bootstrap}.`);
-  const secret = readSecret(secretFile);
-  if (secret === null) return refused(`Cannot read the cluster secret from ${secretFile}.`);
+  const secret = readSecret(secretFile, protectsHttp(security));
+  if (secret === null)
+    return refused(`Cannot read the cluster secret from ${secretFile}; a secured cluster also needs --config.`);
   const nodes = voters.map(({ nodeId: id, host: at, port: peerPort }) => ({
     id,
     roles: ["controller" as const],
@@ -138,9 +139,10 @@ export function parseVoters(text: string): { nodeId: number; host: string; port:
 }
 
 /** A cluster.json, or the bare secret. */
-function readSecret(file: string): string | null {
+function readSecret(file: string, isSecured: boolean): string | null {
   try {
-    return secretFrom(readFileSync(file, "utf8"));
+    const text = readFileSync(file, "utf8");
+    return secretFrom(text) ?? (isSecured ? secretFrom(text, "securedSecret") : null);
   } catch {
     return null;
   }

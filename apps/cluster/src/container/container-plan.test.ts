@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { planContainer } from "./container-plan.ts";
-import { imageSettings } from "./image-settings.ts";
+import { imageSettings, withSecretFiles } from "./image-settings.ts";
 
 function planned(env: Record<string, string>, file = "", hasAdvertisedHost = false) {
   const plan = planContainer(imageSettings(env, file), hasAdvertisedHost);
@@ -36,6 +36,18 @@ test("variables override the mounted file, and empty ones are unset", () => {
   );
   expect(plan).toMatchObject({ dataDir: "/data", nodeId: 0, clusterId: "abc", properties: { "num.partitions": "6" } });
   expect(plan.ignored).toEqual(["num.io.threads (server.properties)"]);
+});
+
+test("TLS, SASL and authorizer variables are applied, including the image's file names", () => {
+  const env = {
+    KAFKA_AUTHORIZER_CLASS_NAME: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    KAFKA_SASL_ENABLED_MECHANISMS: "SCRAM-SHA-512",
+    KAFKA_SSL_KEYSTORE_TYPE: "PKCS12",
+    KAFKA_LISTENER_NAME_SASL__SSL_SSL_CLIENT_AUTH: "required",
+  };
+  expect(planned(env).ignored).toEqual([]);
+  const named = withSecretFiles(imageSettings({ KAFKA_SSL_KEYSTORE_FILENAME: "kafka.p12" }, ""));
+  expect(named.ok && named.value.get("ssl.keystore.location")?.value).toBe("/etc/kafka/secrets/kafka.p12");
 });
 
 test("JVM, ZooKeeper and unknown variables are reported and not passed on", () => {

@@ -29,13 +29,13 @@ const SECRET_FILES = new Map([
   ["ssl.key.credentials", "ssl.key.password"],
 ]);
 
-/** Replaces the variables that name a file in `directory` with the settings that they stand for. */
-export function withSecretFiles(settings: ImageSettings, directory = SECRETS): Outcome<ImageSettings> {
+/** Replaces the variables that name a file in SECRETS with the settings that they stand for. */
+export function withSecretFiles(settings: ImageSettings): Outcome<ImageSettings> {
   const resolved = new Map(settings);
   for (const [name, setting] of SECRET_FILES) {
     const given = settings.get(name);
     if (given === undefined) continue;
-    const path = join(directory, given.value);
+    const path = join(SECRETS, given.value);
     try {
       const value = setting.endsWith(".location") ? path : readFileSync(path, "utf8").replace(/\r?\n$/, "");
       resolved.set(setting, { value, source: given.source }).delete(name);

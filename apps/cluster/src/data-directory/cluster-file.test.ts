@@ -1,5 +1,11 @@
 import { expect, test } from "vitest";
-import { type ClusterFile, fitClusterFile, newClusterFile, parseClusterFile } from "./cluster-file.ts";
+import {
+  type ClusterFile,
+  fitClusterFile,
+  newClusterFile,
+  parseClusterFile,
+  storedClusterFile,
+} from "./cluster-file.ts";
 
 const random = { clusterId: "c", secret: "s" };
 const made = (brokers: number | null, controllers: number | null = null) =>
@@ -39,12 +45,17 @@ test("fewer brokers and another quorum are refused", () => {
 
 test("what is written is read back; damage, a newer format and gaps are refused", () => {
   const known: ClusterFile = made(3, 1);
-  expect(parseClusterFile(JSON.stringify(known), "/d/cluster.json")).toEqual({ ok: true, value: known });
+  for (const value of [known, { ...known, isSecured: true as const }])
+    expect(parseClusterFile(JSON.stringify(storedClusterFile(value)), "/d/cluster.json")).toEqual({ ok: true, value });
+  const stored = storedClusterFile(known);
+  expect(stored).toMatchObject({ formatVersion: 1, secret: "s" });
   expect(sentenceOf(parseClusterFile("{", "/d/cluster.json"))).toContain("is not valid JSON");
-  expect(sentenceOf(parseClusterFile(JSON.stringify({ ...known, formatVersion: 2 }), "f"))).toContain(
-    "written by a newer Vitrine (format 2; this version supports 1)",
+  expect(sentenceOf(parseClusterFile(JSON.stringify({ ...stored, formatVersion: 3 }), "f"))).toContain(
+    "written by a newer Vitrine (format 3; this version supports 2)",
   );
-  expect(sentenceOf(parseClusterFile(JSON.stringify({ ...known, secret: undefined }), "f"))).toContain("is incomplete");
+  expect(sentenceOf(parseClusterFile(JSON.stringify({ ...stored, secret: undefined }), "f"))).toContain(
+    "is incomplete",
+  );
 });
 
 test("chosen IDs apply to a new cluster and must match an existing one", () => {

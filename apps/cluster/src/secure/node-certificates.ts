@@ -1,6 +1,6 @@
 /** Creates the cluster CA once, and issues node certificates when they are missing, lack a name or expire soon. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
+import { isIP, isIPv6 } from "node:net";
 import { domainToASCII } from "node:url";
 import type { KeyAndCertificate } from "@vitrine/certificates/issue";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
@@ -64,7 +64,8 @@ export function isValidFor(certificate: X509Certificate, host: string): boolean 
 
 function namesFor(hosts: readonly string[]): string[] {
   const bare = hosts.map((host) => host.replace(/^\[(.*)\]$/, "$1").replace(/%.*/, ""));
-  const names = bare.map((host) => (isIP(host) ? host : domainToASCII(host)));
+  // The X.509 library misreads an IPv6 address that ends in dotted form, which this writes in hexadecimal.
+  const names = bare.map((host) => (isIPv6(host) ? domainToASCII(`[${host}]`).slice(1, -1) : domainToASCII(host)));
   return [...new Set([...LOCAL_NAMES, ...names])].filter((name) => !["", "0.0.0.0", "::"].includes(name));
 }
 

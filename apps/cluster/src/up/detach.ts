@@ -8,7 +8,7 @@ import { commandFor } from "../command-name.ts";
 import { attempt, isSecuredDirectory, makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
 import type { Outcome } from "../outcome.ts";
 import { createProgress, type Progress } from "./progress.ts";
-import { parseUpEvent, type ReadyEvent, withPassword } from "./up-events.ts";
+import { parseUpEvent, type ReadyEvent, withSecrets } from "./up-events.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
 import { removeFile } from "../data-directory/whole-file.ts";
 
@@ -137,7 +137,7 @@ function tell(progress: Progress, line: string): void {
     case "refused":
       return progress.refuse(event.sentence);
     case "ready":
-      return progress.ready(summaryOf(withPassword(event)));
+      return progress.ready(summaryOf(withSecrets(event)));
   }
 }
 

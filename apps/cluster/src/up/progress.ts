@@ -59,16 +59,15 @@ function jsonProgress(out: Output): Progress {
     warn: (sentence) => say("warning", { sentence }),
     process: (name, what) => say("process", { name, what }),
     ready: ({ ready, ticket, ...rest }) =>
-      say("ready", { ...withoutPassword(ready), console: consoleUrl(ready.gateway, ticket), ...rest }),
+      say("ready", { ...withoutSecrets(ready), console: consoleUrl(ready.gateway, ticket), ...rest }),
     attached: ({ ready, ...rest }) => say("ready", { ...ready, console: ready.gateway, ...rest }),
     gatewayBack: (ready, ticket) => say("gateway", { console: consoleUrl(ready.gateway, ticket) }),
     refuse: (sentence) => say("refused", { sentence }),
   };
 }
 
-/** Standard output ends up in logs. Programs read the password from the ready file or the lock file. */
-function withoutPassword(ready: ReadyReport): ReadyReport {
+/** Standard output ends up in logs. Programs read a secured cluster's secrets from the ready file or the lock file. */
+function withoutSecrets(ready: ReadyReport): object {
   if (ready.security === undefined) return ready;
-  const { password: _password, ...security } = ready.security;
-  return { ...ready, security };
+  return { ...ready, token: undefined, security: { ...ready.security, password: undefined } };
 }

@@ -27,10 +27,9 @@ export function parseUpEvent(line: string): UpEvent | null {
   }
 }
 
-/** Adds the administrator's password, which the event omits, from the cluster's lock file. */
-export function withPassword(event: ReadyEvent): ReadyEvent {
-  const security = event.security && readLock(event.dataDir)?.ready?.security;
-  return security ? { ...event, security } : event;
+/** Adds the password and the token, which a secured cluster's event omits, from the lock file. */
+export function withSecrets(event: ReadyEvent): ReadyEvent {
+  return event.security ? { ...event, ...readLock(event.dataDir)?.ready } : event;
 }
 
 /**
@@ -45,7 +44,7 @@ export function untilReady(cluster: ChildProcess, warn: (sentence: string) => vo
       const event = parseUpEvent(line);
       if (event?.event === "warning") warn(event.sentence);
       if (event?.event === "refused") resolve(refused(event.sentence));
-      if (event?.event === "ready") resolve({ ok: true, value: withPassword(event) });
+      if (event?.event === "ready") resolve({ ok: true, value: withSecrets(event) });
     });
     cluster.once("error", (error) => resolve(refused(`The cluster cannot be started: ${error.message}`)));
     // Not at "close", which Node never tells where this side has closed the channel.

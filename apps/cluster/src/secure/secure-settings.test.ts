@@ -1,0 +1,53 @@
+import { expect, test } from "vitest";
+import { parseUpOptions } from "../up/up-options.ts";
+import { planSecureSettings, securesAnything } from "./secure-settings.ts";
+
+const MAP = "listener.security.protocol.map";
+const OWN = "PEER:SSL,VITRINE_INTERNAL:SSL,HTTP:SSL";
+const propertiesOf = (settings: Record<string, string>) => new Map(Object.entries(settings));
+
+function planned(settings: Record<string, string>) {
+  const plan = planSecureSettings(propertiesOf(settings));
+  if (!plan.ok) throw new Error(plan.sentence);
+  return plan.value.settings;
+}
+
+test.each<[Record<string, string>, string]>([
+  [{}, `CLIENT:SASL_SSL,${OWN}`],
+  [{ listeners: "PLAINTEXT://:9092, other://:9093" }, `PLAINTEXT:SASL_SSL,OTHER:SASL_SSL,${OWN}`],
+  [{ "advertised.listeners": "OUTSIDE://a:1" }, `OUTSIDE:SASL_SSL,${OWN}`],
+  [{ listeners: "A://:1,B://:2", [MAP]: "A:PLAINTEXT,B:SSL,PEER:PLAINTEXT,HTTP:PLAINTEXT" }, `A:SASL_SSL,B:SSL,${OWN}`],
+  [{ listeners: "A://:1,C://:2", "controller.listener.names": "C" }, `A:SASL_SSL,${OWN},C:SSL`],
+])("no listener stays open with %j", (settings, map) => {
+  expect(planned(settings)[MAP]).toBe(map);
+});
+
+test("the administrator stays a super user", () => {
+  expect(planned({ "super.users": "User:root" })["super.users"]).toBe("User:admin;User:root");
+});
+
+test.each<Record<string, string>>([
+  { "authorizer.class.name": "" },
+  { "vitrine.http.authentication.enable": "false" },
+  { "ssl.truststore.location": "/etc/other.pem" },
+  { "listener.name.peer.ssl.keystore.location": "/etc/other.pem" },
+])("%j is rejected on a secured cluster", (settings) => {
+  expect(() => planned(settings)).toThrow(Object.keys(settings)[0]);
+});
+
+test("only TLS, authentication and ACLs count as security", () => {
+  expect(securesAnything(propertiesOf({ listeners: "A://:1", [MAP]: "A:PLAINTEXT,SSL:SSL" }))).toBe(false);
+  expect(securesAnything(propertiesOf({ listeners: "SASL_SSL://:1" }))).toBe(true);
+  expect(securesAnything(propertiesOf({ [MAP]: "HTTP:SSL" }))).toBe(true);
+});
+
+test("a public host needs --secure, a secured directory or --insecure, and the flags exclude each other", () => {
+  const host = "0.0.0.0";
+  expect(parseUpOptions({ host, secure: true }).ok).toBe(true);
+  expect(parseUpOptions({ host }, () => true)).toMatchObject({ value: { secure: true } });
+  expect(parseUpOptions({ host, secure: false }, () => true).ok).toBe(false);
+  expect(parseUpOptions({ host, ephemeral: true }, () => true).ok).toBe(false);
+  expect(parseUpOptions({ secure: true, insecure: true }).ok).toBe(false);
+  expect(parseUpOptions({ tlsCert: "a", tlsKey: "b" }).ok).toBe(false);
+  expect(parseUpOptions({ secure: true, tlsCert: "a" }).ok).toBe(false);
+});
