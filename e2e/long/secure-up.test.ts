@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type * as Library from "@vitrine/app-vitrine";
+import type * as Library from "../../apps/vitrine/src/index.ts";
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, expect, test } from "vitest";
 import { startCluster, waitFor } from "../fixtures/cluster.ts";

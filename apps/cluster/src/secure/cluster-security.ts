@@ -29,7 +29,7 @@ const RENEWAL_CHECK_MS = 86_400_000;
 
 export interface ClusterSecurity {
   /** Added to a node's configuration. */
-  nodeSettings(id: number): Settings;
+  readonly nodeSettings: (id: number) => Settings;
   /** For the gateway and the services. */
   readonly gatewaySettings: Settings;
   /** The host in the URLs that users are given, for which the HTTP certificate is valid. */

@@ -1,5 +1,12 @@
 /** The broker settings of a secured cluster, and how they combine with the user's own settings. No I/O. */
-import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, objectOf, PEER_LISTENER } from "@vitrine/core";
+import {
+  DEFAULT_CLIENT_LISTENER,
+  HTTP_LISTENER,
+  INTERNAL_LISTENER,
+  objectOf,
+  ownValue,
+  PEER_LISTENER,
+} from "@vitrine/core";
 import { type Outcome, refused } from "../outcome.ts";
 import { ADMIN_USERNAME, type SecurityFiles } from "./security-files.ts";
 
@@ -65,8 +72,9 @@ export function planSecureSettings(given: Properties): Outcome<SecurePlan> {
       return refused(`${name} cannot be set on a secured cluster; use --tls-cert and --tls-key for your certificate.`);
     if (name === "vitrine.admin.file")
       return refused(`${name} cannot be set on a secured cluster; use --admin-password-file.`);
-    if (Object.hasOwn(ENFORCED, name) && value.trim() !== ENFORCED[name])
-      return refused(`${name} must be ${ENFORCED[name]} on a secured cluster, not "${value}"; remove the setting.`);
+    const enforced = ownValue(ENFORCED, name);
+    if (enforced !== undefined && value.trim() !== enforced)
+      return refused(`${name} must be ${enforced} on a secured cluster, not "${value}"; remove the setting.`);
   }
   const protocols = protocolsOf(given);
   const own = new Set([...OWN_LISTENERS, ...listOf(given.get("controller.listener.names")?.toUpperCase(), ",")]);
