@@ -26,6 +26,7 @@ const ConnectorsPage = laterPage(() => import("./features/connect/connectors-pag
 const ReassignPage = laterPage(() => import("./features/reassign/reassign-page.tsx"), "ReassignPage");
 const LabPage = laterPage(() => import("./features/lab/lab-page.tsx"), "LabPage");
 const ActionsPage = laterPage(() => import("./features/actions/actions-page.tsx"), "ActionsPage");
+const SecurityPage = laterPage(() => import("./features/security/security-page.tsx"), "SecurityPage");
 const SettingsPage = laterPage(() => import("./features/settings/settings-page.tsx"), "SettingsPage");
 
 /** Everything lives under /c/:id, so that no route ever meets an API collection (/topics, /brokers, ...). */
@@ -66,6 +67,7 @@ export const router = createRouter({
       page("/events", EventsPage),
       page("/lab", LabPage),
       page("/actions", ActionsPage),
+      page("/security", SecurityPage),
       page("/settings", SettingsPage),
     ]),
   ]),

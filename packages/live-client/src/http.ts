@@ -52,6 +52,8 @@ export interface CallOptions {
   readonly accept?: string;
   /** ETag of the state that a change is meant for: a ProblemError with status 412 when it is another by now. */
   readonly ifMatch?: string;
+  /** `*` makes a PUT fail with status 412 if the resource exists. */
+  readonly ifNoneMatch?: string;
   /** Makes a produce request safe to repeat. */
   readonly idempotencyKey?: string;
   readonly signal?: AbortSignal;
@@ -261,6 +263,7 @@ export class HttpClient {
         "content-type": type,
         "idempotency-key": options.idempotencyKey,
         "if-match": options.ifMatch,
+        "if-none-match": options.ifNoneMatch,
         authorization: token && `Bearer ${token}`,
       }),
     };

@@ -16,6 +16,11 @@ export function useClusters(): readonly ServedCluster[] {
   return data ?? none;
 }
 
+/** Whether this page's cluster is an Apache Kafka cluster served by `vitrine attach`. */
+export function useIsAttached(): boolean {
+  return useClusters().find(isHere)?.attached === true;
+}
+
 /** Where there is only one, nobody has to be told which. */
 export function hasChoice(clusters: readonly ServedCluster[] = none): boolean {
   return clusters.length > 1;

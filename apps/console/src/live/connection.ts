@@ -6,12 +6,13 @@
 import type { Problem } from "@vitrine/api";
 import { LiveSocket } from "@vitrine/live-client";
 import type { LiveStatus, RecordsGap, RecordsHandle } from "@vitrine/live-client";
+import { currentUser, refreshSession } from "../access/session.ts";
 import { address } from "../url/root.ts";
 import { noteServerTime } from "./clock.ts";
 import { momentStore } from "./moment.ts";
 import { readPastView } from "./past-view.ts";
 import { startSampler } from "./sampler.ts";
-import { foldFrames, liveStore, publish } from "./store.ts";
+import { foldFrames, forgetView, liveStore, publish } from "./store.ts";
 import type { LinkState, TaggedFrame } from "./store.ts";
 import type { TailRecord } from "./tail-record.ts";
 
@@ -54,13 +55,15 @@ class Connection {
   readonly staleAfterMs = staleAfterMs;
   readonly #socket = new LiveSocket({ gateways: [address], client: "vitrine-console/0.1" });
   readonly #watches = new Map<string, Watch>();
+  /** Watched views that the server denied. */
+  readonly #denied = new Set<string>();
   #queue: TaggedFrame[] = [];
   #flushTimer: ReturnType<typeof setTimeout> | null = null;
   #lastFlush = 0;
   #paused = false;
 
   start(): void {
-    this.#socket.onStatus((status) => publish({ link: linkOf(status) }));
+    this.#socket.onStatus((status) => this.#onStatus(status));
     this.#socket.onClock((ts) => {
       noteServerTime(ts, Date.now());
       if (!this.#paused) publish({ ages: this.#socket.ages() });
@@ -77,6 +80,20 @@ class Connection {
 
   retryNow(): void {
     this.#socket.retryNow();
+  }
+
+  reconnect(): void {
+    this.#socket.stop();
+    this.#socket.start();
+  }
+
+  /** Subscribes again after the user's permissions have changed. */
+  retryDeniedViews(): void {
+    for (const [name, watch] of this.#watches) {
+      if (!this.#denied.has(name)) continue;
+      watch.stop();
+      watch.stop = this.#subscribe(name);
+    }
   }
 
   /** The view stands still; what happens meanwhile is queued. */
@@ -142,12 +159,37 @@ class Connection {
         caughtUp: () => listener.caughtUp(),
         gap: (gap) => listener.gap(gap),
         opened: () => listener.opened(),
-        failed: (problem) => listener.failed(problem),
+        failed: (problem) => {
+          if (problem.status === 403) void refreshSession();
+          listener.failed(problem);
+        },
       },
     );
   }
 
+  #onStatus(status: LiveStatus): void {
+    const before = liveStore.getState().link.state;
+    const link = linkOf(status);
+    publish({ link });
+    // A browser does not reveal why a WebSocket handshake failed, and a restarted gateway has lost its sessions.
+    if (link.state === before || (link.state === "open" && before === "connecting")) return;
+    void refreshSession().then(() => {
+      // Another tab may have replaced the session with one that is valid.
+      if (link.state === "refused" && before === "open" && currentUser() !== null) this.retryNow();
+    });
+  }
+
+  #onViewFailed(name: string, { status }: Problem): void {
+    if (status !== 403) return;
+    this.#denied.add(name);
+    this.#queue = this.#queue.filter(({ view }) => view !== name);
+    forgetView(name);
+    publish();
+    void refreshSession();
+  }
+
   #subscribe(name: string): () => void {
+    this.#denied.delete(name);
     const { moment } = momentStore.getState();
     if (moment !== null && name !== eventsView)
       return readPastView(name, moment.at, (frame) => {
@@ -162,6 +204,7 @@ class Connection {
       {
         frame: (frame) => this.#enqueue({ view: name, frame }),
         restart: () => this.#enqueue({ view: name, frame: { t: "restart" } }),
+        failed: (problem) => this.#onViewFailed(name, problem),
       },
       name === eventsView ? { from: eventsFrom } : {},
     );
@@ -175,6 +218,7 @@ class Connection {
     watch.timer = setTimeout(() => {
       watch.stop();
       this.#watches.delete(name);
+      this.#denied.delete(name);
     }, lingerMs);
   }
 

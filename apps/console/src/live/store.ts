@@ -54,6 +54,11 @@ export function viewState(name: string): ClusterView | null {
   return made;
 }
 
+/** Drops the rows of a view that the user may no longer see. */
+export function forgetView(name: string): void {
+  views.delete(name);
+}
+
 /** Folds frames in order. A hole in their numbers is the client's affair: it subscribes again, and a snap follows. */
 export function foldFrames(frames: readonly TaggedFrame[]): void {
   for (const { view: name, frame } of frames) {

@@ -6,6 +6,7 @@ import type { GroupLagReply } from "@vitrine/api";
 import { LiveSocket, ProblemError } from "@vitrine/live-client";
 import type { GroupHandle } from "@vitrine/live-client";
 import { createStore } from "zustand/vanilla";
+import { onGroup, onTopic, type Requirement } from "../access/permission.ts";
 import { explain } from "../rest/problem-error.ts";
 import { liveHttp } from "../rest/http.ts";
 import { address } from "../url/root.ts";
@@ -13,6 +14,10 @@ import { address } from "../url/root.ts";
 export const trafficTopic = "demo-orders";
 const [fastGroup, slowGroup] = ["demo-fast", "demo-slow"];
 export const trafficGroups: readonly string[] = [fastGroup, slowGroup];
+export const trafficRequirement: Requirement = [
+  ...(["CREATE", "WRITE", "READ"] as const).map((operation) => onTopic(operation, trafficTopic)),
+  ...trafficGroups.map((group) => onGroup("READ", group)),
+];
 const partitions = 6;
 const recordsPerSecond = 120;
 /** Of the slow group: it falls behind before one's eyes. */

@@ -1,5 +1,6 @@
 import { httpProblem } from "@vitrine/api";
 import { HttpClient } from "@vitrine/live-client";
+import { sessionFetch } from "../access/session.ts";
 import { momentStore, pastReason } from "../live/moment.ts";
 import { root } from "../url/root.ts";
 
@@ -7,7 +8,7 @@ import { root } from "../url/root.ts";
 const timeoutMs = 40_000;
 
 /** The REST interface at this page's own origin; the session cookie goes along by itself. It knows only the present. */
-export const liveHttp = new HttpClient({ baseUrl: root, timeoutMs });
+export const liveHttp = new HttpClient({ baseUrl: root, timeoutMs, fetch: sessionFetch });
 
 /** The same for what pages show and do: while they show the past, reads are of then and nothing is changed. */
 export const http = new HttpClient({ baseUrl: root, timeoutMs, fetch: fetchOfMoment });
@@ -17,11 +18,11 @@ const readsOfPast = /\/v1\/(cluster|brokers(\/\d+)?|topics(\/[^/?]+(\/config)?)?
 
 function fetchOfMoment(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
   const { moment } = momentStore.getState();
-  if (moment === null) return fetch(input, init);
+  if (moment === null) return sessionFetch(input, init);
   if ((init?.method ?? "GET") !== "GET") return Promise.resolve(refusal());
   const url = input instanceof Request ? input.url : String(input);
-  if (!readsOfPast.test(url)) return fetch(input, init);
-  return fetch(`${url}${url.includes("?") ? "&" : "?"}at=${encodeURIComponent(moment.at)}`, init);
+  if (!readsOfPast.test(url)) return sessionFetch(input, init);
+  return sessionFetch(`${url}${url.includes("?") ? "&" : "?"}at=${encodeURIComponent(moment.at)}`, init);
 }
 
 function refusal(): Response {

@@ -2,6 +2,7 @@
  * Builds the Kafka CLI commands that are equivalent to the console's dialogs. `servers` is the value of
  * `--bootstrap-server`.
  */
+import { currentUser } from "../access/session.ts";
 
 /** Whose settings: `{ type: "topics", name: "orders" }`; brokers without a name are all of them. */
 interface Entity {
@@ -10,7 +11,13 @@ interface Entity {
 }
 
 function tool(name: string, servers: string, options: readonly string[]): string {
-  return [`kafka-${name}.sh`, "--bootstrap-server", servers || "localhost:9092", ...options].join(" ");
+  return [`kafka-${name}.sh`, connectionOptions(servers), ...options].join(" ");
+}
+
+/** On a secured cluster, the tools read the CA and the user's credentials from a file. */
+export function connectionOptions(servers: string): string {
+  const credentials = currentUser() === null ? "" : " --command-config client.properties";
+  return `--bootstrap-server ${servers || "localhost:9092"}${credentials}`;
 }
 
 /** A word for a shell: quoted where something in it is special. */

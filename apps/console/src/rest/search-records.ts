@@ -1,5 +1,6 @@
 import type { Problem } from "@vitrine/api";
 import { parseRecordsFrame, ProblemError } from "@vitrine/live-client";
+import { sessionFetch } from "../access/session.ts";
 import type { TailRecord } from "../live/tail-record.ts";
 import { root } from "../url/root.ts";
 import { textLines } from "./text-lines.ts";
@@ -101,7 +102,7 @@ export async function* searchLines(
   signal: AbortSignal,
 ): AsyncGenerator<readonly string[]> {
   const { filter, places: records, end } = search;
-  const response = await fetch(`${root}/v1${pathOf(search, [...queryOf(search), terms])}`, {
+  const response = await sessionFetch(`${root}/v1${pathOf(search, [...queryOf(search), terms])}`, {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ filter: filter || undefined, records, end, cursor: cursor ?? undefined }),

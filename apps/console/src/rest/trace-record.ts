@@ -1,5 +1,6 @@
 import type { Problem } from "@vitrine/api";
 import { ProblemError } from "@vitrine/live-client";
+import { sessionFetch } from "../access/session.ts";
 import { root } from "../url/root.ts";
 import { textLines } from "./text-lines.ts";
 
@@ -39,7 +40,7 @@ export async function traceRecord(
   listener: { state(state: TraceState): void; stage(stage: TraceStage): void },
   signal: AbortSignal,
 ): Promise<void> {
-  const response = await fetch(`${root}/v1${tracePath(topic, partition)}?wait=60s`, { signal });
+  const response = await sessionFetch(`${root}/v1${tracePath(topic, partition)}?wait=60s`, { signal });
   if (!response.ok || response.body === null) throw new ProblemError((await response.json()) as Problem);
   for await (const lines of textLines(response.body)) {
     for (const line of lines) {

@@ -1,3 +1,5 @@
+import { type Requirement } from "../access/permission.ts";
+
 /** An entry of the command palette. */
 export interface Command {
   readonly id: string;
@@ -6,6 +8,8 @@ export interface Command {
   readonly keywords?: string;
   readonly group: string;
   run(): void;
+  /** Without these permissions, the command is listed but disabled. */
+  readonly requires?: Requirement | undefined;
 }
 
 /**

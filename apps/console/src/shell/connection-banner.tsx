@@ -1,5 +1,6 @@
 import { CloudOff } from "lucide-react";
 import { useEffect, useState } from "react";
+import { useUser } from "../access/use-access.ts";
 import { formatDuration } from "../format/time.ts";
 import { connection } from "../live/connection.ts";
 import { useLinkState } from "../live/selectors.ts";
@@ -10,6 +11,7 @@ const showAfterMs = 800; // a reconnect that is faster than this would only flas
 /** Reports a lost connection to the gateway, and the age of the data shown. */
 export function ConnectionBanner() {
   const link = useLinkState();
+  const user = useUser();
   const [lostAt, setLostAt] = useState<number | null>(null);
   const [now, setNow] = useState(() => performance.now());
   const lost = link.state === "lost" || link.state === "refused";
@@ -34,8 +36,13 @@ export function ConnectionBanner() {
       <CloudOff aria-hidden size={16} className="shrink-0 text-warn" />
       {link.state === "refused" ? (
         <span className="min-w-0 flex-1">
-          <strong className="font-semibold">The gateway rejected the connection.</strong> {link.detail} To sign in, open
-          the link that <code className="mono">vitrine up</code> printed.
+          <strong className="font-semibold">The gateway rejected the connection.</strong> {link.detail}
+          {user === null && (
+            <>
+              {" "}
+              To sign in, open the link that <code className="mono">vitrine up</code> printed.
+            </>
+          )}
         </span>
       ) : (
         <span className="min-w-0 flex-1">

@@ -15,6 +15,7 @@ import {
   Plug,
   Server,
   Settings,
+  Shield,
   Shuffle,
   UsersRound,
   Vote,
@@ -38,6 +39,7 @@ interface Place {
     | "/c/$id/clients"
     | "/c/$id/lab"
     | "/c/$id/actions"
+    | "/c/$id/security"
     | "/c/$id/settings";
   /** Part of the link's test id. */
   readonly name: string;
@@ -178,6 +180,14 @@ export const places: readonly { readonly group: string; readonly items: readonly
         keywords: "actions, changes, history",
         icon: History,
         chord: "a",
+      },
+      {
+        to: "/c/$id/security",
+        name: "security",
+        label: "Security",
+        keywords: "users, acls, permissions, roles, api tokens, passwords, check access, denials, authorization",
+        icon: Shield,
+        chord: "u",
       },
     ],
   },

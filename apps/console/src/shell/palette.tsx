@@ -1,11 +1,13 @@
 import { nodeColumns } from "@vitrine/api";
-import { isInternalTopic } from "@vitrine/core";
+import { type AclOperation, isInternalTopic } from "@vitrine/core";
 import { useNavigate } from "@tanstack/react-router";
 import { CornerDownLeft } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
 import type { KeyboardEvent } from "react";
 import { useDeferredValue, useEffect, useMemo, useRef, useState } from "react";
 import { toast } from "sonner";
+import { ADMINISTRATOR, denialReason, onTopic } from "../access/permission.ts";
+import { useAllows, useCreateTopicRequirement, useMayControl, useUser } from "../access/use-access.ts";
 import { useReadOnlyReason } from "../clusters/read-only.tsx";
 import { isHere, samePlace, useClusters } from "../clusters/use-clusters.ts";
 import { ProcessDialog, type ProcessAct } from "../features/brokers/process-dialog.tsx";
@@ -14,12 +16,11 @@ import { isBookkeeping } from "../features/topics/bookkeeping.ts";
 import { connection } from "../live/connection.ts";
 import { useClusterInfo, useRowKeys } from "../live/selectors.ts";
 import { liveStore } from "../live/store.ts";
-import { trafficMaker, trafficStore } from "../live/traffic-maker.ts";
+import { trafficMaker, trafficRequirement, trafficStore } from "../live/traffic-maker.ts";
 import { useBootstrapServers } from "../nodes/bootstrap-servers.ts";
 import { useBrokerIds } from "../nodes/broker-ids.ts";
 import { setPreferences } from "../prefs/preferences.ts";
 import { processKind } from "../rest/processes.ts";
-import { useMayControl } from "../rest/use-session.ts";
 import { classNames } from "../ui/class-names.ts";
 import { ModalContent } from "../ui/modal-content.tsx";
 import type { Search } from "../url/search.ts";
@@ -66,8 +67,10 @@ function PaletteBody({ onClose, onAct }: { onClose: () => void; onAct: (act: Pro
   useEffect(() => {
     listRef.current?.children[at]?.scrollIntoView({ block: "nearest" });
   }, [at]);
+  const allows = useAllows();
+  const denials = found.map(({ requires }) => denialReason(allows, requires));
   const run = (command: Command | undefined) => {
-    if (!command) return;
+    if (!command || denialReason(allows, command.requires) !== null) return;
     onClose();
     command.run();
   };
@@ -110,17 +113,21 @@ function PaletteBody({ onClose, onAct }: { onClose: () => void; onAct: (act: Pro
             id={`palette-${index}`}
             role="option"
             aria-selected={index === at}
+            aria-disabled={denials[index] !== null || undefined}
             data-testid="palette-option"
             onMouseMove={() => setActive(index)}
             onClick={() => run(command)}
             className={classNames(
-              "flex h-9 cursor-pointer items-center gap-3 rounded-md px-3",
+              "flex h-9 items-center gap-3 rounded-md px-3",
+              denials[index] === null ? "cursor-pointer text-ink" : "cursor-not-allowed text-ink-3",
               index === at && "bg-selected",
             )}
           >
-            <span className="truncate text-sm text-ink">{command.label}</span>
-            <span className="ml-auto text-xs whitespace-nowrap text-ink-3">{command.group}</span>
-            {index === at && <CornerDownLeft aria-hidden size={14} className="text-ink-3" />}
+            <span className="truncate text-sm">{command.label}</span>
+            <span className="ml-auto max-w-1/2 shrink-0 truncate text-xs text-ink-3">
+              {denials[index] ?? command.group}
+            </span>
+            {index === at && denials[index] === null && <CornerDownLeft aria-hidden size={14} className="text-ink-3" />}
           </li>
         ))}
         {found.length === 0 && <li className="px-3 py-6 text-center text-sm text-ink-3">No results.</li>}
@@ -133,7 +140,9 @@ function PaletteBody({ onClose, onAct }: { onClose: () => void; onAct: (act: Pro
 function useProcessCommands(onAct: (act: ProcessAct) => void): Command[] {
   const nodes = useRowKeys("cluster");
   const processControl = useClusterInfo()?.process_control ?? false;
-  const mayControl = useMayControl();
+  // On a secured cluster the commands stay listed, with the permission that they require.
+  const isSecured = useUser() !== null;
+  const mayControl = useMayControl() || isSecured;
   return useMemo(() => {
     const rows = liveStore.getState().views.get("cluster")?.rows;
     return nodes.flatMap((key) => {
@@ -146,6 +155,7 @@ function useProcessCommands(onAct: (act: ProcessAct) => void): Command[] {
           id: `${verb}-${key}`,
           label: `${actionButtons[verb].label} ${processKind(node)} ${node.id}`,
           group: "process",
+          requires: ADMINISTRATOR,
           run: () => onAct({ node, verb }),
         }));
     });
@@ -162,6 +172,7 @@ function usePlaces(): Command[] {
   const clusters = useClusters();
   const servers = useBootstrapServers();
   const isReadOnly = useReadOnlyReason() !== null;
+  const createTopic = useCreateTopicRequirement(null);
   return useMemo(() => {
     const commands: Command[] = places.flatMap(({ items }) =>
       items.map(({ to, label, keywords, chord }) => ({
@@ -197,12 +208,14 @@ function usePlaces(): Command[] {
         id: "create-topic",
         label: "Create topic",
         keywords: "new topic, add topic",
+        requires: createTopic,
         group: "command",
         run: () => void navigate({ to: "/c/$id/topics", params: { id }, search: { create: "1" } }),
       },
       {
         id: "elect-leaders",
         label: "Elect preferred leaders",
+        requires: ADMINISTRATOR,
         group: "command",
         run: () => void navigate({ to: "/c/$id/reassignments", params: { id }, search: { elect: "1" } }),
       },
@@ -210,6 +223,7 @@ function usePlaces(): Command[] {
         id: "traffic",
         label: "Start or stop demo traffic",
         keywords: "generate traffic, load, sample data",
+        requires: trafficStore.getState().running ? undefined : trafficRequirement,
         group: "command",
         run: () => (trafficStore.getState().running ? trafficMaker.stop() : void trafficMaker.start()),
       },
@@ -239,6 +253,7 @@ function usePlaces(): Command[] {
         id: `empty-${key}`,
         label: `Drain broker ${key}`,
         keywords: `decommission broker ${key}, empty broker ${key}`,
+        requires: ADMINISTRATOR,
         group: "command",
         run: () =>
           void navigate({ to: "/c/$id/reassignments", params: { id }, search: { goal: "empty", broker: key } }),
@@ -251,11 +266,12 @@ function usePlaces(): Command[] {
         run: () => void navigate({ to: "/c/$id/topics/$topic", params: { id, topic } }),
       });
     for (const topic of topics.filter((name) => !isBookkeeping(name, isInternalTopic(name))))
-      for (const { action, keywords, search } of topicCommands)
+      for (const { action, keywords, search, operation } of topicCommands)
         commands.push({
           id: `${action} ${topic}`,
           label: `${action} ${topic}`,
           keywords: keywords.map((keyword) => `${keyword} ${topic}`).join(", "),
+          requires: onTopic(operation, topic),
           group: "topic",
           run: () => void navigate({ to: "/c/$id/topics/$topic", params: { id, topic }, search }),
         });
@@ -267,7 +283,7 @@ function usePlaces(): Command[] {
         run: () => void navigate({ to: "/c/$id/groups/$group", params: { id, group } }),
       });
     return isReadOnly ? commands.filter((command) => !writeCommand.test(command.id)) : commands;
-  }, [id, navigate, topics, groups, brokers, brokerIds, clusters, servers, isReadOnly]);
+  }, [id, navigate, topics, groups, brokers, brokerIds, clusters, servers, isReadOnly, createTopic]);
 }
 
 /** The IDs of the commands that change the cluster. */
@@ -281,11 +297,31 @@ const preferenceCommands = [
   ["zone-local", "Show times in local time", { zone: "local" }],
 ] as const;
 
-const topicCommands: readonly { action: string; keywords: readonly string[]; search: Search }[] = [
-  { action: "Produce to", keywords: ["produce", "send", "publish"], search: { tab: "produce" } },
-  { action: "Browse messages of", keywords: ["consume", "tail", "search"], search: { tab: "messages" } },
-  { action: "Import a file into", keywords: ["import", "upload", "csv", "ndjson"], search: { import: "1" } },
-  { action: "Configure topic", keywords: ["config", "retention"], search: { tab: "config" } },
+const topicCommands: readonly {
+  action: string;
+  keywords: readonly string[];
+  search: Search;
+  operation: AclOperation;
+}[] = [
+  { action: "Produce to", keywords: ["produce", "send", "publish"], search: { tab: "produce" }, operation: "WRITE" },
+  {
+    action: "Browse messages of",
+    keywords: ["consume", "tail", "search"],
+    search: { tab: "messages" },
+    operation: "READ",
+  },
+  {
+    action: "Import a file into",
+    keywords: ["import", "upload", "csv", "ndjson"],
+    search: { import: "1" },
+    operation: "WRITE",
+  },
+  {
+    action: "Configure topic",
+    keywords: ["config", "retention"],
+    search: { tab: "config" },
+    operation: "DESCRIBE_CONFIGS",
+  },
 ];
 
 async function copyBootstrapServers(servers: string): Promise<void> {

@@ -1,7 +1,10 @@
-import { Outlet, useLocation, useNavigate } from "@tanstack/react-router";
+import { Outlet, useLocation, useMatches, useNavigate } from "@tanstack/react-router";
 import { Dialog as Radix, Tooltip } from "radix-ui";
 import { lazy, Suspense, useCallback, useEffect, useRef, useState } from "react";
 import { toast, Toaster } from "sonner";
+import { pageAccess } from "../access/page-access.ts";
+import { NotPermitted } from "../access/permitted.tsx";
+import { useDenial } from "../access/use-access.ts";
 import { NotKept } from "../features/past/not-kept.tsx";
 import { useClusterInfo, useLiveView } from "../live/selectors.ts";
 import { usePreference } from "../prefs/preferences.ts";
@@ -9,7 +12,8 @@ import { ModalContent } from "../ui/modal-content.tsx";
 import { Announcer } from "./announcer.tsx";
 import { useClusterId } from "./cluster-id.ts";
 import { ConnectionBanner } from "./connection-banner.tsx";
-import { Nav } from "./nav.tsx";
+import { Nav, places } from "./nav.tsx";
+import { Page } from "./page.tsx";
 import { Palette } from "./palette.tsx";
 import { useMomentOfAddress } from "./use-moment-of-address.ts";
 import { useShortcuts } from "./shortcuts.ts";
@@ -28,6 +32,7 @@ const unkeptPages: ReadonlyMap<string, string> = new Map([
   ["quorum", "the controller quorum"],
   ["reassignments", "reassignments"],
   ["lab", "lab scenarios"],
+  ["security", "users and ACLs"],
 ]);
 
 /** The frame around every page. It holds the subscriptions that the whole console needs: cluster, topics, groups and events. */
@@ -71,7 +76,7 @@ export function Shell() {
           )}
           <div className="mx-auto w-full max-w-[1680px] px-3 py-4 sm:px-5">
             <Suspense fallback={null}>
-              {isPast && unkept !== undefined ? <NotKept what={unkept} /> : <Outlet />}
+              {isPast && unkept !== undefined ? <NotKept what={unkept} /> : <PermittedPage />}
             </Suspense>
           </div>
         </main>
@@ -92,6 +97,22 @@ export function Shell() {
       <Announcer />
       <Toaster theme={theme} position="bottom-right" closeButton toastOptions={{ className: "vitrine-toast" }} />
     </Tooltip.Provider>
+  );
+}
+
+/** The routed page, or the permission that the user lacks for it. */
+function PermittedPage() {
+  // The location changes before the outlet does, so it would briefly admit the page that the user is leaving.
+  const match = useMatches({ select: (matches) => matches.at(-1) });
+  const section = match?.routeId.split("/")[3] ?? "";
+  const access = pageAccess(section, match?.params ?? {});
+  const reason = useDenial(access?.requires);
+  if (access === null || reason === null) return <Outlet />;
+  const place = places.flatMap(({ items }) => items).find(({ to }) => to === `/c/$id/${section}`);
+  return (
+    <Page title={place?.label ?? "No access"}>
+      <NotPermitted what={access.what} reason={reason} />
+    </Page>
   );
 }
 

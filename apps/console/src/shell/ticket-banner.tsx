@@ -1,7 +1,7 @@
 import { KeyRound } from "lucide-react";
 import { useState } from "react";
+import { useMayControl, useUser } from "../access/use-access.ts";
 import { useClusterInfo } from "../live/selectors.ts";
-import { useMayControl } from "../rest/use-session.ts";
 import { Button } from "../ui/button.tsx";
 import { CommandLine } from "../ui/command-line.tsx";
 import { address } from "../url/root.ts";
@@ -17,9 +17,10 @@ export function TicketBanner() {
 
 function Explanation({ onClose }: { onClose: () => void }) {
   const mayControl = useMayControl();
+  const isSignedIn = useUser() !== null;
   const hasProcesses = useClusterInfo()?.process_control === true;
   // A browser that opens its own link again is still signed in.
-  if (mayControl || !hasProcesses) return null;
+  if (mayControl || isSignedIn || !hasProcesses) return null;
   return (
     <div
       role="status"

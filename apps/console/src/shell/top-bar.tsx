@@ -1,5 +1,6 @@
 import { Menu, Monitor, Moon, Pause, Play, Search, Sun } from "lucide-react";
-import { useEffect, useState } from "react";
+import { lazy, Suspense, useEffect, useState } from "react";
+import { useUser } from "../access/use-access.ts";
 import { ClusterSwitch } from "../clusters/cluster-switch.tsx";
 import { ReadOnlyBadge } from "../clusters/read-only.tsx";
 import { formatAge } from "../format/time.ts";
@@ -17,8 +18,11 @@ import { useClusterId } from "./cluster-id.ts";
 import { clusterIcon, useClusterMark, useMarkedTab } from "./cluster-mark.ts";
 import { TrafficChip } from "./traffic-chip.tsx";
 
+const UserMenu = lazy(() => import("../features/account/user-menu.tsx"));
+
 /** The bar above every page: which cluster, how old the data is, and the switches that concern everything. */
 export function TopBar({ onMenu, onPalette }: { onMenu: () => void; onPalette: () => void }) {
+  const user = useUser();
   return (
     <header className="sticky top-0 z-30 flex h-12 items-center gap-1 sm:gap-2 border-b border-line bg-surface px-3">
       <span className="lg:hidden">
@@ -47,6 +51,7 @@ export function TopBar({ onMenu, onPalette }: { onMenu: () => void; onPalette: (
         </button>
         <ZoneSwitch />
         <ThemeSwitch />
+        <Suspense fallback={null}>{user && <UserMenu user={user} />}</Suspense>
       </div>
     </header>
   );

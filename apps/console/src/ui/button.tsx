@@ -1,4 +1,6 @@
 import type { ButtonHTMLAttributes, MouseEvent, ReactNode } from "react";
+import { type Requirement } from "../access/permission.ts";
+import { useDenial } from "../access/use-access.ts";
 import { useReadOnlyReason } from "../clusters/read-only.tsx";
 import { usePastReason } from "../live/moment.ts";
 import { classNames } from "./class-names.ts";
@@ -21,6 +23,8 @@ export interface ButtonProps extends Omit<ButtonHTMLAttributes<HTMLButtonElement
   disabledReason?: string | null | undefined;
   /** The button changes the cluster or opens a dialog that does. Disabled in historical views and read-only mode. */
   act?: boolean;
+  /** The permissions that the action needs. Without them, the button is disabled and names the missing one. */
+  requires?: Requirement | undefined;
   "data-testid"?: string | undefined;
 }
 
@@ -36,6 +40,7 @@ export function Button({
   icon,
   disabledReason: ownReason,
   act = false,
+  requires,
   children,
   className,
   onClick,
@@ -43,13 +48,15 @@ export function Button({
 }: ButtonProps) {
   const pastReason = usePastReason();
   const readOnlyReason = useReadOnlyReason();
-  const disabledReason = (act ? (readOnlyReason ?? pastReason) : null) ?? ownReason;
+  const denial = useDenial(requires);
+  const disabledReason = (act ? (readOnlyReason ?? pastReason) : null) ?? denial ?? ownReason;
   const disabled = disabledReason !== undefined && disabledReason !== null && disabledReason !== "";
   const button = (
     <button
       type="button"
       {...rest}
       aria-disabled={disabled || undefined}
+      aria-description={disabled ? disabledReason : undefined}
       onClick={(event: MouseEvent<HTMLButtonElement>) => {
         if (disabled) event.preventDefault();
         else onClick?.(event);

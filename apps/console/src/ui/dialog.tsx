@@ -1,6 +1,7 @@
 import { X } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
 import type { FormEvent, ReactNode } from "react";
+import { useDenial } from "../access/use-access.ts";
 import { InCluster } from "../shell/cluster-name.tsx";
 import { Button, type ButtonProps } from "./button.tsx";
 import { classNames } from "./class-names.ts";
@@ -78,7 +79,7 @@ export function CancelOrConfirm({ onCancel, ...confirm }: ButtonProps & { onCanc
 
 interface FormDialogProps extends Omit<DialogProps, "footer"> {
   formId: string;
-  /** The submit button. While it has a `disabledReason`, Enter does not submit the form either. */
+  /** The submit button. While it is disabled, Enter does not submit the form either. */
   submit: ButtonProps;
   onSubmit: () => void;
   noValidate?: boolean;
@@ -86,9 +87,10 @@ interface FormDialogProps extends Omit<DialogProps, "footer"> {
 
 /** A dialog whose content is one form. */
 export function FormDialog({ formId, submit, onSubmit, noValidate, children, ...dialog }: FormDialogProps) {
+  const denial = useDenial(submit.requires);
   const handleSubmit = (event: FormEvent) => {
     event.preventDefault();
-    if (!submit.disabledReason) onSubmit();
+    if (!submit.disabledReason && denial === null) onSubmit();
   };
   return (
     <Dialog {...dialog} footer={<CancelOrConfirm onCancel={dialog.onClose} type="submit" form={formId} {...submit} />}>

@@ -1,13 +1,15 @@
 import type { VerdictLevel } from "@vitrine/api";
-import { CircleCheck, CircleX, LoaderCircle, TriangleAlert } from "lucide-react";
+import { CircleCheck, CircleDashed, CircleX, LoaderCircle, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { classNames } from "./class-names.ts";
 
-const looks: Record<VerdictLevel, { icon: typeof CircleCheck; text: string; edge: string; word: string }> = {
-  ok: { icon: CircleCheck, text: "text-good", edge: "border-l-g-green", word: "Healthy" },
-  warning: { icon: TriangleAlert, text: "text-warn", edge: "border-l-g-orange", word: "Degraded" },
-  critical: { icon: CircleX, text: "text-bad", edge: "border-l-g-red", word: "Critical" },
-};
+const looks: Record<VerdictLevel | "unknown", { icon: typeof CircleCheck; text: string; edge: string; word: string }> =
+  {
+    ok: { icon: CircleCheck, text: "text-good", edge: "border-l-g-green", word: "Healthy" },
+    unknown: { icon: CircleDashed, text: "text-ink-3", edge: "", word: "Unknown" },
+    warning: { icon: TriangleAlert, text: "text-warn", edge: "border-l-g-orange", word: "Degraded" },
+    critical: { icon: CircleX, text: "text-bad", edge: "border-l-g-red", word: "Critical" },
+  };
 
 /** A health status with its severity as icon, colour and screen reader text, and its details below. */
 export function VerdictFrame({
@@ -18,7 +20,7 @@ export function VerdictFrame({
   children,
 }: {
   label: string;
-  level: VerdictLevel;
+  level: VerdictLevel | "unknown";
   text: string;
   testId: string;
   children?: ReactNode;

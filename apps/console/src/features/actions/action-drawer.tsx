@@ -34,8 +34,8 @@ export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: 
         ))}
       </dl>
       <ul className="mt-5 flex flex-col divide-y divide-line border-y border-line" data-testid="action-changes">
-        {action.changes.map((change) => (
-          <li key={`${change.of} ${change.name} ${change.field}`} className="flex items-start gap-3 py-2 text-sm">
+        {action.changes.map((change, index) => (
+          <li key={index} className="flex items-start gap-3 py-2 text-sm">
             <div className="min-w-0 flex-1">
               <p className="text-ink-2">
                 {change.of === "cluster" ? "all brokers" : `${change.of} `}

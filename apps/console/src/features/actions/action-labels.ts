@@ -12,6 +12,9 @@ export const actionLabels: ReadonlyMap<string, string> = new Map([
   ["elect-leaders", "Leaders elected"],
   ["alter-client-quotas", "Quotas changed"],
   ["alter-user-scram-credentials", "Credentials changed"],
+  ["create-acls", "ACLs created"],
+  ["delete-acls", "ACLs deleted"],
+  ["alter-api-tokens", "API tokens changed"],
   ["update-features", "Features changed"],
   ["unregister-broker", "Broker unregistered"],
   ["delete-groups", "Groups deleted"],
@@ -36,6 +39,10 @@ export function actionSentence({ action, changes, more }: Pick<ActionRow, "actio
   }
   if (others === 0 && (action === "create-topics" || action === "delete-topics"))
     return `${first.name}, ${plural(Number(first.after ?? first.before), "partition")}`;
+  if (action === "create-acls" || action === "delete-acls") {
+    const rest = changes.length - 1 + more;
+    return `${first.after ?? first.before}${rest === 0 ? "" : ` and ${formatInteger(rest)} more`}`;
+  }
   if (changes.length === 1 && more === 0) return `${thingOf(first)}: ${changeSentence(first)}`;
   if (others === 0) return `${thingOf(first)}: ${changes.map(({ field }) => field).join(", ")}`;
   const shown = names.slice(0, 3).join(", ");

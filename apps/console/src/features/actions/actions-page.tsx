@@ -2,6 +2,7 @@ import type { ActionRow } from "@vitrine/api";
 import { useQuery } from "@tanstack/react-query";
 import { History } from "lucide-react";
 import { useDeferredValue, useMemo } from "react";
+import { useIsRestricted } from "../../access/use-access.ts";
 import { shownOf } from "../../format/numbers.ts";
 import { formatTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
@@ -35,6 +36,7 @@ export function ActionsPage() {
   const type = search["action"] ?? "";
   const shown = useMemo(() => all.filter((row) => passes(row, { type, name, by })), [all, type, name, by]);
   const rows = useMemo(() => new Map(shown.map((row) => [String(row.id), row])), [shown]);
+  const isRestricted = useIsRestricted();
   const open = all.find((row) => String(row.id) === search["entry"]);
   return (
     <Page
@@ -83,7 +85,7 @@ export function ActionsPage() {
         {rows.size === 0 ? (
           <EmptyState
             icon={History}
-            title={titleOf(log, all.length)}
+            title={titleOf(log, all.length, isRestricted)}
             command={curl({ method: "GET", path: "/actions" })}
           >
             {log.isError
@@ -108,10 +110,15 @@ export function ActionsPage() {
   );
 }
 
-function titleOf({ isError, isPending }: { isError: boolean; isPending: boolean }, total: number): string {
+function titleOf(
+  { isError, isPending }: { isError: boolean; isPending: boolean },
+  total: number,
+  isRestricted: boolean,
+): string {
   if (isError) return "Cannot read the audit log";
   if (isPending) return "Loading the audit log";
-  return total === 0 ? "No changes recorded yet" : "No actions match this filter";
+  if (total > 0) return "No actions match this filter";
+  return isRestricted ? "No changes to resources that you can access" : "No changes recorded yet";
 }
 
 function passes(row: ActionRow, { type, name, by }: { type: string; name: string; by: string }): boolean {

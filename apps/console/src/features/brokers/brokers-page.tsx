@@ -2,6 +2,8 @@ import { nodeColumns } from "@vitrine/api";
 import { Link, useParams } from "@tanstack/react-router";
 import { Server } from "lucide-react";
 import { useState } from "react";
+import { DESCRIBE_CLUSTER } from "../../access/permission.ts";
+import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
 import { useClusterInfo, useRowKeys, useRows } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
@@ -9,6 +11,7 @@ import { curl } from "../../rest/curl.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
+import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { NodeCard } from "./node-card.tsx";
 import { ProcessDialog } from "./process-dialog.tsx";
@@ -21,6 +24,7 @@ export function BrokersPage() {
   const { broker } = useParams({ strict: false });
   const [act, setAct] = useState<ProcessAct | null>(null);
   const brokers = useBrokerIds();
+  const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
   const controllers = keys.filter((key) => !brokers.includes(key)).toSorted((a, b) => Number(a) - Number(b));
   return (
     <Page
@@ -37,6 +41,11 @@ export function BrokersPage() {
         )
       }
     >
+      {!seesCluster && (
+        <Notice tone="quiet" testId="partial-view">
+          The counts cover only the topics that you can access. Broker metrics require DESCRIBE on the cluster.
+        </Notice>
+      )}
       {keys.length === 0 ? (
         <Panel>
           <EmptyState icon={Server} title="No brokers yet" command={curl({ method: "GET", path: "/brokers" })}>

@@ -1,7 +1,8 @@
 import type { NodeFields } from "@vitrine/api";
+import { ADMINISTRATOR } from "../../access/permission.ts";
+import { useMayControl } from "../../access/use-access.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { processKind } from "../../rest/processes.ts";
-import { useMayControl } from "../../rest/use-session.ts";
 import { Button } from "../../ui/button.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import type { ProcessAct } from "./process-dialog.tsx";
@@ -34,6 +35,7 @@ export function NodeControls({
             key={verb}
             size="small"
             act
+            requires={ADMINISTRATOR}
             data-testid={`${name}-${verb}`}
             aria-label={`${label} ${noun} ${node.id}`}
             title={isCompact ? label : undefined}

@@ -1,5 +1,6 @@
 import type { ClientFields } from "@vitrine/api";
 import { formatByteRate, formatRate, unknown } from "../../format/numbers.ts";
+import { userName } from "../../format/principal.ts";
 import { formatAge, formatDuration } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
 import type { Column } from "../../ui/table/data-table.tsx";
@@ -12,6 +13,20 @@ export const clientTestId = (id: string): string => `client-${id.replace("/", "-
 export function softwareText({ software, software_version: version }: ClientFields): string {
   return software === null ? "not reported" : version === null ? software : `${software} ${version}`;
 }
+
+/** Shown only on a secured cluster; elsewhere every client is ANONYMOUS. */
+export const principalColumn: Column<ClientFields> = {
+  id: "principal",
+  header: "Principal",
+  min: 84,
+  grow: 0.6,
+  priority: 1,
+  cell: (client) => (
+    <span title={client.principal} data-testid={`${clientTestId(client.id)}-principal`}>
+      {userName(client.principal)}
+    </span>
+  ),
+};
 
 /** The table of connections. At the narrowest a connection is its client id and whether it is refused. */
 export const clientTableColumns: readonly Column<ClientFields>[] = [

@@ -5,6 +5,7 @@ import { formatAge } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { useLiveView, useRows } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
+import { connectionOptions } from "../../rest/kafka-tools.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { attributeLabel, metricLabel, type MetricLabel } from "./metric-labels.ts";
@@ -80,7 +81,7 @@ function HowToAsk() {
       </p>
       <CommandLine
         label="Subscribe to the metrics of all clients"
-        command={`kafka-client-metrics.sh --bootstrap-server ${servers} --alter --name all --metrics '*' --interval 10000`}
+        command={`kafka-client-metrics.sh ${connectionOptions(servers)} --alter --name all --metrics '*' --interval 10000`}
         testId="client-metrics-ask"
       />
     </>

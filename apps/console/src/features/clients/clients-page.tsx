@@ -1,9 +1,11 @@
 import { clientColumns } from "@vitrine/api";
 import { Cable } from "lucide-react";
 import { useDeferredValue, useMemo } from "react";
+import { useUser } from "../../access/use-access.ts";
 import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
 import { fieldsHook, useClientsInfo, useLiveView, useRowKeys, useRows } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
+import { connectionOptions } from "../../rest/kafka-tools.ts";
 import { Page } from "../../shell/page.tsx";
 import { DataTable } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
@@ -12,12 +14,13 @@ import { Panel } from "../../ui/panel.tsx";
 import { wholeNumber } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { ClientDrawer } from "./client-drawer.tsx";
-import { clientTableColumns, clientTestId, softwareText } from "./client-columns.tsx";
+import { clientTableColumns, clientTestId, principalColumn, softwareText } from "./client-columns.tsx";
 import { useClientOrder } from "./use-client-order.ts";
 
 /** The Clients page: every Kafka connection with its software, rates and last rejection. */
 export function ClientsPage() {
   const ready = useLiveView("clients");
+  const isSecured = useUser() !== null;
   const omitted = useClientsInfo()?.omitted ?? 0;
   const servers = useBootstrapServers() || "127.0.0.1:9092";
   const nodes = useRowKeys("cluster");
@@ -72,7 +75,7 @@ export function ClientsPage() {
           <EmptyState
             icon={Cable}
             title={!ready ? "Loading clients" : total === 0 ? "No clients connected" : "No clients match this filter"}
-            command={`kafka-topics.sh --bootstrap-server ${servers} --list`}
+            command={`kafka-topics.sh ${connectionOptions(servers)} --list`}
           >
             {ready && total === 0
               ? "Kafka clients appear here as soon as they connect. HTTP requests are not listed."
@@ -82,7 +85,7 @@ export function ClientsPage() {
           <DataTable
             label="Clients"
             testId="client-table"
-            columns={clientTableColumns}
+            columns={isSecured ? securedColumns : clientTableColumns}
             keys={ids}
             useRow={useClientRow}
             rowTestId={clientTestId}
@@ -96,6 +99,8 @@ export function ClientsPage() {
     </Page>
   );
 }
+
+const securedColumns = clientTableColumns.toSpliced(1, 0, principalColumn);
 
 const useClientRow = fieldsHook("clients", clientColumns);
 

@@ -9,6 +9,7 @@ const get = (name: keyof ClientFields) => (row: Row) => clientColumns.get(row, n
 
 const columns: readonly SortableColumn<Row>[] = [
   { id: "client", value: get("client_id"), text: true },
+  { id: "principal", value: get("principal"), text: true },
   { id: "software", value: get("software"), text: true },
   { id: "remote", value: get("remote"), text: true },
   { id: "broker", value: get("broker") },
@@ -44,4 +45,4 @@ export function useClientOrder({ text, broker, refused }: ClientFilter): SortedR
   return { ...useSortedRows(passing, columns, idOf, { id: "client", desc: false }), total: rows.length };
 }
 
-const searched = ["client_id", "software", "software_version", "remote"] as const;
+const searched = ["client_id", "principal", "software", "software_version", "remote"] as const;

@@ -2,6 +2,8 @@ import type { GroupFields, GroupMemberInfo } from "@vitrine/api";
 import { useParams } from "@tanstack/react-router";
 import { RotateCcw, Trash2 } from "lucide-react";
 import { lazy, Suspense, useMemo, useState } from "react";
+import { DESCRIBE_CLUSTER, onGroup } from "../../access/permission.ts";
+import { useDenial } from "../../access/use-access.ts";
 import { formatInteger, plural, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration, formatLagSeconds } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
@@ -45,6 +47,8 @@ export function GroupPage() {
   const numbers = useMemberNumbers(group, members);
   const next = useMemo(() => nextOwners(members), [members]);
   const absent = useLasting(ready && summary === null, absentAfterMs);
+  // The server withholds the totals of a group that may consume topics which the user cannot see.
+  const isLagHidden = useDenial(DESCRIBE_CLUSTER) !== null && summary?.verdict === "unknown";
   const title = (
     <Breadcrumb to="/c/$id/groups" list="Consumer groups" name={group} copyLabel="Copy group ID" testId="group-name" />
   );
@@ -69,6 +73,7 @@ export function GroupPage() {
             icon={<RotateCcw aria-hidden size={13} />}
             onClick={() => setAct("reset")}
             disabledReason={waiting}
+            requires={onGroup("READ", group)}
             data-testid="reset-offsets"
           >
             Reset offsets
@@ -79,6 +84,7 @@ export function GroupPage() {
             icon={<Trash2 aria-hidden size={13} className="text-bad" />}
             onClick={() => setAct("delete")}
             disabledReason={waiting}
+            requires={onGroup("DELETE", group)}
             data-testid="delete-group"
           >
             Delete group
@@ -92,7 +98,7 @@ export function GroupPage() {
         <>
           <VerdictFrame
             label="Health"
-            level={summary.coordinator < 0 ? "warning" : summary.level}
+            level={summary.coordinator < 0 ? "warning" : isLagHidden ? "unknown" : summary.level}
             text={summary.verdict_text}
             testId="group-verdict"
           >

@@ -3,6 +3,7 @@ import { useMutation } from "@tanstack/react-query";
 import { ArrowRight } from "lucide-react";
 import type { FormEvent } from "react";
 import { useState } from "react";
+import { onGroup, onTopic } from "../../access/permission.ts";
 import { formatInteger, plural, unknown } from "../../format/numbers.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { usePreference } from "../../prefs/preferences.ts";
@@ -123,6 +124,7 @@ export function ResetOffsetsDialog({
             tone="danger"
             disabledReason={reason}
             onClick={() => apply.mutate()}
+            requires={[onGroup("READ", group), ...(fresh?.partitions ?? []).map(({ topic }) => onTopic("READ", topic))]}
             data-testid="reset-offsets-confirm"
           >
             Reset {fresh !== null && moving > 0 ? plural(moving, "partition") : "offsets"}

@@ -3,6 +3,7 @@ import { MOMENT_EXAMPLES, describeMoment, parseMoment, type TypedAt } from "../.
 import { parsePartitions } from "../../format/partition-numbers.ts";
 import { durationFault, parseDuration } from "../../format/quantities.ts";
 import { formatDuration } from "../../format/time.ts";
+import { connectionOptions } from "../../rest/kafka-tools.ts";
 import { wholeNumber } from "../../url/search.ts";
 
 export const resetTargets = ["earliest", "latest", "offset", "time", "back", "shift"] as const;
@@ -111,7 +112,7 @@ export function resetBody(form: ResetForm): ResetOffsetsBody {
 /** The line of Kafka's own tool that does the same. */
 export function resetCommand(form: ResetForm, { group, servers }: { group: string; servers: string }): string {
   return [
-    `kafka-consumer-groups.sh --bootstrap-server ${servers} --group ${quoted(group)} --reset-offsets`,
+    `kafka-consumer-groups.sh ${connectionOptions(servers)} --group ${quoted(group)} --reset-offsets`,
     scopeOption(form),
     targetOption(form),
     "--execute",

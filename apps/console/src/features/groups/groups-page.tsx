@@ -1,6 +1,7 @@
 import { GROUP_STATES, groupColumns } from "@vitrine/api";
 import { useNavigate } from "@tanstack/react-router";
 import { useDeferredValue } from "react";
+import { useIsRestricted } from "../../access/use-access.ts";
 import { shownOf } from "../../format/numbers.ts";
 import { fieldsHook, useLiveView } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
@@ -20,6 +21,7 @@ export function GroupsPage() {
   const id = useClusterId();
   const navigate = useNavigate();
   const [search, change] = useViewState();
+  const isRestricted = useIsRestricted();
   const text = search["q"] ?? "";
   const state = GROUP_STATES.find((known) => known === search["state"]) ?? null;
   const { keys: ids, sort, total } = useGroupOrder({ text: useDeferredValue(text), state });
@@ -51,7 +53,7 @@ export function GroupsPage() {
               !ready
                 ? "Loading consumer groups"
                 : total === 0
-                  ? "No consumer groups yet"
+                  ? `No consumer groups ${isRestricted ? "that you can access" : "yet"}`
                   : "No groups match this filter"
             }
           />

@@ -1,6 +1,7 @@
 import { UsersRound } from "lucide-react";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
+import { connectionOptions } from "../../rest/kafka-tools.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 
@@ -24,7 +25,7 @@ export function NoGroups({
         <div className="mt-2 flex w-full flex-col gap-3 text-left">
           <CommandLine
             label="With any Kafka client, such as the console consumer"
-            command={`kafka-console-consumer.sh --bootstrap-server ${servers} --topic ${topic} --group ${group} --from-beginning`}
+            command={`kafka-console-consumer.sh ${connectionOptions(servers)} --topic ${topic} --group ${group} --from-beginning`}
             testId="no-groups-kafka"
           />
           <CommandLine

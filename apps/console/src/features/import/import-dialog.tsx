@@ -1,4 +1,5 @@
 import { type ReactNode, useEffect, useLayoutEffect, useRef, useState } from "react";
+import { onTopic } from "../../access/permission.ts";
 import { formatBytes } from "../../format/numbers.ts";
 import { http } from "../../rest/http.ts";
 import { Button } from "../../ui/button.tsx";
@@ -37,6 +38,7 @@ export default function ImportDialog({
         type="submit"
         form={FORM_ID}
         disabledReason={selected === null ? "Select a file." : formBlocked}
+        requires={onTopic("WRITE", topic)}
         data-testid="import-start"
       >
         Import

@@ -6,6 +6,7 @@
 import type { LabClient, LabLine, LabScenarioName, Problem } from "@vitrine/api";
 import { ProblemError } from "@vitrine/live-client";
 import { createStore } from "zustand/vanilla";
+import { sessionFetch } from "../../access/session.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { http } from "../../rest/http.ts";
 import { textLines } from "../../rest/text-lines.ts";
@@ -54,7 +55,7 @@ export async function playScenario(
     play: { scenario, topics: [], groups: [], steps: [], moments: [], end: null, fault: null, stopping: false },
   });
   try {
-    const response = await fetch(`${root}/v1/lab/${scenario}${disturb ? "?disturb=1" : ""}`, { method: "POST" });
+    const response = await sessionFetch(`${root}/v1/lab/${scenario}${disturb ? "?disturb=1" : ""}`, { method: "POST" });
     if (!response.ok || response.body === null) throw new ProblemError((await response.json()) as Problem);
     for await (const lines of textLines(response.body))
       for (const line of lines) change((play) => withLine(play, JSON.parse(line) as LabLine));

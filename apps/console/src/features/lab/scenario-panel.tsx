@@ -4,10 +4,11 @@ import { Play, Square } from "lucide-react";
 import { useState } from "react";
 import { toast } from "sonner";
 import { useStore } from "zustand";
+import { ADMINISTRATOR } from "../../access/permission.ts";
+import { useDenial, useMayControl } from "../../access/use-access.ts";
 import { formatInteger } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { http } from "../../rest/http.ts";
-import { useMayControl } from "../../rest/use-session.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -24,21 +25,24 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
   const play = useStore(labStore, (state) => state.play);
   const playing = isPlaying(play);
   const mayControl = useMayControl();
+  const denial = useDenial(ADMINISTRATOR);
   const [disturb, setDisturb] = useState(false);
   const outlook = useQuery({
     queryKey: ["lab", name],
     queryFn: ({ signal }) => http.json<LabOutlook>("POST", `/lab/${name}`, { query: { dry_run: 1 }, signal }),
     refetchInterval: playing ? false : lookAgainMs,
-    enabled: !playing,
+    enabled: !playing && denial === null,
     staleTime: 0,
   });
   const underLoad = outlook.data?.under_load ?? [];
-  const reason = whyNotNow({
-    mayControl,
-    fault: outlook.isError ? explain(outlook.error).text : null,
-    hindrance: outlook.data === undefined ? "Checking the cluster." : outlook.data.hindrance,
-    needsWord: underLoad.length > 0 && !disturb,
-  });
+  const reason =
+    denial ??
+    whyNotNow({
+      mayControl,
+      fault: outlook.isError ? explain(outlook.error).text : null,
+      hindrance: outlook.data === undefined ? "Checking the cluster." : outlook.data.hindrance,
+      needsWord: underLoad.length > 0 && !disturb,
+    });
   const stop = () =>
     void stopScenario().catch((error: unknown) =>
       toast.error("Cannot stop the scenario", { description: explain(error).text }),

@@ -1,6 +1,8 @@
 import type { LeaderEpochs, LeaderEvent } from "@vitrine/api";
 import { useQuery } from "@tanstack/react-query";
 import { useMemo } from "react";
+import { ADMINISTRATOR } from "../../access/permission.ts";
+import { useDenial } from "../../access/use-access.ts";
 import { formatTime } from "../../format/time.ts";
 import { useEvents } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
@@ -32,6 +34,7 @@ export function DepartureLine({
   }, [events, topic]);
   const moves = departure?.moves ?? [];
   const topics = [...new Set(moves.map((move) => move.topic))];
+  const isAdministrator = useDenial(ADMINISTRATOR) === null;
   const lost = useQuery({
     queryKey: ["lost-records", departure?.node, departure?.sinceMs, topic, moves.length],
     enabled: moves.length > 0 && topics.length <= topicsMax && moves.every((move) => readableBefore(move) !== null),
@@ -52,7 +55,9 @@ export function DepartureLine({
     <p role="status" className="flex min-h-6 flex-wrap items-baseline gap-x-2 text-sm" data-testid="live-map-departure">
       {departure === null ? (
         <span className="text-ink-3">
-          Use the buttons above a column to kill, freeze or restart a broker, and watch partition leadership move.
+          {isAdministrator
+            ? "Use the buttons above a column to kill, freeze or restart a broker, and watch partition leadership move."
+            : "When a broker stops, the partition leaders that moved are summarized here."}
         </span>
       ) : (
         <>

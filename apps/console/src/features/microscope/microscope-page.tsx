@@ -65,7 +65,7 @@ export function MicroscopePage() {
               <LeaderEpochsTable topic={topic} partition={partition} epoch={fields.epoch} logEnd={logEnd} />
             </Panel>
             <Panel title="Producers">
-              <Producers producers={info?.producers} partition={partition} />
+              <Producers topic={topic} producers={info?.producers} partition={partition} />
             </Panel>
           </div>
         </div>

@@ -1,5 +1,6 @@
 import { Route, Square } from "lucide-react";
 import { useEffect, useRef, useState } from "react";
+import { onTopic } from "../../access/permission.ts";
 import { formatInteger } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
@@ -74,6 +75,7 @@ export function TracePanel({ topic, partition, leader }: { topic: string; partit
             tone="primary"
             icon={<Route aria-hidden size={13} />}
             onClick={() => void start()}
+            requires={onTopic("READ", topic)}
             data-testid="trace-start"
           >
             Trace the next record

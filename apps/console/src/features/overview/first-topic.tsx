@@ -1,7 +1,8 @@
-import { Link } from "@tanstack/react-router";
+import { useNavigate } from "@tanstack/react-router";
 import { Boxes, Waves } from "lucide-react";
 import { useStore } from "zustand";
-import { trafficMaker, trafficStore } from "../../live/traffic-maker.ts";
+import { useCreateTopicRequirement, useIsRestricted } from "../../access/use-access.ts";
+import { trafficMaker, trafficRequirement, trafficStore } from "../../live/traffic-maker.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { curl } from "../../rest/curl.ts";
@@ -12,11 +13,14 @@ import { Panel } from "../../ui/panel.tsx";
 export function FirstTopic() {
   const id = useClusterId();
   const { fault } = useStore(trafficStore);
+  const navigate = useNavigate();
+  const isRestricted = useIsRestricted();
+  const createTopic = useCreateTopicRequirement(null);
   return (
     <Panel>
       <EmptyState
         icon={Boxes}
-        title="No topics yet"
+        title={isRestricted ? "No topics that you can access" : "No topics yet"}
         testId="first-topic"
         command={`${curl({ method: "PUT", path: "/topics/orders" })}\n${curl({ method: "POST", path: "/topics/orders/values", data: "hello" })}`}
         action={
@@ -26,18 +30,18 @@ export function FirstTopic() {
               tone="primary"
               icon={<Waves aria-hidden size={14} />}
               onClick={() => void trafficMaker.start()}
+              requires={trafficRequirement}
               data-testid="traffic-start"
             >
               Generate traffic
             </Button>
-            <Link
-              to="/c/$id/topics"
-              params={{ id }}
-              search={{ create: "1" }}
-              className="inline-flex h-8 items-center rounded-md border border-line-strong px-3 text-sm font-medium"
+            <Button
+              act
+              requires={createTopic}
+              onClick={() => void navigate({ to: "/c/$id/topics", params: { id }, search: { create: "1" } })}
             >
               Create topic
-            </Link>
+            </Button>
           </span>
         }
       >

@@ -1,10 +1,14 @@
 import { Link } from "@tanstack/react-router";
 import { lazy, Suspense, useMemo } from "react";
+import { DESCRIBE_CLUSTER } from "../../access/permission.ts";
+import { Permitted } from "../../access/permitted.tsx";
+import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
 import { useClusterInfo, useEvents, useLiveView } from "../../live/selectors.ts";
 import { useMoment } from "../../live/moment.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
+import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { isInternal } from "../events/event-facts.ts";
 import { EventLine } from "../events/event-line.tsx";
@@ -16,7 +20,8 @@ const Charts = lazy(() => import("./charts.tsx"));
 
 /** The Overview page: health, key figures, charts and recent events. */
 export function OverviewPage() {
-  useLiveView("metrics");
+  const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
+  useLiveView(seesCluster ? "metrics" : null);
   const id = useClusterId();
   const info = useClusterInfo();
   const isPast = useMoment() !== null;
@@ -32,6 +37,11 @@ export function OverviewPage() {
         )
       }
     >
+      {!seesCluster && (
+        <Notice tone="quiet" testId="partial-view">
+          The health status and the counts cover only the topics and groups that you can access.
+        </Notice>
+      )}
       <VerdictPanel />
       <IndicatorBand />
       {!isPast && info?.counts.topics === 0 && <FirstTopic />}
@@ -44,7 +54,9 @@ export function OverviewPage() {
           </div>
         }
       >
-        <Charts />
+        <Permitted requires={DESCRIBE_CLUSTER} what="cluster metrics">
+          <Charts />
+        </Permitted>
       </Suspense>
       <Panel
         title="Recent events"

@@ -1,4 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
+import { ADMINISTRATOR } from "../../access/permission.ts";
+import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
@@ -12,7 +14,9 @@ import { electionCommand } from "./goal.ts";
 
 /** The partitions that are not led by their preferred replica, in one topic or in all. */
 export function useAwayFromHome(topic?: string) {
+  const enabled = useDenial(ADMINISTRATOR) === null;
   return useQuery({
+    enabled,
     queryKey: ["leaders-away", topic ?? null],
     queryFn: () => http.electPreferredLeaders({ ...(topic === undefined ? {} : { topic }), dryRun: true }),
     staleTime: 0,
@@ -52,6 +56,7 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
           act
           disabledReason={reason}
           onClick={() => elect.mutate()}
+          requires={ADMINISTRATOR}
           data-testid="elect-confirm"
         >
           Elect {elected.length === 0 ? "leaders" : plural(elected.length, "leader")}

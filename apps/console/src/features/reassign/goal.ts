@@ -2,6 +2,7 @@ import type { ReassignBody } from "@vitrine/api";
 import { formatByteRate } from "../../format/numbers.ts";
 import { parsePartitions } from "../../format/partition-numbers.ts";
 import { parseSize } from "../../format/quantities.ts";
+import { connectionOptions } from "../../rest/kafka-tools.ts";
 import { oneOf, wholeNumber, type Search } from "../../url/search.ts";
 
 export const goals = ["spread", "empty", "replication"] as const;
@@ -94,7 +95,7 @@ function factorOf(text: string): number | null {
 /** The line of Kafka's own tool; it takes the plan, in a file, as it came. */
 export function reassignCommand(planLine: string, { servers, throttle }: { servers: string; throttle: number | null }) {
   const options = [
-    `--bootstrap-server ${servers}`,
+    connectionOptions(servers),
     "--reassignment-json-file plan.json",
     ...(throttle === null ? [] : [`--throttle ${throttle}`]),
     "--execute",
@@ -108,7 +109,7 @@ export function electionCommand(
   topic: string | undefined,
   elected: readonly { readonly partition: number }[],
 ): string {
-  const tool = `kafka-leader-election.sh --bootstrap-server ${servers} --election-type preferred`;
+  const tool = `kafka-leader-election.sh ${connectionOptions(servers)} --election-type preferred`;
   if (topic === undefined) return `${tool} --all-topic-partitions`;
   const partitions = elected.map(({ partition }) => partition);
   if (partitions.length <= 1) return `${tool} --topic ${topic} --partition ${partitions[0] ?? 0}`;

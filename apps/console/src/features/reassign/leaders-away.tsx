@@ -2,6 +2,7 @@ import { isrOf, partitionColumns } from "@vitrine/api";
 import { Crown } from "lucide-react";
 import { useState } from "react";
 import { useStore } from "zustand";
+import { ADMINISTRATOR } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
 import { liveStore } from "../../live/store.ts";
 import { Button } from "../../ui/button.tsx";
@@ -40,7 +41,7 @@ function LeadersAway({ count, topic }: { count: number; topic?: string }) {
           <span className="min-w-0 flex-1">
             {plural(count, "partition")} {count === 1 ? "is" : "are"} not led by the preferred leader.
           </span>
-          <Button act size="small" onClick={() => setOpen(true)} data-testid="elect-leaders">
+          <Button act size="small" onClick={() => setOpen(true)} requires={ADMINISTRATOR} data-testid="elect-leaders">
             Elect preferred leaders
           </Button>
         </section>

@@ -1,6 +1,8 @@
 import { ProblemError } from "@vitrine/live-client";
 import { useQuery } from "@tanstack/react-query";
 import { LoaderCircle } from "lucide-react";
+import { ADMINISTRATOR } from "../../access/permission.ts";
+import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
@@ -11,6 +13,7 @@ import { useAct } from "../../rest/use-act.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
+import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { ElectLeadersDialog } from "./elect-leaders-dialog.tsx";
@@ -31,10 +34,11 @@ export function ReassignPage() {
   const errors = checkGoal(form);
   const isReady = errors.partitions === undefined && errors.broker === undefined && errors.factor === undefined;
   const body = isReady ? goalBody(form) : null;
+  const denial = useDenial(ADMINISTRATOR);
   const plan = useQuery({
     // What has arrived changes what is left to plan.
     queryKey: ["reassignment-plan", body, moving],
-    enabled: body !== null,
+    enabled: body !== null && denial === null,
     queryFn: () => http.reassign(body ?? {}, { dryRun: true }),
     staleTime: 0,
     placeholderData: (before) => before,
@@ -69,6 +73,7 @@ export function ReassignPage() {
       <Panel title="Plan">
         <div className="flex flex-col gap-5">
           <GoalFields form={form} errors={errors} onChange={change} />
+          {denial !== null && <Notice tone="quiet">You cannot plan or start a reassignment. {denial}</Notice>}
           {plan.isError && body !== null && <PlanRefused error={plan.error} onFewer={() => change({ fewer: "1" })} />}
           {plan.isLoading && (
             <p className="flex items-center gap-2 text-sm text-ink-2">
@@ -83,6 +88,7 @@ export function ReassignPage() {
               tone="primary"
               disabledReason={reason}
               onClick={() => start.mutate()}
+              requires={ADMINISTRATOR}
               data-testid="reassign-start"
             >
               Move {shown === undefined ? "partitions" : plural(shown.partitions.length, "partition")}

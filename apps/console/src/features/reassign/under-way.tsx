@@ -1,6 +1,7 @@
 import type { PartitionUnderWay, ReassignmentsUnderWay } from "@vitrine/api";
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";
+import { ADMINISTRATOR } from "../../access/permission.ts";
 import { formatByteRate, formatBytes, plural, unknown } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
 import { curl } from "../../rest/curl.ts";
@@ -48,6 +49,7 @@ export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnder
           icon={<Undo2 aria-hidden size={13} />}
           disabledReason={cancel.isPending ? "The request is in progress." : null}
           onClick={() => cancel.mutate()}
+          requires={ADMINISTRATOR}
           data-testid="reassign-cancel"
         >
           {isMoving ? "Cancel all" : "Remove throttle"}

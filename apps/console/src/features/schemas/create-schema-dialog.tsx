@@ -1,5 +1,6 @@
 import { useNavigate } from "@tanstack/react-router";
 import { useState } from "react";
+import { onSubject } from "../../access/permission.ts";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import {
@@ -58,7 +59,12 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
       width="wide"
       testId="schema-create-dialog"
       formId="create-schema-form"
-      submit={{ children: "Create", disabledReason: blocked, "data-testid": "schema-create-confirm" }}
+      submit={{
+        children: "Create",
+        requires: subject === "" ? undefined : onSubject("WRITE", subject),
+        disabledReason: blocked,
+        "data-testid": "schema-create-confirm",
+      }}
       onSubmit={() => create.mutate()}
     >
       <div className="grid gap-4 sm:grid-cols-[1fr_12rem]">

@@ -1,5 +1,6 @@
 import { useMutation } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
+import { onSubject } from "../../access/permission.ts";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { checkSchema, registerPath, registerSchema, type SchemaVersion } from "../../rest/schemas.ts";
@@ -67,6 +68,7 @@ export function NextVersion({ latest, level }: { latest: SchemaVersion; level: s
                   : "The schema is incompatible.")
             }
             onClick={() => register.mutate()}
+            requires={onSubject("WRITE", subject)}
             data-testid="schema-register"
           >
             Register

@@ -2,6 +2,8 @@ import { useQuery } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { FileCode2, Plus } from "lucide-react";
 import { useDeferredValue, useMemo, useState } from "react";
+import { ADMINISTRATOR, onSubject, onTopic } from "../../access/permission.ts";
+import { useIsRestricted } from "../../access/use-access.ts";
 import { shownOf } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
@@ -33,6 +35,7 @@ export function SchemasPage() {
   });
   const defaultLevel = useOwnConfig(null).data?.compatibilityLevel;
   const [dialog, setDialog] = useState<"create" | "compatibility" | null>(null);
+  const isRestricted = useIsRestricted();
   const closeDialog = () => setDialog(null);
   const wanted = useDeferredValue(search["q"] ?? "");
   const all = useMemo(() => read.data ?? [], [read.data]);
@@ -46,7 +49,12 @@ export function SchemasPage() {
       meta={<span data-testid="schema-count">{shownOf(rows.size, read.data?.length ?? null, "subject")}</span>}
       actions={
         <>
-          <Button act onClick={() => setDialog("compatibility")} data-testid="schema-default-compatibility">
+          <Button
+            act
+            onClick={() => setDialog("compatibility")}
+            requires={{ ...onSubject("ALTER_CONFIGS", "*"), or: ADMINISTRATOR }}
+            data-testid="schema-default-compatibility"
+          >
             Default compatibility{defaultLevel === undefined ? "" : `: ${defaultLevel}`}
           </Button>
           <Button
@@ -54,6 +62,7 @@ export function SchemasPage() {
             tone="primary"
             icon={<Plus aria-hidden size={16} />}
             onClick={() => setDialog("create")}
+            requires={{ ...onSubject("WRITE", null), or: onTopic("WRITE", null) }}
             data-testid="schema-create"
           >
             Create schema
@@ -82,7 +91,7 @@ export function SchemasPage() {
                 : read.isPending
                   ? "Loading schemas"
                   : all.length === 0
-                    ? "No schemas yet"
+                    ? `No schemas ${isRestricted ? "that you can access" : "yet"}`
                     : "No subjects match this filter"
             }
             {...(read.data === undefined

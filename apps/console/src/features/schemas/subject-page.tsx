@@ -2,6 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { Link, useParams } from "@tanstack/react-router";
 import { FileCode2, Trash2 } from "lucide-react";
 import { useState } from "react";
+import { onSubject } from "../../access/permission.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { readLevel, readVersions, type SchemaVersion } from "../../rest/schemas.ts";
 import { Breadcrumb } from "../../shell/breadcrumb.tsx";
@@ -34,13 +35,19 @@ export function SubjectPage() {
   const closeDialog = () => setDialog(null);
   const actions = (
     <>
-      <Button act onClick={() => setDialog("compatibility")} data-testid="schema-compatibility">
+      <Button
+        act
+        onClick={() => setDialog("compatibility")}
+        requires={onSubject("ALTER_CONFIGS", subject)}
+        data-testid="schema-compatibility"
+      >
         Change compatibility
       </Button>
       <Button
         act
         icon={<Trash2 aria-hidden size={16} />}
         onClick={() => setDialog("delete")}
+        requires={onSubject("DELETE", subject)}
         data-testid="schema-delete"
       >
         Delete

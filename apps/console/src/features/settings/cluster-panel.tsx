@@ -2,6 +2,7 @@ import { CLUSTER_COLOURS } from "@vitrine/core";
 import type { ClusterColour } from "@vitrine/core";
 import type { FormEvent } from "react";
 import { useState } from "react";
+import { onCluster } from "../../access/permission.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { colourShades } from "../../prefs/cluster-colours.ts";
@@ -68,7 +69,14 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
         onChange={setChosen}
       />
       <div>
-        <Button act tone="primary" type="submit" disabledReason={reason} data-testid="cluster-label-save">
+        <Button
+          act
+          tone="primary"
+          type="submit"
+          disabledReason={reason}
+          requires={onCluster("ALTER_CONFIGS")}
+          data-testid="cluster-label-save"
+        >
           Save
         </Button>
       </div>

@@ -2,6 +2,7 @@ import { groupColumns, topicColumns } from "@vitrine/api";
 import type { GroupFields } from "@vitrine/api";
 import { Link, useNavigate } from "@tanstack/react-router";
 import { useMemo } from "react";
+import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
 import { useLiveView, useRow, useRows } from "../../live/selectors.ts";
@@ -40,6 +41,7 @@ export function GroupsTab({ topic }: { topic: string }) {
         .toSorted(),
     [rows, topic],
   );
+  const isRestricted = useIsRestricted();
   const shown = reading.slice(0, shownMax);
   const useGroup = useMemo(() => groupHook(topic), [topic]);
   const known = topicRow === undefined ? 0 : topicColumns.get(topicRow, "groups");
@@ -54,7 +56,7 @@ export function GroupsTab({ topic }: { topic: string }) {
               ? "Loading consumer groups"
               : more > 0
                 ? `Consumed by ${plural(more, "group")}`
-                : "No groups consume this topic"
+                : `No groups ${isRestricted ? "that you can access " : ""}consume this topic`
           }
         />
       ) : (

@@ -2,6 +2,8 @@ import { topicColumns } from "@vitrine/api";
 import { Link, useNavigate, useParams } from "@tanstack/react-router";
 import { Boxes, Eraser, FileUp, Plus, Shuffle, Trash2 } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
+import { ADMINISTRATOR, onTopic, onTopicOrCluster } from "../../access/permission.ts";
+import { Permitted } from "../../access/permitted.tsx";
 import { Breadcrumb } from "../../shell/breadcrumb.tsx";
 import { useLasting } from "../../ui/use-lasting.ts";
 import { formatByteRate, formatBytes, formatInteger, formatRate, plural } from "../../format/numbers.ts";
@@ -108,6 +110,7 @@ export function TopicPage() {
             act
             onClick={() => change({ import: "1" })}
             disabledReason={internal}
+            requires={onTopic("WRITE", topic)}
             data-testid="import"
           >
             <span className="max-sm:sr-only">Import file</span>
@@ -118,6 +121,7 @@ export function TopicPage() {
             act
             onClick={() => setAct("add-partitions")}
             disabledReason={noQuorum ?? internal}
+            requires={onTopic("ALTER", topic)}
             data-testid="add-partitions"
           >
             <span className="max-sm:sr-only">Add partitions</span>
@@ -126,6 +130,7 @@ export function TopicPage() {
             size="small"
             icon={<Shuffle aria-hidden size={13} />}
             onClick={() => void navigate({ to: "/c/$id/reassignments", params: { id }, search: { topic } })}
+            requires={ADMINISTRATOR}
             data-testid="reassign-topic-link"
           >
             <span className="max-sm:sr-only">Reassign</span>
@@ -136,6 +141,7 @@ export function TopicPage() {
             act
             onClick={() => setAct("delete-records")}
             disabledReason={internal}
+            requires={onTopic("DELETE", topic)}
             data-testid="delete-records"
           >
             <span className="max-sm:sr-only">Delete records</span>
@@ -146,6 +152,7 @@ export function TopicPage() {
             act
             onClick={() => setAct("delete-topic")}
             disabledReason={noQuorum ?? internal}
+            requires={onTopicOrCluster("DELETE", topic)}
             data-testid="delete-topic"
           >
             <span className="max-sm:sr-only">Delete topic</span>
@@ -214,7 +221,9 @@ export function TopicPage() {
             </Suspense>
           )}
           {!isPast && tab === "messages" && (
-            <MessagesTab key={topic} topic={topic} partitions={fields?.partitions ?? 1} />
+            <Permitted requires={onTopic("READ", topic)} what="the records of this topic">
+              <MessagesTab key={topic} topic={topic} partitions={fields?.partitions ?? 1} />
+            </Permitted>
           )}
           {!isPast && tab === "produce" && (
             <ProduceTab key={topic} topic={topic} partitions={fields?.partitions ?? 1} />
@@ -225,7 +234,11 @@ export function TopicPage() {
               <TopicCharts topic={topic} />
             </Suspense>
           )}
-          {tab === "config" && <ConfigTab topic={topic} />}
+          {tab === "config" && (
+            <Permitted requires={onTopic("DESCRIBE_CONFIGS", topic)} what="the configuration of this topic">
+              <ConfigTab topic={topic} />
+            </Permitted>
+          )}
         </div>
       </div>
       {search["import"] === "1" && !isPast && internal === null && (

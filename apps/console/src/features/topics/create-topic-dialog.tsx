@@ -2,6 +2,8 @@ import { useMutation } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
 import { toast } from "sonner";
+import { refreshSession } from "../../access/session.ts";
+import { useCreateTopicRequirement } from "../../access/use-access.ts";
 import { useClusterInfo, useRowKeys } from "../../live/selectors.ts";
 import { leadingSetting } from "../../format/setting-labels.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
@@ -31,6 +33,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
   const known = useMemo(() => ({ brokers: info?.counts.brokers ?? 0, topics: new Set(names) }), [info, names]);
   const errors = checkNewTopic(form, known);
   const shown = touched ? errors : { ...errors, name: form.name === "" ? undefined : errors.name };
+  const requires = useCreateTopicRequirement(form.name || null);
   const body = newTopicBody(form);
   const line = curl({
     method: "PUT",
@@ -40,7 +43,9 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
   const words = (name: string, typed: string) => describeNewSetting(name, typed, { defaults, form });
   const create = useMutation({
     mutationFn: () => http.createTopic(form.name, body),
-    onSuccess: () => {
+    onSuccess: async () => {
+      // An attached cluster reports the user's permissions on a topic only once it exists.
+      await refreshSession();
       toast.success(`Topic ${form.name} was created`);
       void navigate({ to: "/c/$id/topics/$topic", params: { id, topic: form.name } });
     },
@@ -66,6 +71,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
       submit={{
         children: create.isPending ? "Creating" : "Create",
         act: true,
+        requires,
         disabledReason: create.isPending ? "The topic is being created." : null,
         "data-testid": "create-topic-submit",
       }}

@@ -3,6 +3,7 @@ import type { TopicFields } from "@vitrine/api";
 import { Eraser, Plus, SlidersHorizontal, Trash2 } from "lucide-react";
 import type { LucideIcon } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
+import { onTopic, onTopicOrCluster, type Permission } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
 import { liveStore } from "../../live/store.ts";
 import { Button } from "../../ui/button.tsx";
@@ -20,6 +21,13 @@ const acts: readonly (readonly [kind: TopicActKind, label: string, icon: LucideI
   ["empty", "Empty", Eraser],
   ["delete", "Delete", Trash2],
 ];
+
+const permissions: Readonly<Record<TopicActKind, (topic: string) => Permission>> = {
+  config: (topic) => onTopic("ALTER_CONFIGS", topic),
+  partitions: (topic) => onTopic("ALTER", topic),
+  empty: (topic) => onTopic("DELETE", topic),
+  delete: (topic) => onTopicOrCluster("DELETE", topic),
+};
 
 /** Bulk actions on the selected topics. */
 export function PickedTopics({
@@ -55,6 +63,7 @@ export function PickedTopics({
               icon={<Icon aria-hidden size={13} className={kind === "delete" ? "text-bad" : ""} />}
               disabledReason={kind === "empty" ? null : noQuorum}
               onClick={() => setOpen({ kind, topics: topicsOf(names) })}
+              requires={names.map(permissions[kind])}
               data-testid={`picked-${kind}`}
             >
               {label}

@@ -1,6 +1,8 @@
 import type { ConfigList } from "@vitrine/api";
 import { isGone, nodeColumns } from "@vitrine/api";
 import { useQuery } from "@tanstack/react-query";
+import { onCluster } from "../../access/permission.ts";
+import { useDenial } from "../../access/use-access.ts";
 import { useRows } from "../../live/selectors.ts";
 import { http } from "../../rest/http.ts";
 
@@ -22,10 +24,11 @@ export function useTopicDefaults(): ReadonlyMap<string, string> {
   const broker = useRows("cluster")
     .map((row) => nodeColumns.fields(row))
     .find(({ roles, state }) => roles.includes("broker") && !isGone(state))?.id;
+  const mayRead = useDenial(onCluster("DESCRIBE_CONFIGS")) === null;
   const config = useQuery({
     queryKey: ["topic-defaults", broker],
     queryFn: () => http.json<ConfigList>("GET", `/brokers/${broker}/config`),
-    enabled: broker !== undefined,
+    enabled: mayRead && broker !== undefined,
     select: ({ data }) => {
       const hours = data.find(({ name }) => name === "log.retention.hours")?.value ?? null;
       const defaults = new Map(hours === null ? [] : [["retention.ms", String(Number(hours) * 3_600_000)]]);

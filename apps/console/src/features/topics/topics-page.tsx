@@ -4,7 +4,9 @@ import { Link, useNavigate } from "@tanstack/react-router";
 import { Boxes, Lock, Plus } from "lucide-react";
 import { isInternalTopic } from "@vitrine/core";
 import { lazy, Suspense, useDeferredValue, useMemo, useState } from "react";
-import { formatByteRate, formatBytes, formatInteger, formatRate, shownOf } from "../../format/numbers.ts";
+import { DESCRIBE_CLUSTER, onTopic } from "../../access/permission.ts";
+import { useCreateTopicRequirement, useDenial, useIsRestricted } from "../../access/use-access.ts";
+import { formatByteRate, formatBytes, formatInteger, formatRate, shownOf, unknown } from "../../format/numbers.ts";
 import { formatRetention } from "../../format/time.ts";
 import { fieldsHook, useClusterInfo, useLiveView } from "../../live/selectors.ts";
 import { curl } from "../../rest/curl.ts";
@@ -43,6 +45,9 @@ export function TopicsPage() {
     info !== null && !info.quorum.has
       ? "No controller quorum: topics cannot be created until a majority is back."
       : null;
+  const createTopic = useCreateTopicRequirement(null);
+  const noTopics = useIsRestricted() ? "No topics that you can access" : "No topics yet";
+  const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
   const create = (
     <Button
       tone="primary"
@@ -50,6 +55,7 @@ export function TopicsPage() {
       icon={<Plus aria-hidden size={15} />}
       onClick={() => change({ create: "1" }, { push: true })}
       disabledReason={noQuorum}
+      requires={createTopic}
       data-testid="create-topic"
     >
       Create topic
@@ -74,7 +80,7 @@ export function TopicsPage() {
         {names.length === 0 ? (
           <EmptyState
             icon={Boxes}
-            title={!ready ? "Loading topics" : total === 0 ? "No topics yet" : "No topics match this filter"}
+            title={!ready ? "Loading topics" : total === 0 ? noTopics : "No topics match this filter"}
             command={curl({ method: "PUT", path: `/topics/${/^[\w.-]+$/.test(text) ? text : "orders"}` })}
             {...(ready ? { action: create } : {})}
           >
@@ -84,7 +90,7 @@ export function TopicsPage() {
           <DataTable
             label="Topics"
             testId="topic-table"
-            columns={columns}
+            columns={seesCluster ? columns : columnsWithoutGroups}
             keys={names}
             useRow={useTopicRow}
             rowTestId={(name) => `topic-${name}`}
@@ -226,7 +232,12 @@ const columns: readonly Column<TopicFields>[] = [
   },
 ];
 
+/** The server withholds these figures from users who may not describe every group. */
+const columnsWithoutGroups = columns.filter(({ id }) => id !== "groups" && id !== "group_lag");
+
 function Retention({ topic }: { topic: TopicFields }) {
+  const denial = useDenial(onTopic("DESCRIBE_CONFIGS", topic.name));
+  if (denial !== null) return <span title={denial}>{unknown}</span>;
   const parts: string[] = [];
   if (topic.cleanup.includes("compact")) parts.push("compacted");
   if (topic.cleanup.includes("delete") || topic.cleanup === "")

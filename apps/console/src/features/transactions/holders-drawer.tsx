@@ -1,5 +1,7 @@
 import type { PartitionProducer } from "@vitrine/api";
 import { useQuery } from "@tanstack/react-query";
+import { ADMINISTRATOR, onTopic, onTransactionalId } from "../../access/permission.ts";
+import { Permitted } from "../../access/permitted.tsx";
 import { formatInteger } from "../../format/numbers.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
@@ -35,7 +37,9 @@ export function HoldersDrawer({
       title={`${topic}-${partition}`}
       description="Open transactions in this partition, as reported by its leader"
     >
-      <Holders topic={topic} partition={partition} onAbort={onAbort} />
+      <Permitted requires={onTopic("READ", topic)} what="the producers of this partition">
+        <Holders topic={topic} partition={partition} onAbort={onAbort} />
+      </Permitted>
     </Drawer>
   );
 }
@@ -92,6 +96,9 @@ function Holders({
                   ? { kind: "hanging", topic, partition, producer: producer.producer_id }
                   : { kind: "transaction", id: producer.transactional_id },
               )
+            }
+            requires={
+              producer.transactional_id === null ? ADMINISTRATOR : onTransactionalId("WRITE", producer.transactional_id)
             }
             data-testid={`holder-${producer.producer_id}-abort`}
           >

@@ -1,5 +1,6 @@
 import type { TransactionFields } from "@vitrine/api";
 import { Ban } from "lucide-react";
+import { onTransactionalId } from "../../access/permission.ts";
 import { formatInteger, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration } from "../../format/time.ts";
 import { Button } from "../../ui/button.tsx";
@@ -133,6 +134,7 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
           aria-label={`Abort ${id}`}
           disabledReason={endsItself(state)}
           onClick={() => onAbort(id)}
+          requires={onTransactionalId("WRITE", id)}
           data-testid={`transaction-${id}-abort`}
         >
           Abort

@@ -2,6 +2,7 @@ import { transactionColumns } from "@vitrine/api";
 import type { TransactionFields, TransactionsViewInfo } from "@vitrine/api";
 import { ArrowLeftRight } from "lucide-react";
 import { useMemo, useState } from "react";
+import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
 import { useLiveView, useRow, useRows, useServerSecond, useTransactionsInfo } from "../../live/selectors.ts";
@@ -32,6 +33,7 @@ export function TransactionsPage() {
   const [act, setAct] = useState<Abortable | null>(null);
   const { keys: ids, sort } = useTransactionOrder(rows);
   const columns = useMemo(() => transactionTableColumns((id) => setAct({ kind: "transaction", id })), []);
+  const isRestricted = useIsRestricted();
   const scaleMs = useScale(transactions);
   const useTransaction = useMemo(() => rowHook(scaleMs), [scaleMs]);
   return (
@@ -53,7 +55,9 @@ export function TransactionsPage() {
           <p className="px-4 py-3 text-sm text-ink-2" data-testid="held-none">
             {info === null
               ? "Loading partitions."
-              : "None. read_committed consumers can read everything up to the high watermark."}
+              : isRestricted
+                ? "None in the topics that you can access."
+                : "None. read_committed consumers can read everything up to the high watermark."}
           </p>
         ) : (
           <HeldPartitions
@@ -67,7 +71,11 @@ export function TransactionsPage() {
         {ids.length === 0 ? (
           <EmptyState
             icon={ArrowLeftRight}
-            title={info === null ? "Loading transactions" : "No open transactions"}
+            title={
+              info === null
+                ? "Loading transactions"
+                : `No open transactions${isRestricted ? " that you can access" : ""}`
+            }
             testId="no-transactions"
             action={
               <div className="mt-2 w-full text-left">

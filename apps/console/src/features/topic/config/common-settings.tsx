@@ -1,4 +1,5 @@
 import type { ConfigEntry } from "@vitrine/api";
+import { type Requirement } from "../../../access/permission.ts";
 import { leadingSettings, type TopicFacts } from "../../../format/setting-labels.ts";
 import { readableSetting } from "../../../format/settings.ts";
 import { Button } from "../../../ui/button.tsx";
@@ -9,10 +10,13 @@ import { Tag } from "../../../ui/status.tsx";
 export function CommonSettings({
   entries,
   topic,
+  requires,
   onChange,
 }: {
   entries: ReadonlyMap<string, ConfigEntry>;
   topic: TopicFacts;
+  /** What editing a setting requires. */
+  requires: Requirement;
   onChange: (entry: ConfigEntry) => void;
 }) {
   return (
@@ -41,6 +45,7 @@ export function CommonSettings({
                 size="small"
                 aria-label={`Edit ${name}`}
                 onClick={() => onChange(entry)}
+                requires={requires}
                 data-testid={`leading-${name}-edit`}
               >
                 Edit

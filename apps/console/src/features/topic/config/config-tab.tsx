@@ -4,6 +4,7 @@ import { Link } from "@tanstack/react-router";
 import { Pencil, RotateCcw, Settings2 } from "lucide-react";
 import { useMemo, useState } from "react";
 import { topicColumns } from "@vitrine/api";
+import { onTopic, type Requirement } from "../../../access/permission.ts";
 import { plural } from "../../../format/numbers.ts";
 import { readableSetting } from "../../../format/settings.ts";
 import { useRow } from "../../../live/selectors.ts";
@@ -51,7 +52,8 @@ export function ConfigTab({ topic }: { topic: string }) {
     [config.data, text, own],
   );
   const byName = useMemo(() => new Map(shown.map((entry) => [entry.name, entry])), [shown]);
-  const columns = useMemo(() => columnsFor(setEditing), []);
+  const requires = useMemo(() => onTopic("ALTER_CONFIGS", topic), [topic]);
+  const columns = useMemo(() => columnsFor(requires, setEditing), [requires]);
   if (config.isError)
     return (
       <Panel>
@@ -68,7 +70,12 @@ export function ConfigTab({ topic }: { topic: string }) {
   return (
     <div className="flex flex-col gap-3">
       {entries.size > 0 && text === "" && !own && (
-        <CommonSettings entries={entries} topic={facts} onChange={(entry) => setEditing({ entry, reset: false })} />
+        <CommonSettings
+          entries={entries}
+          topic={facts}
+          requires={requires}
+          onChange={(entry) => setEditing({ entry, reset: false })}
+        />
       )}
       <FilterBar>
         <FilterSearch
@@ -128,7 +135,10 @@ export function ConfigTab({ topic }: { topic: string }) {
   );
 }
 
-function columnsFor(edit: (editing: { entry: ConfigEntry; reset: boolean }) => void): readonly Column<ConfigEntry>[] {
+function columnsFor(
+  requires: Requirement,
+  edit: (editing: { entry: ConfigEntry; reset: boolean }) => void,
+): readonly Column<ConfigEntry>[] {
   return [
     {
       id: "name",
@@ -197,6 +207,7 @@ function columnsFor(edit: (editing: { entry: ConfigEntry; reset: boolean }) => v
             icon={<Pencil aria-hidden size={13} />}
             disabledReason={entry.read_only ? "This setting is read-only." : null}
             onClick={() => edit({ entry, reset: false })}
+            requires={requires}
             data-testid={`config-${entry.name}-edit`}
           />
           {entry.source === "topic" && (
@@ -207,6 +218,7 @@ function columnsFor(edit: (editing: { entry: ConfigEntry; reset: boolean }) => v
               aria-label={`Reset ${entry.name} to its default`}
               icon={<RotateCcw aria-hidden size={13} />}
               onClick={() => edit({ entry, reset: true })}
+              requires={requires}
               data-testid={`config-${entry.name}-reset`}
             />
           )}

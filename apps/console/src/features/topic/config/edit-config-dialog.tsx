@@ -1,5 +1,6 @@
 import type { ConfigEntry } from "@vitrine/api";
 import { useState } from "react";
+import { onTopic } from "../../../access/permission.ts";
 import { plural } from "../../../format/numbers.ts";
 import { settingFault, settingValue, type TopicFacts } from "../../../format/setting-labels.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
@@ -62,6 +63,7 @@ export function EditConfigDialog({
       formId="config-form"
       submit={{
         children: lost > 0 ? `${does} and delete ${plural(lost, "record")}` : does,
+        requires: onTopic("ALTER_CONFIGS", topic),
         tone: lost > 0 ? "danger" : "primary",
         disabledReason: reason,
         "data-testid": "config-save",

@@ -1,5 +1,6 @@
 import { CircleX, Play, SearchX, Send, Square, X } from "lucide-react";
 import { useMemo, useState } from "react";
+import { onTopic } from "../../../access/permission.ts";
 import { formatCompact, formatInteger, plural } from "../../../format/numbers.ts";
 import { formatDuration } from "../../../format/time.ts";
 import { recordKey } from "../../../live/tail-record.ts";
@@ -86,6 +87,7 @@ export function SearchResults({
                 size="small"
                 icon={<Send aria-hidden size={12} />}
                 onClick={() => setSending(true)}
+                requires={onTopic("WRITE", null)}
                 data-testid="search-send"
               >
                 Send to topic

@@ -1,6 +1,7 @@
 import { formatRecordPlaces } from "@vitrine/api";
 import { Send } from "lucide-react";
 import { useState } from "react";
+import { onTopic } from "../../../access/permission.ts";
 import { plural } from "../../../format/numbers.ts";
 import type { TailRecord } from "../../../live/tail-record.ts";
 import { wholeLine } from "../../../rest/found-envelopes.ts";
@@ -41,6 +42,7 @@ export function SelectedRecords({
               size="small"
               icon={<Send aria-hidden size={12} />}
               onClick={() => setSending(true)}
+              requires={onTopic("WRITE", null)}
               data-testid="picked-send"
             >
               Resend

@@ -3,11 +3,14 @@ import type { PartitionFields, ProducerFields } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { Microscope } from "lucide-react";
 import { useMemo } from "react";
+import { onTopic } from "../../../access/permission.ts";
+import { useDenial } from "../../../access/use-access.ts";
 import { formatBytes, formatInteger, formatRate, known } from "../../../format/numbers.ts";
 import { formatAge } from "../../../format/time.ts";
 import { serverNow } from "../../../live/clock.ts";
 import { useLiveView, usePartitionInfo, useRow } from "../../../live/selectors.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
+import { connectionOptions } from "../../../rest/kafka-tools.ts";
 import { useClusterId } from "../../../shell/cluster-id.ts";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { type Column } from "../../../ui/table/data-table.tsx";
@@ -57,10 +60,10 @@ export function PartitionDrawer({
             <h3 id="producers" className="mb-1 text-xs font-medium text-ink-3">
               Producers
             </h3>
-            <Producers producers={info?.producers} partition={partition} />
+            <Producers topic={topic} producers={info?.producers} partition={partition} />
           </section>
           <CommandLine
-            command={`kafka-transactions.sh --bootstrap-server ${servers} describe-producers --topic ${topic} --partition ${partition}`}
+            command={`kafka-transactions.sh ${connectionOptions(servers)} describe-producers --topic ${topic} --partition ${partition}`}
             label="Kafka CLI"
           />
         </div>
@@ -94,13 +97,17 @@ export function PartitionFacts({ fields }: { fields: PartitionFields }) {
 
 /** The producers whose sequence numbers its leader remembers. */
 export function Producers({
+  topic,
   producers,
   partition,
 }: {
+  topic: string;
   producers: readonly ProducerFields[] | undefined;
   partition: number;
 }) {
   const byId = useMemo(() => new Map((producers ?? []).map((row) => [String(row.producer_id), row])), [producers]);
+  const denial = useDenial(onTopic("READ", topic));
+  if (denial !== null) return <p className="text-sm text-ink-2">You do not have access to the producers. {denial}</p>;
   if (producers === undefined)
     return <p className="text-sm text-ink-3">The partition leader has not reported its producers.</p>;
   if (producers.length === 0)

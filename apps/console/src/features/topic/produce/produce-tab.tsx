@@ -1,6 +1,8 @@
 import { useMutation } from "@tanstack/react-query";
 import { Plus, Send, X } from "lucide-react";
 import type { FormEvent, KeyboardEvent } from "react";
+import { onTopic } from "../../../access/permission.ts";
+import { useDenial } from "../../../access/use-access.ts";
 import { useReadOnlyReason } from "../../../clusters/read-only.tsx";
 import { useState } from "react";
 import { curl } from "../../../rest/curl.ts";
@@ -9,6 +11,7 @@ import { explain } from "../../../rest/problem-error.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { Field, SelectField } from "../../../ui/field.tsx";
+import { Notice } from "../../../ui/notice.tsx";
 import { Options } from "../../../ui/options.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { isUntouched, newPart, type Part, type PartFormat, withFormat } from "./draft-part.ts";
@@ -71,7 +74,9 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
     onSuccess: (receipt) =>
       setReceipts((before) => [{ n: (before[0]?.n ?? 0) + 1, ...receipt }, ...before].slice(0, receiptsKept)),
   });
-  const reason = useReadOnlyReason() ?? errors.key ?? errors.headers ?? errors.value ?? key.fault ?? value.fault;
+  const denial = useDenial(onTopic("WRITE", topic));
+  const reason =
+    useReadOnlyReason() ?? denial ?? errors.key ?? errors.headers ?? errors.value ?? key.fault ?? value.fault;
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (reason === null && !send.isPending) send.mutate();
@@ -98,6 +103,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
     <div className="grid items-start gap-4 xl:grid-cols-[minmax(0,3fr)_minmax(0,2fr)]">
       <Panel title="Record">
         <form onSubmit={submit} onKeyDown={onKeyDown} className="flex flex-col gap-4">
+          {denial !== null && <Notice tone="quiet">You cannot produce to this topic. {denial}</Notice>}
           {draft.source !== null && (
             <div className="flex items-center justify-between gap-3 text-xs text-ink-2">
               <p data-testid="produce-source">

@@ -1,5 +1,6 @@
 import { PencilLine, Send, Square } from "lucide-react";
 import { useEffect, useMemo, useRef, useState } from "react";
+import { onTopic } from "../../../access/permission.ts";
 import { formatInteger, plural } from "../../../format/numbers.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
 import { fewEnvelopes, foundEnvelopes, sendLine, writeLine } from "../../../rest/found-envelopes.ts";
@@ -118,6 +119,7 @@ export function SendRecordsDialog({
                     : null
             }
             onClick={() => void send()}
+            requires={onTopic("WRITE", target || null)}
             data-testid="send-records-go"
           >
             Send all

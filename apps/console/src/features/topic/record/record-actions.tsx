@@ -1,6 +1,7 @@
 import { useNavigate } from "@tanstack/react-router";
 import { ArrowLeft, ArrowRight, PencilLine } from "lucide-react";
 import { useState } from "react";
+import { onTopic } from "../../../access/permission.ts";
 import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
 import { recordAfter, recordBefore } from "../../../rest/neighbour-record.ts";
 import { explain } from "../../../rest/problem-error.ts";
@@ -71,6 +72,7 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
           size="small"
           icon={<PencilLine aria-hidden size={13} />}
           onClick={() => act(send)}
+          requires={onTopic("WRITE", target)}
           data-testid="record-again"
         >
           Edit and resend

@@ -1,0 +1,25 @@
+import { ADMINISTRATOR, DESCRIBE_CLUSTER, onGroup, onSubject, onTopic, type Permission } from "./permission.ts";
+
+export interface PageAccess {
+  readonly requires: Permission;
+  /** Completes "You do not have access to". */
+  readonly what: string;
+}
+
+const clusterPages: ReadonlyMap<string, PageAccess> = new Map([
+  ["connectors", { requires: ADMINISTRATOR, what: "connectors" }],
+  ["clients", { requires: DESCRIBE_CLUSTER, what: "client connections" }],
+  ["quorum", { requires: DESCRIBE_CLUSTER, what: "the controller quorum" }],
+  ["reassignments", { requires: DESCRIBE_CLUSTER, what: "reassignments" }],
+]);
+
+/** What a page requires to show anything; null for pages that list whatever the user may see. */
+export function pageAccess(
+  section: string,
+  { topic, group, subject }: Readonly<Partial<Record<string, string>>>,
+): PageAccess | null {
+  if (topic !== undefined) return { requires: onTopic("DESCRIBE", topic), what: "this topic" };
+  if (group !== undefined) return { requires: onGroup("DESCRIBE", group), what: "this group" };
+  if (subject !== undefined) return { requires: onSubject("DESCRIBE", subject), what: "this subject" };
+  return clusterPages.get(section) ?? null;
+}

@@ -1,0 +1,58 @@
+import { useState } from "react";
+import { changeSession, refreshSession } from "../../access/session.ts";
+import { connection } from "../../live/connection.ts";
+import { liveHttp } from "../../rest/http.ts";
+import { explain } from "../../rest/problem-error.ts";
+import { useAct } from "../../rest/use-act.ts";
+import { FormDialog } from "../../ui/dialog.tsx";
+import { InputField } from "../../ui/field.tsx";
+import { Notice } from "../../ui/notice.tsx";
+import { PASSWORD_RULE, passwordError } from "./password.ts";
+
+/** Changes the signed-in user's own password. */
+export function ChangePasswordDialog({ name, onClose }: { name: string; onClose: () => void }) {
+  const [form, setForm] = useState({ current: "", password: "", repeated: "" });
+  const json = { current_password: form.current, password: form.password };
+  const change = useAct({
+    act: () => changeSession(() => liveHttp.text("PUT", "/session/password", { json })),
+    done: () => "Password changed",
+    onDone: () => {
+      onClose();
+      void refreshSession();
+      // The live connection belonged to the session that the change has replaced.
+      connection.reconnect();
+    },
+    showsErrorInline: true,
+  });
+  const input = (field: keyof typeof form) => ({
+    type: "password",
+    value: form[field],
+    onChange: (event: { target: { value: string } }) => setForm({ ...form, [field]: event.target.value }),
+    "data-testid": `change-password-${field}`,
+  });
+  const reason =
+    (form.current === "" ? "Enter your current password." : passwordError(form.password)) ??
+    (form.repeated !== form.password ? "The new passwords differ." : change.isPending ? "Saving." : null);
+  return (
+    <FormDialog
+      onClose={onClose}
+      title="Change password"
+      description="Your other sessions end, and Kafka clients that use this account need the new password."
+      testId="change-password-dialog"
+      formId="change-password-form"
+      submit={{ children: "Change password", disabledReason: reason, "data-testid": "change-password-confirm" }}
+      onSubmit={() => change.mutate()}
+    >
+      {/* Tells password managers which entry to update. */}
+      <input hidden readOnly name="username" autoComplete="username" value={name} />
+      <InputField label="Current password" autoComplete="current-password" autoFocus {...input("current")} />
+      <InputField label="New password" help={PASSWORD_RULE} autoComplete="new-password" {...input("password")} />
+      <InputField label="Repeat the new password" autoComplete="new-password" {...input("repeated")} />
+      {change.isError && (
+        <Notice tone="bad" testId="change-password-error">
+          {explain(change.error).text}
+        </Notice>
+      )}
+    </FormDialog>
+  );
+}

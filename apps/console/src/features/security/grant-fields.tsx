@@ -1,0 +1,114 @@
+import type { AclOperation, AclResourceType } from "@vitrine/core";
+import { resourceNoun } from "../../access/permission.ts";
+import { InputField, SelectField } from "../../ui/field.tsx";
+import { Options } from "../../ui/options.tsx";
+import { oneOf } from "../../url/search.ts";
+import { Choice } from "../settings/choice.tsx";
+import { type GrantForm, operationsFor, RESOURCE_TYPES, resourceTypeOf, wildcardWarning } from "./grant-form.ts";
+
+export function resourceLabel(type: AclResourceType): string {
+  return resourceNoun(type).replace(/^./, (first) => first.toUpperCase());
+}
+
+export const resourceTypeOptions = RESOURCE_TYPES.map((type) => [type, resourceLabel(type)] as const);
+
+const patternOptions = [
+  ["LITERAL", "Exact name"],
+  ["PREFIXED", "Prefix"],
+] as const;
+
+/** Selects resources and operations, for new ACLs or a token's scope. */
+export function GrantFields({ form, onChange }: { form: GrantForm; onChange: (form: GrantForm) => void }) {
+  const set = (change: Partial<GrantForm>) => onChange({ ...form, ...change });
+  const type = resourceTypeOf(form);
+  return (
+    <>
+      <Choice
+        label="Access"
+        name="grant-kind"
+        value={form.kind}
+        options={[
+          ["consumer", "Consumer"],
+          ["producer", "Producer"],
+          ["custom", "Custom"],
+        ]}
+        onChange={(kind) => set({ kind, clientResource: "" })}
+      />
+      {form.kind === "custom" && (
+        <SelectField
+          label="Resource type"
+          value={form.type}
+          onChange={(event) => set({ type: oneOf(event.target.value, RESOURCE_TYPES), operations: [] })}
+          data-testid="grant-type"
+        >
+          <Options of={resourceTypeOptions} />
+        </SelectField>
+      )}
+      {type !== "CLUSTER" && (
+        <div className="grid gap-4 sm:grid-cols-[1fr_9rem]">
+          <InputField
+            label={resourceLabel(type)}
+            help={wildcardWarning(form.name, form.pattern) ?? `* means all ${resourceNoun(type)}s.`}
+            autoComplete="off"
+            spellCheck={false}
+            value={form.name}
+            onChange={(event) => set({ name: event.target.value })}
+            data-testid="grant-name"
+          />
+          <SelectField
+            label="Match"
+            value={form.pattern}
+            onChange={(event) => set({ pattern: oneOf(event.target.value, ["LITERAL", "PREFIXED"]) })}
+            data-testid="grant-pattern"
+          >
+            <Options of={patternOptions} />
+          </SelectField>
+        </div>
+      )}
+      {form.kind === "custom" ? (
+        <Operations type={type} selected={form.operations} onChange={(operations) => set({ operations })} />
+      ) : (
+        <InputField
+          label={form.kind === "consumer" ? "Consumer group (optional)" : "Transactional ID (optional)"}
+          help={form.kind === "consumer" ? "Needed to join a group or commit offsets." : "Needed for transactions."}
+          autoComplete="off"
+          spellCheck={false}
+          value={form.clientResource}
+          onChange={(event) => set({ clientResource: event.target.value })}
+          data-testid="grant-client-resource"
+        />
+      )}
+    </>
+  );
+}
+
+function Operations({
+  type,
+  selected,
+  onChange,
+}: {
+  type: AclResourceType;
+  selected: readonly AclOperation[];
+  onChange: (operations: readonly AclOperation[]) => void;
+}) {
+  return (
+    <fieldset data-testid="grant-operations">
+      <legend className="mb-1 text-xs font-medium text-ink-2">Operations</legend>
+      <div className="flex flex-wrap gap-x-4 gap-y-1">
+        {operationsFor(type).map((operation) => (
+          <label key={operation} className="flex min-h-6 items-center gap-2 text-sm">
+            <input
+              type="checkbox"
+              className="size-4 accent-(--accent)"
+              checked={selected.includes(operation)}
+              onChange={({ target }) =>
+                onChange(target.checked ? [...selected, operation] : selected.filter((one) => one !== operation))
+              }
+            />
+            {operation}
+          </label>
+        ))}
+      </div>
+    </fieldset>
+  );
+}

@@ -1,0 +1,44 @@
+import { ProblemError } from "@vitrine/live-client";
+import { CloudOff, Info } from "lucide-react";
+import { NotPermitted } from "../../access/permitted.tsx";
+import { explain } from "../../rest/problem-error.ts";
+import { EmptyState } from "../../ui/empty-state.tsx";
+import { Notice } from "../../ui/notice.tsx";
+import { Panel } from "../../ui/panel.tsx";
+
+/** Replaces content whose request failed. `what` is a plural noun, such as "API tokens". */
+export function RequestFailure({ what, error }: { what: string; error: unknown }) {
+  const status = error instanceof ProblemError ? error.problem.status : 0;
+  const { text } = explain(error);
+  if (status === 403) return <NotPermitted what={what} reason={text} />;
+  return (
+    <Panel>
+      {status === 501 ? (
+        <EmptyState icon={Info} title={`This cluster does not support ${what}`} testId="not-supported">
+          {text}
+        </EmptyState>
+      ) : (
+        <EmptyState icon={CloudOff} title={`Cannot load ${what}`} testId="load-failed">
+          {text}
+        </EmptyState>
+      )}
+    </Panel>
+  );
+}
+
+/** The error of a dialog's request, shown in the dialog. */
+export function FormError({ error }: { error: unknown }) {
+  if (error === null) return null;
+  return (
+    <div ref={scrollIntoView}>
+      <Notice tone="bad" testId="form-error">
+        {explain(error).text}
+      </Notice>
+    </div>
+  );
+}
+
+/** A long form may have scrolled the error out of sight. */
+function scrollIntoView(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: "nearest" });
+}

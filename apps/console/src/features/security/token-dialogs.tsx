@@ -1,0 +1,146 @@
+import type { ApiTokenRow, CreatedApiToken } from "@vitrine/api";
+import { useState } from "react";
+import { curl } from "../../rest/curl.ts";
+import { useAct } from "../../rest/use-act.ts";
+import { Button } from "../../ui/button.tsx";
+import { CommandLine } from "../../ui/command-line.tsx";
+import { Dialog, FormDialog } from "../../ui/dialog.tsx";
+import { InputField } from "../../ui/field.tsx";
+import { wholeNumber } from "../../url/search.ts";
+import { Choice } from "../settings/choice.tsx";
+import { grantText } from "./acl-text.ts";
+import { GrantFields } from "./grant-fields.tsx";
+import { blankGrantForm, grantFormError, grantsOf } from "./grant-form.ts";
+import { FormError } from "./request-state.tsx";
+import { RuleList } from "./rule-list.tsx";
+import { SECURITY_QUERIES, send } from "./security-http.ts";
+
+const EXPIRY_DAYS = { min: 1, max: 3_650 };
+
+/** Creates a token of the signed-in user, then shows its secret until the dialog closes. */
+export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
+  const [name, setName] = useState("");
+  const [daysText, setDaysText] = useState("90");
+  const [reach, setReach] = useState<"all" | "limited">("all");
+  const [form, setForm] = useState(blankGrantForm);
+  const days = wholeNumber(daysText.trim(), EXPIRY_DAYS);
+  const scope = reach === "limited" ? grantsOf(form) : null;
+  const json = { name: name.trim(), expires_in_days: days ?? undefined, ...(scope !== null && { scope }) };
+  const request = { method: "POST", path: "/tokens", json };
+  const create = useAct({
+    refresh: SECURITY_QUERIES,
+    act: () => send<CreatedApiToken>(request),
+    done: (token) => `Created token ${token.name}`,
+    onDone: () => undefined,
+    showsErrorInline: true,
+  });
+  if (create.data !== undefined) return <TokenSecret token={create.data} onClose={onClose} />;
+  const daysError = days === null ? `Enter a number from ${EXPIRY_DAYS.min} to ${EXPIRY_DAYS.max}.` : null;
+  const blocked = json.name === "" ? "Enter a name." : (daysError ?? (scope === null ? null : grantFormError(form)));
+  return (
+    <FormDialog
+      onClose={onClose}
+      title="Create API token"
+      description="A token authenticates HTTP requests as you. It never has more permissions than you do."
+      testId="create-token-dialog"
+      formId="create-token-form"
+      submit={{
+        children: "Create",
+        disabledReason: blocked ?? (create.isPending ? "Saving." : null),
+        "data-testid": "create-token-confirm",
+      }}
+      onSubmit={() => create.mutate()}
+    >
+      <div className="grid gap-4 sm:grid-cols-[1fr_9rem]">
+        <InputField
+          label="Name"
+          help="A label, such as the program that uses it."
+          autoFocus
+          autoComplete="off"
+          maxLength={100}
+          value={name}
+          onChange={(event) => setName(event.target.value)}
+          data-testid="token-name"
+        />
+        <InputField
+          label="Expires in (days)"
+          error={daysError}
+          inputMode="numeric"
+          value={daysText}
+          onChange={(event) => setDaysText(event.target.value)}
+          data-testid="token-days"
+        />
+      </div>
+      <Choice
+        label="Scope"
+        name="token-scope"
+        value={reach}
+        options={[
+          ["all", "All my permissions"],
+          ["limited", "Limited"],
+        ]}
+        onChange={setReach}
+      />
+      {scope !== null && (
+        <>
+          <GrantFields form={form} onChange={setForm} />
+          <RuleList label="The token is limited to" rules={scope.map(grantText)} testId="token-scope" />
+        </>
+      )}
+      <FormError error={create.error} />
+      {blocked === null && <CommandLine command={curl(request)} />}
+    </FormDialog>
+  );
+}
+
+function TokenSecret({ token, onClose }: { token: CreatedApiToken; onClose: () => void }) {
+  return (
+    <Dialog
+      onClose={onClose}
+      title={`Token ${token.name}`}
+      description="Copy the token now. The cluster stores only its hash, so it cannot be shown again."
+      testId="token-secret-dialog"
+      footer={
+        <Button tone="primary" onClick={onClose} data-testid="token-secret-done">
+          Done
+        </Button>
+      }
+    >
+      <CommandLine label="Token" command={token.token} testId="token-secret" />
+      <CommandLine
+        label="To use it, set VITRINE_TOKEN to the token"
+        command={curl({ method: "GET", path: "/topics", apiToken: true })}
+      />
+    </Dialog>
+  );
+}
+
+export function RevokeTokenDialog({ token, onClose }: { token: ApiTokenRow; onClose: () => void }) {
+  const request = { method: "DELETE", path: `/tokens/${encodeURIComponent(token.id)}` };
+  const revoke = useAct({
+    refresh: SECURITY_QUERIES,
+    act: () => send(request),
+    done: () => `Revoked token ${token.name}`,
+    onDone: onClose,
+    showsErrorInline: true,
+  });
+  return (
+    <FormDialog
+      onClose={onClose}
+      title={`Revoke token ${token.name}`}
+      description={`Programs that use this token of ${token.owner} lose access, and their open streams end.`}
+      testId="revoke-token-dialog"
+      formId="revoke-token-form"
+      submit={{
+        children: "Revoke",
+        tone: "danger",
+        disabledReason: revoke.isPending ? "Revoking." : null,
+        "data-testid": "revoke-token-confirm",
+      }}
+      onSubmit={() => revoke.mutate()}
+    >
+      <FormError error={revoke.error} />
+      <CommandLine command={curl(request)} />
+    </FormDialog>
+  );
+}

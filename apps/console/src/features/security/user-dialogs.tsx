@@ -1,0 +1,196 @@
+import type { PutUserBody, UserRow } from "@vitrine/api";
+import type { Role } from "@vitrine/security/acl";
+import { type ReactNode, useState } from "react";
+import { useUser } from "../../access/use-access.ts";
+import { plural } from "../../format/numbers.ts";
+import { userName } from "../../format/principal.ts";
+import { curl } from "../../rest/curl.ts";
+import { useAct } from "../../rest/use-act.ts";
+import { CommandLine } from "../../ui/command-line.tsx";
+import { FormDialog } from "../../ui/dialog.tsx";
+import { InputField } from "../../ui/field.tsx";
+import { Notice } from "../../ui/notice.tsx";
+import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
+import { generatePassword, passwordError } from "../account/password.ts";
+import { Choice } from "../settings/choice.tsx";
+import { FormError } from "./request-state.tsx";
+import { SECURITY_QUERIES, send, userPath } from "./security-http.ts";
+import { PasswordField, RoleField } from "./user-fields.tsx";
+
+interface UserDialogProps {
+  user: UserRow;
+  onClose: () => void;
+}
+
+export function CreateUserDialog({ users, onClose }: { users: readonly UserRow[]; onClose: () => void }) {
+  const [typed, setTyped] = useState("");
+  const [method, setMethod] = useState<"password" | "external">("password");
+  const [password, setPassword] = useState(generatePassword);
+  const [role, setRole] = useState<Role | null>("viewer");
+  const name = userName(typed.trim());
+  const nameError =
+    name === "*"
+      ? "* stands for all users in ACLs. Choose another name."
+      : users.some((user) => user.name === name)
+        ? `User ${name} already exists.`
+        : null;
+  const noAccount = role === null ? "Select a role: a user without a password exists only through ACLs." : null;
+  const methodError = method === "password" ? passwordError(password) : noAccount;
+  return (
+    <PutUserDialog
+      title="Create user"
+      description="One account works for Kafka clients, the HTTP API and the console."
+      confirm="Create"
+      done={`Created user ${name}`}
+      name={name}
+      isNew
+      body={{ ...(method === "password" && { password }), ...(role !== null && { role }) }}
+      blocked={name === "" ? "Enter a name." : (nameError ?? methodError)}
+      onClose={onClose}
+    >
+      <InputField
+        label="Name"
+        error={nameError}
+        help={method === "external" ? "Exactly as in the identity provider's token or the certificate." : undefined}
+        autoFocus
+        autoComplete="off"
+        autoCapitalize="none"
+        spellCheck={false}
+        value={typed}
+        onChange={(event) => setTyped(event.target.value)}
+        data-testid="user-name"
+      />
+      <Choice
+        label="Authentication"
+        name="authentication"
+        value={method}
+        options={[
+          ["password", "Password"],
+          ["external", "SSO or client certificate"],
+        ]}
+        onChange={setMethod}
+      />
+      {method === "password" && <PasswordField password={password} onChange={setPassword} />}
+      <RoleField role={role} onChange={setRole} />
+    </PutUserDialog>
+  );
+}
+
+export function ChangeRoleDialog({ user, onClose }: UserDialogProps) {
+  const [role, setRole] = useState(user.role);
+  const isSelf = useUser()?.principal === user.principal;
+  return (
+    <PutUserDialog
+      title={`Change the role of ${user.name}`}
+      description="Replaces the ACLs of the current role. The user's other ACLs remain."
+      confirm="Save"
+      done={`Changed the role of ${user.name}`}
+      name={user.name}
+      body={{ role }}
+      blocked={role === user.role ? "No changes to save." : null}
+      onClose={onClose}
+    >
+      <RoleField role={role} onChange={setRole} />
+      {isSelf && role !== "admin" && (
+        <Notice tone="warn">This is your account. Only another administrator can restore your role.</Notice>
+      )}
+    </PutUserDialog>
+  );
+}
+
+export function SetPasswordDialog({ user, onClose }: UserDialogProps) {
+  const [password, setPassword] = useState(generatePassword);
+  return (
+    <PutUserDialog
+      title={`Set the password of ${user.name}`}
+      description="The user's console sessions end, and their Kafka clients need the new password."
+      confirm="Set password"
+      done={`Set the password of ${user.name}`}
+      name={user.name}
+      body={{ password }}
+      blocked={passwordError(password)}
+      onClose={onClose}
+    >
+      <PasswordField password={password} onChange={setPassword} />
+    </PutUserDialog>
+  );
+}
+
+interface PutUserProps {
+  title: string;
+  description: string;
+  confirm: string;
+  done: string;
+  name: string;
+  /** The server then rejects a name that was taken in the meantime, instead of changing that user. */
+  isNew?: boolean;
+  body: PutUserBody;
+  blocked: string | null;
+  children: ReactNode;
+  onClose: () => void;
+}
+
+function PutUserDialog({ confirm, done, name, isNew = false, body, blocked, children, ...dialog }: PutUserProps) {
+  const request = {
+    method: "PUT",
+    path: userPath(name || "NAME"),
+    json: body,
+    headers: isNew ? { "If-None-Match": "*" } : {},
+  };
+  const save = useAct({
+    refresh: SECURITY_QUERIES,
+    act: () => send<UserRow>(request),
+    done: () => done,
+    onDone: dialog.onClose,
+    showsErrorInline: true,
+  });
+  const withoutSecret = { ...body, ...(body.password !== undefined && { password: "NEW_PASSWORD" }) };
+  return (
+    <FormDialog
+      {...dialog}
+      testId="user-dialog"
+      formId="user-form"
+      submit={{
+        children: confirm,
+        disabledReason: blocked ?? (save.isPending ? "Saving." : null),
+        "data-testid": "user-confirm",
+      }}
+      onSubmit={() => save.mutate()}
+    >
+      {children}
+      <FormError error={save.error} />
+      <CommandLine command={curl({ ...request, json: withoutSecret })} />
+    </FormDialog>
+  );
+}
+
+export function DeleteUserDialog({ user, onClose }: UserDialogProps) {
+  const request = { method: "DELETE", path: userPath(user.name) };
+  const remove = useAct({
+    refresh: SECURITY_QUERIES,
+    act: () => send(request),
+    done: () => `Deleted user ${user.name}`,
+    onDone: onClose,
+    showsErrorInline: true,
+  });
+  const acls = plural(user.acl_count, "ACL");
+  return (
+    <TypedConfirmDialog
+      name={user.name}
+      noun="user"
+      title={`Delete user ${user.name}`}
+      description={
+        user.mechanisms.length > 0
+          ? `Deletes the password, ${acls} and all API tokens of this user, and ends their sessions.`
+          : `Deletes ${acls}. The user can still authenticate with SSO or a certificate, but loses these permissions.`
+      }
+      confirm="Delete user"
+      act={remove}
+      command={curl(request)}
+      testId="delete-user"
+      onClose={onClose}
+    >
+      <FormError error={remove.error} />
+    </TypedConfirmDialog>
+  );
+}
