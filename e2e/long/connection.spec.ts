@@ -71,8 +71,10 @@ test("the gateway is away: a page that was never open says so, those before it s
   await expect(page.getByTestId("topic-unopened")).toBeVisible();
   await page.goForward();
   await expect(page.getByTestId("page-absent")).toBeVisible();
+  // A click would wait forever if the automatic reconnect removed the button first.
+  await page.getByTestId("connection-retry").focus();
   isAway = false;
-  await page.getByTestId("connection-retry").click();
+  await page.keyboard.press("Enter");
   await expect(page.getByTestId("topic-name")).toHaveText("unopened", { timeout: 15_000 });
 });
 
