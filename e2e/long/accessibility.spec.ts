@@ -29,6 +29,7 @@ const PAGES = [
   "/events?at=-1s",
   "/lab",
   "/actions",
+  "/security",
   "/settings",
 ];
 /** As people name topics. */
