@@ -1,0 +1,129 @@
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import fc from "fast-check";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { DerError } from "./der.ts";
+import { commonNameOf, ReloadingTls, subjectOf } from "./index.ts";
+import { createAuthority, issueCertificate } from "./issue.ts";
+import { loadTls } from "./stores.ts";
+
+const authority = await createAuthority("test CA");
+const issue = (commonName: string, validDays = 30) =>
+  issueCertificate(authority, { commonName, hosts: ["localhost"], validDays });
+const [first, second, expired] = await Promise.all([issue("first"), issue("second"), issue("old", -0.01)]);
+
+function load(settings: Record<string, string>, keystore: string | Buffer | null = null) {
+  const given = new Map(Object.entries({ "ssl.keystore.location": "store", ...settings }));
+  return loadTls((name) => given.get(name), {
+    keystore: keystore === null ? null : Buffer.from(keystore),
+    truststore: null,
+  });
+}
+
+test("PEM is read from a file in any order, inline without line breaks, and with an encrypted key", () => {
+  const fromFile = load({}, authority.certificate + first.certificate + first.key);
+  expect(fromFile.options.cert).toBe(first.certificate + authority.certificate);
+  const key = createPrivateKey(first.key).export({
+    type: "pkcs8",
+    format: "pem",
+    cipher: "aes-256-cbc",
+    passphrase: "hunter2",
+  });
+  const inline = {
+    "ssl.keystore.key": key.toString().replaceAll("\n", " "),
+    "ssl.keystore.certificate.chain": first.certificate.replaceAll("\n", " "),
+    "ssl.truststore.certificates": authority.certificate,
+  };
+  expect(load({ ...inline, "ssl.key.password": "hunter2" }).options).toMatchObject({
+    key: first.key,
+    ca: authority.certificate,
+  });
+  expect(() => load({ ...inline, "ssl.key.password": "hunter3" })).toThrow(/check ssl.key.password$/);
+  expect(() => load(inline, first.key)).toThrow("not both");
+});
+
+test.each([
+  [Buffer.from("feedfeed00000002", "hex"), "keytool -importkeystore -srckeystore store"],
+  ["", "neither PEM nor PKCS #12"],
+  [first.certificate, "has no private key"],
+  [first.key + second.certificate, "no certificate for its private key"],
+  [first.key + first.certificate + authority.certificate.slice(0, 100), "incomplete"],
+])("an unusable key store is rejected with the fix (%#)", (content, message) => {
+  expect(() => load({}, content)).toThrow(message);
+});
+
+test("protocols and cipher suites use Kafka's names", () => {
+  const options = (protocols: string, suites: string) =>
+    load({ "ssl.enabled.protocols": protocols, "ssl.cipher.suites": suites }, first.key + first.certificate).options;
+  expect(options("TLSv1.3", "")).toMatchObject({ minVersion: "TLSv1.3", maxVersion: "TLSv1.3" });
+  const suites =
+    "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,TLS_RSA_WITH_AES_128_CBC_SHA";
+  expect(options("", suites)).toMatchObject({
+    maxVersion: "TLSv1.2",
+    ciphers: "ECDHE-ECDSA-AES256-GCM-SHA384:ECDHE-RSA-CHACHA20-POLY1305:AES128-SHA",
+  });
+  expect(() => options("TLSv1.1", "")).toThrow("no usable protocol");
+  expect(() => options("", "TLS_NONE")).toThrow("unsupported suite TLS_NONE");
+});
+
+test("a swapped link is reloaded; a partial or expired certificate is reported and the old one stays", async () => {
+  const dir = mkdtempSync(join(tmpdir(), "vitrine-tls-"));
+  const path = join(dir, "current.pem");
+  const swap = (name: string, content: string) => {
+    writeFileSync(join(dir, name), content);
+    symlinkSync(join(dir, name), join(dir, "next"));
+    renameSync(join(dir, "next"), path);
+  };
+  swap("1", first.key + first.certificate);
+  const lines: string[] = [];
+  const source = new ReloadingTls({
+    name: "listener X",
+    settings: (name) => (name === "ssl.keystore.location" ? path : undefined),
+    logger: (_level, message) => lines.push(message),
+    pollMs: 5,
+  });
+  onTestFinished(() => {
+    source.close();
+    rmSync(dir, { recursive: true });
+  });
+  const changed = vi.fn<() => void>();
+  source.onChange(changed);
+  const logged = (text: string) =>
+    vi.waitFor(() => expect(lines.at(-1)).toContain(text), { timeout: 20_000, interval: 5 });
+
+  swap("2", (second.key + second.certificate).slice(0, -40));
+  await logged("incomplete");
+  swap("3", expired.key + expired.certificate);
+  await logged("has expired");
+  expect([source.options.cert, changed.mock.calls.length]).toEqual([first.certificate, 0]);
+  swap("4", second.key + second.certificate);
+  await logged("reloaded the certificates of listener X");
+  expect([source.options.cert, changed.mock.calls.length]).toEqual([second.certificate, 1]);
+  expect(source.expiresMs).toBe(new X509Certificate(second.certificate).validToDate.getTime());
+});
+
+test("a CN cannot be smuggled in through another attribute", () => {
+  expect(commonNameOf("CN=node-1,O=Acme")).toBe("node-1");
+  for (const name of [String.raw`O=a\,CN\=node-1`, "CN=node-1,CN=other", "CN=node-1+CN=other", ""])
+    expect(commonNameOf(name), name).toBeNull();
+});
+
+test("a damaged certificate yields a bounded name or a DerError", () => {
+  const { raw } = new X509Certificate(first.certificate);
+  expect(subjectOf(raw)).toBe("CN=first");
+  const changes = fc.array(fc.tuple(fc.nat(140), fc.nat(255)), { maxLength: 4 });
+  fc.assert(
+    fc.property(changes, (bytes) => {
+      const damaged = Buffer.from(raw);
+      for (const [at, value] of bytes) damaged[at] = value;
+      try {
+        return subjectOf(damaged).length < 4 * raw.length;
+      } catch (error) {
+        return error instanceof DerError;
+      }
+    }),
+    { numRuns: 2_000 },
+  );
+});
