@@ -7,7 +7,7 @@ export type ParsedMapping =
   | { readonly ok: true; readonly mapping: PrincipalMapping }
   | { readonly ok: false; readonly message: string };
 
-const RULE = /\s*(?:DEFAULT\s*|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)[^,]*)(?:,\s*|$)/y;
+const RULE = /\s*(?:DEFAULT\s*|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)\s*)(?:,\s*|$)/y;
 /** An escape, a numbered group, a named group, or a `$` that is none of these. */
 const REPLACEMENT_PART = /\\(.)|\$(\d+)|\$\{(\w+)\}|\$/g;
 /** Escapes with a letter that mean the same in Java and JavaScript. */

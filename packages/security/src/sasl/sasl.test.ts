@@ -226,8 +226,13 @@ describe("principal mapping", () => {
     expect(parsed.ok && parsed.mapping(name)).toBe(user);
   });
 
-  test.each(["RULE:a", "OTHER", "RULE:(/x/", "RULE:a/$/", String.raw`RULE:\p{Alpha}/x/`, "RULE:[a&&b]/x/"])(
-    "SA32 %j is rejected",
-    (rules) => expect(parsePrincipalMapping(rules).ok).toBe(false),
-  );
+  test.each([
+    "RULE:a",
+    "RULE:a/b/X",
+    "OTHER",
+    "RULE:(/x/",
+    "RULE:a/$/",
+    String.raw`RULE:\p{Alpha}/x/`,
+    "RULE:[a&&b]/x/",
+  ])("SA32 %j is rejected", (rules) => expect(parsePrincipalMapping(rules).ok).toBe(false));
 });
