@@ -45,7 +45,7 @@ const attribute = fc
   .map(([oid, encoded]) => der(0x30, der(0x06, Buffer.from(oid, "hex")), encoded));
 const relativeName = fc
   .array(attribute, { minLength: 1, maxLength: 2 })
-  .map((set) => der(0x31, ...set.toSorted(Buffer.compare)));
+  .map((set) => der(0x31, ...set.toSorted((a, b) => a.compare(b))));
 const anyName = fc.array(relativeName, { maxLength: 4 }).map((names) => der(0x30, ...names));
 
 describeWith(javaProgram("MapPrincipals.java"), "principals, compared with Apache Kafka", ({ classPath }) => {

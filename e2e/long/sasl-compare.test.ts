@@ -296,7 +296,7 @@ describeWith(javaProgram("SecureProducers.java"), "TLS and SASL, compared with A
         async () => {
           const peer = new SaslPeer(ports.mutual, { key: own, cert: own, ca: authority.certificate });
           const certificate = (await describeCluster(peer, "")) && (peer.socket as TLSSocket).getPeerX509Certificate();
-          return certificate?.subject === `CN=${commonName}` && certificate;
+          return certificate?.subject === `CN=${commonName}` ? certificate : undefined;
         },
         { what: () => `the certificate of ${commonName}; ${log}`, everyMs: 100 },
       );

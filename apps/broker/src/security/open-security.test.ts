@@ -30,7 +30,12 @@ function open(settings: Record<string, string>, env: Record<string, string> = {}
   if (!parsed.ok) throw new Error(parsed.sentence);
   const lines: string[] = [];
   const { config } = parsed;
-  const opened = openSecurity({ config, secret: "s", logger: (_level, line) => lines.push(line), image: emptyImage });
+  const opened = openSecurity({
+    config,
+    secret: "s",
+    logger: (_level, line) => lines.push(line),
+    image: () => emptyImage("c"),
+  });
   if (!opened.ok) throw new Error(opened.sentence);
   onTestFinished(opened.nodeSecurity.close);
   const { peer, clients } = opened.kafkaListeners;
