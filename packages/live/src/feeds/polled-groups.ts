@@ -18,6 +18,9 @@ const OFFSETS_TOPIC = "__consumer_offsets";
 /** Groups asked for in one round; with more of them each has its turn in one of the next. */
 const GROUPS_PER_ROUND = 50;
 const AT_ONCE = 8;
+/** ACLs usually hide the offsets topic. All groups are then filed under this partition, with this as its leader. */
+const UNKNOWN = -1;
+const UNKNOWN_PARTITION = { partition: UNKNOWN, epoch: 0 };
 
 /** A group as it was when last asked for. */
 interface Known {
@@ -41,10 +44,10 @@ export class PolledGroups {
   }
 
   async round(): Promise<void> {
-    const partitions = this.#engine.topic(OFFSETS_TOPIC)?.partitions;
-    if (partitions === undefined) return;
+    const partitions = this.#engine.topic(OFFSETS_TOPIC)?.partitions ?? [];
     const board = this.#cluster.groups;
     const list = await new Admin(this.#engine).listGroups();
+    if (partitions.length === 0) board.take(UNKNOWN, "coordinators", coordinatorColumns.row(UNKNOWN_PARTITION));
     for (const { partition, leader, leaderEpoch } of partitions)
       if (leader >= 0)
         board.take(leader, "coordinators", coordinatorColumns.row({ partition, epoch: Math.max(0, leaderEpoch) }));
@@ -69,15 +72,13 @@ export class PolledGroups {
     const [found, committed] = await Promise.all([admin.findGroup(id), admin.fetchOffsets(id)]).catch(
       () => [null, []] as const,
     );
-    const at = this.#placeOf(id);
-    if (found === null || at === null) return;
-    this.#show({ found: groupDetail(found), committed, coordinator, ...at });
+    if (found !== null) this.#show({ found: groupDetail(found), committed, coordinator, ...this.#placeOf(id) });
   }
 
-  #placeOf(id: string): { readonly partition: number; readonly epoch: number } | null {
+  #placeOf(id: string): { readonly partition: number; readonly epoch: number } {
     const partitions = this.#engine.topic(OFFSETS_TOPIC)?.partitions ?? [];
     const info = partitions[groupPartition(id, partitions.length)];
-    return info === undefined ? null : { partition: info.partition, epoch: Math.max(0, info.leaderEpoch) };
+    return info === undefined ? UNKNOWN_PARTITION : { partition: info.partition, epoch: Math.max(0, info.leaderEpoch) };
   }
 
   #show(told: {
@@ -129,14 +130,15 @@ export class PolledGroups {
         }),
       );
     }
+    const leader = partition === UNKNOWN ? UNKNOWN : coordinator;
     for (const topic of before?.topics ?? [])
-      if (!topics.has(topic)) groups.gone(coordinator, "commits", commitKey(id, topic));
+      if (!topics.has(topic)) groups.gone(leader, "commits", commitKey(id, topic));
     this.#known.set(id, { state: found.state, stateSinceMs, commits, topics: new Set(topics.keys()) });
   }
 
   #forget(id: string, partitionCount: number): void {
     this.#known.delete(id);
-    const leader = this.#engine.topic(OFFSETS_TOPIC)?.partitions[groupPartition(id, partitionCount)]?.leader ?? -1;
+    const leader = this.#engine.topic(OFFSETS_TOPIC)?.partitions[groupPartition(id, partitionCount)]?.leader ?? UNKNOWN;
     this.#cluster.groups.gone(leader, "coordinated", id);
   }
 }

@@ -367,7 +367,7 @@ function infoOf(group: HeldGroup, summary: GroupFields, history: GroupViewInfo["
   return {
     group: group.id,
     summary,
-    coordinator_partition: group.fields.coordinator_partition,
+    coordinator_partition: group.fields.coordinator_partition < 0 ? null : group.fields.coordinator_partition,
     members: members.slice(0, MEMBERS_SHOWN),
     members_omitted: Math.max(0, members.length - MEMBERS_SHOWN),
     history,
