@@ -5,6 +5,7 @@ import { servedCluster, type ServedClusters } from "@vitrine/http-api";
 import type { HttpInstance } from "@vitrine/http-server";
 
 interface Entry {
+  /** Read for each listing. */
   readonly engine: Engine;
   readonly instance: HttpInstance;
   /** `/` for the first, `/clusters/prod/` for another, behind the path prefix. */

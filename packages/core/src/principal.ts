@@ -9,6 +9,8 @@ export interface Principal {
   readonly host?: string;
   /** Set by a limited token: an operation must be in the scope, and the ACLs must allow it too. */
   readonly scope?: readonly Grant[];
+  /** Names the requester's own connections to an attached cluster, which that cluster has authenticated. */
+  readonly loginId?: string;
 }
 
 /** The principal of an unauthenticated requester. */
@@ -23,8 +25,9 @@ export function isNode(principal: Principal): boolean {
 
 /** Equal for principals that have the same permissions. Use it to key anything that is shared between requests. */
 export function principalKey(principal: Principal): string {
-  const { host, scope } = principal;
+  const { host, scope, loginId } = principal;
   const text = principalText(principal);
+  if (loginId !== undefined) return JSON.stringify([text, host, scope, loginId]);
   return host === undefined && scope === undefined ? text : JSON.stringify([text, host, scope]);
 }
 

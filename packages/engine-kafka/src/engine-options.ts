@@ -25,6 +25,8 @@ export interface KafkaEngineOptions {
   readonly errors?: ContainedErrors;
   /** The name and colour from the command line; Apache Kafka stores neither. */
   readonly label?: ClusterLabel;
+  /** Called for each request of a handle from `sharedCluster`, but not for the engine's own requests. */
+  readonly onCallerRequest?: () => void;
 }
 
 export interface ClusterLabel {

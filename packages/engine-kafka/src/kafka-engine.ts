@@ -14,6 +14,7 @@ import {
 } from "@vitrine/core";
 import type {
   BrokerInfo,
+  Caller,
   CallOptions,
   CallResult,
   Engine,
@@ -66,6 +67,14 @@ export function awaitKafkaEngine(options: KafkaEngineOptions): KafkaEngine {
   const engine = new AttachedEngine(options);
   void engine.start();
   return engine;
+}
+
+/** An engine that knows nothing and never connects, for callers without credentials. `reason` is its outage. */
+export function closedKafkaEngine(options: KafkaEngineOptions, reason: string): KafkaEngine {
+  const engine = new AttachedEngine(options);
+  const outage = { sinceMs: Date.now(), reason };
+  engine.close();
+  return Object.assign(engine, { outage: () => outage });
 }
 
 class AttachedEngine implements KafkaEngine {
@@ -227,7 +236,8 @@ class AttachedEngine implements KafkaEngine {
     return new Map([...this.#heardMs].map(([id, heardMs]) => [id, Math.max(0, nowMs - heardMs)]));
   }
 
-  async call<Body>(apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>> {
+  async call<Body>(apiKey: number, body: unknown, options: CallOptions, caller?: Caller): Promise<CallResult<Body>> {
+    if (caller !== undefined) this.#options.onCallerRequest?.();
     const { to, signal } = options;
     const node = to === "controller" ? this.#controllerProxy() : to === "self" ? null : to.node;
     if (node === null) return { ok: false, reason: to === "controller" ? "no-controller" : "not-sent" };

@@ -118,6 +118,8 @@ export interface HttpApiOptions {
   readonly docsDir?: string;
   /** Registry to which the metrics of HTTP are added and from which /metrics is served; a new one without it. */
   readonly metrics?: Registry<OpenMetricsContentType>;
+  /** Collects cluster and lag metrics with the caller's engine, because `cluster.internal` has no credentials. */
+  readonly hasMetricsPerCaller?: boolean;
   /** Numbers of the broker in this process for /metrics; absent in the gateway. Called once per scrape. */
   readonly brokerMetrics?: () => BrokerReading;
   /** Follows single records through the broker in this process; absent in the gateway. */

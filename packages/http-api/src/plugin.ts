@@ -5,12 +5,11 @@
 import { ContainedErrors, VERSION } from "@vitrine/core";
 import { guardRequests, lingerBeforeClose } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
-import { Registry } from "prom-client";
-import type { OpenMetricsContentType } from "prom-client";
 import { watchUploads } from "./access/revocation.ts";
 import { breakFailedStreams, RouteTable, sendProblem, setErrorReplies } from "./errors/error-reply.ts";
 import { createControlGuard } from "./access/control-guard.ts";
-import { clusterGauges, instrument } from "./metrics/metrics.ts";
+import { openMetrics } from "./metrics/caller-metrics.ts";
+import { clusterGauges, instrument, serverGauges } from "./metrics/metrics.ts";
 import { addOpenApi } from "./docs/openapi.ts";
 import { DEFAULT_LIMITS } from "./options.ts";
 import type { HttpApiOptions, HttpContext } from "./options.ts";
@@ -113,11 +112,12 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   await addOpenApi(app, context);
 
   const gate = new TailGate(context.limits.tailsMax, context.closing);
-  clusterGauges(context, cluster.internal, {
+  if (options.hasMetricsPerCaller !== true) clusterGauges(context, cluster.internal);
+  serverGauges(context, {
     produceQueueBytes: () => services.produceBudget.usedBytes,
     openTails: () => gate.open,
   });
-  lagGauges(context, cluster.internal);
+  if (options.hasMetricsPerCaller !== true) lagGauges(context, cluster.internal);
   // Before the connections go: members leave, so that the others get their partitions at once.
   app.addHook("preClose", async () => {
     await Promise.all(services.all().map(({ sessions }) => sessions.closeAll()));
@@ -146,12 +146,6 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   const [, first = ""] = withoutCluster(`${context.pathPrefix}/`).split("/");
   if (table.knows(first))
     throw new Error(`the path prefix ${context.pathPrefix} conflicts with an API path; choose a different prefix`);
-}
-
-function openMetrics(): Registry<OpenMetricsContentType> {
-  const registry = new Registry<OpenMetricsContentType>();
-  registry.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
-  return registry;
 }
 
 // Fastify's mark for plugins that are not encapsulated: hooks and error replies hold for the whole instance, and it belongs to us.

@@ -66,6 +66,9 @@ export interface ChannelRequest {
   readonly onResponse: (body: object | null) => void;
 }
 
+/** The start of the detail of an "auth" failure that no credentials could have avoided. */
+export const UNSUPPORTED_MECHANISM = "the broker does not support SASL mechanism";
+
 const CORRELATION_AT = 8;
 /** The first version of ApiVersions that says who asks (KIP-511). */
 const INTRODUCTION = 3;
@@ -211,11 +214,7 @@ export class RequestChannel {
       const { errorCode, mechanisms } = handshake as SaslHandshakeResponse;
       const client = saslClient(auth);
       if (errorCode === 0) this.#continueSasl(client, client.begin());
-      else
-        this.#fail(
-          "auth",
-          `the broker does not support SASL mechanism ${mechanism}; it supports ${mechanisms.join(", ") || "none"}`,
-        );
+      else this.#fail("auth", `${UNSUPPORTED_MECHANISM} ${mechanism}; it supports ${mechanisms.join(", ") || "none"}`);
     });
   }
 

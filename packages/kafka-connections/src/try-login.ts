@@ -1,11 +1,11 @@
 /** Checks credentials by authenticating on a new connection. Brokers do not close open connections on revocation. */
 import type { ConnectionError } from "./peer-node.ts";
-import { type ChannelOptions, RequestChannel } from "./request-channel.ts";
+import { type ChannelOptions, RequestChannel, UNSUPPORTED_MECHANISM } from "./request-channel.ts";
 
-/** "rejected": a broker responded and authentication failed. "unreachable": no broker responded. */
+/** "unsupported": the listener does not offer the mechanism. "unreachable": no broker responded. */
 export type LoginResult =
   | { readonly outcome: "accepted" }
-  | { readonly outcome: "rejected" | "unreachable"; readonly error: ConnectionError };
+  | { readonly outcome: "rejected" | "unsupported" | "unreachable"; readonly error: ConnectionError };
 
 type Address = Pick<ChannelOptions, "host" | "port">;
 type LoginOptions = Pick<ChannelOptions, "auth" | "tls" | "clientId" | "connectTimeoutMs">;
@@ -33,7 +33,8 @@ export function tryLogin(brokers: readonly Address[], options: LoginOptions): Pr
     const onEnd: ChannelOptions["onEnd"] = (end, detail) => {
       if (end === "ended") return;
       const error = { host, port, end, detail };
-      if (end === "auth") return finish({ outcome: "rejected", error });
+      if (end === "auth")
+        return finish({ outcome: detail.startsWith(UNSUPPORTED_MECHANISM) ? "unsupported" : "rejected", error });
       tryNext();
       if (channels.every((channel) => channel.hasEnded)) finish({ outcome: "unreachable", error });
     };

@@ -1,8 +1,16 @@
 /** Validates the options of `vitrine attach` and applies their defaults. */
-import { type AttachedSpec, parseAttached, type RawAttachedOptions } from "./attached-specs.ts";
+import { resolve } from "node:path";
+import {
+  type AttachedSpec,
+  parseAttached,
+  type RawAttachedOptions,
+  readProperties,
+  readSignIn,
+} from "./attached-specs.ts";
 import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
 import { type Outcome, refused } from "../outcome.ts";
 import { parsePort } from "../layout/ports.ts";
+import { type OwnCertificatePaths, parseSecureOptions, type RawSecureOptions } from "../secure/secure-options.ts";
 import {
   type HttpAccessOptions,
   isLoopback,
@@ -10,11 +18,12 @@ import {
   type RawHttpAccessOptions,
 } from "../up/up-options.ts";
 
-export interface RawAttachOptions extends RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions {
+export interface RawAttachOptions
+  extends RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions, RawSecureOptions {
   readonly port: string;
   readonly host: string;
   readonly readyFile?: string;
-  readonly insecure?: boolean;
+  readonly tlsDir?: string;
   readonly json?: boolean;
 }
 
@@ -27,17 +36,29 @@ export interface AttachOptions {
   readonly httpAccess: HttpAccessOptions;
   /** The Kafka Connect worker properties file; null for the defaults. */
   readonly connectConfig: string | null;
+  /** null without `--secure`. */
+  readonly secure: AttachSecurity | null;
 }
 
+export interface AttachSecurity {
+  /** Holds the CA and the certificates. */
+  readonly directory: string;
+  readonly ownCertificate: OwnCertificatePaths | null;
+}
+
+const TLS_DIRECTORY = ".vitrine-attach";
+
 export function parseAttachOptions(clusters: readonly string[], raw: RawAttachOptions): Outcome<AttachOptions> {
-  const specs = parseAttached(clusters, raw);
+  const secure = parseSecurity(raw);
+  if (!secure.ok) return secure;
+  const specs = parseAttached(clusters, raw, new Map(), secure.value === null ? readProperties : readSignIn);
   if (!specs.ok) return specs;
   const port = parsePort(raw.port, 0);
   if (!port.ok) return port;
-  if (!isLoopback(raw.host) && raw.insecure !== true)
+  if (!isLoopback(raw.host) && raw.insecure !== true && secure.value === null)
     return refused(
       `--host ${raw.host} would expose the gateway to other machines without TLS or authentication; ` +
-        "add --insecure to allow it.",
+        "add --secure, or add --insecure to allow it.",
     );
   const httpAccess = parseHttpAccessOptions(raw);
   if (!httpAccess.ok) return httpAccess;
@@ -53,6 +74,21 @@ export function parseAttachOptions(clusters: readonly string[], raw: RawAttachOp
     readyFile,
     httpAccess: httpAccess.value,
     connectConfig: connectConfig.value,
+    secure: secure.value,
   };
   return { ok: true, value };
+}
+
+function parseSecurity(raw: RawAttachOptions): Outcome<AttachSecurity | null> {
+  if (raw.secure !== true) {
+    const isGiven = [raw.tlsDir, raw.tlsCert, raw.tlsKey, raw.tlsCa].some((value) => value !== undefined);
+    return isGiven
+      ? refused("--tls-dir, --tls-cert, --tls-key and --tls-ca apply only with --secure; add it.")
+      : { ok: true, value: null };
+  }
+  const parsed = parseSecureOptions(raw, false);
+  if (!parsed.ok) return parsed;
+  const { ownCertificate } = parsed.value;
+  const directory = resolve(raw.tlsDir ?? TLS_DIRECTORY);
+  return { ok: true, value: { directory, ownCertificate: typeof ownCertificate === "string" ? null : ownCertificate } };
 }

@@ -1,11 +1,12 @@
 /** `vitrine attach`: serves the HTTP API, WebSocket API and console for existing Apache Kafka clusters. */
 import { ContainedErrors, errorMessageOf } from "@vitrine/core";
-import { awaitKafkaEngine, type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
+import { awaitKafkaEngine, type KafkaEngine, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
 import { untilMetadata } from "@vitrine/kafka-client";
 import { waitAtMost } from "@vitrine/operations";
 import { parseAttachOptions, type AttachOptions, type RawAttachOptions } from "./attach-options.ts";
 import { type AttachedCluster, engineOptions, serveAttached } from "./attached-cluster.ts";
-import type { AttachedSpec } from "./attached-specs.ts";
+import { type AttachedSpec, readSignIn } from "./attached-specs.ts";
+import type { UserCluster } from "./secure/user-cluster.ts";
 import { prepareConsole } from "../up/console-build.ts";
 import { endWith } from "../up/end-with.ts";
 import { INSTALLATION } from "../installation.ts";
@@ -15,11 +16,13 @@ import { portSentence } from "../layout/ports.ts";
 import { createProgress, type Progress } from "../up/progress.ts";
 import { noteReady, removeReadyFile } from "../up/ready-file.ts";
 import { ClusterList } from "../served-clusters.ts";
-import { openServices } from "../services/open-services.ts";
+import { openServices, type OpenServices } from "../services/open-services.ts";
 
 /** With several clusters, the start waits this long for them to respond and then serves without the rest. */
 const FIRST_ANSWERS_MS = 3_000;
 const TOPICS_KNOWN_MS = 10_000;
+
+const NO_SERVICES: Omit<OpenServices, "stopConnect"> = { addresses: {}, goOn: async () => {}, close: async () => {} };
 
 export async function attach(clusters: readonly string[], raw: RawAttachOptions): Promise<void> {
   const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
@@ -45,27 +48,41 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
   const startedAtMs = performance.now();
   removeReadyFile(readyFile);
   const errors = new ContainedErrors({ nowMs: () => performance.now() });
-  const engines = await openEngines(clusters, errors, progress);
+  const secure =
+    options.secure &&
+    (await (await import("./secure/secure-gateway.ts")).openSecureGateway(options, options.secure, progress));
+  const targets = await openEngines(options, errors, progress);
+  const urlOf = (at: number, name: string) => `${secure === null ? "http" : "https"}://${hostPort(name, at)}`;
+  // A service reads this when it starts, which is after a free port was chosen.
+  const apiUrls = [urlOf(port, reachable(host))];
   const [{ bootstrap, commandConfig, readOnly }] = clusters as readonly [AttachedSpec];
-  const services = await openServices({
-    port,
-    host,
-    httpAccess,
-    bootstrap,
-    commandConfig,
-    readOnly,
-    connectConfig: options.connectConfig,
-    logDir: null,
-    tell: (sentence) => progress.line(sentence),
-  });
+  // The services need a Kafka user of their own.
+  const services =
+    targets[0]!.configured === null
+      ? NO_SERVICES
+      : await openServices({
+          port,
+          host,
+          httpAccess,
+          bootstrap,
+          commandConfig,
+          readOnly,
+          connectConfig: options.connectConfig,
+          logDir: null,
+          tell: (sentence) => progress.line(sentence),
+          ...(secure && { security: secure.settings, secret: secure.secret, apiUrls }),
+        });
   const list = new ClusterList();
   const served: AttachedCluster[] = [];
-  for (const [index, { name }] of clusters.entries()) {
+  const userClusters: UserCluster[] = [];
+  for (const [index, target] of targets.entries()) {
+    const { name } = target.spec;
     const path = index === 0 ? "" : `/clusters/${name}`;
-    const engine = engines[index]!;
+    const pathPrefix = `${httpAccess.pathPrefix}${path}`;
     const beside = index === 0 ? services.addresses : {};
+    const users = secure?.openCluster({ ...target, pathPrefix, errors });
     const one = await serveAttached({
-      engine,
+      ...(users ?? { engine: target.configured! }),
       host,
       httpAccess,
       path,
@@ -74,19 +91,30 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
       errors,
     });
     served.push(one);
-    if (name !== null) list.add(name, { engine, instance: one.instance, path: `${httpAccess.pathPrefix}${path}/` });
+    if (users !== undefined) userClusters.push(users);
+    const entry = {
+      get engine() {
+        return users?.observer() ?? one.engine;
+      },
+      instance: one.instance,
+      path: `${pathPrefix}/`,
+    };
+    if (name !== null) list.add(name, entry);
   }
   const { instance, engine } = served[0]!;
   const console = prepareConsole(INSTALLATION);
   await instance.listen({ port, host });
   const address = instance.server.address();
   const servedPort = address !== null && typeof address === "object" ? address.port : port;
-  const gateway = `http://${hostPort(reachable(host), servedPort)}`;
+  apiUrls[0] = urlOf(servedPort, reachable(host));
+  const gateway = urlOf(servedPort, secure?.urlHost ?? reachable(host));
   const stop = endWith(async () => {
     removeReadyFile(readyFile);
     console.stop();
     await services.close();
     await Promise.all(served.map((one) => one.close()));
+    for (const users of userClusters) users.close();
+    secure?.close();
     progress.line(
       served.length === 1 ? "Detached. The cluster keeps running." : "Detached. The clusters keep running.",
     );
@@ -102,6 +130,7 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
     gateway,
     cluster_id: engine.clusterId,
     ...(readOnly ? { read_only: true } : {}),
+    ...(secure && { security: { ca_file: secure.caFile } }),
     ...services.addresses,
     brokers,
     ...(named.length === 0 ? {} : { clusters: named }),
@@ -113,17 +142,31 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
   if (failed !== null && !stop.begun) progress.line(failed);
 }
 
+interface Target {
+  readonly spec: AttachedSpec;
+  readonly engineOptions: KafkaEngineOptions;
+  /** null only with `--secure`, if the client properties have no credentials. */
+  readonly configured: KafkaEngine | null;
+}
+
 /** A single cluster must respond, or there is nothing to serve. */
 async function openEngines(
-  clusters: readonly AttachedSpec[],
+  { clusters, secure }: AttachOptions,
   errors: ContainedErrors,
   progress: Progress,
-): Promise<readonly KafkaEngine[]> {
+): Promise<readonly Target[]> {
   const servers = clusters.flatMap(({ bootstrap }) => bootstrap.map((at) => hostPort(at.host, at.port)));
   progress.line(`Vitrine: connecting to ${servers.join(", ")}`);
-  const options = clusters.map((spec) => engineOptions(spec, { errors, tell: (text) => progress.line(`  ${text}`) }));
-  if (options.length === 1) return [await openKafkaEngine(options[0]!)];
-  const engines = options.map(awaitKafkaEngine);
-  await waitAtMost(FIRST_ANSWERS_MS, Promise.all(engines.map((engine) => engine.attached)));
-  return engines;
+  const parts = { errors, tell: (text: string) => progress.line(`  ${text}`) };
+  const open = async (spec: AttachedSpec): Promise<Target> => {
+    const signIn = secure && readSignIn(spec.commandConfig);
+    if (signIn?.ok === true && signIn.value.configured === null)
+      return { spec, engineOptions: engineOptions(spec, parts, { auth: null, tls: null }), configured: null };
+    const options = engineOptions(spec, parts);
+    if (clusters.length === 1) return { spec, engineOptions: options, configured: await openKafkaEngine(options) };
+    const configured = awaitKafkaEngine(options);
+    await waitAtMost(FIRST_ANSWERS_MS, configured.attached);
+    return { spec, engineOptions: options, configured };
+  };
+  return Promise.all(clusters.map(open));
 }

@@ -1,17 +1,19 @@
 /** One attached cluster: its engine, its live views, and the HTTP instance that serves it. */
 import { randomBytes } from "node:crypto";
-import { type ContainedErrors, VERSION } from "@vitrine/core";
-import { sharedCluster } from "@vitrine/engine";
-import type { KafkaEngine, KafkaEngineOptions } from "@vitrine/engine-kafka";
+import { type ContainedErrors, type Principal, VERSION } from "@vitrine/core";
+import { type Cluster, sharedCluster } from "@vitrine/engine";
+import type { ClientProperties, KafkaEngine, KafkaEngineOptions } from "@vitrine/engine-kafka";
 import {
   type ApiSecurity,
   asyncApiDocument,
   createHttpServer,
+  type HealthCheck,
+  type HttpApiOptions,
   liveEndpoints,
   type ServedClusters,
 } from "@vitrine/http-api";
 import type { HttpInstance } from "@vitrine/http-server";
-import { KeptMinutes, LiveCluster, PolledFeed } from "@vitrine/live";
+import { KeptMinutes, LiveCluster, type LiveSource, PolledFeed } from "@vitrine/live";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type AttachedSpec, readProperties } from "./attached-specs.ts";
 import { INSTALLATION } from "../installation.ts";
@@ -28,6 +30,18 @@ export interface AttachedParts {
   readonly services: () => ServiceAddresses;
   readonly errors: ContainedErrors;
   readonly security?: ApiSecurity | undefined;
+  /** Present if each caller has its own engine. `engine` then only fills the caches. */
+  readonly perUser?: PerUser;
+}
+
+interface PerUser {
+  readonly cluster: Cluster;
+  readonly health: () => readonly HealthCheck[];
+  /** Present if there is no configured user, so that each caller's own engine fills the caches. */
+  readonly ownCaches: {
+    readonly liveOf: (principal: Principal) => LiveSource | undefined;
+    readonly schemas: NonNullable<HttpApiOptions["schemas"]>;
+  } | null;
 }
 
 export interface AttachedCluster {
@@ -40,12 +54,11 @@ export interface AttachedCluster {
 export function engineOptions(
   { name, colour, bootstrap, commandConfig, readOnly }: AttachedSpec,
   { errors, tell }: { readonly errors: ContainedErrors; readonly tell: (sentence: string) => void },
+  client: ClientProperties = readOrThrow(commandConfig),
 ): KafkaEngineOptions {
-  const properties = readProperties(commandConfig);
-  if (!properties.ok) throw new Error(properties.sentence);
   return {
     bootstrap,
-    ...properties.value,
+    ...client,
     readOnly,
     tracksCluster: true,
     label: { name, colour },
@@ -57,18 +70,43 @@ export function engineOptions(
   };
 }
 
-export async function serveAttached(parts: AttachedParts): Promise<AttachedCluster> {
-  const { engine, host, httpAccess, path, clusters, services, errors } = parts;
-  const pathPrefix = `${httpAccess.pathPrefix}${path}`;
-  const cluster = sharedCluster(engine);
+function readOrThrow(file: string | null): ClientProperties {
+  const properties = readProperties(file);
+  if (!properties.ok) throw new Error(properties.sentence);
+  return properties.value;
+}
+
+/** The live views of what an engine sees. Polling begins with the first metadata. */
+export function openLive(engine: KafkaEngine, errors: ContainedErrors) {
   const live = new LiveCluster({
-    engine: cluster.internal,
+    engine,
     version: VERSION,
     run: randomBytes(4).toString("hex"),
     // There is no data directory, so chart data restarts with the process.
     minutes: new KeptMinutes({ file: null }),
     errors,
   });
+  let isStopped = false;
+  const start = () => {
+    if (isStopped) return;
+    new PolledFeed({ cluster: live, engine }).begin();
+    live.start();
+  };
+  if (engine.outage() === null) start();
+  else void engine.attached.then(start);
+  const stop = () => {
+    isStopped = true;
+    live.stop();
+  };
+  return { live, stop };
+}
+
+export async function serveAttached(parts: AttachedParts): Promise<AttachedCluster> {
+  const { engine, host, httpAccess, path, clusters, services, errors, perUser } = parts;
+  const pathPrefix = `${httpAccess.pathPrefix}${path}`;
+  const cluster = perUser?.cluster ?? sharedCluster(engine);
+  const own = perUser?.ownCaches ?? null;
+  const { live, stop } = openLive(engine, errors);
   const instance = await createHttpServer({
     cluster,
     security: parts.security,
@@ -82,8 +120,9 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
     },
     pathPrefix,
     version: VERSION,
-    live: liveEndpoints(live),
-    schemas: schemaValuesOnDemand(() => engine),
+    live: liveEndpoints(live, own === null ? {} : { sourceOf: own.liveOf }),
+    schemas: own?.schemas ?? schemaValuesOnDemand(() => engine),
+    hasMetricsPerCaller: own !== null,
     errors,
     ...(clusters === null ? {} : { clusters }),
     services,
@@ -92,25 +131,18 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
     clientFile: INSTALLATION.clientFile,
     docsDir: INSTALLATION.docsDir,
     health: () => {
+      if (perUser !== undefined) return perUser.health();
       const brokers = engine.brokers();
       const active = brokers.filter(({ fenced }) => !fenced).length;
       return [{ name: "brokers", ok: active > 0, detail: `${active} of ${brokers.length} are reachable` }];
     },
   });
   await instance.ready();
-  // There is nothing to show until the first metadata arrives.
-  let isClosed = false;
-  void engine.attached.then(() => {
-    if (isClosed) return;
-    new PolledFeed({ cluster: live, engine: cluster.internal }).begin();
-    live.start();
-  });
   return {
     engine,
     instance,
     async close() {
-      isClosed = true;
-      live.stop();
+      stop();
       await instance.close();
       engine.close();
     },

@@ -3,7 +3,13 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { CLUSTER_COLOURS, type ClusterColour } from "@vitrine/core";
 import type { KafkaAddress } from "@vitrine/engine-kafka";
-import { type ClientProperties, readClientProperties } from "@vitrine/engine-kafka/client-properties";
+import {
+  type ClientProperties,
+  readClientProperties,
+  type ReadProperties,
+  readSignInProperties,
+  type SignInProperties,
+} from "@vitrine/engine-kafka/client-properties";
 import { type Outcome, refused } from "../outcome.ts";
 
 /** One attached cluster. Must be serializable, because it is sent to the gateway process. */
@@ -26,6 +32,9 @@ export interface RawAttachedOptions {
   /** Applies to all attached clusters. */
   readonly readOnly?: boolean;
 }
+
+/** Reads and validates the file of one cluster. */
+type ReadFile = (file: string | null) => Outcome<unknown>;
 
 /** The name of the cluster that `vitrine up` starts, when it also serves attached clusters. */
 export const OWN_NAME = "local";
@@ -51,6 +60,7 @@ export function parseAttached(
   clusters: readonly string[],
   raw: RawAttachedOptions,
   taken: ReadonlyMap<string, ClusterColour> = new Map(),
+  readFile: ReadFile = readProperties,
 ): Outcome<readonly AttachedSpec[]> {
   const specs = new Map<string | null, AttachedSpec>();
   const colours = new Map(taken);
@@ -72,7 +82,7 @@ export function parseAttached(
     if (bootstrap === null)
       return refused(`Invalid bootstrap servers ${servers}: expected a list such as host:9092,host:9093.`);
     const file = files.get(given) ?? files.get(null);
-    const properties = readProperties(file);
+    const properties = readFile(file ?? null);
     if (!properties.ok) return properties;
     const colour = colourOf(given, chosen.get(given), [...colours.values()]);
     if (!colour.ok) return colour;
@@ -120,6 +130,19 @@ function colourOf(
 /** Reads a Kafka client properties file. Without a file, neither TLS nor SASL is used. */
 export function readProperties(file: string | null | undefined): Outcome<ClientProperties> {
   if (file === undefined || file === null) return { ok: true, value: { auth: null, tls: null } };
+  return readCommandConfig(file, readClientProperties);
+}
+
+/** Reads the file for `attach --secure`, which needs SASL and may have no credentials. */
+export function readSignIn(file: string | null): Outcome<SignInProperties> {
+  if (file !== null) return readCommandConfig(file, readSignInProperties);
+  return refused(
+    "--secure needs a --command-config file for each cluster, with security.protocol=SASL_SSL and sasl.mechanism: " +
+      "without SASL, a cluster cannot identify the users who sign in.",
+  );
+}
+
+function readCommandConfig<Value>(file: string, parse: (text: string) => ReadProperties<Value>): Outcome<Value> {
   let text: string;
   try {
     text = readFileSync(file, "utf8");
@@ -128,7 +151,7 @@ export function readProperties(file: string | null | undefined): Outcome<ClientP
       `--command-config ${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
     );
   }
-  const read = readClientProperties(text);
+  const read = parse(text);
   return read.ok ? read : refused(`--command-config ${file}: ${read.sentence}`);
 }
 

@@ -114,7 +114,11 @@ function ownPathsOf({ ownCertificate }: UpOptions, files: SecurityFiles, wasSecu
 }
 
 function boundHosts({ host }: UpOptions, listeners: ListenerPlan | null): string[] {
-  const bound = [host, ...(listeners?.explicit ?? []).map((listener) => listener.host)];
+  return hostNamesOf([host, ...(listeners?.explicit ?? []).map((listener) => listener.host)]);
+}
+
+/** The names under which listeners that are bound to these addresses can be reached. */
+export function hostNamesOf(bound: string[]): string[] {
   if (!bound.some(isWildcard)) return bound;
   const addresses = Object.values(networkInterfaces()).flatMap((ofInterface = []) => ofInterface);
   return [...bound, hostname(), ...addresses.map(({ address }) => address)];
@@ -124,7 +128,11 @@ function boundHosts({ host }: UpOptions, listeners: ListenerPlan | null): string
  * Polls, because certificate managers replace symbolic links, which `fs.watch` misses. A change counts once the files
  * have been stable for one interval, since the key and the certificate are not replaced at the same instant.
  */
-function watchOwnCertificate(paths: OwnCertificatePaths, reload: () => void, warn: (message: string) => void): void {
+export function watchOwnCertificate(
+  paths: OwnCertificatePaths,
+  reload: () => void,
+  warn: (message: string) => void,
+): void {
   const contentOf = (path: string | null) => {
     try {
       return path !== null && statSync(path).isFile() ? readFileSync(path, "utf8") : "";

@@ -50,7 +50,7 @@ function shortest(path: string): string {
   return fromHere.startsWith("..") ? path : fromHere;
 }
 
-function shellPath(path: string): string {
+export function shellPath(path: string): string {
   const short = shortest(path);
   return /[^\w./:\\-]/.test(short) ? `"${short}"` : short;
 }

@@ -45,6 +45,8 @@ export interface AttachedReport extends ServiceAddresses {
   readonly cluster_id: string;
   /** Present with `--read-only`. */
   readonly read_only?: boolean;
+  /** Present with `--secure`. */
+  readonly security?: Pick<ReadySecurity, "ca_file">;
   readonly brokers: readonly { readonly id: number; readonly kafka: string }[];
   /** Present if the clusters are named. */
   readonly clusters?: readonly AttachedAddress[];

@@ -1,6 +1,6 @@
 /** The start-up summary of `vitrine up` and `vitrine attach`. No I/O. */
 import type { AttachedReport, ReadyReport } from "./ready-file.ts";
-import { clientLines, curlCommand, signInLine } from "../secure/secure-summary.ts";
+import { clientLines, curlCommand, shellPath, signInLine } from "../secure/secure-summary.ts";
 import type { ServiceAddresses } from "../services/open-services.ts";
 
 export interface Summary {
@@ -78,7 +78,12 @@ export function summaryText(summary: Summary, paint: Paint, isTerminal = false):
 
 export function attachedText({ ready, startedInMs, consoleState }: AttachedSummary, paint: Paint): string {
   const { gateway, cluster_id, brokers, clusters = [], read_only: isReadOnly = false } = ready;
-  const one = `the cluster ${cluster_id} with ${brokers.length} ${brokers.length === 1 ? "broker" : "brokers"}`;
+  const { security } = ready;
+  const curl = security ? `curl --cacert ${shellPath(security.ca_file)} -u USER` : "curl";
+  // Without a configured user, nothing is known until a user signs in.
+  const isKnown = cluster_id !== "";
+  const size = `${brokers.length} ${brokers.length === 1 ? "broker" : "brokers"}`;
+  const one = isKnown ? `the cluster ${cluster_id} with ${size}` : "the cluster";
   const isOne = clusters.length < 2;
   const width = Math.max(9, ...clusters.map(({ name }) => name.length));
   return [
@@ -88,17 +93,20 @@ export function attachedText({ ready, startedInMs, consoleState }: AttachedSumma
     "",
     `  ${"Console".padEnd(width)}  ${paint.bold(gateway)}${consoleNote(consoleState)}`,
     ...(isOne
-      ? [`  ${"Kafka".padEnd(width)}  ${brokers.map((broker) => broker.kafka).join(",")}`]
+      ? [
+          `  ${"Kafka".padEnd(width)}  ${brokers.map((broker) => broker.kafka).join(",") || "contacted at the first sign-in"}`,
+        ]
       : clusters.map(
           ({ name, url, reason }) =>
             `  ${name.padEnd(width)}  ${url}${reason === null ? "" : `  ${paint.red("down:")} ${reason}`}`,
         )),
     ...serviceLines(ready, width),
+    ...(security ? [`  ${"Sign in".padEnd(width)}  with your own Kafka user name and password`] : []),
     "",
     "  Try:",
-    `    curl ${gateway}/topics`,
-    isReadOnly ? `    curl ${gateway}/groups` : `    curl -d 'hello' ${gateway}/topics/orders/values`,
-    `    curl '${gateway}/topics/orders/records?offset=earliest'`,
+    `    ${curl} ${gateway}/topics`,
+    isReadOnly ? `    ${curl} ${gateway}/groups` : `    ${curl} -d 'hello' ${gateway}/topics/orders/values`,
+    `    ${curl} '${gateway}/topics/orders/records?offset=earliest'`,
     "",
   ].join("\n");
 }

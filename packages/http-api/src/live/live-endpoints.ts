@@ -1,3 +1,4 @@
+import type { Principal } from "@vitrine/core";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { registerLiveRoutes } from "./live-sse.ts";
 import type { LiveSource } from "@vitrine/live";
@@ -13,14 +14,22 @@ declare module "fastify" {
   }
 }
 
+interface Options extends LiveEndpointsOptions {
+  /** A principal's own source, if it has one. Its subscriptions must end when that source stops. */
+  readonly sourceOf?: (principal: Principal) => LiveSource | undefined;
+}
+
 /** The WebSocket and the SSE twin over one source: `createHttpServer({ ..., live: liveEndpoints(cluster) })`. */
-export function liveEndpoints(source: LiveSource, options: LiveEndpointsOptions = {}): HttpExtension {
+export function liveEndpoints(source: LiveSource, { sourceOf, ...options }: Options = {}): HttpExtension {
   return (app: FastifyInstance, context: HttpContext) => {
     const hub = new ViewHub(source, { errors: context.errors });
+    const hubs = new WeakMap([[source, hub]]);
     app.decorateRequest("live", {
       getter(this: FastifyRequest) {
-        const { engine } = this;
-        return new LiveViews(source, hub, () => engine.visibility);
+        const { engine, principal } = this;
+        const own = sourceOf?.(principal) ?? source;
+        if (!hubs.has(own)) hubs.set(own, new ViewHub(own, { errors: context.errors }));
+        return new LiveViews(own, hubs.get(own)!, () => engine.visibility);
       },
     });
     registerLiveRoutes(app, context, new PastViews(source));

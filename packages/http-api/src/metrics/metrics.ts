@@ -36,10 +36,9 @@ export function instrument(app: FastifyInstance, context: HttpContext): void {
   });
 }
 
-/** Gauges of the cluster as this process knows it, read when /metrics is asked. One that cannot be read is NaN, and the others stand. */
-export function clusterGauges(context: HttpContext, engine: Engine, gauges: HttpGauges): void {
-  const { registry, errors } = context;
-  const gauge = (name: string, help: string, read: () => number) =>
+/** Returns a function that adds a gauge, which is read at each scrape. If reading fails, only that gauge is NaN. */
+function gaugesIn({ registry, errors }: HttpContext) {
+  return (name: string, help: string, read: () => number) =>
     new Gauge({
       name,
       help,
@@ -48,6 +47,11 @@ export function clusterGauges(context: HttpContext, engine: Engine, gauges: Http
         this.set(errors.run("metric", name, read) ?? Number.NaN);
       },
     });
+}
+
+/** The cluster as the engine knows it. */
+export function clusterGauges(context: HttpContext, engine: Engine): void {
+  const gauge = gaugesIn(context);
   // Zero would be taken for a fact.
   const ofMetadata = (name: string, help: string, read: () => number) =>
     gauge(name, help, () => (isCatchingUp(engine) ? Number.NaN : read()));
@@ -87,6 +91,11 @@ export function clusterGauges(context: HttpContext, engine: Engine, gauges: Http
     "Metadata log offset applied by this process",
     () => engine.metadataPosition().offset,
   );
+}
+
+export function serverGauges(context: HttpContext, gauges: HttpGauges): void {
+  const { registry, errors } = context;
+  const gauge = gaugesIn(context);
   gauge("vitrine_http_produce_queue_bytes", "Produce bytes queued or in flight", gauges.produceQueueBytes);
   gauge("vitrine_http_open_tails", "Open long polls and tails", gauges.openTails);
   new Counter({

@@ -1,9 +1,10 @@
 /** Liveness, readiness and metrics endpoints. They are cheap and never cached. */
 import type { Engine } from "@vitrine/engine";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { isCatchingUp } from "../access/catching-up.ts";
 import { mayDescribeCluster, onCluster } from "../access/permissions.ts";
+import { metricsWithCaller } from "../metrics/caller-metrics.ts";
 import { visibleSeries } from "../metrics/metrics.ts";
 import type { HealthCheck, RouteOptions, HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
@@ -59,6 +60,10 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
           );
       },
     });
+  const scrape = (request: FastifyRequest) =>
+    options.hasMetricsPerCaller === true
+      ? metricsWithCaller(context, request.services.engine)
+      : context.registry.metrics();
   addRoute(app, "GET", "/metrics", {
     tags: ["health"],
     permission: onCluster("DESCRIBE"),
@@ -68,7 +73,7 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
       reply
         .header("cache-control", "no-store")
         .header("content-type", context.registry.contentType)
-        .send(visibleSeries(await context.registry.metrics(), request.engine)),
+        .send(visibleSeries(await scrape(request), request.engine)),
   });
 }
 

@@ -42,7 +42,9 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
     security: [],
     response: replies({ 200: SessionReply }, [401, 429, 503]),
     handler({ headers, identity, authenticationFailure }, reply) {
-      if (authenticationFailure !== null && credentialsIn(headers) !== null && !guard.mayControl(headers))
+      // A session that cannot be checked now has not ended.
+      const isReported = credentialsIn(headers) !== null || authenticationFailure?.problem.status === 503;
+      if (authenticationFailure !== null && isReported && !guard.mayControl(headers))
         rejectUnauthenticated(authenticationFailure);
       return reply.header("cache-control", "no-store").send(sessionReply(context, { headers, identity }));
     },

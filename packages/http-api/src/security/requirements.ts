@@ -12,7 +12,9 @@ export function authenticatorOf({ security }: HttpContext): Authenticator {
 
 /** Brokers enforce a token's scope as part of authorization, so without an authorizer it would limit nothing. */
 export function requireScopes({ security }: HttpContext): void {
-  if (security?.local?.isEnabled === false) unsupported("limited tokens require ACLs; set authorizer.class.name");
+  if (security?.local === undefined)
+    unsupported("an attached cluster cannot enforce the limits of a token; use your Kafka credentials");
+  if (!security.local.isEnabled) unsupported("limited tokens require ACLs; set authorizer.class.name");
 }
 
 export function unsupported(detail: string): never {

@@ -1,0 +1,30 @@
+/** Cluster and lag metrics for a server without a Kafka user of its own: they are collected as the caller. */
+import type { Engine } from "@vitrine/engine";
+import { type OpenMetricsContentType, Registry } from "prom-client";
+import type { HttpContext } from "../options.ts";
+import { lagGauges } from "./lag-metrics.ts";
+import { clusterGauges } from "./metrics.ts";
+
+const END = "# EOF\n";
+
+/** By the engine that a principal's requests share, so that its scrapes share one lag collection. */
+const registries = new WeakMap<Engine, HttpContext["registry"]>();
+
+export function openMetrics(): HttpContext["registry"] {
+  const registry = new Registry<OpenMetricsContentType>();
+  registry.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
+  return registry;
+}
+
+/** The server's metrics, followed by those of the caller's engine. */
+export async function metricsWithCaller(context: HttpContext, engine: Engine): Promise<string> {
+  let registry = registries.get(engine);
+  if (registry === undefined) {
+    registry = openMetrics();
+    clusterGauges({ ...context, registry }, engine);
+    lagGauges({ ...context, registry }, engine);
+    registries.set(engine, registry);
+  }
+  const [ofServer, ofCaller] = await Promise.all([context.registry.metrics(), registry.metrics()]);
+  return ofServer.slice(0, -END.length) + ofCaller;
+}
