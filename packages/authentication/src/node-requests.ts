@@ -74,6 +74,8 @@ export function tlsFetch(tls: RequestOptions, defaultHeaders = (): Record<string
     );
     const isEmpty = status === 204 || status === 205 || status === 304;
     if (isEmpty) response.resume();
-    return new Response(isEmpty ? null : Readable.toWeb(response), { status, headers: pairs });
+    // The cast is for the package's declarations, which are compiled with the DOM's stream types.
+    const stream = isEmpty ? null : (Readable.toWeb(response) as ReadableStream<Uint8Array>);
+    return new Response(stream, { status, headers: pairs });
   };
 }
