@@ -96,6 +96,7 @@ test("the users, ACLs and API tokens of a secured directory from 2026-12-26 stil
   });
   const billing = cluster.as("billing", "billing-password");
   expect(await (await billing.fetch("/topics/orders/values")).text()).toContain("stored");
+  expect(await billing.json("/tokens")).toMatchObject({ data: [{ name: "ci" }] });
   expect((await billing.fetch("/topics/orders/values", { method: "POST", body: "x" })).status).toBe(403);
 });
 
