@@ -77,7 +77,7 @@ async function vitrineBackend(_classPath: string, provider: OidcProvider): Promi
   };
   const cluster = await startCluster({ secure: true, args: ["--brokers", "1"], env });
   const { ca_file: caFile, username, password } = cluster.security;
-  const stop = async () => void (await cluster.stop());
+  const stop = () => cluster.stop();
   return { servers: cluster.bootstrapServers, caFile, admin: basic(username, password), stop };
 }
 
