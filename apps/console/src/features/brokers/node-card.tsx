@@ -3,6 +3,8 @@ import type { NodeFields } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { Crown } from "lucide-react";
 import { memo, useEffect, useRef } from "react";
+import { DESCRIBE_CLUSTER } from "../../access/permission.ts";
+import { useDenial } from "../../access/use-access.ts";
 import { formatByteRate, formatBytes, formatInteger, formatRate, plural, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration } from "../../format/time.ts";
 import { useNodeAge, useRow } from "../../live/selectors.ts";
@@ -41,6 +43,7 @@ export const NodeCard = memo(function NodeCard({
   const isBroker = node.roles.includes("broker");
   const name = `${isBroker ? "broker" : "controller"}-${node.id}`;
   const gone = node.state === "down" || node.state === "stopped";
+  const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
   const isPast = useMoment() !== null;
   return (
     <article
@@ -134,7 +137,9 @@ export const NodeCard = memo(function NodeCard({
         >
           {!isPast && (
             <>
-              <span data-testid={`${name}-pid`}>{node.pid === null || gone ? "no process" : `pid ${node.pid}`}</span>
+              {seesCluster && (
+                <span data-testid={`${name}-pid`}>{node.pid === null || gone ? "no process" : `pid ${node.pid}`}</span>
+              )}
               <span data-testid={`${name}-heard`}>
                 <Heard node={node.id} />
               </span>

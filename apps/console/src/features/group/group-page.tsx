@@ -2,8 +2,7 @@ import type { GroupFields, GroupMemberInfo } from "@vitrine/api";
 import { useParams } from "@tanstack/react-router";
 import { RotateCcw, Trash2 } from "lucide-react";
 import { lazy, Suspense, useMemo, useState } from "react";
-import { DESCRIBE_CLUSTER, onGroup } from "../../access/permission.ts";
-import { useDenial } from "../../access/use-access.ts";
+import { onGroup } from "../../access/permission.ts";
 import { formatInteger, plural, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration, formatLagSeconds } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
@@ -15,6 +14,7 @@ import { Fact, Panel } from "../../ui/panel.tsx";
 import { useLasting } from "../../ui/use-lasting.ts";
 import { VerdictFrame, VerdictPending } from "../../ui/verdict-frame.tsx";
 import { GroupStateBadge } from "../groups/group-state.tsx";
+import { hasHiddenTotals } from "../groups/hidden-totals.ts";
 import { NoGroups } from "../groups/no-groups.tsx";
 import { CoordinatorFact } from "./coordinator-fact.tsx";
 import { DeleteGroupDialog } from "./delete-group-dialog.tsx";
@@ -47,8 +47,6 @@ export function GroupPage() {
   const numbers = useMemberNumbers(group, members);
   const next = useMemo(() => nextOwners(members), [members]);
   const absent = useLasting(ready && summary === null, absentAfterMs);
-  // The server withholds the totals of a group that may consume topics which the user cannot see.
-  const isLagHidden = useDenial(DESCRIBE_CLUSTER) !== null && summary?.verdict === "unknown";
   const title = (
     <Breadcrumb to="/c/$id/groups" list="Consumer groups" name={group} copyLabel="Copy group ID" testId="group-name" />
   );
@@ -98,7 +96,7 @@ export function GroupPage() {
         <>
           <VerdictFrame
             label="Health"
-            level={summary.coordinator < 0 ? "warning" : isLagHidden ? "unknown" : summary.level}
+            level={summary.coordinator < 0 ? "warning" : hasHiddenTotals(summary) ? "unknown" : summary.level}
             text={summary.verdict_text}
             testId="group-verdict"
           >
@@ -146,6 +144,7 @@ export function GroupPage() {
 
 function GroupFacts({ summary, coordinatorPartition }: { summary: GroupFields; coordinatorPartition: number | null }) {
   const now = serverNow();
+  const isHidden = hasHiddenTotals(summary);
   const isClassic = summary.type === "classic";
   return (
     <section aria-label="Summary" className="panel px-4 py-3">
@@ -198,10 +197,10 @@ function GroupFacts({ summary, coordinatorPartition }: { summary: GroupFields; c
           {formatLagSeconds(summary.lag_s)}
         </Fact>
         <Fact label="Partitions" testId="group-partitions">
-          {`${formatInteger(summary.partitions)} in ${plural(summary.topics_count, "topic")}`}
+          {isHidden ? unknown : `${formatInteger(summary.partitions)} in ${plural(summary.topics_count, "topic")}`}
         </Fact>
         <Fact label="Last commit" testId="group-commit">
-          {summary.commit_ts === null ? "never" : `${formatAge(now - summary.commit_ts)} ago`}
+          {isHidden ? unknown : summary.commit_ts === null ? "never" : `${formatAge(now - summary.commit_ts)} ago`}
         </Fact>
       </dl>
     </section>

@@ -10,6 +10,7 @@ import type { Column } from "../../ui/table/data-table.tsx";
 import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { Status } from "../../ui/status.tsx";
 import { GroupStateBadge, levelTones } from "./group-state.tsx";
+import { hasHiddenTotals } from "./hidden-totals.ts";
 import { shortVerdict } from "./short-verdict.ts";
 
 export function NameCell({ group }: { group: GroupFields }) {
@@ -44,7 +45,7 @@ function Verdict({ group }: { group: GroupFields }) {
       data-verdict={group.verdict}
       className="block truncate"
     >
-      <Status tone={group.coordinator < 0 ? "warn" : levelTones[group.level]}>
+      <Status tone={group.coordinator < 0 ? "warn" : hasHiddenTotals(group) ? "quiet" : levelTones[group.level]}>
         <span className="font-normal text-ink">{shortVerdict(group.verdict_text)}</span>
       </Status>
     </span>

@@ -9,6 +9,7 @@ import { trafficGroups } from "../../live/traffic-maker.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { toneIcons } from "../../ui/status.tsx";
 import { levelTones } from "../groups/group-state.tsx";
+import { hasHiddenTotals } from "../groups/hidden-totals.ts";
 import { troubleOf } from "../groups/use-group-order.ts";
 
 const colours = { ok: "text-good", warning: "text-warn", critical: "text-bad" } as const;
@@ -17,7 +18,7 @@ const colours = { ok: "text-good", warning: "text-warn", critical: "text-bad" } 
 export function useWorstGroup(): GroupFields | null {
   const rows = useRows("groups");
   return useMemo(() => {
-    const groups = rows.map((row) => groupColumns.fields(row));
+    const groups = rows.map((row) => groupColumns.fields(row)).filter((group) => !hasHiddenTotals(group));
     const real = groups.filter(({ id, level }) => level !== "ok" && !trafficGroups.includes(id));
     return (real.length > 0 ? real : groups).reduce<GroupFields | null>(
       (most, group) => (most === null || troubleOf(group) > troubleOf(most) ? group : most),

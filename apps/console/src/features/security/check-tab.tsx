@@ -4,6 +4,7 @@ import { type AclOperation, type AclResourceType, CLUSTER_RESOURCE } from "@vitr
 import { OPERATIONS_OF } from "@vitrine/security/acl";
 import { type FormEvent, useState } from "react";
 import { permissionText } from "../../access/permission.ts";
+import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { userName, userPrincipal } from "../../format/principal.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
@@ -19,7 +20,7 @@ import { ConfirmAclsDialog } from "./acl-dialogs.tsx";
 import { aclRowText } from "./acl-text.ts";
 import { resourceLabel, resourceTypeOptions } from "./grant-fields.tsx";
 import { RESOURCE_TYPES } from "./grant-form.ts";
-import { RequestFailure } from "./request-state.tsx";
+import { NotSupported, RequestFailure } from "./request-state.tsx";
 import { RuleList } from "./rule-list.tsx";
 import { SECURITY_QUERIES } from "./security-http.ts";
 import { SuggestedAcl } from "./suggested-acl.tsx";
@@ -43,6 +44,14 @@ function isComplete({ user, type, name }: Question): boolean {
 export function CheckTab() {
   const [search, change] = useViewState();
   const asked = questionOf(search);
+  // The other tabs learn this from their first request, but here the user would fill in the form for nothing.
+  if (useIsAttached())
+    return (
+      <NotSupported
+        what="access checks"
+        reason="An attached cluster evaluates its own ACLs and does not report its decisions."
+      />
+    );
   return (
     <>
       <QuestionForm asked={asked} onAsk={(question) => change(question, { push: true })} />

@@ -11,17 +11,22 @@ export function RequestFailure({ what, error }: { what: string; error: unknown }
   const status = error instanceof ProblemError ? error.problem.status : 0;
   const { text } = explain(error);
   if (status === 403) return <NotPermitted what={what} reason={text} />;
+  if (status === 501) return <NotSupported what={what} reason={text} />;
   return (
     <Panel>
-      {status === 501 ? (
-        <EmptyState icon={Info} title={`This cluster does not support ${what}`} testId="not-supported">
-          {text}
-        </EmptyState>
-      ) : (
-        <EmptyState icon={CloudOff} title={`Cannot load ${what}`} testId="load-failed">
-          {text}
-        </EmptyState>
-      )}
+      <EmptyState icon={CloudOff} title={`Cannot load ${what}`} testId="load-failed">
+        {text}
+      </EmptyState>
+    </Panel>
+  );
+}
+
+export function NotSupported({ what, reason }: { what: string; reason: string }) {
+  return (
+    <Panel>
+      <EmptyState icon={Info} title={`This cluster does not support ${what}`} testId="not-supported">
+        {reason}
+      </EmptyState>
     </Panel>
   );
 }

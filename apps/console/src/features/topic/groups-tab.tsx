@@ -12,6 +12,7 @@ import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { NameCell } from "../groups/group-columns.tsx";
 import { GroupStateBadge, levelTones } from "../groups/group-state.tsx";
+import { hasHiddenTotals } from "../groups/hidden-totals.ts";
 import { NoGroups } from "../groups/no-groups.tsx";
 import { topicLagOf } from "./topic-lag.ts";
 import type { TopicLag } from "./topic-lag.ts";
@@ -161,7 +162,7 @@ const columns: readonly Column<TopicGroup>[] = [
     priority: 2,
     cell: ({ group }) => (
       <span title={group.verdict_text}>
-        <Status tone={levelTones[group.level]}>
+        <Status tone={hasHiddenTotals(group) ? "quiet" : levelTones[group.level]}>
           <span className="font-normal text-ink">{group.verdict_text}</span>
         </Status>
       </span>
