@@ -75,6 +75,7 @@ const SAME: readonly Settings[] = [
   { ...TWO, [A]: "OUT://localhost:9092" },
   { ...TWO, [MAP]: "IN:PLAINTEXT,OUT:SSL,CONTROLLER:PLAINTEXT" },
   { [L]: `SSL://:9092,${CONTROLLER}`, "security.inter.broker.protocol": "SSL" },
+  { [L]: `SSL://:9092,${CONTROLLER}`, [MAP]: "SSL:SSL,CONTROLLER:PLAINTEXT", "security.inter.broker.protocol": "SSL" },
   { ...TWO, [INTER]: "CONTROLLER" },
   { ...TWO, [INTER]: "MISSING" },
   { ...TWO, "security.inter.broker.protocol": "PLAINTEXT" },

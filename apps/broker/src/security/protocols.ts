@@ -20,7 +20,9 @@ export const usesSasl = (protocol: SecurityProtocol) => protocol === "SASL_PLAIN
 export function protocolOf(properties: Properties, listenerName: string): SecurityProtocol {
   const protocols = readProtocolMap(properties);
   const name = configuredName(properties, listenerName);
-  const isController = protocols === null && controllerNamesOf(properties).includes(name);
+  // As in Kafka, a controller listener beside a secured one must state its protocol.
+  const hasSecuredName = boundNamesOf(properties).some((bound) => /^(?:SSL|SASL_SSL|SASL_PLAINTEXT)$/.test(bound));
+  const isController = protocols === null && !hasSecuredName && controllerNamesOf(properties).includes(name);
   const isPlaintextByDefault = name === DEFAULT_CLIENT_LISTENER || isReservedListener(name) || isController;
   const mapped = protocols === null ? SECURITY_PROTOCOLS.find((protocol) => protocol === name) : protocols.get(name);
   const protocol = mapped ?? (isPlaintextByDefault ? "PLAINTEXT" : null);
