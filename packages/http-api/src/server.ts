@@ -92,4 +92,6 @@ function rejectSocket(error: NodeJS.ErrnoException, socket: Socket): void {
   socket.end(
     `HTTP/1.1 ${status} ${title}\r\ncontent-type: application/problem+json\r\ncontent-length: ${Buffer.byteLength(body)}\r\nconnection: close\r\n\r\n${body}`,
   );
+  // Otherwise a client that never closes its side would keep the connection.
+  setTimeout(() => socket.destroy(), LINGER_MS).unref();
 }

@@ -7,6 +7,7 @@ export * from "./security.ts";
 export { type AccessOptions, isFromOwnPage, isSameOriginOrNoPage } from "./host-and-origin.ts";
 export { discardRest, lingerBeforeClose } from "./linger.ts";
 export { CONNECTIONS_MAX, createServer } from "./server.ts";
+export { guardTlsPort, HANDSHAKE_MS } from "./tls-port.ts";
 export {
   allowedMethods,
   createServiceServer,

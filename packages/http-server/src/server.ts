@@ -6,6 +6,7 @@ import type { TlsSource } from "@vitrine/certificates";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
 import Fastify, { type FastifyContextConfig, type FastifyHttpOptions, type FastifyInstance } from "fastify";
 import type { HttpSecurity } from "./security.ts";
+import { guardTlsPort, HANDSHAKE_MS } from "./tls-port.ts";
 
 declare module "fastify" {
   interface FastifyInstance {
@@ -54,10 +55,14 @@ export function createServer({
     // An HTTPS server has the same interface, so routes need no second type.
     ...(tls === undefined
       ? { http }
-      : ({ https: { ...http, ...tls.options, ...nodeCertificate(nodeTls), handshakeTimeout: 10_000 } } as object)),
+      : ({
+          https: { ...http, ...tls.options, ...nodeCertificate(nodeTls), handshakeTimeout: HANDSHAKE_MS },
+        } as object)),
   });
   if (tls !== undefined) {
-    const stopWatching = tls.onChange(() => (app.server as unknown as HttpsServer).setSecureContext(tls.options));
+    const server = app.server as unknown as HttpsServer;
+    guardTlsPort(server);
+    const stopWatching = tls.onChange(() => server.setSecureContext(tls.options));
     app.addHook("onClose", async () => stopWatching());
   }
   app.server.maxConnections = CONNECTIONS_MAX;

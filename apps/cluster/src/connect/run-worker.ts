@@ -4,7 +4,7 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TlsSource } from "@vitrine/certificates";
 import { clientPropertiesOf } from "@vitrine/engine-kafka";
-import { CONNECTIONS_MAX } from "@vitrine/http-server";
+import { CONNECTIONS_MAX, guardTlsPort, HANDSHAKE_MS } from "@vitrine/http-server";
 import { parseServers } from "../attach/attached-specs.ts";
 import { endWith } from "../up/end-with.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
@@ -99,7 +99,8 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
 async function createRestServer(tls: TlsSource | undefined, listener: RequestListener): Promise<Server> {
   if (tls === undefined) return createServer(listener);
   const https = await import("node:https");
-  const server = https.createServer({ ...tls.options, handshakeTimeout: 10_000 }, listener);
+  const server = https.createServer({ ...tls.options, handshakeTimeout: HANDSHAKE_MS }, listener);
+  guardTlsPort(server);
   tls.onChange(() => server.setSecureContext(tls.options));
   server.maxConnections = CONNECTIONS_MAX;
   return server;
