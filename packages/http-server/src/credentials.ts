@@ -61,8 +61,8 @@ export function cookieValue(header: string | undefined, name: string): string | 
  * The `WWW-Authenticate` header of a 401. A Basic challenge would open a browser's own password dialog, and the browser
  * would then send that password with every request.
  */
-export function challengeFor(headers: IncomingHttpHeaders): string {
+export function challengeFor(headers: IncomingHttpHeaders, realm = "vitrine"): string {
   const isBrowser =
     headers["sec-fetch-site"] !== undefined || headers.origin !== undefined || headers.accept?.includes("text/html");
-  return isBrowser === true ? 'Bearer realm="vitrine"' : 'Basic realm="vitrine", charset="UTF-8"';
+  return isBrowser === true ? `Bearer realm="${realm}"` : `Basic realm="${realm}", charset="UTF-8"`;
 }

@@ -50,7 +50,7 @@ function serve(respond: (request: Request) => Response | Promise<Response>, secr
   app.get("/admin", { config: { permission: ADMINISTRATOR_ONLY } }, () => ({}));
   const get = (authorization?: string, url = "/who", remoteAddress = "127.0.0.1") =>
     app.inject({ url, remoteAddress, headers: authorization === undefined ? {} : { authorization } });
-  return { get, requests, clock };
+  return { app, get, requests, clock };
 }
 
 test("one lookup serves a credential at one address for two seconds", async () => {
@@ -67,6 +67,20 @@ test("one lookup serves a credential at one address for two seconds", async () =
   clock.nowMs = 2_000;
   await get("Basic a");
   expect(requests).toHaveLength(4);
+});
+
+test("a caller over the login limit cannot test guesses against the cache", async () => {
+  let isLimited = false;
+  const { get } = serve(() => (isLimited ? new Response("", { status: 429 }) : sessionOf(VIEWER)));
+  const status = async (password: string) => (await get(`Basic ${btoa(`vera:${password}`)}`)).statusCode;
+  expect(await status("correct")).toBe(200);
+  isLimited = true;
+  expect([await status("correct"), await status("guess"), await status("correct")]).toEqual([200, 429, 429]);
+});
+
+test("a browser gets no Basic challenge, because it would then add the password to other pages' requests", async () => {
+  const { headers } = await serve(() => sessionOf(null)).app.inject({ url: "/who", headers: { accept: "text/html" } });
+  expect(headers["www-authenticate"]).toBe('Bearer realm="Test"');
 });
 
 test("an expired token is not served from the cache", async () => {

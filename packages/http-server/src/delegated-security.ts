@@ -4,6 +4,7 @@ import { aclOfRow, grantOfRow, httpProblem, type SessionReply, type SessionUser 
 import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/authentication";
 import { canonicalAddress, NODE_PRINCIPAL, type Principal, principalKey, readPrincipal } from "@vitrine/core";
 import { authorizerOfRules, type DeniedOperation, permissionsOf } from "@vitrine/security";
+import { challengeFor, credentialsIn } from "./credentials.ts";
 import { type Authentication, type HttpSecurity, type Identity, type Unauthenticated, UNSECURED } from "./security.ts";
 
 export interface DelegationOptions {
@@ -40,7 +41,13 @@ export function delegatedAuthentication(options: DelegationOptions): HttpSecurit
     // A health check must not wait for the cluster. The guard admits it as signed out.
     if (routeOptions.config.permission === "public") return unavailable("the route is public");
     const address = canonicalAddress(socket.remoteAddress?.replace(/%.*/, "") ?? "");
-    return delegation.authenticate(headers.authorization, address);
+    const result = delegation.authenticate(headers.authorization, address);
+    if (!(result instanceof Promise)) return result;
+    return result.then((resolved) =>
+      "problem" in resolved && resolved.problem.status === 401
+        ? { ...resolved, headers: { "www-authenticate": challengeFor(headers, options.service) } }
+        : resolved,
+    );
   };
 }
 
@@ -49,8 +56,8 @@ class Delegation {
   readonly #nowMs: () => number;
   /** Keeps credentials out of the cache keys. */
   readonly #hashKey = randomBytes(32);
-  /** Oldest first. */
-  readonly #cache = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
+  /** By slot, oldest first. All passwords of one user at one address share a slot. */
+  readonly #cache = new Map<string, { readonly key: string; readonly identity: Identity; readonly untilMs: number }>();
   readonly #lookups = new Map<string, { readonly source: string; readonly result: Promise<Authentication> }>();
   /** The endpoint that responded last is tried first. */
   #preferredUrl: string | undefined;
@@ -70,8 +77,12 @@ class Delegation {
     // Each assertion has its own expiry time, so its text never repeats.
     const caller = asserted === null ? [address, authorization] : [principalKey(asserted)];
     const key = createHmac("sha256", this.#hashKey).update(JSON.stringify(caller)).digest("base64");
-    const cached = this.#cache.get(key);
-    if (cached !== undefined && cached.untilMs > this.#nowMs() && cached.identity.isValid()) return cached.identity;
+    const credentials = credentialsIn({ authorization });
+    const slot = credentials?.kind === "basic" ? `${address} ${credentials.user}` : key;
+    const cached = this.#cache.get(slot);
+    if (cached?.key === key && cached.untilMs > this.#nowMs() && cached.identity.isValid()) return cached.identity;
+    // Another password empties the slot. Otherwise a caller over the login limit could test guesses against the cache.
+    this.#cache.delete(slot);
     const pending = this.#lookups.get(key);
     if (pending !== undefined) return pending.result;
     const source = asserted?.host ?? address;
@@ -79,16 +90,16 @@ class Delegation {
     if (this.#lookups.size >= LOOKUPS_MAX || ofSource >= LOOKUPS_PER_ADDRESS_MAX)
       return unavailable("too many credentials are being checked");
     const lookup = this.#lookUp(authorization, address)
-      .then((result) => this.#remember(key, result))
+      .then((result) => this.#remember(slot, key, result))
       .finally(() => this.#lookups.delete(key));
     this.#lookups.set(key, { source, result: lookup });
     return lookup;
   }
 
   /** Rejections are not cached: a new user must work at once, and the cluster counts every failure. */
-  #remember(key: string, result: Authentication): Authentication {
-    this.#cache.delete(key);
-    if (!("problem" in result)) this.#cache.set(key, { identity: result, untilMs: this.#nowMs() + CACHE_MS });
+  #remember(slot: string, key: string, result: Authentication): Authentication {
+    this.#cache.delete(slot);
+    if (!("problem" in result)) this.#cache.set(slot, { key, identity: result, untilMs: this.#nowMs() + CACHE_MS });
     if (this.#cache.size > CACHED_MAX) this.#cache.delete(this.#cache.keys().next().value!);
     return result;
   }
@@ -116,7 +127,7 @@ class Delegation {
 
   /** null: this endpoint cannot identify callers now. */
   #resultOf({ status, headers }: Response, body: string, hasCredentials: boolean): Authentication | null {
-    if (status === 401) return this.#unauthorized(hasCredentials);
+    if (status === 401) return unauthorized(hasCredentials);
     if (status === 429) return tooManyFailures(headers.get("retry-after") ?? "1");
     if (status !== 200) return null;
     const { security, control } = JSON.parse(body) as Partial<SessionReply>;
@@ -124,7 +135,7 @@ class Delegation {
     if (this.#options.secret === null && (security === undefined || security.user?.method === "none"))
       return unavailable("the cluster does not authenticate HTTP requests");
     if (security === undefined) return UNSECURED;
-    return security.user === null ? this.#unauthorized(hasCredentials) : this.#identityOf(security.user);
+    return security.user === null ? unauthorized(hasCredentials) : this.#identityOf(security.user);
   }
 
   #identityOf(user: SessionUser): Identity {
@@ -163,16 +174,13 @@ class Delegation {
       this.#reports--;
     }
   }
+}
 
-  #unauthorized(hasCredentials: boolean): Unauthenticated {
-    const detail = hasCredentials
-      ? "the credentials are invalid or have expired"
-      : "authentication is required; send a user name and password (Basic) or a token (Bearer)";
-    return {
-      problem: httpProblem({ status: 401, slug: "unauthenticated", title: "Authentication required", detail }),
-      headers: { "www-authenticate": `Basic realm="${this.#options.service}", charset="UTF-8"` },
-    };
-  }
+function unauthorized(hasCredentials: boolean): Unauthenticated {
+  const detail = hasCredentials
+    ? "the credentials are invalid or have expired"
+    : "authentication is required; send a user name and password (Basic) or a token (Bearer)";
+  return { problem: httpProblem({ status: 401, slug: "unauthenticated", title: "Authentication required", detail }) };
 }
 
 function tooManyFailures(retryAfter: string): Unauthenticated {

@@ -1,5 +1,7 @@
+import { once } from "node:events";
+import { setImmediate } from "node:timers/promises";
 import type { InjectOptions } from "fastify";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { type GuardOptions, guardRequests } from "./guard.ts";
 import { UNSECURED } from "./security.ts";
 import { createServer } from "./server.ts";
@@ -27,6 +29,26 @@ test("the principal is anonymous, unless `authenticate` returns another", async 
     },
   });
   expect((await app.inject({ url: "/name", headers: { from: "alice" } })).body).toBe("alice");
+});
+
+test("a request whose connection closes during authentication reaches no handler", async () => {
+  const closed = Promise.withResolvers<void>();
+  const app = serve({
+    security: {
+      async authenticate({ socket }) {
+        await once(socket.destroy(), "close");
+        closed.resolve();
+        return UNSECURED;
+      },
+    },
+  });
+  const handler = vi.fn<() => string>(() => "");
+  app.get("/stream", { config: { permission: [] } }, handler);
+  onTestFinished(() => app.close());
+  await expect(fetch(`${await app.listen({ host: "127.0.0.1", port: 0 })}/stream`)).rejects.toThrow("fetch failed");
+  await closed.promise;
+  await setImmediate();
+  expect(handler).not.toHaveBeenCalled();
 });
 
 test.each<[string, InjectOptions, number]>([

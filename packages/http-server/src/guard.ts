@@ -113,8 +113,11 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
     const preflight = preflightHeaders(method, headers);
     if (preflight !== null) return void reply.code(204).headers(preflight).send();
     const result = authenticate(request);
-    if (result instanceof Promise) result.then((resolved) => admit(request, reply, resolved, done)).catch(done);
-    else admit(request, reply, result, done);
+    if (!(result instanceof Promise)) return admit(request, reply, result, done);
+    result
+      // A handler would wait for the `close` event of a connection that has closed in the meantime.
+      .then((resolved) => (request.socket.destroyed ? void reply.hijack() : admit(request, reply, resolved, done)))
+      .catch(done);
   });
 }
 
