@@ -233,7 +233,7 @@ describeWith(javaProgram("SecureProducers.java"), "TLS and SASL, compared with A
     const config = parseProperties(readFileSync(join(kafka.dataDir, "broker-1.properties"), "utf8"));
     await kafka.stop();
 
-    writeFileSync(file("secret"), "secret");
+    writeFileSync(file("secret"), "the secret of this cluster");
     const own = { "cluster.id": "c", "vitrine.cluster.secret.file": file("secret"), "log.dirs": file("data") };
     const listeners = `${config.get("listeners")},HTTP://127.0.0.1:${ports.http}`;
     writeFileSync(file("broker.json"), JSON.stringify({ ...Object.fromEntries(config), ...own, listeners }));

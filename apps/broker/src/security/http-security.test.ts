@@ -4,11 +4,18 @@ import { openNodeSecurity } from "./node-security.ts";
 
 const ENABLE = "vitrine.http.authentication.enable";
 
-function open(host: string, settings: Record<string, string>) {
+function open(host: string, settings: Record<string, string>, secret = "a sufficiently long secret") {
   const properties = new Map(Object.entries(settings));
   const nodeSecurity = openNodeSecurity(properties, () => {});
   const broker = { access: { isEnabled: false } };
-  return openHttpSecurity({ properties, nodeSecurity, broker, host, ticket: null } as unknown as HttpSecurityParts);
+  return openHttpSecurity({
+    properties,
+    nodeSecurity,
+    broker,
+    host,
+    secret,
+    ticket: null,
+  } as unknown as HttpSecurityParts);
 }
 
 test("a port without security settings has no security", async () => {
@@ -19,6 +26,11 @@ test("authentication without TLS is allowed only on loopback", async () => {
   expect((await open("127.0.0.1", { [ENABLE]: "true" }))?.authenticator).toBeDefined();
   for (const host of ["", "0.0.0.0", "::", "10.0.0.1"])
     await expect(open(host, { [ENABLE]: "true" })).rejects.toThrow("would send passwords unencrypted");
+});
+
+test("a short cluster secret is rejected only on a secured port", async () => {
+  expect(await open("127.0.0.1", {}, "secret")).toBeUndefined();
+  await expect(open("127.0.0.1", { [ENABLE]: "true" }, "secret")).rejects.toThrow("at least 16 characters");
 });
 
 test("a misspelled value does not leave the port open", async () => {

@@ -23,6 +23,7 @@ export interface HttpSecurityParts {
 }
 
 const ENABLE = "vitrine.http.authentication.enable";
+const SECRET_CHARACTERS_MIN = 16;
 
 /** undefined without TLS, authentication and ACLs. Throws ListenerSettingError. */
 export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSecurity | undefined> {
@@ -33,6 +34,13 @@ export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSec
   const requiresAuthentication = enable === "true";
   const tls = nodeSecurity.tlsOf(HTTP_LISTENER);
   if (!requiresAuthentication && tls === undefined && !broker.access.isEnabled) return undefined;
+  // Any holder of a page token can test guesses offline, and the secret lets an HTTP caller act as a node.
+  if (parts.secret.length < SECRET_CHARACTERS_MIN) {
+    throw new ListenerSettingError(
+      `a secured cluster needs a cluster secret of at least ${SECRET_CHARACTERS_MIN} characters; create one with ` +
+        "openssl rand -base64 32, and put it in every node's vitrine.cluster.secret.file",
+    );
+  }
   const [{ createApiSecurity, isLoopback, oidcSettingsOf }, { nodeAccounts }] = await Promise.all([
     import("@vitrine/http-api/security"),
     import("./node-accounts.ts"),
