@@ -145,7 +145,7 @@ test("failed logins are limited, while a signed-in browser and other users keep 
   expect([(await send("GET", "/topics", session)).status, (await alice.fetch("/topics")).status]).toEqual([200, 200]);
 });
 
-test("a provider's JWT is accepted on every port, unless it is for another audience or names a local user", async () => {
+test("a provider's JWT is accepted on every port, unless it is for another audience or names the administrator", async () => {
   const jwt = async (client: string, audience?: string) => {
     const token = await provider.accessToken(client, audience);
     secrets.push(token);
@@ -158,7 +158,7 @@ test("a provider's JWT is accepted on every port, unless it is for another audie
     expect((await send("GET", "/topics", headers)).status).toBe(401);
 });
 
-test("OIDC sign-in succeeds once, in the browser that began it, and not for a local user's name", async () => {
+test("OIDC sign-in succeeds once, in the browser that began it, and not as the administrator", async () => {
   const begin = async (user: string, next = "/c/topics") => {
     const { headers, session } = await send("GET", `/oidc/login?next=${encodeURIComponent(next)}`, {});
     return { callback: await provider.signIn(headers.get("location")!, user), browser: { cookie: session.cookie } };
@@ -192,7 +192,7 @@ test("the logs record failures, and contain none of the secrets", async () => {
       .filter((name) => name.endsWith(".log"))
       .map((name) => readFileSync(join(cluster.dataDir, name), "utf8"))
       .join("");
-  await waitFor(() => logs().includes("admin is the name of a local user, who"), { what: "the last failure's line" });
+  await waitFor(() => logs().includes("admin is reserved for a local user, who"), { what: "the last failure's line" });
   expect(logs()).toContain("wrong password for target");
   expect(secrets.filter((secret) => logs().includes(secret))).toEqual([]);
 });

@@ -17,3 +17,4 @@ export type { RecordListener, RecordMark } from "./write-stages/record-traces.ts
 export { readSettings, type BrokerSettings } from "./config/settings.ts";
 export { hasNoEffect, parseStaticProperties } from "./config/static-properties.ts";
 export { apiTokenRequest } from "./controller/api-token-requests.ts";
+export { authorizerSettings } from "./authorization/authorizer-settings.ts";

@@ -97,6 +97,12 @@ test("HA2: only one of the cluster's processes can name the caller's address", a
   expect(await status({ authorization: nodeAuthorization("another secret") })).toBe(401);
 });
 
+test("HA2: a request whose address is unknown cannot escape the ACLs that deny a host", async () => {
+  const request = { method: "GET", headers: basic("alice"), socket: {} };
+  const result = await security.authenticate(request as Parameters<typeof security.authenticate>[0]);
+  expect(result).toMatchObject({ problem: { status: 503 } });
+});
+
 test("HA6: a session ends when idle, when old, at sign-out and when displaced by its own user", async () => {
   vi.useFakeTimers({ toFake: ["Date"] });
   const [idle, busy] = [await signIn("bob"), await signIn("bob")];
@@ -208,11 +214,18 @@ test("HA11: a page token has at most its creator's permissions, scope and lifeti
   expect((await create({ topics }, basic("admin"))).status).toBe(422);
 });
 
-test("HA12: a provider's user cannot take the name of a local user", async () => {
+test("HA12: a provider's user shares a local user's ACLs but not its password, and is never the administrator", async () => {
   expect(await userOf(bearer("jwt.carol"))).toMatchObject({ principal: "User:carol", has_password: false });
-  expect((await ask("POST", "/tokens", { name: "t" }, bearer("jwt.carol"))).status).toBe(403);
-  passwords.set("carol", "now a local user");
-  for (const name of ["admin", "ANONYMOUS", "carol"]) expect(await status(bearer(`jwt.${name}`))).toBe(401);
+  const alice = bearer("jwt.alice");
+  expect(await userOf(alice)).toMatchObject({ principal: "User:alice", has_password: false });
+  expect((await ask("POST", "/tokens", { name: "t" }, alice)).status).toBe(403);
+  expect(await status((await issue("/page-tokens", { topics: ["orders"] }, alice)).headers)).toBe(200);
+  for (const name of ["admin", "ANONYMOUS"]) expect(await status(bearer(`jwt.${name}`))).toBe(401);
+  const password = passwords.get("admin")!;
+  passwords.delete("admin");
+  const page = await issue("/page-tokens", { topics: ["orders"] }, bearer("jwt.admin"));
+  passwords.set("admin", password);
+  expect(await status(page.headers)).toBe(401);
 });
 
 test("HA13: sign-in returns only to this server, and the provider needs https beyond loopback", () => {

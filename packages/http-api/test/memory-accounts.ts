@@ -18,6 +18,7 @@ export function memoryAccounts(acls: readonly Acl[] = []) {
       return passwords.get(user) === password ? password : null;
     },
     fingerprintOf: (user) => passwords.get(user) ?? null,
+    isSuperUser: (name) => authorizer.isSuperUser({ type: "User", name }),
     permissionsOf: (principal) => permissionsOf(principal, () => authorizer),
     changePassword: async (user, password) => void passwords.set(user, password),
     tokens: {

@@ -151,6 +151,8 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
       // Deferred, because the accept queue may be calling.
       queueMicrotask(() => arrivals?.gone(hostOf(remote)));
     };
+    // The client has reset the connection. Without its address, its requests would escape the ACLs that deny a host.
+    if (host === undefined) return reject(null);
     const open = (socket: Socket, subject: string | null) => {
       const caller = security.identify(host, subject);
       if ("rejection" in caller) return reject(caller.rejection);

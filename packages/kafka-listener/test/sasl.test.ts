@@ -28,6 +28,7 @@ async function start({
   ...options
 }: Partial<ListenerOptions> & { sessionMaxMs?: number; failureDelayMs?: number } = {}) {
   const users = new Map([["alice", await stored(PASSWORD)]]);
+  const superUsers = new Set<string>();
   const handler = new Inbox();
   handler.auto = ({ request, reply }) =>
     reply(request.apiKey === ApiKey.ApiVersions ? newApiVersionsResponse() : cluster("c"));
@@ -40,11 +41,12 @@ async function start({
       token === "bad"
         ? { ok: false, reason: "wrong signature" }
         : { ok: true, subject: "carol", expiresMs: Date.now() + (token === "stale" ? -5_000 : 600_000) },
+    superUsers,
     limiter: new LoginLimiter(),
     clusterSecret: "secret",
   });
   const listener = await opened.listen({ handler, security: clientSecurity({ sasl }), ...options });
-  return { listener, handler, users, peer: () => new SaslPeer(listener.port) };
+  return { listener, handler, users, superUsers, peer: () => new SaslPeer(listener.port) };
 }
 
 const isServed = async (peer: SaslPeer) => (await peer.request(ApiKey.DescribeCluster, 0, ask)) !== null;
@@ -131,6 +133,22 @@ test("SA10 SA11 an expired token's session ends at once (KAFKA-13848), and can b
   await renewed.handshake("OAUTHBEARER");
   expect((await renewed.authenticate(bearer("fresh")))?.sessionLifetimeMs).toBeGreaterThan(500_000);
   expect(await isServed(renewed)).toBe(true);
+});
+
+test("SA44 a token may name a super user or a user with a password, but not one who is both", async () => {
+  const { users, superUsers, peer } = await start();
+  const logIn = async (client = peer()) => {
+    await client.handshake("OAUTHBEARER");
+    return (await client.authenticate(bearer("t")))?.text;
+  };
+  superUsers.add("User:carol");
+  const earlier = peer();
+  expect(await logIn(earlier)).toBe("");
+  users.set("carol", await stored(PASSWORD));
+  expect(await logIn()).toBe('{"status":"invalid_token"}');
+  await earlier.closed;
+  superUsers.clear();
+  expect(await logIn()).toBe("");
 });
 
 test("SA42 a hundred correct logins at once all succeed", async () => {

@@ -1,6 +1,6 @@
 /** Builds the security of a node's Kafka listeners from its settings. */
 import { jwtValidator, type StoredPassword } from "@vitrine/authentication";
-import type { Logger, NamedEndpoint } from "@vitrine/broker";
+import { authorizerSettings, type Logger, type NamedEndpoint } from "@vitrine/broker";
 import { canonicalAddress, INTERNAL_LISTENER, NODE_PRINCIPAL, PEER_LISTENER } from "@vitrine/core";
 import { clientSecurity, clusterSecurity, userAuthenticator } from "@vitrine/kafka-listener";
 import type { ListenerSecurity, ListenerTls, SaslAuthenticator } from "@vitrine/kafka-listener";
@@ -109,6 +109,7 @@ function readSasl({ name, host }: NamedEndpoint, isEncrypted: boolean, parts: Se
     credentialsOf: parts.credentialsOf,
     plainUsers: jaasUsers(overrideOf(config.properties, `${name}.PLAIN`, "sasl.jaas.config") ?? ""),
     jwt: jwt ? jwtValidator(jwt) : null,
+    superUsers: authorizerSettings(config.properties).superUsers,
     limiter: nodeSecurity.limiter,
     clusterSecret: parts.secret,
   });

@@ -22,6 +22,7 @@ export function nodeAccounts(broker: Broker, cluster: Cluster): Accounts {
   return {
     isLoaded: () => broker.hasCaughtUp,
     fingerprintOf,
+    isSuperUser: (name) => access.authorizer.isSuperUser({ type: "User", name }),
     async verifyPassword(user, password) {
       const fingerprint = fingerprintOf(user);
       return (await verifyPassword(password, credentialsOf(user))) ? fingerprint : null;

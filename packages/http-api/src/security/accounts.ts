@@ -18,6 +18,8 @@ export interface Accounts {
    * for every request, and never leaves the process.
    */
   fingerprintOf(user: string): string | null;
+  /** Whether `super.users` names the user. Absent: this process does not know. */
+  readonly isSuperUser?: (user: string) => boolean;
   permissionsOf(principal: Principal): Permissions;
   /** Resolves once `fingerprintOf` shows the change. Absent: passwords are managed elsewhere. */
   readonly changePassword?: (user: string, password: string, actor: Actor) => Promise<void>;
@@ -35,7 +37,7 @@ export interface TokenStore {
 /** What a credential was derived from. It is valid only while all of this still holds. */
 export interface Login {
   readonly user: string;
-  /** null for a user of the identity provider, whose name must not belong to a user with a password (HA12). */
+  /** null if the identity provider authenticated the user, even if the name also has a password (HA12). */
   readonly fingerprint: string | null;
   readonly apiTokenId?: string;
 }

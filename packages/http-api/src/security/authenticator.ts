@@ -116,7 +116,7 @@ export class Authenticator {
     return andThen(check, (result: JwtResult) => {
       if (!result.ok) return reject(`invalid JWT: ${result.reason}`);
       const login = this.providerLogin(result.subject);
-      if (login === null) return reject(`the JWT's subject ${result.subject} is the name of a local user`);
+      if (login === null) return reject(`the JWT's subject ${result.subject} is reserved for a local user`);
       const identity = this.identityOf(request, login, "oidc", result);
       return identity.isValid() ? identity : reject("invalid JWT: it has expired");
     });
@@ -126,9 +126,11 @@ export class Authenticator {
     return this.#passwords.check({ user, password, address: this.addressOf(request), connection: request.socket });
   }
 
-  /** HA12: null if the name belongs to a user of this cluster. */
+  /** HA12: null if the name is reserved. */
   providerLogin(user: string): Login | null {
-    return user === ANONYMOUS.name || this.accounts.fingerprintOf(user) !== null ? null : { user, fingerprint: null };
+    const { accounts } = this;
+    const isLocalSuperUser = accounts.isSuperUser?.(user) !== false && accounts.fingerprintOf(user) !== null;
+    return user === ANONYMOUS.name || isLocalSuperUser ? null : { user, fingerprint: null };
   }
 
   identityOf(request: AuthenticatedRequest, login: Login, method: SignInMethod, limits: Limits = {}): UserIdentity {
@@ -136,11 +138,13 @@ export class Authenticator {
     const { user, fingerprint, apiTokenId } = login;
     const { scope, expiresMs = null, isOpen } = limits;
     const principal = { type: "User", name: user, host: this.addressOf(request), ...(scope && { scope }) };
+    const isSameAccount = () =>
+      fingerprint === null ? this.providerLogin(user) !== null : accounts.fingerprintOf(user) === fingerprint;
     const isValid = () =>
       (expiresMs === null || Date.now() < expiresMs) &&
       (apiTokenId === undefined || accounts.tokens?.all().has(apiTokenId) === true) &&
       // An API token outlives a password change. Deleting the user revokes it.
-      (method === "api-token" || accounts.fingerprintOf(user) === fingerprint) &&
+      (method === "api-token" || isSameAccount()) &&
       isOpen?.() !== false;
     return { principal, method, permissions: accounts.permissionsOf(principal), expiresMs, isValid, login };
   }

@@ -19,7 +19,7 @@ import {
   type AuthenticatorOptions,
   clientAddress,
 } from "./authenticator.ts";
-import { INVALID_TOKEN, NOT_LOADED } from "./rejections.ts";
+import { INVALID_TOKEN, NOT_LOADED, unavailable } from "./rejections.ts";
 
 export interface ApiSecurityOptions
   extends Omit<AuthenticatorOptions, "isHttps">, Pick<HttpSecurity, "tls" | "nodeTls"> {
@@ -40,6 +40,8 @@ export function createApiSecurity(options: ApiSecurityOptions): ApiSecurity {
   const anonymous = (request: AuthenticatedRequest) =>
     unverified({ ...ANONYMOUS, host: clientAddress(secret, request) }, "none");
   const identify = (request: AuthenticatedRequest) => {
+    // Without its address, a caller would escape the ACLs that deny a host.
+    if (request.socket.remoteAddress === undefined) return unavailable("the connection is closed");
     const credentials = credentialsIn(request.headers);
     if (credentials?.kind !== "node") return authenticator?.authenticate(request, credentials) ?? anonymous(request);
     const principal = principalOfNodeAuthorization(secret, credentials.authorization);

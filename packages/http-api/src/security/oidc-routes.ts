@@ -45,7 +45,7 @@ export function oidcRoutes(app: FastifyInstance, context: HttpContext): void {
       try {
         const { user, next } = await oidc.finish(request.headers, new URL(request.url, "http://x").search);
         const login = authenticator.providerLogin(user);
-        if (login === null) throw new Error(`${user} is the name of a local user, who must sign in with a password`);
+        if (login === null) throw new Error(`${user} is reserved for a local user, who must sign in with a password`);
         return reply.header("set-cookie", authenticator.signIn(request, login).cookie).redirect(next, 303);
       } catch (error) {
         authenticator.logFailure(`OIDC sign-in failed: ${reasonOf(error)}`, authenticator.addressOf(request));

@@ -60,12 +60,13 @@ export function newPageToken(secret: string, login: Login, scope: readonly Grant
   return PAGE_TOKEN_PREFIX + signClaims(secret, PAGE_PURPOSE, claims);
 }
 
-/** The caller must check that the parent API token still exists. */
+/** The caller must check that the parent API token still exists, and that a provider's user is not reserved. */
 export function verifyPageToken(secret: string, accounts: Accounts, text: string): VerifiedToken | null {
   const claims = verifyClaims(secret, PAGE_PURPOSE, text.slice(PAGE_TOKEN_PREFIX.length)) as PageClaims | null;
   if (claims === null) return null;
   const { user, stamp, parent, scope, expiresMs } = claims;
-  const fingerprint = accounts.fingerprintOf(user);
+  // A token that a user of the identity provider created does not depend on a password.
+  const fingerprint = stamp === "" ? null : accounts.fingerprintOf(user);
   if (stamp !== stampOf(secret, fingerprint)) return null;
   const login = { user, fingerprint, ...(parent !== undefined && { apiTokenId: parent }) };
   return { login, scope: unpackScope(scope), expiresMs };

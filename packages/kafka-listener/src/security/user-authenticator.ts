@@ -1,4 +1,4 @@
-/** Verifies the users of a SASL client listener, within the login limit (SA40 to SA43). */
+/** Verifies the users of a SASL client listener, within the login limit (SA40 to SA44). */
 import { type JwtValidator, type StoredPassword, verifyPassword } from "@vitrine/authentication";
 import { type LoginLimiter, OAuthBearerServer, PLAIN_SERVER, ScramServer } from "@vitrine/security";
 import type { SaslClaim, SaslMechanismName, ServerMechanism } from "@vitrine/security";
@@ -17,6 +17,8 @@ export interface UserAuthenticatorOptions extends Pick<SaslAuthenticator, "failu
   /** Further users of PLAIN, with their passwords. */
   readonly plainUsers: ReadonlyMap<string, string>;
   readonly jwt: JwtValidator | null;
+  /** `super.users`, such as `User:admin`. */
+  readonly superUsers: ReadonlySet<string>;
   readonly limiter: LoginLimiter;
   readonly clusterSecret: string;
 }
@@ -68,7 +70,7 @@ async function verifyLimited(
       ? loginWith(claim.user, claim.isCorrect ? [claim.storedKey] : [], options)
       : claim.type === "password"
         ? await verifyPlain(claim.user, claim.password, options)
-        : await verifyToken(claim.token, options.jwt);
+        : await verifyToken(claim.token, options);
   if (login.type === "accepted") limiter.succeeded(key, host);
   return login;
 }
@@ -88,15 +90,23 @@ function loginWith(user: string, storedKeys: readonly Uint8Array[], options: Use
   const isCurrent = () => storedKeys.every(isStored);
   if (storedKeys.length > 0 && isCurrent()) return { type: "accepted", user, isCurrent };
   // An unknown name is not logged, because it may be a password in the wrong field.
-  const isKnown = options.credentialsOf(user).length > 0 || options.plainUsers.has(user);
-  const detail = isKnown ? `user ${shortText(user)}` : "unknown user";
+  const detail = hasPassword(user, options) ? `user ${shortText(user)}` : "unknown user";
   return { type: "invalid", message: "invalid username or password", detail };
 }
 
-async function verifyToken(token: string, jwt: JwtValidator | null): Promise<Login> {
-  const result = (await jwt?.(token)) ?? { ok: false, reason: "no JWKS URL is configured" };
-  if (result.ok) return { type: "accepted", user: result.subject, validForMs: result.expiresMs - Date.now() };
-  return { type: "invalid", message: "invalid token", detail: shortText(result.reason) };
+async function verifyToken(token: string, options: UserAuthenticatorOptions): Promise<Login> {
+  const result = (await options.jwt?.(token)) ?? { ok: false, reason: "no JWKS URL is configured" };
+  const invalid = (detail: string): Login => ({ type: "invalid", message: "invalid token", detail: shortText(detail) });
+  if (!result.ok) return invalid(result.reason);
+  const { subject: user, expiresMs } = result;
+  // A provider's user called `admin` must not become this cluster's administrator (SA44).
+  const isCurrent = () => !options.superUsers.has(`User:${user}`) || !hasPassword(user, options);
+  if (!isCurrent()) return invalid(`the subject ${user} is reserved for a local user`);
+  return { type: "accepted", user, validForMs: expiresMs - Date.now(), isCurrent };
+}
+
+function hasPassword(user: string, { credentialsOf, plainUsers }: UserAuthenticatorOptions): boolean {
+  return credentialsOf(user).length > 0 || plainUsers.has(user);
 }
 
 /** A copy, because a substring would keep the whole message, with its password, in the limiter's memory. */
