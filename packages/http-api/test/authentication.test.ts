@@ -19,11 +19,12 @@ type Headers = Record<string, string>;
 const PAGE = "http://localhost:5173";
 const OWN_PAGE = { "sec-fetch-site": "same-origin" };
 const READ_ORDERS = { resource_type: "TOPIC", resource_name: "orders", operation: "READ" } as const;
-const { accounts, passwords, state } = memoryAccounts([
+const { accounts, passwords, state, local } = memoryAccounts([
   aclOfRow({ ...READ_ORDERS, principal: "User:alice" }),
   aclOfRow({ ...READ_ORDERS, principal: "User:alice", resource_name: "shop-eu-", pattern_type: "PREFIXED" }),
 ]);
 const security = memorySecurity(accounts, {
+  local,
   startupTicket: { ticket: "printed", user: "admin" },
   jwt: async (token) =>
     token.startsWith("jwt.")

@@ -26,7 +26,8 @@ export function memoryAccounts(acls: readonly Acl[] = []) {
       change: async (id, token) => void (token ? tokens.set(id, token) : tokens.delete(id)),
     },
   };
-  return { accounts, passwords, state };
+  const local = { isEnabled: true, authorizer, denials: { list: () => [] }, recordDenial() {} };
+  return { accounts, passwords, state, local };
 }
 
 export function memorySecurity(accounts: Accounts, options: Partial<ApiSecurityOptions> = {}) {
