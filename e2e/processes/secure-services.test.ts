@@ -44,7 +44,7 @@ test("both services serve only HTTPS and require credentials, except for Connect
   for (const authorization of [cluster.as("reader", "wrong").authorization, `Bearer ${cluster.ready.token}`])
     expect((await registry({ authorization })("GET /subjects")).status).toBe(401);
   expect([200, 503]).toContain((await connect()("GET /health")).status);
-  await expect(fetch(cluster.ready.schema_registry.replace("https:", "http:"))).rejects.toThrow("fetch failed");
+  expect((await fetch(cluster.ready.schema_registry.replace("https:", "http:"))).status).toBe(400);
 });
 
 test("Confluent's client deserializes with READ on the topic, including references, and sees nothing else", async () => {
