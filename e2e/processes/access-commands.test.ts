@@ -88,6 +88,23 @@ test("a role change keeps other ACLs, and is in effect on every broker when it r
   expect(await cluster.json("/acls?principal=dana")).toMatchObject({ data: [deny] });
 });
 
+test("a demotion also removes what remains of an incomplete role", async () => {
+  await send("PUT", "/users/fay", { role: "admin" });
+  await send("DELETE", "/acls?principal=fay&resource_type=GROUP");
+  await send("PUT", "/users/fay", { role: "viewer" });
+  const check = await cluster.json("/acls/check?principal=fay&operation=ALTER&resource_type=CLUSTER");
+  expect(check).toMatchObject({ allowed: false });
+});
+
+test("an administrator who is not a super user is told why it cannot set a super user's password", async () => {
+  const password = "correct horse";
+  await send("PUT", "/users/gil", { password, role: "admin" });
+  for (const init of [{ method: "PUT", body: JSON.stringify({ password }) }, { method: "DELETE" }]) {
+    const response = await cluster.as("gil", password).fetch("/users/admin", init);
+    expect(await response.json()).toMatchObject({ status: 403, detail: expect.stringContaining("super.users") });
+  }
+});
+
 test("an invalid ACL rejects the whole request, and mistakes cannot lock the administrator out", async () => {
   const valid = { principal: "User:erin", resource_type: "TOPIC", resource_name: "orders", operation: "READ" };
   const responses = [

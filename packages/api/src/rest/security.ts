@@ -78,6 +78,7 @@ export const DenialRow = Type.Object({
   operation: OperationSchema,
   resource_type: ResourceTypeSchema,
   resource_name: Type.String(),
+  /** "super-user": only a super user may change the password of the super user in `resource_name`. */
   reason: ReasonSchema,
   acl: Type.Union([AclRow, Type.Null()], { description: "the DENY ACL that decided" }),
   suggested_acl: Type.Union([AclRow, Type.Null()], { description: "would allow it; null if no ALLOW can" }),

@@ -1,5 +1,13 @@
 /** `vitrine acls list|add|delete|check|denials`. */
-import { type AccessCheckReply, aclOfRow, type AclRow, aclRow, type AclsReply, type DenialList } from "@vitrine/api";
+import {
+  type AccessCheckReply,
+  aclOfRow,
+  type AclRow,
+  aclRow,
+  type AclsReply,
+  type DenialList,
+  type DenialRow,
+} from "@vitrine/api";
 import { type Acl, type AclOperation, aclText, counted } from "@vitrine/core";
 import type { ClusterApi } from "../cluster-api.ts";
 import { CommandError, EXIT } from "../command-error.ts";
@@ -11,6 +19,13 @@ interface AclOptions extends CommonOptions, GrantOptions {
   readonly deny?: boolean;
   readonly host?: string;
 }
+
+const REASONS: Readonly<Record<DenialRow["reason"], string>> = {
+  acl: "an ACL denies it",
+  "no-acl": "no ACL allows it",
+  "token-scope": "outside the token's scope",
+  "super-user": "only a super user can change this password",
+};
 
 export async function listAcls(
   api: ClusterApi,
@@ -83,7 +98,7 @@ export async function listDenials(api: ClusterApi, options: CommonOptions): Prom
     row.resource_name,
     row.request,
     row.count,
-    row.acl === null ? row.reason : aclText(aclOfRow(row.acl)),
+    row.acl === null ? REASONS[row.reason] : aclText(aclOfRow(row.acl)),
   ]);
   const header = ["LAST", "PRINCIPAL", "HOST", "OPERATION", "TYPE", "NAME", "REQUEST", "COUNT", "REASON"];
   await print(options, data, table([header, ...rows]));

@@ -112,7 +112,8 @@ export function decisionRoutes(app: FastifyInstance, context: HttpContext, local
     operationId: "listDenials",
     summary: "List recent denials, newest first, each with the ACL that would allow it",
     description:
-      "Each process keeps its last 500 distinct denials in memory. Only the gateway's list includes its own.",
+      "Each process keeps its last 500 distinct denials in memory. Only the gateway's list includes its own. " +
+      "The reason super-user means that only a super user may change the named user's password.",
     querystring: querySchema(ListQuery.properties),
     response: replies({ 200: DenialList }, [409, 422, 501]),
     async handler({ engine, query }, reply) {

@@ -31,14 +31,23 @@ const NAME_CHARACTERS_MAX = 255;
 const UserParams = Type.Object({ name: Type.String({ description: "user name, without User:" }) });
 
 export function userRoutes(app: FastifyInstance, context: HttpContext, local: LocalAuthorizer | undefined): void {
+  const isSuperUser = (name: string) =>
+    local?.isEnabled === true && local.authorizer.isSuperUser({ type: "User", name });
   const rowOf = ({ name, mechanisms, acls }: User): UserRow => ({
     name,
     principal: USER_TYPE + name,
     mechanisms: mechanisms.map((mechanism) => (mechanism === 1 ? "SCRAM-SHA-256" : "SCRAM-SHA-512")).toSorted(),
     role: roleOf(acls, USER_TYPE + name),
-    super_user: local?.isEnabled === true && local.authorizer.isSuperUser({ type: "User", name }),
+    super_user: isSuperUser(name),
     acl_count: acls.length,
   });
+  /** The controller's error for BA9 would suggest adding an ACL, which cannot help. */
+  const explainSuperUser = (name: string) => (error: unknown) => {
+    const isDenied = error instanceof KafkaError && error.failure.error === "CLUSTER_AUTHORIZATION_FAILED";
+    if (!isDenied || !isSuperUser(name)) throw error;
+    const detail = `${name} is in super.users, so only a super user can change or delete its password, and not with a limited token`;
+    rejectRequest({ status: 403, slug: "super-user-required", title: "Super user required", detail });
+  };
   addRoute(app, "GET", "/users", {
     permission: DESCRIBE_CLUSTER,
     tags: ["security"],
@@ -87,7 +96,7 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, local: Lo
         rejectInvalid("a new user needs a password or a role");
       // A cluster without an authorizer rejects this, and then the password must not have been set.
       if (role) await admin.describeAcls({ principal: USER_TYPE + name });
-      if (password !== undefined) await setPassword(admin, name, password);
+      if (password !== undefined) await setPassword(admin, name, password).catch(explainSuperUser(name));
       const acls = role === undefined ? (before?.acls ?? []) : await setRole(admin, name, before?.acls ?? [], role);
       await awaitPropagation(admin);
       const mechanisms = password === undefined ? (before?.mechanisms ?? []) : [...SCRAM_MECHANISMS];
@@ -108,7 +117,8 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, local: Lo
         rejectRequest({ status: 409, slug: "own-user", title: "Cannot delete your own user", detail });
       }
       // Kafka accepts one change per user in a request.
-      for (const mechanism of user.mechanisms) await admin.deleteScramCredentials([{ name, mechanism }]);
+      for (const mechanism of user.mechanisms)
+        await admin.deleteScramCredentials([{ name, mechanism }]).catch(explainSuperUser(name));
       if (user.acls.length > 0) await deleteAcls(admin, { principal: USER_TYPE + name });
       await awaitPropagation(admin);
       return reply.code(204).send();
@@ -148,8 +158,12 @@ async function setRole(admin: Admin, name: string, acls: readonly Acl[], role: R
   const principal = USER_TYPE + name;
   const isStorable = (acl: Acl) => acl.resourceType !== "SUBJECT" || admin.engine.isAttached !== true;
   const wanted = role === null ? [] : aclsOfRole(role, principal).filter(isStorable);
-  const held = ROLES.filter((one) => hasRole(acls, principal, one)).flatMap((one) => aclsOfRole(one, principal));
-  const obsolete = new Set(held.map(aclKey)).difference(new Set(wanted.map(aclKey)));
+  // What remains of a role after one of its ACLs was deleted must not outlast a demotion or restrict an administrator.
+  const isReplaced = (acl: Acl) => role === "admin" || (role !== null && acl.permission === "ALLOW");
+  const replaced = ROLES.flatMap((one) =>
+    hasRole(acls, principal, one) ? aclsOfRole(one, principal) : aclsOfRole(one, principal).filter(isReplaced),
+  );
+  const obsolete = new Set(replaced.map(aclKey)).difference(new Set(wanted.map(aclKey)));
   // In this order, administrators who change their own role keep their permission until the last step.
   await admin.createAcls(wanted);
   await admin.deleteAcls(acls.filter((acl) => obsolete.has(aclKey(acl))));
