@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { fetchFor } from "./credentials.ts";
 import { parseIsoTime } from "./iso-time.ts";
 import { locateCluster } from "./locate-cluster.ts";
 import { checkFirstLine, type InputOptions, toEnvelope } from "./produce/input-record.ts";
@@ -14,6 +15,16 @@ test("--url comes before VITRINE_URL, and so does --data-dir", () => {
   expect(locateCluster({}, env)).toEqual({ ok: true, value: { url: "http://b/kafka", token: "t" } });
   expect(locateCluster({ dataDir: "nowhere" }, env)).toMatchObject({ sentence: expect.stringContaining("nowhere") });
   expect(locateCluster({ url: "kafka://a" }, env).ok).toBe(false);
+});
+
+test("passwords and API tokens are sent only over TLS or to this machine", async () => {
+  const login = { username: "alice", password: "secret" };
+  for (const credentials of [{ token: "vitrine_api_1" }, { token: null, login }]) {
+    await expect(fetchFor({ url: "http://kafka.invalid", ...credentials })).rejects.toThrow("is not encrypted");
+    for (const url of ["https://kafka.invalid", "http://localhost:1"])
+      await expect(fetchFor({ url, ...credentials })).resolves.toBeTypeOf("function");
+  }
+  await expect(fetchFor({ url: "http://kafka.invalid", token: "start-up" })).resolves.toBeTypeOf("function");
 });
 
 test("lines are the same wherever the chunks are cut, and a line is bounded", () => {

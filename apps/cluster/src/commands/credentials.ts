@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { errorMessageOf } from "@vitrine/core";
 import { CommandError } from "./command-error.ts";
-import type { ClusterLocation } from "./locate-cluster.ts";
+import { type ClusterLocation, ISSUED_TOKEN } from "./locate-cluster.ts";
 
 const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
 
@@ -10,10 +10,11 @@ const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
 export async function fetchFor({ url, token, login, caFile }: ClusterLocation): Promise<typeof fetch> {
   if (caFile !== undefined) await trust(caFile);
   let authorization = token === null ? null : `Bearer ${token}`;
+  const { protocol, hostname } = new URL(url);
+  const secret = login !== undefined ? "password" : ISSUED_TOKEN.test(token ?? "") ? "token" : null;
+  if (secret !== null && protocol === "http:" && !LOOPBACK.test(hostname))
+    throw new CommandError(`${url} is not encrypted, so the ${secret} was not sent; use its https:// address.`);
   if (login !== undefined) {
-    const { protocol, hostname } = new URL(url);
-    if (protocol === "http:" && !LOOPBACK.test(hostname))
-      throw new CommandError(`${url} is not encrypted, so the password was not sent; use its https:// address.`);
     const password = login.password ?? (await promptForPassword(login.username));
     authorization = `Basic ${Buffer.from(`${login.username}:${password}`).toString("base64")}`;
   }

@@ -6,7 +6,7 @@ import { type Outcome, refused } from "../outcome.ts";
 import type { ReadyReport } from "../up/ready-file.ts";
 
 /** API and page tokens, as opposed to the start-up token. */
-const ISSUED_TOKEN = /^vitrine_(?:api|page)_/;
+export const ISSUED_TOKEN = /^vitrine_(?:api|page)_/;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
