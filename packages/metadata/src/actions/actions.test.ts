@@ -138,6 +138,20 @@ test("M85 the last actions are remembered, in snapshots too, and no secret is am
   expect(cluster.image.actions.at(-1)!.changes).toHaveLength(100);
 });
 
+test("M85 one principal cannot displace the entries of all others", () => {
+  const { cluster, run } = acting();
+  run(create("kept", 1));
+  const { image } = cluster;
+  const kept = image.actions[0]!;
+  const flood = Array.from({ length: ACTIONS_MAX }, (_, at) => ({
+    ...kept,
+    id: 100 + at,
+    by: { ...by, principal: "User:bob" },
+  }));
+  const { actions } = imageFromSnapshot(CLUSTER_ID, snapshotRecords({ ...image, actions: [kept, ...flood] }), image);
+  expect(actions).toEqual([kept, ...flood.slice(1)]);
+});
+
 test("M87 the cluster has a name and a colour, which no single broker has", () => {
   const { cluster, set } = acting();
   const codes = (name: string, setting: string, value: string) =>

@@ -195,7 +195,10 @@ export class ImageDraft {
   addAction(action: Action): void {
     this.#actions ??= [...this.#base.actions];
     this.#actions.push(action);
-    if (this.#actions.length > ACTIONS_MAX) this.#actions.shift();
+    if (this.#actions.length <= ACTIONS_MAX) return;
+    // Any user can add entries by creating API tokens, and must not be able to erase the log that way (M85).
+    const own = this.#actions.filter(({ by }) => by.principal === action.by.principal);
+    this.#actions.splice(own.length > ACTIONS_MAX / 2 ? this.#actions.indexOf(own[0]!) : 0, 1);
   }
 
   #topics(): ReadonlyMap<Uuid, TopicImage> {

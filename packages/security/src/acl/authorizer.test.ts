@@ -175,6 +175,19 @@ test("AC13 the log counts repetitions and drops the least recent denial", () => 
   expect(merged.at(-1)!.resourceName).toBe("t1");
 });
 
+test("AC13 one principal cannot displace the denials of all others", () => {
+  const log = new DenialLog();
+  const deny = (name: string, resourceName: string) => {
+    const decision = { isAllowed: false, reason: "no-acl", acl: null } as const;
+    const principal = { type: "User", name };
+    log.add({ principal, operation: "READ", resourceType: "TOPIC", resourceName, decision }, "Fetch", 0);
+  };
+  deny("bob", "orders");
+  for (let at = 0; at < 600; at++) deny("alice", `t${at}`);
+  const names = log.list().map(({ resourceName }) => resourceName);
+  expect([names.length, names[0], names[1]]).toEqual([500, "orders", "t101"]);
+});
+
 test.each([
   ["viewer", [true, false, false, false]],
   ["operator", [true, true, false, false]],

@@ -57,8 +57,15 @@ export class DenialLog {
     const denial = { ...fields, acl: decision.acl, request, count: count + 1, firstMs, lastMs: wallMs };
     this.#denials.delete(key);
     this.#denials.set(key, denial);
-    if (this.#denials.size > DENIALS_MAX) this.#denials.delete(this.#denials.keys().next().value!);
+    if (this.#denials.size > DENIALS_MAX) this.#evictFor(fields.principal);
     return denial;
+  }
+
+  /** A principal with more than half of the log replaces its own entries, so that it cannot displace all others. */
+  #evictFor(principal: string): void {
+    const own: string[] = [];
+    this.#denials.forEach((denial, key) => denial.principal === principal && own.push(key));
+    this.#denials.delete(own.length > DENIALS_MAX / 2 ? own[0]! : this.#denials.keys().next().value!);
   }
 
   list(): Denial[] {
