@@ -60,6 +60,8 @@ export interface RequestContext {
    * The requester, or `ANONYMOUS` without authentication. For a request that a peer forwards, the original requester.
    */
   readonly principal: Principal;
+  /** The peer that forwarded the request has an authorizer, and relies on this node to authorize it. */
+  readonly needsAuthorization?: boolean;
   /** The actor for the audit log, if a peer or this process specifies one. */
   readonly actor?: Actor;
   /** The client's software as reported in ApiVersions (KIP-511), if any. */

@@ -5,6 +5,7 @@ import {
   ApiKey,
   type CreateTopicsResponse,
   DENIALS_TAG,
+  FIRST_ADMIN_TAG,
   jsonTag,
   newAlterUserScramCredentialsRequest,
   newCreateAclsRequest,
@@ -101,6 +102,12 @@ test("BA7 only the cluster's own code writes audit log entries and API tokens", 
   expect(written()).toEqual([1, 1]);
 });
 
+test("BA7 a user's request is never taken for an administrator file", () => {
+  const cluster = new SecuredCluster();
+  const request = { ...password("bob"), unknownTags: [jsonTag(FIRST_ADMIN_TAG, "0".repeat(32))] };
+  expect(cluster.client.ask(1, ApiKey.AlterUserScramCredentials, 0, request).results).toMatchObject([{ user: "bob" }]);
+});
+
 test("BA7 the list of denials needs DESCRIBE on the cluster", () => {
   const cluster = new SecuredCluster();
   const request = newDescribeAclsRequest({ unknownTags: [jsonTag(DENIALS_TAG, true)] });
@@ -167,4 +174,20 @@ test("BA2 without an authorizer, the controller stores no ACL, even for this pro
     expect(callController(cluster, from, ApiKey.CreateAcls, request, ANONYMOUS)).toMatchObject({
       results: [{ errorCode: 54 }],
     });
+});
+
+test("BA11 a request with the longest client id is forwarded", () => {
+  const cluster = new SecuredCluster();
+  expect(createAs(cluster, cluster.follower, "client", "c".repeat(32_767))).toBe("NONE");
+});
+
+test("BA12 a controller without an authorizer rejects what a node with one forwards for a user", () => {
+  const cluster = new SmallCluster();
+  const forward = (principal: Principal, hasAuthorizer: boolean) => {
+    const request = { apiKey: 0, apiVersion: 0, clientId: "client:c", body: null };
+    return createAs(cluster, cluster.controllerId, "peer", onBehalf(request, principal, hasAuthorizer).clientId!);
+  };
+  expect([forward(ALICE, false), forward(NODE_PRINCIPAL, true)]).toEqual(["NONE", "NONE"]);
+  for (const principal of [ALICE, ANONYMOUS]) expect(forward(principal, true)).toBe("CLUSTER_AUTHORIZATION_FAILED");
+  expect(cluster.logger.filter((line) => line.includes("set authorizer.class.name"))).toHaveLength(1);
 });

@@ -157,13 +157,15 @@ test.each(["in a session", "without a session"])("BA5 a waiting fetch %s ends wh
   expect(fetched(waiting.body as FetchResponse)).toEqual([`t ${DENIED}`]);
 });
 
-test("BA5 another user who continues a fetch session gets no records", () => {
+test("BA5 another user can neither continue nor close a fetch session", () => {
   const { cluster, asAlice } = clusterWith(["t"]);
   const { sessionId } = cluster.client.ask(1, ApiKey.Fetch, 12, { ...fetchOf(["t"]), sessionEpoch: 0 });
   cluster.client.produce("t", RECORDS);
-  expect(fetched(asAlice(1, ApiKey.Fetch, 12, { ...fetchOf([]), sessionId, sessionEpoch: 1 }))).toEqual([
-    `t ${DENIED}`,
-  ]);
+  const next = { ...fetchOf([]), sessionId, sessionEpoch: 1 };
+  const foreign = asAlice(1, ApiKey.Fetch, 12, next);
+  expect([errorOf(foreign), fetched(foreign)]).toEqual(["FETCH_SESSION_ID_NOT_FOUND", []]);
+  asAlice(1, ApiKey.Fetch, 12, { ...next, sessionEpoch: -1 });
+  expect(fetched(cluster.client.ask(1, ApiKey.Fetch, 12, next))).toEqual(["t records"]);
 });
 
 test("BA4 a permitted OffsetForLeaderEpoch and filtered lists leave no denial; a rejection does", () => {
@@ -205,4 +207,14 @@ test("BA7 a key search needs READ, and a retention preview DESCRIBE_CONFIGS", ()
   expect(results()).toEqual(["NONE", DENIED, DENIED]);
   cluster.setAcls("READ TOPIC t", "DESCRIBE_CONFIGS TOPIC t");
   expect(results()).toEqual(["NONE", "NONE", "NONE"]);
+});
+
+test("BA4 a flood of different denials does not flood the node's log", () => {
+  const { cluster, produce } = clusterWith([]);
+  const lines = () => cluster.logger.filter((line) => line.includes("denied User:alice")).length;
+  for (let at = 0; at < 200; at++) produce(`t${at}`);
+  expect([lines(), cluster.denials().length]).toEqual([100, 200]);
+  cluster.pass(10_000);
+  produce("later");
+  expect(lines()).toBe(101);
 });

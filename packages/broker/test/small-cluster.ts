@@ -248,6 +248,7 @@ export class SmallCluster {
       },
     };
     this.#waiting.add(waiting);
+    if (Buffer.byteLength(request.clientId ?? "") > 0x7fff) return waiting.end({ ok: false, reason: "not-sent" });
     this.#at(timeoutMs, () => waiting.end({ ok: false, reason: "timeout" }), from);
     this.#at(HOP_MS, () => {
       const node = this.nodes.get(to);

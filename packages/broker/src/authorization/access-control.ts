@@ -6,6 +6,10 @@ import type { Runtime } from "../runtime/runtime.ts";
 import { authorizerSettings, hasAuthorizer } from "./authorizer-settings.ts";
 import { RequestAccess } from "./request-access.ts";
 
+/** A user without any permission can cause denials, which must not displace the rest of the log. */
+const LOG_WINDOW_MS = 10_000;
+const LINES_PER_WINDOW_MAX = 100;
+
 export class AccessControl {
   /** Whether `authorizer.class.name` is set. Otherwise everything is allowed, and `authorizer` must not be asked. */
   readonly isEnabled: boolean;
@@ -14,6 +18,9 @@ export class AccessControl {
   readonly #image: () => MetadataImage;
   readonly #settings: AuthorizerSettings;
   #indexed: { readonly acls: MetadataImage["acls"]; readonly authorizer: Authorizer } | null = null;
+  #logWindow = { endMs: -Infinity, lines: 0 };
+  #suppressedLines = 0;
+  #hasWarnedAboutMismatch = false;
 
   constructor(runtime: Runtime, image: () => MetadataImage) {
     this.#runtime = runtime;
@@ -38,6 +45,12 @@ export class AccessControl {
     this.#runtime.logger("warn", "super.users contains User:ANONYMOUS: every unauthenticated client may do everything");
   }
 
+  /** Logs once that other nodes have an authorizer and this one has none (BA12). */
+  warnAboutMismatch(message: string): void {
+    if (!this.#hasWarnedAboutMismatch) this.#runtime.logger("error", message);
+    this.#hasWarnedAboutMismatch = true;
+  }
+
   /** The same object until an ACL changes. */
   get authorizer(): Authorizer {
     const { acls } = this.#image();
@@ -50,8 +63,19 @@ export class AccessControl {
   recordDenial(denied: DeniedOperation, request: string): void {
     const denial = this.denials.add(denied, request, this.#runtime.clock.wallMs());
     if (!/^10*$/.test(String(denial.count))) return;
+    const nowMs = this.#runtime.clock.nowMs();
+    if (nowMs >= this.#logWindow.endMs) this.#logWindow = { endMs: nowMs + LOG_WINDOW_MS, lines: 0 };
+    if (++this.#logWindow.lines > LINES_PER_WINDOW_MAX) return void this.#suppressedLines++;
+    const suppressed = this.#suppressedLines;
+    this.#suppressedLines = 0;
     const { principal, operation, resourceType, resourceName, host, count, acl, reason } = denial;
-    const fields = { host, request, count, rule: acl === null ? reason : aclText(acl) };
+    const fields = {
+      host,
+      request,
+      count,
+      rule: acl === null ? reason : aclText(acl),
+      ...(suppressed > 0 && { suppressed }),
+    };
     this.#runtime.logger("info", `denied ${principal} ${operation} on ${resourceType} ${resourceName}`, fields);
   }
 }

@@ -31,6 +31,10 @@ export class RequestAccess {
     this.#apiKey = apiKey;
   }
 
+  get principalText(): string {
+    return principalText(this.#principal);
+  }
+
   /** For a check that filters a list, fills a field or has an alternative. It records no denial (BA4). */
   allows(operation: AclOperation, type: AclResourceType, name = CLUSTER_RESOURCE): boolean {
     return this.#source.authorizer.allows(this.#principal, operation, type, name);
@@ -77,7 +81,7 @@ export class RequestAccess {
   /** The error message of a denial. It omits the resource's name, which the principal may know only by its id. */
   message(operation: AclOperation, type: AclResourceType): string {
     const resource = type === "CLUSTER" ? "the cluster" : `this ${type.toLowerCase().replace("_", " ")}`;
-    return `${principalText(this.#principal)} is not authorized: this needs the ${operation} permission on ${resource}`;
+    return `${this.principalText} is not authorized: this needs the ${operation} permission on ${resource}`;
   }
 
   #record(operation: AclOperation, resourceType: AclResourceType, resourceName: string, decision: Decision): void {

@@ -74,6 +74,9 @@ export interface Asker {
   readonly actor?: Actor | null;
 }
 
+/** A client id may fill its whole field, which must also hold the principal and the actor when it is forwarded. */
+const FORWARDED_ID_CHARACTERS_MAX = 1_000;
+
 const ITSELF: Asker = { principal: NODE_PRINCIPAL };
 
 /** Whose request a peer has sent on; undefined where it speaks for itself. */
@@ -141,7 +144,9 @@ export class ControllerChannel {
     const request = {
       apiKey,
       apiVersion: origin?.apiVersion ?? -1,
-      clientId: origin ? `${ORIGIN_PREFIX}${origin.clientId ?? ""}` : `node-${nodeId}`,
+      clientId: origin
+        ? ORIGIN_PREFIX + (origin.clientId ?? "").slice(0, FORWARDED_ID_CHARACTERS_MAX)
+        : `node-${nodeId}`,
       body,
     };
     this.#runtime.network.request(

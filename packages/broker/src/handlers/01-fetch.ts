@@ -54,7 +54,7 @@ export const fetch: Handler = (parts, request, from, reply) => {
     return;
   }
   const opening = toFetchOpening(body);
-  const begun = parts.sessions.begin(opening, parts.runtime.nowMs);
+  const begun = parts.sessions.begin(opening, parts.runtime.nowMs, access?.principalText);
   if (!begun.ok) {
     reply(newFetchResponse({ errorCode: errorCode(begun.error) }));
     return;

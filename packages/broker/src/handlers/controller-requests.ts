@@ -79,7 +79,7 @@ function decideHere(
   parts: BrokerParts,
   request: ApiRequest,
   from: RequestContext,
-  reply: (body: object) => void,
+  reply: (body: object | "close") => void,
   noController: () => void,
 ): void {
   const budget = mutationBudget(parts, request, from);
@@ -91,6 +91,11 @@ function decideHere(
   };
   const isOurs = from.listener !== "client" && originOf(request) === undefined;
   if (isOurs && parts.channel.takeNote(request.apiKey, request.body, onReply, asker)) return;
+  if (from.needsAuthorization && !parts.access.isEnabled && parts.channel.isActive) {
+    const message = `controller ${parts.runtime.config.nodeId} has no authorizer; set authorizer.class.name on every node`;
+    parts.access.warnAboutMismatch(message);
+    return reply(refusalOf(request.apiKey, request.body, "CLUSTER_AUTHORIZATION_FAILED", message) ?? "close");
+  }
   parts.channel.answer(request.apiKey, request.body, onReply, asker, extras);
 }
 

@@ -4,8 +4,8 @@
  * avoids another copy of a large write.
  *
  * The client id is a series of optional fields, each with its length: `for:10:User:alice`, `with:` (host and token
- * scope), `by:` (the actor). The sender's own id follows. A client's id always comes after `client:`, so that it is
- * never read as a field (BA11).
+ * scope; present for a user if the sender has an authorizer), `by:` (the actor). The sender's own id follows. A client's
+ * id always comes after `client:`, so that it is never read as a field (BA11).
  */
 import { ANONYMOUS, type Actor, isNode, type Principal, principalText, readPrincipal } from "@vitrine/core";
 import { type ApiRequest, HTTP_CLIENT_ID, type RequestContext } from "../ports.ts";
@@ -25,7 +25,8 @@ export function onBehalf(request: ApiRequest, principal: Principal, hasAuthorize
   const text = principalText(principal);
   if (!hasAuthorizer && (isNode(principal) || text === principalText(ANONYMOUS))) return request;
   const { host, scope } = principal;
-  const limits = hasAuthorizer && (host ?? scope) !== undefined ? field("with", JSON.stringify({ host, scope })) : "";
+  const hasLimits = hasAuthorizer && (!isNode(principal) || scope !== undefined);
+  const limits = hasLimits ? field("with", JSON.stringify({ host, scope })) : "";
   return { ...request, clientId: `${field("for", text)}${limits}${request.clientId ?? ""}` };
 }
 
@@ -50,7 +51,12 @@ export function received(request: ApiRequest, from: RequestContext): readonly [A
   const principal = limits ? { ...(JSON.parse(limits.text) as Pick<Principal, "host" | "scope">), ...named } : named;
   return [
     rest === clientId ? request : { ...request, clientId: rest },
-    { ...from, principal, ...(acting && { actor: JSON.parse(acting.text) as Actor }) },
+    {
+      ...from,
+      principal,
+      needsAuthorization: limits !== null,
+      ...(acting && { actor: JSON.parse(acting.text) as Actor }),
+    },
   ];
 }
 

@@ -111,6 +111,7 @@ interface CachedPartition {
 
 interface Session {
   readonly id: number;
+  readonly owner: string;
   readonly newsKey: string;
   readonly isFollower: boolean;
   readonly usesTopicIds: boolean;
@@ -173,15 +174,16 @@ export class FetchSessions {
     }
   }
 
-  begin(opening: FetchOpening, nowMs: number): FetchSessionResult {
+  /** Session ids can be guessed, so the session of another `owner` is treated as unknown (F16). */
+  begin(opening: FetchOpening, nowMs: number, owner = ""): FetchSessionResult {
     const { partitions } = opening;
+    const named = this.#sessions.get(opening.sessionId);
+    const session = named?.owner === owner ? named : undefined;
     if (opening.sessionEpoch === 0 || opening.sessionEpoch === -1) {
-      const before = this.#sessions.get(opening.sessionId);
-      if (before) this.#close(before);
-      const session = opening.sessionEpoch === 0 ? this.#open(opening, nowMs) : null;
-      return { ok: true, context: session ? this.#contextOf(session, partitions) : sessionlessContext(partitions) };
+      if (session) this.#close(session);
+      const opened = opening.sessionEpoch === 0 ? this.#open(opening, nowMs, owner) : null;
+      return { ok: true, context: opened ? this.#contextOf(opened, partitions) : sessionlessContext(partitions) };
     }
-    const session = this.#sessions.get(opening.sessionId);
     if (!session) return { ok: false, error: "FETCH_SESSION_ID_NOT_FOUND" };
     if (session.nextEpoch !== opening.sessionEpoch) return { ok: false, error: "INVALID_FETCH_SESSION_EPOCH" };
     if (partitions.some((spec) => usesTopicId(spec) !== session.usesTopicIds)) {
@@ -200,12 +202,13 @@ export class FetchSessions {
     return { ok: true, context: this.#contextOf(session, null) };
   }
 
-  #open(opening: FetchOpening, nowMs: number): Session | null {
+  #open(opening: FetchOpening, nowMs: number, owner: string): Session | null {
     if (opening.partitions.length === 0 || !this.#makeRoom(opening.isFollower, nowMs)) return null;
     let id = this.#newSessionId();
     while (id === 0 || this.#sessions.has(id)) id = this.#newSessionId();
     const session: Session = {
       id,
+      owner,
       newsKey: `fetch-session ${id}`,
       isFollower: opening.isFollower,
       usesTopicIds: opening.partitions.some(usesTopicId),
