@@ -18,6 +18,10 @@ const REFERENCE = /^\$\{[^}]*\}$/;
 
 const URL_PASSWORD = /:\/\/[^\s:/]*:([^/]+)@/dg;
 const URL_TOKEN = /https?:\/\/([^\s:/@?]+)@/dg;
+const URL_PATH = /https?:\/\/([^\s/?#]+)(\/[^\s?#"'<>]*)/dg;
+const PATH_SEGMENT = /(?:\$\{[^{}]*\}|[^/])+/g;
+/** Looks random: long with digits and both cases, or containing a UUID or 32 hexadecimal digits. */
+const RANDOM_SEGMENT = /^(?=.*\d)(?=.*[a-z])(?=.*[A-Z])[\w:=-]{20,}$|[\da-f]{8}(?:-?[\da-f]{4}){3}-?[\da-f]{12}/;
 const ASSIGNMENT = /(?<![\w.-])([\w.-]+)\s*=\s*/g;
 const QUOTED = /"((?:[^"\\]|\\.)*)"|'([^']*)'|\{([^}]*)\}/dy;
 const JSON_MEMBER = /"([\w.-]+)"\s*:\s*"((?:[^"\\]|\\.)*)"/dg;
@@ -81,6 +85,7 @@ function embeddedSpans(name: string, text: string): Span[] {
   const spans = [URL_PASSWORD, URL_TOKEN, AUTHORIZATION, PRIVATE_KEY].flatMap((pattern) =>
     Array.from(text.matchAll(pattern), ({ indices }): Span => indices![1]!),
   );
+  for (const span of pathSpans(text)) spans.push(span);
   for (const match of text.matchAll(JSON_MEMBER)) if (isSecretName(match[1]!)) spans.push(match.indices![2]!);
   if (/headers/i.test(name) && !/^(?:transforms|predicates)\./.test(name))
     for (const match of text.matchAll(HEADER)) if (!PUBLIC_HEADER.test(match[1]!)) spans.push(match.indices![2]!);
@@ -90,6 +95,18 @@ function embeddedSpans(name: string, text: string): Span[] {
       spans.push(assignedSpan(text, index + whole.length, isParameter, name === ""));
   }
   return spans.filter(([start, end]) => end > start && !REFERENCE.test(text.slice(start, end).replace(/^\w+ /, "")));
+}
+
+/** A webhook's URL is its credential. On a host such as `hooks.slack.com`, the last segment is secret in any form. */
+function pathSpans(text: string): Span[] {
+  return [...text.matchAll(URL_PATH)].flatMap(({ 1: host = "", 2: path = "", indices }) => {
+    const [start] = indices![2]!;
+    const segments = [...path.matchAll(PATH_SEGMENT)];
+    const last = host.startsWith("hooks.") ? segments.at(-1) : undefined;
+    return segments
+      .filter((segment) => segment === last || RANDOM_SEGMENT.test(segment[0]))
+      .map(({ 0: segment, index }): Span => [start + index, start + index + segment.length]);
+  });
 }
 
 /** In a setting, a URL parameter extends to the next `&`, whatever it contains. In a message, a space ends it. */
