@@ -37,12 +37,13 @@ export const REGISTER: RouteRule = {
 
 /** Deserializers fetch references by subject and version. */
 export const READ_VERSION: RouteRule = {
-  description: "DESCRIBE on the subject, or access to this version's schema by its id",
+  description:
+    "DESCRIBE on the subject, READ on a topic that uses it, or access to a schema that refers to this version",
   within(call, registry) {
     const subject = subjectOf(call);
     const isAlias = subjectBehind(registry, call) !== subject;
     const row = isAlias ? undefined : registry.state.version(subject, Number(call.part("version")));
-    if (row !== undefined && call.access.readsAny(registry, [row])) return null;
+    if (row !== undefined && call.access.readsVersion(registry, row)) return null;
     return call.access.requireWithAlias(registry, "DESCRIBE", subject);
   },
 };

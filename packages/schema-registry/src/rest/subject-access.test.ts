@@ -160,7 +160,7 @@ async function readable(user: ReturnType<typeof as>): Promise<string[]> {
     const name = encodeURIComponent(subject);
     const status = await user.status(`GET /schemas/ids/${id}?subject=${name}`);
     expect(await user.status(`GET /schemas/guids/${guid}`)).toBe(status);
-    expect(await user.status(`GET /subjects/${name}/versions/1`)).toBe(status);
+    expect(await user.status(`GET /subjects/${name}/versions/1`)).toBe(subject.startsWith("shop.") ? 403 : status);
     if (status === 200) subjects.push(subject);
   }
   return subjects;
@@ -176,6 +176,15 @@ test("SR73, SR74: a consumer reads the schemas that its topic may use, with thei
   expect(await readable(as("DESCRIBE TOPIC other"))).toEqual([]);
   for (const path of ["versions/2", "versions/latest", "versions"])
     expect(await reader.status(`GET /subjects/address/${path}`)).toBe(403);
+});
+
+test("SR73, SR74: a subject named after its record is readable by name only as a reference", async () => {
+  await admin.send("POST /subjects/lib.Money/versions", avro("lib.Money"));
+  const payment = avro("lib.Payment", ["lib.Money", "lib.Money"]);
+  expect(await reader.status("GET /subjects/lib.Money/versions/1")).toBe(403);
+  expect(await as("ALL TOPIC mine").status("POST /subjects/mine-key/versions", payment)).toBe(403);
+  await admin.send("POST /subjects/lib.Payment/versions", payment);
+  expect(await reader.status("GET /subjects/lib.Money/versions/1")).toBe(200);
 });
 
 test("SR73: a denial by id is recorded once, and its response names no subject", async () => {

@@ -63,14 +63,24 @@ export class SubjectAccess {
     for (const { subject: name, version } of references) {
       const target = subjectIn(contextOf(subject), name);
       const row = registry.state.version(target, version);
-      const denial = row !== undefined && this.readsAny(registry, [row]) ? null : this.require("DESCRIBE", target);
+      const denial = row !== undefined && this.readsVersion(registry, row) ? null : this.require("DESCRIBE", target);
       if (denial !== null) return denial;
     }
     return null;
   }
 
-  /** SR73, SR74: whether the caller may read one of these versions, or a schema that depends on one. */
+  /** SR73, SR74: whether the caller may fetch the schema of these versions by its id or GUID. */
   readsAny(registry: Registry, versions: Iterable<SchemaVersion>): boolean {
+    return this.#reads(registry, versions, null);
+  }
+
+  /** SR73, SR74: whether the caller may fetch it by subject and version, which deserializers do only for references. */
+  readsVersion(registry: Registry, row: SchemaVersion): boolean {
+    return this.#reads(registry, [row], row);
+  }
+
+  /** Whether one of the versions is readable, or a schema that depends on one. `named` was requested by its subject. */
+  #reads(registry: Registry, versions: Iterable<SchemaVersion>, named: SchemaVersion | null): boolean {
     if (this.describesAll) return true;
     // Iterating over a set also visits the items that are added meanwhile.
     const rows = new Set(versions);
@@ -78,7 +88,8 @@ export class SubjectAccess {
     for (const row of rows) {
       if (this.allows("DESCRIBE", row.subject)) return true;
       if (this.#isDenied(row.subject)) continue;
-      if (this.#readsTopicOf(row.subject, registry.contentOf(row))) return true;
+      const topics = topicsUsing(row.subject, registry.contentOf(row));
+      if (topics === "any" ? row !== named && this.#readsSomeTopic() : this.#readsOneOf(topics)) return true;
       for (const referrer of registry.state.referrers(row.subject, row.version)) {
         if (!seen.has(referrer)) for (const version of referrer.versions) rows.add(version);
         seen.add(referrer);
@@ -87,11 +98,12 @@ export class SubjectAccess {
     return false;
   }
 
-  #readsTopicOf(subject: string, content: SchemaContent): boolean {
-    const { principal, permissions } = this.#identity;
-    const topics = topicsUsing(subject, content);
-    if (topics === "any") return this.#rules().allowsAny(principal, "READ", "TOPIC");
-    return topics.some((topic) => permissions.allows("READ", "TOPIC", topic));
+  #readsSomeTopic(): boolean {
+    return this.#rules().allowsAny(this.#identity.principal, "READ", "TOPIC");
+  }
+
+  #readsOneOf(topics: readonly string[]): boolean {
+    return topics.some((topic) => this.#identity.permissions.allows("READ", "TOPIC", topic));
   }
 
   /** A token's scope is checked before the ACLs, and would hide the DENY. */
