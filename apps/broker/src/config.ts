@@ -39,6 +39,7 @@ export interface NodeConfig extends NodeListeners {
 const OWN_NAMES: ReadonlySet<string> = new Set([
   "cluster.id",
   "vitrine.admin.file",
+  "vitrine.admin.resources",
   "vitrine.cluster.secret.file",
   "vitrine.durability",
   "vitrine.ephemeral",

@@ -40,7 +40,12 @@ export interface RunningGateway {
   close(): Promise<void>;
 }
 
-const AUTHORIZER_SETTINGS = new Set(["authorizer.class.name", "super.users", "allow.everyone.if.no.acl.found"]);
+const AUTHORIZER_SETTINGS = new Set([
+  "authorizer.class.name",
+  "super.users",
+  "allow.everyone.if.no.acl.found",
+  "vitrine.admin.resources",
+]);
 
 export interface GatewayParts {
   readonly start: GatewayStart;

@@ -31,9 +31,11 @@ export function denialOf(
   const hint =
     reason === "token-scope"
       ? "the token is limited to other resources or operations; request one that includes this operation"
-      : acl === null
-        ? "no ACL allows it; an administrator can add one in the console or with vitrine acls add"
-        : `denied by this ACL: ${aclText(acl)}`;
+      : reason === "reserved"
+        ? "it is reserved for administrators (vitrine.admin.resources); other users need an ACL with its exact name"
+        : acl === null
+          ? "no ACL allows it; an administrator can add one in the console or with vitrine acls add"
+          : `denied by this ACL: ${aclText(acl)}`;
   const detail = `${principalText(principal)} is not authorized to ${operation} ${resource}`;
   const required = { operation, resource_type: type, resource_name: name };
   return kafkaProblem(ERRORS[type] ?? "CLUSTER_AUTHORIZATION_FAILED", detail, {

@@ -148,7 +148,11 @@ class Delegation {
       ...(scope !== null && { scope: scope.map(grantOfRow) }),
     };
     const rules = { isSuperUser: user.super_user, allowIfNoAcl: user.allow_if_no_acl, acls: user.acls.map(aclOfRow) };
-    const authorizer = authorizerOfRules(principal, rules);
+    const reserved = user.reserved?.map((row) => ({
+      resourceType: row.resource_type,
+      resourceName: row.resource_name,
+    }));
+    const authorizer = authorizerOfRules(principal, { ...rules, reserved });
     const report = (denied: DeniedOperation) => void this.#report(denied);
     const permissions = permissionsOf(principal, () => authorizer, report);
     return { principal, method, permissions, expiresMs, isValid: () => expiresMs === null || expiresMs > Date.now() };

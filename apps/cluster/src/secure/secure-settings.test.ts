@@ -26,6 +26,14 @@ test("the administrator stays a super user", () => {
   expect(planned({ "super.users": "User:root" })["super.users"]).toBe("User:admin;User:root");
 });
 
+test("the services' resources are reserved under their configured names, with the user's own", () => {
+  const given = propertiesOf({ "vitrine.admin.resources": "TOPIC:audit" });
+  const plan = planSecureSettings(given, propertiesOf({ "config.storage.topic": "configs" }));
+  expect(plan.ok && plan.value.settings["vitrine.admin.resources"]!.split(",")).toEqual(
+    expect.arrayContaining(["TOPIC:configs", "TOPIC:connect-configs", "TOPIC:_schemas", "TOPIC:audit"]),
+  );
+});
+
 test.each<Record<string, string>>([
   { "authorizer.class.name": "" },
   { "vitrine.http.authentication.enable": "false" },

@@ -15,17 +15,26 @@ export type Settings = Readonly<Record<string, string>>;
 
 const PROTOCOL_MAP = "listener.security.protocol.map";
 const SUPER_USERS = "super.users";
+const RESERVED = "vitrine.admin.resources";
 const AUTHORIZER = "authorizer.class.name";
 const HTTP_AUTHENTICATION = "vitrine.http.authentication.enable";
 const OWN_LISTENERS = [PEER_LISTENER, INTERNAL_LISTENER, HTTP_LISTENER];
 
 /** The user's values are merged into the nodes' files, so nodes must not also read them from the environment. */
-export const MERGED_VARIABLES = /^VITRINE_SET_(?:LISTENER_SECURITY_PROTOCOL_MAP|SUPER_USERS)$/i;
+export const MERGED_VARIABLES = /^VITRINE_SET_(?:LISTENER_SECURITY_PROTOCOL_MAP|SUPER_USERS|VITRINE_ADMIN_RESOURCES)$/i;
 
 const ENFORCED: Settings = {
   [AUTHORIZER]: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
   [HTTP_AUTHENTICATION]: "true",
 };
+/** Kafka Connect's state: the worker setting that names each resource, its type and its default name. */
+const CONNECT_RESOURCES = [
+  ["config.storage.topic", "TOPIC", "connect-configs"],
+  ["offset.storage.topic", "TOPIC", "connect-offsets"],
+  ["status.storage.topic", "TOPIC", "connect-status"],
+  ["group.id", "GROUP", "vitrine-connect"],
+] as const;
+const REGISTRY_RESOURCES = ["TOPIC:_schemas", "TRANSACTIONAL_ID:vitrine-schema-registry"];
 /** Overriding one of these would replace the certificates with which nodes authenticate each other. */
 const NODE_STORES = /^(?:listener\.name\.(?:peer|vitrine.internal)\.)?ssl\.(?:keystore|truststore|key)\./;
 const SECURITY_SETTING =
@@ -65,8 +74,11 @@ export interface SecurePlan {
   readonly warnings: readonly string[];
 }
 
-/** `given`: the user's settings. A client listener keeps a protocol that authenticates or encrypts; none stays open. */
-export function planSecureSettings(given: Properties): Outcome<SecurePlan> {
+/**
+ * `given`: the user's settings; `worker`: those of Kafka Connect. A client listener keeps a protocol that authenticates
+ * or encrypts; none stays open.
+ */
+export function planSecureSettings(given: Properties, worker: Properties = new Map()): Outcome<SecurePlan> {
   for (const [name, value] of given) {
     if (NODE_STORES.test(name))
       return refused(`${name} cannot be set on a secured cluster; use --tls-cert and --tls-key for your certificate.`);
@@ -90,9 +102,18 @@ export function planSecureSettings(given: Properties): Outcome<SecurePlan> {
     [PROTOCOL_MAP]: [...entries, ...[...own].map((name) => `${name}:SSL`)].join(","),
     "sasl.enabled.mechanisms": given.get("sasl.enabled.mechanisms") ?? "SCRAM-SHA-256,SCRAM-SHA-512",
     [SUPER_USERS]: [...new Set([`User:${ADMIN_USERNAME}`, ...listOf(given.get(SUPER_USERS), ";")])].join(";"),
+    [RESERVED]: [...new Set([...serviceResources(worker), ...listOf(given.get(RESERVED), ",")])].join(","),
     ...ENFORCED,
   };
   return { ok: true, value: { settings, clientListeners, warnings } };
+}
+
+/** Access to these would bypass the services' permissions. The default names may hold secrets from an earlier start. */
+function serviceResources(worker: Properties): string[] {
+  const ofConnect = CONNECT_RESOURCES.flatMap(([setting, type, byDefault]) =>
+    [byDefault, worker.get(setting)?.trim() || byDefault].map((name) => `${type}:${name}`),
+  );
+  return [...ofConnect, ...REGISTRY_RESOURCES];
 }
 
 /** The settings that name files. `ownListeners` show the user's own certificate. */

@@ -1,5 +1,6 @@
 /** Decides the listeners and the security of a start. Each part is loaded only if an option or a setting needs it. */
 import { hostname } from "node:os";
+import { readWorkerProperties } from "../connect/worker-properties.ts";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { reachable } from "../layout/layout.ts";
@@ -29,7 +30,9 @@ export async function planNetwork(
   const given = hasSettings
     ? (await import("@vitrine/app-broker/config")).environmentSettings(process.env)
     : new Map<string, string>();
-  const secure = directory.cluster.isSecured ? planSecureSettings(given) : null;
+  const worker = readWorkerProperties(options.connectConfig);
+  if (!worker.ok) return worker;
+  const secure = directory.cluster.isSecured ? planSecureSettings(given, worker.value) : null;
   if (secure?.ok === false) return secure;
   const properties = new Map([...given, ...Object.entries(secure?.value.settings ?? {})]);
   const listeners = await listenersFor(options, properties, directory.cluster.brokers.length);

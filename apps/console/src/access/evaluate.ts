@@ -11,7 +11,8 @@ export function allowsOf(user: SessionUser): Allows {
     ...(user.scope !== null && { scope: user.scope.map(toGrant) }),
   };
   const rules = { isSuperUser: user.super_user, allowIfNoAcl: user.allow_if_no_acl, acls: user.acls.map(toAcl) };
-  const authorizer = authorizerOfRules(principal, rules);
+  const reserved = user.reserved?.map((row) => ({ resourceType: row.resource_type, resourceName: row.resource_name }));
+  const authorizer = authorizerOfRules(principal, { ...rules, reserved });
   return ({ operation, type, name }) =>
     name === null
       ? authorizer.allowsAny(principal, operation, type)

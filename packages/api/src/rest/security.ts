@@ -22,7 +22,7 @@ export const OperationSchema = literals(aclNames(ACL_OPERATION_CODES));
 const PatternTypeSchema = literals(aclNames(ACL_PATTERN_CODES));
 const PermissionSchema = literals(aclNames(ACL_PERMISSION_CODES));
 const RoleSchema = literals(["viewer", "operator", "admin"]);
-const ReasonSchema = literals(["super-user", "acl", "no-acl", "token-scope"]);
+const ReasonSchema = literals(["super-user", "acl", "no-acl", "token-scope", "reserved"]);
 
 export const GrantRow = Type.Object({
   resource_type: ResourceTypeSchema,
@@ -125,6 +125,11 @@ export const SessionUser = Type.Object({
   role: Nullable(RoleSchema),
   super_user: Type.Boolean(),
   allow_if_no_acl: Type.Boolean(),
+  reserved: Type.Optional(
+    Type.Array(Type.Object({ resource_type: ResourceTypeSchema, resource_name: Type.String() }), {
+      description: "resources that need an administrator, or an ACL with their exact name",
+    }),
+  ),
   acls: Type.Array(AclRow, { description: "the ACLs that apply to the caller" }),
   scope: Type.Union([Type.Array(GrantRow), Type.Null()], { description: "the limits of the caller's token" }),
 });

@@ -1,8 +1,10 @@
-/** `authorizer.class.name`, `super.users` and `allow.everyone.if.no.acl.found`. Only start-up settings count (BA10). */
+/** The settings of the authorizer. Only start-up settings count (BA10). */
 import { readPrincipal } from "@vitrine/core";
 import type { AuthorizerSettings } from "@vitrine/security";
 
 const STANDARD_AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+const RESERVED = "vitrine.admin.resources";
+const RESERVABLE = ["TOPIC", "GROUP", "TRANSACTIONAL_ID"] as const;
 
 type Properties = ReadonlyMap<string, string>;
 
@@ -11,10 +13,11 @@ export function hasAuthorizer(properties: Properties): boolean {
 }
 
 export function authorizerSettings(properties: Properties): AuthorizerSettings {
-  const superUsers = setting(properties, "super.users").split(";");
+  const reserved = listSetting(properties, RESERVED, ",").flatMap((entry) => readResource(entry) ?? []);
   return {
-    superUsers: new Set(superUsers.map((user) => user.trim()).filter((user) => user !== "")),
+    superUsers: new Set(listSetting(properties, "super.users", ";")),
     allowIfNoAcl: setting(properties, "allow.everyone.if.no.acl.found").toLowerCase() === "true",
+    ...(reserved.length > 0 && { reserved }),
   };
 }
 
@@ -24,8 +27,23 @@ export function authorizerSettingsError(properties: Properties): string | null {
   const name = setting(properties, "authorizer.class.name");
   if (name !== STANDARD_AUTHORIZER)
     return `authorizer.class.name ${name} is not supported: use ${STANDARD_AUTHORIZER}, or leave it empty to allow everything`;
+  const invalid = listSetting(properties, RESERVED, ",").find((entry) => readResource(entry) === null);
+  if (invalid !== undefined)
+    return `${invalid} in ${RESERVED} is invalid: write ${RESERVABLE.join(":name, ")}:name, without wildcards`;
   const untyped = [...authorizerSettings(properties).superUsers].find((user) => readPrincipal(user) === null);
   return untyped === undefined ? null : `${untyped} in super.users has no principal type: write it as User:${untyped}`;
+}
+
+function readResource(entry: string) {
+  const [, type, resourceName] = /^(\w+):(.*[^*])$/.exec(entry) ?? [];
+  const resourceType = RESERVABLE.find((known) => known === type?.toUpperCase());
+  return resourceType === undefined || resourceName === undefined ? null : { resourceType, resourceName };
+}
+
+function listSetting(properties: Properties, name: string, separator: string): string[] {
+  return setting(properties, name)
+    .split(separator)
+    .flatMap((item) => item.trim() || []);
 }
 
 function setting(properties: Properties, name: string): string {

@@ -157,11 +157,14 @@ function sessionReply(context: HttpContext, caller: Pick<FastifyRequest, "header
 
 function sessionUser(identity: Identity, managesAccounts: boolean): SessionUser {
   const { principal, method, expiresMs } = identity;
-  const { acls, isSuperUser, allowIfNoAcl } = identity.permissions.rules();
+  const { acls, isSuperUser, allowIfNoAcl, reserved } = identity.permissions.rules();
   const text = principalText(principal);
   // A page token is given to strangers, who must not learn the names of its creator's other resources.
   const { scope } = principal;
   const shown = scope === undefined ? acls : acls.filter((acl) => affectsScope(acl, scope));
+  const shownReserved = reserved
+    ?.filter((one) => scope === undefined || affectsScope({ ...one, patternType: "LITERAL", operation: "ALL" }, scope))
+    .map(({ resourceType, resourceName }) => ({ resource_type: resourceType, resource_name: resourceName }));
   return {
     principal: text,
     host: principal.host ?? null,
@@ -171,6 +174,7 @@ function sessionUser(identity: Identity, managesAccounts: boolean): SessionUser 
     role: roleOf(shown, text),
     super_user: isSuperUser,
     allow_if_no_acl: allowIfNoAcl,
+    ...(shownReserved && { reserved: shownReserved }),
     acls: shown.map(aclRow),
     scope: scope?.map(grantRow) ?? null,
   };

@@ -145,7 +145,8 @@ test("AC12 exported rules decide alike, and allowsAll never claims too much", ()
   fc.assert(
     fc.property(fc.array(anyAcl, { maxLength: 8 }), fc.boolean(), anyScope, (acls, allowIfNoAcl, scope) => {
       const who = scope === null ? alice : { ...alice, scope };
-      const whole = authorizer(acls, allowIfNoAcl);
+      const reserved = [{ resourceType: "TOPIC", resourceName: "ab" }] as const;
+      const whole = new Authorizer(acls, { superUsers: new Set(), allowIfNoAcl, reserved });
       const exported = authorizerOfRules(who, whole.rulesFor(who));
       for (const type of TYPES)
         for (const operation of OPERATIONS) {
@@ -156,6 +157,41 @@ test("AC12 exported rules decide alike, and allowsAll never claims too much", ()
     }),
     { numRuns: 500 },
   );
+});
+
+test("AC16 a reserved resource needs an administrator or its literal name, in ACLs and in a scope", () => {
+  const topic = (resourceName: string, operation: Grant["operation"] = "ALL"): Grant => ({
+    resourceType: "TOPIC",
+    resourceName,
+    patternType: "LITERAL",
+    operation,
+  });
+  const prefix: Grant = { ...topic("configs"), patternType: "PREFIXED" };
+  const cluster: Grant = { ...topic("kafka-cluster", "ALTER"), resourceType: "CLUSTER" };
+  const reserved = [{ resourceType: "TOPIC", resourceName: "configs" }] as const;
+  const reason = (grants: Grant[], who = alice, name = "configs") => {
+    const acls = grants.map((one): Acl => ({ ...one, principal: "User:alice", host: "*", permission: "ALLOW" }));
+    const settings = { superUsers: new Set(["User:root"]), allowIfNoAcl: true, reserved };
+    return new Authorizer(acls, settings).decide(who, "WRITE", "TOPIC", name).reason;
+  };
+  const administrator = [topic("*"), cluster];
+  for (const grants of [[topic("*")], [prefix], [topic("*"), topic("configs", "READ")]])
+    expect(reason([...grants, { ...cluster, operation: "DESCRIBE" }])).toBe("reserved");
+  expect([reason([topic("*")], alice, "other"), reason([topic("configs")]), reason(administrator)]).toEqual([
+    "acl",
+    "acl",
+    "acl",
+  ]);
+  const scopes = [[topic("*")], [prefix], [topic("configs")], administrator];
+  expect(scopes.map((scope) => reason([], { type: "User", name: "root", scope }))).toEqual([
+    "token-scope",
+    "token-scope",
+    "super-user",
+    "super-user",
+  ]);
+  expect(
+    reason([topic("*"), { ...cluster, operation: "DESCRIBE" }], { ...alice, scope: [topic("configs"), cluster] }),
+  ).toBe("reserved");
 });
 
 test("AC13 the log counts repetitions and drops the least recent denial", () => {

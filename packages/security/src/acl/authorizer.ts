@@ -1,8 +1,10 @@
-/** Kafka's StandardAuthorizer, extended by subjects and token scopes. The rules are in SPEC.md. */
+/** Kafka's StandardAuthorizer, extended by subjects, token scopes and reserved resources. See SPEC.md. */
 import {
   type Acl,
   type AclOperation,
   type AclResourceType,
+  CLUSTER_RESOURCE,
+  type Grant,
   NODE_PRINCIPAL,
   type Principal,
   principalText,
@@ -10,25 +12,32 @@ import {
 import { AclIndex, type IndexedAcl } from "./acl-index.ts";
 import { covers, coversAll, includesOperation, isInScope, topicOfSubject } from "./patterns.ts";
 
+export type Resource = Pick<Grant, "resourceType" | "resourceName">;
+
 export interface AuthorizerSettings {
   /** `super.users`, such as `User:admin`. */
   readonly superUsers: ReadonlySet<string>;
   /** `allow.everyone.if.no.acl.found`. */
   readonly allowIfNoAcl: boolean;
+  /** `vitrine.admin.resources` (AC16). */
+  readonly reserved?: readonly Resource[] | undefined;
 }
 
-export const DECISION_REASONS = ["super-user", "acl", "no-acl", "token-scope"] as const;
+export const DECISION_REASONS = ["super-user", "acl", "no-acl", "token-scope", "reserved"] as const;
 
 export interface Decision {
   readonly isAllowed: boolean;
-  /** "no-acl": no ACL matched, so the default applied. "token-scope": the operation is outside the token's scope. */
+  /**
+   * "no-acl": no ACL matched, so the default applied. "token-scope": the operation is outside the token's scope.
+   * "reserved": no ACL names the reserved resource.
+   */
   readonly reason: (typeof DECISION_REASONS)[number];
   /** The deciding ACL. */
   readonly acl: Acl | null;
 }
 
 /** Everything that decides one principal's requests, so that another process can evaluate them (AC12). */
-export interface PermissionRules {
+export interface PermissionRules extends Pick<AuthorizerSettings, "reserved"> {
   readonly isSuperUser: boolean;
   readonly allowIfNoAcl: boolean;
   readonly acls: readonly Acl[];
@@ -37,6 +46,7 @@ export interface PermissionRules {
 const ALL_USERS = "User:*";
 const SUPER_USER: Decision = { isAllowed: true, reason: "super-user", acl: null };
 const OUT_OF_SCOPE: Decision = { isAllowed: false, reason: "token-scope", acl: null };
+const RESERVED: Decision = { isAllowed: false, reason: "reserved", acl: null };
 const DENIED_BY_DEFAULT: Decision = { isAllowed: false, reason: "no-acl", acl: null };
 const ALLOWED_BY_DEFAULT: Decision = { isAllowed: true, reason: "no-acl", acl: null };
 /** Kafka checks a resource with this name before it searches the ACLs (AC7). */
@@ -59,7 +69,9 @@ export class Authorizer {
 
   decide(principal: Principal, operation: AclOperation, type: AclResourceType, name: string): Decision {
     if (principal.scope && !isInScope(principal.scope, operation, type, name)) return OUT_OF_SCOPE;
-    return this.isSuperUser(principal) ? SUPER_USER : this.#decideByAcls(principal, operation, type, name);
+    const decision = this.isSuperUser(principal) ? SUPER_USER : this.#decideByAcls(principal, operation, type, name);
+    if (!decision.isAllowed || !this.#isReserved(type, name)) return decision;
+    return this.#reservationDenial(principal, operation, type, name) ?? decision;
   }
 
   allows(principal: Principal, operation: AclOperation, type: AclResourceType, name: string): boolean {
@@ -85,9 +97,11 @@ export class Authorizer {
 
   /** True only if the operation is allowed on every resource of the type, so that a list needs no filtering. */
   allowsAll(principal: Principal, operation: AclOperation, type: AclResourceType): boolean {
-    const isWildcard = (grant: Acl | NonNullable<Principal["scope"]>[number]) =>
+    const isWildcard = (grant: Grant) =>
       grant.resourceType === type && coversAll(grant) && includesOperation(grant.operation, operation);
     if (principal.scope?.some(isWildcard) === false) return false;
+    for (const { resourceType, resourceName } of this.#settings.reserved ?? [])
+      if (resourceType === type && !this.allows(principal, operation, type, resourceName)) return false;
     if (this.isSuperUser(principal)) return true;
     const acls = this.#aclsOf(principal);
     if (acls.some((acl) => acl.permission === "DENY" && acl.resourceType === type && namesOperation(acl, operation)))
@@ -96,11 +110,34 @@ export class Authorizer {
   }
 
   rulesFor(principal: Principal): PermissionRules {
-    const { allowIfNoAcl } = this.#settings;
-    if (this.isSuperUser(principal)) return { isSuperUser: true, allowIfNoAcl, acls: [] };
+    const { allowIfNoAcl, reserved } = this.#settings;
+    if (this.isSuperUser(principal)) return { isSuperUser: true, allowIfNoAcl, reserved, acls: [] };
     // Any ACL turns the default off for its resources, so the patterns of other principals matter too.
     const others = allowIfNoAcl ? Array.from(this.#index.patterns(), anonymized) : [];
-    return { isSuperUser: false, allowIfNoAcl, acls: [...this.#aclsOf(principal), ...others] };
+    return { isSuperUser: false, allowIfNoAcl, reserved, acls: [...this.#aclsOf(principal), ...others] };
+  }
+
+  #isReserved(type: AclResourceType, name: string): boolean {
+    return this.#settings.reserved?.some((one) => one.resourceName === name && one.resourceType === type) === true;
+  }
+
+  /** AC16, for an operation that the other rules allow. */
+  #reservationDenial(
+    principal: Principal,
+    operation: AclOperation,
+    type: AclResourceType,
+    name: string,
+  ): Decision | null {
+    const namesIt = (grant: Grant) =>
+      grant.resourceType === type &&
+      grant.patternType === "LITERAL" &&
+      grant.resourceName === name &&
+      includesOperation(grant.operation, operation);
+    const { scope, ...owner } = principal;
+    if (scope && !scope.some(namesIt) && !isInScope(scope, "ALTER", "CLUSTER", CLUSTER_RESOURCE)) return OUT_OF_SCOPE;
+    if (this.isSuperUser(owner) || this.#decideByAcls(owner, "ALTER", "CLUSTER", CLUSTER_RESOURCE).isAllowed)
+      return null;
+    return this.#aclsOf(owner).some((acl) => acl.permission === "ALLOW" && namesIt(acl)) ? null : RESERVED;
   }
 
   #decideByAcls(principal: Principal, operation: AclOperation, type: AclResourceType, name: string): Decision {

@@ -41,9 +41,9 @@ export function permissionsOf(principal: Principal, current: () => Authorizer, o
 /** An authorizer that decides like the one that produced the rules, for this principal (AC12). */
 export function authorizerOfRules(
   principal: Principal,
-  { isSuperUser, allowIfNoAcl, acls }: PermissionRules,
+  { isSuperUser, acls, ...settings }: PermissionRules,
 ): Authorizer {
-  return new Authorizer(acls, { superUsers: new Set(isSuperUser ? [principalText(principal)] : []), allowIfNoAcl });
+  return new Authorizer(acls, { ...settings, superUsers: new Set(isSuperUser ? [principalText(principal)] : []) });
 }
 
 /** ALTER on the cluster includes changing ACLs, so it leads to every other permission. */

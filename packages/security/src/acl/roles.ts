@@ -7,7 +7,8 @@ export type Role = (typeof ROLES)[number];
 
 /**
  * Kafka Connect's state, under its default names. The configurations and offsets contain secrets, writing them creates
- * or redirects connectors, and a member of the workers' group can take their tasks away.
+ * or redirects connectors, and a member of the workers' group can take their tasks away. AC16 does not replace
+ * these DENYs, because roles are also given on Apache Kafka and on clusters that reserve nothing.
  */
 const CONNECT_RESOURCES: readonly (readonly [AclResourceType, string])[] = [
   ["TOPIC", "connect-configs"],

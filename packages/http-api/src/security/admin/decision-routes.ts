@@ -171,11 +171,16 @@ function explain({ principal, operation, resourceType, resourceName }: Question,
   const outcome = `${principal} ${decision.isAllowed ? "may" : "may not"} ${operation} ${resource}`;
   if (decision.acl !== null) return `${outcome}, because of the ACL "${aclText(decision.acl)}".`;
   if (decision.reason === "super-user") return `${outcome}, because it is in super.users.`;
+  if (decision.reason === "reserved")
+    return `${outcome}, because it is reserved for administrators, and wildcard or prefixed ACLs do not apply to it.`;
   if (!decision.isAllowed) return `${outcome}, because no ACL allows it.`;
   return `${outcome}, because the resource has no ACLs and allow.everyone.if.no.acl.found is set.`;
 }
 
-/** No ALLOW overrides a DENY or a token's scope. An ACL for a resource named `*` would cover all resources. */
+/**
+ * No ALLOW overrides a DENY or a token's scope, and access to a reserved resource should not be one click away. An ACL
+ * for a resource named `*` would cover all resources.
+ */
 function suggestedAcl(question: Question, reason: Decision["reason"]) {
   const { principal, operation, resourceType, resourceName } = question;
   if (reason !== "no-acl" || resourceName === "" || resourceName === "*" || principal === "User:*") return null;

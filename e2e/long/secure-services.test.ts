@@ -92,6 +92,39 @@ test("only administrators manage connectors, also through the gateway and the co
     expect((await operator.fetch(`/topics/${topic}/values`, { method: "POST", body: "{}" })).status).toBe(403);
 });
 
+test("a wildcard ACL does not cover the services' own topics", async () => {
+  const billing = await cluster.createUser("billing", {
+    acls: [{ resource_type: "TOPIC", resource_name: "*", operation: "ALL" }],
+  });
+  const write = (topic: string) => billing.fetch(`/topics/${topic}/values`, { method: "POST", body: "{}" });
+  await billing.fetch("/topics/invoices", { method: "PUT" });
+  expect((await write("invoices")).ok).toBe(true);
+  for (const topic of ["connect-configs", "_schemas"])
+    for (const response of [await write(topic), await billing.fetch(`/topics/${topic}/records`)])
+      expect([response.status, await response.text()]).toEqual([403, expect.stringContaining("reserved")]);
+  expect(await (await billing.fetch("/topics")).text()).not.toMatch(/connect-configs|_schemas/);
+});
+
+test("with an authorizer but no HTTP authentication, the services apply the ACLs of User:ANONYMOUS", async () => {
+  await using open = await startCluster({
+    args: ["--brokers", "1"],
+    env: {
+      VITRINE_SET_AUTHORIZER_CLASS_NAME: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+      VITRINE_SET_ALLOW_EVERYONE_IF_NO_ACL_FOUND: "true",
+    },
+  });
+  const [subjects, connectors] = [serviceClient(open.ready.schema_registry), serviceClient(open.ready.connect)];
+  expect((await subjects("POST /subjects/payroll-value/versions", { schema: '"int"' })).status).toBe(200);
+  expect((await connectors("GET /connectors")).status).toBe(200);
+  const acls = [
+    { principal: "User:owner", resource_type: "TOPIC", resource_name: "payroll", operation: "ALL" },
+    { principal: "User:owner", resource_type: "CLUSTER", resource_name: "kafka-cluster", operation: "ALTER" },
+  ];
+  expect((await serviceClient(open.url)("POST /acls", { acls })).status).toBe(201);
+  await waitFor(async () => (await subjects("GET /subjects")).text.trim() === "[]", { what: "the subject's ACL" });
+  await waitFor(async () => (await connectors("GET /connectors")).status === 403, { what: "the cluster's ACL" });
+});
+
 test("a converter uses the cluster's registry without settings, and secrets stay out of responses and logs", async () => {
   const created = await connect(admin)("PUT /connectors/users/config", {
     "connector.class": "DatagenConnector",
