@@ -691,9 +691,6 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/security':
-        specifier: workspace:*
-        version: link:../security
       jose:
         specifier: 'catalog:'
         version: 6.3.1

@@ -14,7 +14,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/core": [],
   "packages/api": ["@vitrine/core"],
   "packages/security": ["@vitrine/core"],
-  "packages/authentication": ["@vitrine/core", "@vitrine/security"],
+  "packages/authentication": ["@vitrine/core"],
   "packages/certificates": ["@vitrine/core"],
   "packages/log": ["@vitrine/core"],
   "packages/protocol": ["@vitrine/core"],
