@@ -130,6 +130,8 @@ function Remedy({ denial: { suggested_acl: suggested, acl, reason }, existing, o
         </>
       ) : reason === "token-scope" ? (
         "The token's scope does not include this operation, so no ACL can allow it."
+      ) : reason === "reserved" ? (
+        "This resource is reserved for administrators. Other users need an ACL with its exact name."
       ) : reason === "super-user" ? (
         "Only a super user can change or delete a super user's password, so no ACL can allow it."
       ) : (
