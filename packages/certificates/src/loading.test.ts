@@ -102,6 +102,11 @@ test("a swapped link is reloaded; a partial or expired certificate is reported a
   await logged("reloaded the certificates of listener X");
   expect([source.options.cert, changed.mock.calls.length]).toEqual([second.certificate, 1]);
   expect(source.expiresMs).toBe(new X509Certificate(second.certificate).validToDate.getTime());
+
+  // The certificate comes close to its expiry while it is in use.
+  vi.setSystemTime(source.expiresMs - 86_400_000);
+  onTestFinished(() => void vi.useRealTimers());
+  await logged("renew it");
 });
 
 test("a CN cannot be smuggled in through another attribute", () => {

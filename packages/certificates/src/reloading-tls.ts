@@ -21,6 +21,7 @@ export interface ReloadingTlsOptions {
 
 const POLL_MS = 1_000;
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
+const WARN_EVERY_MS = 86_400_000;
 const FILE_BYTES_MAX = 4 * 1024 * 1024;
 const STORES = ["keystore", "truststore"] as const;
 
@@ -33,6 +34,7 @@ export class ReloadingTls implements TlsSource {
   #polled: string;
   #attempted: string;
   #timer: NodeJS.Timeout | null = null;
+  #warnedAtMs = -Infinity;
 
   /** Throws TlsSettingError. */
   constructor(options: ReloadingTlsOptions) {
@@ -42,8 +44,7 @@ export class ReloadingTls implements TlsSource {
     this.#loaded = loadTls(options.settings, files);
     options.check?.(this.#loaded);
     this.#attempted = this.#polled = contentOf([files.keystore, files.truststore]);
-    if (this.expiresMs - Date.now() < EXPIRY_WARNING_MS)
-      options.logger("warn", `the certificate of ${options.name} is valid only until ${this.#expiry()}; renew it`);
+    this.#warnOfExpiry();
     this.#schedulePoll();
   }
 
@@ -81,6 +82,7 @@ export class ReloadingTls implements TlsSource {
     const content = contentOf(await Promise.all(paths.map(async (path) => (path ? tryRead(path) : null))));
     if (this.#timer === null) return;
     this.#schedulePoll();
+    this.#warnOfExpiry();
     // A file that is still being written differs between two polls.
     const isSettled = content === this.#polled;
     this.#polled = content;
@@ -107,6 +109,14 @@ export class ReloadingTls implements TlsSource {
     }
     logger("info", `reloaded the certificates of ${name}; valid until ${this.#expiry()}`);
     for (const listener of this.#listeners) listener();
+  }
+
+  #warnOfExpiry(): void {
+    const nowMs = Date.now();
+    if (this.expiresMs - nowMs >= EXPIRY_WARNING_MS || nowMs - this.#warnedAtMs < WARN_EVERY_MS) return;
+    this.#warnedAtMs = nowMs;
+    const { name, logger } = this.#options;
+    logger("warn", `the certificate of ${name} is valid only until ${this.#expiry()}; renew it`);
   }
 
   #expiry(): string {
