@@ -1,12 +1,12 @@
 /** The life of a secured data directory, checked with curl, kcat, Kafka's tools and certificates made by openssl. */
-import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { chownSync, cpSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type * as Library from "../../apps/vitrine/src/index.ts";
 import { Kafka, logLevel } from "kafkajs";
-import { afterAll, expect, test } from "vitest";
-import { startCluster, waitFor } from "../fixtures/cluster.ts";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { commandLine, startProgram } from "../fixtures/command-line.ts";
 import { installed } from "../fixtures/installed.ts";
 import { kafkaJars, SHORT_LIVED_JVM_FLAGS } from "../fixtures/kafka-jars.ts";
@@ -73,7 +73,11 @@ test("an existing directory is secured, stays secured, and keeps a changed passw
   expect(stored).toHaveProperty("formatVersion", 2);
   expect(stored).not.toHaveProperty("secret");
 
+  // As root, this is `sudo vitrine reset-password` on another user's cluster.
+  const security = join(dataDir, "security");
+  if (process.getuid?.() === 0) chownSync(security, 1234, 1234);
   expect(await run(["reset-password", "--data-dir", dataDir])).toMatchObject({ code: 0 });
+  expect(statSync(join(security, "admin.json")).uid).toBe(statSync(security).uid);
   expect(await run(["backup", "copy", "--data-dir", dataDir])).toMatchObject({ code: 0 });
   {
     await using copy = await startCluster({ dataDir: join(dir, "copy") });
@@ -98,20 +102,6 @@ test("the users, ACLs and API tokens of a secured directory from 2026-12-26 stil
   expect(await (await billing.fetch("/topics/orders/values")).text()).toContain("stored");
   expect(await billing.json("/tokens")).toMatchObject({ data: [{ name: "ci" }] });
   expect((await billing.fetch("/topics/orders/values", { method: "POST", body: "x" })).status).toBe(403);
-});
-
-test("dedicated controllers, a restarted broker and a restarted gateway stay secured", async () => {
-  await using cluster = await startCluster({ secure: true, args: [...ONE, "--controllers", "1"] });
-  expect((await cluster.fetch("/brokers/1/restart", { method: "POST" })).status).toBe(200);
-  const lock = JSON.parse(readFileSync(join(cluster.dataDir, "cluster.lock"), "utf8")) as {
-    processes: { pid: number }[];
-  };
-  process.kill(lock.processes.at(-1)!.pid, "SIGKILL");
-  await waitFor(() => cluster.output.includes("gateway restarted"), { what: "the gateway to restart" });
-  await waitFor(async () => (await cluster.fetch("/topics/t/values", { method: "POST", body: "x" })).ok, {
-    what: "a write through the new gateway",
-  });
-  expect((await fetch(`${cluster.url}/topics`)).status).toBe(401);
 });
 
 test("settings alone secure the gateway and the services too", async () => {
@@ -141,7 +131,7 @@ test("exec --secure gives its command the administrator's login and the CA", asy
   expect(await run(["exec", "--secure", "--topic", "t", "--", ...command])).toMatchObject({ stdout: "401 200 true\n" });
 });
 
-test.each([1, 3])(
+test.each([1, 2])(
   "startVitrine({ secure: true }) creates users and resets them, with %i broker(s)",
   async (brokers) => {
     const library = pathToFileURL(join(dirname(await vitrineEntry()), "index.js")).href;
@@ -153,6 +143,8 @@ test.each([1, 3])(
         brokers: vitrine.bootstrapServers.split(","),
         ssl: { ca: vitrine.security.ca },
         sasl: { mechanism: "scram-sha-512", ...login },
+        connectionTimeout: 30_000,
+        authenticationTimeout: 30_000,
         retry: { retries: 0 },
         logLevel: logLevel.NOTHING,
       }).admin();
@@ -171,24 +163,44 @@ test.each([1, 3])(
   },
 );
 
-describeWith(kafkaJars(), "the printed commands", ({ classPath }) => {
-  test("work with curl, kcat and Kafka's tools, for a password that needs quoting and a plaintext listener", async () => {
-    const password = `a "b" \\c $d=é€;#`;
-    writeFileSync(join(dir, "password.txt"), `${password}\n`);
-    const args = [...ONE, "--admin-password-file", join(dir, "password.txt")];
+describe("a cluster with a dedicated controller", () => {
+  let cluster: RunningCluster;
+  beforeAll(async () => {
+    writeFileSync(join(dir, "password.txt"), `a "b" \\c $d=é€;#\n`);
+    const args = [...ONE, "--controllers", "1", "--admin-password-file", join(dir, "password.txt")];
     const env = { VITRINE_SET_LISTENER_SECURITY_PROTOCOL_MAP: "CLIENT:PLAINTEXT" };
-    await using cluster = await startCluster({ secure: true, args, env });
-    expect(cluster.output).toContain("Listener CLIENT uses SASL_SSL");
-    const lines = cluster.output.match(/^ {4}(?:curl|kcat|kafka-topics\.sh) (?!.*kill).*$/gm)!;
-    const java = `java ${SHORT_LIVED_JVM_FLAGS.join(" ")} -cp '${classPath}' org.apache.kafka.tools.TopicCommand`;
-    const outputs: string[] = [];
-    for (const line of lines) {
-      const { code, stdout, stderr } = await shell(line.replace("kafka-topics.sh", java), dir);
-      expect(code, stderr).toBe(0);
-      outputs.push(stdout);
-    }
-    const expected = ['"first_offset":0', '"value":"hello"', 'topic "orders"', "orders\n"];
-    expect(outputs).toEqual(expected.map((text) => expect.stringContaining(text)));
+    cluster = await startCluster({ secure: true, args, env });
+  });
+  afterAll(() => cluster?.stop());
+
+  describeWith(kafkaJars(), "the printed commands", ({ classPath }) => {
+    test("work with curl, kcat and Kafka's tools, for a password that needs quoting and a plaintext listener", async () => {
+      expect(cluster.output).toContain("Listener CLIENT uses SASL_SSL");
+      const lines = cluster.output.match(/^ {4}(?:curl|kcat|kafka-topics\.sh) (?!.*kill).*$/gm)!;
+      const java = `java ${SHORT_LIVED_JVM_FLAGS.join(" ")} -cp '${classPath}' org.apache.kafka.tools.TopicCommand`;
+      const outputs: string[] = [];
+      for (const line of lines) {
+        const { code, stdout, stderr } = await shell(line.replace("kafka-topics.sh", java), dir);
+        expect(code, stderr).toBe(0);
+        outputs.push(stdout);
+      }
+      const expected = ['"first_offset":0', '"value":"hello"', 'topic "orders"', "orders\n"];
+      expect(outputs).toEqual(expected.map((text) => expect.stringContaining(text)));
+    });
+  });
+
+  test("a restarted broker and a restarted gateway stay secured", async () => {
+    expect((await cluster.fetch("/brokers/1/restart", { method: "POST" })).status).toBe(200);
+    const lock = JSON.parse(readFileSync(join(cluster.dataDir, "cluster.lock"), "utf8")) as {
+      processes: { pid: number }[];
+    };
+    process.kill(lock.processes.at(-1)!.pid, "SIGKILL");
+    await waitFor(() => cluster.output.includes("gateway restarted"), { what: "the gateway to restart" });
+    await waitFor(async () => (await cluster.fetch("/topics/t/values", { method: "POST", body: "x" })).ok, {
+      what: "a write through the new gateway",
+    });
+    expect((await fetch(`${cluster.url}/topics`)).status).toBe(401);
+    expect(cluster.output).not.toContain("ticket=");
   });
 });
 

@@ -44,9 +44,9 @@ test.beforeAll(async ({ cluster }) => {
   await cluster.fetch("/services/schema_registry/subjects/payroll-value/versions", json("POST", { schema: '"int"' }));
 });
 
-test("the printed link signs in as the administrator, once", async ({ ui }) => {
+test("the start-up link signs in as the administrator, once", async ({ ui }) => {
   const { page, cluster } = ui;
-  const link = /https:\/\/\S+\?ticket=[\w-]+/.exec(cluster.output)![0];
+  const link = `${cluster.url}/?ticket=${cluster.security.ticket}`;
   await page.goto(link);
   await expect(page.getByTestId("user-menu")).toHaveAccessibleName("Account: admin");
   await ui.signOut();

@@ -83,8 +83,8 @@ test("the gateway reads the brokers' feeds, and lists their https addresses", as
   await waitFor(isHeard, { what: "every broker's feed" });
 });
 
-test("the printed ticket signs in the administrator", async () => {
-  const { session, headers } = await send("GET", `/${/\?ticket=[\w-]+/.exec(cluster.output)![0]}`, {});
+test("the start-up ticket signs in the administrator", async () => {
+  const { session, headers } = await send("GET", `/?ticket=${cluster.security.ticket}`, {});
   expect(headers.get("set-cookie")).toMatch(/^__Host-.*; Secure/);
   expect(JSON.parse((await send("GET", "/session", session)).text)).toMatchObject({
     control: true,

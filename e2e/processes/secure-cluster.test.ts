@@ -32,7 +32,8 @@ const withJson = (method: string, body: unknown): RequestInit => ({
 /** Resolves with the visible topics, or with the client's error message. */
 async function kafkaLogin(sasl: SASLOptions): Promise<string> {
   const brokers = [cluster.bootstrapServers];
-  const admin = new Kafka({ brokers, ssl: true, sasl, retry: { retries: 0 }, logLevel: logLevel.NOTHING }).admin();
+  const options = { connectionTimeout: 30_000, authenticationTimeout: 30_000, retry: { retries: 0 } };
+  const admin = new Kafka({ brokers, ssl: true, sasl, ...options, logLevel: logLevel.NOTHING }).admin();
   try {
     await admin.connect();
     return (await admin.listTopics()).join();
@@ -45,7 +46,7 @@ async function kafkaLogin(sasl: SASLOptions): Promise<string> {
 
 test("only the owner can read the files with secrets", () => {
   const modeOf = (...path: string[]) => statSync(join(cluster.dataDir, ...path)).mode & 0o777;
-  expect(modeOf("security")).toBe(0o700);
+  for (const directory of ["security", "logs", "broker-1"]) expect(modeOf(directory), directory).toBe(0o700);
   const files = readdirSync(join(cluster.dataDir, "security")).map((name) => join("security", name));
   for (const file of [...files, "cluster.lock", "cluster.json"]) expect(modeOf(file), file).toBe(0o600);
 });
@@ -56,7 +57,8 @@ test("every HTTP port uses TLS and requires credentials", async () => {
   await Promise.all(
     urls.map(async (url) => {
       expect(url).toMatch(/^https:/);
-      expect((await fetch(url)).status, url).toBe(401);
+      // A service starts on its first connection, which on a busy machine outlasts the connect timeout of fetch.
+      expect((await waitFor(() => fetch(url), { what: url })).status, url).toBe(401);
       expect((await cluster.fetch(url)).status, url).toBe(200);
     }),
   );
@@ -78,6 +80,7 @@ test("logs, output, errors, events, the audit log and metrics contain no secret"
     ["the administrator's password", cluster.security.password],
     ["the declared password", DECLARED.password],
     ["the start-up token", cluster.ready.token],
+    ["the start-up ticket", cluster.security.ticket],
     ["the cluster secret", (JSON.parse(read("cluster.json")) as { securedSecret: string }).securedSecret],
     ["the CA's key", read("security", "cluster-ca.key").split("\n")[2]!],
     ["the node's key", read("security", "node-1.pem").split("\n")[2]!],
@@ -142,6 +145,8 @@ test("logs, output, errors, events, the audit log and metrics contain no secret"
   await waitFor(() => read("logs", "broker-1.log").includes("alice"), { what: "the failed login to be logged" });
   for (const name of readdirSync(join(cluster.dataDir, "logs"))) texts.set(name, read("logs", name));
   texts.set("the output of up", cluster.output).set("broker.json", read("broker-1", "broker.json"));
+  texts.set("status", (await run(["status", "--json", "--data-dir", cluster.dataDir])).stdout);
+  expect(texts.get("status")).toContain(cluster.url);
 
   // JSON errors quote only the first characters of their input.
   secret("the start of the unquoted password", secrets.get("unquoted")!.slice(0, 10));
@@ -152,8 +157,16 @@ test("logs, output, errors, events, the audit log and metrics contain no secret"
 });
 
 test("a changed password is no longer reported, and reset-password replaces it while the cluster runs", async () => {
+  const [stolen, other] = await Promise.all(
+    [cluster, cluster.as(DECLARED.name, DECLARED.password)].map(async (user) => {
+      const { token } = await user.json<{ token: string }>("/tokens", withJson("POST", { name: "before-reset" }));
+      return { headers: { authorization: `Bearer ${token}` } };
+    }),
+  );
   await cluster.fetch("/users/admin", withJson("PUT", { password: "changed-password" }));
   await waitFor(() => lockedReady().security?.password === undefined, { what: "the old password to be withdrawn" });
+
+  expect((await cluster.fetch("/topics", stolen)).status).toBe(200);
 
   const reset = await run(["reset-password", "--data-dir", cluster.dataDir]);
   expect(reset).toMatchObject({ code: 0, stdout: expect.stringContaining("The running cluster has applied it") });
@@ -161,6 +174,8 @@ test("a changed password is no longer reported, and reset-password replaces it w
   expect(reset.stdout).not.toContain(password);
   expect((await cluster.as("admin", password).fetch("/users")).status).toBe(200);
   expect((await cluster.as("admin", "changed-password").fetch("/users")).status).toBe(401);
+  expect((await cluster.fetch("/topics", stolen)).status).toBe(401);
+  expect((await cluster.fetch("/topics", other)).status).toBe(200);
   for (const file of ["client.properties", "librdkafka.properties", "curl.conf"])
     expect(read("security", file)).toContain(password);
 });

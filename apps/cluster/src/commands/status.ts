@@ -5,6 +5,7 @@ import { askLock, livingOf, type LockFile } from "../data-directory/cluster-lock
 import { commandFor } from "../command-name.ts";
 import { errorCodeOf, failCommand, type Outcome } from "../outcome.ts";
 import { isAlive } from "../supervisor/process-identity.ts";
+import { withoutSecrets } from "../up/ready-file.ts";
 
 /** Longer than the supervisor's shutdown timeout for its processes. */
 const DOWN_WITHIN_MS = 60_000;
@@ -39,7 +40,7 @@ export function status(options: { readonly dataDir: string; readonly json?: bool
   const { dataDir, state, lock } = found.value;
   process.exitCode = state === "running" ? 0 : 1;
   const say = (text: string) => process.stdout.write(`${text}\n`);
-  if (options.json) return void say(JSON.stringify({ state, dataDir, ...lock?.ready }));
+  if (options.json) return void say(JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)) }));
   if (lock === null) return void say(`No cluster is running in ${dataDir}.`);
   if (lock.ready === null) return void say(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
   const { gateway, brokers, schema_registry: schemas, connect, security } = lock.ready;

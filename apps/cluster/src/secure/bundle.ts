@@ -42,8 +42,10 @@ async function writeBundle(raw: RawBundleOptions): Promise<string> {
     throw new Error(`${raw.out} is not empty and has no ${OPERATOR}/bundle.json; choose a new directory for --out.`);
   const plan = planBundle(raw, known);
   const password = chosenPassword(raw.adminPasswordFile ?? null);
-
   const files = securityFiles(operator);
+  if (raw.adminPasswordFile && existsSync(files.admin) && password !== readAdminFile(files.admin).password)
+    throw new Error("--admin-password-file applies only to a new bundle; use `vitrine reset-password` to change it.");
+
   mkdirSync(raw.out, { recursive: true });
   makePrivateDirectory(files.directory);
   writePrivate(bundleFile, jsonOf(plan));

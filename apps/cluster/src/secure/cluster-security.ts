@@ -1,6 +1,7 @@
 /** Prepares the security of one `vitrine up`: settings, certificates and the first administrator. Loaded lazily. */
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
+import { join } from "node:path";
 import { readAdminFile } from "@vitrine/app-broker/admin-file";
 import { isWildcard } from "@vitrine/app-broker/listener-settings";
 import { errorMessageOf, HTTP_LISTENER } from "@vitrine/core";
@@ -67,6 +68,8 @@ async function open(request: SecurityRequest): Promise<ClusterSecurity> {
   const password = chosenPassword(options.adminPasswordFile);
 
   makePrivateDirectory(files.directory);
+  // The logs name users, their addresses, and topics.
+  makePrivateDirectory(join(directory.path, "logs"));
   const authority = await openAuthority(files, cluster.clusterId);
   const nodeNames = [...cluster.controllers, ...cluster.brokers].map((id) => `node-${id}`);
   const hosts = [...advertised, ...boundHosts(options, listeners), ...options.httpAccess.allowedHosts];

@@ -33,6 +33,7 @@ export async function resetPassword({ dataDir: given, passwordFile }: ResetPassw
     writeClientFiles(files, admin);
     const shown = chosen === null && process.stdout.isTTY ? `${admin.password}, and is also ` : "";
     process.stdout.write(`The new password of ${admin.username} is ${shown}in ${files.admin}.\n`);
+    process.stdout.write(`Applying it revokes the API tokens of ${admin.username}.\n`);
   } catch (error) {
     return failCommand(errorMessageOf(error));
   }

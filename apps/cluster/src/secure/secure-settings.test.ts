@@ -43,6 +43,17 @@ test.each<Record<string, string>>([
   expect(() => planned(settings)).toThrow(Object.keys(settings)[0]);
 });
 
+test.each<[Record<string, string>, string[]]>([
+  [{}, []],
+  [{ "allow.everyone.if.no.acl.found": "TRUE" }, ["full access"]],
+  [{ "super.users": "User:root;User:ANONYMOUS" }, ["may do everything"]],
+  [{ [MAP]: "CLIENT:SSL" }, ["as User:ANONYMOUS"]],
+  [{ [MAP]: "CLIENT:SSL", "listener.name.client.ssl.client.auth": "required" }, []],
+])("the warnings for %j", (settings, texts) => {
+  const warnings = texts.map((text): unknown => expect.stringContaining(text));
+  expect(planSecureSettings(propertiesOf(settings))).toMatchObject({ value: { warnings } });
+});
+
 test("only TLS, authentication and ACLs count as security", () => {
   expect(securesAnything(propertiesOf({ listeners: "A://:1", [MAP]: "A:PLAINTEXT,SSL:SSL" }))).toBe(false);
   expect(securesAnything(propertiesOf({ listeners: "SASL_SSL://:1" }))).toBe(true);

@@ -1,4 +1,5 @@
 /** The broker settings of a secured cluster, and how they combine with the user's own settings. No I/O. */
+import { listenerSettings } from "@vitrine/app-broker/protocols";
 import {
   DEFAULT_CLIENT_LISTENER,
   HTTP_LISTENER,
@@ -18,6 +19,7 @@ const SUPER_USERS = "super.users";
 const RESERVED = "vitrine.admin.resources";
 const AUTHORIZER = "authorizer.class.name";
 const HTTP_AUTHENTICATION = "vitrine.http.authentication.enable";
+const ALLOW_EVERYONE = "allow.everyone.if.no.acl.found";
 const OWN_LISTENERS = [PEER_LISTENER, INTERNAL_LISTENER, HTTP_LISTENER];
 
 /** The user's values are merged into the nodes' files, so nodes must not also read them from the environment. */
@@ -96,12 +98,20 @@ export function planSecureSettings(given: Properties, worker: Properties = new M
     const protocol = protocols.get(name) ?? name;
     if (protocol === "PLAINTEXT") warnings.push(`Listener ${name} uses SASL_SSL, because the cluster is secured.`);
     if (protocol === "SASL_PLAINTEXT") warnings.push(`Listener ${name} uses SASL_PLAINTEXT, which is not encrypted.`);
+    const clientAuth = listenerSettings(given, name)("ssl.client.auth");
+    if (protocol === "SSL" && clientAuth?.trim().toLowerCase() !== "required")
+      warnings.push(`Listener ${name} accepts clients as User:ANONYMOUS; set ssl.client.auth=required to prevent it.`);
     return `${name}:${protocol === "SSL" || protocol === "SASL_PLAINTEXT" ? protocol : "SASL_SSL"}`;
   });
+  const superUsers = listOf(given.get(SUPER_USERS), ";");
+  if (given.get(ALLOW_EVERYONE)?.trim().toLowerCase() === "true")
+    warnings.push(`${ALLOW_EVERYONE} is true, so every user has full access to resources that have no ACL.`);
+  if (superUsers.includes("User:ANONYMOUS"))
+    warnings.push(`${SUPER_USERS} includes User:ANONYMOUS, so clients that do not authenticate may do everything.`);
   const settings = {
     [PROTOCOL_MAP]: [...entries, ...[...own].map((name) => `${name}:SSL`)].join(","),
     "sasl.enabled.mechanisms": given.get("sasl.enabled.mechanisms") ?? "SCRAM-SHA-256,SCRAM-SHA-512",
-    [SUPER_USERS]: [...new Set([`User:${ADMIN_USERNAME}`, ...listOf(given.get(SUPER_USERS), ";")])].join(";"),
+    [SUPER_USERS]: [...new Set([`User:${ADMIN_USERNAME}`, ...superUsers])].join(";"),
     [RESERVED]: [...new Set([...serviceResources(worker), ...listOf(given.get(RESERVED), ",")])].join(","),
     ...ENFORCED,
   };

@@ -1,6 +1,6 @@
 /** The files in a secured cluster's `security` directory. */
-import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { chmodSync, chownSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { replaceFile } from "../data-directory/whole-file.ts";
 import { errorCodeOf } from "../outcome.ts";
 
@@ -43,6 +43,9 @@ export function writePrivate(path: string, text: string): void {
   if (readIfExists(path) === text) return;
   const draft = `${path}.${process.pid}.new`;
   writeFileSync(draft, text, { mode: 0o600, flush: true });
+  // After `sudo vitrine reset-password`, the cluster's own user must still be able to read the file.
+  const { uid, gid } = statSync(dirname(path));
+  if (process.getuid?.() === 0 && uid !== statSync(draft).uid) chownSync(draft, uid, gid);
   replaceFile(draft, path);
 }
 

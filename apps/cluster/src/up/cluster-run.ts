@@ -103,6 +103,7 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
         ca_file: files.trust,
         username: ADMIN_USERNAME,
         ...(password !== null && { password }),
+        ticket,
         client_properties: files.clientProperties,
       },
     });

@@ -145,7 +145,7 @@ function summaryOf(event: ReadyEvent) {
   return {
     ...event,
     ready: event,
-    ticket: new URL(event.console).searchParams.get("ticket") ?? "",
+    ticket: event.security?.ticket ?? new URL(event.console).searchParams.get("ticket") ?? "",
     howToStop: `Running in the background; stop it with \`${commandFor("down", event.dataDir)}\`.`,
   };
 }

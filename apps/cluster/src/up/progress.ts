@@ -1,12 +1,12 @@
 /** Progress output while the cluster starts and runs: text lines, or one JSON object per line. */
-import type { ReadyReport } from "./ready-file.ts";
+import { type ReadyReport, withoutSecrets } from "./ready-file.ts";
 import {
   type AttachedSummary,
   attachedText,
   COLOURED,
-  consoleUrl,
   type Paint,
   PLAIN,
+  printedConsoleUrl,
   type Summary,
   summaryText,
 } from "./summary.ts";
@@ -47,7 +47,8 @@ function textProgress(out: Output, err: Output): Progress {
     process: (name, what) => say(`  ${paint.bold(name)} ${what}`),
     ready: (summary) => say(`\n${summaryText(summary, paint, out.isTTY)}`),
     attached: (summary) => say(`\n${attachedText(summary, paint)}`),
-    gatewayBack: (ready, ticket) => say(`  ${paint.bold("gateway")} restarted: ${consoleUrl(ready.gateway, ticket)}`),
+    gatewayBack: (ready, ticket) =>
+      say(`  ${paint.bold("gateway")} restarted: ${printedConsoleUrl(ready, ticket, out.isTTY)}`),
     refuse: (sentence) => err.write(`${paintFor(err).red("vitrine:")} ${sentence}\n`),
   };
 }
@@ -59,15 +60,9 @@ function jsonProgress(out: Output): Progress {
     warn: (sentence) => say("warning", { sentence }),
     process: (name, what) => say("process", { name, what }),
     ready: ({ ready, ticket, ...rest }) =>
-      say("ready", { ...withoutSecrets(ready), console: consoleUrl(ready.gateway, ticket), ...rest }),
+      say("ready", { ...withoutSecrets(ready), console: printedConsoleUrl(ready, ticket), ...rest }),
     attached: ({ ready, ...rest }) => say("ready", { ...ready, console: ready.gateway, ...rest }),
-    gatewayBack: (ready, ticket) => say("gateway", { console: consoleUrl(ready.gateway, ticket) }),
+    gatewayBack: (ready, ticket) => say("gateway", { console: printedConsoleUrl(ready, ticket) }),
     refuse: (sentence) => say("refused", { sentence }),
   };
-}
-
-/** Standard output ends up in logs. Programs read a secured cluster's secrets from the ready file or the lock file. */
-function withoutSecrets(ready: ReadyReport): object {
-  if (ready.security === undefined) return ready;
-  return { ...ready, token: undefined, security: { ...ready.security, password: undefined } };
 }

@@ -14,6 +14,8 @@ export interface ReadySecurity {
   readonly username: string;
   /** Absent once the administrator has changed the password, and in printed output. */
   readonly password?: string;
+  /** Signs the administrator in to the console once, soon after start-up. Absent in printed output. */
+  readonly ticket?: string;
   /** The administrator's settings for Kafka's Java clients and tools. */
   readonly client_properties: string;
 }
@@ -95,6 +97,12 @@ export function readyReport(from: {
         controller: hostPort(host, ports.peer),
       })),
   };
+}
+
+/** Standard output ends up in logs. Programs read a secured cluster's secrets from the ready file or the lock file. */
+export function withoutSecrets(ready: ReadyReport): object {
+  if (ready.security === undefined) return ready;
+  return { ...ready, token: undefined, security: { ...ready.security, password: undefined, ticket: undefined } };
 }
 
 function kafkaAddresses({ clients, internal }: BrokerListeners) {

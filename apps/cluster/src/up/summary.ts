@@ -48,6 +48,11 @@ export function consoleUrl(gateway: string, ticket: string): string {
   return `${gateway}/?ticket=${ticket}`;
 }
 
+/** A secured cluster's ticket signs in the administrator, so it must not reach a log. */
+export function printedConsoleUrl({ gateway, security }: ReadyReport, ticket: string, isTerminal = false): string {
+  return security === undefined || isTerminal ? consoleUrl(gateway, ticket) : `${gateway}/`;
+}
+
 /** A new password is shown only on a terminal, because other output ends up in logs. */
 export function summaryText(summary: Summary, paint: Paint, isTerminal = false): string {
   const { gateway, token, brokers, security } = summary.ready;
@@ -55,10 +60,11 @@ export function summaryText(summary: Summary, paint: Paint, isTerminal = false):
   // The administrator may control processes, so a secured cluster does not print its token.
   const authorization = security ? "" : ` -H 'Authorization: Bearer ${token}'`;
   const { hasProcessControl, howToStop = "Press Ctrl-C to stop." } = summary;
+  const link = printedConsoleUrl(summary.ready, summary.ticket, isTerminal);
   const lines = [
     `${paint.green("Ready")} after ${(summary.startedInMs / 1000).toFixed(2)} s. ${whereData(summary)} ${howToStop}`,
     "",
-    `  Console    ${paint.bold(consoleUrl(gateway, summary.ticket))}${consoleNote(summary.consoleState)}`,
+    `  Console    ${paint.bold(link)}${consoleNote(summary.consoleState)}`,
     ...kafkaLines(brokers),
     ...serviceLines(summary.ready),
     ...(security ? [`  Sign in    ${signInLine(security, isTerminal && summary.isNewPassword === true)}`] : []),

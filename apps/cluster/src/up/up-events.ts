@@ -27,7 +27,7 @@ export function parseUpEvent(line: string): UpEvent | null {
   }
 }
 
-/** Adds the password and the token, which a secured cluster's event omits, from the lock file. */
+/** Adds the password, the ticket and the token, which a secured cluster's event omits, from the lock file. */
 export function withSecrets(event: ReadyEvent): ReadyEvent {
   return event.security ? { ...event, ...readLock(event.dataDir)?.ready } : event;
 }

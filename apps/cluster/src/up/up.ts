@@ -140,7 +140,7 @@ function reportSecurityChange({ cluster, isNew, wasSecured }: DataDirectory, raw
   else if (cluster.isSecured && !wasSecured && !isNew)
     progress.warn(
       "Securing an existing cluster: clients now need TLS, a password and ACLs. The user admin gets a new password; " +
-        "check `vitrine users` and `vitrine acls` for entries that were created earlier.",
+        "any client could set the other users' passwords until now, so review `vitrine users` and `vitrine acls`.",
     );
 }
 
