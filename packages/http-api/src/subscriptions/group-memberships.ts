@@ -28,7 +28,8 @@ export class GroupMemberships {
     session: string,
     resumed: string | undefined,
   ): GroupMembership {
-    const owner = principalText(principal);
+    // On an attached cluster, a membership uses the connections of the login that created it.
+    const owner = JSON.stringify([principalText(principal), principal.loginId]);
     const known = this.#find(owner, frame, resumed);
     if (known !== undefined) {
       this.#held.set(known, { owner, session });

@@ -50,11 +50,11 @@ export function kafkaAuthentication({ logins, ...options }: KafkaAuthenticationO
     if (credentials === null) return rejections.INVALID_TOKEN;
     const { user, fingerprint, expiresMs } = credentials;
     // Tokens cannot be guessed, but each unknown one costs the brokers a connection.
-    const limited = logins.find(fingerprint) ? null : ([`token ${user}`, authenticator.addressOf(request)] as const);
+    const limited = logins.has(fingerprint) ? null : ([`token ${user}`, authenticator.addressOf(request)] as const);
     const waitMs = limited === null ? 0 : limiter.begin(...limited, performance.now());
     if (waitMs > 0) return rejections.tooManyFailures(waitMs);
     return andThen(logins.admit(credentials), (login) => {
-      if (limited !== null && !("failure" in login && login.failure === "rejected")) limiter.succeeded(...limited);
+      if (limited !== null && !("failure" in login)) limiter.succeeded(...limited);
       return bind(request, { method: "oidc", expiresMs, isValid: () => true }, login, rejections.INVALID_TOKEN);
     });
   };
@@ -70,8 +70,10 @@ export function kafkaAuthentication({ logins, ...options }: KafkaAuthenticationO
       return login ? bind(request, result, await admitted(login), rejections.INVALID_TOKEN) : rejections.INVALID_TOKEN;
     }
     const rejection = result.method === "session" ? rejections.SESSION_ENDED : rejections.WRONG_PASSWORD;
-    const login = await accounts.loginOf(result.principal.name);
-    return result.isValid() || "failure" in login ? bind(request, result, login, rejection) : rejection;
+    // Nothing may be awaited between this check and `loginOf`: another password for the name could replace the caller's.
+    return result.isValid()
+      ? bind(request, result, await accounts.loginOf(result.principal.name), rejection)
+      : rejection;
   };
 
   /** The route's guard cannot wait for Kafka, so the resources in the path are resolved before it runs. */

@@ -14,6 +14,7 @@ const DISPLACEABLE_MS = 5_000;
 const SWEEP_MS = 10_000;
 
 const EVICTED: LoginFailure = { failure: "unavailable", reason: "the user's connections were closed" };
+const BUSY: LoginFailure = { failure: "unavailable", reason: "too many logins are in progress" };
 const FULL: LoginFailure = { failure: "unavailable", reason: `the limit of ${LOGINS_MAX} active logins is reached` };
 
 export class KafkaLogins {
@@ -37,6 +38,11 @@ export class KafkaLogins {
     return this.#open.get(fingerprint);
   }
 
+  /** Whether a login with these credentials is open or being opened. */
+  has(fingerprint: string): boolean {
+    return this.#open.has(fingerprint) || this.#opening.has(fingerprint);
+  }
+
   /** The most recently used one. */
   latest(): KafkaLogin | undefined {
     return this.#byLastUse().at(-1);
@@ -48,7 +54,9 @@ export class KafkaLogins {
     const open = this.#open.get(fingerprint);
     if (open !== undefined) return admitted(open);
     const shared = this.#opening.get(fingerprint);
-    if (shared !== undefined || this.#opening.size >= LOGINS_MAX) return shared ?? FULL;
+    if (shared !== undefined) return shared;
+    // The caller limits concurrent password checks. Forged tokens must leave room for them.
+    if (this.#opening.size >= (credentials.expiresMs === null ? LOGINS_MAX : LOGINS_MAX / 2)) return BUSY;
     const opening = this.#logIn(credentials).finally(() => this.#opening.delete(fingerprint));
     this.#opening.set(fingerprint, opening);
     return opening;

@@ -99,7 +99,8 @@ export class KafkaAccessReader implements AccessReader {
     const response =
       (await this.#send(ApiKey.DescribeCluster, newDescribeClusterRequest(asked), this.#brokers())) ??
       (await this.#send(ApiKey.Metadata, metadata, this.#brokers()));
-    return response?.clusterAuthorizedOperations ?? null;
+    // These guard cached state that Kafka does not check again, so unreported operations count as denied.
+    return response && response.clusterAuthorizedOperations & ~UNREPORTED;
   }
 
   /** With DESCRIBE on the cluster, ListGroups also returns groups that the user may not describe. */
