@@ -75,6 +75,7 @@ test("React's hooks show records, topics and groups; an origin that was not allo
   await expect(page.getByRole("listitem")).toHaveText(["two", "three"]);
   await expect(page.getByTitle("topics")).toContainText("greetings");
   await expect(page.getByTitle("groups")).toContainText("greeters 1");
+  await expect(page.getByTitle("error")).toHaveText("422");
 
   const told = page.waitForEvent("console", (message) => message.type() === "warning");
   await page.goto(`http://127.0.0.1:${site.port}/react.html?cluster=${cluster.url}`);
