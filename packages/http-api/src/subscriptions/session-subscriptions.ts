@@ -77,7 +77,7 @@ export class SessionSubscriptions {
         // A revoked topic may look deleted to its tail before the next check of the permissions.
         const denial = this.#denialOf(id);
         this.#subs.delete(id);
-        line.error(id, denial ?? problem);
+        line.error(id, denial ?? withRequired(problem));
       },
     };
   }
@@ -246,6 +246,13 @@ export class SessionSubscriptions {
     if (sub?.kind === "view") sub.view.close();
     else sub?.records.close(grace);
   }
+}
+
+/** A partition's leader may apply an ACL change before this process does, and its denial names no operation. */
+function withRequired(problem: Problem): Problem {
+  const { kafka_error: error, topic } = problem;
+  if (error !== "TOPIC_AUTHORIZATION_FAILED" || topic === undefined) return problem;
+  return { ...problem, required: { operation: "READ", resource_type: "TOPIC", resource_name: topic } };
 }
 
 function viewText(head: string, messages: readonly ViewMessage[]): string {
