@@ -50,6 +50,10 @@ const VIEWS = [
   ..."topic:planted-topic partition:planted-topic/0 group:planted-group client-metrics:planted-client".split(" "),
 ];
 
+const SCHEMA = {
+  schema: JSON.stringify({ type: "record", name: "Secret", fields: [{ name: "planted", type: "int" }] }),
+};
+
 const routesDir = mkdtempSync(join(tmpdir(), "vitrine-routes-"));
 let cluster: RunningCluster;
 let admin: UserClient;
@@ -82,9 +86,7 @@ beforeAll(async () => {
     send(planter, "POST", "/transactions:run", { records: [{ topic: "planted-topic", value: "planted-value" }] }),
     send(planter, "POST", "/groups/planted-group/members", { topics: ["planted-topic"], member: "planted-client" }),
     send(planter, "POST", "/tokens", { name: "planted-token" }),
-    send(planter, "POST", `${registry}/subjects/planted-topic-value/versions`, {
-      schema: JSON.stringify({ type: "record", name: "Secret", fields: [{ name: "planted", type: "int" }] }),
-    }),
+    send(planter, "POST", `${registry}/subjects/planted-topic-value/versions`, SCHEMA),
     admin.fetch(`${connect}/connectors`),
   ]);
 });
@@ -177,6 +179,27 @@ test("the administrator does see the planted names", async () => {
     await expect.poll(async () => (await admin.fetch(path)).text(), { message: path }).toMatch(PLANTED);
 });
 
+test("a page token sees no other topic of its group, and DESCRIBE on the cluster shows no topic or group", async () => {
+  await send(admin, "PUT", "/topics/shown", { partitions: 1 });
+  await send(admin, "POST", "/groups/mixed/members", { topics: ["shown", "planted-topic"], member: "both" });
+  await send(admin, "PUT", "/groups/mixed/offsets", { shown: { 0: 0 }, "planted-topic": { 0: 0 } });
+  const created = await send(admin, "POST", "/page-tokens", { topics: ["shown"], groups: ["mixed"] });
+  const page = `Bearer ${(JSON.parse(created) as { token: string }).token}`;
+  const acl = { resource_type: "CLUSTER", resource_name: "kafka-cluster", operation: "DESCRIBE" } as const;
+  const monitor = await cluster.createUser("monitor", { acls: [acl] });
+  const lists = "/topics /metadata /groups /transactions /cluster/events /cluster/history /live?view=groups".split(" ");
+  const ofGroup = ["", "/members", "/lag", "/offsets"].map((path) => `/groups/mixed${path}`);
+  const requests = [
+    ...[...lists, ...ofGroup, "/actions", "/live?view=group:mixed"].map((path) => [page, path] as const),
+    ...[...lists, "/metrics", "/live?view=node"].map((path) => [monitor.authorization, path] as const),
+  ];
+  await mapRoutes(requests, async ([authorization, path]) => {
+    const response = await fetch(cluster.url + path, { headers: { authorization } });
+    expect(await response.text(), path).not.toMatch(PLANTED);
+    expect(response.status, path).toBe(200);
+  });
+});
+
 test("anonymous callers get no details from the public routes", async () => {
   expect((await fetch(`${cluster.url}/`)).status).toBe(401);
   expect(await (await fetch(`${cluster.url}/readyz?verbose=1`)).text()).toMatch(/^(\[\+\] \w+\n)+ready\n$/);
@@ -209,7 +232,7 @@ test.each(["gateway", "broker"] as const)("every WebSocket frame of the %s has a
   }
 });
 
-test("a schema needs a permission on its subject, except to decode a record that the caller may read", async () => {
+test("a schema needs a permission on one of its subjects, even to decode a record in the caller's own topic", async () => {
   const topic = { resource_type: "TOPIC", resource_name: "own", operation: "ALL" } as const;
   const user = await cluster.createUser("owner", { acls: [topic] });
   const value = { planted: 1 };
@@ -223,8 +246,12 @@ test("a schema needs a permission on its subject, except to decode a record that
   expect(encode.status).toBe(403);
   const framed = Buffer.from([0, 0, 0, 0, 1, 2]).toString("base64");
   expect(await send(user, "POST", "/topics/own/decode", { items: [framed] })).not.toMatch(PLANTED);
-  await send(admin, "POST", "/topics/own/values?schema=1", value);
-  expect(await user.json("/topics/own/records?value_format=schema")).toMatchObject({ records: [{ value }] });
+  await send(user, "POST", "/topics/own/records", { value_b64: framed });
+  const undecoded = await (await user.fetch("/topics/own/records?value_format=schema")).text();
+  expect(undecoded).toContain("not authorized to read");
+  expect(undecoded).not.toMatch(PLANTED);
+  await send(admin, "POST", `${cluster.ready.schema_registry}/subjects/own-value/versions`, SCHEMA);
+  await expect.poll(() => user.json("/topics/own/records?value_format=schema")).toMatchObject({ records: [{ value }] });
 });
 
 test("what only a broker denies is a 403 too, and a transaction needs the user's own id prefix", async () => {

@@ -7,7 +7,7 @@ import type { FastifyInstance } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type { Lab, ProcessControl } from "@vitrine/operations";
 import type { BrokerReading } from "./metrics/broker-metrics.ts";
-import type { MemberRoom } from "./groups/member-sessions.ts";
+import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/pass-on.ts";
 import type { ControlGuard, GuardOptions } from "./access/control-guard.ts";
 import type { ApiSecurity } from "./security/api-security.ts";
@@ -67,7 +67,7 @@ export interface HttpContext {
   /** Path below which a proxy serves all this, `/kafka`; empty without one. */
   readonly pathPrefix: string;
   /** Group members that this process is for its callers, over HTTP and WebSocket together. */
-  readonly members: MemberRoom;
+  readonly members: SharedLimit;
   /** Where a view, a number or an answer fails, it is told and counted, and nothing else ends. */
   readonly errors: ContainedErrors;
 }

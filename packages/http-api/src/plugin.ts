@@ -14,7 +14,7 @@ import { addOpenApi } from "./docs/openapi.ts";
 import { DEFAULT_LIMITS } from "./options.ts";
 import type { HttpApiOptions, HttpContext } from "./options.ts";
 import { brokerMetrics } from "./metrics/broker-metrics.ts";
-import { MemberRoom } from "./groups/member-sessions.ts";
+import { memberLimit } from "./groups/member-sessions.ts";
 import { rememberReply } from "./body/read-body.ts";
 import { withoutCluster } from "./clusters/cluster-path.ts";
 import { passOnToClusters } from "./clusters/pass-on.ts";
@@ -49,7 +49,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     registry: options.metrics ?? openMetrics(),
     version: options.version ?? VERSION,
     pathPrefix: options.pathPrefix ?? "",
-    members: new MemberRoom(),
+    members: memberLimit(),
     errors: options.errors ?? new ContainedErrors({ nowMs: () => performance.now() }),
   };
   const table = new RouteTable();

@@ -1,4 +1,5 @@
 /** Encodes a topic's keys and values with their schemas, as serializers do, and decodes them to JSON. */
+import type { Identity } from "@vitrine/http-server";
 import { type Frame, framed, frameOf, type RecordPart, withHeader } from "./frame.ts";
 import { contextOf } from "./qualified-subject.ts";
 import { Refusal, refusals } from "./refusal.ts";
@@ -12,6 +13,7 @@ import {
   mayDecodeToKey,
 } from "./schema-lookup.ts";
 import { guidOf } from "./state/guid.ts";
+import { SubjectAccess } from "./rest/subject-access.ts";
 import type { Registry } from "./state/registry.ts";
 import type { EditableValue } from "./types.ts";
 import type { SchemaSource } from "./budget/schema-source.ts";
@@ -52,18 +54,18 @@ export interface ValueWriter {
   withHeader(bytes: Uint8Array): { readonly header: Uint8Array; readonly bytes: Uint8Array };
 }
 
-interface SubjectAccess {
-  /** Schemas of other subjects are treated as unknown. By default, all may be used. */
-  readonly mayUse?: (subject: string) => boolean;
+interface CallerOption {
+  /** Schemas that it may not read from the registry are treated as unknown. By default, all may be used. */
+  readonly caller?: Identity;
 }
 
-export interface WriterOptions extends SubjectAccess {
+export interface WriterOptions extends CallerOption {
   readonly part?: RecordPart;
   /** Protobuf: the message's full name; null: the first of the file. Other formats have only one type. */
   readonly message?: string | null;
 }
 
-export interface DecodeOptions extends SubjectAccess {
+export interface DecodeOptions extends CallerOption {
   readonly part?: RecordPart;
   /** For each key or value, its record's schema id header. */
   readonly headers?: readonly (Uint8Array | null)[];
@@ -92,7 +94,7 @@ export class SchemaValues {
     const found = await this.#registry.read((registry) => {
       const row = chooseVersion(registry, subject, selector);
       if (row instanceof Refusal) return row;
-      if (options.mayUse?.(row.subject) === false) return refusals.unknownSchema(`with the id ${selector}`);
+      if (!mayRead(options.caller, registry, row)) return refusals.unknownSchema(`with the id ${selector}`);
       const content = registry.contentOf(row);
       const schema = registry.sourceOf(contextOf(row.subject), content);
       if (typeof schema === "string") return refusals.invalidSchema(schema);
@@ -175,7 +177,7 @@ export class SchemaValues {
       values,
       part,
       headers = [],
-      mayUse = () => true,
+      caller,
     }: DecodeOptions & { readonly topic: string; readonly values: readonly Uint8Array[] },
     toRead: (decoded: Decoded<Task>, schema: SchemaOfValue) => Read,
   ): Promise<(Read | Unreadable | null)[]> {
@@ -188,7 +190,7 @@ export class SchemaValues {
       frames[at] === null && headers[at] ? { fault: "its schema id header holds neither an id nor a GUID" } : null,
     );
     const decodeGroup = async (id: number | string) => {
-      const found = (candidates.get(id) ?? []).filter(({ row }) => mayUse(row.subject));
+      const found = (candidates.get(id) ?? []).filter(({ row }) => mayRead(caller, this.#registry.known, row));
       // Many binary values begin with a 1, and a long key with zeros. Without further evidence they are just that.
       const isChance = (at: number) =>
         !headers[at] &&
@@ -198,7 +200,9 @@ export class SchemaValues {
       const indexes = groups.get(id)!.filter((at) => !isChance(at));
       const group = indexes.map((at) => frames[at]!);
       const tried = await Promise.all(found.map((one) => decodeWith(this.#registry.known, one, task, group, toRead)));
-      const unknown = refusal?.message ?? `it refers to the schema ${id}, which is not in this cluster's registry`;
+      const orDenied = caller === undefined ? "" : ", or which you are not authorized to read";
+      const unknown =
+        refusal?.message ?? `it refers to the schema ${id}, which is not in this cluster's registry${orDenied}`;
       indexes.forEach((index, at) => {
         const only = tried.length === 1 ? tried[0]![at]! : null;
         results[index] =
@@ -242,6 +246,10 @@ export class SchemaValues {
     this.#checkedMs = performance.now();
     return this.#registry.read(() => null);
   }
+}
+
+function mayRead(caller: Identity | undefined, registry: Registry, row: Candidate["row"]): boolean {
+  return caller === undefined || new SubjectAccess(caller).readsAny(registry, [row]);
 }
 
 function indexesBySchema(frames: readonly (Frame | null)[]): ReadonlyMap<number | string, readonly number[]> {

@@ -1,7 +1,7 @@
 import { sharedCluster } from "@vitrine/engine";
 import { expect, test } from "vitest";
 import { MemoryEngine } from "../../test/memory-engine.ts";
-import { MemberRoom } from "../groups/member-sessions.ts";
+import { memberLimit } from "../groups/member-sessions.ts";
 import { DEFAULT_LIMITS } from "../options.ts";
 import { PrincipalServices } from "./principal-services.ts";
 
@@ -9,7 +9,7 @@ const HOUR_MS = 3_600_000;
 const user = (name: string | number) => ({ principal: { type: "User", name: String(name) } });
 
 function create(): PrincipalServices {
-  const context = { limits: DEFAULT_LIMITS, members: new MemberRoom(), closing: new AbortController().signal };
+  const context = { limits: DEFAULT_LIMITS, members: memberLimit(), closing: new AbortController().signal };
   return new PrincipalServices(sharedCluster(new MemoryEngine()), context, undefined);
 }
 

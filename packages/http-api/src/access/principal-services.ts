@@ -82,7 +82,7 @@ export class PrincipalServices {
       ),
       topics: new TopicMaker(engine, engine.isAttached ? engine : this.#cluster.internal),
       times: new CommittedTimes(engine),
-      sessions: new MemberSessions(engine, members),
+      sessions: new MemberSessions(engine, () => members.take(principal)),
       reassignments: new Reassignments(new Admin(engine), closing),
       schemas: schemas === undefined ? null : () => schemas(principal),
     };

@@ -8,37 +8,22 @@ import { ownValue } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
 import { Admin, fail } from "@vitrine/kafka-client";
-import { rejectRequest, waitAtMost } from "@vitrine/operations";
+import { waitAtMost } from "@vitrine/operations";
+import { SharedLimit } from "../access/shared-limit.ts";
 import { memberGone, MemberSession } from "./member-session.ts";
 
 /** Members of REST and WebSocket callers in one process; each costs a heartbeat every three seconds. Beyond it 503. */
-export const MEMBERS_MAX = 1_000;
+const MEMBERS_MAX = 1_000;
 /** Names of members that are gone and why, to be told; the oldest is forgotten first. */
 const GONE_MAX = 1_000;
 
 /** Counts the members that this process hosts across all callers. */
-export class MemberRoom {
-  #held = 0;
-
-  take(): void {
-    if (this.#held >= MEMBERS_MAX)
-      rejectRequest({
-        status: 503,
-        slug: "too-many-members",
-        title: "Too many members",
-        detail: `this process already hosts the maximum of ${MEMBERS_MAX} group members; remove some, or use another broker`,
-        retriable: true,
-      });
-    this.#held++;
-  }
-
-  give(): void {
-    this.#held--;
-  }
-
-  get held(): number {
-    return this.#held;
-  }
+export function memberLimit(): SharedLimit {
+  return new SharedLimit(MEMBERS_MAX, {
+    slug: "too-many-members",
+    title: "Too many members",
+    detail: `this process already hosts the maximum of ${MEMBERS_MAX} group members; remove some, or use another broker`,
+  });
 }
 
 /**
@@ -47,13 +32,13 @@ export class MemberRoom {
  */
 export class MemberSessions {
   readonly #engine: Engine;
-  readonly #room: MemberRoom;
+  readonly #takeSlot: () => () => void;
   readonly #sessions = new Map<string, MemberSession>();
   readonly #gone = new Map<string, string>();
 
-  constructor(engine: Engine, room: MemberRoom) {
+  constructor(engine: Engine, takeSlot: () => () => void) {
     this.#engine = engine;
-    this.#room = room;
+    this.#takeSlot = takeSlot;
   }
 
   get isEmpty(): boolean {
@@ -69,9 +54,12 @@ export class MemberSessions {
       known.subscribe(body.topics);
       return { session: known, created: false };
     }
-    this.#room.take();
+    const release = this.#takeSlot();
     const names = { group, member, isStatic: body.member !== undefined, servedBy: this.servedBy };
-    const session = new MemberSession(this.#engine, names, body, (ended, reason) => this.#forget(ended, reason));
+    const session = new MemberSession(this.#engine, names, body, (ended, reason) => {
+      release();
+      this.#forget(ended, reason);
+    });
     this.#sessions.set(key, session);
     return { session, created: true };
   }
@@ -114,7 +102,6 @@ export class MemberSessions {
     const key = keyOf(group, member);
     // One that is over before it was put there is put there all the same, and found to be over.
     this.#sessions.delete(key);
-    this.#room.give();
     this.#gone.delete(key);
     this.#gone.set(key, reason);
     if (this.#gone.size > GONE_MAX) for (const oldest of this.#gone.keys()) if (this.#gone.delete(oldest)) break;

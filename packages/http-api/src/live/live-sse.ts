@@ -9,10 +9,11 @@ import type { PastCluster } from "@vitrine/engine";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { watchAccess } from "../access/access-watch.ts";
+import { SharedLimit } from "../access/shared-limit.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { LiveViews, RingEntry } from "@vitrine/live";
 import { snapBody, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/live";
-import { ProblemError, refuse, rejectRequest } from "@vitrine/operations";
+import { ProblemError, refuse } from "@vitrine/operations";
 import { afterCatchingUp, needsMetadata } from "../access/catching-up.ts";
 import { negotiate } from "../http/negotiation.ts";
 import { RETRY_MS } from "../errors/error-reply.ts";
@@ -68,7 +69,12 @@ const EventsReply = new InTypes({
 
 /** Adds the routes at `/` and under `/v1`. */
 export function registerLiveRoutes(app: FastifyInstance, context: HttpContext, past: PastViews): void {
-  const streams = { open: 0, max: context.limits.tailsMax };
+  const { tailsMax } = context.limits;
+  const streams = new SharedLimit(tailsMax, {
+    slug: "too-many-streams",
+    title: "Too many streams",
+    detail: `this process has reached its limit of ${tailsMax} live streams; retry later or use the WebSocket`,
+  });
   const parts = { context, past, streams };
   for (const prefix of ["/v1", ""]) {
     const hide = prefix === "";
@@ -116,7 +122,7 @@ function asksForMetadata({ query }: FastifyRequest): boolean {
 interface Parts {
   readonly context: HttpContext;
   readonly past: PastViews;
-  readonly streams: { open: number; readonly max: number };
+  readonly streams: SharedLimit;
 }
 
 function live(request: FastifyRequest, reply: FastifyReply, parts: Parts): FastifyReply | Promise<FastifyReply> {
@@ -242,19 +248,15 @@ function eventLine(entry: RingEntry): string {
 
 function openStream(request: FastifyRequest, reply: FastifyReply, parts: Parts, type: string = SSE): StreamReply {
   const { streams, context } = parts;
-  if (streams.open >= streams.max) {
-    const detail = `this process has reached its limit of ${streams.max} live streams; retry later or use the WebSocket`;
-    rejectRequest({ status: 503, slug: "too-many-streams", title: "Too many streams", detail, retriable: true });
-  }
+  const release = streams.take(request.principal);
   const stream = new StreamReply(request, reply, type);
   stream.endIfRevoked(type === SSE ? (problem) => sseError("", problem) : errorLine);
-  streams.open++;
   if (type === SSE) stream.write(`: connected\nretry: ${RETRY_MS}\n\n`);
   const comment = setInterval(() => type === SSE && stream.write(": \n\n"), COMMENT_MS);
   const end = () => stream.end();
   context.closing.addEventListener("abort", end);
   stream.gone.addEventListener("abort", () => {
-    streams.open--;
+    release();
     clearInterval(comment);
     context.closing.removeEventListener("abort", end);
   });

@@ -7,6 +7,7 @@ import { CLOSE, httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vi
 import type {} from "@fastify/swagger";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { WebSocket } from "ws";
+import { SharedLimit } from "../access/shared-limit.ts";
 import { sendProblem } from "../errors/error-reply.ts";
 import type { HttpContext } from "../options.ts";
 import { GroupMemberships } from "../subscriptions/group-memberships.ts";
@@ -28,6 +29,11 @@ const BUFFERED_MAX = 64 * 1024 * 1024;
 /** Serves the WebSocket on the instance's server until it closes. */
 export function serveWebSocket(app: FastifyInstance, context: HttpContext, options: LiveEndpointsOptions): void {
   const sessions = new Set<Session>();
+  const sockets = new SharedLimit(options.socketsMax ?? SOCKETS_MAX, {
+    slug: "too-many-sockets",
+    title: "Too many sockets",
+    detail: "this process has reached its WebSocket limit; retry later",
+  });
   const overfull = cachedSum(() => {
     let bytes = 0;
     for (const session of sessions) bytes += session.bufferedAmount;
@@ -40,14 +46,7 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
     ...options.timing,
   };
   const groups = new GroupMemberships(context.members);
-  const host = {
-    groups,
-    timing,
-    overfull,
-    closed: (session: Session) => {
-      sessions.delete(session);
-    },
-  };
+  const host = { groups, timing, overfull };
 
   const clock = setInterval(() => sendClock(sessions), 1_000);
   clock.unref();
@@ -69,7 +68,7 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
       // Parameters in a socket's address are its client's own.
       schema: { hide: true, querystring: { type: "object", additionalProperties: true } },
       preHandler(request, reply, done) {
-        const problem = request.ws ? refusal(request, sessions.size >= (options.socketsMax ?? SOCKETS_MAX)) : null;
+        const problem = request.ws ? refusal(request, sockets) : null;
         if (problem === null) done();
         else void sendProblem(reply, problem);
       },
@@ -79,7 +78,14 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
         const { engine, identity, live, context: caller } = request;
         const authenticateToken = (token: string) => context.security?.authenticateToken?.(token, request) ?? identity;
         sayTooLarge(socket);
-        sessions.add(new Session(socket, { ...host, engine, identity, authenticateToken, live, context: caller }));
+        const release = sockets.add(identity.principal);
+        const closed = (session: Session) => {
+          sessions.delete(session);
+          release();
+        };
+        sessions.add(
+          new Session(socket, { ...host, closed, engine, identity, authenticateToken, live, context: caller }),
+        );
       },
     });
 }
@@ -91,15 +97,13 @@ function sayTooLarge(socket: WebSocket): void {
 }
 
 /** Why an upgrade that passed the guard is rejected, or null. */
-function refusal({ headers }: FastifyRequest, full: boolean): Problem | null {
+function refusal({ headers, principal }: FastifyRequest, sockets: SharedLimit): Problem | null {
   const offered = (headers["sec-websocket-protocol"] ?? "").split(",").map((name) => name.trim());
   if (!offered.includes(WS_SUBPROTOCOL)) {
     const detail = `this endpoint requires the subprotocol ${WS_SUBPROTOCOL}; send it in Sec-WebSocket-Protocol`;
     return httpProblem({ status: 400, slug: "unknown-subprotocol", title: "Unknown subprotocol", detail });
   }
-  if (!full) return null;
-  const detail = "this process has reached its WebSocket limit; retry later";
-  return httpProblem({ status: 503, slug: "too-many-sockets", title: "Too many sockets", detail, retriable: true });
+  return sockets.problemFor(principal);
 }
 
 function upgradeNeeded(): Problem {

@@ -1,22 +1,25 @@
 /**
  * Limits concurrent long polls and tails, rejecting new ones with a retriable error, and detects client disconnects.
  */
-import { rejectRequest } from "@vitrine/operations";
 import type { FastifyReply } from "fastify";
 import { revocationOf } from "../access/revocation.ts";
+import { SharedLimit } from "../access/shared-limit.ts";
 
 export class TailGate {
-  readonly #max: number;
+  readonly #limit: SharedLimit;
   readonly #closing: AbortSignal;
-  #open = 0;
 
   constructor(max: number, closing: AbortSignal) {
-    this.#max = max;
+    this.#limit = new SharedLimit(max, {
+      slug: "too-many-tails",
+      title: "Too many tails",
+      detail: `the limit of ${max} open long polls and tails has been reached`,
+    });
     this.#closing = closing;
   }
 
   get open(): number {
-    return this.#open;
+    return this.#limit.open;
   }
 
   /** Aborted when the caller went away or lost access, or the server closes. */
@@ -31,24 +34,16 @@ export class TailGate {
 
   /** Runs one tail. The reply is taken over by `run`. */
   async hold(reply: FastifyReply, run: () => Promise<void>): Promise<FastifyReply> {
-    await this.count(run);
+    await this.count(reply, run);
     return reply;
   }
 
-  async count<Result>(run: () => Promise<Result>): Promise<Result> {
-    if (this.#open >= this.#max)
-      rejectRequest({
-        status: 503,
-        slug: "too-many-tails",
-        title: "Too many tails",
-        detail: `the limit of ${this.#max} open long polls and tails has been reached`,
-        retriable: true,
-      });
-    this.#open += 1;
+  async count<Result>({ request }: FastifyReply, run: () => Promise<Result>): Promise<Result> {
+    const release = this.#limit.take(request.principal);
     try {
       return await run();
     } finally {
-      this.#open -= 1;
+      release();
     }
   }
 }

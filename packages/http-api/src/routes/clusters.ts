@@ -5,6 +5,7 @@ import type { Engine } from "@vitrine/engine";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
+import { mayDescribeCluster } from "../access/permissions.ts";
 import { readClusterPath } from "../clusters/cluster-path.ts";
 import type { RouteOptions, HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
@@ -23,11 +24,18 @@ export function clusterListRoutes(app: FastifyInstance, context: HttpContext, op
   addRoute(app, "GET", "/clusters", {
     tags: ["cluster"],
     operationId: "listClusters",
-    permission: { checkedBy: "shows only names, states and broker counts" },
+    permission: {
+      checkedBy: "shows names, states and broker counts; the reason for an outage needs DESCRIBE on the cluster",
+    },
     summary: "List the clusters on this server, each under its own path; the first is at the root",
     querystring: ClustersQuery,
     response: replies({ 200: ServedClusterList }, [422]),
-    handler: (request, reply) => page(request, reply, rows(request.engine), ({ path }) => path),
+    handler(request, reply) {
+      // A reason can name broker addresses and the user that the server connects as.
+      const hidden = mayDescribeCluster(request.identity) ? {} : { reason: null };
+      const visible = rows(request.engine).map((row) => ({ ...row, ...hidden }));
+      return page(request, reply, visible, ({ path }) => path);
+    },
   });
   app.get(
     "/clusters/*",

@@ -51,7 +51,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
     const { member } = request.params as Static<typeof MemberParams>;
     const broker = holderOf(request.engine, member, request);
     if (broker === null) return undefined;
-    return gate.count(() => passToBroker(request, reply, { broker, signal: gate.signalOf(reply) }));
+    return gate.count(reply, () => passToBroker(request, reply, { broker, signal: gate.signalOf(reply) }));
   };
 
   addRoute(app, "POST", "/groups/:group/members", {
@@ -75,7 +75,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
       session.usedBy(request.identity);
       const waitMs = request.query.wait === undefined ? JOIN_WAIT_MS : (durationMs(request.query.wait) ?? 0);
       const signal = gate.signalOf(reply);
-      await gate.count(() => session.untilStable(Math.min(WAIT_MS_MAX, waitMs), signal));
+      await gate.count(reply, () => session.untilStable(Math.min(WAIT_MS_MAX, waitMs), signal));
       throwIfRevoked(reply);
       const answer = session.reply();
       return reply
@@ -117,7 +117,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
       session.usedBy(request.identity);
       session.keepAlive();
       checkQuota(request.engine, reply, "fetch");
-      const polled = await gate.count(() =>
+      const polled = await gate.count(reply, () =>
         session.poll({
           limit: query.limit ?? LIMIT_DEFAULT,
           bytes: query.max_bytes ?? BYTES_DEFAULT,

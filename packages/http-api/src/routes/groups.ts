@@ -79,9 +79,11 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       const { prefix = "", state } = request.query;
       const listed = await admin.listGroups();
       if (listed.unavailable.length > 0) reply.header("vitrine-unavailable", listed.unavailable.join(","));
-      const wanted = listed.groups.filter(
-        (row) => row.group.startsWith(prefix) && (state === undefined || row.state === state),
-      );
+      // With DESCRIBE on the cluster, the brokers list every group but describe only the visible ones.
+      const { visibility } = request.engine;
+      const wanted = listed.groups
+        .filter((row) => visibility?.canSee("group", row.group) !== false)
+        .filter((row) => row.group.startsWith(prefix) && (state === undefined || row.state === state));
       const { data } = pageOf(wanted, (row) => row.group, request.query);
       const rows = new Map((await groupSummaries(admin, data)).map((row) => [row.group, row]));
       const all = wanted.map((row) => rows.get(row.group) ?? { group: row.group });

@@ -249,7 +249,7 @@ async function closedRead(
   options: ReadOptions,
 ): Promise<ReadResult> {
   const read = () => readRecords(context.engine, topic, options, gate.signalOf(reply));
-  const result = await (options.waitMs > 0 ? gate.count(read) : read());
+  const result = await (options.waitMs > 0 ? gate.count(reply, read) : read());
   throwIfRevoked(reply);
   if (options.format !== "schema") return result;
   const decode = async (part: ReadResult["parts"][number]) => ({

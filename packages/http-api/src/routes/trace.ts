@@ -70,7 +70,7 @@ export function traceRoutes(app: FastifyInstance, { followRecords: follower }: R
         fail(unreadable(engine, topic.name, at.partition, "LEADER_NOT_AVAILABLE"));
       if (broker.httpPort === 0) refuse(noTrace(topic.name, at));
       const signal = gate.signalOf(reply);
-      return gate.count(() => passToBroker(request, reply, { broker, signal, has: "leads the partition" }));
+      return gate.count(reply, () => passToBroker(request, reply, { broker, signal, has: "leads the partition" }));
     },
   });
 }

@@ -56,7 +56,8 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
       // Who holds the member knows its generation. Of members in several places, those that are not there are refused there.
       const names = [...transaction.members.values()].filter((member) => typeof member === "string");
       const broker = names.map((name) => holderOf(engine, name, request)).find((holder) => holder !== null);
-      if (broker) return gate.count(() => passToBroker(request, reply, { broker, signal: gate.signalOf(reply), body }));
+      if (broker)
+        return gate.count(reply, () => passToBroker(request, reply, { broker, signal: gate.signalOf(reply), body }));
       const records = await runTransaction({ engine, producer, topics, producers }, transaction, {
         members: await identitiesOf(sessions, transaction),
         timeoutMs,

@@ -3,21 +3,19 @@ import { type Identity, UNSECURED } from "@vitrine/http-server";
 import { authorize } from "../access/permissions.ts";
 import type { SchemaValues } from "./schema-values.ts";
 
-/** `decode` is unrestricted, because it gets only records that a broker let the caller read. */
+/** Fetched records are checked too: whoever may write to a topic can put any schema id in its records. */
 export function authorizedSchemas(schemas: SchemaValues, identity: Identity): SchemaValues {
   if (identity === UNSECURED) return schemas;
-  const mayUse = (subject: string) => identity.permissions.allows("DESCRIBE", "SUBJECT", subject);
   return {
-    decode: (topic, values, options) => schemas.decode(topic, values, options),
+    decode: (topic, values, options) => schemas.decode(topic, values, { ...options, caller: identity }),
     mayDecodeToKey: (topic, text) => schemas.mayDecodeToKey(topic, text),
-    // The caller supplies these bytes, so they could probe any schema.
-    decodeForEdit: (topic, values, options) => schemas.decodeForEdit(topic, values, { ...options, mayUse }),
+    decodeForEdit: (topic, values, options) => schemas.decodeForEdit(topic, values, { ...options, caller: identity }),
     async writerFor(topic, selector, options) {
       // Checked before the lookup, so that the response does not show whether the subject exists.
       const isId = /^\d{1,10}$/.test(selector);
       const named = selector === "latest" ? `${topic}-${options.part}` : selector.slice(0, selector.lastIndexOf(":"));
       if (!isId) authorize(identity, "DESCRIBE", "SUBJECT", [named]);
-      return schemas.writerFor(topic, selector, { ...options, mayUse });
+      return schemas.writerFor(topic, selector, { ...options, caller: identity });
     },
   };
 }

@@ -2,6 +2,7 @@
  * The schema registry interface that the HTTP API uses. Values are JSON over HTTP and are stored in the serializers'
  * wire format.
  */
+import type { Identity } from "@vitrine/http-server";
 import type { DecodeReply } from "@vitrine/api";
 
 export interface SchemaOfValue {
@@ -41,18 +42,18 @@ export interface ValueWriter {
 
 export type RecordPart = "key" | "value";
 
-interface SubjectAccess {
-  /** Schemas of other subjects are treated as unknown. By default, all may be used. */
-  readonly mayUse?: (subject: string) => boolean;
+interface CallerOption {
+  /** Schemas that it may not read from the registry are treated as unknown. By default, all may be used. */
+  readonly caller?: Identity;
 }
 
-export interface WriterOptions extends SubjectAccess {
+export interface WriterOptions extends CallerOption {
   readonly part: RecordPart;
   /** Protobuf: the message's full name; null: the first of the file. */
   readonly message: string | null;
 }
 
-interface DecodeOptions extends SubjectAccess {
+interface DecodeOptions extends CallerOption {
   readonly part: RecordPart;
   /** For each key or value, its record's schema id header. */
   readonly headers: readonly (Uint8Array | null)[];

@@ -6,16 +6,16 @@ import type { SubGroupFrame } from "@vitrine/api";
 import { type Principal, principalText } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { waitAtMost } from "@vitrine/operations";
-import type { MemberRoom } from "../groups/member-sessions.ts";
+import type { SharedLimit } from "../access/shared-limit.ts";
 import { GroupMembership } from "./group-membership.ts";
 
 export class GroupMemberships {
-  readonly #room: MemberRoom;
+  readonly #limit: SharedLimit;
   /** With the principal that owns each membership, and the session that last used it. */
   readonly #held = new Map<GroupMembership, { readonly owner: string; readonly session: string }>();
 
-  constructor(room: MemberRoom) {
-    this.#room = room;
+  constructor(limit: SharedLimit) {
+    this.#limit = limit;
   }
 
   /**
@@ -35,10 +35,10 @@ export class GroupMemberships {
       this.#held.set(known, { owner, session });
       return known;
     }
-    this.#room.take();
+    const release = this.#limit.take(principal);
     const made = new GroupMembership(engine, frame, () => {
       this.#held.delete(made);
-      this.#room.give();
+      release();
     });
     this.#held.set(made, { owner, session });
     return made;
