@@ -24,7 +24,9 @@ async function file(url, response) {
   const [, name] = /^\/(activity\.html|style\.css)$/.exec(url) ?? [];
   if (name === undefined) return void response.writeHead(404).end();
   const text = await readFile(new URL(name, import.meta.url), "utf8");
-  response.writeHead(200, { "content-type": `text/${name.split(".")[1]}` }).end(text.replaceAll("http://127.0.0.1:8080", B));
+  response
+    .writeHead(200, { "content-type": `text/${name.split(".")[1]}` })
+    .end(text.replaceAll("http://127.0.0.1:8080", B));
 }
 
 createServer(({ method, url }, response) => {

@@ -23,6 +23,7 @@ interface AclOptions extends CommonOptions, GrantOptions {
 const REASONS: Readonly<Record<DenialRow["reason"], string>> = {
   acl: "an ACL denies it",
   "no-acl": "no ACL allows it",
+  reserved: "reserved for administrators",
   "token-scope": "outside the token's scope",
   "super-user": "only a super user can change this password",
 };
