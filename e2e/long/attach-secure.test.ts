@@ -12,6 +12,7 @@ import { startCluster } from "../fixtures/cluster.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";
 import { AUTHORIZER_SETTINGS, jwtListener, USER } from "../fixtures/kafka-security.ts";
+import { LiveClient } from "../fixtures/live-client.ts";
 import { type OidcProvider, startOidcProvider } from "../fixtures/oidc-provider.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 
@@ -181,6 +182,7 @@ describeWith(kafkaJars(), "attach --secure", ({ classPath }) => {
           expect(await statusOf(url, red, `GET ${path}`), path).toBe(403);
       }
       expect(await statusOf(shared.url, red, "POST /topics/listed/values", "x")).toBe(403);
+      expect((await send(shared.url, red, "GET /topics/__consumer_offsets")).text).toContain("this user is not");
       expect(await statusOf(shared.url, red, "DELETE /topics/listed")).toBe(403);
       expect(await statusOf(shared.url, red, "PUT /topics/blue", {})).toBe(403);
     });
@@ -219,6 +221,23 @@ describeWith(kafkaJars(), "attach --secure", ({ classPath }) => {
       expect(await statusOf(shared.url, await bearer("urn:other"), "GET /topics")).toBe(401);
       const unsigned = { authorization: `${robot.authorization.slice(0, -8)}AAAAAAAA` };
       expect(await statusOf(shared.url, unsigned, "GET /topics")).toBe(401);
+    });
+
+    test("a WebSocket with another token reads as a new group member, on its own connections", async () => {
+      await allow("robot", "READ", "TOPIC", "listed");
+      await allow("robot", "READ", "GROUP", "robot-");
+      const subscribe = async () => {
+        const headers = { authorization: `Bearer ${await provider.accessToken("robot")}` };
+        await untilStatus(404, shared.url, headers, "GET /groups/robot-unused");
+        const client = await LiveClient.open(shared.url, { headers });
+        client.send({ t: "sub", id: 1, topics: ["listed"], group: "robot-readers", member: "one", commit: "manual" });
+        await client.next("records", 1);
+        const { text } = await send(shared.url, headers, "GET /groups/robot-readers");
+        return { memberId: /"(one-[^"]+)"/.exec(text)![1], [Symbol.dispose]: () => client.terminate() };
+      };
+      using first = await subscribe();
+      using second = await subscribe();
+      expect(second.memberId).not.toBe(first.memberId);
     });
 
     test("a session belongs to one cluster, and read-only mode still applies", async () => {

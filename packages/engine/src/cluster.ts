@@ -45,6 +45,7 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "wasHidden" | 
   readonly selfId: NodeId | null;
   readonly isAttached?: true;
   readonly isReadOnly: boolean;
+  readonly hasOwnLogin: boolean;
   readonly #shared: SharedEngine;
   readonly #caller: Caller;
 
@@ -53,6 +54,7 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "wasHidden" | 
     this.#caller = caller;
     this.selfId = shared.selfId;
     this.isReadOnly = shared.isReadOnly === true;
+    this.hasOwnLogin = caller.principal.loginId !== undefined;
     if (shared.isAttached) this.isAttached = true;
   }
 

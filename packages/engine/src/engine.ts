@@ -59,6 +59,8 @@ export interface Engine {
   readonly clusterId: string;
   /** The cluster is an attached Apache Kafka, so features that need Vitrine's brokers are rejected. */
   readonly isAttached?: true;
+  /** Requests reach the attached cluster with the caller's own credentials, not the configured user's. */
+  readonly hasOwnLogin?: boolean;
   /** `call` sends only requests that change nothing; any other request fails as "unserved". */
   readonly isReadOnly?: boolean;
   /**

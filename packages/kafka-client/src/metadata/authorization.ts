@@ -1,7 +1,4 @@
-/**
- * Authorization errors for the Kafka user that this process connects as. Vitrine clusters have no users yet, but an
- * attached Apache Kafka cluster may.
- */
+/** Authorization errors, which concern the caller or the Kafka user that an attached server is configured with. */
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { ApiKey, newMetadataRequest, newMetadataRequestMetadataRequestTopic } from "@vitrine/protocol/types";
@@ -20,13 +17,9 @@ export async function hiddenTopic(engine: Engine, name: string): Promise<Failure
   const answer = await engine.call(ApiKey.Metadata, request, { to: "controller", timeoutMs: ASK_MS });
   const error = answer.ok ? errorFromCode(answer.body.topics[0]?.errorCode ?? 0).name : "NONE";
   if (error !== "TOPIC_AUTHORIZATION_FAILED") return null;
-  return failureOf(
-    error,
-    `this server's Kafka user is not authorized to describe topic ${name}, which may or may not exist`,
-    {
-      topic: name,
-    },
-  );
+  return failureOf(error, `${userOf(engine)} is not authorized to describe topic ${name}, which may or may not exist`, {
+    topic: name,
+  });
 }
 
 /** The controller's own words, or null where others say more: about rights they tell no more than the error, or quote objects of its program. */
@@ -35,6 +28,6 @@ export function informativeMessage(error: ErrorName, words: string | null): stri
 }
 
 /** The subject of an authorization error's message. */
-export function userOf({ isAttached }: Pick<Engine, "isAttached">): string {
-  return isAttached ? "this server's Kafka user" : "this user";
+export function userOf({ isAttached, hasOwnLogin }: Pick<Engine, "isAttached" | "hasOwnLogin">): string {
+  return isAttached && hasOwnLogin !== true ? "this server's Kafka user" : "this user";
 }

@@ -56,7 +56,7 @@ export interface BatchIdentity {
 /** The part of an engine that does no I/O. */
 export type ClusterMetadata = Pick<
   Engine,
-  "topic" | "topicById" | "broker" | "hasQuorum" | "outage" | "ages" | "selfId" | "isAttached"
+  "topic" | "topicById" | "broker" | "hasQuorum" | "outage" | "ages" | "selfId" | "isAttached" | "hasOwnLogin"
 >;
 
 const RECORD_ERRORS: ReadonlySet<string> = new Set([

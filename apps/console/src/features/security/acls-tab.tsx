@@ -3,6 +3,7 @@ import { Plus, Trash2 } from "lucide-react";
 import { useDeferredValue, useMemo, useState } from "react";
 import { ADMINISTRATOR, DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { useDenial, useUser } from "../../access/use-access.ts";
+import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { shownOf } from "../../format/numbers.ts";
 import { userName } from "../../format/principal.ts";
 import { Button } from "../../ui/button.tsx";
@@ -28,7 +29,8 @@ export function AclsTab() {
   const denial = useDenial(DESCRIBE_CLUSTER);
   const user = useUser();
   const own = useMemo(() => user?.acls.filter(({ principal }) => principal.startsWith("User:")) ?? [], [user]);
-  if (denial === null) return <AllAcls />;
+  // An attached cluster does not report a user's own ACLs. The session has only an approximation, for the controls.
+  if (useIsAttached() || denial === null) return <AllAcls />;
   return (
     <>
       <Notice tone="quiet" testId="own-acls">
