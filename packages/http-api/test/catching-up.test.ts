@@ -53,6 +53,7 @@ describe("a process that cannot catch up", () => {
     expect(routes.flatMap((route, at) => (waits[at] ? [] : [route.join(" ")])).toSorted()).toMatchInlineSnapshot(`
       [
         "DELETE /v1/session",
+        "DELETE /v1/tokens/{id}",
         "GET /v1/cluster/events",
         "GET /v1/cluster/metrics",
         "GET /v1/clusters",
@@ -65,10 +66,15 @@ describe("a process that cannot catch up", () => {
         "GET /v1/readyz",
         "GET /v1/session",
         "GET /v1/status/ready",
+        "GET /v1/tokens",
         "GET /v1/topics/{topic}/metrics",
         "POST /v1/brokers/{id}/{verb}",
         "POST /v1/controllers/{id}/{verb}",
+        "POST /v1/page-tokens",
+        "POST /v1/session",
         "POST /v1/tickets",
+        "POST /v1/tokens",
+        "PUT /v1/session/password",
       ]
     `);
   });

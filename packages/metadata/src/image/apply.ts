@@ -88,6 +88,7 @@ export function applyRecord(draft: ImageDraft, record: MetadataRecord): void {
       return draft.setAcl(record.id, acl);
     }
     case "RemoveAccessControlEntryRecord":
+      invariant(draft.hasAcl(record.id), `cannot remove unknown ACL ${record.id}`);
       return draft.setAcl(record.id, null);
     case "ProducerIdsRecord":
       return draft.setNextProducerId(record.nextProducerId);

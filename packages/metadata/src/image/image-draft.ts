@@ -174,6 +174,10 @@ export class ImageDraft {
     this.#scramCredentials.delete(scramKey(user, mechanism));
   }
 
+  hasAcl(id: Uuid): boolean {
+    return (this.#acls ?? this.#base.acls).has(id);
+  }
+
   /** null removes the ACL. */
   setAcl(id: Uuid, acl: Acl | null): void {
     this.#acls ??= new Map(this.#base.acls);
