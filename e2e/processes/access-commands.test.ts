@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import type { AccessCheckReply, AclRow, DenialRow, UserRow } from "@vitrine/api";
 import { afterAll, expect, test } from "vitest";
+import { Description, type OpenApi } from "../../packages/http-api/test/description.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
 
@@ -115,4 +116,26 @@ test("an invalid ACL rejects the whole request, and mistakes cannot lock the adm
     await send("PUT", "/users/ANONYMOUS", { password: "correct horse" }),
   ];
   expect(responses.map(({ status }) => status)).toEqual([422, 404, 422, 409, 422]);
+});
+
+test("the responses of the security routes match /openapi.json", async () => {
+  const description = new Description(await cluster.json<OpenApi>("/openapi.json"));
+  const user = await cluster.createUser("frank", { role: "viewer" });
+  await user.fetch("/tokens", { method: "POST", body: '{"name":"ci"}' });
+  await user.fetch("/topics/orders", { method: "DELETE" });
+  const check = "acls/check?principal=frank&operation=WRITE&resource_type=TOPIC&resource_name=orders";
+  for (const path of ["session", "tokens", "users", "users/frank", "acls", check, "denials"]) {
+    const url = `/v1/${path}`;
+    const response = await user.fetch(url);
+    const { status, headers } = response;
+    const text = await response.text();
+    const fault = description.fault({
+      method: "GET",
+      url,
+      status,
+      contentType: headers.get("content-type") ?? "",
+      text,
+    });
+    expect([status, fault, text.includes('"data":[]')], url).toEqual([200, null, false]);
+  }
 });

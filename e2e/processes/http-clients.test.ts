@@ -67,8 +67,9 @@ test("whoever makes a client from /openapi.json gets what it says, from every pa
     const text = await response.text();
     const contentType = response.headers.get("content-type") ?? "";
     const fault = description.fault({ method: "GET", url, status: response.status, contentType, text });
-    if (fault !== null || (!response.ok && !path.includes("{member}")))
-      faults.push(`${url} ${response.status}: ${fault}`);
+    // access-commands.test.ts checks the successful responses of the routes that need a secured cluster.
+    const mayFail = path.includes("{member}") || /^\/v1\/(?:tokens|users\/|acls|denials)/.test(path);
+    if (fault !== null || (!response.ok && !mayFail)) faults.push(`${url} ${response.status}: ${fault}`);
   }
   expect(faults).toEqual([]);
   expect(paths.length).toBeGreaterThan(25);
