@@ -99,10 +99,13 @@ async function run(tool: string, load: Load, args: readonly string[]): Promise<M
       .map((cell) => cell.trim());
   const head = rows.find((line) => line.includes("elapsed"));
   const last = rows.findLast((line) => !line.includes("elapsed"));
-  if (exitCode !== 0 || head === undefined || last === undefined)
+  const values = cells(last ?? "");
+  const row = new Map(cells(head ?? "").map((name, at) => [name, Number(values[at])]));
+  // The tool subtracts its queue length, which includes events, from its count of sent records, and then exits with 1.
+  const isDelivered = row.get("dr") === load.shape.records;
+  if (last === undefined || head === undefined || (exitCode !== 0 && !isDelivered))
     throw new Error(`rdkafka_performance ${all.join(" ")} ended with ${exitCode}:\n${output.slice(-2000)}`);
-  const values = cells(last);
-  return new Map(cells(head).map((name, at) => [name, Number(values[at])]));
+  return row;
 }
 
 function perSecond(records: number | undefined, elapsedMs: number | undefined): number {

@@ -9,6 +9,7 @@ import { startKafka } from "../fixtures/kafka-peer.ts";
 import { USER } from "../fixtures/kafka-security.ts";
 import { performanceTool } from "../native/performance-tool.ts";
 import { CpuMeter } from "./cpu-seconds.ts";
+import { produceWithJava } from "./java-producer.ts";
 import { consume, produce } from "./kafka-client.ts";
 import { PLAIN, RECORD_BYTES, type Shape } from "./kafka-shapes.ts";
 import { createTopic, deleteTopic } from "./kafka-targets.ts";
@@ -18,8 +19,21 @@ import { type Bench, type BenchOptions, type BenchRow, type Measured, rounded } 
 const ROUNDS = 5;
 const WARM_UP_ROUNDS = 1;
 const ACL_COUNT = 10_000;
-const SHAPE_NAMES = ["produce", "produce-16k", "one-per-request", "consume", "produce-rf3"];
-const SHAPES = PLAIN.filter(({ name }) => SHAPE_NAMES.includes(name));
+const plain = (name: string) => PLAIN.find((shape) => shape.name === name)!;
+const JAVA: Shape = {
+  ...plain("produce-16k"),
+  name: "produce-java",
+  title: "produce acks=1, RF 1, 16 KB batches, Java client",
+  records: 2_000_000,
+};
+const SHAPES: readonly Shape[] = [
+  plain("produce"),
+  JAVA,
+  { ...plain("produce-16k"), records: 1_500_000 },
+  { ...plain("one-per-request"), records: 60_000 },
+  plain("consume"),
+  { ...plain("produce-rf3-1m"), records: 2_000_000 },
+];
 const DECISIONS = 1_000_000;
 
 type SetupName = "plaintext" | "TLS" | "TLS and ACLs" | "Kafka plaintext" | "Kafka TLS";
@@ -27,8 +41,8 @@ type SetupName = "plaintext" | "TLS" | "TLS and ACLs" | "Kafka plaintext" | "Kaf
 interface Setup {
   readonly name: SetupName;
   readonly bootstrapServers: string;
-  /** Of librdkafka. */
-  readonly properties: Readonly<Record<string, string>>;
+  /** null for plaintext. */
+  readonly caFile: string | null;
   readonly pids: readonly number[];
   /** Creates the topic, and whatever else a round needs. Returns a function that removes them. */
   prepare(topic: string, shape: Shape): Promise<() => Promise<unknown>>;
@@ -39,7 +53,7 @@ interface Round {
   readonly recordsPerCpuSecond: number;
 }
 
-export const security: Bench = { name: "security", title: "Security", shapes: SHAPE_NAMES, run };
+export const security: Bench = { name: "security", title: "Security", shapes: SHAPES.map(({ name }) => name), run };
 
 async function run(options: BenchOptions): Promise<Measured> {
   const tool = await performanceTool((line) => options.say(line), { withTls: true });
@@ -54,8 +68,8 @@ async function run(options: BenchOptions): Promise<Measured> {
     for (const shape of shapes) rows.push(rowOf(shape, await measure(tool.path, shape, setups, options)));
   }
   const method =
-    `librdkafka ${tool.version}, records of ${RECORD_BYTES} bytes, ${options.repeat ?? ROUNDS} alternating rounds. ` +
-    "A cost is the median share of throughput lost against the round before it, with the range. " +
+    `librdkafka ${tool.version} unless stated, records of ${RECORD_BYTES} bytes, ${options.repeat ?? ROUNDS} alternating rounds. ` +
+    "A cost is the median share of throughput lost against the same round without the feature, with the range. " +
     "TLS is `vitrine up --secure` with an ordinary user, and includes SCRAM, authorization and TLS between brokers. " +
     "Kafka has SASL_SSL only towards the client, and no authorizer. " +
     `One authorization decision takes ${decisionNs([])} ns with one ACL and ${decisionNs(manyAcls())} ns with 10,000 more.`;
@@ -76,7 +90,7 @@ async function startVitrineSetups(running: AsyncDisposableStack, brokers: number
     return {
       name,
       bootstrapServers: cluster.bootstrapServers,
-      properties: cluster === open ? {} : saslProperties(cluster.ready.security!.ca_file),
+      caFile: cluster.ready.security?.ca_file ?? null,
       pids: cluster.ready.brokers.map(({ pid }) => pid),
       // The same processes run with and without the ACLs, so that nothing else differs.
       async prepare(topic, { partitions, replication }) {
@@ -99,8 +113,8 @@ async function startKafkaSetups(running: AsyncDisposableStack, brokers: number):
   const kafka = running.use(
     await startKafka(jars.classPath, { brokers, heap: "1g", productionJvm: true, secure: true }),
   );
-  const { servers, clientProperties } = kafka.secure!;
-  const caFile = parseProperties(readFileSync(clientProperties, "utf8")).get("ssl.truststore.location")!;
+  const { servers, clientProperties: file } = kafka.secure!;
+  const caFile = parseProperties(readFileSync(file, "utf8")).get("ssl.truststore.location")!;
   const target = { bootstrapServers: kafka.bootstrapServers, topicConfig: {} };
   const common: Pick<Setup, "pids" | "prepare"> = {
     pids: kafka.brokers.map((broker) => broker.process.pid!),
@@ -110,19 +124,19 @@ async function startKafkaSetups(running: AsyncDisposableStack, brokers: number):
     },
   };
   return [
-    { ...common, name: "Kafka plaintext", bootstrapServers: kafka.bootstrapServers, properties: {} },
-    { ...common, name: "Kafka TLS", bootstrapServers: servers, properties: saslProperties(caFile) },
+    { ...common, name: "Kafka plaintext", bootstrapServers: kafka.bootstrapServers, caFile: null },
+    { ...common, name: "Kafka TLS", bootstrapServers: servers, caFile },
   ];
 }
 
-function saslProperties(caFile: string): Record<string, string> {
-  return {
-    "security.protocol": "SASL_SSL",
-    "sasl.mechanism": "SCRAM-SHA-512",
-    "sasl.username": USER.name,
-    "sasl.password": USER.password,
-    "ssl.ca.location": caFile,
-  };
+function clientProperties(shape: Shape, caFile: string | null): Record<string, string> {
+  if (caFile === null) return shape.properties;
+  const common = { ...shape.properties, "security.protocol": "SASL_SSL", "sasl.mechanism": "SCRAM-SHA-512" };
+  if (shape !== JAVA)
+    return { ...common, "sasl.username": USER.name, "sasl.password": USER.password, "ssl.ca.location": caFile };
+  const login = `org.apache.kafka.common.security.scram.ScramLoginModule required username="${USER.name}"`;
+  const trust = { "ssl.truststore.type": "PEM", "ssl.truststore.location": caFile };
+  return { ...common, ...trust, "sasl.jaas.config": `${login} password="${USER.password}";` };
 }
 
 function ownAcl(): Acl {
@@ -151,12 +165,14 @@ async function measure(
     for (const [index, setup] of setups.entries()) {
       const topic = `bench-${shape.name}-${round}-${index}`;
       const cleanUp = await setup.prepare(topic, shape);
-      const properties = { ...shape.properties, ...setup.properties };
+      const properties = clientProperties(shape, setup.caFile);
       const load = { shape: { ...shape, properties }, topic, bootstrapServers: setup.bootstrapServers };
       if (shape.kind === "consume") await produce(tool, load);
       const cpu = new CpuMeter();
       for (const pid of setup.pids) cpu.watch(pid);
-      const { recordsPerSecond, records, failed } = await (shape.kind === "consume" ? consume : produce)(tool, load);
+      const { recordsPerSecond, records, failed } = await (shape === JAVA
+        ? produceWithJava(load)
+        : (shape.kind === "consume" ? consume : produce)(tool, load));
       const recordsPerCpuSecond = records / (cpu.total() ?? Number.NaN);
       if (failed > 0) throw new Error(`${failed} records failed in ${shape.name} with ${setup.name}`);
       await cleanUp();
