@@ -29,7 +29,7 @@ const failedStart = async (...args: string[]) => {
   return stderr;
 };
 
-test("an existing directory is secured, stays secured, and keeps a changed password across a snapshot", async () => {
+test("an existing directory is secured, stays secured, and keeps its password across a snapshot (KAFKA-17636)", async () => {
   const dataDir = join(dir, "existing");
   const oldConfig = join(dir, "old-broker.json");
   {

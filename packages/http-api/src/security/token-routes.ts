@@ -99,7 +99,6 @@ export function tokenRoutes(app: FastifyInstance, context: HttpContext): void {
     summary: "Create a short-lived token for a web page, limited to the named topics and operations",
     body: bodies({ "application/json": CreatePageTokenBody }),
     response: replies({ 201: CreatedPageToken }, [400, 401, 403, 415, 422, 501]),
-    options: { config: { allowedWhenReadOnly: true } },
     async handler(request, reply) {
       const authenticator = authenticatorOf(context);
       requireScopes(context);
