@@ -172,7 +172,11 @@ export function testAdmin(target: () => Target): void {
     expect(await startAt(leader)).toMatchObject({ error: "NONE", offset: 2 });
     expect(await startAt(replicas.find((id) => id !== leader)!)).toMatchObject({ error: "NOT_LEADER_OR_FOLLOWER" });
     expect(await admin.deleteRecords(at, LATEST)).toBe(5);
-    expect(await kafkajs.fetchTopicOffsets(name)).toContainEqual(expect.objectContaining({ partition: 0, low: "5" }));
+    // The other tests' metadata requests would evict this topic from the shared client's cache in mid-call.
+    const own = target().kafkajs.admin();
+    await own.connect();
+    const offsets = await own.fetchTopicOffsets(name).finally(() => own.disconnect());
+    expect(offsets).toContainEqual(expect.objectContaining({ partition: 0, low: "5" }));
   });
 
   test.concurrent("does not delete the records of a compacted topic", async () => {
