@@ -1,4 +1,7 @@
 /** Produces with Kafka's own `kafka-producer-perf-test`, whose default batch size is 16 KB. */
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { runCommand } from "../run-command.ts";
 import type { ClientRun, Load } from "./kafka-client.ts";
@@ -13,7 +16,13 @@ export async function produceWithJava({ shape, topic, bootstrapServers }: Load):
   const jars = kafkaJars();
   if (!jars.ok) throw new Error(jars.reason);
   const records = shape.records + WARM_UP_RECORDS;
+  // On the command line, a value cannot contain "=", as sasl.jaas.config does.
+  using dir = mkdtempDisposableSync(join(tmpdir(), "vitrine-bench-"));
+  const file = join(dir.path, "producer.properties");
+  const properties = Object.entries({ ...shape.properties, acks: shape.acks });
+  writeFileSync(file, properties.map(([name, value]) => `${name}=${value}\n`).join(""));
   const options = {
+    "command-config": file,
     topic,
     "bootstrap-server": bootstrapServers,
     "num-records": records,
@@ -21,11 +30,7 @@ export async function produceWithJava({ shape, topic, bootstrapServers }: Load):
     "record-size": RECORD_BYTES,
     throughput: -1,
   };
-  const args = [
-    ...Object.entries(options).flatMap(([name, value]) => [`--${name}`, String(value)]),
-    "--command-property",
-    ...Object.entries({ ...shape.properties, acks: shape.acks }).map(([name, value]) => `${name}=${value}`),
-  ];
+  const args = Object.entries(options).flatMap(([name, value]) => [`--${name}`, String(value)]);
   const main = ["-XX:+UseSerialGC", "-cp", jars.classPath, "org.apache.kafka.tools.ProducerPerformance"];
   const { exitCode, output } = await runCommand("java", [...main, ...args], { timeoutMs: RUN_TIMEOUT_MS });
   const steady = /^(\d+) steady state records sent, ([\d.]+) records\/sec/m.exec(output);

@@ -24,11 +24,11 @@ const JAVA: Shape = {
   ...plain("produce-16k"),
   name: "produce-java",
   title: "produce acks=1, RF 1, 16 KB batches, Java client",
-  records: 2_000_000,
+  records: 1_500_000,
 };
 const SHAPES: readonly Shape[] = [
-  plain("produce"),
   JAVA,
+  plain("produce"),
   { ...plain("produce-16k"), records: 1_500_000 },
   { ...plain("one-per-request"), records: 60_000 },
   plain("consume"),
