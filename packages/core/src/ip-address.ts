@@ -47,3 +47,8 @@ function groupsOf(text: string): readonly number[] | null {
   }
   return groups;
 }
+
+/** Takes a host as a setting or a URL writes it. Other names are not resolved. */
+export function isLoopback(host: string): boolean {
+  return ["localhost", "::1", "[::1]"].includes(host) || /^127(\.\d{1,3}){3}$/.test(host);
+}

@@ -1,7 +1,7 @@
 /** The security of a node's or the gateway's HTTP port. Its implementation is loaded only if something is secured. */
 import { readFile } from "node:fs/promises";
 import type { Broker, Logger } from "@vitrine/broker";
-import { HTTP_LISTENER, PEER_LISTENER } from "@vitrine/core";
+import { HTTP_LISTENER, isLoopback, PEER_LISTENER } from "@vitrine/core";
 import type { Cluster } from "@vitrine/engine";
 import type { ApiSecurity } from "@vitrine/http-api";
 import type { NodeSecurity } from "./node-security.ts";
@@ -41,7 +41,7 @@ export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSec
         "openssl rand -base64 32, and put it in every node's vitrine.cluster.secret.file",
     );
   }
-  const [{ createApiSecurity, isLoopback, oidcSettingsOf }, { nodeAccounts }] = await Promise.all([
+  const [{ createApiSecurity, oidcSettingsOf }, { nodeAccounts }] = await Promise.all([
     import("@vitrine/http-api/security"),
     import("./node-accounts.ts"),
   ]);

@@ -1,7 +1,7 @@
 /** Builds the security of a node's Kafka listeners from its settings. */
 import { jwtValidator, type StoredPassword } from "@vitrine/authentication";
 import { authorizerSettings, type Logger, type NamedEndpoint } from "@vitrine/broker";
-import { canonicalAddress, INTERNAL_LISTENER, NODE_PRINCIPAL, PEER_LISTENER } from "@vitrine/core";
+import { INTERNAL_LISTENER, isLoopback, NODE_PRINCIPAL, PEER_LISTENER } from "@vitrine/core";
 import { clientSecurity, clusterSecurity, userAuthenticator } from "@vitrine/kafka-listener";
 import type { ListenerSecurity, ListenerTls, SaslAuthenticator } from "@vitrine/kafka-listener";
 import { parsePrincipalMapping, SASL_SERVER_MECHANISMS, type SaslMechanismName } from "@vitrine/security";
@@ -127,10 +127,6 @@ export function jaasUsers(entry: string): Map<string, string> {
 
 function isSupported(mechanism: string): mechanism is SaslMechanismName {
   return SASL_SERVER_MECHANISMS.some((supported) => supported === mechanism);
-}
-
-function isLoopback(host: string): boolean {
-  return host === "localhost" || /^(?:127\.|0:0:0:0:0:0:0:1$)/.test(canonicalAddress(host) ?? "");
 }
 
 function invalid(listenerName: string, message: string): ListenerSettingError {

@@ -1,5 +1,6 @@
 /** Validates the options of `vitrine attach` and applies their defaults. */
 import { resolve } from "node:path";
+import { isLoopback } from "@vitrine/core";
 import {
   type AttachedSpec,
   parseAttached,
@@ -11,12 +12,7 @@ import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-pr
 import { type Outcome, refused } from "../outcome.ts";
 import { parsePort } from "../layout/ports.ts";
 import { type OwnCertificatePaths, parseSecureOptions, type RawSecureOptions } from "../secure/secure-options.ts";
-import {
-  type HttpAccessOptions,
-  isLoopback,
-  parseHttpAccessOptions,
-  type RawHttpAccessOptions,
-} from "../up/up-options.ts";
+import { type HttpAccessOptions, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
 
 export interface RawAttachOptions
   extends RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions, RawSecureOptions {

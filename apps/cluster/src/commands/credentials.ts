@@ -1,10 +1,8 @@
 /** Prepares a command's connection to a secured cluster: trusts its CA and completes the user's credentials. */
 import { readFileSync } from "node:fs";
-import { errorMessageOf } from "@vitrine/core";
+import { errorMessageOf, isLoopback } from "@vitrine/core";
 import { CommandError } from "./command-error.ts";
 import { type ClusterLocation, ISSUED_TOKEN } from "./locate-cluster.ts";
-
-const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
 
 /** A `fetch` that authenticates as the location's user or with its token. */
 export async function fetchFor({ url, token, login, caFile }: ClusterLocation): Promise<typeof fetch> {
@@ -12,7 +10,7 @@ export async function fetchFor({ url, token, login, caFile }: ClusterLocation): 
   let authorization = token === null ? null : `Bearer ${token}`;
   const { protocol, hostname } = new URL(url);
   const secret = login !== undefined ? "password" : ISSUED_TOKEN.test(token ?? "") ? "token" : null;
-  if (secret !== null && protocol === "http:" && !LOOPBACK.test(hostname))
+  if (secret !== null && protocol === "http:" && !isLoopback(hostname))
     throw new CommandError(`${url} is not encrypted, so the ${secret} was not sent; use its https:// address.`);
   if (login !== undefined) {
     const password = login.password ?? (await promptForPassword(login.username));

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { secretFrom } from "@vitrine/app-broker/config";
-import { errorMessageOf } from "@vitrine/core";
+import { errorMessageOf, isLoopback } from "@vitrine/core";
 import { parseServers } from "../attach/attached-specs.ts";
 import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
 import { INSTALLATION } from "../installation.ts";
@@ -15,7 +15,7 @@ import { topicCheck } from "../secure/node-access.ts";
 import { httpSchemeOf, protectsHttp } from "../secure/secure-settings.ts";
 import { openServices } from "../services/open-services.ts";
 import type { GatewayStart } from "../supervisor/control-messages.ts";
-import { isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
+import { parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
 import { openGateway } from "../wire.ts";
 import { readGatewayConfig } from "./gateway-config.ts";
 

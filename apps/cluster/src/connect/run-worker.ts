@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
+import { isLoopback } from "@vitrine/core";
 import type { TlsSource } from "@vitrine/certificates";
 import { clientPropertiesOf } from "@vitrine/engine-kafka";
 import { CONNECTIONS_MAX, guardTlsPort, HANDSHAKE_MS } from "@vitrine/http-server";
@@ -10,7 +11,7 @@ import { endWith } from "../up/end-with.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf, failCommand } from "../outcome.ts";
 import { parsePort, portSentence } from "../layout/ports.ts";
-import { acceptedHosts, isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
+import { acceptedHosts, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
 import { openConnect } from "./open-connect.ts";
 import { readWorkerProperties } from "./worker-properties.ts";
 import { AUTHENTICATION_SETTING, KEYSTORE_SETTING, openWorkerSecurity } from "./worker-security.ts";

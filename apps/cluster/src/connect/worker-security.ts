@@ -1,10 +1,10 @@
 /** HTTPS and authentication for the REST API of a standalone worker, from its properties. */
+import { isLoopback } from "@vitrine/core";
 import type { TlsSource } from "@vitrine/certificates";
 import { clientPropertiesOf } from "@vitrine/engine-kafka";
 import type { HttpSecurity } from "@vitrine/http-server";
 import { type Outcome, refused } from "../outcome.ts";
 import { logProblems } from "../services/service-access.ts";
-import { isLoopback } from "../up/up-options.ts";
 
 /** Kafka Connect's prefix for the TLS settings of its REST API. */
 const HTTPS_PREFIX = "listeners.https.";
@@ -72,7 +72,7 @@ async function openAuthentication(settings: Settings): Promise<Outcome<WorkerSec
 function isSafeForCredentials(text: string): boolean {
   const url = URL.parse(text);
   if (url === null || url.username !== "" || url.password !== "") return false;
-  return url.protocol === "https:" || (url.protocol === "http:" && isLoopback(url.hostname.replaceAll(/[[\]]/g, "")));
+  return url.protocol === "https:" || (url.protocol === "http:" && isLoopback(url.hostname));
 }
 
 function below(settings: Settings, prefix: string): Settings {

@@ -13,10 +13,9 @@ import {
   sharePort,
 } from "@vitrine/app-broker/listener-settings";
 import type { NamedEndpoint } from "@vitrine/broker";
-import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER } from "@vitrine/core";
+import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, isLoopback, PEER_LISTENER } from "@vitrine/core";
 import { type Outcome, refused } from "../outcome.ts";
 import { isPlaintext } from "../secure/secure-settings.ts";
-import { isLoopback } from "../up/up-options.ts";
 
 /** A client listener of the first broker. */
 export interface PlannedListener {

@@ -1,9 +1,8 @@
 /** The configuration files of `vitrine bundle`: one broker and one gateway per host, on the same ports. No I/O. */
 import { CONFIG_DIR } from "@vitrine/app-broker/config";
-import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER } from "@vitrine/core";
+import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, isLoopback, PEER_LISTENER } from "@vitrine/core";
 import { hostPort, upProfile } from "../layout/layout.ts";
 import { portBlock } from "../layout/ports.ts";
-import { isLoopback } from "../up/up-options.ts";
 import { fileSettings, type Settings } from "./secure-settings.ts";
 import { GATEWAY_NAME, securityFiles } from "./security-files.ts";
 

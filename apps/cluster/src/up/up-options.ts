@@ -1,5 +1,6 @@
 /** Validates the options of `vitrine up` and fills in the defaults that do not depend on the data directory. */
 import { isIPv6 } from "node:net";
+import { isLoopback } from "@vitrine/core";
 import { readHostName, readOrigin, readPathPrefix } from "@vitrine/api";
 import type { RawAttachedOptions } from "../attach/attached-specs.ts";
 import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
@@ -183,9 +184,4 @@ function wholeNumber(text: string | undefined, min: number, max: number): number
 /** With a non-loopback host and no `--allowed-host`, any Host header is accepted. */
 export function acceptedHosts({ host, httpAccess }: Pick<UpOptions, "host" | "httpAccess">): readonly string[] {
   return isLoopback(host) || httpAccess.allowedHosts.length > 0 ? [host, ...httpAccess.allowedHosts] : ["*"];
-}
-
-/** Addresses that only this machine can reach. */
-export function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
 }

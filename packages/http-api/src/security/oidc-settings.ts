@@ -1,4 +1,5 @@
 /** The `vitrine.oidc.*` settings, for signing in to the console with an OpenID Connect provider. */
+import { isLoopback } from "@vitrine/core";
 
 export interface OidcSettings {
   readonly issuerUrl: URL;
@@ -36,9 +37,4 @@ export function oidcSettingsOf(properties: ReadonlyMap<string, string>): OidcSet
     scope: [...new Set(["openid", ...scopes])].join(" "),
     usernameClaim: setting("username.claim") ?? "sub",
   };
-}
-
-/** Whether only this machine can reach a host name or address. */
-export function isLoopback(host: string): boolean {
-  return ["localhost", "::1", "[::1]"].includes(host) || /^127(\.\d{1,3}){3}$/.test(host);
 }
