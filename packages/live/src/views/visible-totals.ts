@@ -13,6 +13,7 @@ import {
 } from "@vitrine/api";
 import type { Visibility } from "@vitrine/engine";
 import { countsOf } from "../cluster-summary.ts";
+import { NO_REPORT } from "../nodes/node-board.ts";
 import { PartitionTally } from "../topics/partition-sums.ts";
 
 interface Totals {
@@ -26,28 +27,10 @@ interface Totals {
 /** The rows and the info of one frame share a pass over the partitions. */
 const latestTotals = new WeakMap<Visibility, Totals>();
 
-const NO_MEASUREMENTS = {
-  pid: null,
-  up_since: null,
-  in_msgs: null,
-  in_bytes: null,
-  out_msgs: null,
-  out_bytes: null,
-  disk_used: null,
-  disk_free: null,
-  rss: null,
-  cpu: null,
-  connections: null,
-  uncommitted: null,
-  durability: null,
-  commit_ms: null,
-  write_ms: null,
-};
-
 export function visibleNodeRow(visibility: Visibility, tables: LiveTables, row: Row): Row {
   if (visibility.seesCluster) return row;
   const load = totalsOf(visibility, tables).tally.loadOf(nodeColumns.get(row, "id"));
-  return nodeColumns.patch(row, { ...NO_MEASUREMENTS, ...load });
+  return nodeColumns.patch(row, { ...NO_REPORT, ...load });
 }
 
 export function visibleClusterRow(visibility: Visibility, tables: LiveTables, row: Row): Row {
