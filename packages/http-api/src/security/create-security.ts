@@ -1,7 +1,7 @@
 /** Assembles the `ApiSecurity` of a server. */
 import { httpProblem } from "@vitrine/api";
 import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/authentication";
-import { ANONYMOUS, INTERNAL_SERVER_NAME, NODE_PRINCIPAL, type Principal, principalText } from "@vitrine/core";
+import { ANONYMOUS, INTERNAL_SERVER_NAME, isNode, type Principal, principalText } from "@vitrine/core";
 import {
   type Authentication,
   challengeFor,
@@ -34,7 +34,7 @@ export function createApiSecurity(options: ApiSecurityOptions): ApiSecurity {
     ? new Authenticator({ ...options, isHttps: tls !== undefined })
     : undefined;
   const unverified = (principal: Principal, method: "none" | "node"): Authentication =>
-    principal.type === NODE_PRINCIPAL.type || accounts.isLoaded()
+    isNode(principal) || accounts.isLoaded()
       ? { ...UNSECURED, principal, method, permissions: accounts.permissionsOf(principal) }
       : NOT_LOADED;
   const anonymous = (request: AuthenticatedRequest) =>

@@ -5,7 +5,7 @@ import {
   type AclResourceType,
   CLUSTER_RESOURCE,
   type Grant,
-  NODE_PRINCIPAL,
+  isNode,
   type Principal,
   principalText,
 } from "@vitrine/core";
@@ -23,15 +23,13 @@ export interface AuthorizerSettings {
   readonly reserved?: readonly Resource[] | undefined;
 }
 
-export const DECISION_REASONS = ["super-user", "acl", "no-acl", "token-scope", "reserved"] as const;
-
 export interface Decision {
   readonly isAllowed: boolean;
   /**
    * "no-acl": no ACL matched, so the default applied. "token-scope": the operation is outside the token's scope.
    * "reserved": no ACL names the reserved resource.
    */
-  readonly reason: (typeof DECISION_REASONS)[number];
+  readonly reason: "super-user" | "acl" | "no-acl" | "token-scope" | "reserved";
   /** The deciding ACL. */
   readonly acl: Acl | null;
 }
@@ -64,7 +62,7 @@ export class Authorizer {
 
   /** AC1. A token's scope still limits a super user. */
   isSuperUser(principal: Principal): boolean {
-    return principal.type === NODE_PRINCIPAL.type || this.#settings.superUsers.has(principalText(principal));
+    return isNode(principal) || this.#settings.superUsers.has(principalText(principal));
   }
 
   decide(principal: Principal, operation: AclOperation, type: AclResourceType, name: string): Decision {

@@ -13,20 +13,20 @@ import {
   aclText,
   canonicalAddress,
   CLUSTER_RESOURCE,
+  isNode,
   type NodeId,
-  NODE_PRINCIPAL,
   type Principal,
   readPrincipal,
 } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { rejectAs, rejectRequest } from "@vitrine/operations";
+import { rejectAs } from "@vitrine/operations";
 import { ApiKey, DENIALS_TAG, jsonTag, newDescribeAclsRequest, tagJson } from "@vitrine/protocol/types";
 import { type Decision, type Denial, mergeDenials } from "@vitrine/security";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { refuseWhereAttached } from "../../access/attached.ts";
 import { readJson } from "../../body/read-json.ts";
-import { querySchema } from "../../http/query.ts";
+import { querySchema, rejectParameter } from "../../http/query.ts";
 import type { HttpContext } from "../../options.ts";
 import { addRoute } from "../../routes/add-route.ts";
 import { ListQuery, pageOf } from "../../routes/page.ts";
@@ -86,9 +86,9 @@ export function decisionRoutes(app: FastifyInstance, context: HttpContext, local
       const { authorizer } = authorizerOf(engine);
       const resourceType = query.resource_type as AclResourceType;
       const resourceName = resourceType === "CLUSTER" ? CLUSTER_RESOURCE : query.resource_name;
-      if (!resourceName) rejectParameter(`resource_name is required for ${resourceType}`);
+      if (!resourceName) rejectParameter("?resource_name", `is required for ${resourceType}`);
       const operation = query.operation as AclOperation;
-      if (operation === "ALL") rejectParameter("operation must be a single operation such as READ, not ALL");
+      if (operation === "ALL") rejectParameter("?operation", "must be a single operation such as READ, not ALL");
       const question = { principal: withPrincipalType(query.principal), operation, resourceType, resourceName };
       const decision = authorizer.decide(
         principalOf(question.principal, query.host),
@@ -138,8 +138,7 @@ export function decisionRoutes(app: FastifyInstance, context: HttpContext, local
     hide: true,
     async handler({ engine, principal: caller, raw }, reply) {
       const access = authorizerOf(engine);
-      if (caller.type !== NODE_PRINCIPAL.type)
-        rejectAs("CLUSTER_AUTHORIZATION_FAILED", "only the cluster's own services report denials");
+      if (!isNode(caller)) rejectAs("CLUSTER_AUTHORIZATION_FAILED", "only the cluster's own services report denials");
       const body = await readJson(raw, ReportedDenial, { idleMs: context.limits.closedBodyIdleMs });
       const { principal, operation, resource_type: resourceType, resource_name: resourceName } = body;
       const decision = access.authorizer.decide(principal, operation, resourceType, resourceName);
@@ -158,11 +157,11 @@ async function denialsOf(engine: Engine, node: NodeId): Promise<readonly Denial[
 }
 
 function principalOf(text: string, address: string | undefined): Principal {
-  const principal = readPrincipal(text) ?? rejectParameter(`principal must look like User:billing, not ${text}`);
+  const principal = readPrincipal(text) ?? rejectParameter("?principal", `must look like User:billing, not ${text}`);
   if (address === undefined || address === "*") return principal;
   return {
     ...principal,
-    host: canonicalAddress(address) ?? rejectParameter(`host must be an IP address, not ${address}`),
+    host: canonicalAddress(address) ?? rejectParameter("?host", `must be an IP address, not ${address}`),
   };
 }
 
@@ -211,8 +210,4 @@ function denialRow(denial: Denial): DenialRow {
     first_ms: denial.firstMs,
     last_ms: denial.lastMs,
   };
-}
-
-function rejectParameter(detail: string): never {
-  return rejectRequest({ status: 422, slug: "invalid-parameter", title: "Invalid parameter", detail });
 }
