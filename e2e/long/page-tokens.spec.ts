@@ -75,6 +75,7 @@ async function openConsumer(page: Page, topic: string, call: string, user = shop
       cluster.onStatus(({ state }) => (seen.state = state));
       const onRecords = async (records) => {
         seen.values.push(...records.map(({ value }) => value));
+        // A slow handler, so that tokens are renewed while records are being processed.
         await new Promise((resolve) => setTimeout(resolve, 60));
       };
       const options = { from: "earliest", onError: ({ status }) => seen.errors.push(status) };

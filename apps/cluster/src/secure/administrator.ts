@@ -31,7 +31,7 @@ export function writeAdminFile(path: string, admin: AdminFile): void {
   writePrivate(path, `${JSON.stringify(admin, null, 2)}\n`);
 }
 
-/** The Java file embeds the CA, so that it can be copied to another machine by itself. */
+/** The Java file embeds the CA, so that it can be copied to another machine without ca.pem. */
 export function writeClientFiles(files: SecurityFiles, { username, password }: AdminFile): void {
   const login = `username=${quoted(username)} password=${quoted(password)}`;
   const certificates = readFileSync(files.trust, "utf8").trim().split(/\r?\n/).join(" \\\n  ");

@@ -47,7 +47,7 @@ export interface ConnectorStatus {
   readonly tasks: readonly UnitStatus[];
 }
 
-const NOBODY: UnitStatus = { state: "UNASSIGNED", workerId: "", trace: null, version: null, progress: null };
+const UNASSIGNED: UnitStatus = { state: "UNASSIGNED", workerId: "", trace: null, version: null, progress: null };
 
 export interface Validation {
   readonly plugin: KnownPlugin;
@@ -86,7 +86,7 @@ export class Connectors {
     const { tasks, type } = this.#infoOf(row);
     // A status may come from a worker that does not mask secrets.
     const redact = this.#worker.secrets.redactorOf(row.config, row.config);
-    const of = (task: number | null) => redactStatus(statuses.of({ connector: name, task }) ?? NOBODY, redact);
+    const of = (task: number | null) => redactStatus(statuses.of({ connector: name, task }) ?? UNASSIGNED, redact);
     return { ok: true, value: { name, type, connector: of(null), tasks: tasks.map((_own, task) => of(task)) } };
   }
 

@@ -3,7 +3,7 @@ import { type Identity, UNSECURED } from "@vitrine/http-server";
 import { authorize } from "../access/permissions.ts";
 import type { SchemaValues } from "./schema-values.ts";
 
-/** Fetched records are checked too: whoever may write to a topic can put any schema id in its records. */
+/** Fetched records are checked too: a producer can put any schema id in its records. */
 export function authorizedSchemas(schemas: SchemaValues, identity: Identity): SchemaValues {
   if (identity === UNSECURED) return schemas;
   return {

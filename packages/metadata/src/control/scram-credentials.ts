@@ -77,7 +77,7 @@ function applyAdminFile(
     upsertions.every((one) => (refuseName(one.name, one.mechanism) ?? refuseUpsertion(one, scramKeys)) === null);
   if (!isValid || isAdminFileApplied(draft.image, fingerprint)) return;
   const credentials = upsertions.map((upsertion) => credentialRecord(upsertion, scramKeys));
-  // Whoever knew the previous password could have created tokens.
+  // The previous password may have been stolen and used to create tokens.
   removeApiTokens(draft, ({ owner }) => upsertions.some(({ name }) => name === owner));
   draft.add([...credentials, ...adminFileRecords(draft.image, fingerprint)]);
 }

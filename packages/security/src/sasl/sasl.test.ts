@@ -106,7 +106,7 @@ describe("mechanisms", () => {
     expect(server.receive(BEARER)).toMatchObject({ type: "failed", message: "invalid token" });
   });
 
-  test("no mutation of a message throws, succeeds by itself, or is a correct proof", () => {
+  test("no mutation of a message throws, succeeds without verification, or is a correct proof", () => {
     const insert = fc.string({ unit: fc.constantFrom(...",=\0\u0001 anrp2C\n\ud800".split("")), maxLength: 6 });
     const targets: [string, () => ServerMechanism][] = [
       ["\0user\0pencil", () => PLAIN_SERVER],
