@@ -175,9 +175,13 @@ describe("damage", () => {
   async function crashImage(): Promise<void> {
     const store = await open();
     await store.append(descriptor(), ...batches(0, 1));
+    // A pause of 200 ms starts a checkpoint. This read transaction keeps it from moving later commits out of the WAL.
+    const reader = new Database(join(dir, dataFiles()[0]!), { readonly: true });
+    reader.exec("BEGIN; SELECT count(*) FROM batches");
     for (let offset = 1; offset < 60; offset++) await store.append(descriptor(), ...batches(offset, offset + 1));
     const image = freshDir();
     for (const name of readdirSync(dir)) copyFileSync(join(dir, name), join(image, name));
+    reader.close();
     await store.disk.abandon();
     removeDir(dir);
     dir = image;
