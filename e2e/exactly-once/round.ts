@@ -1,6 +1,6 @@
 /**
  * One round: each client's workers copy an input topic to an output topic in transactions, while workers and brokers
- * are killed. Another client then reads the output, which must contain every input record exactly once.
+ * are killed. A new consumer then reads the output, which must contain every input record exactly once.
  */
 import type { Client, ClientName } from "../clients/available.ts";
 import { createAssignedTopic, untilKnown } from "../clients/ask.ts";
@@ -97,7 +97,7 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
     const results = await Promise.all(
       clients.map(async (client, at): Promise<ClientResult> => {
         const { output } = topicsOf(client);
-        const reader = clients[(at + 1) % clients.length]!;
+        const reader = readerOf(client, clients);
         const problems = late[at] === undefined ? [] : [late[at].message];
         const read = (isolation: ReadJob["isolation"]) =>
           readAll(reader, target.bootstrapServers, { topic: output, isolation }).catch((error: Error) => {
@@ -125,6 +125,16 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
   } finally {
     await Promise.all([...slots.values()].flat().map((slot) => slot.stop()));
   }
+}
+
+/**
+ * The client that verifies the writer's output. On Apache Kafka, kafkajs can return aborted records if several
+ * producers' aborted transactions interleave, so it reads only its own output, which has a single producer.
+ */
+function readerOf(writer: WorkingClient, clients: readonly WorkingClient[]): WorkingClient {
+  if (writer.name === ALONE) return writer;
+  const readers = clients.filter(({ name }) => name !== ALONE);
+  return readers[(readers.indexOf(writer) + 1) % readers.length]!;
 }
 
 function startWorkers(client: WorkingClient, topics: { input: string; output: string }, options: RoundOptions): Slot[] {

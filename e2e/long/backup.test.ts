@@ -1,4 +1,4 @@
-/** `vitrine backup` of real clusters under load. Each copy is started beside its original and read with kafkajs. */
+/** `vitrine backup` of real clusters under load. Each copy is started beside its original and read back. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -15,6 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { afterAll, expect, test } from "vitest";
+import { fetchWhole } from "../clients/log-questions.ts";
 import { runVitrine } from "../fixtures/attached.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";
@@ -99,33 +100,25 @@ function startLoad(cluster: RunningCluster) {
   };
 }
 
-/** The values of each partition for a read_committed consumer, up to a final record that it appends. */
+/**
+ * The values of each partition with read_committed, up to a final record that it appends. It does not use kafkajs,
+ * whose handling of interleaved aborted transactions depends on the broker (B49).
+ */
 async function readCommitted(cluster: RunningCluster, topics: readonly string[]): Promise<Map<string, string[]>> {
-  for (const topic of topics)
-    for (const partition of PARTITIONS) await produce(cluster, topic, "end", `partition=${partition}`);
+  const addresses = new Map(cluster.ready.brokers.map(({ id, kafka }) => [id, kafka]));
+  const brokers = { brokerIds: [...addresses.keys()], addressOf: (id: number) => addresses.get(id)! };
   const values = new Map<string, string[]>();
-  let ended = 0;
-  const consumer = clientOf(cluster).consumer({ groupId: "verifier", readUncommitted: false, maxWaitTimeInMs: 100 });
-  await consumer.connect();
-  try {
-    await consumer.subscribe({ topics: [...topics], fromBeginning: true });
-    await consumer.run({
-      autoCommit: false,
-      eachMessage: async ({ topic, partition, message }) => {
-        const key = `${topic}-${partition}`;
-        if (String(message.value) === "end") ended++;
-        else
-          values
-            .set(key, values.get(key) ?? [])
-            .get(key)!
-            .push(String(message.value));
-      },
-    });
-    // A hanging transaction would hide the final record.
-    await waitFor(() => ended === topics.length * PARTITIONS.length, { what: "every partition to be read to its end" });
-  } finally {
-    await consumer.disconnect();
-  }
+  for (const topic of topics)
+    for (const partition of PARTITIONS) {
+      await produce(cluster, topic, "end", `partition=${partition}`);
+      const readToEnd = async () => {
+        const read = await fetchWhole(brokers, topic, partition, "read_committed");
+        return read.pop() === "end" ? read : null;
+      };
+      // A hanging transaction would hide the final record.
+      const key = `${topic}-${partition}`;
+      values.set(key, await waitFor(readToEnd, { what: `${key} to be read to its end` }));
+    }
   return values;
 }
 

@@ -2,6 +2,7 @@
  * Transactions: visibility to consumers, producer fencing, and atomic commits during failures. The tests use raw
  * requests first, then real clients. `CLIENTS_TARGET=kafka` runs them against Apache Kafka.
  */
+import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { coordinatedBy, createAssignedTopic, untilKnown } from "../clients/ask.ts";
 import { HandmadeProducer, type TransactionVersion } from "../clients/handmade-producer.ts";
@@ -38,6 +39,35 @@ const untilStable = (topic: string, partition: number) =>
       (await endOffset(target, topic, partition, "read_uncommitted")),
     { what: `every transaction in ${topic}-${partition} to be decided` },
   );
+
+test("kafkajs skips an aborted record when its fetch starts inside another aborted transaction, except on Kafka", async () => {
+  const topic = "interleaved";
+  await createTopic(topic);
+  await write(target, topic, 0, ["before"]);
+  const [first, second] = [new HandmadeProducer(target, "first", 1), new HandmadeProducer(target, "second", 1)];
+  for (const producer of [first, second]) {
+    expect(await producer.init()).toBe("NONE");
+    expect(await producer.produce(topic, 0, [producer.transactionalId])).toBe("NONE");
+  }
+  await write(target, topic, 0, ["after"]);
+  const kafka = new Kafka({ brokers: target.bootstrapServers.split(","), logLevel: logLevel.NOTHING });
+  const consumer = kafka.consumer({ groupId: topic, readUncommitted: false, maxWaitTimeInMs: 100 });
+  await using _ = { [Symbol.asyncDispose]: () => consumer.disconnect() };
+  const values: string[] = [];
+  let lastOffset = "";
+  consumer.on(consumer.events.END_BATCH_PROCESS, ({ payload }) => (lastOffset = payload.lastOffset));
+  await consumer.subscribe({ topic, fromBeginning: true });
+  await consumer.run({ eachMessage: async ({ message }) => void values.push(String(message.value)) });
+
+  // The last stable offset moves to the second producer's record, so the next fetch starts there.
+  expect(await first.end(false)).toBe("NONE");
+  await waitFor(() => lastOffset === "1", { what: "the consumer to pass the first aborted record" });
+  expect(await second.end(false)).toBe("NONE");
+  await waitFor(() => values.includes("after"), { what: "the last record" });
+  expect((await fetchAll(target, topic, 0, "read_committed")).values).toEqual(["before", "after"]);
+  // Kafka lists aborted transactions in marker order, which triggers a kafkajs defect (B49).
+  expect(values).toEqual(target.name === "kafka" ? ["before", "second", "after"] : ["before", "after"]);
+});
 
 const VERSIONS: readonly TransactionVersion[] = [1, 2];
 

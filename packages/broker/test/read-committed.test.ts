@@ -56,6 +56,34 @@ function begin(tailBytesMax: number) {
 }
 
 test.each([0, 1 << 20])(
+  "B49 aborted transactions are ordered by their first batch in the response (%i bytes in memory)",
+  (tailBytesMax) => {
+    const { client, leader, write, fetch, told } = begin(tailBytesMax);
+    const records = [{ key: null, value: Buffer.from("x"), timestampMs: TIME_MS }];
+    const send = (producerId: number, baseSequence: number) =>
+      write(buildBatch(records, { ...PRODUCER, producerId, baseSequence }));
+    const abort = (producerId: number) =>
+      write(buildControlBatch([{ type: "ABORT", coordinatorEpoch: 0 }], TIME_MS, { ...PRODUCER, producerId }));
+    send(7, 0);
+    send(8, 0);
+    send(9, 0);
+    send(8, 1);
+    abort(9);
+    abort(7);
+    send(7, 1);
+    abort(8);
+    abort(7);
+    client.produce("t", plain());
+    const listedFrom = (offset: number) =>
+      told(fetch(leader, offset, 1)).aborted!.map(({ producerId, firstOffset }) => `${producerId}@${firstOffset}`);
+    expect(listedFrom(0)).toEqual(["7@0", "8@1", "9@2", "7@6"]);
+    expect(listedFrom(1)).toEqual(["8@1", "9@2", "7@0", "7@6"]);
+    expect(listedFrom(2)).toEqual(["9@2", "8@1", "7@0", "7@6"]);
+    expect(listedFrom(5)).toEqual(["7@0", "7@6", "8@1"]);
+  },
+);
+
+test.each([0, 1 << 20])(
   "B49 read_committed ends where the oldest open transaction begins, and then says which were aborted (%i bytes in memory)",
   (tailBytesMax) => {
     const { cluster, client, leader, log, write, fetch, told } = begin(tailBytesMax);

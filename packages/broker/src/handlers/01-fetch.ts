@@ -35,7 +35,15 @@ import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
 import { ACLS_KEY, authorizeSlot, rejectFollowerFetch } from "./fetch-access.ts";
-import { type Found, NONE_ABORTED, readerOf, type Slot, takeProgress, tellFetched } from "./fetch-slot.ts";
+import {
+  abortedInBatchOrder,
+  type Found,
+  NONE_ABORTED,
+  readerOf,
+  type Slot,
+  takeProgress,
+  tellFetched,
+} from "./fetch-slot.ts";
 import { nodeEndpointsOf } from "./leader-hint.ts";
 
 const READ_COMMITTED = 1;
@@ -402,7 +410,7 @@ class FetchInProgress {
     else data.records = joinBatches(slot.batches) ?? EMPTY;
     if (!this.#readsCommitted) data.abortedTransactions = null;
     else if (slot.aborted.length > 0 && slot.batches.length > 0)
-      data.abortedTransactions = slot.aborted.map(({ producerId, firstOffset }) =>
+      data.abortedTransactions = abortedInBatchOrder(slot).map(({ producerId, firstOffset }) =>
         newFetchResponseAbortedTransaction({ producerId, firstOffset }),
       );
     if (slot.diverging) data.divergingEpoch = slot.diverging;

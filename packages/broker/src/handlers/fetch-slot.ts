@@ -38,6 +38,22 @@ export interface Found {
 
 export const NONE_ABORTED: readonly AbortedTransaction[] = [];
 
+/**
+ * Orders the slot's aborted transactions by their first batch in the response (B49). kafkajs takes at most one entry
+ * from the list per record, so it returns an aborted record if another transaction is listed ahead of its own.
+ */
+export function abortedInBatchOrder({ aborted, batches }: Slot): readonly AbortedTransaction[] {
+  const start = batches[0]?.facts.baseOffset ?? 0;
+  // The log orders them by first offset, which differs only for transactions that began before the first batch.
+  if (aborted.length < 2 || aborted[0]!.firstOffset >= start) return aborted;
+  const firstBatches = new Map<number, number>();
+  for (const { facts } of batches)
+    if (!firstBatches.has(facts.producerId)) firstBatches.set(facts.producerId, facts.baseOffset);
+  const firstBatchOf = ({ producerId, firstOffset }: AbortedTransaction) =>
+    firstOffset >= start ? firstOffset : (firstBatches.get(producerId) ?? Number.MAX_SAFE_INTEGER);
+  return aborted.toSorted((a, b) => firstBatchOf(a) - firstBatchOf(b));
+}
+
 /** A follower's fetch is its acknowledgement. Returns whether it told anything new. */
 export function takeProgress(
   slot: Slot,
