@@ -1313,6 +1313,15 @@ importers:
         specifier: workspace:*
         version: link:../protocol
 
+  packages/streams:
+    dependencies:
+      '@vitrine/core':
+        specifier: workspace:*
+        version: link:../core
+      '@vitrine/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+
   packages/transaction-coordinator:
     dependencies:
       '@vitrine/core':

@@ -55,6 +55,16 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/kafka-client": ["core", "engine", "group-member", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
+  "packages/streams": [
+    "core",
+    "api",
+    "engine",
+    "engine-kafka",
+    "group-member",
+    "kafka-client",
+    "protocol",
+    "schema-registry/formats",
+  ].map((name) => `@vitrine/${name}`),
   "packages/connect": [
     "core",
     "http-server",
@@ -154,6 +164,7 @@ const MACHINES = [
   "packages/connect/src/cluster",
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
+  "packages/streams/src/core",
 ];
 
 const CLIENT_STACK = ["engine", "engine-kafka", "kafka-connections", "group-member", "kafka-client"];

@@ -1,0 +1,133 @@
+/** Window definitions and suppression rules, with Java's factory methods. Durations are in milliseconds. */
+import { TopologyError } from "./errors.ts";
+
+/** Returns `valueMs` if it is an integer of at least `minMs`. */
+export function checkedDuration(what: string, valueMs: number, minMs = 0): number {
+  if (Number.isSafeInteger(valueMs) && valueMs >= minMs) return valueMs;
+  throw new TopologyError(`${what} must be an integer number of milliseconds, at least ${minMs}; got ${valueMs}`);
+}
+
+/** Tumbling windows, or hopping windows with `advanceBy`. They are aligned to the epoch. */
+export class TimeWindows {
+  readonly kind = "time";
+  readonly sizeMs: number;
+  readonly advanceMs: number;
+  readonly graceMs: number;
+
+  private constructor(sizeMs: number, advanceMs: number, graceMs: number) {
+    this.sizeMs = checkedDuration("the window size", sizeMs, 1);
+    this.advanceMs = checkedDuration("the window advance", advanceMs, 1);
+    this.graceMs = checkedDuration("the grace period", graceMs);
+    if (advanceMs > sizeMs)
+      throw new TopologyError(`the window advance (${advanceMs} ms) must not exceed the window size (${sizeMs} ms)`);
+  }
+
+  static ofSizeWithNoGrace(sizeMs: number): TimeWindows {
+    return new TimeWindows(sizeMs, sizeMs, 0);
+  }
+
+  static ofSizeAndGrace(sizeMs: number, graceMs: number): TimeWindows {
+    return new TimeWindows(sizeMs, sizeMs, graceMs);
+  }
+
+  advanceBy(advanceMs: number): TimeWindows {
+    return new TimeWindows(this.sizeMs, advanceMs, this.graceMs);
+  }
+}
+
+/** One window for each distinct set of records that are at most `timeDifferenceMs` apart. */
+export class SlidingWindows {
+  readonly kind = "sliding";
+  readonly timeDifferenceMs: number;
+  readonly graceMs: number;
+
+  private constructor(timeDifferenceMs: number, graceMs: number) {
+    this.timeDifferenceMs = checkedDuration("the time difference", timeDifferenceMs);
+    this.graceMs = checkedDuration("the grace period", graceMs);
+  }
+
+  static ofTimeDifferenceWithNoGrace(timeDifferenceMs: number): SlidingWindows {
+    return new SlidingWindows(timeDifferenceMs, 0);
+  }
+
+  static ofTimeDifferenceAndGrace(timeDifferenceMs: number, graceMs: number): SlidingWindows {
+    return new SlidingWindows(timeDifferenceMs, graceMs);
+  }
+}
+
+/** A key's records form one session while they are at most `gapMs` apart. */
+export class SessionWindows {
+  readonly kind = "session";
+  readonly gapMs: number;
+  readonly graceMs: number;
+
+  private constructor(gapMs: number, graceMs: number) {
+    this.gapMs = checkedDuration("the inactivity gap", gapMs);
+    this.graceMs = checkedDuration("the grace period", graceMs);
+  }
+
+  static ofInactivityGapWithNoGrace(gapMs: number): SessionWindows {
+    return new SessionWindows(gapMs, 0);
+  }
+
+  static ofInactivityGapAndGrace(gapMs: number, graceMs: number): SessionWindows {
+    return new SessionWindows(gapMs, graceMs);
+  }
+}
+
+/** A record joins the other stream's records from `beforeMs` before it to `afterMs` after it. */
+export class JoinWindows {
+  readonly beforeMs: number;
+  readonly afterMs: number;
+  readonly graceMs: number;
+
+  private constructor(beforeMs: number, afterMs: number, graceMs: number) {
+    this.beforeMs = checkedDuration("the time before a record", beforeMs, -Math.abs(afterMs));
+    this.afterMs = checkedDuration("the time after a record", afterMs, -beforeMs);
+    this.graceMs = checkedDuration("the grace period", graceMs);
+  }
+
+  static ofTimeDifferenceWithNoGrace(timeDifferenceMs: number): JoinWindows {
+    return new JoinWindows(timeDifferenceMs, timeDifferenceMs, 0);
+  }
+
+  static ofTimeDifferenceAndGrace(timeDifferenceMs: number, graceMs: number): JoinWindows {
+    return new JoinWindows(timeDifferenceMs, timeDifferenceMs, graceMs);
+  }
+
+  before(beforeMs: number): JoinWindows {
+    return new JoinWindows(beforeMs, this.afterMs, this.graceMs);
+  }
+
+  after(afterMs: number): JoinWindows {
+    return new JoinWindows(this.beforeMs, afterMs, this.graceMs);
+  }
+}
+
+export type EmitStrategy = "onWindowUpdate" | "onWindowClose";
+
+export const EmitStrategy = {
+  onWindowUpdate: (): EmitStrategy => "onWindowUpdate",
+  onWindowClose: (): EmitStrategy => "onWindowClose",
+};
+
+/** The limits of a suppression buffer in each task. The buffer is on disk, so it needs none by default. */
+export interface BufferConfig {
+  readonly maxRecords?: number;
+  readonly maxBytes?: number;
+  /** Default: "emitEarly" for `untilTimeLimit`. `untilWindowCloses` always shuts down. */
+  readonly whenFull?: "emitEarly" | "shutDown";
+}
+
+export type Suppressed =
+  | { readonly until: "windowCloses"; readonly buffer: BufferConfig }
+  | { readonly until: "timeLimit"; readonly waitMs: number; readonly buffer: BufferConfig };
+
+export const Suppressed = {
+  untilWindowCloses: (buffer: Omit<BufferConfig, "whenFull"> = {}): Suppressed => ({ until: "windowCloses", buffer }),
+  untilTimeLimit: (waitMs: number, buffer: BufferConfig = {}): Suppressed => ({
+    until: "timeLimit",
+    waitMs: checkedDuration("the suppression time limit", waitMs),
+    buffer,
+  }),
+};

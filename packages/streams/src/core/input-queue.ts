@@ -1,0 +1,95 @@
+import type { StreamRecord } from "../api/record.ts";
+import type { Serde } from "../api/serde.ts";
+import type { Operator } from "./operator.ts";
+import type { SourcePlan } from "./plan.ts";
+import type { SourceRecord } from "./state.ts";
+import type { InputRecord } from "./task-host.ts";
+
+interface Head {
+  readonly source: SourceRecord;
+  readonly record: StreamRecord<unknown, unknown>;
+}
+
+/** The unprocessed records of one input partition. Only the first is deserialized. */
+export class InputQueue {
+  readonly topic: string;
+  readonly partition: number;
+  readonly source: Operator;
+  /** The largest timestamp of the processed records; -1 before the first. */
+  partitionTimeMs = -1;
+  /** The number of unprocessed records. */
+  size = 0;
+  /** Since when the queue has been empty without lag; null if it is not (ST3). */
+  caughtUpSinceMs: number | null = null;
+  readonly #plan: SourcePlan;
+  readonly #batches: (readonly InputRecord[])[] = [];
+  #index = 0;
+  #head: Head | null = null;
+  #endOffset: number | null = null;
+
+  constructor(topic: string, partition: number, plan: SourcePlan, source: Operator) {
+    this.topic = topic;
+    this.partition = partition;
+    this.#plan = plan;
+    this.source = source;
+  }
+
+  /** The offset to commit: that of the first unprocessed record. Null before the first `add`. */
+  get position(): number | null {
+    return this.#batches[0]?.[this.#index]!.offset ?? this.#endOffset;
+  }
+
+  /** `nextOffset` is the consumer's position after the records, which may be past transaction markers. */
+  add(records: readonly InputRecord[], nextOffset: number): void {
+    this.#endOffset = nextOffset;
+    if (records.length === 0) return;
+    this.#batches.push(records);
+    this.size += records.length;
+    this.caughtUpSinceMs = null;
+  }
+
+  /** The next record to process. Records that are skipped on the way count as processed. */
+  peek(): Head | null {
+    while (this.#head === null && this.size > 0) {
+      this.#head = this.#read(this.#batches[0]![this.#index]!);
+      if (this.#head === null) this.advance();
+    }
+    return this.#head;
+  }
+
+  advance(): void {
+    this.#head = null;
+    this.size--;
+    this.source.processed++;
+    if (++this.#index < this.#batches[0]!.length) return;
+    this.#batches.shift();
+    this.#index = 0;
+  }
+
+  #read(input: InputRecord): Head | null {
+    const { topic, partition } = this;
+    const { offset, headers } = input;
+    const source = { topic, partition, offset, rawKey: input.key, rawValue: input.value };
+    const { task } = this.source;
+    try {
+      const key = this.#deserialize(this.#plan.key, input.key, true, headers);
+      const value = this.#deserialize(this.#plan.value, input.value, false, headers);
+      let { timestampMs } = input;
+      const extract = this.#plan.timestampExtractor;
+      if (extract !== null)
+        timestampMs = extract({ key, value, timestampMs, headers, topic, partition, offset }, this.partitionTimeMs);
+      if (!Number.isSafeInteger(timestampMs))
+        throw new TypeError(`the timestamp extractor must return an integer; got ${timestampMs}`);
+      if (timestampMs >= 0) return { source, record: { key, value, timestampMs, headers } };
+      if (extract === null) throw new RangeError("the record has no timestamp; set a timestampExtractor");
+      task.at(source, 0, headers, () => this.source.drop("invalid_timestamp"));
+    } catch (error) {
+      task.at(source, input.timestampMs, headers, () => task.handleError("deserialization", this.source, error, null));
+    }
+    return null;
+  }
+
+  #deserialize(serde: Serde<unknown>, bytes: Uint8Array | null, isKey: boolean, headers: InputRecord["headers"]) {
+    return bytes === null ? null : (serde.deserialize(bytes, { topic: this.topic, isKey, headers }) ?? null);
+  }
+}

@@ -1,0 +1,164 @@
+/** One node of a running task. It is also its processor's context, so a cache or a timer can forward at any time. */
+import { TopologyError } from "../api/errors.ts";
+import type {
+  Cancellable,
+  DropReason,
+  Processor,
+  ProcessorContext,
+  PunctuationType,
+  RecordToForward,
+} from "../api/processor.ts";
+import { NO_HEADERS, type RecordMetadata, type StreamRecord } from "../api/record.ts";
+import type { StoreBuilder } from "../api/stores.ts";
+import { checkedDuration } from "../api/windows.ts";
+import type { OperatorCounters, TaskState } from "./task-state.ts";
+
+type AnyRecord = StreamRecord<unknown, unknown>;
+type AnyProcessor = Processor<unknown, unknown, unknown, unknown>;
+
+export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V>, OperatorCounters {
+  readonly name: string;
+  readonly task: TaskState;
+  readonly children: Operator[] = [];
+  readonly dropped: OperatorCounters["dropped"] = new Map();
+  processed = 0;
+  readonly #processor: AnyProcessor;
+  readonly #stores: readonly string[];
+  readonly #stage: "processing" | "production";
+
+  constructor(name: string, task: TaskState, processor: AnyProcessor, stores: readonly string[], isSink = false) {
+    this.name = name;
+    this.task = task;
+    this.#processor = processor;
+    this.#stores = stores;
+    this.#stage = isSink ? "production" : "processing";
+  }
+
+  get applicationId(): string {
+    return this.task.host.applicationId;
+  }
+
+  get taskId(): string {
+    return this.task.id;
+  }
+
+  init(): void {
+    this.#processor.init?.(this as Operator);
+  }
+
+  close(): void {
+    this.#processor.close?.();
+  }
+
+  receive(record: AnyRecord): void {
+    this.processed++;
+    try {
+      // An asynchronous processor would forward after its input was committed.
+      const result: unknown = this.#processor.process(record, this as Operator);
+      if (result instanceof Promise)
+        throw new TopologyError(`processor ${this.name} returned a promise; use mapAsync for asynchronous work`);
+    } catch (error) {
+      this.task.handleError(this.#stage, this, error, record);
+    }
+  }
+
+  /** `forward` for built-in operators, whose records are complete and valid. */
+  emit(record: StreamRecord<K, V>, children: readonly Operator[] = this.children): void {
+    const { cursor } = this.task;
+    const { timestampMs, headers } = cursor;
+    cursor.timestampMs = record.timestampMs;
+    cursor.headers = record.headers;
+    for (const child of children) child.receive(record);
+    cursor.timestampMs = timestampMs;
+    cursor.headers = headers;
+  }
+
+  forward(record: RecordToForward<K, V>, childName?: string): void {
+    const { cursor } = this.task;
+    const { key = null as K, value = null as V, timestampMs = cursor.timestampMs, headers = cursor.headers } = record;
+    if (!Number.isSafeInteger(timestampMs) || timestampMs < 0)
+      throw new RangeError(`timestampMs must be a non-negative integer; got ${timestampMs}`);
+    const children = childName === undefined ? this.children : this.children.filter(({ name }) => name === childName);
+    if (children.length === 0 && childName !== undefined)
+      throw new TopologyError(`processor ${this.name} cannot forward to ${childName}, which is not its child`);
+    this.emit({ key, value, timestampMs, headers }, children);
+  }
+
+  getStateStore<S>(store: StoreBuilder<S> | string): S {
+    const name = typeof store === "string" ? store : store.name;
+    const found = this.#stores.includes(name) ? this.task.stores.get(name)?.api : this.task.host.globalStore(name);
+    if (found !== undefined) return found as S;
+    throw new TopologyError(`store ${name} is not connected to processor ${this.name}; list it in the option "stores"`);
+  }
+
+  schedule(intervalMs: number, type: PunctuationType, punctuator: (timestampMs: number) => void): Cancellable {
+    checkedDuration("the punctuation interval", intervalMs, 1);
+    const run = (timeMs: number) => this.#punctuate(timeMs, punctuator);
+    if (type === "STREAM_TIME") return this.task.streamTimePunctuations.add(0, intervalMs, run);
+    if (type === "WALL_CLOCK_TIME")
+      return this.task.wallClockPunctuations.add(this.currentSystemTimeMs() + intervalMs, intervalMs, run);
+    throw new TopologyError(`the punctuation type must be "STREAM_TIME" or "WALL_CLOCK_TIME"; got ${String(type)}`);
+  }
+
+  /** Calls `listener` whenever the idle timeout advances stream time (ST8). */
+  onIdle(listener: (streamTimeMs: number) => void): void {
+    this.task.idleListeners.push((timeMs) => this.#punctuate(timeMs, listener));
+  }
+
+  /**
+   * Holds back commits until the returned function has been called, once. The task then runs its argument as if the
+   * current record were still being processed (ST10).
+   */
+  suspend(record: AnyRecord): (continuation: () => void) => void {
+    const { task } = this;
+    const { source, timestampMs, headers } = task.cursor;
+    task.suspendedCount++;
+    return (continuation) => {
+      task.continuations.push(() => {
+        task.suspendedCount--;
+        task.at(source, timestampMs, headers, () => this.#guard(continuation, record));
+      });
+      task.host.wake();
+    };
+  }
+
+  recordMetadata(): RecordMetadata | null {
+    const { source } = this.task.cursor;
+    return source && { topic: source.topic, partition: source.partition, offset: source.offset };
+  }
+
+  currentStreamTimeMs(): number {
+    return this.task.streamTimeMs;
+  }
+
+  currentSystemTimeMs(): number {
+    return this.task.host.nowMs();
+  }
+
+  commit(): void {
+    this.task.isCommitRequested = true;
+  }
+
+  drop(reason: DropReason): void {
+    this.task.drop(this, reason);
+  }
+
+  #punctuate(timeMs: number, punctuator: (timeMs: number) => void): void {
+    this.task.at(null, timeMs, NO_HEADERS, () => this.#guard(() => punctuator(timeMs), null));
+  }
+
+  #guard(action: () => void, record: AnyRecord | null): void {
+    try {
+      action();
+    } catch (error) {
+      this.task.handleError("processing", this, error, record);
+    }
+  }
+}
+
+/** A built-in processor, which may use all of `Operator`. */
+export interface BuiltInProcessor<KIn, VIn, KOut, VOut> {
+  init?(operator: Operator<KOut, VOut>): void;
+  process(record: StreamRecord<KIn, VIn>, operator: Operator<KOut, VOut>): void;
+  close?(): void;
+}

@@ -1,0 +1,67 @@
+/** A topology as the runtime needs it: split into sub-topologies, with the real names of internal topics. */
+import type { ProcessorSupplier } from "../api/processor.ts";
+import type { StreamPartitioner, TimestampExtractor, TopicNameExtractor } from "../api/record.ts";
+import type { Serde } from "../api/serde.ts";
+import type { StoreDefinition } from "./state.ts";
+
+interface NodeBase {
+  readonly name: string;
+  /** What the operator does, for people: "filter", "count", "leftJoin". */
+  readonly label: string;
+  /** In the order in which they receive a record. */
+  readonly children: readonly string[];
+}
+
+export interface SourcePlan extends NodeBase {
+  readonly kind: "source";
+  readonly topics: readonly string[];
+  readonly key: Serde<unknown>;
+  readonly value: Serde<unknown>;
+  readonly timestampExtractor: TimestampExtractor<unknown, unknown> | null;
+  readonly offsetReset: "earliest" | "latest" | "none" | null;
+  /** Its records come first among records with equal timestamps (ST2). */
+  readonly isTable: boolean;
+}
+
+export interface ProcessorPlan extends NodeBase {
+  readonly kind: "processor";
+  readonly supplier: ProcessorSupplier<unknown, unknown, unknown, unknown>;
+  readonly stores: readonly string[];
+}
+
+export interface SinkPlan extends NodeBase {
+  readonly kind: "sink";
+  readonly topic: string | TopicNameExtractor<unknown, unknown>;
+  readonly key: Serde<unknown>;
+  readonly value: Serde<unknown>;
+  readonly partitioner: StreamPartitioner<unknown, unknown> | null;
+}
+
+export type NodePlan = SourcePlan | ProcessorPlan | SinkPlan;
+
+export interface StorePlan {
+  readonly definition: StoreDefinition;
+  /** `APPLICATION_ID-STORE-changelog`. It exists only if the definition has `changelogConfigs`. */
+  readonly changelogTopic: string;
+}
+
+/** Nodes that are connected by edges or by shared stores. It runs as one task per partition. */
+export interface Subtopology {
+  readonly id: number;
+  /** Parents come before their children. */
+  readonly nodes: readonly NodePlan[];
+  /** In the order in which they are flushed. */
+  readonly stores: readonly StorePlan[];
+  readonly sourceTopics: readonly string[];
+}
+
+export interface TopologyPlan {
+  readonly applicationId: string;
+  readonly subtopologies: readonly Subtopology[];
+  /** Each has one source topic and one store without a changelog, and runs as one task in every instance. */
+  readonly globalSubtopologies: readonly Subtopology[];
+  /** The requested partition count of each repartition topic; null derives it from the upstream topics. */
+  readonly repartitionTopics: ReadonlyMap<string, number | null>;
+  /** Sets of source topics that must have the same partition count. */
+  readonly copartitionGroups: readonly (readonly string[])[];
+}

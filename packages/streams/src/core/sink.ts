@@ -1,0 +1,45 @@
+import { partitionOfKey } from "@vitrine/protocol";
+import { NO_HEADERS, type StreamRecord } from "../api/record.ts";
+import type { Serde } from "../api/serde.ts";
+import type { SinkPlan } from "./plan.ts";
+import type { PartitionChoice, TaskHost } from "./task-host.ts";
+
+/** Serializes records and passes them to the host. */
+export class Sink {
+  readonly #plan: SinkPlan;
+  readonly #host: TaskHost;
+
+  constructor(plan: SinkPlan, host: TaskHost) {
+    this.#plan = plan;
+    this.#host = host;
+  }
+
+  process(record: StreamRecord<unknown, unknown>): void {
+    const plan = this.#plan;
+    const topic = typeof plan.topic === "string" ? plan.topic : plan.topic(record.key, record.value, record);
+    const key = serialize(plan.key, record.key, topic, true);
+    const value = serialize(plan.value, record.value, topic, false);
+    const { timestampMs, headers } = record;
+    this.#host.send(topic, this.#choice(topic, record, key), { key, value, timestampMs, headers });
+  }
+
+  #choice(topic: string, record: StreamRecord<unknown, unknown>, key: Uint8Array | null): PartitionChoice | null {
+    const { partitioner, key: serde } = this.#plan;
+    if (partitioner !== null)
+      return (count) => {
+        const chosen = partitioner(topic, record.key, record.value, count) ?? null;
+        const partitions = typeof chosen === "number" ? [chosen] : chosen;
+        for (const partition of partitions ?? [])
+          if (!Number.isInteger(partition) || partition < 0 || partition >= count)
+            throw new RangeError(`the partitioner returned ${partition}, but topic ${topic} has ${count} partitions`);
+        return partitions;
+      };
+    if (key === null || serde.partitionKey === undefined) return null;
+    const hashed = serde.partitionKey(key);
+    return (count) => [partitionOfKey(hashed, count)];
+  }
+}
+
+function serialize(serde: Serde<unknown>, value: unknown, topic: string, isKey: boolean): Uint8Array | null {
+  return value === null || value === undefined ? null : serde.serialize(value, { topic, isKey, headers: NO_HEADERS });
+}

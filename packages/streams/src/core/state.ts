@@ -1,0 +1,91 @@
+/** The contracts between a task, its stores, and the storage under them. */
+import type { Header, RecordMetadata } from "../api/record.ts";
+import type { StoreBuilder } from "../api/stores.ts";
+import type { BinaryString } from "../serdes/binary-string.ts";
+
+export type Row = readonly [key: BinaryString, value: BinaryString];
+
+/** A sorted map. Its failures are `StreamsError`s, so that no exception handler skips them. */
+export interface ByteTable {
+  get(key: BinaryString): BinaryString | null;
+  /** Null deletes the key. */
+  put(key: BinaryString, value: BinaryString | null): void;
+  /** Up to `limit` rows with `from <= key < to`; null is no upper bound. With `isReverse`, the last ones, descending. */
+  scan(from: BinaryString, to: BinaryString | null, limit: number, isReverse?: boolean): Row[];
+  /** Deletes the rows with `from <= key < to`. */
+  deleteRange(from: BinaryString, to: BinaryString): void;
+  approximateCount(): number;
+}
+
+/** The storage of one task: in memory for the test driver, and a SQLite file otherwise. */
+export interface TaskStorage {
+  /** Creates the table if necessary. `part` distinguishes the tables of a store that needs several. */
+  table(store: string, part?: string): ByteTable;
+}
+
+/** An input record as it was read. */
+export interface SourceRecord extends RecordMetadata {
+  /** Undefined where holding on to them would retain a whole fetch response, as in the record cache. */
+  readonly rawKey?: Uint8Array | null;
+  readonly rawValue?: Uint8Array | null;
+}
+
+/** What a task is processing. Forwarding a record replaces the timestamp and headers until the call returns. */
+export interface Cursor {
+  source: SourceRecord | null;
+  timestampMs: number;
+  headers: readonly Header[];
+}
+
+/** The memory that all record caches of an instance share. */
+export interface CacheBudget {
+  readonly maxBytes: number;
+  usedBytes: number;
+  /** The open caches. Each evicts only its own entries, because an eviction runs its task's processors. */
+  cacheCount: number;
+}
+
+/** What a task provides to one of its stores. */
+export interface StoreHost {
+  /** The changelog topic's name, for serdes, even if logging is disabled. */
+  readonly topic: string;
+  /** A cache that emits an entry sets this to what it was when the entry was written, and restores it afterwards. */
+  readonly cursor: Cursor;
+  readonly cacheBudget: CacheBudget;
+  table(part?: string): ByteTable;
+  /** Appends to the changelog. Does nothing if logging is disabled. */
+  log(key: BinaryString, value: BinaryString | null, timestampMs: number): void;
+}
+
+/** A task's instance of a store. */
+export interface TaskStore<S = unknown> {
+  /** What `getStateStore` returns. */
+  readonly api: S;
+  /** Applies a changelog record, without logging or caching it. */
+  restore(key: BinaryString, value: BinaryString | null, timestampMs: number): void;
+  /** Writes the cache's dirty entries to the table and the changelog, and emits them. Returns whether it had any. */
+  flush(): boolean;
+  /** Releases the cache's share of the budget, without flushing. */
+  close(): void;
+}
+
+export type StoreKind = "key-value" | "versioned" | "window" | "session" | "buffer";
+
+/** Every `StoreBuilder` is one of these. */
+export interface StoreDefinition<S = unknown> extends StoreBuilder<S> {
+  readonly kind: StoreKind;
+  /** False for a store that the DSL named. */
+  readonly isQueryable: boolean;
+  /** The configs of the changelog topic; null if logging is disabled. */
+  readonly changelogConfigs: Readonly<Record<string, string>> | null;
+  create(host: StoreHost): TaskStore<S>;
+}
+
+/** What flows between table operators. */
+export interface Change<V> {
+  readonly newValue: V | null;
+  /** Null also if no downstream operator needs it. */
+  readonly oldValue: V | null;
+  /** False if a versioned store has a later version of the key. */
+  readonly isLatest: boolean;
+}

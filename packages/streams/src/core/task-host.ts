@@ -1,0 +1,39 @@
+/** What a task needs from the code that runs it: `KafkaStreams` or `TopologyTestDriver`. */
+import type { ProcessingConfig, RecordError } from "../api/errors.ts";
+import type { Header } from "../api/record.ts";
+import type { CacheBudget, TaskStorage } from "./state.ts";
+
+export interface OutputRecord {
+  readonly key: Uint8Array | null;
+  readonly value: Uint8Array | null;
+  readonly timestampMs: number;
+  readonly headers: readonly Header[];
+}
+
+export interface InputRecord extends OutputRecord {
+  readonly offset: number;
+}
+
+/** Given the topic's partition count, returns the record's partitions, or null for the default. */
+export type PartitionChoice = (partitionCount: number) => readonly number[] | null;
+
+export interface TaskHost {
+  readonly applicationId: string;
+  readonly config: ProcessingConfig;
+  readonly storage: TaskStorage;
+  readonly cacheBudget: CacheBudget;
+  /** The wall clock. */
+  nowMs(): number;
+  /** Queues a sink or dead-letter record. An error other than a `StreamsError` is the record's production error. */
+  send(topic: string, choice: PartitionChoice | null, record: OutputRecord): void;
+  /** Queues a record for the task's partition of a changelog topic. Throws only `StreamsError`s. */
+  sendChangelog(topic: string, record: OutputRecord): void;
+  /** How many offsets of an input have not been added to the task yet; null if unknown. */
+  lag(topic: string, partition: number): number | null;
+  /** Undefined if there is no global store of this name. */
+  globalStore(name: string): unknown;
+  /** An asynchronous operator has a result, so `process` has work. */
+  wake(): void;
+  /** A record was skipped or sent to the dead-letter topic. */
+  onSkipped(error: RecordError): void;
+}

@@ -1,0 +1,81 @@
+/** The state that a task shares with its operators: clocks, stores, the current record and error handling. */
+import { RecordError, type RecordErrorStage, StreamsError } from "../api/errors.ts";
+import type { DropReason } from "../api/processor.ts";
+import { NO_HEADERS, type RecordMetadata, type StreamRecord } from "../api/record.ts";
+import { deadLetterOf, deadLetterTopic } from "./dead-letters.ts";
+import { Punctuations } from "./punctuations.ts";
+import type { Cursor, SourceRecord, TaskStore } from "./state.ts";
+import type { TaskHost } from "./task-host.ts";
+
+export interface OperatorCounters {
+  readonly name: string;
+  /** Records received. */
+  processed: number;
+  readonly dropped: Map<DropReason, { count: number; last: RecordMetadata | null }>;
+}
+
+export class TaskState {
+  readonly id: string;
+  readonly host: TaskHost;
+  readonly cursor: Cursor = { source: null, timestampMs: 0, headers: NO_HEADERS };
+  readonly stores = new Map<string, TaskStore>();
+  readonly streamTimePunctuations = new Punctuations();
+  readonly wallClockPunctuations = new Punctuations();
+  readonly idleListeners: ((streamTimeMs: number) => void)[] = [];
+  /** Results of asynchronous operators that `process` has yet to forward. */
+  readonly continuations: (() => void)[] = [];
+  /** Numbers that operators commit with the input offsets (ST9). */
+  readonly metadata = new Map<string, number>();
+  streamTimeMs = -1;
+  /** Records that asynchronous operators have accepted but not forwarded. */
+  suspendedCount = 0;
+  /** Asynchronous operators that accept no more input. */
+  blockedCount = 0;
+  isCommitRequested = false;
+
+  constructor(id: string, host: TaskHost) {
+    this.id = id;
+    this.host = host;
+  }
+
+  /** Runs `action` as if this record were being processed. */
+  at(source: SourceRecord | null, timestampMs: number, headers: Cursor["headers"], action: () => void): void {
+    const previous = { ...this.cursor };
+    Object.assign(this.cursor, { source, timestampMs, headers });
+    try {
+      action();
+    } finally {
+      Object.assign(this.cursor, previous);
+    }
+  }
+
+  drop(operator: OperatorCounters, reason: DropReason): void {
+    const { source } = this.cursor;
+    const last = source && { topic: source.topic, partition: source.partition, offset: source.offset };
+    operator.dropped.set(reason, { count: (operator.dropped.get(reason)?.count ?? 0) + 1, last });
+  }
+
+  /** Returns if the application skips the record or dead-letters it, and throws otherwise (ST6, ST7). */
+  handleError(
+    stage: RecordErrorStage,
+    operator: OperatorCounters,
+    cause: unknown,
+    record: StreamRecord<unknown, unknown> | null,
+  ): void {
+    if (cause instanceof StreamsError) throw cause;
+    const { host, cursor } = this;
+    const error = new RecordError(stage, operator.name, this.id, cursor.source, cause);
+    const handler = host.config[`${stage}ExceptionHandler`] ?? "fail";
+    try {
+      const action = typeof handler === "function" ? handler(error) : handler;
+      if (action === "dead-letter") host.send(deadLetterTopic(host), null, deadLetterOf(error, cursor, record));
+      else if (action !== "skip") throw error;
+    } catch (failure) {
+      if (failure instanceof StreamsError) throw failure;
+      const message = `${error.message}; handling that error failed too: ${String(failure)}`;
+      throw new StreamsError(message, { cause: failure });
+    }
+    this.drop(operator, stage === "deserialization" ? "unreadable" : "error");
+    host.onSkipped(error);
+  }
+}

@@ -1,0 +1,242 @@
+/** One sub-topology for one partition: a synchronous, deterministic state machine. See SPEC.md. */
+import { NO_HEADERS } from "../api/record.ts";
+import { fromBinaryString } from "../serdes/binary-string.ts";
+import { InputQueue } from "./input-queue.ts";
+import { Operator } from "./operator.ts";
+import type { NodePlan, SourcePlan, StorePlan, Subtopology } from "./plan.ts";
+import { Sink } from "./sink.ts";
+import type { TaskStore } from "./state.ts";
+import type { TaskHost } from "./task-host.ts";
+import { TaskState } from "./task-state.ts";
+
+/** While a task is idle, its stream time advances in steps of at least this size. */
+const IDLE_STEP_MS = 100;
+
+/** What a task commits with its input offsets, and continues from (ST9). */
+export interface TaskProgress {
+  readonly streamTimeMs: number;
+  readonly metadata: ReadonlyMap<string, number>;
+}
+
+export interface TaskInput {
+  readonly topic: string;
+  readonly partition: number;
+  /** As last committed. */
+  readonly partitionTimeMs?: number;
+}
+
+/** A new task has only stores, which is all that a restoring or standby task needs. `start` adds the operators. */
+export class Task {
+  readonly id: string;
+  readonly subtopology: Subtopology;
+  /** Both are empty until `start`. */
+  readonly operators: Operator[] = [];
+  readonly inputs: InputQueue[] = [];
+  readonly #state: TaskState;
+  /** When the task ran out of input, and its stream time then; null while it has input. */
+  #idleSince: { readonly nowMs: number; readonly streamTimeMs: number } | null = null;
+
+  constructor(id: string, subtopology: Subtopology, host: TaskHost) {
+    this.id = id;
+    this.subtopology = subtopology;
+    this.#state = new TaskState(id, host);
+    for (const plan of subtopology.stores) this.#state.stores.set(plan.definition.name, this.#createStore(plan));
+  }
+
+  get stores(): ReadonlyMap<string, TaskStore> {
+    return this.#state.stores;
+  }
+
+  get progress(): TaskProgress {
+    return { streamTimeMs: this.#state.streamTimeMs, metadata: this.#state.metadata };
+  }
+
+  /** Whether a processor has called `commit` since the last `flush`. */
+  get isCommitRequested(): boolean {
+    return this.#state.isCommitRequested;
+  }
+
+  /** Creates and initializes the processors, once the stores are restored. */
+  start(inputs: readonly TaskInput[], progress: TaskProgress | null): void {
+    const state = this.#state;
+    state.streamTimeMs = progress?.streamTimeMs ?? -1;
+    for (const [name, value] of progress?.metadata ?? []) state.metadata.set(name, value);
+    const { nodes } = this.subtopology;
+    const byName = new Map(nodes.map((node) => [node.name, this.#createOperator(node)]));
+    for (const node of nodes) byName.get(node.name)!.children.push(...node.children.map((name) => byName.get(name)!));
+    const sources = nodes.filter((node): node is SourcePlan => node.kind === "source");
+    for (const source of sources.toSorted((a, b) => Number(b.isTable) - Number(a.isTable)))
+      for (const { topic, partition, partitionTimeMs = -1 } of inputs) {
+        if (!source.topics.includes(topic)) continue;
+        const queue = new InputQueue(topic, partition, source, byName.get(source.name)!);
+        queue.partitionTimeMs = partitionTimeMs;
+        this.inputs.push(queue);
+      }
+    // Children first, so that a processor can forward from `init`.
+    for (const operator of [...byName.values()].toReversed()) {
+      operator.init();
+      this.operators.unshift(operator);
+    }
+  }
+
+  /**
+   * Forwards the results of asynchronous operators, then processes up to `maxRecords` input records, each followed by
+   * the stream-time punctuators that are due. Returns how many of both it handled. After an error, close the task.
+   */
+  process(maxRecords: number): number {
+    const state = this.#state;
+    const { cursor } = state;
+    const resumed = this.#resume();
+    let count = 0;
+    for (; count < maxRecords && state.blockedCount === 0; count++) {
+      const queue = this.#nextInput();
+      if (queue === null) break;
+      const { source, record } = queue.peek()!;
+      const { timestampMs } = record;
+      if (timestampMs > queue.partitionTimeMs) queue.partitionTimeMs = timestampMs;
+      if (timestampMs > state.streamTimeMs) state.streamTimeMs = timestampMs;
+      cursor.source = source;
+      queue.source.emit(record);
+      queue.advance();
+      if (state.streamTimePunctuations.dueMs <= state.streamTimeMs)
+        state.streamTimePunctuations.run(state.streamTimeMs);
+    }
+    cursor.source = null;
+    if (count > 0) this.#idleSince = null;
+    return resumed + count;
+  }
+
+  /** Runs the wall-clock punctuators that are due, and the idle timeout. Returns whether there is anything to commit. */
+  tick(): boolean {
+    const nowMs = this.#state.host.nowMs();
+    const hasPunctuated = this.#state.wallClockPunctuations.run(nowMs);
+    return this.#advanceIdleTime(nowMs) || hasPunctuated;
+  }
+
+  /**
+   * Empties the record caches before a commit (ST4). Returns false while asynchronous operators hold records: call it
+   * again after the host is woken.
+   */
+  flush(): boolean {
+    const state = this.#state;
+    // One cache's entries can make another cache dirty, in any order.
+    for (let isDirty = true; isDirty;) {
+      isDirty = this.#resume() > 0;
+      for (const store of state.stores.values()) isDirty = store.flush() || isDirty;
+    }
+    state.isCommitRequested = false;
+    return state.suspendedCount === 0;
+  }
+
+  /** Closes all processors and stores without flushing, and then throws the first error, if any. */
+  close(): void {
+    const errors: unknown[] = [];
+    for (const part of [...this.operators.splice(0), ...this.#state.stores.values()])
+      try {
+        part.close();
+      } catch (error) {
+        errors.push(error);
+      }
+    this.#state.stores.clear();
+    if (errors.length > 0) throw errors[0];
+  }
+
+  #resume(): number {
+    const { continuations } = this.#state;
+    let count = 0;
+    for (; count < continuations.length; count++) continuations[count]!();
+    if (count > 0) continuations.length = 0;
+    return count;
+  }
+
+  /** The input with the earliest next record, or null if the task must wait (ST2, ST3). */
+  #nextInput(): InputQueue | null {
+    let next: InputQueue | null = null;
+    let nextMs = Infinity;
+    let hasEmpty = false;
+    for (const queue of this.inputs) {
+      const head = queue.peek();
+      if (head === null) hasEmpty = true;
+      else if (head.record.timestampMs < nextMs) {
+        next = queue;
+        nextMs = head.record.timestampMs;
+      }
+    }
+    return next !== null && hasEmpty && this.#mustWait() ? null : next;
+  }
+
+  #mustWait(): boolean {
+    const { host } = this.#state;
+    const { maxTaskIdleMs = 0 } = host.config;
+    if (maxTaskIdleMs < 0) return false;
+    let mustWait = false;
+    for (const queue of this.inputs) {
+      if (queue.size > 0) continue;
+      if (host.lag(queue.topic, queue.partition) !== 0) {
+        queue.caughtUpSinceMs = null;
+        mustWait = true;
+      } else if (maxTaskIdleMs > 0) {
+        const nowMs = host.nowMs();
+        queue.caughtUpSinceMs ??= nowMs;
+        mustWait ||= nowMs < queue.caughtUpSinceMs + maxTaskIdleMs;
+      }
+    }
+    return mustWait;
+  }
+
+  /** ST8. */
+  #advanceIdleTime(nowMs: number): boolean {
+    const state = this.#state;
+    const { idleTimeoutMs } = state.host.config;
+    if (idleTimeoutMs === undefined || state.streamTimeMs < 0) return false;
+    const hasInput = this.inputs.some(
+      ({ size, topic, partition }) => size > 0 || state.host.lag(topic, partition) !== 0,
+    );
+    if (hasInput || state.suspendedCount > 0) {
+      this.#idleSince = null;
+      return false;
+    }
+    this.#idleSince ??= { nowMs, streamTimeMs: state.streamTimeMs };
+    const idleMs = Math.floor(nowMs - this.#idleSince.nowMs);
+    const timeMs = this.#idleSince.streamTimeMs + idleMs;
+    if (idleMs < idleTimeoutMs || timeMs < state.streamTimeMs + Math.min(IDLE_STEP_MS, idleTimeoutMs)) return false;
+    // Cached updates must reach the operators downstream before their windows close.
+    if (!this.flush()) return true;
+    state.streamTimeMs = timeMs;
+    // Operators were initialized children first, and results must flow from parents to children.
+    for (const listener of state.idleListeners.toReversed()) {
+      listener(timeMs);
+      this.flush();
+    }
+    state.streamTimePunctuations.run(timeMs);
+    return true;
+  }
+
+  #createOperator(node: NodePlan): Operator {
+    const state = this.#state;
+    switch (node.kind) {
+      case "source":
+        return new Operator(node.name, state, { process: (record, context) => context.forward(record) }, []);
+      case "processor":
+        return new Operator(node.name, state, node.supplier(), node.stores);
+      case "sink":
+        return new Operator(node.name, state, new Sink(node, state.host), [], true);
+    }
+  }
+
+  #createStore({ definition, changelogTopic: topic }: StorePlan): TaskStore {
+    const { host, cursor } = this.#state;
+    const isLogged = definition.changelogConfigs !== null;
+    return definition.create({
+      topic,
+      cursor,
+      cacheBudget: host.cacheBudget,
+      table: (part) => host.storage.table(definition.name, part),
+      log(key, value, timestampMs) {
+        if (!isLogged) return;
+        const bytes = value === null ? null : fromBinaryString(value);
+        host.sendChangelog(topic, { key: fromBinaryString(key), value: bytes, timestampMs, headers: NO_HEADERS });
+      },
+    });
+  }
+}

@@ -1,0 +1,18 @@
+/** `vitrine/streams`: Kafka Streams for TypeScript. */
+export type * from "./api/dsl.ts";
+export * from "./api/errors.ts";
+export type * from "./api/options.ts";
+export type * from "./api/processor.ts";
+export type * from "./api/record.ts";
+export type * from "./api/serde.ts";
+export type * from "./api/stores.ts";
+export {
+  type BufferConfig,
+  EmitStrategy,
+  JoinWindows,
+  SessionWindows,
+  SlidingWindows,
+  Suppressed,
+  TimeWindows,
+} from "./api/windows.ts";
+export { serdes } from "./serdes/serdes.ts";

@@ -1,0 +1,58 @@
+/** UTF-8 strings and JSON. Both reject what they could not read back unchanged. */
+import { isUtf8 } from "node:buffer";
+import { exactNumber, ownValue, parseExact } from "@vitrine/core";
+import type { Serde } from "../api/serde.ts";
+import { type BinaryString, bufferOf } from "./binary-string.ts";
+import { rejectValue } from "./reject-value.ts";
+
+const NON_ASCII = /[\u0080-\uffff]/;
+const JSON_FIX = "convert it to plain objects, arrays, strings and finite numbers, or pass another serde";
+
+function checkedString(value: unknown): string {
+  if (typeof value !== "string") rejectValue("string", value, "pass a serde for this type, such as serdes.json()");
+  if (!value.isWellFormed()) rejectValue("string", value, "it has a lone surrogate; call toWellFormed()");
+  return value;
+}
+
+function decodeUtf8(bytes: Uint8Array): string {
+  const text = bufferOf(bytes).toString();
+  if (text.includes("\ufffd") && !isUtf8(bytes))
+    throw new TypeError("the bytes are not valid UTF-8; read them with serdes.bytes() or the topic's own serde");
+  return text;
+}
+
+const toBinary = (text: string): BinaryString => (NON_ASCII.test(text) ? Buffer.from(text).toString("latin1") : text);
+const fromBinary = (bytes: BinaryString) => (NON_ASCII.test(bytes) ? decodeUtf8(Buffer.from(bytes, "latin1")) : bytes);
+
+export const STRING: Serde<string> = {
+  serialize: (value) => Buffer.from(checkedString(value)),
+  deserialize: decodeUtf8,
+  toBinaryString: (value) => toBinary(checkedString(value)),
+  fromBinaryString: fromBinary,
+};
+
+/** Throws for a part that `JSON.stringify` would change. Returns whether the value has a bigint. */
+function checkJson(value: unknown): boolean {
+  if (typeof value === "string" || typeof value === "boolean" || value === null) return false;
+  if (typeof value === "bigint") return true;
+  if (typeof value === "number" && Number.isFinite(value)) return false;
+  let hasBigint = false;
+  if (Array.isArray(value)) for (const item of value) hasBigint = checkJson(item ?? null) || hasBigint;
+  else if (Object.prototype.toString.call(value) !== "[object Object]") rejectValue("json", value, JSON_FIX);
+  else
+    for (const name in value as object)
+      hasBigint = checkJson(ownValue(value as Record<string, unknown>, name) ?? null) || hasBigint;
+  return hasBigint;
+}
+
+function stringify(value: unknown): string {
+  if (!checkJson(value)) return JSON.stringify(value);
+  return JSON.stringify(value, (_name, part: unknown) => (typeof part === "bigint" ? exactNumber(part) : part));
+}
+
+export const JSON_TEXT: Serde<unknown> = {
+  serialize: (value) => Buffer.from(stringify(value)),
+  deserialize: (bytes) => parseExact(decodeUtf8(bytes)),
+  toBinaryString: (value) => toBinary(stringify(value)),
+  fromBinaryString: (bytes) => parseExact(fromBinary(bytes)),
+};

@@ -1,0 +1,41 @@
+/** Windowed keys in Java's formats: the key and the start time, or for sessions the key, the end and the start. */
+import type { Windowed } from "../api/record.ts";
+import type { Serde } from "../api/serde.ts";
+import { checkedDuration } from "../api/windows.ts";
+import { LONG } from "./numbers.ts";
+import { rejectValue } from "./reject-value.ts";
+
+const TIME_BYTES = 8;
+
+/** `sizeMs` is null for sessions. */
+function windowed<K>(name: string, inner: Serde<K>, sizeMs: number | null): Serde<Windowed<K>> {
+  const suffixBytes = sizeMs === null ? 2 * TIME_BYTES : TIME_BYTES;
+  return {
+    serialize(value, context) {
+      const { key = null, window = null } = value as Partial<Windowed<K>>;
+      const bytes = key === null || window === null ? null : inner.serialize(key!, context);
+      if (bytes === null || window === null) return rejectValue(name, value, "expected { key, window }");
+      const times = sizeMs === null ? [window.endMs, window.startMs] : [window.startMs];
+      return Buffer.concat([bytes, ...times.map((timeMs) => LONG.serialize(timeMs, context)!)]);
+    },
+    deserialize(bytes, context) {
+      const keyBytes = bytes.length - suffixBytes;
+      if (keyBytes < 0)
+        throw new TypeError(`serdes.${name}() needs at least ${suffixBytes} bytes, got ${bytes.length}`);
+      const timeAt = (at: number) => LONG.deserialize(bytes.subarray(at, at + TIME_BYTES), context);
+      const startMs = timeAt(bytes.length - TIME_BYTES);
+      const endMs = sizeMs === null ? timeAt(keyBytes) : startMs + sizeMs;
+      return { key: inner.deserialize(bytes.subarray(0, keyBytes), context), window: { startMs, endMs } };
+    },
+    // All windows of a key go to the key's partition.
+    partitionKey: (bytes) => bytes.subarray(0, bytes.length - suffixBytes),
+  };
+}
+
+export function timeWindowed<K>(inner: Serde<K>, windowSizeMs: number): Serde<Windowed<K>> {
+  return windowed("timeWindowed", inner, checkedDuration("the window size", windowSizeMs));
+}
+
+export function sessionWindowed<K>(inner: Serde<K>): Serde<Windowed<K>> {
+  return windowed("sessionWindowed", inner, null);
+}
