@@ -1318,6 +1318,12 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
+      '@vitrine/engine':
+        specifier: workspace:*
+        version: link:../engine
+      '@vitrine/kafka-client':
+        specifier: workspace:*
+        version: link:../kafka-client
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol

@@ -16,3 +16,4 @@ export {
   TimeWindows,
 } from "./api/windows.ts";
 export { serdes } from "./serdes/serdes.ts";
+export type * from "./status/report.ts";

@@ -22,6 +22,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
   readonly children: Operator[] = [];
   readonly dropped: OperatorCounters["dropped"] = new Map();
   processed = 0;
+  forwarded = 0;
   readonly #processor: AnyProcessor;
   readonly #stores: readonly string[];
   readonly #stage: "processing" | "production";
@@ -68,6 +69,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     const { timestampMs, headers } = cursor;
     cursor.timestampMs = record.timestampMs;
     cursor.headers = record.headers;
+    this.forwarded++;
     for (const child of children) child.receive(record);
     cursor.timestampMs = timestampMs;
     cursor.headers = headers;
