@@ -165,6 +165,7 @@ const MACHINES = [
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
   "packages/streams/src/core",
+  "packages/streams/src/stores",
 ];
 
 const CLIENT_STACK = ["engine", "engine-kafka", "kafka-connections", "group-member", "kafka-client"];

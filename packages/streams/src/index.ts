@@ -17,3 +17,4 @@ export {
 } from "./api/windows.ts";
 export { serdes } from "./serdes/serdes.ts";
 export type * from "./status/report.ts";
+export * from "./stores/stores.ts";
