@@ -24,13 +24,17 @@ export interface Subscription {
   readonly rack?: string | null;
 }
 
-export function writeSubscription(subscription: Subscription, assignor: string): Uint8Array {
+export function writeSubscription(
+  subscription: Subscription,
+  assignor: string,
+  userData = stickyData(subscription, assignor),
+): Uint8Array {
   const message = newConsumerProtocolSubscription({
     topics: subscription.topics.toSorted(compareText),
     ownedPartitions: byTopic(subscription.owned),
     generationId: subscription.generation,
     rackId: subscription.rack ?? null,
-    userData: userData(subscription, assignor),
+    userData,
   });
   return write(DATA_CODECS.ConsumerProtocolSubscription, message);
 }
@@ -49,9 +53,17 @@ export function readSubscription(bytes: Uint8Array): Subscription | null {
   };
 }
 
+/** For a custom assignor, whose user data is opaque. Null if the bytes are malformed. */
+export function readCustomSubscription(bytes: Uint8Array): (Subscription & { userData: Uint8Array | null }) | null {
+  const message = read<ConsumerProtocolSubscription>(DATA_CODECS.ConsumerProtocolSubscription, bytes);
+  if (message === null) return null;
+  const { topics, ownedPartitions, generationId, userData } = message;
+  return { topics, owned: flatten(ownedPartitions), generation: generationId, userData };
+}
+
 /** The bytes that a leader sends for one member. */
-export function writeAssignment(partitions: readonly TopicPartition[]): Uint8Array {
-  const message = newConsumerProtocolAssignment({ assignedPartitions: byTopic(partitions) });
+export function writeAssignment(partitions: readonly TopicPartition[], userData: Uint8Array | null = null): Uint8Array {
+  const message = newConsumerProtocolAssignment({ assignedPartitions: byTopic(partitions), userData });
   return write(DATA_CODECS.ConsumerProtocolAssignment, message);
 }
 
@@ -60,6 +72,10 @@ export function readAssignment(bytes: Uint8Array): TopicPartition[] | null {
   if (bytes.length === 0) return [];
   const message = read<ConsumerProtocolAssignment>(DATA_CODECS.ConsumerProtocolAssignment, bytes);
   return message === null ? null : flatten(message.assignedPartitions);
+}
+
+export function readAssignmentUserData(bytes: Uint8Array): Uint8Array | null {
+  return read<ConsumerProtocolAssignment>(DATA_CODECS.ConsumerProtocolAssignment, bytes)?.userData ?? null;
 }
 
 function write<T>(codec: SchemaCodec<T>, message: T): Uint8Array {
@@ -87,7 +103,7 @@ function versionOf(bytes: Uint8Array): number {
 }
 
 /** `sticky` stores its owned partitions and generation there (KIP-54), `cooperative-sticky` only the generation. */
-function userData({ owned, generation }: Subscription, assignor: string): Uint8Array | null {
+function stickyData({ owned, generation }: Subscription, assignor: string): Uint8Array | null {
   if (assignor !== "sticky" && assignor !== "cooperative-sticky") return null;
   const writer = new Writer();
   if (assignor === "sticky") {

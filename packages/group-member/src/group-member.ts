@@ -97,6 +97,8 @@ export class GroupMember {
       case "subscribe":
         member.settings = { ...member.settings, topics: event.topics };
         return this.#protocol.onSubscriptionChanged(context);
+      case "rejoin":
+        return this.#protocol.onRejoinRequested?.(event.reason, context);
       case "response":
       case "failed": {
         const purpose = member.inFlight.complete(event.call);

@@ -8,6 +8,7 @@ export {
   type TopicPartition,
 } from "./assignors/assignor.ts";
 export { ASSIGNOR_NAMES, assignorOf, protocolsOf } from "./assignors/by-name.ts";
+export type { CustomAssignment, CustomAssignor, CustomMember } from "./assignors/custom.ts";
 export { assignRange } from "./assignors/range.ts";
 export { assignRoundRobin } from "./assignors/round-robin.ts";
 export { assignCooperativeSticky, assignSticky } from "./assignors/sticky.ts";

@@ -14,6 +14,7 @@ import type {
   SyncGroupResponse,
 } from "@vitrine/protocol/types";
 import type { TopicPartition } from "./assignors/assignor.ts";
+import type { CustomAssignor } from "./assignors/custom.ts";
 
 export type AssignorName = "range" | "roundrobin" | "sticky" | "cooperative-sticky";
 
@@ -34,6 +35,8 @@ export interface MemberSettings {
   readonly topics: readonly string[];
   /** In order of preference. The member is cooperative (KIP-429) if it offers only `cooperative-sticky`, else eager. */
   readonly assignors: readonly AssignorName[];
+  /** Replaces `assignors`; classic protocol only. */
+  readonly customAssignor?: CustomAssignor | undefined;
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
   /** Limits the broker's heartbeat interval; `consumer` protocol only. */
@@ -77,6 +80,8 @@ export type MemberEvent =
   /** Topics or their partitions may have changed. */
   | { readonly type: "metadata" }
   | { readonly type: "subscribe"; readonly topics: readonly string[] }
+  /** Starts a rebalance, after the current one if necessary; classic protocol only (GM16). */
+  | { readonly type: "rejoin"; readonly reason: string }
   | { readonly type: "response"; readonly call: number; readonly response: MemberResponse }
   /** The request got no response: it timed out, the connection broke, or the broker does not support its API. */
   | { readonly type: "failed"; readonly call: number; readonly isUnsupported?: boolean }
@@ -107,6 +112,8 @@ export type MemberEffect =
       readonly partitions: readonly TopicPartition[];
       readonly added: readonly TopicPartition[];
       readonly generation: number;
+      /** From the leader's custom assignor. */
+      readonly userData?: Uint8Array;
     }
   /** The assignment has partitions that the metadata lacks. Report `metadata` if a refresh changes anything. */
   | { readonly type: "refreshMetadata" }

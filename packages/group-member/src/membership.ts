@@ -31,6 +31,7 @@ export interface MemberProtocol {
   onTick(context: MemberContext): void;
   onMetadata(context: MemberContext): void;
   onSubscriptionChanged(context: MemberContext): void;
+  onRejoinRequested?(reason: string, context: MemberContext): void;
   /** The partitions that were being revoked have been released. */
   onReleased(context: MemberContext): void;
   onResponse(response: MemberResponse, purpose: RequestPurpose, context: MemberContext): void;
@@ -83,10 +84,16 @@ export class Membership {
   }
 
   /** Puts an assignment into effect. Returns the owned partitions that it omits, which must be revoked. */
-  assign(partitions: readonly TopicPartition[]): readonly TopicPartition[] {
+  assign(partitions: readonly TopicPartition[], userData: Uint8Array | null = null): readonly TopicPartition[] {
     this.state = "stable";
     const { added, removed } = this.owned.assign(partitions);
-    this.effects.push({ type: "assigned", partitions, added, generation: this.generation });
+    this.effects.push({
+      type: "assigned",
+      partitions,
+      added,
+      generation: this.generation,
+      ...(userData && { userData }),
+    });
     return removed;
   }
 

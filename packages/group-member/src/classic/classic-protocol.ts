@@ -8,11 +8,11 @@
 import { errorFromCode, errorInfo, type ErrorName, unreachable } from "@vitrine/core";
 import type { JoinGroupResponse, SyncGroupResponse } from "@vitrine/protocol/types";
 import type { TopicPartition } from "../assignors/assignor.ts";
-import { readAssignment } from "../consumer-protocol.ts";
+import { readAssignment, readAssignmentUserData } from "../consumer-protocol.ts";
 import type { RequestPurpose } from "../in-flight-requests.ts";
 import type { MemberContext, MemberResponse } from "../member-types.ts";
 import { type LeaveCause, type MemberProtocol, type Membership, REQUEST_TIMEOUT_MS, RETRY_MS } from "../membership.ts";
-import { assignAsLeader, type LeaderPlan } from "./leader.ts";
+import { assignAsLeader, assignWithCustom, type LeaderPlan } from "./leader.ts";
 import { afterFind, afterHeartbeat, afterJoin, afterSync, type Recovery } from "./recovery.ts";
 import { heartbeatRequest, joinRequest, leaveRequest, syncRequest } from "./requests.ts";
 
@@ -26,6 +26,8 @@ export class ClassicProtocol implements MemberProtocol {
   /** The subscription in the last JoinGroup request. */
   #joinedTopics: readonly string[] = [];
   #joinReason = "joins";
+  /** Why the application has requested a rejoin since the last JoinGroup request. */
+  #rejoinReason: string | null = null;
   #nextHeartbeatMs = 0;
   #retryAtMs = Infinity;
 
@@ -66,6 +68,11 @@ export class ClassicProtocol implements MemberProtocol {
 
   onSubscriptionChanged(context: MemberContext): void {
     this.#rebalance("the subscription changed", context);
+  }
+
+  onRejoinRequested(reason: string, context: MemberContext): void {
+    this.#rejoinReason = reason;
+    this.#rebalance(reason, context);
   }
 
   onReleased(): void {
@@ -113,6 +120,7 @@ export class ClassicProtocol implements MemberProtocol {
     member.inFlight.abandon("heartbeat");
     this.#retryAtMs = Infinity;
     this.#plan = null;
+    this.#rejoinReason = null;
     this.#joinedTopics = settings.topics;
     const subscription = { topics: settings.topics, owned: member.owned.all, generation };
     const request = joinRequest(settings, { memberId, subscription, reason: this.#joinReason });
@@ -123,10 +131,14 @@ export class ClassicProtocol implements MemberProtocol {
     const member = this.#member;
     if (error === "NONE" || error === "MEMBER_ID_REQUIRED") member.memberId = joined.memberId;
     if (error !== "NONE") return this.#recover(error, afterJoin(error), context);
+    const { customAssignor } = member.settings;
+    // Other members may have owned the partitions in a generation that this one missed (GM17).
+    if (customAssignor && joined.generationId > member.generation + 1) member.fence("ILLEGAL_GENERATION");
     member.generation = joined.generationId;
     member.assignor = joined.protocolName;
     member.state = "syncing";
-    this.#plan = joined.leader === joined.memberId ? assignAsLeader(joined, context) : null;
+    if (joined.leader === joined.memberId)
+      this.#plan = customAssignor ? assignWithCustom(joined, customAssignor) : assignAsLeader(joined, context);
     this.#scheduleHeartbeat(context);
     const request = syncRequest(member.settings, joined, this.#plan?.assignments ?? []);
     member.send("state", request, member.settings.sessionTimeoutMs);
@@ -134,10 +146,12 @@ export class ClassicProtocol implements MemberProtocol {
 
   #onSynced(error: ErrorName, synced: SyncGroupResponse, context: MemberContext): void {
     if (error !== "NONE") return this.#recover(error, afterSync(error), context);
-    const removed = this.#member.assign(readAssignment(synced.assignment) ?? []);
+    const userData = this.#member.settings.customAssignor && readAssignmentUserData(synced.assignment);
+    const removed = this.#member.assign(readAssignment(synced.assignment) ?? [], userData);
     if (removed.length > 0) this.#revoke(removed, "revoking partitions", context);
     // Changes during the join were ignored, and their events will not be repeated.
     else if (this.#member.settings.topics !== this.#joinedTopics) this.onSubscriptionChanged(context);
+    else if (this.#rejoinReason !== null) this.#rebalance(this.#rejoinReason, context);
     else this.onMetadata(context);
   }
 
@@ -145,7 +159,8 @@ export class ClassicProtocol implements MemberProtocol {
   #rebalance(reason: string, context: MemberContext): void {
     const { state, settings, owned } = this.#member;
     if (state !== "stable") return;
-    const isCooperative = settings.assignors.every((name) => name === "cooperative-sticky");
+    const isCooperative =
+      settings.customAssignor !== undefined || settings.assignors.every((name) => name === "cooperative-sticky");
     if (!isCooperative && owned.all.length > 0) return this.#revoke(owned.all, reason, context);
     this.#joinReason = reason;
     this.#join();

@@ -2,7 +2,8 @@
 import type { JoinGroupResponse, SyncGroupRequest } from "@vitrine/protocol/types";
 import type { AssignorMember, PartitionRacks } from "../assignors/assignor.ts";
 import { assignBy } from "../assignors/by-name.ts";
-import { readSubscription, writeAssignment } from "../consumer-protocol.ts";
+import type { CustomAssignor } from "../assignors/custom.ts";
+import { readCustomSubscription, readSubscription, writeAssignment } from "../consumer-protocol.ts";
 import type { MemberContext } from "../member-types.ts";
 
 export interface LeaderPlan {
@@ -38,4 +39,19 @@ export function assignAsLeader(
     })),
     isStale: (now) => [...counts].some(([topic, count]) => now(topic) !== count),
   };
+}
+
+/** The application watches the topics itself, so the plan never becomes stale (GM25). */
+export function assignWithCustom(joined: JoinGroupResponse, assignor: CustomAssignor): LeaderPlan | null {
+  if (joined.skipAssignment) return null;
+  const members = joined.members.map(({ memberId, groupInstanceId, metadata }) => ({
+    memberId,
+    instanceId: groupInstanceId,
+    ...(readCustomSubscription(metadata) ?? { topics: [], owned: [], generation: -1, userData: null }),
+  }));
+  const assignments = Array.from(assignor.assign(members), ([memberId, { partitions, userData }]) => ({
+    memberId,
+    assignment: writeAssignment(partitions, userData),
+  }));
+  return { assignments, isStale: () => false };
 }

@@ -17,10 +17,6 @@ export function joinRequest(
   settings: MemberSettings,
   member: { readonly memberId: string; readonly subscription: Subscription; readonly reason: string },
 ): MemberRequest {
-  const protocols = settings.assignors.flatMap((assignor) => {
-    const metadata = writeSubscription(member.subscription, assignor);
-    return protocolsOf(assignor).map((name) => newJoinGroupRequestJoinGroupRequestProtocol({ name, metadata }));
-  });
   const request = newJoinGroupRequest({
     groupId: settings.groupId,
     sessionTimeoutMs: settings.sessionTimeoutMs,
@@ -28,10 +24,20 @@ export function joinRequest(
     memberId: member.memberId,
     groupInstanceId: settings.instanceId,
     protocolType: "consumer",
-    protocols,
+    protocols: offeredProtocols(settings, member.subscription).map((protocol) =>
+      newJoinGroupRequestJoinGroupRequestProtocol(protocol),
+    ),
     reason: member.reason,
   });
   return { kind: "join", request };
+}
+
+function offeredProtocols({ assignors, customAssignor: custom }: MemberSettings, subscription: Subscription) {
+  if (custom) return [{ name: custom.name, metadata: writeSubscription(subscription, custom.name, custom.userData()) }];
+  return assignors.flatMap((assignor) => {
+    const metadata = writeSubscription(subscription, assignor);
+    return protocolsOf(assignor).map((name) => ({ name, metadata }));
+  });
 }
 
 /** `assignments` is empty unless the member is the leader. */

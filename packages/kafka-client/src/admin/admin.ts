@@ -43,9 +43,12 @@ export class Admin {
     return this.engine.brokers().length;
   }
 
-  /** A broker's current error code for the topic, bypassing the cached metadata. "NONE" means that it exists. */
-  topicError(name: string) {
-    return topics.topicError(this.engine, name);
+  /**
+   * A broker's current error code for the topic, bypassing the cached metadata. "NONE" means that it exists. With
+   * `allowAutoCreation`, a broker with `auto.create.topics.enable` starts to create a missing topic.
+   */
+  topicError(name: string, { allowAutoCreation = false } = {}) {
+    return topics.topicError(this.engine, name, allowAutoCreation);
   }
 
   /** Returns once every partition has a leader, or false if the topic already exists. */

@@ -32,8 +32,8 @@ export interface TopicSpec {
   readonly configs: Readonly<Record<string, string>>;
 }
 
-export async function topicError(engine: Engine, name: string): Promise<ErrorName> {
-  const request = newMetadataRequest({ topics: [{ name, topicId: ZERO_UUID }], allowAutoTopicCreation: false });
+export async function topicError(engine: Engine, name: string, allowAutoTopicCreation: boolean): Promise<ErrorName> {
+  const request = newMetadataRequest({ topics: [{ name, topicId: ZERO_UUID }], allowAutoTopicCreation });
   const { topics } = await brokerCall(engine, ApiKey.Metadata, request, null);
   return errorFromCode(topics[0]?.errorCode ?? 0).name;
 }

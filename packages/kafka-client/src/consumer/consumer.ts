@@ -92,6 +92,11 @@ export class Consumer {
     this.#membership.driver.start();
   }
 
+  /** Starts a rebalance of a classic group, like Java's `enforceRebalance` (GM16). */
+  requestRejoin(reason: string): void {
+    this.#membership?.driver.rejoin(reason);
+  }
+
   /**
    * Waits for records. Returns no batch at the timeout, and earlier if only a position or an end offset has changed.
    * Throws if there are no records and a partition cannot be read (CO9). A new poll ends the previous one.

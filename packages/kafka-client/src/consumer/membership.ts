@@ -42,6 +42,7 @@ export class Membership {
       instanceId: options.instanceId ?? null,
       topics,
       assignors: options.assignors ?? ASSIGNOR_NAMES,
+      customAssignor: options.customAssignor,
       sessionTimeoutMs,
       heartbeatIntervalMs:
         options.heartbeatIntervalMs ?? Math.min(HEARTBEAT_INTERVAL_MS_MAX, Math.floor(sessionTimeoutMs / 3)),
@@ -49,7 +50,7 @@ export class Membership {
       maxPollIntervalMs: options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS,
     };
     this.driver = new MemberDriver(host.engine, settings, {
-      assigned: (partitions, added) => void this.#onAssigned(partitions, added),
+      assigned: (partitions, added, userData) => void this.#onAssigned(partitions, added, userData),
       revoke: (partitions, timeoutMs) => void this.#onRevoke(partitions, timeoutMs),
       lost: (partitions, reason) => {
         this.#remove(partitions);
@@ -63,13 +64,17 @@ export class Membership {
     });
   }
 
-  async #onAssigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): Promise<void> {
+  async #onAssigned(
+    partitions: readonly TopicPartition[],
+    added: readonly TopicPartition[],
+    userData?: Uint8Array,
+  ): Promise<void> {
     const { state } = this.#host;
     // Another member may have read the added partitions since this one last owned them.
     this.#remove(added);
     const fresh = state.assign(this.driver.member.owned);
     for (const partition of fresh) partition.callback = "assigned";
-    const running = this.#call(() => this.#listener.onAssigned?.(added, partitions));
+    const running = this.#call(() => this.#listener.onAssigned?.(added, partitions, userData));
     if (running !== null) {
       this.#assigning = running;
       await running;

@@ -1,6 +1,6 @@
 /** The settings and callbacks of a `Consumer`. */
 import type { ErrorName } from "@vitrine/core";
-import type { AssignorName, GroupProtocol, TopicPartition } from "@vitrine/group-member";
+import type { AssignorName, CustomAssignor, GroupProtocol, TopicPartition } from "@vitrine/group-member";
 import type { Committed } from "../groups/fetch-offsets.ts";
 import type { OffsetReset, TakeLimits } from "./state/types.ts";
 
@@ -16,6 +16,8 @@ export interface ConsumerOptions {
   readonly groupProtocol?: GroupProtocol;
   /** Classic protocol only. Default: all. `cooperative-sticky` alone selects cooperative rebalancing. */
   readonly assignors?: readonly AssignorName[];
+  /** Replaces `assignors`; classic protocol only. */
+  readonly customAssignor?: CustomAssignor;
   /** `group.remote.assignor`; consumer protocol only. */
   readonly serverAssignor?: string | null;
   /** Default: 45 s. */
@@ -64,8 +66,15 @@ export interface PollOptions extends TakeLimits {
  * that one of them throws is thrown by the next `poll`.
  */
 export interface RebalanceListener {
-  /** Called after every rebalance. The added partitions are not read until it has finished, so it may seek (CO11). */
-  onAssigned?(added: readonly TopicPartition[], assigned: readonly TopicPartition[]): Promise<void> | void;
+  /**
+   * Called after every rebalance. The added partitions are not read until it has finished, so it may seek (CO11).
+   * `userData` is from the leader's custom assignor.
+   */
+  onAssigned?(
+    added: readonly TopicPartition[],
+    assigned: readonly TopicPartition[],
+    userData?: Uint8Array,
+  ): Promise<void> | void;
   /** The member owns the partitions, and can commit, until this has finished or the timeout has passed (CO12). */
   onRevoked?(partitions: readonly TopicPartition[], timeoutMs: number): Promise<void> | void;
   /** The partitions may already have another owner, so their offsets cannot be committed. */

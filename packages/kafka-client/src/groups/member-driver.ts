@@ -25,7 +25,7 @@ import { sleep } from "../backoff.ts";
 
 export interface MemberHooks {
   /** The assignment is now `partitions`. Those in `added` start at their committed offsets. */
-  assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): void;
+  assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[], userData?: Uint8Array): void;
   /** Finish with these partitions and call `revoked()`. After `leftMs` the member releases them anyway. */
   revoke(partitions: readonly TopicPartition[], leftMs: number): void;
   lost(partitions: readonly TopicPartition[], reason: string): void;
@@ -85,6 +85,10 @@ export class MemberDriver {
 
   subscribe(topics: readonly string[]): void {
     this.#step({ type: "subscribe", topics });
+  }
+
+  rejoin(reason: string): void {
+    this.#step({ type: "rejoin", reason });
   }
 
   /** Confirms the pending revocation. */
@@ -182,7 +186,7 @@ export class MemberDriver {
         void this.#call(effect);
         return;
       case "assigned":
-        this.#hooks.assigned(effect.partitions, effect.added);
+        this.#hooks.assigned(effect.partitions, effect.added, effect.userData);
         return;
       case "revoke":
         this.#hooks.revoke(effect.partitions, Math.max(0, effect.deadlineMs - nowMs));
@@ -195,7 +199,8 @@ export class MemberDriver {
         return;
       case "ended":
         this.#stopMetadata();
-        if (effect.error === "INCONSISTENT_GROUP_PROTOCOL") void this.#explain(effect.error, effect.reason);
+        if (effect.error === "INCONSISTENT_GROUP_PROTOCOL" && this.settings.customAssignor === undefined)
+          void this.#explain(effect.error, effect.reason);
         else this.#hooks.ended(effect.error, effect.reason);
     }
   }
