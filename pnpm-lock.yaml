@@ -1321,6 +1321,9 @@ importers:
       '@vitrine/engine':
         specifier: workspace:*
         version: link:../engine
+      '@vitrine/group-member':
+        specifier: workspace:*
+        version: link:../group-member
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client

@@ -166,6 +166,7 @@ const MACHINES = [
   "packages/kafka-client/src/produce/state",
   "packages/streams/src/core",
   "packages/streams/src/stores",
+  "packages/streams/src/group/assignment",
 ];
 
 const CLIENT_STACK = ["engine", "engine-kafka", "kafka-connections", "group-member", "kafka-client"];

@@ -1,0 +1,138 @@
+/** Creates and validates the topics of an application (SG5 to SG8). Several instances may do so at the same time. */
+import type { Engine } from "@vitrine/engine";
+import { Admin, isRetriable, KafkaError, retry, type TopicSpec, untilMetadata } from "@vitrine/kafka-client";
+import { type ProcessingConfig, StreamsError, TopologyError } from "../api/errors.ts";
+import { deadLetterTopic } from "../core/dead-letters.ts";
+import type { TopologyPlan } from "../core/plan.ts";
+import { changelogsOf, externalSourcesOf, layoutOf, sinkTopicsOf, type TaskLayout } from "./assignment/task-layout.ts";
+
+const SETUP_TIMEOUT_MS = 60_000;
+const AUTO_CREATION_TIMEOUT_MS = 15_000;
+const POLICY = "cleanup.policy";
+const AUTO_CREATE = "auto.create.topics.enable";
+const CHANGELOG_CONFIGS = { [POLICY]: "compact", "message.timestamp.type": "CreateTime" };
+/** Records are deleted once they are processed, never by age. */
+const REPARTITION_CONFIGS = {
+  ...CHANGELOG_CONFIGS,
+  [POLICY]: "delete",
+  "retention.ms": "-1",
+  "segment.bytes": "52428800",
+};
+
+export interface TopicSettings extends ProcessingConfig {
+  /** Default: -1, the broker's default. */
+  readonly replicationFactor?: number | undefined;
+}
+
+/**
+ * Call it once, before creating the `StreamsGroup`. When it returns, the engine's metadata has every source, sink
+ * (unless chosen per record), repartition, changelog and dead-letter topic.
+ */
+export function prepareTopics(
+  engine: Engine,
+  plan: TopologyPlan,
+  settings: TopicSettings,
+  signal?: AbortSignal,
+): Promise<TaskLayout> {
+  // A topic that another instance has just created may be unknown to some brokers.
+  const isTransient = (error: unknown) =>
+    isRetriable(error) || hasError(error, "UNKNOWN_TOPIC_OR_PARTITION") || hasError(error, "TOPIC_ALREADY_EXISTS");
+  const options = { timeoutMs: SETUP_TIMEOUT_MS, backoffMs: 200, signal, isRetriable: isTransient };
+  return retry(() => prepare(new Admin(engine), plan, settings), options);
+}
+
+export function resetAdvice(applicationId: string): string {
+  return `stop all instances and run "vitrine streams reset ${applicationId}", which deletes the application's state`;
+}
+
+async function prepare(admin: Admin, plan: TopologyPlan, settings: TopicSettings): Promise<TaskLayout> {
+  const { engine } = admin;
+  const { applicationId, repartitionTopics } = plan;
+  const { replicationFactor = -1 } = settings;
+  const internal = new Map<string, TopicSpec["configs"]>();
+  for (const topic of repartitionTopics.keys()) internal.set(topic, REPARTITION_CONFIGS);
+  for (const { changelogTopic, definition } of plan.subtopologies.flatMap(changelogsOf))
+    internal.set(changelogTopic, { ...CHANGELOG_CONFIGS, ...definition.changelogConfigs });
+  const sinks = plan.subtopologies.flatMap(sinkTopicsOf).filter((topic) => !repartitionTopics.has(topic));
+  const external = [...new Set([...externalSourcesOf(plan), ...sinks])];
+  await engine.loadTopics?.([...external, ...internal.keys()]);
+  await requireTopics(
+    admin,
+    external.filter((topic) => engine.topic(topic) === undefined),
+  );
+
+  const layout = layoutOf(plan, (topic) => engine.topic(topic)?.partitions.length);
+  await Promise.all(
+    Array.from(internal, ([name, configs]) => {
+      const partitions = layout.partitionCounts.get(name)!;
+      return ensureInternalTopic(admin, { name, partitions, replicationFactor, configs }, applicationId);
+    }),
+  );
+  if (mayDeadLetter(settings)) {
+    const name = deadLetterTopic({ applicationId, config: settings });
+    await admin.ensureTopic({ name, partitions: -1, replicationFactor, configs: {} });
+  }
+  return layout;
+}
+
+function mayDeadLetter(config: ProcessingConfig): boolean {
+  return [
+    config.deserializationExceptionHandler,
+    config.processingExceptionHandler,
+    config.productionExceptionHandler,
+  ].some((handler) => handler === "dead-letter" || typeof handler === "function");
+}
+
+/** SG5. A broker's response does not say whether it has started to create a topic, so its config is consulted. */
+async function requireTopics(admin: Admin, topics: readonly string[]): Promise<void> {
+  if (topics.length === 0) return;
+  const { engine } = admin;
+  const errors = await Promise.all(topics.map((topic) => admin.topicError(topic, { allowAutoCreation: true })));
+  const denied = topics.filter((_, index) => errors[index] === "TOPIC_AUTHORIZATION_FAILED");
+  if (denied.length > 0)
+    throw new StreamsError(
+      `this user is not authorized to describe or create these topics: ${denied.join(", ")}; create them, and grant access to them`,
+    );
+  const isDisabled = (await admin.brokerConfigs([AUTO_CREATE])).get(AUTO_CREATE)?.value === "false";
+  const absent = isDisabled ? topics.filter((_, index) => errors[index] === "UNKNOWN_TOPIC_OR_PARTITION") : [];
+  const missing = () => topics.filter((topic) => engine.topic(topic) === undefined);
+  const deadlineMs = performance.now() + AUTO_CREATION_TIMEOUT_MS;
+  if (absent.length === 0 && (await untilMetadata(engine, () => missing().length === 0, deadlineMs, topics))) return;
+  throw new StreamsError(
+    `these source or sink topics do not exist, and the broker did not create them: ${missing().join(", ")}; create them first`,
+  );
+}
+
+/** SG6, SG7. */
+async function ensureInternalTopic(admin: Admin, spec: TopicSpec, applicationId: string): Promise<void> {
+  const { name } = spec;
+  const count = (await admin.ensureTopic(spec)).partitions.length;
+  if (count !== spec.partitions)
+    throw new TopologyError(
+      `internal topic ${name} has ${count} partitions, but the topology needs ${spec.partitions}, ` +
+        `probably because a source topic's partition count changed; ${resetAdvice(applicationId)}`,
+    );
+  const expected = spec.configs[POLICY]!;
+  const actual = await cleanupPolicyOf(admin, name);
+  if (actual === null) return;
+  const losesRecords = actual.includes("delete") && !expected.includes("delete");
+  if (losesRecords || actual.includes("compact") !== expected.includes("compact"))
+    throw new TopologyError(
+      `internal topic ${name} has ${POLICY}=${actual}, but needs ${expected}; change the config, or ${resetAdvice(applicationId)}`,
+    );
+}
+
+/** Null without the permission to read it, which Java's Kafka Streams does not need either. */
+async function cleanupPolicyOf(admin: Admin, name: string): Promise<string | null> {
+  try {
+    const configs = await admin.describeConfigs({ type: "topic", name }, { names: [POLICY] });
+    return configs.find((config) => config.name === POLICY)?.value ?? null;
+  } catch (error) {
+    if (hasError(error, "TOPIC_AUTHORIZATION_FAILED")) return null;
+    throw error;
+  }
+}
+
+function hasError(error: unknown, name: KafkaError["failure"]["error"]): boolean {
+  return error instanceof KafkaError && error.failure.error === name;
+}

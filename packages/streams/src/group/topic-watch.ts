@@ -1,0 +1,54 @@
+/** Follows the topics of a running application: added partitions (SG9) and deleted topics. */
+import type { Engine } from "@vitrine/engine";
+import { StreamsError, TopologyError } from "../api/errors.ts";
+import type { TopologyPlan } from "../core/plan.ts";
+import { layoutOf, type TaskLayout } from "./assignment/task-layout.ts";
+import { resetAdvice } from "./internal-topics.ts";
+
+/** A broker that has just started may omit a topic for a while. */
+const MISSING_CHECKS_MAX = 60;
+
+export class TopicWatch {
+  layout: TaskLayout;
+  readonly #engine: Pick<Engine, "topic">;
+  readonly #plan: TopologyPlan;
+  #missingChecks = 0;
+
+  constructor(engine: Pick<Engine, "topic">, plan: TopologyPlan, layout: TaskLayout) {
+    this.#engine = engine;
+    this.#plan = plan;
+    this.layout = layout;
+  }
+
+  /** Returns whether `layout` has changed. Throws if the application cannot continue. */
+  check(): boolean {
+    const { applicationId, subtopologies } = this.#plan;
+    const known = this.layout.partitionCounts;
+    const missing = [...known.keys()].filter((topic) => this.#engine.topic(topic) === undefined);
+    this.#missingChecks = missing.length === 0 ? 0 : this.#missingChecks + 1;
+    if (this.#missingChecks > MISSING_CHECKS_MAX)
+      throw new StreamsError(`topics of application ${applicationId} were deleted while it ran: ${missing.join(", ")}`);
+    const countOf = (topic: string) => Math.max(known.get(topic)!, this.#engine.topic(topic)?.partitions.length ?? 0);
+    const hasGrown = (topic: string) => countOf(topic) > known.get(topic)!;
+    if (!subtopologies.some(({ sourceTopics }) => sourceTopics.some(hasGrown))) return false;
+    for (const { sourceTopics, stores } of subtopologies) {
+      const topic = sourceTopics.find(hasGrown);
+      if (topic === undefined || stores.length === 0) continue;
+      throw new TopologyError(
+        `topic ${topic} grew from ${known.get(topic)} to ${countOf(topic)} partitions, so its keys no longer match ` +
+          `the partitions of store ${stores[0]!.definition.name}; ${resetAdvice(applicationId)}`,
+      );
+    }
+    const layout = layoutOf(this.#plan, countOf);
+    let hasChanged = false;
+    for (const [topic, count] of layout.partitionCounts) {
+      if (count > countOf(topic))
+        throw new TopologyError(
+          `internal topic ${topic} has ${countOf(topic)} partitions, but now needs ${count}; ${resetAdvice(applicationId)}`,
+        );
+      hasChanged ||= count !== known.get(topic);
+    }
+    this.layout = layout;
+    return hasChanged;
+  }
+}
