@@ -1330,6 +1330,13 @@ importers:
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
+      better-sqlite3:
+        specifier: 'catalog:'
+        version: 13.2.0
+    devDependencies:
+      '@types/better-sqlite3':
+        specifier: 'catalog:'
+        version: 9.6.0
 
   packages/transaction-coordinator:
     dependencies:

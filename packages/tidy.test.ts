@@ -266,12 +266,13 @@ describe("tidy", () => {
     expect(wrong).toEqual([]);
   });
 
-  test("better-sqlite3 is imported by log-sqlite alone, by the connector for tables, and by tests that read files", () => {
+  test("better-sqlite3 is imported only by log-sqlite, the JDBC connector, stream state and tests that read files", () => {
     const wrong = sources.filter(
       (path) =>
         importsOf(text(path)).includes("better-sqlite3") &&
         !path.startsWith("packages/log-sqlite/") &&
         !path.startsWith("packages/connectors/src/jdbc/") &&
+        !path.startsWith("packages/streams/src/state/") &&
         !path.startsWith("e2e/"),
     );
     expect(wrong).toEqual([]);

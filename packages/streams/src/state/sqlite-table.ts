@@ -1,0 +1,104 @@
+import type { StreamsError } from "../api/errors.ts";
+import type { ByteTable, Row } from "../core/state.ts";
+import type { BinaryString } from "../serdes/binary-string.ts";
+import { AFTER_ALL_KEYS, type Statements } from "./database-format.ts";
+
+/** What a table needs from its connection. */
+export interface Session {
+  /** Begins a transaction if the connection writes and has none. */
+  statements(): Statements;
+  /** Accounts for a new entry in a write buffer, and may drain all of them. */
+  buffered(bytes: number): void;
+  failed(cause: unknown): StreamsError;
+}
+
+const ENTRY_OVERHEAD_BYTES = 100;
+
+/** Writes wait in a buffer until a scan, a commit or the buffer's limit, so that a hot key costs one statement. */
+export class SqliteTable implements ByteTable {
+  readonly id: number;
+  /** Without the buffered writes. */
+  rowCount: number;
+  /** Null until the table is in the file. */
+  committedRowCount: number | null = null;
+  readonly #session: Session;
+  #buffer = new Map<BinaryString, BinaryString | null>();
+  /** An upsert would not report whether it added a row, so the statement that matched last is tried first. */
+  #expectsNewRow = true;
+
+  constructor(session: Session, id: number, rowCount: number) {
+    this.#session = session;
+    this.id = id;
+    this.rowCount = rowCount;
+  }
+
+  get(key: BinaryString): BinaryString | null {
+    const buffered = this.#buffer.get(key);
+    if (buffered !== undefined) return buffered;
+    try {
+      return this.#session.statements().get.get(this.id, key) ?? null;
+    } catch (error) {
+      throw this.#session.failed(error);
+    }
+  }
+
+  put(key: BinaryString, value: BinaryString | null): void {
+    const previous = this.#buffer.get(key);
+    this.#buffer.set(key, value);
+    const addedBytes = previous === undefined ? ENTRY_OVERHEAD_BYTES + key.length : -(previous?.length ?? 0);
+    this.#session.buffered(addedBytes + (value?.length ?? 0));
+  }
+
+  scan(from: BinaryString, to: BinaryString | null, limit: number, isReverse = false): Row[] {
+    this.drain();
+    try {
+      const { scan, reverseScan } = this.#session.statements();
+      return (isReverse ? reverseScan : scan).all(this.id, from, to ?? AFTER_ALL_KEYS, limit);
+    } catch (error) {
+      throw this.#session.failed(error);
+    }
+  }
+
+  deleteRange(from: BinaryString, to: BinaryString): void {
+    this.drain();
+    try {
+      this.rowCount -= this.#session.statements().deleteRange.run(this.id, from, to).changes;
+    } catch (error) {
+      throw this.#session.failed(error);
+    }
+  }
+
+  approximateCount(): number {
+    this.drain();
+    return this.rowCount;
+  }
+
+  /** Writes the buffer to the open transaction. */
+  drain(): void {
+    if (this.#buffer.size === 0) return;
+    try {
+      const statements = this.#session.statements();
+      for (const [key, value] of this.#buffer) this.#write(statements, key, value);
+    } catch (error) {
+      throw this.#session.failed(error);
+    } finally {
+      this.#buffer = new Map();
+    }
+  }
+
+  rollback(): void {
+    this.#buffer.clear();
+    this.rowCount = this.committedRowCount ?? 0;
+  }
+
+  #write(statements: Statements, key: BinaryString, value: BinaryString | null): void {
+    if (value === null) {
+      this.rowCount -= statements.delete.run(this.id, key).changes;
+      return;
+    }
+    if (!this.#expectsNewRow && statements.update.run(value, this.id, key).changes > 0) return;
+    this.#expectsNewRow = statements.insert.run(this.id, key, value).changes > 0;
+    if (this.#expectsNewRow) this.rowCount++;
+    else statements.update.run(value, this.id, key);
+  }
+}
