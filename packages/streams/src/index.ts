@@ -15,6 +15,8 @@ export {
   Suppressed,
   TimeWindows,
 } from "./api/windows.ts";
+export { StreamsBuilder } from "./dsl/streams-builder.ts";
 export { serdes } from "./serdes/serdes.ts";
 export type * from "./status/report.ts";
 export * from "./stores/stores.ts";
+export { Topology } from "./topology.ts";

@@ -3,6 +3,14 @@ import type { StreamPartitioner, TimestampExtractor } from "./record.ts";
 import type { Serde, SerdeFor, Serdes } from "./serde.ts";
 import type { StoreBuilder } from "./stores.ts";
 
+/** The serdes for topics and stores whose serdes are neither given nor inherited. */
+export interface BuilderOptions {
+  /** Default: `serdes.string()`. */
+  readonly defaultKeySerde?: Serde<unknown>;
+  /** Default: `serdes.json()`. */
+  readonly defaultValueSerde?: Serde<unknown>;
+}
+
 export interface Named {
   /** The operator's name in errors, metrics and the console. Internal topics are named after it. */
   readonly name?: string;

@@ -107,6 +107,16 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     this.task.idleListeners.push((timeMs) => this.#punctuate(timeMs, listener));
   }
 
+  /** Calls `listener` whenever stream time has reached `deadline.dueMs`, before the next record is processed (ST11). */
+  onDeadline(deadline: { readonly dueMs: number }, listener: (streamTimeMs: number) => void): void {
+    const check = (timeMs: number) => {
+      if (deadline.dueMs <= timeMs) this.#punctuate(timeMs, listener);
+    };
+    // Operators are initialized children first.
+    this.task.deadlineChecks.unshift(check);
+    this.task.idleListeners.push(check);
+  }
+
   /**
    * Holds back commits until the returned function has been called, once. The task then runs its argument as if the
    * current record were still being processed (ST10).

@@ -22,6 +22,8 @@ export class TaskState {
   readonly streamTimePunctuations = new Punctuations();
   readonly wallClockPunctuations = new Punctuations();
   readonly idleListeners: ((streamTimeMs: number) => void)[] = [];
+  /** Run before each record, parents first (ST11). */
+  readonly deadlineChecks: ((streamTimeMs: number) => void)[] = [];
   /** Results of asynchronous operators that `process` has yet to forward. */
   readonly continuations: (() => void)[] = [];
   /** Numbers that operators commit with the input offsets (ST9). */

@@ -95,6 +95,7 @@ export class Task {
       const { timestampMs } = record;
       if (timestampMs > queue.partitionTimeMs) queue.partitionTimeMs = timestampMs;
       if (timestampMs > state.streamTimeMs) state.streamTimeMs = timestampMs;
+      for (const check of state.deadlineChecks) check(state.streamTimeMs);
       cursor.source = source;
       queue.source.emit(record);
       queue.advance();

@@ -1,0 +1,180 @@
+/**
+ * The store of a key-value table. An operator that materializes its result creates a `TableStore`, connects it to its
+ * node, and writes through the `TableWriter` that `open` returns. The writer also emits the update: at once, or, if the
+ * store has a cache, when the cache is flushed. `table` describes the result for downstream operators.
+ */
+import { TopologyError } from "../api/errors.ts";
+import type { TableOptions } from "../api/options.ts";
+import type { StreamRecord } from "../api/record.ts";
+import type { ValueAndTimestamp } from "../api/stores.ts";
+import type { Operator } from "../core/operator.ts";
+import type { Change, StoreDefinition } from "../core/state.ts";
+import type { BinaryString } from "../serdes/binary-string.ts";
+import { defineTimestampedKeyValueStore, defineVersionedStore } from "../stores/definitions.ts";
+import type { TypedKeyValueStore } from "../stores/key-value-store.ts";
+import { TypedVersionedStore } from "../stores/versioned-store.ts";
+import { MATERIALIZED } from "./arguments.ts";
+import type { BuildContext, OptionalSerdes, Table, TableView } from "./context.ts";
+import { ExpiringStore } from "./expiring-store.ts";
+
+export type StoreSettings = TableOptions & OptionalSerdes;
+
+type Row = ValueAndTimestamp<unknown>;
+type RowStore = TypedKeyValueStore<unknown, Row> | TypedVersionedStore<unknown, unknown>;
+
+/** Whether a Java program would have passed a `Materialized`, which affects generated names. */
+export function hasStoreSettings(options: StoreSettings): boolean {
+  return MATERIALIZED.some((option) => option !== "name" && Reflect.get(options, option) !== undefined);
+}
+
+/** Whether the options require a store even if no operator does. */
+export function needsStore({ store, ttlMs, historyRetentionMs }: StoreSettings): boolean {
+  return store !== undefined || ttlMs !== undefined || historyRetentionMs !== undefined;
+}
+
+export class TableStore {
+  readonly definition: StoreDefinition<RowStore>;
+  /** Set while the topology is built, by `Table.enableOldValues`. */
+  sendsOldValues = false;
+  readonly #context: BuildContext;
+  readonly #serdes: Pick<Table, "key" | "value">;
+
+  /** The store is queryable if `options.store` is set. */
+  constructor(context: BuildContext, name: string, options: StoreSettings, inherited: OptionalSerdes) {
+    const { logging, caching = true, historyRetentionMs, ttlMs } = options;
+    if (historyRetentionMs !== undefined && options.caching === true)
+      throw new TopologyError(`store ${name} is versioned and cannot have a cache; remove "caching"`);
+    const spec = { ...context.serdes(options, inherited), logging, caching, isQueryable: options.store !== undefined };
+    const plain: StoreDefinition<RowStore> =
+      historyRetentionMs === undefined
+        ? defineTimestampedKeyValueStore(name, spec)
+        : defineVersionedStore(name, { ...spec, historyRetentionMs });
+    this.definition =
+      ttlMs === undefined ? plain : { ...plain, create: (host) => new ExpiringStore(plain, host, ttlMs) };
+    this.#context = context;
+    this.#serdes = { key: options.key ?? inherited.key ?? null, value: options.value ?? inherited.value ?? null };
+  }
+
+  /** Adds the store to the topology, for the node that writes it. */
+  connect(node: string): void {
+    this.#context.graph.addStore(this.definition);
+    this.#context.graph.connectStore(node, this.definition.name);
+  }
+
+  /** Call it in the writing processor's `init`. */
+  open(operator: Operator): TableWriter {
+    return new TableWriter(operator, this.definition, this.sendsOldValues);
+  }
+
+  view(): TableView {
+    const { definition } = this;
+    return {
+      stores: [definition.name],
+      isVersioned: definition.kind === "versioned",
+      open(operator) {
+        const store = operator.getStateStore(definition);
+        // Not the store itself, because a reader closes its getter.
+        return { get: (key, asOfMs) => store.get(key, asOfMs) };
+      },
+    };
+  }
+
+  /** The table that `node` emits. */
+  table(node: string): Table {
+    const { name, kind, isQueryable } = this.definition;
+    return {
+      context: this.#context,
+      node,
+      ...this.#serdes,
+      queryableName: isQueryable ? name : null,
+      isVersioned: kind === "versioned",
+      graceMs: null,
+      enableOldValues: () => (this.sendsOldValues = true),
+      view: () => this.view(),
+    };
+  }
+}
+
+export class TableWriter {
+  /** False if nothing downstream uses old values, or if the cache supplies them. */
+  readonly needsOldValue: boolean;
+  readonly #operator: Operator;
+  readonly #store: RowStore;
+  readonly #expiring: ExpiringStore<RowStore> | null;
+  readonly #isCached: boolean;
+  /** An update reads and writes the same key, which is serialized only once. */
+  #lastKey: unknown = null;
+  #lastKeyBytes: BinaryString = "";
+
+  constructor(operator: Operator, definition: StoreDefinition<RowStore>, sendsOldValues: boolean) {
+    const store = operator.getStateStore(definition);
+    const { cursor, stores } = operator.task;
+    const emitFlushed = (key: unknown, row: Row | null, old: Row | null) => {
+      const value: Change<unknown> = { newValue: row && row.value, oldValue: old && old.value, isLatest: true };
+      operator.emit({ key, value, timestampMs: (row ?? cursor).timestampMs, headers: cursor.headers });
+    };
+    this.#operator = operator;
+    this.#store = store;
+    this.#isCached = !(store instanceof TypedVersionedStore) && store.setFlushListener(emitFlushed, sendsOldValues);
+    this.needsOldValue = sendsOldValues && !this.#isCached;
+    const taskStore = stores.get(definition.name);
+    this.#expiring = taskStore instanceof ExpiringStore ? taskStore : null;
+    if (this.#expiring !== null) this.#startExpiring(this.#expiring);
+  }
+
+  /** The latest row. Each call returns a new object. */
+  get(key: unknown): Row | null {
+    return this.#store.getEncoded(this.#encode(key));
+  }
+
+  /** What to pass to `update`: the current value if it is needed, and null otherwise. */
+  oldValue(key: unknown): unknown {
+    return this.needsOldValue ? (this.get(key)?.value ?? null) : null;
+  }
+
+  /** Stores and emits the new value of the record's key, with the record's headers. */
+  update(
+    { key, headers }: Pick<StreamRecord<unknown, unknown>, "key" | "headers">,
+    newValue: unknown,
+    oldValue: unknown,
+    timestampMs: number,
+  ): void {
+    const store = this.#store;
+    const bytes = this.#encode(key);
+    let isLatest = true;
+    if (store instanceof TypedVersionedStore) {
+      const outcome = store.putEncoded(bytes, newValue, timestampMs);
+      if (outcome === "expired") return this.#operator.drop("late");
+      isLatest = outcome === "latest";
+    } else store.putEncoded(bytes, newValue === null ? null : { value: newValue, timestampMs });
+    if (isLatest) this.#expiring?.noteUpdate(bytes, newValue === null ? null : timestampMs);
+    if (this.#isCached) return;
+    const value: Change<unknown> = { newValue, oldValue: this.needsOldValue ? oldValue : null, isLatest };
+    this.#operator.emit({ key, value, timestampMs, headers });
+  }
+
+  #encode(key: unknown): BinaryString {
+    // An object may have been changed since.
+    if (key !== this.#lastKey || typeof key === "object") {
+      this.#lastKeyBytes = this.#store.keys.encode(key);
+      this.#lastKey = key;
+    }
+    return this.#lastKeyBytes;
+  }
+
+  #startExpiring(expiring: ExpiringStore<RowStore>): void {
+    const store = this.#store;
+    if (!(store instanceof TypedVersionedStore)) expiring.indexExistingRows(store.rows);
+    this.#operator.onDeadline(expiring, (streamTimeMs) => {
+      for (let due = expiring.takeDue(streamTimeMs); due !== null; due = expiring.takeDue(streamTimeMs)) {
+        const row = store.getEncoded(due.key);
+        if (row === null) continue;
+        if (row.timestampMs > due.timestampMs) expiring.noteUpdate(due.key, row.timestampMs);
+        else {
+          const { headers } = this.#operator.task.cursor;
+          this.update({ key: store.keys.decode(due.key), headers }, null, row.value, streamTimeMs);
+        }
+      }
+    });
+  }
+}
