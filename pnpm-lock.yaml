@@ -21,6 +21,9 @@ catalogs:
     '@confluentinc/schemaregistry':
       specifier: 1.10.1
       version: 1.10.1
+    '@dagrejs/dagre':
+      specifier: 3.1.5
+      version: 3.1.5
     '@date-fns/tz':
       specifier: 1.5.0
       version: 1.5.0
@@ -458,6 +461,9 @@ importers:
 
   apps/console:
     dependencies:
+      '@dagrejs/dagre':
+        specifier: 'catalog:'
+        version: 3.1.5
       '@msgpack/msgpack':
         specifier: 'catalog:'
         version: 3.1.3
@@ -1574,6 +1580,12 @@ packages:
   '@criteria/json-schema@0.10.0':
     resolution: {integrity: sha512-Y+gLIVPdgflQ3zeayUcfYjHOf+KJOp8dx5LWpLfy3XJ0P61JxU5srk2cGpVZYPJNTnixm8tBwb8T26DCMjw+hw==}
     engines: {node: '>=18.12.1'}
+
+  '@dagrejs/dagre@3.1.5':
+    resolution: {integrity: sha512-KPbJ8C3/hnevW2itK2B9+xXd8lL6Z6zYqQiMWQ1syhSPSpjP//JOAGPz+jK2aJpfdc6JFAF8gAXIZEohacVJrw==}
+
+  '@dagrejs/graphlib@4.1.0':
+    resolution: {integrity: sha512-7oFU4fumrAOl2Rb2Gj9IjxYPyhZNqBd5upBVy/uYjQ3dRaPBccjmgvEeaWTAcFBemhFzUkv6EvPUhCiYrpZIpg==}
 
   '@date-fns/tz@1.5.0':
     resolution: {integrity: sha512-lwYN/vDPeNRULcepoE/LO2Pgx+7/RV+S9ARfbc9lr2DtGkOD7pAiruHvbR1RX3Qyf6ja47EWJDMsNK5vK08DJg==}
@@ -5859,6 +5871,12 @@ snapshots:
     dependencies:
       '@criteria/json-pointer': 0.2.1
       toad-uri-js: 5.0.1
+
+  '@dagrejs/dagre@3.1.5':
+    dependencies:
+      '@dagrejs/graphlib': 4.1.0
+
+  '@dagrejs/graphlib@4.1.0': {}
 
   '@date-fns/tz@1.5.0': {}
 

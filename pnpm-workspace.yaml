@@ -7,6 +7,7 @@ catalog:
   "@bufbuild/protobuf": 2.17.0
   "@confluentinc/kafka-javascript": 1.10.1
   "@confluentinc/schemaregistry": 1.10.1
+  "@dagrejs/dagre": 3.1.5
   "@date-fns/tz": 1.5.0
   "@date-fns/utc": 2.1.1
   "@fastify/swagger": 9.9.3

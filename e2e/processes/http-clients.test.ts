@@ -47,6 +47,7 @@ test("whoever makes a client from /openapi.json gets what it says, from every pa
   const document = await cluster.json<OpenApi>("/openapi.json");
   const description = new Description(document);
   await createTopic(cluster, "described", { partitions: 2 });
+  await createTopic(cluster, "described-streams-status");
   const headers = { "content-type": "application/json" };
   const record = { key: "k", headers: { trace: "ab" }, value: { id: 7 }, partition: 0 };
   await cluster.fetch("/topics/described/records", { method: "POST", headers, body: JSON.stringify(record) });

@@ -37,6 +37,7 @@ const PARAMETERS = new Map(
   Object.entries({
     topic: "planted-topic",
     group: "planted-group",
+    application: "planted-application",
     transaction: "vitrine-http-planted-user:0",
     subject: "planted-topic-value",
     name: "planted-user",
@@ -85,6 +86,7 @@ beforeAll(async () => {
   await Promise.all([
     send(planter, "POST", "/transactions:run", { records: [{ topic: "planted-topic", value: "planted-value" }] }),
     send(planter, "POST", "/groups/planted-group/members", { topics: ["planted-topic"], member: "planted-client" }),
+    send(planter, "PUT", "/topics/planted-application-streams-status", { partitions: 1 }),
     send(planter, "POST", "/tokens", { name: "planted-token" }),
     send(planter, "POST", `${registry}/subjects/planted-topic-value/versions`, SCHEMA),
     admin.fetch(`${connect}/connectors`),
@@ -172,7 +174,7 @@ describe.each(SERVERS)("$name", ({ name: server, open }) => {
 test("the administrator does see the planted names", async () => {
   const paths = [
     ..."/topics /metadata /groups /transactions /actions /users /acls /tokens /metrics /cluster/events".split(" "),
-    ..."/cluster/history /topics/planted-topic/records /live?view=topics /live?view=groups".split(" "),
+    ..."/cluster/history /topics/planted-topic/records /live?view=topics /live?view=groups /streams".split(" "),
     ...["/subjects", "/schemas/ids/1"].map((path) => cluster.ready.schema_registry + path),
   ];
   for (const path of paths)

@@ -23,6 +23,8 @@ const SchemasPage = laterPage(() => import("./features/schemas/schemas-page.tsx"
 const SubjectPage = laterPage(() => import("./features/schemas/subject-page.tsx"), "SubjectPage");
 const TransactionsPage = laterPage(() => import("./features/transactions/transactions-page.tsx"), "TransactionsPage");
 const ConnectorsPage = laterPage(() => import("./features/connect/connectors-page.tsx"), "ConnectorsPage");
+const StreamsPage = laterPage(() => import("./features/streams/streams-page.tsx"), "StreamsPage");
+const ApplicationPage = laterPage(() => import("./features/streams/application-page.tsx"), "ApplicationPage");
 const ReassignPage = laterPage(() => import("./features/reassign/reassign-page.tsx"), "ReassignPage");
 const LabPage = laterPage(() => import("./features/lab/lab-page.tsx"), "LabPage");
 const ActionsPage = laterPage(() => import("./features/actions/actions-page.tsx"), "ActionsPage");
@@ -57,6 +59,8 @@ export const router = createRouter({
       page("/groups/$group", GroupPage),
       page("/transactions", TransactionsPage),
       page("/connectors", ConnectorsPage),
+      page("/streams", StreamsPage),
+      page("/streams/$application", ApplicationPage),
       page("/schemas", SchemasPage),
       page("/schemas/$subject", SubjectPage),
       page("/clients", ClientsPage),

@@ -16,10 +16,12 @@ const clusterPages: ReadonlyMap<string, PageAccess> = new Map([
 /** What a page requires to show anything; null for pages that list whatever the user may see. */
 export function pageAccess(
   section: string,
-  { topic, group, subject }: Readonly<Partial<Record<string, string>>>,
+  { topic, group, subject, application }: Readonly<Partial<Record<string, string>>>,
 ): PageAccess | null {
   if (topic !== undefined) return { requires: onTopic("DESCRIBE", topic), what: "this topic" };
   if (group !== undefined) return { requires: onGroup("DESCRIBE", group), what: "this group" };
   if (subject !== undefined) return { requires: onSubject("DESCRIBE", subject), what: "this subject" };
+  if (application !== undefined)
+    return { requires: onTopic("READ", `${application}-streams-status`), what: "this application" };
   return clusterPages.get(section) ?? null;
 }

@@ -19,6 +19,7 @@ import {
   Shuffle,
   UsersRound,
   Vote,
+  Workflow,
 } from "lucide-react";
 import { root } from "../url/root.ts";
 import { useClusterId } from "./cluster-id.ts";
@@ -32,6 +33,7 @@ interface Place {
     | "/c/$id/groups"
     | "/c/$id/transactions"
     | "/c/$id/connectors"
+    | "/c/$id/streams"
     | "/c/$id/schemas"
     | "/c/$id/brokers"
     | "/c/$id/quorum"
@@ -119,6 +121,14 @@ export const places: readonly { readonly group: string; readonly items: readonly
         keywords: "kafka connect, source, sink, cdc, dead letter queue, dlq, tasks, smt",
         icon: Plug,
         chord: "n",
+      },
+      {
+        to: "/c/$id/streams",
+        name: "streams",
+        label: "Streams",
+        keywords: "kafka streams, stream processing, applications, topology, state stores, dropped records",
+        icon: Workflow,
+        chord: "p",
       },
       {
         to: "/c/$id/schemas",

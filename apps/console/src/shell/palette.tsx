@@ -275,6 +275,17 @@ function usePlaces(): Command[] {
           group: "topic",
           run: () => void navigate({ to: "/c/$id/topics/$topic", params: { id, topic }, search }),
         });
+    for (const topic of topics.filter((name) => name.endsWith("-streams-status"))) {
+      const application = topic.replace(/-streams-status$/, "");
+      commands.push({
+        id: `streams-${application}`,
+        label: `Show the topology of ${application}`,
+        keywords: `streams ${application}`,
+        requires: onTopic("READ", topic),
+        group: "command",
+        run: () => void navigate({ to: "/c/$id/streams/$application", params: { id, application } }),
+      });
+    }
     for (const group of groups)
       commands.push({
         id: `group-${group}`,

@@ -27,6 +27,7 @@ const unkeptPages: ReadonlyMap<string, string> = new Map([
   ["groups", "consumer groups"],
   ["transactions", "transactions"],
   ["connectors", "connectors"],
+  ["streams", "streams applications"],
   ["schemas", "schemas"],
   ["clients", "clients"],
   ["quorum", "the controller quorum"],

@@ -9,5 +9,6 @@ export * from "./process-control.ts";
 export * from "./reassignments.ts";
 export * from "./records.ts";
 export * from "./security.ts";
+export * from "./streams.ts";
 export * from "./topics.ts";
 export * from "./transactions.ts";

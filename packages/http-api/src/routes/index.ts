@@ -25,6 +25,7 @@ import { resetRoutes } from "./reset.ts";
 import { schemaCodecRoutes } from "./schema-codec.ts";
 import { searchRoutes } from "./search.ts";
 import { sessionRoutes } from "./session.ts";
+import { streamsRoutes } from "./streams.ts";
 import { oidcRoutes } from "../security/oidc-routes.ts";
 import { tokenRoutes } from "../security/token-routes.ts";
 import { topicRoutes } from "./topics.ts";
@@ -75,6 +76,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   traceRoutes(app, options, gate);
   groupRoutes(app, context);
   groupMemberRoutes(app, context, gate);
+  streamsRoutes(app);
   brokerRoutes(app);
   reassignmentRoutes(app, context);
   historyRoutes(app);

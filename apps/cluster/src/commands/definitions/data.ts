@@ -8,6 +8,7 @@ export function defineDataCommands(program: Command): void {
   defineProduce(program);
   defineConsume(program);
   defineGroups(program.command("groups").alias("group").description("list, describe and reset consumer groups"));
+  defineStreams(program.command("streams").description("inspect vitrine/streams applications"));
   dataCommand(program, "open", "print a console sign-in link and open it in a browser")
     .option("--no-browser", "only print the link")
     .action((options) => run(options, async (api) => (await import("../open.ts")).openConsole(api, options)));
@@ -116,6 +117,16 @@ function defineGroups(groups: Command): void {
     .option("-t, --topic <topic>", "orders or orders:0,2; repeatable (default: all with committed offsets)", collect)
     .option("--dry-run", "show the new offsets without committing them")
     .action((group, options) => run(options, async (api) => (await load()).resetGroup(api, group, options)));
+}
+
+function defineStreams(streams: Command): void {
+  const load = () => import("../streams-status.ts");
+  dataCommand(streams, "list", "list applications with their state, rate and lag")
+    .alias("ls")
+    .action((options) => run(options, async (api) => (await load()).listApplications(api, options)));
+  dataCommand(streams, "describe <application>", "show an application's instances, tasks and operators").action(
+    (id, options) => run(options, async (api) => (await load()).describeApplication(api, id, options)),
+  );
 }
 
 function pairs(delimiter: RegExp) {
