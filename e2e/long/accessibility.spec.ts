@@ -20,6 +20,7 @@ const PAGES = [
   "/groups/seen-by",
   "/transactions",
   "/connectors",
+  "/streams",
   "/schemas",
   "/schemas/seen-value",
   "/clients",

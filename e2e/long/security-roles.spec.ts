@@ -10,6 +10,7 @@ const PAGES = [
   ["groups", "Consumer groups"],
   ["transactions", "Transactions"],
   ["connectors", "Connectors"],
+  ["streams", "Streams"],
   ["schemas", "Schemas"],
   ["brokers", "Brokers"],
   ["reassign", "Reassign"],
