@@ -20,3 +20,5 @@ export { serdes } from "./serdes/serdes.ts";
 export type * from "./status/report.ts";
 export * from "./stores/stores.ts";
 export { Topology } from "./topology.ts";
+export type { InputTime, TestInputTopic, TestOutputTopic, TestRecord } from "./testing/test-topics.ts";
+export { type TestDriverConfig, type TestOperatorMetrics, TopologyTestDriver } from "./testing/topology-test-driver.ts";

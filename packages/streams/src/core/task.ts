@@ -82,14 +82,15 @@ export class Task {
   /**
    * Forwards the results of asynchronous operators, then processes up to `maxRecords` input records, each followed by
    * the stream-time punctuators that are due. Returns how many of both it handled. After an error, close the task.
+   * `preferred` is read before other inputs whose next record has the same timestamp.
    */
-  process(maxRecords: number): number {
+  process(maxRecords: number, preferred: InputQueue | null = null): number {
     const state = this.#state;
     const { cursor } = state;
     const resumed = this.#resume();
     let count = 0;
     for (; count < maxRecords && state.blockedCount === 0; count++) {
-      const queue = this.#nextInput();
+      const queue = this.#nextInput(preferred);
       if (queue === null) break;
       const { source, record } = queue.peek()!;
       const { timestampMs } = record;
@@ -151,14 +152,14 @@ export class Task {
   }
 
   /** The input with the earliest next record, or null if the task must wait (ST2, ST3). */
-  #nextInput(): InputQueue | null {
+  #nextInput(preferred: InputQueue | null): InputQueue | null {
     let next: InputQueue | null = null;
     let nextMs = Infinity;
     let hasEmpty = false;
     for (const queue of this.inputs) {
       const head = queue.peek();
       if (head === null) hasEmpty = true;
-      else if (head.record.timestampMs < nextMs) {
+      else if (head.record.timestampMs < nextMs || (queue === preferred && head.record.timestampMs === nextMs)) {
         next = queue;
         nextMs = head.record.timestampMs;
       }
