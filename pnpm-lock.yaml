@@ -171,6 +171,9 @@ catalogs:
     mqtt-packet:
       specifier: 10.0.0
       version: 10.0.0
+    murmur-hash:
+      specifier: 2.0.1
+      version: 2.0.1
     node-rdkafka:
       specifier: 3.6.1
       version: 3.6.1
@@ -1339,6 +1342,9 @@ importers:
       better-sqlite3:
         specifier: 'catalog:'
         version: 13.2.0
+      murmur-hash:
+        specifier: 'catalog:'
+        version: 2.0.1
     devDependencies:
       '@types/better-sqlite3':
         specifier: 'catalog:'
@@ -4758,6 +4764,10 @@ packages:
 
   ms@2.1.3:
     resolution: {integrity: sha512-6FlzubTLZG3J2a/NVCAleEhjzq5oxgHyaCU9yYXvcLsvoVaHJq/s5xXI6/XXP6tz7R9xAOtHnSO/tXtF3WRTlA==}
+
+  murmur-hash@2.0.1:
+    resolution: {integrity: sha512-Q6s2LhLsPbEheOtDWAjE19CSKT5uUVCofEpSus8Vzmk+HIffjTzvGJse+oiIS2sYAImvcsyBC0p4hRqyV8Jljg==}
+    engines: {node: '>=20.0.0'}
 
   nan@2.30.0:
     resolution: {integrity: sha512-P5mokDkSvCGBz6mZDD/2l+w9QoICRXdCyZ9ONGmTePr40oihJg3Kpn0YU3twKd6PJnwSlLBWNQeOT6yWEV2c4A==}
@@ -8668,6 +8678,8 @@ snapshots:
       - utf-8-validate
 
   ms@2.1.3: {}
+
+  murmur-hash@2.0.1: {}
 
   nan@2.30.0: {}
 
