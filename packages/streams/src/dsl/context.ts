@@ -51,8 +51,8 @@ export interface Table extends Flow {
 export interface TableView {
   /** The reading node must be connected to these. Empty for a global table. */
   readonly stores: readonly string[];
-  /** Whether `get` honours `asOfMs`. */
-  readonly isVersioned: boolean;
+  /** How far back `get` honours `asOfMs`; null if it ignores it. */
+  readonly historyRetentionMs: number | null;
   /** Call it in the reading processor's `init`. */
   open(operator: Operator): ValueGetter;
 }

@@ -91,7 +91,7 @@ function derive(parent: Table, derivation: Derivation, storeName: string | null,
 function derivedView(parent: TableView, derivation: Derivation): TableView {
   return {
     stores: [...parent.stores, ...derivation.stores],
-    isVersioned: parent.isVersioned,
+    historyRetentionMs: parent.historyRetentionMs,
     open(operator) {
       const getter = parent.open(operator);
       const row = derivation.open(operator);

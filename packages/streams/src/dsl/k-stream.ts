@@ -14,6 +14,7 @@ import { AsyncMapper } from "../async/async-mapper.ts";
 import { checkedFunction, checkedOptions, MATERIALIZED, NAMED, WITH_SERDES } from "./arguments.ts";
 import { Branches } from "./branches.ts";
 import { type OptionalSerdes, type Stream, STREAMS } from "./context.ts";
+import { joinStream } from "./joins/stream-joins.ts";
 import { groupedStreamFacade } from "./k-grouped.ts";
 import { addSink, checkedSupplier } from "./nodes.ts";
 import { repartition } from "./repartition.ts";
@@ -29,10 +30,10 @@ function grouped<K, V>(stream: Stream, options: Named & OptionalSerdes): KGroupe
 }
 
 export function streamFacade<K, V>(stream: Stream): KStream<K, V> {
-  return new KStreamFacade<K, V>(stream) as unknown as KStream<K, V>;
+  return new KStreamFacade<K, V>(stream);
 }
 
-class KStreamFacade<K, V> implements Omit<KStream<K, V>, "join" | "leftJoin" | "outerJoin"> {
+class KStreamFacade<K, V> implements KStream<K, V> {
   readonly #stream: Stream;
 
   constructor(stream: Stream) {
@@ -141,5 +142,17 @@ class KStreamFacade<K, V> implements Omit<KStream<K, V>, "join" | "leftJoin" | "
     const select = checkedFunction("groupBy", "selector", selector);
     const options = checkedOptions("groupBy", WITH_SERDES, ...rest);
     return grouped(selectKey(this.#stream, "groupBy", select, options), options);
+  }
+
+  join<VR>(...args: unknown[]): KStream<K, VR> {
+    return streamFacade(joinStream(this.#stream, "join", args));
+  }
+
+  leftJoin<VR>(...args: unknown[]): KStream<K, VR> {
+    return streamFacade(joinStream(this.#stream, "leftJoin", args));
+  }
+
+  outerJoin<VR>(...args: unknown[]): KStream<K, VR> {
+    return streamFacade(joinStream(this.#stream, "outerJoin", args));
   }
 }

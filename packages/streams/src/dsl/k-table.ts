@@ -3,6 +3,7 @@ import type { Grouped, Materialized, Named, WithStores } from "../api/options.ts
 import { checkedFunction, checkedOptions, MATERIALIZED, NAMED, WITH_SERDES } from "./arguments.ts";
 import { type Table, TABLES } from "./context.ts";
 import { filterTable, mapTableValues, toStream, transformTableValues } from "./derived-tables.ts";
+import { joinTables } from "./joins/table-joins.ts";
 import { KGroupedTableFacade } from "./k-grouped.ts";
 import { checkedSupplier } from "./nodes.ts";
 import { selectKey } from "./stateless.ts";
@@ -12,7 +13,7 @@ export function tableFacade<K, V>(table: Table): KTable<K, V> {
   return new KTableFacade<K, V>(table) as unknown as KTable<K, V>;
 }
 
-class KTableFacade<K, V> implements Omit<KTable<K, V>, "suppress" | "join" | "leftJoin" | "outerJoin"> {
+class KTableFacade<K, V> implements Omit<KTable<K, V>, "suppress"> {
   readonly #table: Table;
 
   constructor(table: Table) {
@@ -62,6 +63,18 @@ class KTableFacade<K, V> implements Omit<KTable<K, V>, "suppress" | "join" | "le
   ): KGroupedTable<NonNullable<KR>, VR> {
     const select = checkedFunction("groupBy", "selector", selector);
     return new KGroupedTableFacade(groupTable(this.#table, select, checkedOptions("groupBy", WITH_SERDES, ...rest)));
+  }
+
+  join<VR>(...args: unknown[]): KTable<K, NonNullable<VR>> {
+    return tableFacade(joinTables(this.#table, "join", args));
+  }
+
+  leftJoin<VR>(...args: unknown[]): KTable<K, NonNullable<VR>> {
+    return tableFacade(joinTables(this.#table, "leftJoin", args));
+  }
+
+  outerJoin<VR>(...args: unknown[]): KTable<K, NonNullable<VR>> {
+    return tableFacade(joinTables(this.#table, "outerJoin", args));
   }
 
   queryableStoreName(): string | null {

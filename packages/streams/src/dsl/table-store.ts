@@ -38,6 +38,7 @@ export class TableStore {
   sendsOldValues = false;
   readonly #context: BuildContext;
   readonly #serdes: Pick<Table, "key" | "value">;
+  readonly #historyRetentionMs: number | null;
 
   /** The store is queryable if `options.store` is set. */
   constructor(context: BuildContext, name: string, options: StoreSettings, inherited: OptionalSerdes) {
@@ -52,6 +53,7 @@ export class TableStore {
     this.definition =
       ttlMs === undefined ? plain : { ...plain, create: (host) => new ExpiringStore(plain, host, ttlMs) };
     this.#context = context;
+    this.#historyRetentionMs = historyRetentionMs ?? null;
     this.#serdes = { key: options.key ?? inherited.key ?? null, value: options.value ?? inherited.value ?? null };
   }
 
@@ -70,7 +72,7 @@ export class TableStore {
     const { definition } = this;
     return {
       stores: [definition.name],
-      isVersioned: definition.kind === "versioned",
+      historyRetentionMs: this.#historyRetentionMs,
       open(operator) {
         const store = operator.getStateStore(definition);
         // Not the store itself, because a reader closes its getter.

@@ -1,0 +1,149 @@
+/** The two processors on each side of a stream-stream join (SJ1 to SJ8). */
+import type { StreamRecord } from "../../api/record.ts";
+import type { Serde } from "../../api/serde.ts";
+import type { StoreBuilder, WindowStore } from "../../api/stores.ts";
+import type { JoinWindows } from "../../api/windows.ts";
+import type { BuiltInProcessor, Operator } from "../../core/operator.ts";
+import { type Codec, codecOf } from "../../serdes/binary-string.ts";
+import { syncResult, type UserFunction } from "../arguments.ts";
+import type { UnmatchedBuffer } from "./unmatched-buffer.ts";
+
+type AnyRecord = StreamRecord<unknown, unknown>;
+type SideStore = WindowStore<unknown, unknown>;
+
+export interface JoinSide {
+  readonly store: StoreBuilder<SideStore>;
+  readonly value: Serde<unknown>;
+  /** Whether its records are emitted if they find no partner. */
+  readonly isOuter: boolean;
+}
+
+export interface StreamStreamJoin {
+  readonly left: JoinSide;
+  readonly right: JoinSide;
+  readonly key: Serde<unknown>;
+  readonly windows: JoinWindows;
+  readonly joiner: UserFunction;
+  /** Null for an inner join. */
+  readonly unmatched: StoreBuilder<UnmatchedBuffer> | null;
+}
+
+/** Stores a record for the other side to find, after it has been joined. */
+export function sideWriter(side: JoinSide): BuiltInProcessor<unknown, unknown, unknown, unknown> {
+  let store: SideStore;
+  return {
+    init: (operator) => void (store = operator.getStateStore(side.store)),
+    process(record, operator) {
+      operator.emit(record);
+      if (record.key !== null && record.value !== null) store.put(record.key, record.value, record.timestampMs);
+    },
+  };
+}
+
+interface Unmatched {
+  readonly buffer: UnmatchedBuffer;
+  readonly key: Codec<unknown>;
+  readonly left: Codec<unknown>;
+  readonly right: Codec<unknown>;
+}
+
+/** Joins one side's records with the other side's store. */
+export class SideJoiner implements BuiltInProcessor<unknown, unknown, unknown, unknown> {
+  readonly #join: StreamStreamJoin;
+  readonly #isLeft: boolean;
+  readonly #own: JoinSide;
+  readonly #other: JoinSide;
+  readonly #beforeMs: number;
+  readonly #afterMs: number;
+  #otherStore!: SideStore;
+  #unmatched: Unmatched | null = null;
+  /** The largest timestamp in this side's store. It only decides what is counted, so it need not survive a restart. */
+  #newestMs = -1;
+
+  constructor(join: StreamStreamJoin, isLeft: boolean) {
+    const { left, right, windows } = join;
+    this.#join = join;
+    this.#isLeft = isLeft;
+    [this.#own, this.#other] = isLeft ? [left, right] : [right, left];
+    this.#beforeMs = isLeft ? windows.beforeMs : windows.afterMs;
+    this.#afterMs = isLeft ? windows.afterMs : windows.beforeMs;
+  }
+
+  init(operator: Operator): void {
+    const join = this.#join;
+    this.#otherStore = operator.getStateStore(this.#other.store);
+    if (join.unmatched === null) return;
+    const buffer = operator.getStateStore(join.unmatched);
+    const unmatched = {
+      buffer,
+      key: codecOf(join.key, buffer.topic, true),
+      left: codecOf(join.left.value, buffer.topic, false),
+      right: codecOf(join.right.value, buffer.topic, false),
+    };
+    this.#unmatched = unmatched;
+    if (!this.#isLeft) return;
+    buffer.start(operator.task.metadata);
+    operator.onIdle((streamTimeMs) => {
+      buffer.advance(streamTimeMs);
+      this.#release(unmatched, operator);
+    });
+  }
+
+  process(record: AnyRecord, operator: Operator): void {
+    const { key, value, timestampMs } = record;
+    const unmatched = this.#unmatched;
+    const { isOuter } = this.#own;
+    unmatched?.buffer.advance(timestampMs);
+    if (key === null && !isOuter) return operator.drop("null_key");
+    if (value === null) return operator.drop("null_value");
+    if (key === null) return this.#emit(record, null, timestampMs, operator);
+    if (timestampMs > this.#newestMs) this.#newestMs = timestampMs;
+    if (unmatched?.buffer.streamTimeMs === timestampMs && unmatched.buffer.isDue(this.#afterMs))
+      this.#release(unmatched, operator);
+
+    const toMs = Math.max(0, timestampMs + this.#afterMs);
+    let isMatched = false;
+    for (const [otherMs, other] of this.#otherStore.fetch(key, Math.max(0, timestampMs - this.#beforeMs), toMs)) {
+      isMatched = true;
+      if (this.#other.isOuter) unmatched!.buffer.remove(!this.#isLeft, unmatched!.key.encode(key)!, otherMs);
+      this.#emit(record, other, Math.max(timestampMs, otherMs), operator);
+    }
+    if (isMatched) return;
+    if (unmatched === null || !isOuter) {
+      const retentionMs = this.#beforeMs + this.#afterMs + this.#join.windows.graceMs;
+      if (timestampMs <= this.#newestMs - retentionMs) operator.drop("late");
+    } else if (toMs < unmatched.buffer.streamTimeMs) {
+      this.#emit(record, null, timestampMs, operator);
+    } else {
+      const bytes = (this.#isLeft ? unmatched.left : unmatched.right).encode(value);
+      if (bytes === null) operator.drop("null_value");
+      else unmatched.buffer.add(this.#isLeft, unmatched.key.encode(key)!, bytes, timestampMs);
+    }
+  }
+
+  #emit({ key, value, headers }: AnyRecord, other: unknown, timestampMs: number, operator: Operator): void {
+    const { joiner } = this.#join;
+    const joined = this.#isLeft ? joiner(value, other, key) : joiner(other, value, key);
+    operator.emit({ key, value: syncResult(joined, operator), timestampMs, headers });
+  }
+
+  #release(unmatched: Unmatched, operator: Operator): void {
+    const { task } = operator;
+    const { headers } = task.cursor;
+    const { joiner } = this.#join;
+    unmatched.buffer.release((isLeft, keyBytes, valueBytes, timestampMs) => {
+      let key: unknown = null;
+      let value: unknown = null;
+      try {
+        key = unmatched.key.decode(keyBytes);
+        value = (isLeft ? unmatched.left : unmatched.right).decode(valueBytes);
+        const joined = isLeft ? joiner(value, null, key) : joiner(null, value, key);
+        operator.emit({ key, value: syncResult(joined, operator), timestampMs, headers });
+      } catch (error) {
+        // SJ8: the record that closed the window is not at fault, and must still be joined.
+        const record = { key, value, timestampMs, headers };
+        task.at(null, timestampMs, headers, () => task.handleError("processing", operator, error, record));
+      }
+    });
+  }
+}
