@@ -627,6 +627,9 @@ importers:
       '@vitrine/sim':
         specifier: workspace:*
         version: link:../packages/sim
+      '@vitrine/streams':
+        specifier: workspace:*
+        version: link:../packages/streams
       better-sqlite3:
         specifier: 'catalog:'
         version: 13.2.0

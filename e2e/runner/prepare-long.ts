@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { AVRO_PACKAGES, DUCKDB, findClients, javaProgram, pythonWith } from "../clients/available.ts";
 import { PROTOBUF_PACKAGES } from "../comparisons/protobuf/python.ts";
 import { JSON_SCHEMA_PACKAGES } from "../comparisons/json-schema/python-packages.ts";
-import { kafkaJars, OLDER_KAFKA_RELEASES } from "../fixtures/kafka-jars.ts";
+import { kafkaJars, OLDER_KAFKA_RELEASES, streamsJars } from "../fixtures/kafka-jars.ts";
 import { findProgram, SERVER_PACKAGES } from "../fixtures/other-servers.ts";
 import { MAY_COMPILE } from "../native/node-binding.ts";
 import { ROOT } from "../run-command.ts";
@@ -22,4 +22,5 @@ pythonWith(PROTOBUF_PACKAGES);
 for (const source of readdirSync(join(ROOT, "e2e/clients"), { recursive: true, encoding: "utf8" }))
   if (source.endsWith(".java")) javaProgram(source);
 for (const release of OLDER_KAFKA_RELEASES) kafkaJars(release);
+streamsJars();
 for (const server of SERVER_PACKAGES.keys()) findProgram(server);

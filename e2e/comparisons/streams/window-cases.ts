@@ -1,0 +1,101 @@
+/** Windowed aggregations and suppression. */
+import type { Case, Options, Windows } from "./case.ts";
+import { AGGREGATIONS } from "./dsl-cases.ts";
+import { bothCaches, type Sketch, sketchCase } from "./sketch.ts";
+
+export function windowsOf(graceMs: number, scale = 1): (readonly [string, Windows])[] {
+  const common = { sizeMs: 10 * scale, graceMs: graceMs * scale };
+  return [
+    ["tumbling", { kind: "time", ...common }],
+    ["hopping", { kind: "time", ...common, advanceMs: 4 * scale }],
+    ["sliding", { kind: "sliding", ...common }],
+    ["session", { kind: "session", ...common, sizeMs: 5 * scale }],
+  ];
+}
+
+const aggregated = (t: Sketch, options: Options) =>
+  t
+    .stream("in")
+    .add("groupByKey")
+    .add("aggregate", { aggregation: "aggregate", ...options });
+
+function casesOf(label: string, windows: Windows): Case[] {
+  const late = { drops: ["late", "null_key"] } as const;
+  const everyAggregation = (options: Options) => (t: Sketch) => {
+    const grouped = t.stream("in").add("groupByKey");
+    for (const aggregation of AGGREGATIONS) {
+      const named = aggregation === "aggregate" ? { name: "named", materialized: { store: "sums" } } : {};
+      const table = grouped.add("aggregate", { aggregation, windows, ...named, ...options }).show();
+      table.add("toStream").add("to", { topic: `raw-${aggregation}` });
+    }
+  };
+  return [
+    ...bothCaches(`windows: ${label}`, everyAggregation({}), late),
+    ...bothCaches(`windows: ${label}, emit final`, everyAggregation({ emitFinal: true }), late),
+    ...bothCaches(`windows: ${label}, suppressed`, (t) => aggregated(t, { windows }).add("suppress").show(), late),
+    ...bothCaches(
+      `windows: ${label}, cogroup`,
+      (t) => {
+        const groups = [t.stream("in1").add("groupByKey"), t.stream("in2").add("groupBy", { serdes: true })];
+        t.add("cogroup", { windows, ...(windows.graceMs > 0 && { materialized: { store: "all" } }) }, ...groups).show();
+      },
+      late,
+    ),
+  ];
+}
+
+function downstreamCases(label: string, windows: Windows): Case[] {
+  return [
+    ...bothCaches(`windows: ${label}, several updates per record and old values`, (t) => {
+      const grouped = t.stream("in").add("flatMapValues").add("groupByKey");
+      const materialized = { store: "sums", retentionMs: 60 };
+      const table = grouped.add("aggregate", { aggregation: "aggregate", windows, materialized }).show();
+      table.add("filter").show().add("regroup", { aggregation: "aggregate", serdes: true }).show();
+    }),
+    sketchCase(`windows: ${label}, null aggregates`, (t) => aggregated(t, { windows, nulls: true }).show()),
+    sketchCase(`windows: ${label}, joined with another windowed table`, (t) => {
+      const [left, right] = ["in1", "in2"].map((topic) =>
+        t.stream(topic).add("groupByKey").add("aggregate", { aggregation: "reduce", windows }),
+      );
+      left!.add("tableJoin", { join: "outerJoin" }, right!).show();
+    }),
+    sketchCase(`windows: ${label}, suppressed for a time`, (t) =>
+      aggregated(t, { windows }).add("suppress", { waitMs: 7 }).show(),
+    ),
+  ];
+}
+
+function suppressCases(): Case[] {
+  const rules: readonly (readonly [string, Options])[] = [
+    ["no time", { waitMs: 0 }],
+    ["a time limit", { waitMs: 10, name: "named" }],
+    ["a record limit", { waitMs: 30, maxRecords: 2 }],
+  ];
+  return rules.flatMap(([label, rule]) => [
+    ...bothCaches(`windows: suppress an aggregate for ${label}`, (t) => aggregated(t, {}).add("suppress", rule).show()),
+    sketchCase(`windows: suppress a table for ${label}, with old values and lookups`, (t) => {
+      const suppressed = t.table("in1").add("suppress", rule).show();
+      suppressed.add("regroup", { aggregation: "aggregate" }).show();
+      t.stream("in2").add("lookupJoin", { join: "leftJoin" }, suppressed).show();
+    }),
+  ]);
+}
+
+export function windowCases(): Case[] {
+  const scale = 10_000;
+  return [
+    ...windowsOf(0).flatMap(([label, windows]) => casesOf(`${label} without grace`, windows)),
+    ...windowsOf(5).flatMap(([label, windows]) => casesOf(`${label} with grace`, windows)),
+    ...windowsOf(5).flatMap(([label, windows]) => downstreamCases(label, windows)),
+    ...windowsOf(5, scale).flatMap(([label, windows]) =>
+      [false, true].map((emitFinal) =>
+        sketchCase(
+          `windows: ${label} over minutes${emitFinal ? ", emit final" : ""}`,
+          (t) => aggregated(t, { windows, emitFinal }).show(),
+          { scale, drops: ["late"] },
+        ),
+      ),
+    ),
+    ...suppressCases(),
+  ];
+}
