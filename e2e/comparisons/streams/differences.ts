@@ -17,6 +17,12 @@ function mapOutputs(result: Result, change: (output: Output) => Output | null): 
 
 export const DIFFERENCES: readonly Difference[] = [
   {
+    name: "describe() names a topic extractor by its function's name",
+    reason: "Java prints the class and address of a lambda.",
+    example: /dynamic topics/,
+    erase: (result) => ({ ...result, description: result.description.replaceAll(/(?<=extractor class: ).*/g, "") }),
+  },
+  {
     name: "dead letters have more headers, and their own error texts",
     reason: "They keep the record's headers and name the operator and stage. Exception classes differ by language.",
     example: /dead-letter/,
