@@ -1342,6 +1342,9 @@ importers:
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@vitrine/schema-registry':
+        specifier: workspace:*
+        version: link:../schema-registry
       better-sqlite3:
         specifier: 'catalog:'
         version: 13.2.0

@@ -63,6 +63,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "group-member",
     "kafka-client",
     "protocol",
+    "schema-registry/client-protocol",
     "schema-registry/formats",
   ].map((name) => `@vitrine/${name}`),
   "packages/connect": [
@@ -109,6 +110,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "engine-kafka",
     "kafka-client",
     "protocol/types",
+    "schema-registry/client-protocol",
     "schema-registry/formats",
   ].map((name) => `@vitrine/${name}`),
   "packages/kafka-listener": [

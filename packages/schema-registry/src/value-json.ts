@@ -27,10 +27,15 @@ function exactMember(_name: string, member: unknown): unknown {
   return typeof member === "number" && !Number.isFinite(member) ? String(member) : member;
 }
 
+/** False for a `Map`, a `Date` and the like, whose content is not in their properties. */
+export function isPlainObject(value: unknown): value is object {
+  return Object.prototype.toString.call(value) === "[object Object]";
+}
+
 /** The beginning, for sentences about it. */
 export function shortJson(value: unknown): string {
   try {
-    return formatExact(value).slice(0, 100);
+    return ((formatExact(value) as string | undefined) ?? typeof value).slice(0, 100);
   } catch (error) {
     if (error instanceof RangeError) return "a deeply nested value";
     throw error;

@@ -4,6 +4,7 @@ export * from "./api/errors.ts";
 export type * from "./api/options.ts";
 export type * from "./api/processor.ts";
 export type * from "./api/record.ts";
+export type * from "./api/registry.ts";
 export type * from "./api/serde.ts";
 export type * from "./api/stores.ts";
 export {

@@ -10,11 +10,12 @@ import {
   type SchemaAndValue,
 } from "@vitrine/connect/plugin";
 import { schemaIdHeader } from "@vitrine/core";
+import type { RegisteredSchema } from "@vitrine/schema-registry/client-protocol";
 import type { ParsedSchema } from "@vitrine/schema-registry/formats";
 import { RetriableError } from "../retriable-error.ts";
 import { type ConverterSettings, readConverterSettings } from "./converter-settings.ts";
 import { firstSchemaOf, grown, loosened } from "./grown-schema.ts";
-import { Refused, type RegisteredSchema, RegistryClient } from "./registry-client.ts";
+import { Refused, RegistryClient } from "./registry-client.ts";
 import type { ReadsValue, RegistryFormat, WritesValue } from "./registry-format.ts";
 
 /** Of schemas that were met lately; records of a topic share a few. */

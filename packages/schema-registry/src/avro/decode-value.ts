@@ -3,6 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { objectOf } from "@vitrine/core";
 import { spend } from "../budget/bounded.ts";
 import { DECIMAL_BYTES_MAX, decimalTypeOf, formatDecimal, SCALE_MAX, unscaledOf } from "./decimal.ts";
+import type { AvroInput } from "./input.ts";
 import { type AvroType, type AvroUnion, branchesWithValue, branchName, DEPTH_MAX, type Json } from "./types.ts";
 import { BranchChooser } from "./union-branch.ts";
 
@@ -13,14 +14,17 @@ export class AvroBytesFault extends Error {}
  * `plain`: a union is its value, and `{"long": 7}` only where the value alone would mean another branch.
  * `named`: every union with several branches besides null names its branch.
  * `raw`: as `named`, for programs: decimals stay bytes, and NaN and the infinities stay numbers.
+ * `native`: as `plain`, for applications: bytes are a Buffer, every float is a number, and objects are ordinary.
  */
-export type AvroForm = "plain" | "named" | "raw";
+export type AvroForm = "plain" | "named" | "raw" | "native";
 
 /** An array of nulls takes no bytes, however long it claims to be. */
 const EMPTY_ITEMS_MAX = 10_000;
 
 /** Throws an AvroBytesFault. */
-export function decodeAvro(type: AvroType, bytes: Uint8Array, form: AvroForm = "plain"): Json {
+export function decodeAvro(type: AvroType, bytes: Uint8Array, form?: Exclude<AvroForm, "native">): Json;
+export function decodeAvro(type: AvroType, bytes: Uint8Array, form: "native"): unknown;
+export function decodeAvro(type: AvroType, bytes: Uint8Array, form: AvroForm = "plain"): AvroInput {
   const decoder = new Decoder(bytes, form);
   // SR37
   const value = type.kind === "bytes" ? decoder.binary(type, bytes.length) : decoder.read(type, 0);
@@ -45,7 +49,7 @@ class Decoder {
     if (left > 0) throw new AvroBytesFault(`${left} bytes remain after the value`);
   }
 
-  read(type: AvroType, depth: number): Json {
+  read(type: AvroType, depth: number): AvroInput {
     spend(1);
     if (depth > DEPTH_MAX) throw new AvroBytesFault(`the value is nested deeper than ${DEPTH_MAX}`);
     switch (type.kind) {
@@ -75,25 +79,25 @@ class Decoder {
       case "union":
         return this.#union(type, depth);
       case "array": {
-        const items: Json[] = [];
+        const items: AvroInput[] = [];
         this.#blocks(() => items.push(this.read(type.items, depth + 1)));
         return items;
       }
       case "map": {
-        const members: [string, Json][] = [];
+        const members: [string, AvroInput][] = [];
         this.#blocks(() => members.push([this.#string(), this.read(type.values, depth + 1)]));
-        return objectOf(members);
+        return this.#object(members);
       }
       case "record":
-        return objectOf(type.fields.map((field) => [field.name, this.read(field.type, depth + 1)]));
+        return this.#object(type.fields.map((field) => [field.name, this.read(field.type, depth + 1)]));
     }
   }
 
   /** Bytes or a fixed: one character for each byte, or the digits of a decimal. */
-  binary(type: AvroType, sizeBytes: number): string {
+  binary(type: AvroType, sizeBytes: number): string | Uint8Array {
     const bytes = this.#take(sizeBytes);
     const decimal = this.#form === "raw" ? null : decimalTypeOf(type);
-    if (decimal === null) return bytes.toString("latin1");
+    if (decimal === null) return this.#form === "native" ? Buffer.from(bytes) : bytes.toString("latin1");
     if (sizeBytes > DECIMAL_BYTES_MAX)
       throw new AvroBytesFault(`byte ${this.#at}: a decimal has more than ${DECIMAL_BYTES_MAX} bytes`);
     if (decimal.scale !== null) return formatDecimal({ unscaled: unscaledOf(bytes), scale: decimal.scale });
@@ -104,19 +108,24 @@ class Decoder {
     return formatDecimal({ unscaled, scale });
   }
 
-  #union(type: AvroUnion, depth: number): Json {
+  #union(type: AvroUnion, depth: number): AvroInput {
     const index = this.#index(type.branches.length, "branches of a union");
     const branch = type.branches[index]!;
     const value = this.read(branch, depth + 1);
     if (branch.kind === "null" || branchesWithValue(type) === 1) return value;
     const isImplied =
-      this.#form === "plain" && (this.#chooser ??= new BranchChooser(false)).isImplied(type, index, value, depth);
-    return isImplied ? value : objectOf([[branchName(branch), value]]);
+      (this.#form === "plain" || this.#form === "native") &&
+      (this.#chooser ??= new BranchChooser(this.#form)).isImplied(type, index, value, depth);
+    return isImplied ? value : this.#object([[branchName(branch), value]]);
+  }
+
+  #object(members: readonly (readonly [string, AvroInput])[]): AvroInput {
+    return this.#form === "native" ? Object.fromEntries(members) : objectOf(members);
   }
 
   /** As it comes back from its JSON text, so that the choice of a union branch sees what the encoder will see. */
   #floatingPoint(value: number): Json {
-    if (this.#form === "raw" || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
+    if (this.#form === "raw" || this.#form === "native" || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
     if (!Number.isFinite(value)) return String(value);
     return Math.abs(value) < 1e21 ? BigInt(String(value)) : value;
   }

@@ -13,7 +13,7 @@ import {
 } from "./types.ts";
 
 /** What a reader of the key takes from writers besides the same type. */
-const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
+export const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
   long: ["int"],
   float: ["int", "long"],
   double: ["int", "long", "float"],
@@ -131,7 +131,7 @@ class Comparison {
 }
 
 /** Namespaces may differ: what counts is the name in them, or the reader's alias. */
-function haveOneName(reader: AvroNamed, writer: AvroNamed): boolean {
+export function haveOneName(reader: AvroNamed, writer: AvroNamed): boolean {
   return shortName(reader.name) === shortName(writer.name) || reader.aliases.includes(writer.name);
 }
 

@@ -3,7 +3,7 @@ import { ownValue } from "@vitrine/core";
 import { spend } from "../budget/bounded.ts";
 import { type Decimal, twosComplement } from "./decimal.ts";
 import { invalidDefault } from "./default-value.ts";
-import { type AvroInput, type AvroMembers, isMembers } from "./input.ts";
+import { type AvroInput, type AvroMembers, type InputForm, isMembers } from "./input.ts";
 import { type AvroScalar, Mismatch, OTHER_TYPE, scalarValue, type ScalarValue } from "./scalar.ts";
 import {
   type AvroRecord,
@@ -19,9 +19,9 @@ import { BranchChooser, namedBranch } from "./union-branch.ts";
 /** A value that does not fit its type; the message has the path. */
 export class AvroValueFault extends Error {}
 
-/** Throws an AvroValueFault. `named`: in a union with several branches besides null, `{"long": 7}` always names one. */
-export function encodeAvro(type: AvroType, value: AvroInput, unions: "plain" | "named" = "plain"): Uint8Array {
-  const encoder = new Encoder(unions === "named");
+/** Throws an AvroValueFault. */
+export function encodeAvro(type: AvroType, value: AvroInput, form: InputForm = "plain"): Uint8Array {
+  const encoder = new Encoder(form);
   // SR37
   if (type.kind === "bytes") return bytesOf(encoder.convert(type, value));
   encoder.write(type, value, 0);
@@ -32,7 +32,7 @@ export function encodeAvro(type: AvroType, value: AvroInput, unions: "plain" | "
 function bytesOf(value: ScalarValue): Uint8Array {
   if (value instanceof Uint8Array) return value;
   const { unscaled, scale } = value as Decimal;
-  const encoder = new Encoder(false);
+  const encoder = new Encoder("plain");
   encoder.write({ kind: "bytes", properties: new Map() }, twosComplement(unscaled), 0);
   encoder.write({ kind: "int", properties: new Map() }, scale, 0);
   return encoder.bytes();
@@ -44,13 +44,13 @@ class Encoder {
   #buffer = Buffer.allocUnsafe(256);
   #length = 0;
   readonly #path: (string | number)[] = [];
-  readonly #namesFirst: boolean;
+  readonly #form: InputForm;
   #chooser: BranchChooser | null = null;
   /** A default is being written: bytes, decimals too, are Latin-1 text, and a union takes the first branch that fits. */
   #isDefault = false;
 
-  constructor(namesFirst: boolean) {
-    this.#namesFirst = namesFirst;
+  constructor(form: InputForm) {
+    this.#form = form;
   }
 
   bytes(): Uint8Array {
@@ -93,7 +93,7 @@ class Encoder {
     if (this.#isDefault && (type.kind === "bytes" || type.kind === "fixed"))
       return Buffer.from(value as string, "latin1");
     if (this.#isDefault && (type.kind === "float" || type.kind === "double")) return Number(value);
-    const converted = scalarValue(type, value);
+    const converted = scalarValue(type, value, this.#form);
     if (converted instanceof Mismatch) throw this.#mismatch(type, value, converted);
     return converted;
   }
@@ -154,8 +154,8 @@ class Encoder {
     const names = Object.keys(value);
     if (given === names.length || this.#isDefault) return;
     const known = new Set(type.fields.map(({ name }) => name));
-    const unknown = names.find((name) => !known.has(name))!;
-    throw new AvroValueFault(`${this.#pathTo(unknown)}: ${type.name} has no such field`);
+    const unknown = names.find((name) => !known.has(name) && ownValue(value, name) !== undefined);
+    if (unknown !== undefined) throw new AvroValueFault(`${this.#pathTo(unknown)}: ${type.name} has no such field`);
   }
 
   #union(type: AvroUnion, value: AvroInput, depth: number): void {
@@ -173,7 +173,7 @@ class Encoder {
     const only = branchesWithValue(type) === 1 ? branches.findIndex(({ kind }) => kind !== "null") : -1;
     const named = namedBranch(type, value);
     if (only !== -1 && named === null) return { index: only, value };
-    this.#chooser ??= new BranchChooser(this.#namesFirst);
+    this.#chooser ??= new BranchChooser(this.#form);
     const choice = this.#chooser.choose(type, value, depth);
     if (choice === null && this.#chooser.isTooDeep) throw tooDeep();
     return choice ?? named ?? { index: -1, value };

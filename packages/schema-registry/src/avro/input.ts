@@ -1,5 +1,6 @@
 /** What the Avro encoder accepts: JSON, plus forms for values that a JavaScript number or string would change. */
 import { parseExact } from "@vitrine/core";
+import { isPlainObject } from "../value-json.ts";
 
 /** A JSON number with more digits, or a larger exponent, than a double holds. */
 export class Numeral {
@@ -41,9 +42,14 @@ export type AvroInput =
 export type AvroMembers = { readonly [name: string]: AvroInput };
 
 export function isMembers(value: AvroInput): value is AvroMembers {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return false;
-  return !(value instanceof Uint8Array || value instanceof Numeral || value instanceof ScaledBytes);
+  return isPlainObject(value) && !(value instanceof Numeral || value instanceof ScaledBytes);
 }
+
+/**
+ * `plain`: a union is its value, or names its branch. `named`: `{"long": 7}` always names a branch.
+ * `native`: as `plain`, but bytes must be a Uint8Array, so that a string is never taken for them.
+ */
+export type InputForm = "plain" | "named" | "native";
 
 const MAY_BE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
 

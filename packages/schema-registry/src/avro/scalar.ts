@@ -12,7 +12,7 @@ import {
   unscaledOf,
 } from "./decimal.ts";
 import { isBytes, isLong, NON_FINITE } from "./default-value.ts";
-import { type AvroInput, Numeral, ScaledBytes } from "./input.ts";
+import { type AvroInput, type InputForm, Numeral, ScaledBytes } from "./input.ts";
 import { type AvroEnum, type AvroFixed, type AvroPrimitive, type AvroType, describeType } from "./types.ts";
 
 export type AvroScalar = AvroPrimitive | AvroEnum | AvroFixed;
@@ -38,7 +38,7 @@ export class Mismatch {
 
 export const OTHER_TYPE = new Mismatch(null);
 
-export function scalarValue(type: AvroScalar, value: AvroInput): ScalarValue | Mismatch {
+export function scalarValue(type: AvroScalar, value: AvroInput, form: InputForm): ScalarValue | Mismatch {
   switch (type.kind) {
     case "null":
       return value === null ? null : OTHER_TYPE;
@@ -66,6 +66,8 @@ export function scalarValue(type: AvroScalar, value: AvroInput): ScalarValue | M
       const decimal = decimalTypeOf(type);
       const sizeBytes = type.kind === "fixed" ? type.sizeBytes : null;
       if (decimal !== null && !(value instanceof Uint8Array)) return decimalValue(decimal, sizeBytes, value);
+      if (form === "native" && typeof value === "string")
+        return new Mismatch("is a string; pass bytes as a Uint8Array");
       const bytes = value instanceof ScaledBytes ? value.bytes : isBytes(value) ? Buffer.from(value, "latin1") : value;
       return bytes instanceof Uint8Array && bytes.length === (sizeBytes ?? bytes.length) ? bytes : OTHER_TYPE;
     }

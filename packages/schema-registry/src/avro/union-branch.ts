@@ -1,7 +1,7 @@
 /** Which branch of a union a value means (SR33). The decoder uses the same choice to know when to name a branch. */
 import { ownValue } from "@vitrine/core";
 import { spend } from "../budget/bounded.ts";
-import { type AvroInput, type AvroMembers, isMembers } from "./input.ts";
+import { type AvroInput, type AvroMembers, type InputForm, isMembers } from "./input.ts";
 import { isExact, Mismatch, scalarValue } from "./scalar.ts";
 import { type AvroRecord, type AvroType, type AvroUnion, branchesWithValue, branchName, DEPTH_MAX } from "./types.ts";
 
@@ -18,13 +18,13 @@ export interface Choice {
 
 /** For one value: it remembers which types its parts fit, so that nested unions do not take exponential time. */
 export class BranchChooser {
-  readonly #namesFirst: boolean;
+  readonly #form: InputForm;
   readonly #fits = new Map<AvroType, Map<object, number>>();
   #isTooDeep = false;
 
-  /** `namesFirst`: `{"string": "a"}` names a branch even where a map would fit and no name is needed. */
-  constructor(namesFirst: boolean) {
-    this.#namesFirst = namesFirst;
+  /** In the form `named`, `{"string": "a"}` names a branch even where a map would fit and no name is needed. */
+  constructor(form: InputForm) {
+    this.#form = form;
   }
 
   get isTooDeep(): boolean {
@@ -35,7 +35,7 @@ export class BranchChooser {
   choose(union: AvroUnion, value: AvroInput, depth: number): Choice | null {
     const named = this.#named(union, value, depth);
     if (named !== null && branchesWithValue(union) > 1)
-      if (this.#namesFirst || !this.isImplied(union, named.index, named.value, depth + 1)) return named;
+      if (this.#form === "named" || !this.isImplied(union, named.index, named.value, depth + 1)) return named;
     let rounded: Choice | null = null;
     for (const [index, branch] of union.branches.entries()) {
       const fit = this.#fit(branch, value, depth + 1);
@@ -83,7 +83,7 @@ export class BranchChooser {
       case "record":
         return isMembers(value) ? this.#record(type, value, depth) : NO;
       default:
-        if (scalarValue(type, value) instanceof Mismatch) return NO;
+        if (scalarValue(type, value, this.#form) instanceof Mismatch) return NO;
         return isExact(type, value) ? EXACT : ROUNDED;
     }
   }
@@ -107,7 +107,7 @@ export class BranchChooser {
       fit = Math.min(fit, this.#fit(field.type, member, depth + 1));
       if (fit === NO) return NO;
     }
-    return given === Object.keys(value).length ? fit : NO;
+    return given === Object.values(value).filter((member) => member !== undefined).length ? fit : NO;
   }
 }
 

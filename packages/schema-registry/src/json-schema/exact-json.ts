@@ -1,6 +1,6 @@
 /** JSON text, read without losing a digit (SR44). */
 import { ownValue } from "@vitrine/core";
-import { ExactNumber, isNumber, numberKey, numberOf } from "./exact-number.ts";
+import { doubleOf, ExactNumber, isNumber, numberKey, numberOf } from "./exact-number.ts";
 
 export type JsonObject = { readonly [name: string]: unknown };
 
@@ -16,6 +16,7 @@ const parseWithSource = JSON.parse as unknown as (text: string, reviver: Reviver
 
 /** A double holds every number of this length that has no exponent. */
 const EXACT_CHARS = 15;
+const MAY_BE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
 const [SPACE, QUOTE, DOT, ZERO, NINE, COLON, BACKSLASH] = [0x20, 0x22, 0x2e, 0x30, 0x39, 0x3a, 0x5c];
 const [UPPER_E, LOWER_E] = [0x45, 0x65];
 
@@ -34,6 +35,18 @@ export function parseJsonExactly(text: string): unknown {
 
 const exactMember: Reviver = (_name, member, { source }) =>
   typeof member === "number" ? numberOf(source, member) : member;
+
+/** For applications: long integers become bigints, and only a number that no double stands for stays an ExactNumber. */
+export function parseJsonNatively(text: string): unknown {
+  const rounded: unknown = JSON.parse(text);
+  if (!MAY_BE_ROUNDED.test(text)) return rounded;
+  return parseWithSource(text, (_name, member, { source }) => {
+    if (typeof member !== "number") return member;
+    if (/^-?\d+$/.test(source)) return Number.isSafeInteger(member) ? member : BigInt(source);
+    const number = numberOf(source, member);
+    return doubleOf(number) ?? number;
+  });
+}
 
 export function isJsonObject(value: unknown): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof ExactNumber);

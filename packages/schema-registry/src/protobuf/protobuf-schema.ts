@@ -108,8 +108,26 @@ export class ProtobufSchema implements ParsedSchema {
   decodeMessage(bytes: Uint8Array): { readonly value: unknown; readonly message: DescMessage } | ValueFault {
     return attempt(() => {
       const fields = this.#decodeFields(bytes);
-      return { value: fieldsToJson(fields, this.#compiled.types), message: fields.type };
+      return { value: fieldsToJson(fields, { types: this.#compiled.types, isNative: false }), message: fields.type };
     });
+  }
+
+  /** As `encodeEdited`, for the values of `decodeNative`. Throws if the value does not fit. */
+  encodeNative(value: unknown, message: DescMessage): Uint8Array {
+    const fields = fieldsFromJson(message, value, this.#compiled.types, true);
+    return Buffer.concat([writeIndexes(message), encodeFields(fields)]);
+  }
+
+  /** As `decodeMessage`, for applications, and with the fields that `reader` declares. Throws for invalid bytes. */
+  decodeNative(bytes: Uint8Array, reader: ProtobufSchema): { readonly value: unknown; readonly message: DescMessage } {
+    const { types } = reader.#compiled;
+    let fields = this.#decodeFields(bytes);
+    if (reader !== this) {
+      const message = reader.message(fields.type.typeName);
+      if (message === null) throw new ValueError(`the reader's schema has no message ${fields.type.typeName}`);
+      fields = decodeFields(message, readIndexes(this.#compiled.file, bytes).payload, types);
+    }
+    return { value: fieldsToJson(fields, { types, isNative: true }), message: fields.type };
   }
 
   /** The `params` of the field's option `(confluent.field_meta)`. */

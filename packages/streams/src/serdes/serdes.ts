@@ -1,5 +1,8 @@
+import type { ProtobufSerdeOptions, RegistrySerdeOptions } from "../api/registry.ts";
 import type { Serde } from "../api/serde.ts";
 import { BIGINT, BOOLEAN, DOUBLE, FLOAT, INTEGER, LONG, SHORT } from "./numbers.ts";
+import { AVRO, JSON_SCHEMA, PROTOBUF } from "./registry/formats.ts";
+import { RegistrySerde } from "./registry/registry-serde.ts";
 import { rejectValue } from "./reject-value.ts";
 import { JSON_TEXT, STRING } from "./text.ts";
 import { sessionWindowed, timeWindowed } from "./windowed.ts";
@@ -28,6 +31,10 @@ export const serdes = {
   double: (): Serde<number> => DOUBLE,
   /** Changes only the type, so that the compiler checks the handling of null keys or tombstones. */
   nullable: <T>(serde: Serde<T>): Serde<T | null> => serde,
+  /** The Schema Registry's formats, with Confluent's framing. `T` is not checked against the schema. */
+  avro: <T = unknown>(options: RegistrySerdeOptions): Serde<T> => new RegistrySerde(AVRO, options),
+  protobuf: <T = unknown>(options: ProtobufSerdeOptions): Serde<T> => new RegistrySerde(PROTOBUF, options),
+  jsonSchema: <T = unknown>(options: RegistrySerdeOptions): Serde<T> => new RegistrySerde(JSON_SCHEMA, options),
   timeWindowed,
   sessionWindowed,
 };

@@ -14,7 +14,7 @@ function checkedString(value: unknown): string {
   return value;
 }
 
-function decodeUtf8(bytes: Uint8Array): string {
+export function decodeUtf8(bytes: Uint8Array): string {
   const text = bufferOf(bytes).toString();
   if (text.includes("\ufffd") && !isUtf8(bytes))
     throw new TypeError("the bytes are not valid UTF-8; read them with serdes.bytes() or the topic's own serde");
@@ -45,7 +45,7 @@ function checkJson(value: unknown): boolean {
   return hasBigint;
 }
 
-function stringify(value: unknown): string {
+export function stringify(value: unknown): string {
   if (!checkJson(value)) return JSON.stringify(value);
   return JSON.stringify(value, (_name, part: unknown) => (typeof part === "bigint" ? exactNumber(part) : part));
 }

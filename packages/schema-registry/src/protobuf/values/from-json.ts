@@ -1,6 +1,6 @@
 /** Protobuf's JSON as a message. A value is preserved exactly or rejected with its path (SR56). */
 import { type DescEnum, type DescMessage, type Registry, ScalarType } from "@bufbuild/protobuf";
-import { shortJson } from "../../value-json.ts";
+import { isPlainObject, shortJson } from "../../value-json.ts";
 import { INTEGER_RANGES, type IntegerRange, is64Bit } from "../descriptors.ts";
 import {
   type Field,
@@ -20,17 +20,19 @@ import { decodeFields, encodeFields } from "./wire.ts";
 const INT32_RANGE = INTEGER_RANGES.get(ScalarType.INT32)!;
 const NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
 
-/** Throws a ValueError. */
-export function fieldsFromJson(type: DescMessage, json: unknown, types: Registry): Fields {
-  return new JsonReader(types).message(type, json);
+/** Throws a ValueError. `isNative`: bytes are a Uint8Array, and NaN and the infinities may be numbers. */
+export function fieldsFromJson(type: DescMessage, json: unknown, types: Registry, isNative = false): Fields {
+  return new JsonReader(types, isNative).message(type, json);
 }
 
 class JsonReader {
   readonly #types: Registry;
+  readonly #isNative: boolean;
   readonly #path: (string | number)[] = [];
   #depth = 0;
 
-  constructor(types: Registry) {
+  constructor(types: Registry, isNative: boolean) {
+    this.#isNative = isNative;
     this.#types = types;
   }
 
@@ -48,6 +50,7 @@ class JsonReader {
     const seen = new Set<object>();
     let encoded: Fields | undefined;
     for (const [name, json] of members) {
+      if (json === undefined) continue;
       this.#path.push(name);
       if (name === UNKNOWN) encoded = this.#unknown(into, json);
       else {
@@ -124,7 +127,11 @@ class JsonReader {
     if (range !== undefined && typeof json === "number" && json > 0 && (json | 0) === json)
       return is64Bit(range) ? BigInt(json) : json;
     if (range !== undefined) return is64Bit(range) ? this.#integer(json, range) : Number(this.#integer(json, range));
-    if (type === ScalarType.BYTES) return this.#bytes(json);
+    if (type === ScalarType.BYTES) {
+      if (!this.#isNative) return this.#bytes(json);
+      if (json instanceof Uint8Array) return json;
+      throw this.#expected("a Uint8Array", json);
+    }
     if (type === ScalarType.BOOL) {
       if (typeof json !== "boolean") throw this.#expected("true or false", json);
       return json;
@@ -135,6 +142,7 @@ class JsonReader {
       return Buffer.from(json);
     }
     if (json === "NaN" || json === "Infinity" || json === "-Infinity") return Number(json);
+    if (this.#isNative && typeof json === "number" && !Number.isFinite(json)) return json;
     const isNumber =
       typeof json === "string" ? NUMBER.test(json) : typeof json === "number" || typeof json === "bigint";
     const value = !isNumber ? Number.NaN : type === ScalarType.FLOAT ? Math.fround(Number(json)) : Number(json);
@@ -203,7 +211,7 @@ class JsonReader {
   }
 
   #entries(json: unknown): readonly (readonly [string, unknown])[] {
-    if (typeof json !== "object" || json === null || Array.isArray(json)) throw this.#expected("an object", json);
+    if (!isPlainObject(json)) throw this.#expected("an object", json);
     return Object.entries(json);
   }
 

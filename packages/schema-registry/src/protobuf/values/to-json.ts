@@ -1,6 +1,6 @@
 /** A message as Protobuf's JSON, with field names as declared and with implicit zero values (SR56). */
 import { isUtf8 } from "node:buffer";
-import { type JsonValue, type Registry, ScalarType } from "@bufbuild/protobuf";
+import { type Registry, ScalarType } from "@bufbuild/protobuf";
 import { objectOf } from "@vitrine/core";
 import { rethrowIfOutOfSteps, spend } from "../../budget/bounded.ts";
 import {
@@ -18,17 +18,26 @@ import {
 import { anyType, bufferOf, hasSpecialJson, specialJson, UNKNOWN } from "./well-known.ts";
 import { decodeFields, encodeFields } from "./wire.ts";
 
-type Member = readonly [name: string, value: JsonValue];
+type Member = readonly [name: string, value: unknown];
 
-export function fieldsToJson(fields: Fields, types: Registry, depth = 0): JsonValue {
+interface Output {
+  readonly types: Registry;
+  /** For applications: bytes are a Buffer, every float is a number, and a 64-bit integer is a number or a bigint. */
+  readonly isNative: boolean;
+}
+
+const objectFor = ({ isNative }: Output, members: readonly Member[]) =>
+  isNative ? Object.fromEntries(members) : objectOf(members);
+
+export function fieldsToJson(fields: Fields, output: Output, depth = 0): unknown {
   const { typeName } = fields.type;
-  if (typeName === "google.protobuf.Any") return anyToJson(fields, types, depth);
-  if (!hasSpecialJson(typeName)) return objectOf(membersOf(fields, types, depth));
-  const json = specialJson(fields, (type, item) => itemToJson(type, item, types, depth));
+  if (typeName === "google.protobuf.Any") return anyToJson(fields, output, depth);
+  if (!hasSpecialJson(typeName)) return objectFor(output, membersOf(fields, output, depth));
+  const json = specialJson(fields, (type, item) => itemToJson(type, item, output, depth));
   return json === undefined ? { [UNKNOWN]: base64(encodeFields(fields)) } : json;
 }
 
-function membersOf(fields: Fields, types: Registry, depth: number): Member[] {
+function membersOf(fields: Fields, output: Output, depth: number): Member[] {
   const missing = fields.missing();
   if (missing !== undefined)
     throw new ValueError(`the required field ${fields.type.typeName}.${missing.name} is missing`);
@@ -41,7 +50,7 @@ function membersOf(fields: Fields, types: Registry, depth: number): Member[] {
     const entries = fields.entries.get(field);
     if (entries === undefined && !isRepeated(field) && !isImplicit(field)) continue;
     if (entries === undefined || isText(field, entries))
-      members.push([field.kind === "field" ? field.name : field.jsonName, fieldToJson(field, entries, types, depth)]);
+      members.push([field.kind === "field" ? field.name : field.jsonName, fieldToJson(field, entries, output, depth)]);
     else if (field.utf8Validation) throw new ValueError(`${fields.type.typeName}.${field.name} is not valid UTF-8`);
     else {
       // A proto2 string may hold any bytes, and a JSON string cannot.
@@ -62,27 +71,30 @@ function isText(field: Field, entries: readonly Entry[]): boolean {
   );
 }
 
-function fieldToJson(field: Field, entries: readonly Entry[] | undefined, types: Registry, depth: number): JsonValue {
-  if (!isRepeated(field)) return itemToJson(field, entries?.[0]!.item ?? zeroOf(field), types, depth);
-  const convert = (item: Item) => itemToJson(field, item, types, depth);
+function fieldToJson(field: Field, entries: readonly Entry[] | undefined, output: Output, depth: number): unknown {
+  if (!isRepeated(field)) return itemToJson(field, entries?.[0]!.item ?? zeroOf(field), output, depth);
+  const convert = (item: Item) => itemToJson(field, item, output, depth);
   if (field.fieldKind === "list") return (entries ?? []).map(({ item }) => convert(item));
-  return objectOf(
+  return objectFor(
+    output,
     (entries ?? []).map(({ key, item }) => [String(key instanceof Uint8Array ? bufferOf(key) : key), convert(item)]),
   );
 }
 
-function itemToJson(type: ItemType, item: Item, types: Registry, depth: number): JsonValue {
-  if (item instanceof Fields) return fieldsToJson(item, types, depth + 1);
-  if (item instanceof Uint8Array) return type.scalar === ScalarType.STRING ? bufferOf(item).toString() : base64(item);
-  if (typeof item === "bigint") return String(item);
+function itemToJson(type: ItemType, item: Item, output: Output, depth: number): unknown {
+  if (item instanceof Fields) return fieldsToJson(item, output, depth + 1);
+  if (type.scalar === ScalarType.STRING) return bufferOf(item as Uint8Array).toString();
+  if (item instanceof Uint8Array) return output.isNative ? Buffer.from(item) : base64(item);
+  if (typeof item === "bigint")
+    return !output.isNative ? String(item) : Number.isSafeInteger(Number(item)) ? Number(item) : item;
   if (typeof item === "boolean") return item;
-  if (type.enum === undefined) return Number.isFinite(item) ? item : String(item);
+  if (type.enum === undefined) return output.isNative || Number.isFinite(item) ? item : String(item);
   if (type.enum.typeName === "google.protobuf.NullValue" && item === 0) return null;
   spend(type.enum.values.length >> 6);
   return type.enum.values.find(({ number }) => number === item)?.name ?? item;
 }
 
-function anyToJson(any: Fields, types: Registry, depth: number): JsonValue {
+function anyToJson(any: Fields, output: Output, depth: number): unknown {
   const [url, bytes] = any.type.fields.map((field) => bufferOf((any.get(field) ?? zeroOf(field)) as Uint8Array)) as [
     Buffer,
     Buffer,
@@ -91,10 +103,10 @@ function anyToJson(any: Fields, types: Registry, depth: number): JsonValue {
     return { [UNKNOWN]: base64(encodeFields(any)) };
   if (url.length === 0) return {};
   const name = url.toString();
-  const type = anyType(name, types);
+  const type = anyType(name, output.types);
   try {
     if (type !== undefined) {
-      const json = fieldsToJson(decodeFields(type, bytes, types, depth + 1), types, depth + 1);
+      const json = fieldsToJson(decodeFields(type, bytes, output.types, depth + 1), output, depth + 1);
       return { ...(hasSpecialJson(type.typeName) ? { value: json } : (json as object)), "@type": name };
     }
   } catch (error) {

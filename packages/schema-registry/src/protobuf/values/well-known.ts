@@ -1,6 +1,6 @@
 /** The JSON forms of Protobuf's well-known types. */
 import { isUtf8 } from "node:buffer";
-import type { DescMessage, JsonValue, Registry } from "@bufbuild/protobuf";
+import type { DescMessage, Registry } from "@bufbuild/protobuf";
 import { objectOf } from "@vitrine/core";
 import { camelCase } from "../descriptors.ts";
 import { type Fields, type Item, type ItemType, zeroOf } from "./fields.ts";
@@ -28,7 +28,7 @@ export function bufferOf(bytes: Uint8Array): Buffer {
 }
 
 /** undefined: the JSON form cannot represent this value. */
-export function specialJson(fields: Fields, convert: (type: ItemType, item: Item) => JsonValue): JsonValue | undefined {
+export function specialJson(fields: Fields, convert: (type: ItemType, item: Item) => unknown): unknown {
   const [first, second] = fields.type.fields;
   if (first === undefined || fields.unknown.length > 0) return undefined;
   const entries = fields.entries.get(first) ?? [];
