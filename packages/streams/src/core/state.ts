@@ -54,7 +54,7 @@ export interface StoreHost {
   readonly cacheBudget: CacheBudget;
   table(part?: string): ByteTable;
   /** Appends to the changelog. Does nothing if logging is disabled. */
-  log(key: BinaryString, value: BinaryString | null, timestampMs: number): void;
+  log(key: BinaryString, value: BinaryString | null, timestampMs: number, headers?: readonly Header[]): void;
 }
 
 /** A task's instance of a store. */

@@ -234,10 +234,10 @@ export class Task {
       cursor,
       cacheBudget: host.cacheBudget,
       table: (part) => host.storage.table(definition.name, part),
-      log(key, value, timestampMs) {
+      log(key, value, timestampMs, headers = NO_HEADERS) {
         if (!isLogged) return;
         const bytes = value === null ? null : fromBinaryString(value);
-        host.sendChangelog(topic, { key: fromBinaryString(key), value: bytes, timestampMs, headers: NO_HEADERS });
+        host.sendChangelog(topic, { key: fromBinaryString(key), value: bytes, timestampMs, headers });
       },
     });
   }

@@ -54,6 +54,9 @@ const RULES = {
   historyRetentionMs: integer(0),
   gracePeriodMs: integer(0),
   ttlMs: integer(1),
+  maxRecords: integer(0),
+  maxBytes: integer(0),
+  whenFull: ['"emitEarly" or "shutDown"', (value) => value === "emitEarly" || value === "shutDown"],
 } satisfies Record<string, Rule>;
 
 export type OptionName = keyof typeof RULES;

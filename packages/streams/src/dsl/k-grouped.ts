@@ -13,6 +13,8 @@ import {
 } from "./stream-aggregates.ts";
 import { aggregateTable, type GroupedTable } from "./table-aggregates.ts";
 import type { StoreSettings } from "./table-store.ts";
+import { WindowedCogroupedKStreamFacade, WindowedKStreamFacade } from "./windows/k-windowed.ts";
+import type { Windows } from "./windows/windowed-aggregates.ts";
 
 const GROUPED_STREAMS = new Descriptors<GroupedStream>("KGroupedStream");
 
@@ -57,6 +59,10 @@ class KGroupedStreamFacade<K, V> implements Omit<KGroupedStream<K, V>, "windowed
     return empty.cogroup(this as unknown as KGroupedStream<K, V>, aggregator);
   }
 
+  windowedBy(windows: Windows): WindowedKStreamFacade {
+    return new WindowedKStreamFacade(this.#grouped, windows);
+  }
+
   #aggregate<VA>(aggregation: Aggregation, rest: [StoreSettings?]): KTable<K, VA> {
     const options = checkedOptions(aggregation.label, MATERIALIZED, ...rest);
     return this.#grouped.context.facades.table(aggregateStream(this.#grouped, aggregation, options));
@@ -81,6 +87,10 @@ class CogroupedKStreamFacade<K, VA> implements Omit<CogroupedKStream<K, VA>, "wi
     const initialize = checkedFunction("aggregate", "initializer", initializer);
     const options = checkedOptions("aggregate", MATERIALIZED, ...rest);
     return this.#context.facades.table(aggregateCogroup(this.#cogroup, initialize, options));
+  }
+
+  windowedBy(windows: Windows): WindowedCogroupedKStreamFacade {
+    return new WindowedCogroupedKStreamFacade(this.#cogroup, windows);
   }
 }
 

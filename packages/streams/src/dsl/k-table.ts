@@ -1,5 +1,6 @@
 import type { KeyValue, KGroupedTable, KStream, KTable, Predicate, ValueTransformer } from "../api/dsl.ts";
 import type { Grouped, Materialized, Named, WithStores } from "../api/options.ts";
+import type { Suppressed } from "../api/windows.ts";
 import { checkedFunction, checkedOptions, MATERIALIZED, NAMED, WITH_SERDES } from "./arguments.ts";
 import { type Table, TABLES } from "./context.ts";
 import { filterTable, mapTableValues, toStream, transformTableValues } from "./derived-tables.ts";
@@ -8,12 +9,13 @@ import { KGroupedTableFacade } from "./k-grouped.ts";
 import { checkedSupplier } from "./nodes.ts";
 import { selectKey } from "./stateless.ts";
 import { groupTable } from "./table-aggregates.ts";
+import { suppress } from "./windows/suppress.ts";
 
 export function tableFacade<K, V>(table: Table): KTable<K, V> {
-  return new KTableFacade<K, V>(table) as unknown as KTable<K, V>;
+  return new KTableFacade<K, V>(table);
 }
 
-class KTableFacade<K, V> implements Omit<KTable<K, V>, "suppress"> {
+class KTableFacade<K, V> implements KTable<K, V> {
   readonly #table: Table;
 
   constructor(table: Table) {
@@ -55,6 +57,10 @@ class KTableFacade<K, V> implements Omit<KTable<K, V>, "suppress"> {
       return facades.stream(toStream(this.#table, checkedOptions("toStream", NAMED, first, ...rest)));
     const stream = toStream(this.#table, checkedOptions("toStream", NAMED, ...rest));
     return facades.stream(selectKey(stream, "selectKey", checkedFunction("toStream", "mapper", first), {}));
+  }
+
+  suppress(rule: Suppressed, ...rest: [Named?]): KTable<K, V> {
+    return tableFacade(suppress(this.#table, rule, checkedOptions("suppress", NAMED, ...rest)));
   }
 
   groupBy<KR, VR>(

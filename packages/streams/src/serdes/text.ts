@@ -21,8 +21,10 @@ export function decodeUtf8(bytes: Uint8Array): string {
   return text;
 }
 
-const toBinary = (text: string): BinaryString => (NON_ASCII.test(text) ? Buffer.from(text).toString("latin1") : text);
-const fromBinary = (bytes: BinaryString) => (NON_ASCII.test(bytes) ? decodeUtf8(Buffer.from(bytes, "latin1")) : bytes);
+export const toBinary = (text: string): BinaryString =>
+  NON_ASCII.test(text) ? Buffer.from(text).toString("latin1") : text;
+export const fromBinary = (bytes: BinaryString) =>
+  NON_ASCII.test(bytes) ? decodeUtf8(Buffer.from(bytes, "latin1")) : bytes;
 
 export const STRING: Serde<string> = {
   serialize: (value) => Buffer.from(checkedString(value)),

@@ -1,0 +1,100 @@
+/** The facades that `windowedBy` returns. Session windows take a merger before the options. */
+import type { KTable } from "../../api/dsl.ts";
+import { TopologyError } from "../../api/errors.ts";
+import type { EmitStrategy } from "../../api/windows.ts";
+import {
+  checkedFunction,
+  checkedOptions,
+  type OptionName,
+  shown,
+  type UserFunction,
+  WITH_SERDES,
+} from "../arguments.ts";
+import { type Aggregation, type Cogroup, COUNT, type GroupedStream, reduction } from "../stream-aggregates.ts";
+import {
+  aggregateCogroupWindows,
+  aggregateWindows,
+  type WindowedOptions,
+  type Windows,
+} from "./windowed-aggregates.ts";
+
+const OPTIONS: readonly OptionName[] = [...WITH_SERDES, "store", "logging", "caching", "retentionMs"];
+
+function checkedWindows(windows: Windows): Windows {
+  if (["time", "sliding", "session"].includes(windows?.kind)) return windows;
+  throw new TopologyError(`windowedBy() expects TimeWindows, SlidingWindows or SessionWindows; got ${shown(windows)}`);
+}
+
+function optionsOf(method: string, rest: unknown[]): WindowedOptions {
+  return checkedOptions(method, OPTIONS, ...(rest as [WindowedOptions?]));
+}
+
+/** Removes the merger from `rest`. */
+function takeMerger(windows: Windows, rest: unknown[]): UserFunction | null {
+  return windows.kind === "session" ? checkedFunction("aggregate", "session merger", rest.shift()) : null;
+}
+
+export class WindowedKStreamFacade {
+  readonly #grouped: GroupedStream;
+  readonly #windows: Windows;
+  #emitsFinal = false;
+
+  constructor(grouped: GroupedStream, windows: Windows) {
+    this.#grouped = grouped;
+    this.#windows = checkedWindows(windows);
+  }
+
+  emitStrategy(strategy: EmitStrategy): this {
+    if (strategy !== "onWindowClose" && strategy !== "onWindowUpdate")
+      throw new TopologyError(
+        `emitStrategy() expects EmitStrategy.onWindowClose() or EmitStrategy.onWindowUpdate(); got ${shown(strategy)}`,
+      );
+    this.#emitsFinal = strategy === "onWindowClose";
+    return this;
+  }
+
+  count(...rest: unknown[]): KTable<never, never> {
+    return this.#aggregate(COUNT, (_key, first, second) => (first as number) + (second as number), rest);
+  }
+
+  reduce(reducer: unknown, ...rest: unknown[]): KTable<never, never> {
+    const reduce = checkedFunction("reduce", "reducer", reducer);
+    return this.#aggregate(
+      reduction(reduce),
+      (_key, first, second) => (first === null ? second : reduce(first, second)),
+      rest,
+    );
+  }
+
+  aggregate(initializer: unknown, aggregator: unknown, ...rest: unknown[]): KTable<never, never> {
+    const aggregation: Aggregation = {
+      label: "aggregate",
+      initializer: checkedFunction("aggregate", "initializer", initializer),
+      aggregator: checkedFunction("aggregate", "aggregator", aggregator),
+    };
+    return this.#aggregate(aggregation, takeMerger(this.#windows, rest), rest);
+  }
+
+  #aggregate(aggregation: Aggregation, merger: UserFunction | null, rest: unknown[]): KTable<never, never> {
+    const windowing = { windows: this.#windows, emitsFinal: this.#emitsFinal, merger };
+    const table = aggregateWindows(this.#grouped, windowing, aggregation, optionsOf(aggregation.label, rest));
+    return table.context.facades.table(table);
+  }
+}
+
+export class WindowedCogroupedKStreamFacade {
+  readonly #cogroup: Cogroup;
+  readonly #windows: Windows;
+
+  constructor(cogroup: Cogroup, windows: Windows) {
+    this.#cogroup = cogroup;
+    this.#windows = checkedWindows(windows);
+  }
+
+  aggregate(initializer: unknown, ...rest: unknown[]): KTable<never, never> {
+    const initialize = checkedFunction("aggregate", "initializer", initializer);
+    const windowing = { windows: this.#windows, emitsFinal: false, merger: takeMerger(this.#windows, rest) };
+    const table = aggregateCogroupWindows(this.#cogroup, windowing, initialize, optionsOf("aggregate", rest));
+    return table.context.facades.table(table);
+  }
+}

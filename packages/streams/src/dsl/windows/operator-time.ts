@@ -1,0 +1,34 @@
+import { StreamsError } from "../../api/errors.ts";
+import type { Operator } from "../../core/operator.ts";
+
+/** The event time of one operator, which survives restarts and follows the idle timeout (SW1). */
+export class OperatorTime {
+  timeMs: number;
+  readonly #operator: Operator;
+  readonly #onAdvance: (previousMs: number) => void;
+
+  constructor(operator: Operator, onAdvance: (previousMs: number) => void) {
+    this.timeMs = operator.task.metadata.get(operator.name) ?? -1;
+    this.#operator = operator;
+    this.#onAdvance = onAdvance;
+    operator.onIdle((timeMs) => this.advance(timeMs));
+  }
+
+  advance(timeMs: number): void {
+    const previousMs = this.timeMs;
+    if (timeMs <= previousMs) return;
+    this.timeMs = timeMs;
+    this.#operator.task.metadata.set(this.#operator.name, timeMs);
+    this.#onAdvance(previousMs);
+  }
+}
+
+/** Skipping the current record instead would silently lose the results that are due (SW11). */
+export function emissionError(operator: Operator, cause: unknown): StreamsError {
+  if (cause instanceof StreamsError) return cause;
+  return new StreamsError(
+    `operator ${operator.name} (task ${operator.taskId}) cannot read a stored result: ${String(cause)}; ` +
+      "if its serdes have changed, restore them or reset the application",
+    { cause },
+  );
+}

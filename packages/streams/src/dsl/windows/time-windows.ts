@@ -1,0 +1,34 @@
+import type { TimeWindows } from "../../api/windows.ts";
+import type { BinaryString } from "../../serdes/binary-string.ts";
+import { type AggregateStore, FixedSizeProcessor } from "./fixed-size-processor.ts";
+import type { InputRecord, WindowedSettings } from "./windowed-processor.ts";
+
+/** Aggregates tumbling and hopping windows. As in Java, null values are aggregated too. */
+export class TimeWindowProcessor extends FixedSizeProcessor {
+  readonly #advanceMs: number;
+
+  constructor(settings: WindowedSettings<AggregateStore>, { sizeMs, advanceMs, graceMs }: TimeWindows) {
+    super(settings, sizeMs, sizeMs + graceMs);
+    this.#advanceMs = advanceMs;
+  }
+
+  process(record: InputRecord): void {
+    if (record.key === null) return this.operator.drop("null_key");
+    const { timestampMs } = record;
+    const key = this.store.keys.encode(record.key);
+    this.time.advance(timestampMs);
+    const advanceMs = this.#advanceMs;
+    const boundMs = Math.max(0, timestampMs - this.sizeMs + advanceMs);
+    for (let startMs = boundMs - (boundMs % advanceMs); startMs <= timestampMs; startMs += advanceMs)
+      if (!this.dropsLate(startMs)) this.#update(record, key, startMs);
+  }
+
+  #update(record: InputRecord, key: BinaryString, startMs: number): void {
+    const row = this.store.getEncoded(key, startMs);
+    const value = this.add(record, row === null ? this.initial() : row.value);
+    const timestampMs = row === null ? record.timestampMs : Math.max(record.timestampMs, row.timestampMs);
+    // The old value is created again because the aggregator may have changed it in place.
+    const oldValue = this.needsOldValues ? (this.store.getEncoded(key, startMs)?.value ?? this.initial()) : null;
+    this.write(record, key, startMs, { value, timestampMs }, oldValue);
+  }
+}
