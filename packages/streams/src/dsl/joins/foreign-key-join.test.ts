@@ -11,6 +11,8 @@ const TEXT = { key: serdes.string(), value: serdes.string() };
 const LEFT_PARTITIONS = 2;
 const RIGHT_PARTITIONS = 3;
 const FOREIGN_KEYS = ["x", "y", "z"];
+/** The last three have the rare orders that need SJ15 and the flush of the left table in SJ17. */
+const SEEDS = [...Array.from({ length: 150 }).keys(), 389, 928, 985];
 
 /** A left value is a foreign key, or "-" for none, and a version. */
 const foreignKeyOf = (value: string) => (value.startsWith("-") ? null : value[0]!);
@@ -126,7 +128,7 @@ test.each([
 ] as const)("%s with %s partitioners converges to the relational join (SJ13 to SJ17)", (method, partitioners) => {
   const isCustom = partitioners === "custom";
   const plan = planOf(method, isCustom ? { partitioner: customPartitioner, otherPartitioner: customPartitioner } : {});
-  for (let seed = 0; seed < 150; seed++) {
+  for (const seed of SEEDS) {
     const { actual, expected } = simulate(plan, method === "leftJoin", isCustom, seed);
     expect(actual, `seed ${seed}`).toEqual(expected);
   }
