@@ -15,7 +15,66 @@ function mapOutputs(result: Result, change: (output: Output) => Output | null): 
   return { ...result, steps: result.steps.map((outputs) => outputs.map(change).filter((output) => output !== null)) };
 }
 
+const JOIN_WINDOW_CHANGELOG = /(?:(?:JOIN|OUTER)(?:THIS|OTHER)-\d+|(?:this|other)-join)-store-changelog$/;
+const SUBSCRIPTION_CHANGELOG = /(?:SUBSCRIPTION-STATE-STORE-\d+|subscription-store)-changelog$/;
+const RESPONSE_TOPIC = /(?:SUBSCRIPTION-RESPONSE-\d+|subscription-response)-topic$/;
+
+const JOIN_DIFFERENCES: readonly Difference[] = [
+  {
+    name: "the changelogs of join stores have no record headers",
+    reason: "No join reads them. Java logs them, but its stores discard them.",
+    example: /^joins: stream-stream/,
+    erase: (result) =>
+      mapOutputs(result, (output) => {
+        const [topic, key, value, timestampMs] = output;
+        const isJoinStore = JOIN_WINDOW_CHANGELOG.test(topic) || SUBSCRIPTION_CHANGELOG.test(topic);
+        return isJoinStore ? [topic, key, value, timestampMs, []] : output;
+      }),
+  },
+  {
+    name: "a stream-stream join does not log records without a value",
+    reason: "Java logs a tombstone for a key that never existed, which also uses up a sequence number.",
+    example: /^joins: stream-stream/,
+    erase: (result) =>
+      mapOutputs(result, (output) => {
+        const [topic, key, value, timestampMs, headers] = output;
+        if (!JOIN_WINDOW_CHANGELOG.test(topic)) return output;
+        return value === null ? null : [topic, key!.slice(0, -4), value, timestampMs, headers];
+      }),
+  },
+  {
+    name: "the changelog of a stream-table join's buffer has event times",
+    reason: "Java leaves the timestamps to the producer's clock. Restoring does not read them.",
+    example: /^joins: stream-table .* grace/,
+    erase: (result) =>
+      mapOutputs(result, (output) => {
+        const [topic, key, value, , headers] = output;
+        return topic.endsWith("-Buffer-changelog") ? [topic, key, value, 0, headers] : output;
+      }),
+  },
+  {
+    name: "an inner foreign-key join responds to the end of a subscription",
+    reason: "SJ15: otherwise a delayed response can restore a deleted result.",
+    example: /^joins: foreign-key join/,
+    erase: (result) =>
+      mapOutputs(result, (output) => (RESPONSE_TOPIC.test(output[0]) && output[2] === "\0".repeat(17) ? null : output)),
+  },
+  {
+    name: "a foreign-key join joins an empty foreign value",
+    reason: "Java's response format cannot distinguish it from a missing row, so Java deletes the result.",
+    example: /empty foreign value/,
+    erase: (result, { name }) =>
+      name.endsWith("empty foreign value")
+        ? mapOutputs(result, ([topic, key, value, timestampMs, headers]) => {
+            const shared = topic === "out" ? null : RESPONSE_TOPIC.test(topic) ? value!.slice(1) : value;
+            return [topic, key, shared, timestampMs, headers];
+          })
+        : result,
+  },
+];
+
 export const DIFFERENCES: readonly Difference[] = [
+  ...JOIN_DIFFERENCES,
   {
     name: "describe() names a topic extractor by its function's name",
     reason: "Java prints the class and address of a lambda.",

@@ -1,6 +1,7 @@
 /** Every join, with every join type. */
 import type { Case, JoinType, Options, Windows } from "./case.ts";
 import { versioned } from "./dsl-cases.ts";
+import { KEYS } from "./functions.ts";
 import { bothCaches, type Sketch, sketchCase } from "./sketch.ts";
 
 export const JOIN_WINDOWS: readonly (readonly [string, Windows])[] = [
@@ -23,7 +24,7 @@ function streamStreamCases(join: JoinType): Case[] {
           const right = one.sizeMs === 0 ? left.add("flatMapValues") : t.stream("in2");
           left.add("streamJoin", { join, windows: one }, right).show();
         },
-        { drops: ["late"] },
+        { drops: ["null_value"] },
       ),
     ),
     sketchCase(`joins: stream-stream ${join}, repartitioned and named`, (t) => {
@@ -111,10 +112,20 @@ function tableTableCases(op: "tableJoin" | "foreignKeyJoin", join: JoinType): Ca
   ];
 }
 
+function emptyForeignValueCase(): Case {
+  const steps = [
+    { topic: "in1", key: "a", value: "v0", timestampMs: 0, headers: [] },
+    ...KEYS.map((key) => ({ topic: "in2", key, value: "", timestampMs: 1, headers: [] })),
+  ];
+  const draw = (t: Sketch) => t.table("in1").add("foreignKeyJoin", { join: "join" }, t.table("in2")).show();
+  return sketchCase("joins: foreign-key join, empty foreign value", draw, { steps });
+}
+
 export function joinCases(): Case[] {
-  return (["join", "leftJoin", "outerJoin"] as const).flatMap((join) => [
+  const byType = (["join", "leftJoin", "outerJoin"] as const).flatMap((join) => [
     ...streamStreamCases(join),
     ...tableTableCases("tableJoin", join),
     ...(join === "outerJoin" ? [] : [...lookupCases(join), ...tableTableCases("foreignKeyJoin", join)]),
   ]);
+  return [...byType, emptyForeignValueCase()];
 }

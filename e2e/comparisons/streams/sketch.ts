@@ -125,9 +125,11 @@ export function sketchCase(name: string, draw: (sketch: Sketch) => unknown, opti
     .flatMap(({ inputs, topic, topics: several }) => (inputs.length > 0 ? [] : (several ?? [topic!])))
     .filter((topic) => topic.startsWith("in"));
   const usesWallClock = operators.some(({ op }) => op === "punctuate");
-  const steps = (options.steps ?? messySteps(new Dice(name), topics, scale, usesWallClock)).filter(
-    (step) => !options.withoutNullKeys || "advanceMs" in step || step.key !== null,
-  );
+  // Java's foreign-key join reads an empty value as a tombstone. That difference has its own case.
+  const keepsEmptyValues = options.steps !== undefined || operators.every(({ op }) => op !== "foreignKeyJoin");
+  const steps = (options.steps ?? messySteps(new Dice(name), topics, scale, usesWallClock))
+    .filter((step) => !options.withoutNullKeys || "advanceMs" in step || step.key !== null)
+    .map((step) => (keepsEmptyValues || "advanceMs" in step || step.value !== "" ? step : { ...step, value: "same" }));
   return { name, drops, fails, program: { operators, stores: storesOf(operators), config, steps } };
 }
 
