@@ -76,6 +76,22 @@ const JOIN_DIFFERENCES: readonly Difference[] = [
 export const DIFFERENCES: readonly Difference[] = [
   ...JOIN_DIFFERENCES,
   {
+    name: "a versioned store does not log a write that it ignored as too old",
+    reason: "Java logs it, and compaction can then keep it instead of the key's latest value.",
+    example: /table source, versioned/,
+    erase: (result, { program }) =>
+      program.operators.reduce((rest, { materialized = {}, storeType }) => {
+        const retentionMs = storeType === "versioned" ? materialized.retentionMs : materialized.historyRetentionMs;
+        if (retentionMs === undefined) return rest;
+        let timeMs = 0;
+        return mapOutputs(rest, (output) => {
+          if (output[0] !== `app-${materialized.store}-changelog`) return output;
+          timeMs = Math.max(timeMs, output[3]);
+          return output[3] < timeMs - retentionMs ? null : output;
+        });
+      }, result),
+  },
+  {
     name: "describe() names a topic extractor by its function's name",
     reason: "Java prints the class and address of a lambda.",
     example: /dynamic topics/,

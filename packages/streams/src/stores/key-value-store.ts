@@ -29,7 +29,7 @@ export class TypedKeyValueStore<K, V> implements KeyValueStore<K, V>, TaskStore<
     this.keys = keys;
     this.values = values;
     this.#table = table;
-    this.#cache = isCached ? new RecordCache(logged, host, false) : null;
+    this.#cache = isCached && host.cacheBudget.maxBytes > 0 ? new RecordCache(logged, host, false) : null;
     this.rows = this.#cache ?? logged;
   }
 

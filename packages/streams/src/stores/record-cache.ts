@@ -90,14 +90,13 @@ export class RecordCache implements Rows {
       return entry.value;
     }
     const value = this.#below.get(key);
-    if (value === null || this.#isWindowed || this.#isFlushing || this.#budget.maxBytes === 0) return value;
+    if (value === null || this.#isWindowed || this.#isFlushing) return value;
     this.#setValue(this.#add(key), value, 0);
     this.#evict();
     return value;
   }
 
   put(key: BinaryString, value: BinaryString | null): void {
-    if (this.#budget.maxBytes === 0) return this.#write(key, value);
     const entry = this.#entries.get(key) ?? this.#add(key);
     // Each record replaces a session. Scans would have to skip all those tombstones, which a flush discards anyway.
     if (value === null && this.#isWindowed && this.#listener !== null && this.#below.get(key) === null)

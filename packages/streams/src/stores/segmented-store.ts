@@ -26,7 +26,7 @@ export abstract class SegmentedStore<K, V> {
     this.keys = keys;
     this.values = values;
     this.segments = new SegmentedRows(host, values, layout);
-    this.#cache = isCached ? new RecordCache(this.segments, host, true) : null;
+    this.#cache = isCached && host.cacheBudget.maxBytes > 0 ? new RecordCache(this.segments, host, true) : null;
     this.rows = this.#cache ?? this.segments;
     this.#isSession = layout.kind === "session";
   }

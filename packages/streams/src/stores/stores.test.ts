@@ -351,10 +351,11 @@ describe("the record cache", () => {
     expect(budget).toMatchObject({ usedBytes: 0, cacheCount: 0 });
   });
 
-  test("SS6 without a budget every write is emitted immediately", () => {
-    const { emitted, put } = cached(budgetOf(0));
+  test("SS6 without a budget a store has no cache, so its operator emits every write", () => {
+    const budget = budgetOf(0);
+    const { emitted, put } = cached(budget);
     for (const value of [null, "1", "2", null]) put("a", value);
-    expect(emitted).toEqual(["a=1<null@0", "a=2<1@0", "a=null<2@0"]);
+    expect([emitted, budget.cacheCount]).toEqual([[], 0]);
   });
 
   test("SS8 finds cached windows that are years apart", () => {
