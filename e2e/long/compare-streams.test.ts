@@ -3,7 +3,7 @@
  * topic's records after each input, `describe()`, and the final stores. `VITRINE_TEST_SEED=N` tries other compositions.
  */
 import { beforeAll, expect, test } from "vitest";
-import type { Case, Result } from "../comparisons/streams/case.ts";
+import type { Case, Program, Result } from "../comparisons/streams/case.ts";
 import { DIFFERENCES } from "../comparisons/streams/differences.ts";
 import { dslCases } from "../comparisons/streams/dsl-cases.ts";
 import { joinCases } from "../comparisons/streams/join-cases.ts";
@@ -29,6 +29,15 @@ function survivesRestarts({ program }: Case): boolean {
   return program.operators.every(({ op, materialized }) => op !== "punctuate" && materialized?.logging !== false);
 }
 
+/** As in Java, an expired window or session stays visible while it is in a cache, and a restart empties the caches. */
+function withoutWindowCaches(program: Program): Program {
+  const hasWindows = program.operators.some(
+    ({ windows, storeType = "" }) =>
+      (windows !== undefined && windows.kind !== "join") || /window|session/i.test(storeType),
+  );
+  return hasWindows ? { ...program, config: { ...program.config, cache: false } } : program;
+}
+
 describeWith(streamsJars(), "vitrine/streams beside Kafka Streams", ({ classPath }) => {
   beforeAll(() => {
     prepareReferences(
@@ -51,8 +60,12 @@ describeWith(streamsJars(), "vitrine/streams beside Kafka Streams", ({ classPath
 
     if (!survivesRestarts(given)) return;
     const dice = new Dice(`restarts of ${given.name}`);
-    const restarted = runOurs(program, () => dice.chance(15));
-    const changed = mismatch(program, ours, restarted, ["without restarts", "with restarts"]);
+    const stable = withoutWindowCaches(program);
+    const restarted = runOurs(stable, () => dice.chance(15));
+    const changed = mismatch(stable, stable === program ? ours : runOurs(stable), restarted, [
+      "without restarts",
+      "with restarts",
+    ]);
     if (changed !== null) expect.fail(`ST9 a restart changed the result: ${changed}`);
   });
 

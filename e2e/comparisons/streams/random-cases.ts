@@ -47,7 +47,10 @@ function compose(t: Sketch, dice: Dice): void {
       const [, windows] = dice.of(windowsOf(dice.of([0, 5])));
       const mode = dice.of(["update", "final", "suppress"]);
       const options = { aggregation: dice.of(AGGREGATIONS), windows, emitFinal: mode === "final" };
-      const result = grouped().add("aggregate", { ...options, ...store(false) });
+      const input = grouped();
+      // With the default retention, Java's store can expire a window before its final result is emitted.
+      const retained = { materialized: { store: unique("store"), retentionMs: 1_000 } };
+      const result = input.add("aggregate", { ...options, ...(options.emitFinal ? retained : store(false)) });
       return (mode === "suppress" ? result.add("suppress") : result).add("toStream").add("unwindow");
     },
     () =>
