@@ -167,6 +167,7 @@ const MACHINES = [
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
   "packages/streams/src/core",
+  "packages/streams/src/dsl",
   "packages/streams/src/stores",
   "packages/streams/src/group/assignment",
 ];

@@ -47,8 +47,11 @@ export interface KStream<K, V> {
   process<KR, VR>(supplier: ProcessorSupplier<K, V, KR, VR>, options?: WithStores): KStream<KR, VR>;
   /** As `process`, but the processor must forward the key that it received, so no repartitioning follows. */
   processValues<VR>(supplier: ProcessorSupplier<K, V, K, VR>, options?: WithStores): KStream<K, VR>;
-  groupByKey(options?: Grouped<K, V>): KGroupedStream<NonNullable<K>, V>;
-  groupBy<KR>(selector: (key: K, value: V) => KR, options?: Grouped<KR, V>): KGroupedStream<NonNullable<KR>, V>;
+  groupByKey(options?: Grouped<K, V>): KGroupedStream<NonNullable<K>, NonNullable<V>>;
+  groupBy<KR>(
+    selector: (key: K, value: V) => KR,
+    options?: Grouped<KR, V>,
+  ): KGroupedStream<NonNullable<KR>, NonNullable<V>>;
 
   join<VO, VR>(
     other: KStream<K, VO>,
@@ -113,6 +116,7 @@ export interface ValueTransformer<K, V, VR> {
 
 /** The latest value of each key. A null value deletes the key. */
 export interface KTable<K, V> {
+  filter<VR extends V>(predicate: (key: K, value: V) => value is VR, options?: Materialized<K, V>): KTable<K, VR>;
   filter(predicate: Predicate<K, V>, options?: Materialized<K, V>): KTable<K, V>;
   filterNot(predicate: Predicate<K, V>, options?: Materialized<K, V>): KTable<K, V>;
   mapValues<VR>(mapper: (value: V, key: K) => VR, options?: Materialized<K, VR>): KTable<K, NonNullable<VR>>;

@@ -1,8 +1,8 @@
 /** Checks the arguments of DSL methods, which JavaScript callers can get wrong in ways that types would prevent. */
-import { inspect } from "node:util";
 import { TopologyError } from "../api/errors.ts";
 import type { KeyValue } from "../api/dsl.ts";
 import type { StoreDefinition } from "../core/state.ts";
+import { shown } from "../values.ts";
 
 /** A function of the application, without its types. Pass its result to `syncResult`. */
 export type UserFunction = (...values: unknown[]) => unknown;
@@ -73,10 +73,6 @@ export const MATERIALIZED: readonly OptionName[] = [
   "historyRetentionMs",
   "ttlMs",
 ];
-
-export function shown(value: unknown): string {
-  return inspect(value, { depth: 0, maxArrayLength: 5, maxStringLength: 60, breakLength: Infinity }).slice(0, 200);
-}
 
 /** Call it with the method's remaining arguments, so that it notices Java's separate Named and Materialized. */
 export function checkedOptions<T extends object>(

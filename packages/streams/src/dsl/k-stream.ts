@@ -134,11 +134,14 @@ class KStreamFacade<K, V> implements KStream<K, V> {
     return streamFacade(addUserProcessor(this.#stream, "processValues", create, options));
   }
 
-  groupByKey(...rest: [Grouped<K, V>?]): KGroupedStream<NonNullable<K>, V> {
+  groupByKey(...rest: [Grouped<K, V>?]): KGroupedStream<NonNullable<K>, NonNullable<V>> {
     return grouped(this.#stream, checkedOptions("groupByKey", WITH_SERDES, ...rest));
   }
 
-  groupBy<KR>(selector: (key: K, value: V) => KR, ...rest: [Grouped<KR, V>?]): KGroupedStream<NonNullable<KR>, V> {
+  groupBy<KR>(
+    selector: (key: K, value: V) => KR,
+    ...rest: [Grouped<KR, V>?]
+  ): KGroupedStream<NonNullable<KR>, NonNullable<V>> {
     const select = checkedFunction("groupBy", "selector", selector);
     const options = checkedOptions("groupBy", WITH_SERDES, ...rest);
     return grouped(selectKey(this.#stream, "groupBy", select, options), options);

@@ -5,7 +5,8 @@ import type { ProcessorPlan, SinkPlan, SourcePlan } from "../core/plan.ts";
 import type { StoreDefinition } from "../core/state.ts";
 import type { TopologyGraph } from "../core/topology-graph.ts";
 import { serdes } from "../serdes/serdes.ts";
-import { checkedFunction, checkedOptions, checkedStore, shown } from "./arguments.ts";
+import { shown } from "../values.ts";
+import { checkedFunction, checkedOptions, checkedStore } from "./arguments.ts";
 import type { KnownSerdes } from "./context.ts";
 
 export interface NewSource extends KnownSerdes {

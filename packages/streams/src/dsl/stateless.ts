@@ -1,9 +1,9 @@
 /** The stream operators that look at one record at a time. */
-import { inspect } from "node:util";
 import type { Named } from "../api/options.ts";
 import type { StreamRecord } from "../api/record.ts";
 import type { BuiltInProcessor, Operator } from "../core/operator.ts";
-import { checkedPair, shown, syncResult, type UserFunction } from "./arguments.ts";
+import { printRecord, shown } from "../values.ts";
+import { checkedPair, syncResult, type UserFunction } from "./arguments.ts";
 import type { Flow, Stream } from "./context.ts";
 
 type Process = BuiltInProcessor<unknown, unknown, unknown, unknown>["process"];
@@ -87,11 +87,7 @@ export function peek(stream: Stream, label: "peek" | "foreach", action: UserFunc
 
 export function print(stream: Stream, options: Named & { readonly label?: string }): void {
   const { label = stream.node } = options;
-  const text = (value: unknown) =>
-    typeof value === "string" ? value : inspect(value, { depth: null, breakLength: Infinity, compact: true });
-  step(stream, "PRINTER", "print", options, ({ key, value }) => {
-    process.stdout.write(`[${label}]: ${text(key)}, ${text(value)}\n`);
-  });
+  step(stream, "PRINTER", "print", options, ({ key, value }) => printRecord(label, key, value));
 }
 
 export function merge(stream: Stream, other: Stream, named: Named): Stream {

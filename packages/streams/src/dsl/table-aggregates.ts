@@ -1,11 +1,11 @@
 /** Regroups a table: each update subtracts the row from its old group and adds it to its new one. */
-import { isDeepStrictEqual } from "node:util";
 import type { KeyValue } from "../api/dsl.ts";
 import type { Named } from "../api/options.ts";
 import type { Operator } from "../core/operator.ts";
 import type { Change } from "../core/state.ts";
+import { changeSerde } from "../serdes/change.ts";
+import { isSameValue } from "../values.ts";
 import { checkedPair, syncResult, type UserFunction } from "./arguments.ts";
-import { changeSerde } from "./change-serde.ts";
 import type { Flow, OptionalSerdes, Table } from "./context.ts";
 import { addInternalTopic, existingSource } from "./repartition.ts";
 import { addStep, withKeyValue } from "./stateless.ts";
@@ -32,7 +32,7 @@ export function groupTable(table: Table, selector: UserFunction, options: Named 
     const removed = select(record.key, oldValue, operator);
     if (added === null && newValue !== null) operator.drop("null_key");
     // Within one group, a single record keeps the state between the two steps from being emitted.
-    if (added !== null && removed !== null && (added[0] === removed[0] || isDeepStrictEqual(added[0], removed[0])))
+    if (added !== null && removed !== null && isSameValue(added[0], removed[0]))
       return operator.emit(withKeyValue(record, added[0], { newValue: added[1], oldValue: removed[1], isLatest }));
     if (removed !== null)
       operator.emit(withKeyValue(record, removed[0], { newValue: null, oldValue: removed[1], isLatest }));

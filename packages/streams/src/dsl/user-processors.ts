@@ -1,11 +1,11 @@
 /** The application's own processors inside the DSL. */
-import { isDeepStrictEqual } from "node:util";
 import { TopologyError } from "../api/errors.ts";
 import type { WithStores } from "../api/options.ts";
 import type { Processor, ProcessorContext } from "../api/processor.ts";
 import type { StreamRecord } from "../api/record.ts";
 import type { BuiltInProcessor, Operator } from "../core/operator.ts";
-import { shown, syncResult } from "./arguments.ts";
+import { isSameValue, shown } from "../values.ts";
+import { syncResult } from "./arguments.ts";
 import type { Stream } from "./context.ts";
 import { addStores } from "./nodes.ts";
 import { NEW_KEY, NEW_VALUE } from "./stateless.ts";
@@ -37,7 +37,7 @@ function withFixedKey(processor: AnyProcessor): BuiltInProcessor<unknown, unknow
   return {
     init(operator) {
       context = restrictedContext(operator, (record, childName) => {
-        if (current !== null && record.key !== current.key && !isDeepStrictEqual(record.key ?? null, current.key))
+        if (current !== null && !isSameValue(record.key ?? null, current.key))
           throw new TopologyError(
             `processor ${operator.name} changed the key from ${shown(current.key)} to ${shown(record.key)}; ` +
               "use process instead of processValues",

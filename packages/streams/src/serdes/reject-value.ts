@@ -1,6 +1,5 @@
-import { inspect } from "node:util";
+import { shown } from "../values.ts";
 
 export function rejectValue(serde: string, value: unknown, fix: string): never {
-  const shown = inspect(value, { depth: 1, maxArrayLength: 5, maxStringLength: 60, breakLength: Infinity });
-  throw new TypeError(`serdes.${serde}() cannot serialize ${shown.slice(0, 200)}: ${fix}`);
+  throw new TypeError(`serdes.${serde}() cannot serialize ${shown(value)}: ${fix}`);
 }
