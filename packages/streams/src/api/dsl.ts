@@ -13,6 +13,7 @@ import type {
 } from "./options.ts";
 import type { ProcessorContext, ProcessorSupplier } from "./processor.ts";
 import type { TopicNameExtractor, Windowed } from "./record.ts";
+import type { Serde } from "./serde.ts";
 import type { EmitStrategy, JoinWindows, SessionWindows, SlidingWindows, Suppressed, TimeWindows } from "./windows.ts";
 
 export type KeyValue<K, V> = readonly [key: K, value: V];
@@ -22,6 +23,11 @@ export type Merger<K, VA> = (key: K, first: VA, second: VA) => VA;
 export type Reducer<V> = (aggregate: V, value: V) => V;
 /** The key comes last, so that a joiner that does not need it can omit it. */
 export type ValueJoiner<K, V, VO, VR> = (value: V, otherValue: VO, key: K) => VR;
+
+/** The aggregate's type can come from its serde, because an initializer such as `() => []` does not show it. */
+interface Aggregated<K, VA> extends Omit<Materialized<K, VA>, "value"> {
+  readonly value?: Serde<VA> | Serde<NonNullable<VA>>;
+}
 
 /** A sequence of independent records. */
 export interface KStream<K, V> {
@@ -50,7 +56,7 @@ export interface KStream<K, V> {
   groupByKey(options?: Grouped<K, V>): KGroupedStream<NonNullable<K>, NonNullable<V>>;
   groupBy<KR>(
     selector: (key: K, value: V) => KR,
-    options?: Grouped<KR, V>,
+    options?: Grouped<NoInfer<KR>, V>,
   ): KGroupedStream<NonNullable<KR>, NonNullable<V>>;
 
   join<VO, VR>(
@@ -119,47 +125,47 @@ export interface KTable<K, V> {
   filter<VR extends V>(predicate: (key: K, value: V) => value is VR, options?: Materialized<K, V>): KTable<K, VR>;
   filter(predicate: Predicate<K, V>, options?: Materialized<K, V>): KTable<K, V>;
   filterNot(predicate: Predicate<K, V>, options?: Materialized<K, V>): KTable<K, V>;
-  mapValues<VR>(mapper: (value: V, key: K) => VR, options?: Materialized<K, VR>): KTable<K, NonNullable<VR>>;
+  mapValues<VR>(mapper: (value: V, key: K) => VR, options?: Materialized<K, NoInfer<VR>>): KTable<K, NonNullable<VR>>;
   transformValues<VR>(
     supplier: () => ValueTransformer<K, V, VR>,
-    options?: Materialized<K, VR> & WithStores,
+    options?: Materialized<K, NoInfer<VR>> & WithStores,
   ): KTable<K, VR>;
   toStream(options?: Named): KStream<K, V | null>;
   toStream<KR>(mapper: (key: K, value: V | null) => KR, options?: Named): KStream<KR, V | null>;
   suppress(rule: Suppressed, options?: Named): KTable<K, V>;
   groupBy<KR, VR>(
     selector: (key: K, value: V) => KeyValue<KR, VR>,
-    options?: Grouped<KR, VR>,
+    options?: Grouped<NoInfer<KR>, NoInfer<VR>>,
   ): KGroupedTable<NonNullable<KR>, VR>;
 
   join<VO, VR>(
     other: KTable<K, VO>,
     joiner: (value: V, otherValue: VO) => VR,
-    options?: Materialized<K, VR>,
+    options?: Materialized<K, NoInfer<VR>>,
   ): KTable<K, NonNullable<VR>>;
   join<KO, VO, VR>(
     other: KTable<KO, VO>,
     foreignKeyExtractor: (value: V, key: K) => KO | null | undefined,
     joiner: (value: V, otherValue: VO) => VR,
-    options?: TableJoined<K, KO, VR>,
+    options?: TableJoined<K, KO, NoInfer<VR>>,
   ): KTable<K, NonNullable<VR>>;
 
   leftJoin<VO, VR>(
     other: KTable<K, VO>,
     joiner: (value: V, otherValue: VO | null) => VR,
-    options?: Materialized<K, VR>,
+    options?: Materialized<K, NoInfer<VR>>,
   ): KTable<K, NonNullable<VR>>;
   leftJoin<KO, VO, VR>(
     other: KTable<KO, VO>,
     foreignKeyExtractor: (value: V, key: K) => KO | null | undefined,
     joiner: (value: V, otherValue: VO | null) => VR,
-    options?: TableJoined<K, KO, VR>,
+    options?: TableJoined<K, KO, NoInfer<VR>>,
   ): KTable<K, NonNullable<VR>>;
 
   outerJoin<VO, VR>(
     other: KTable<K, VO>,
     joiner: (value: V | null, otherValue: VO | null) => VR,
-    options?: Materialized<K, VR>,
+    options?: Materialized<K, NoInfer<VR>>,
   ): KTable<K, NonNullable<VR>>;
 
   queryableStoreName(): string | null;
@@ -180,7 +186,7 @@ export interface Aggregations<K, V, KOut> {
 }
 
 export interface KGroupedStream<K, V> extends Aggregations<K, V, K> {
-  aggregate<VA>(initializer: () => VA, aggregator: Aggregator<K, V, VA>, options?: Materialized<K, VA>): KTable<K, VA>;
+  aggregate<VA>(initializer: () => VA, aggregator: Aggregator<K, V, VA>, options?: Aggregated<K, VA>): KTable<K, VA>;
   cogroup<VA>(aggregator: Aggregator<K, V, VA>): CogroupedKStream<K, VA>;
   windowedBy(windows: TimeWindows | SlidingWindows): TimeWindowedKStream<K, V>;
   windowedBy(windows: SessionWindows): SessionWindowedKStream<K, V>;
@@ -190,7 +196,7 @@ export interface TimeWindowedKStream<K, V> extends Aggregations<K, V, Windowed<K
   aggregate<VA>(
     initializer: () => VA,
     aggregator: Aggregator<K, V, VA>,
-    options?: Materialized<K, VA>,
+    options?: Aggregated<K, VA>,
   ): KTable<Windowed<K>, VA>;
   emitStrategy(strategy: EmitStrategy): TimeWindowedKStream<K, V>;
 }
@@ -200,24 +206,24 @@ export interface SessionWindowedKStream<K, V> extends Aggregations<K, V, Windowe
     initializer: () => VA,
     aggregator: Aggregator<K, V, VA>,
     merger: Merger<K, VA>,
-    options?: Materialized<K, VA>,
+    options?: Aggregated<K, VA>,
   ): KTable<Windowed<K>, VA>;
   emitStrategy(strategy: EmitStrategy): SessionWindowedKStream<K, V>;
 }
 
 export interface CogroupedKStream<K, VA> {
   cogroup<V>(other: KGroupedStream<K, V>, aggregator: Aggregator<K, V, VA>): CogroupedKStream<K, VA>;
-  aggregate(initializer: () => VA, options?: Materialized<K, VA>): KTable<K, VA>;
+  aggregate(initializer: () => VA, options?: Aggregated<K, VA>): KTable<K, VA>;
   windowedBy(windows: TimeWindows | SlidingWindows): TimeWindowedCogroupedKStream<K, VA>;
   windowedBy(windows: SessionWindows): SessionWindowedCogroupedKStream<K, VA>;
 }
 
 export interface TimeWindowedCogroupedKStream<K, VA> {
-  aggregate(initializer: () => VA, options?: Materialized<K, VA>): KTable<Windowed<K>, VA>;
+  aggregate(initializer: () => VA, options?: Aggregated<K, VA>): KTable<Windowed<K>, VA>;
 }
 
 export interface SessionWindowedCogroupedKStream<K, VA> {
-  aggregate(initializer: () => VA, merger: Merger<K, VA>, options?: Materialized<K, VA>): KTable<Windowed<K>, VA>;
+  aggregate(initializer: () => VA, merger: Merger<K, VA>, options?: Aggregated<K, VA>): KTable<Windowed<K>, VA>;
 }
 
 /** When a row changes, its old value is subtracted from its old group, and its new value is added to its new one. */
@@ -228,6 +234,6 @@ export interface KGroupedTable<K, V> {
     initializer: () => VA,
     adder: Aggregator<K, V, VA>,
     subtractor: Aggregator<K, V, VA>,
-    options?: Materialized<K, VA>,
+    options?: Aggregated<K, VA>,
   ): KTable<K, VA>;
 }

@@ -19,8 +19,13 @@ export interface Serde<T> {
   fromBinaryString?(bytes: string): T;
 }
 
+/** A serde of a type that includes `T`, such as `string` for `"on" | "off"`. */
+interface WiderSerde<T> extends Omit<Serde<unknown>, "serialize"> {
+  readonly serialize: (value: NonNullable<T>, context: SerdeContext) => Uint8Array | null;
+}
+
 /** Null is never passed to a serde, so one for `string` also serves a stream of `string | null`. */
-export type SerdeFor<T> = Serde<NonNullable<T>> | Serde<T>;
+export type SerdeFor<T> = Serde<NonNullable<T>> | Serde<T> | WiderSerde<T>;
 
 export interface Serdes<K, V> {
   readonly key?: SerdeFor<K>;

@@ -53,7 +53,7 @@ describe("streams", () => {
   test("SD3, SD6: undefined is null, and dropped records are counted", () => {
     const { driver, input, output } = run((stream) =>
       stream
-        .groupBy((_key, value) => (value === "none" ? undefined : "all"), { name: "g" })
+        .groupBy((_key, value): string | undefined => (value === "none" ? undefined : "all"), { name: "g" })
         .aggregate<unknown>(
           () => 0,
           (_key, value) => value,

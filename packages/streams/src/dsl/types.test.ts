@@ -33,6 +33,7 @@ test("types flow through streams", () => {
   const updates = orders.toTable().toStream();
   expectTypeOf(updates).toEqualTypeOf<KStream<number, Order | null>>();
   expectTypeOf(updates.filter((_id, order) => order !== null)).toEqualTypeOf<KStream<number, Order>>();
+  orders.mapValues(({ cents }) => (cents > 100 ? "big" : "small")).to("sizes", { value: serdes.string() });
   // @ts-expect-error The keys are numbers.
   orders.to("out", { key: serdes.string() });
   // @ts-expect-error The values are orders.
@@ -54,6 +55,12 @@ test("types flow through aggregations, whose options do not widen them", () => {
   expectTypeOf(totals.groupBy((customer, total) => [total > 9, customer]).count()).toEqualTypeOf<
     KTable<boolean, number>
   >();
+  const lists = grouped.aggregate(
+    () => [],
+    (_customer, order, list) => [...list, order.cents],
+    { value: serdes.json<number[]>() },
+  );
+  expectTypeOf(lists).toEqualTypeOf<KTable<string, number[]>>();
   const cogroup = grouped.cogroup((_customer, order, total: number) => total + order.cents);
   expectTypeOf(cogroup.aggregate(() => 0)).toEqualTypeOf<KTable<string, number>>();
 });

@@ -2,14 +2,8 @@
 import type { KTable } from "../../api/dsl.ts";
 import { TopologyError } from "../../api/errors.ts";
 import type { EmitStrategy } from "../../api/windows.ts";
-import {
-  checkedFunction,
-  checkedOptions,
-  type OptionName,
-  shown,
-  type UserFunction,
-  WITH_SERDES,
-} from "../arguments.ts";
+import { shown } from "../../values.ts";
+import { checkedFunction, checkedOptions, type OptionName, type UserFunction, WITH_SERDES } from "../arguments.ts";
 import { type Aggregation, type Cogroup, COUNT, type GroupedStream, reduction } from "../stream-aggregates.ts";
 import {
   aggregateCogroupWindows,
