@@ -27,10 +27,10 @@ function aggregationOf(initializer: unknown, role: string, aggregator: unknown):
 }
 
 export function groupedStreamFacade<K, V>(grouped: GroupedStream): KGroupedStream<K, V> {
-  return new KGroupedStreamFacade<K, V>(grouped) as unknown as KGroupedStream<K, V>;
+  return new KGroupedStreamFacade<K, V>(grouped);
 }
 
-class KGroupedStreamFacade<K, V> implements Omit<KGroupedStream<K, V>, "windowedBy"> {
+class KGroupedStreamFacade<K, V> implements KGroupedStream<K, V> {
   readonly #grouped: GroupedStream;
 
   constructor(grouped: GroupedStream) {
@@ -56,7 +56,7 @@ class KGroupedStreamFacade<K, V> implements Omit<KGroupedStream<K, V>, "windowed
 
   cogroup<VA>(aggregator: Aggregator<K, V, VA>): CogroupedKStream<K, VA> {
     const empty = new CogroupedKStreamFacade<K, VA>(this.#grouped.context);
-    return empty.cogroup(this as unknown as KGroupedStream<K, V>, aggregator);
+    return empty.cogroup(this, aggregator);
   }
 
   windowedBy(windows: Windows): WindowedKStreamFacade {
@@ -69,7 +69,7 @@ class KGroupedStreamFacade<K, V> implements Omit<KGroupedStream<K, V>, "windowed
   }
 }
 
-class CogroupedKStreamFacade<K, VA> implements Omit<CogroupedKStream<K, VA>, "windowedBy"> {
+class CogroupedKStreamFacade<K, VA> implements CogroupedKStream<K, VA> {
   readonly #context: BuildContext;
   readonly #cogroup = new Map<GroupedStream, UserFunction>();
 
@@ -80,7 +80,7 @@ class CogroupedKStreamFacade<K, VA> implements Omit<CogroupedKStream<K, VA>, "wi
   cogroup<V>(other: KGroupedStream<K, V>, aggregator: Aggregator<K, V, VA>): CogroupedKStream<K, VA> {
     const grouped = GROUPED_STREAMS.of("cogroup", other, this.#context);
     this.#cogroup.set(grouped, checkedFunction("cogroup", "aggregator", aggregator));
-    return this as unknown as CogroupedKStream<K, VA>;
+    return this;
   }
 
   aggregate(initializer: () => VA, ...rest: [Materialized<K, VA>?]): KTable<K, VA> {

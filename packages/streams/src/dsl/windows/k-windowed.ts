@@ -47,11 +47,11 @@ export class WindowedKStreamFacade {
     return this;
   }
 
-  count(...rest: unknown[]): KTable<never, never> {
+  count<KOut, VOut>(...rest: unknown[]): KTable<KOut, VOut> {
     return this.#aggregate(COUNT, (_key, first, second) => (first as number) + (second as number), rest);
   }
 
-  reduce(reducer: unknown, ...rest: unknown[]): KTable<never, never> {
+  reduce<KOut, VOut>(reducer: unknown, ...rest: unknown[]): KTable<KOut, VOut> {
     const reduce = checkedFunction("reduce", "reducer", reducer);
     return this.#aggregate(
       reduction(reduce),
@@ -60,7 +60,7 @@ export class WindowedKStreamFacade {
     );
   }
 
-  aggregate(initializer: unknown, aggregator: unknown, ...rest: unknown[]): KTable<never, never> {
+  aggregate<KOut, VOut>(initializer: unknown, aggregator: unknown, ...rest: unknown[]): KTable<KOut, VOut> {
     const aggregation: Aggregation = {
       label: "aggregate",
       initializer: checkedFunction("aggregate", "initializer", initializer),
@@ -69,7 +69,7 @@ export class WindowedKStreamFacade {
     return this.#aggregate(aggregation, takeMerger(this.#windows, rest), rest);
   }
 
-  #aggregate(aggregation: Aggregation, merger: UserFunction | null, rest: unknown[]): KTable<never, never> {
+  #aggregate<KOut, VOut>(aggregation: Aggregation, merger: UserFunction | null, rest: unknown[]): KTable<KOut, VOut> {
     const windowing = { windows: this.#windows, emitsFinal: this.#emitsFinal, merger };
     const table = aggregateWindows(this.#grouped, windowing, aggregation, optionsOf(aggregation.label, rest));
     return table.context.facades.table(table);
@@ -85,7 +85,7 @@ export class WindowedCogroupedKStreamFacade {
     this.#windows = checkedWindows(windows);
   }
 
-  aggregate(initializer: unknown, ...rest: unknown[]): KTable<never, never> {
+  aggregate<KOut, VOut>(initializer: unknown, ...rest: unknown[]): KTable<KOut, VOut> {
     const initialize = checkedFunction("aggregate", "initializer", initializer);
     const windowing = { windows: this.#windows, emitsFinal: false, merger: takeMerger(this.#windows, rest) };
     const table = aggregateCogroupWindows(this.#cogroup, windowing, initialize, optionsOf("aggregate", rest));
