@@ -73,7 +73,37 @@ const JOIN_DIFFERENCES: readonly Difference[] = [
   },
 ];
 
+const WINDOW_DIFFERENCES: readonly Difference[] = [
+  {
+    name: "the changelog of a suppression buffer has event times, and the order of the updates",
+    reason: "Java uses the producer's clock, and the order of a hash set. Each key occurs once per commit.",
+    example: /^windows: suppress/,
+    erase(result, { program }) {
+      const named = program.operators.filter(({ op }) => op === "suppress").map(({ name }) => `app-${name}-store-`);
+      const isBuffer = ([topic]: Output) => ["app-KTABLE-SUPPRESS-", ...named].some((start) => topic.startsWith(start));
+      const steps = result.steps.map((outputs) => [
+        ...outputs.filter((output) => !isBuffer(output)),
+        ...outputs
+          .filter(isBuffer)
+          .map(([topic, key, value, , headers]): Output => [topic, key, value, 0, headers])
+          .toSorted((a, b) => Buffer.compare(Buffer.from(a[0] + a[1]!), Buffer.from(b[0] + b[1]!))),
+      ]);
+      return { ...result, steps };
+    },
+  },
+  {
+    name: "a final result is emitted even if the record that closes its window also expires it",
+    reason: "SW5: Java writes the record first, and then no longer finds the window.",
+    example: /jump in time/,
+    erase: (result, { name }) =>
+      name.endsWith("jump in time")
+        ? mapOutputs(result, (output) => (output[1]!.includes(":lost@") ? null : output))
+        : result,
+  },
+];
+
 export const DIFFERENCES: readonly Difference[] = [
+  ...WINDOW_DIFFERENCES,
   ...JOIN_DIFFERENCES,
   {
     name: "a versioned store does not log a write that it ignored as too old",

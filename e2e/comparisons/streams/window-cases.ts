@@ -1,7 +1,7 @@
 /** Windowed aggregations and suppression. */
-import type { Case, Options, Windows } from "./case.ts";
+import type { Case, Options, Step, Windows } from "./case.ts";
 import { AGGREGATIONS } from "./dsl-cases.ts";
-import { bothCaches, type Sketch, sketchCase } from "./sketch.ts";
+import { bothCaches, Dice, type Sketch, sketchCase } from "./sketch.ts";
 
 export function windowsOf(graceMs: number, scale = 1): (readonly [string, Windows])[] {
   const common = { sizeMs: 10 * scale, graceMs: graceMs * scale };
@@ -13,25 +13,52 @@ export function windowsOf(graceMs: number, scale = 1): (readonly [string, Window
   ];
 }
 
+/** With the default retention, Java loses final results when stream time jumps; see `differences.ts`. */
+function finalResults(scale = 1): Options {
+  return { emitFinal: true, materialized: { retentionMs: 200 * scale } };
+}
+
 const aggregated = (t: Sketch, options: Options) =>
   t
     .stream("in")
     .add("groupByKey")
     .add("aggregate", { aggregation: "aggregate", ...options });
 
+const input = (key: string, timestampMs: number) => ({
+  topic: "in",
+  key,
+  value: `v${timestampMs}`,
+  timestampMs,
+  headers: [],
+});
+
+/** Stream time advances by one millisecond at a time, so the default retention loses nothing in Java. */
+function steadySteps(seed: string): Step[] {
+  const dice = new Dice(seed);
+  return Array.from({ length: 60 }, (_, timeMs) => [
+    input("clock", timeMs),
+    ...(dice.chance(50) ? [input(dice.of(["a", "b"]), Math.max(0, timeMs - dice.below(25)))] : []),
+  ]).flat();
+}
+
 function casesOf(label: string, windows: Windows): Case[] {
   const late = { drops: ["late", "null_key"] } as const;
   const everyAggregation = (options: Options) => (t: Sketch) => {
     const grouped = t.stream("in").add("groupByKey");
     for (const aggregation of AGGREGATIONS) {
-      const named = aggregation === "aggregate" ? { name: "named", materialized: { store: "sums" } } : {};
-      const table = grouped.add("aggregate", { aggregation, windows, ...named, ...options }).show();
+      const materialized = { ...options.materialized, store: "sums" };
+      const named = aggregation === "aggregate" ? { name: "named", materialized } : {};
+      const table = grouped.add("aggregate", { aggregation, windows, ...options, ...named }).show();
       table.add("toStream").add("to", { topic: `raw-${aggregation}` });
     }
   };
   return [
     ...bothCaches(`windows: ${label}`, everyAggregation({}), late),
-    ...bothCaches(`windows: ${label}, emit final`, everyAggregation({ emitFinal: true }), late),
+    ...bothCaches(`windows: ${label}, emit final`, everyAggregation(finalResults()), late),
+    sketchCase(`windows: ${label}, emit final without a jump`, everyAggregation({ emitFinal: true }), {
+      steps: steadySteps(label),
+      config: { cache: false },
+    }),
     ...bothCaches(`windows: ${label}, suppressed`, (t) => aggregated(t, { windows }).add("suppress").show(), late),
     ...bothCaches(
       `windows: ${label}, cogroup`,
@@ -91,10 +118,15 @@ export function windowCases(): Case[] {
       [false, true].map((emitFinal) =>
         sketchCase(
           `windows: ${label} over minutes${emitFinal ? ", emit final" : ""}`,
-          (t) => aggregated(t, { windows, emitFinal }).show(),
+          (t) => aggregated(t, { windows, ...(emitFinal && finalResults(scale)) }).show(),
           { scale, drops: ["late"] },
         ),
       ),
+    ),
+    sketchCase(
+      "windows: emit final after a jump in time",
+      (t) => aggregated(t, { windows: { kind: "time", sizeMs: 10, graceMs: 0 }, emitFinal: true }).show(),
+      { steps: [input("lost", 1), input("a", 25), input("a", 30)], config: { cache: false } },
     ),
     ...suppressCases(),
   ];

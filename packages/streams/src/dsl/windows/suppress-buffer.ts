@@ -9,6 +9,8 @@ import type { KnownSerdes } from "../context.ts";
 import { type BufferEntry, decodeEntry, encodeEntry, entryBytes, FORMAT_HEADERS } from "./buffer-entry.ts";
 
 const TOTALS = "totals";
+/** Separate from `statestoreCacheMaxBytes`, which decides what is emitted and may be zero. */
+const CACHE_BYTES = 256 * 1024;
 
 export class SuppressBuffer implements TaskStore<SuppressBuffer> {
   readonly api = this;
@@ -45,7 +47,7 @@ export class SuppressBuffer implements TaskStore<SuppressBuffer> {
           host.log(key, value, host.cursor.timestampMs, value === null ? undefined : FORMAT_HEADERS);
         },
       },
-      host,
+      { ...host, cacheBudget: { maxBytes: CACHE_BYTES, usedBytes: 0, cacheCount: 0 } },
       true,
     );
   }
