@@ -87,3 +87,26 @@ test("SD13: closing aborts the running calls and starts no others", async () => 
   expect(await finish(1)).toEqual([]);
   expect(started()).toEqual([1]);
 });
+
+test("SD11, ST4: the burst of a cache flush runs within the concurrency, and delays the commit", async () => {
+  let running = 0;
+  let mostRunning = 0;
+  const builder = new StreamsBuilder();
+  const updates = builder.table("in", { store: "rows" }).toStream();
+  const call = async (value: unknown) => {
+    mostRunning = Math.max(mostRunning, ++running);
+    await Promise.resolve();
+    running--;
+    return value;
+  };
+  updates.mapAsync(call, { concurrency: 2 }).to("out");
+  const { task, add, takeSent } = startTask(builder.build());
+  const numbers = Array.from({ length: 100 }, (_, index) => index);
+  for (const number of numbers) add("in", `${number}`, `${number}`);
+  task.process(100);
+  expect(task.flush()).toBe(false);
+  await vi.advanceTimersByTimeAsync(0);
+  expect(task.flush()).toBe(true);
+  expect(takeSent()).toEqual(numbers.map((number) => `out ${number}=${number}`));
+  expect(mostRunning).toBe(2);
+});

@@ -67,3 +67,40 @@ describe.each<TableOptions>([{}, { caching: false }, { historyRetentionMs: 1000 
     expect(driver.createOutputTopic("out").readValues().filter(Boolean)).toEqual([1, 2, 1]);
   });
 });
+
+test("SD8: joins lose a row when it expires, also before the record that advances stream time", () => {
+  const builder = new StreamsBuilder();
+  const prices = builder.table("prices", { ttlMs: 100 });
+  const pair = (left: unknown, price: unknown) => [left, price];
+  builder.table("items").leftJoin(prices, pair).toStream().to("priced-items");
+  builder.stream("orders").leftJoin(prices, pair).to("priced-orders");
+  using driver = new TopologyTestDriver(builder.build());
+  driver.createInputTopic("prices").pipeInput("k", 5, 0);
+  driver.createInputTopic("items").pipeInput("k", "item", 1);
+  for (const timeMs of [99, 100]) driver.createInputTopic("orders").pipeInput("k", "order", timeMs);
+  const read = (topic: string) => JSON.stringify(driver.createOutputTopic(topic).readValues());
+  expect(read("priced-items")).toBe('[["item",5],["item",null]]');
+  expect(read("priced-orders")).toBe('[["order",5],["order",null]]');
+});
+
+test("SD7: a cogroup's row expires once, and a global table's row by the time of its own topic", () => {
+  const builder = new StreamsBuilder();
+  const cogroup = builder
+    .stream("a")
+    .groupByKey()
+    .cogroup(() => 1);
+  cogroup.cogroup(builder.stream("b").groupByKey(), () => 2);
+  cogroup
+    .aggregate(() => 0, { ttlMs: 100, caching: false })
+    .toStream()
+    .to("out");
+  builder.globalTable("global", { store: "everywhere", ttlMs: 100 });
+  using driver = new TopologyTestDriver(builder.build());
+  for (const topic of ["a", "global"]) driver.createInputTopic(topic).pipeInput("old", 1, 0);
+  driver.createInputTopic("b").pipeInput("new", 1, 100);
+  expect(driver.createOutputTopic("out").readKeyValues().join(" ")).toBe("old,1 old, new,2");
+  const keys = () => [...driver.getTimestampedKeyValueStore("everywhere").all()].map(([key]) => key);
+  expect(keys()).toEqual(["old"]);
+  driver.createInputTopic("global").pipeInput("new", 1, 100);
+  expect(keys()).toEqual(["new"]);
+});
