@@ -77,13 +77,13 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
 
   forward(record: RecordToForward<K, V>, childName?: string): void {
     const { cursor } = this.task;
-    const { key = null as K, value = null as V, timestampMs = cursor.timestampMs, headers = cursor.headers } = record;
+    const { timestampMs = cursor.timestampMs, headers = cursor.headers } = record;
     if (!Number.isSafeInteger(timestampMs) || timestampMs < 0)
       throw new RangeError(`timestampMs must be a non-negative integer; got ${timestampMs}`);
     const children = childName === undefined ? this.children : this.children.filter(({ name }) => name === childName);
     if (children.length === 0 && childName !== undefined)
       throw new TopologyError(`processor ${this.name} cannot forward to ${childName}, which is not its child`);
-    this.emit({ key, value, timestampMs, headers }, children);
+    this.emit({ key: (record.key ?? null) as K, value: (record.value ?? null) as V, timestampMs, headers }, children);
   }
 
   getStateStore<S>(store: StoreBuilder<S> | string): S {
