@@ -24,7 +24,8 @@ function streamStreamCases(join: JoinType): Case[] {
           const right = one.sizeMs === 0 ? left.add("flatMapValues") : t.stream("in2");
           left.add("streamJoin", { join, windows: one }, right).show();
         },
-        { drops: ["null_value"] },
+        // An outer side emits a record that is too old to be stored, so it drops none as late.
+        { drops: [join === "outerJoin" ? "null_value" : "late"] },
       ),
     ),
     sketchCase(`joins: stream-stream ${join}, repartitioned and named`, (t) => {

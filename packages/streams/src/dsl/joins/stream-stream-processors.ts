@@ -1,18 +1,18 @@
 /** The two processors on each side of a stream-stream join (SJ1 to SJ8). */
 import type { StreamRecord } from "../../api/record.ts";
 import type { Serde } from "../../api/serde.ts";
-import type { StoreBuilder, WindowStore } from "../../api/stores.ts";
+import type { StoreBuilder } from "../../api/stores.ts";
 import type { JoinWindows } from "../../api/windows.ts";
 import type { BuiltInProcessor, Operator } from "../../core/operator.ts";
 import { type Codec, codecOf } from "../../serdes/binary-string.ts";
 import { syncResult, type UserFunction } from "../arguments.ts";
+import { type SideRows, SideStore } from "./side-store.ts";
 import type { UnmatchedBuffer } from "./unmatched-buffer.ts";
 
 type AnyRecord = StreamRecord<unknown, unknown>;
-type SideStore = WindowStore<unknown, unknown>;
 
 export interface JoinSide {
-  readonly store: StoreBuilder<SideStore>;
+  readonly store: StoreBuilder<SideRows>;
   readonly value: Serde<unknown>;
   /** Whether its records are emitted if they find no partner. */
   readonly isOuter: boolean;
@@ -32,7 +32,7 @@ export interface StreamStreamJoin {
 export function sideWriter(side: JoinSide): BuiltInProcessor<unknown, unknown, unknown, unknown> {
   let store: SideStore;
   return {
-    init: (operator) => void (store = operator.getStateStore(side.store)),
+    init: (operator) => void (store = SideStore.of(operator.getStateStore(side.store))),
     process(record, operator) {
       operator.emit(record);
       if (record.key !== null && record.value !== null) store.put(record.key, record.value, record.timestampMs);
@@ -55,10 +55,9 @@ export class SideJoiner implements BuiltInProcessor<unknown, unknown, unknown, u
   readonly #other: JoinSide;
   readonly #beforeMs: number;
   readonly #afterMs: number;
+  #ownStore!: SideStore;
   #otherStore!: SideStore;
   #unmatched: Unmatched | null = null;
-  /** The largest timestamp in this side's store. It only decides what is counted, so it need not survive a restart. */
-  #newestMs = -1;
 
   constructor(join: StreamStreamJoin, isLeft: boolean) {
     const { left, right, windows } = join;
@@ -71,7 +70,9 @@ export class SideJoiner implements BuiltInProcessor<unknown, unknown, unknown, u
 
   init(operator: Operator): void {
     const join = this.#join;
-    this.#otherStore = operator.getStateStore(this.#other.store);
+    this.#otherStore = SideStore.of(operator.getStateStore(this.#other.store));
+    // Listing its own store too would change `describe()`. The side's writer, in the same task, is connected to it.
+    this.#ownStore = SideStore.of(operator.task.stores.get(this.#own.store.name)!.api as SideRows);
     if (join.unmatched === null) return;
     const buffer = operator.getStateStore(join.unmatched);
     const unmatched = {
@@ -97,7 +98,6 @@ export class SideJoiner implements BuiltInProcessor<unknown, unknown, unknown, u
     if (key === null && !isOuter) return operator.drop("null_key");
     if (value === null) return operator.drop("null_value");
     if (key === null) return this.#emit(record, null, timestampMs, operator);
-    if (timestampMs > this.#newestMs) this.#newestMs = timestampMs;
     if (unmatched?.buffer.streamTimeMs === timestampMs && unmatched.buffer.isDue(this.#afterMs))
       this.#release(unmatched, operator);
 
@@ -110,8 +110,7 @@ export class SideJoiner implements BuiltInProcessor<unknown, unknown, unknown, u
     }
     if (isMatched) return;
     if (unmatched === null || !isOuter) {
-      const retentionMs = this.#beforeMs + this.#afterMs + this.#join.windows.graceMs;
-      if (timestampMs <= this.#newestMs - retentionMs) operator.drop("late");
+      if (this.#ownStore.isExpired(timestampMs)) operator.drop("late");
     } else if (toMs < unmatched.buffer.streamTimeMs) {
       this.#emit(record, null, timestampMs, operator);
     } else {
