@@ -42,7 +42,10 @@ const EMPTY_VALUE = 0x40;
 export const STALE_HASH: BinaryString = "\0".repeat(HASH_BYTES);
 
 export function hashOf(value: BinaryString): BinaryString {
-  return Buffer.from(hash128x64(fromBinaryString(value), HASH_OPTIONS) as string, "hex").toString("latin1");
+  const hex = hash128x64(fromBinaryString(value), HASH_OPTIONS) as string;
+  let hash = "";
+  for (let at = 0; at < hex.length; at += 8) hash += int32String(Number.parseInt(hex.slice(at, at + 8), 16));
+  return hash;
 }
 
 export function encodeSubscription({ hash, instruction, primaryKey, primaryPartition }: Subscription): BinaryString {

@@ -1,16 +1,10 @@
 /** The stream records that a stream-table join delays by its grace period (SJ10), in Java's changelog format. */
+import { StreamsError } from "../../api/errors.ts";
 import type { Header, RecordMetadata } from "../../api/record.ts";
-import type { ByteTable, StoreHost } from "../../core/state.ts";
-import {
-  type BinaryString,
-  fromBinaryString,
-  int32At,
-  int32String,
-  int64At,
-  int64String,
-  toBinaryString,
-} from "../../serdes/binary-string.ts";
+import type { ByteTable, Row, StoreHost } from "../../core/state.ts";
+import { type BinaryString, int32String, int64String } from "../../serdes/binary-string.ts";
 import { RowIterator } from "../../stores/row-iterator.ts";
+import { decodeEntry, encodeEntry } from "../windows/buffer-entry.ts";
 
 export interface DelayedRecord {
   readonly key: BinaryString;
@@ -20,43 +14,32 @@ export interface DelayedRecord {
   readonly source: RecordMetadata | null;
 }
 
-const NULL = int32String(-1);
-const NO_SOURCE: RecordMetadata = { topic: "", partition: -1, offset: -1 };
-/** Java shares the format with suppression, whose deadline goes here. */
-const UNUSED_TIME = int64String(0);
+const TIME_PREFIX_BYTES = 9;
+const SEQUENCE_BYTES = 4;
 
 const timePrefix = (timestampMs: number): BinaryString => `\0${int64String(timestampMs)}`;
-const sized = (bytes: BinaryString): BinaryString => int32String(bytes.length) + bytes;
 
+/** As in Java, the value has the format of a suppression buffer's entry. */
 function encode({ value, timestampMs, headers, source }: DelayedRecord): BinaryString {
-  const { topic, partition, offset } = source ?? NO_SOURCE;
-  let bytes = int64String(timestampMs) + int64String(offset) + sized(topic) + int32String(partition);
-  bytes += int32String(headers.length);
-  for (const header of headers) {
-    bytes += sized(toBinaryString(Buffer.from(header.key)));
-    bytes += header.value === null ? NULL : sized(toBinaryString(header.value));
-  }
-  return bytes + NULL + NULL + sized(value) + UNUSED_TIME;
+  return encodeEntry({
+    bufferTimeMs: 0,
+    source,
+    timestampMs,
+    headers,
+    priorValue: null,
+    oldValue: null,
+    newValue: value,
+  });
 }
 
-function decode(rowKey: BinaryString, bytes: BinaryString): DelayedRecord {
-  let at = 16;
-  const readInt = () => int32At(bytes, (at += 4) - 4);
-  const readSized = () => {
-    const length = readInt();
-    return length < 0 ? null : bytes.slice(at, (at += length));
-  };
-  const source = { offset: int64At(bytes, 8), topic: readSized()!, partition: readInt() };
-  const headers: Header[] = [];
-  for (let count = readInt(); count > 0; count--) {
-    const key = Buffer.from(readSized()!, "latin1").toString();
-    const value = readSized();
-    headers.push({ key, value: value === null ? null : fromBinaryString(value) });
-  }
-  at += 2 * NULL.length;
-  const value = readSized()!;
-  const timestampMs = int64At(bytes, 0);
-  return { key: rowKey.slice(9, -4), value, timestampMs, headers, source: source.offset < 0 ? null : source };
+function decode([rowKey, bytes]: Row, topic: string): DelayedRecord {
+  const entry = decodeEntry(bytes);
+  if (entry === null || entry.newValue === null)
+    throw new StreamsError(
+      `changelog ${topic} has a record in another format; rename the join or reset the application`,
+    );
+  const { newValue: value, timestampMs, headers, source } = entry;
+  return { key: rowKey.slice(TIME_PREFIX_BYTES, -SEQUENCE_BYTES), value, timestampMs, headers, source };
 }
 
 export class GraceBuffer {
@@ -90,7 +73,7 @@ export class GraceBuffer {
     this.#oldestMs = untilMs + 1;
     for (let row = rows.read(); row !== null; row = rows.read()) {
       this.#write(row[0], null);
-      listener(decode(row[0], row[1]));
+      listener(decode(row, this.topic));
     }
   }
 
