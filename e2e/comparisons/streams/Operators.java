@@ -237,7 +237,9 @@ final class Operators {
         ? Suppressed.untilWindowCloses(Suppressed.BufferConfig.unbounded())
         : Suppressed.untilTimeLimit(ms(op, "waitMs"), op.has("maxRecords")
             ? Suppressed.BufferConfig.maxRecords(op.get("maxRecords").asLong())
-            : Suppressed.BufferConfig.unbounded());
+            : op.has("maxBytes")
+                ? Suppressed.BufferConfig.maxBytes(op.get("maxBytes").asLong())
+                : Suppressed.BufferConfig.unbounded());
     return table(0).suppress(name == null ? rule : rule.withName(name));
   }
 

@@ -42,6 +42,7 @@ export interface Options {
   /** Of `suppress`, which waits for windows to close without it. */
   readonly waitMs?: number;
   readonly maxRecords?: number;
+  readonly maxBytes?: number;
   readonly branch?: string;
   readonly defaultBranch?: boolean;
   readonly storeType?: StoreType;

@@ -121,7 +121,8 @@ class OperatorBuilder {
       case "transformValues":
         return table.transformValues(() => ({ transform: (k, v) => f.value("transform", k, v) }), materialized);
       case "suppress": {
-        const buffer = op.maxRecords === undefined ? {} : { maxRecords: op.maxRecords };
+        const { maxRecords, maxBytes } = op;
+        const buffer = { ...(maxRecords !== undefined && { maxRecords }), ...(maxBytes !== undefined && { maxBytes }) };
         if (op.waitMs === undefined) return table.suppress(Suppressed.untilWindowCloses(), named);
         return table.suppress(Suppressed.untilTimeLimit(op.waitMs, buffer), named);
       }

@@ -86,6 +86,12 @@ function downstreamCases(label: string, windows: Windows): Case[] {
       );
       left!.add("tableJoin", { join: "outerJoin" }, right!).show();
     }),
+    sketchCase(`windows: ${label}, suppressed after a join of different grace periods`, (t) => {
+      const [left, right] = [windows, { ...windows, graceMs: 12 }].map((own, at) =>
+        t.stream(`in${at}`).add("groupByKey").add("aggregate", { aggregation: "reduce", windows: own }),
+      );
+      left!.add("tableJoin", { join: "outerJoin" }, right!).add("suppress").show();
+    }),
     sketchCase(`windows: ${label}, suppressed for a time`, (t) =>
       aggregated(t, { windows }).add("suppress", { waitMs: 7 }).show(),
     ),
@@ -97,6 +103,7 @@ function suppressCases(): Case[] {
     ["no time", { waitMs: 0 }],
     ["a time limit", { waitMs: 10, name: "named" }],
     ["a record limit", { waitMs: 30, maxRecords: 2 }],
+    ["a byte limit", { waitMs: 30, maxBytes: 150 }],
   ];
   return rules.flatMap(([label, rule]) => [
     ...bothCaches(`windows: suppress an aggregate for ${label}`, (t) => aggregated(t, {}).add("suppress", rule).show()),

@@ -87,7 +87,7 @@ function joinByKey(
     },
   });
   const shared = {
-    graceMs: left.graceMs === right.graceMs ? left.graceMs : null,
+    graceMs: left.graceMs === null || right.graceMs === null ? null : Math.max(left.graceMs, right.graceMs),
     enableOldValues() {
       left.enableOldValues(true);
       right.enableOldValues(true);
