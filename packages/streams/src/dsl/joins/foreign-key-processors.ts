@@ -63,7 +63,7 @@ type RecordOf<V> = StreamRecord<unknown, V>;
 /** Turns the left table's changes into subscriptions. */
 export class SubscriptionSender implements BuiltInProcessor<unknown, Change<unknown>, unknown, unknown> {
   readonly #join: ForeignKeyJoin;
-  /** The keys whose latest subscription is certain to get a response. */
+  /** The keys whose latest subscription is certain to get a response. In a left join all are, so it stays empty. */
   readonly #confirmed = new Set<BinaryString>();
   #operator!: Operator;
   #codecs!: Codecs;
@@ -109,7 +109,7 @@ export class SubscriptionSender implements BuiltInProcessor<unknown, Change<unkn
     const primaryKey = this.#codecs.primaryKey.encode(record.key)!;
     if (this.#confirmed.has(primaryKey)) return true;
     const foreignKey = this.#foreignKeyOf(record.key, value);
-    if (value === null || (foreignKey === null && !this.#join.isLeft)) return false;
+    if (foreignKey === null) return false;
     this.#send(record, foreignKey, "subscribeAndRespond", primaryKey, this.hashOf(value));
     return true;
   }
@@ -130,7 +130,7 @@ export class SubscriptionSender implements BuiltInProcessor<unknown, Change<unkn
     primaryKey: BinaryString,
     hash: BinaryString | null,
   ): void {
-    if (instruction === "subscribeAndRespond" || instruction === "unsubscribeAndRespond") {
+    if (!this.#join.isLeft && instruction.endsWith("AndRespond")) {
       if (this.#confirmed.size === CONFIRMED_KEYS_MAX) this.#confirmed.clear();
       this.#confirmed.add(primaryKey);
     }
@@ -233,7 +233,7 @@ export function responseResolver(
       if (hash !== sender.hashOf(current)) {
         if (foreignValue !== null) return;
         flushCaches(join.left, operator);
-        if (sender.confirm(record, current)) return;
+        if (isLeft || sender.confirm(record, current)) return;
       } else if (current !== null && (isLeft || foreignValue !== null)) {
         const other = foreignValue === null ? null : codecs.foreignValue.decode(foreignValue);
         value = syncResult(joiner(current, other), operator);

@@ -1,4 +1,4 @@
-/** One side's window store, with a filter that avoids most scans that would find nothing, which dominate a join's cost. */
+/** One side's window store. Scans dominate a join's cost, so a filter avoids most that would find nothing. */
 import type { BinaryString } from "../../serdes/binary-string.ts";
 import type { TypedWindowStore } from "../../stores/window-store.ts";
 

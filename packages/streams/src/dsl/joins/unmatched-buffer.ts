@@ -27,7 +27,7 @@ export class UnmatchedBuffer {
   #markMs = EMPTY;
   readonly #host: StoreHost;
   readonly #windows: JoinWindows;
-  /** The sides' windows can differ, so with one table the due rows of one side would lie among the other's open rows. */
+  /** The sides' windows can differ, so in one table due rows would lie among open ones. */
   readonly #left: ByteTable;
   readonly #right: ByteTable;
   #metadata = new Map<string, number>();
