@@ -13,9 +13,11 @@ import type {
 import { checkedDuration } from "../api/windows.ts";
 import type { StoreKind } from "../core/state.ts";
 import { graphOf } from "../core/topology-registry.ts";
+import type { ValueCodec } from "../stores/store-codecs.ts";
 import type { Topology } from "../topology.ts";
 import { LocalRun } from "./local-run.ts";
 import { type InputTime, inputTopic, outputTopic, type TestInputTopic, type TestOutputTopic } from "./test-topics.ts";
+import { keyValueView, windowView } from "./value-views.ts";
 
 export interface TestDriverConfig extends ProcessingConfig {
   /** The prefix of internal topics. Default: "test". */
@@ -31,6 +33,8 @@ export interface TestOperatorMetrics {
   readonly processed: number;
   readonly dropped: Partial<Record<DropReason, number>>;
 }
+
+const isTimestamped = (store: unknown) => (store as { values: ValueCodec<unknown> }).values.isTimestamped;
 
 /**
  * Runs a topology synchronously, with a manual clock and no broker. Every topic has one partition, all sub-topologies
@@ -103,12 +107,16 @@ export class TopologyTestDriver {
     return this.#store(typeof store === "string" ? store : store.name, null) as S;
   }
 
+  /** Omits the timestamps of a store that has them, as a table's does. */
   getKeyValueStore<K, V>(name: string): KeyValueStore<K, V> {
-    return this.#store(name, "key-value") as KeyValueStore<K, V>;
+    const store = this.#store(name, "key-value");
+    return isTimestamped(store)
+      ? keyValueView(store as TimestampedKeyValueStore<K, V>)
+      : (store as KeyValueStore<K, V>);
   }
 
   getTimestampedKeyValueStore<K, V>(name: string): TimestampedKeyValueStore<K, V> {
-    return this.#store(name, "key-value") as TimestampedKeyValueStore<K, V>;
+    return this.#timestampedStore(name, "key-value") as TimestampedKeyValueStore<K, V>;
   }
 
   getVersionedKeyValueStore<K, V>(name: string): VersionedKeyValueStore<K, V> {
@@ -116,11 +124,12 @@ export class TopologyTestDriver {
   }
 
   getWindowStore<K, V>(name: string): WindowStore<K, V> {
-    return this.#store(name, "window") as WindowStore<K, V>;
+    const store = this.#store(name, "window");
+    return isTimestamped(store) ? windowView(store as TimestampedWindowStore<K, V>) : (store as WindowStore<K, V>);
   }
 
   getTimestampedWindowStore<K, V>(name: string): TimestampedWindowStore<K, V> {
-    return this.#store(name, "window") as TimestampedWindowStore<K, V>;
+    return this.#timestampedStore(name, "window") as TimestampedWindowStore<K, V>;
   }
 
   getSessionStore<K, V>(name: string): SessionStore<K, V> {
@@ -133,6 +142,12 @@ export class TopologyTestDriver {
 
   [Symbol.dispose](): void {
     this.close();
+  }
+
+  #timestampedStore(name: string, kind: StoreKind): unknown {
+    const store = this.#store(name, kind);
+    if (isTimestamped(store)) return store;
+    throw new TopologyError(`store ${name} has no timestamps; use the getter without "Timestamped"`);
   }
 
   #store(name: string, kind: StoreKind | null): unknown {
