@@ -14,6 +14,7 @@ export interface KeyCodec<K> {
   /** Throws for null. */
   encode(key: K): BinaryString;
   decode(bytes: BinaryString): K;
+  readonly serde: Serde<K>;
 }
 
 export function keyCodecOf<K>(store: string, serde: Serde<K>, topic: string): KeyCodec<K> {
@@ -25,10 +26,12 @@ export function keyCodecOf<K>(store: string, serde: Serde<K>, topic: string): Ke
       return bytes;
     },
     decode: (bytes) => codec.decode(bytes),
+    serde,
   };
 }
 
 export interface ValueCodec<V> extends Codec<V> {
+  readonly isTimestamped: boolean;
   /** Appends a row's value to the changelog. */
   log(key: BinaryString, value: BinaryString | null): void;
   /** The row's value for a changelog record. */
@@ -38,6 +41,7 @@ export interface ValueCodec<V> extends Codec<V> {
 export function plainValues<V>(serde: Serde<V>, host: StoreHost): ValueCodec<V> {
   return {
     ...codecOf(serde, host.topic, false),
+    isTimestamped: false,
     log: (key, value) => host.log(key, value, host.cursor.timestampMs),
     restored: (value) => value,
   };
@@ -47,6 +51,7 @@ export function plainValues<V>(serde: Serde<V>, host: StoreHost): ValueCodec<V> 
 export function timestampedValues<V>(serde: Serde<V>, host: StoreHost): ValueCodec<ValueAndTimestamp<V>> {
   const codec = codecOf(serde, host.topic, false);
   return {
+    isTimestamped: true,
     encode(entry) {
       if (entry === null || entry === undefined) return null;
       const time = int64String(checkedTime("the timestampMs of a timestamped store's value", entry.timestampMs));

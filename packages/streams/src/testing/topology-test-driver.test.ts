@@ -105,7 +105,7 @@ describe("the wall clock", () => {
           .windowedBy(TimeWindows.ofSizeWithNoGrace(1_000))
           .count({ store: "counts" })
           .suppress(Suppressed.untilWindowCloses())
-          .toStream(({ key }) => key)
+          .toStream((windowed) => windowed.key)
           .to("out", LONGS),
       { idleTimeoutMs: 5_000 },
     );
@@ -174,7 +174,7 @@ describe("restart", () => {
       const stream = builder.stream("in", STRINGS);
       stream.toTable({ store: "latest" });
       stream.toTable({ store: "versions", historyRetentionMs: 10 });
-      stream.groupByKey().windowedBy(TimeWindows.ofSizeWithNoGrace(10)).count({ store: "windows" });
+      stream.groupByKey().windowedBy(TimeWindows.ofSizeWithNoGrace(10)).count({ store: "windows", caching: false });
       stream.process(() => ({ process: (_record, context) => context.getStateStore(local).put("a", 1) }), {
         stores: [local],
       });
