@@ -216,7 +216,7 @@ export const manuals: readonly (Pick<Place, "name" | "label" | "keywords" | "ico
 ];
 
 const item =
-  "flex h-8 items-center gap-2.5 rounded-md px-2.5 text-sm text-ink-2 transition-colors hover:bg-hover hover:text-ink aria-[current=page]:bg-selected aria-[current=page]:font-medium aria-[current=page]:text-accent";
+  "flex h-7.5 items-center gap-2.5 rounded-md px-2.5 text-sm text-ink-2 transition-colors hover:bg-hover hover:text-ink aria-[current=page]:bg-selected aria-[current=page]:font-medium aria-[current=page]:text-accent";
 
 /** The left navigation. */
 export function Nav({ onNavigate }: { onNavigate?: () => void }) {

@@ -4,6 +4,7 @@ import { Workflow } from "lucide-react";
 import { useMemo } from "react";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { formatBytes, formatInteger, formatRate, plural } from "../../format/numbers.ts";
+import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
@@ -15,14 +16,14 @@ import { MapTable } from "../../ui/table/map-table.tsx";
 import { ApplicationState } from "./application-state.tsx";
 import { useStreams } from "./use-streams.ts";
 
-const EXAMPLE = `import { KafkaStreams, StreamsBuilder } from "vitrine/streams";
+const example = (bootstrapServers: string) => `import { KafkaStreams, StreamsBuilder } from "vitrine/streams";
 
 const builder = new StreamsBuilder();
 builder.stream("orders").groupByKey().count().toStream().to("order-counts");
 
 await new KafkaStreams(builder.build(), {
   applicationId: "order-counts",
-  bootstrapServers: process.env.KAFKA_BOOTSTRAP_SERVERS,
+  bootstrapServers: "${bootstrapServers}",
   stateDir: "state",
 }).start();`;
 
@@ -30,6 +31,7 @@ await new KafkaStreams(builder.build(), {
 export function StreamsPage() {
   const id = useClusterId();
   const navigate = useNavigate();
+  const bootstrapServers = useBootstrapServers();
   const isRestricted = useIsRestricted();
   const { data, error } = useStreams<StreamsList>("/streams");
   const rows = useMemo(() => new Map(data?.data.map((row) => [row.application_id, row])), [data]);
@@ -50,7 +52,7 @@ export function StreamsPage() {
               testId="no-streams"
               action={
                 <pre className="w-full rounded-md border border-line bg-raised p-3 text-left text-xs whitespace-pre-wrap wrap-anywhere">
-                  {EXAMPLE}
+                  {example(bootstrapServers)}
                 </pre>
               }
             >

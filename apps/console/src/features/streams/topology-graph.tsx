@@ -13,7 +13,7 @@ const STORE_HEIGHT_PX = 18;
 /** The layout runs on the main thread, and takes seconds beyond this. */
 const EDGES_MAX = 400;
 
-type Topology = Pick<StreamsDetail, "subtopologies" | "repartition_topics" | "inputs">;
+type Topology = Pick<StreamsDetail, "application_id" | "subtopologies" | "repartition_topics" | "inputs">;
 
 interface TopologyProps {
   topology: Topology;
@@ -31,7 +31,7 @@ export function TopologyGraph(props: TopologyProps) {
           <div
             key={id}
             data-testid={`subtopology-${id}`}
-            className="max-w-full grow rounded-lg border border-line bg-raised p-2"
+            className="max-w-full grow rounded-lg border border-line bg-raised p-1.5"
           >
             <h3 className="px-1 text-xs font-medium text-ink-2">{title}</h3>
             {Math.max(nodes.length, edges.length) > EDGES_MAX ? (
@@ -89,6 +89,8 @@ function TopicNode({ topic, isInput, topology }: { topic: string; isInput: boole
       operators.some(({ kind, topics }) => kind === (isInput ? "sink" : "source") && topics.includes(topic)),
     )
     .map((subtopology) => subtopology.id);
+  // Repartition topics differ only in the middle of their names.
+  const name = isRepartition ? topic.replace(`${topology.application_id}-`, "").replace(/-repartition$/, "") : topic;
   const role = isInput ? "input topic" : "output topic";
   return (
     <Link
@@ -101,9 +103,9 @@ function TopicNode({ topic, isInput, topology }: { topic: string; isInput: boole
         isRepartition && "border-dashed",
       )}
     >
-      <Icon aria-hidden size={15} className="shrink-0" />
+      <Icon role="img" aria-label={isRepartition ? "Repartition topic" : "Topic"} size={15} className="shrink-0" />
       <span className="min-w-0 flex-1">
-        <span className="block truncate font-medium">{shortName(topic)}</span>
+        <span className="block truncate font-medium">{shortName(name)}</span>
         <span className="flex justify-between gap-1 text-2xs text-ink-2">
           <span className="truncate">
             {peers.length === 0 ? role : `${isInput ? "from" : "to"} sub-topology ${peers.join(", ")}`}
