@@ -1,8 +1,9 @@
 /** The registry serdes of `vitrine/streams` against Confluent's Python serializers, in both directions. */
 import { spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { type Serde, serdes } from "@vitrine/streams";
+import { type Serde, serdes, StreamsError } from "@vitrine/streams";
 import { expect, onTestFinished, test } from "vitest";
 import { AVRO_PACKAGES, pythonWith } from "../clients/available.ts";
 import { JSON_SCHEMA_PACKAGES } from "../comparisons/json-schema/python-packages.ts";
@@ -89,7 +90,7 @@ function serdesFor(url: string): ReadonlyMap<string, readonly Serde<object>[]> {
 describeWith(pythonWith([...AVRO_PACKAGES, ...PROTOBUF_PACKAGES, ...JSON_SCHEMA_PACKAGES]), "serdes", ({ program }) => {
   test("each side reads the values that the other writes", async () => {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
-    const url = cluster.ready.schema_registry!;
+    const url = cluster.ready.schema_registry;
     const script = join(ROOT, "e2e/comparisons/registry-serdes/serializers.py");
     const python = spawn(program, ["-B", script], { stdio: ["pipe", "pipe", "inherit"] });
     onTestFinished(() => void python.kill());
@@ -119,3 +120,16 @@ describeWith(pythonWith([...AVRO_PACKAGES, ...PROTOBUF_PACKAGES, ...JSON_SCHEMA_
     expect(await exchange(copies)).toEqual([]);
   }, 180_000);
 });
+
+test("a serde uses a secured registry, and a wrong password cannot be skipped", async () => {
+  await using cluster = await startCluster({ secure: true, args: ["--brokers", "1"] });
+  const { username, password, ca_file: caFile } = cluster.security;
+  const options = { url: cluster.ready.schema_registry, tls: { ca: readFileSync(caFile) }, timeoutMs: 60_000 };
+  const context = { topic: "orders", isKey: false, headers: [] };
+  const writer = serdes.avro({ ...options, basicAuth: { username, password }, schema: AVRO });
+  const bytes = writer.serialize(VALUES.get("avro")!, context)!;
+  const read = (given: string) =>
+    serdes.avro({ ...options, basicAuth: { username, password: given } }).deserialize(bytes, context);
+  expect(read(password)).toEqual(VALUES.get("avro"));
+  expect(() => read("wrong")).toThrow(StreamsError);
+}, 180_000);

@@ -9,29 +9,29 @@ export type Aggregate = ValueAndTimestamp<unknown>;
 export type AggregateStore = TypedWindowStore<unknown, Aggregate>;
 
 export abstract class FixedSizeProcessor extends WindowedProcessor<Aggregate, AggregateStore> {
-  protected readonly sizeMs: number;
+  readonly sizeMs: number;
 
   constructor(settings: WindowedSettings<AggregateStore>, sizeMs: number, closesAfterMs: number) {
     super(settings, closesAfterMs);
     this.sizeMs = sizeMs;
   }
 
-  protected aggregateOf(stored: Aggregate): unknown {
+  aggregateOf(stored: Aggregate): unknown {
     return stored.value;
   }
 
-  protected timestampOf(_key: Windowed<unknown>, stored: Aggregate | null): number {
+  timestampOf(_key: Windowed<unknown>, stored: Aggregate | null): number {
     return stored?.timestampMs ?? this.operator.task.cursor.timestampMs;
   }
 
   /** Counts the record as late for this window, and returns whether it is. */
-  protected dropsLate(startMs: number): boolean {
+  dropsLate(startMs: number): boolean {
     if (startMs >= this.openFromMs) return false;
     this.operator.drop("late");
     return true;
   }
 
-  protected write(record: InputRecord, key: BinaryString, startMs: number, row: Aggregate, oldValue: unknown): void {
+  write(record: InputRecord, key: BinaryString, startMs: number, row: Aggregate, oldValue: unknown): void {
     this.store.putEncoded(key, row, startMs);
     this.track(startMs);
     if (!this.emitsUpdates) return;

@@ -49,11 +49,11 @@ export class SessionWindowProcessor extends WindowedProcessor<unknown, SessionAg
     this.#emitUpdate(record, { startMs, endMs }, value, null);
   }
 
-  protected aggregateOf(stored: unknown): unknown {
+  aggregateOf(stored: unknown): unknown {
     return stored;
   }
 
-  protected timestampOf(key: Windowed<unknown>): number {
+  timestampOf(key: Windowed<unknown>): number {
     return key.window.endMs;
   }
 

@@ -22,12 +22,12 @@ export abstract class WindowedProcessor<
   Stored,
   Store extends SegmentedStore<unknown, Stored>,
 > implements BuiltInProcessor<unknown, unknown, unknown, unknown> {
-  protected operator!: Operator;
-  protected store!: Store;
-  protected time!: OperatorTime;
+  operator!: Operator;
+  store!: Store;
+  time!: OperatorTime;
   /** False if the cache emits the updates, or if only final results are emitted. */
-  protected emitsUpdates = false;
-  protected needsOldValues = false;
+  emitsUpdates = false;
+  needsOldValues = false;
   readonly #settings: WindowedSettings<Store>;
   readonly #closesAfterMs: number;
   /** No open row has an earlier time. */
@@ -40,8 +40,8 @@ export abstract class WindowedProcessor<
   }
 
   abstract process(record: InputRecord): void;
-  protected abstract aggregateOf(stored: Stored): unknown;
-  protected abstract timestampOf(key: Windowed<unknown>, stored: Stored | null): number;
+  abstract aggregateOf(stored: Stored): unknown;
+  abstract timestampOf(key: Windowed<unknown>, stored: Stored | null): number;
 
   init(operator: Operator): void {
     const { definition, emitsFinal, sendsOldValues } = this.#settings;
@@ -57,28 +57,28 @@ export abstract class WindowedProcessor<
   }
 
   /** The earliest time of a row that is not closed. */
-  protected get openFromMs(): number {
+  get openFromMs(): number {
     return this.time.timeMs - this.#closesAfterMs + 1;
   }
 
-  protected initial(): unknown {
+  initial(): unknown {
     const { initializer } = this.#settings.aggregation;
     return initializer === null ? null : syncResult(initializer(), this.operator);
   }
 
   /** May change `aggregate` in place. */
-  protected add({ key, value }: InputRecord, aggregate: unknown): unknown {
+  add({ key, value }: InputRecord, aggregate: unknown): unknown {
     const { initializer, aggregator } = this.#settings.aggregation;
     if (initializer === null && aggregate === null) return value;
     return syncResult(aggregator(key, value, aggregate), this.operator);
   }
 
   /** Call it for each row that is written. */
-  protected track(rowTimeMs: number): void {
+  track(rowTimeMs: number): void {
     if (rowTimeMs < this.#earliestOpenMs) this.#earliestOpenMs = rowTimeMs;
   }
 
-  protected emit(
+  emit(
     key: Windowed<unknown>,
     newValue: unknown,
     oldValue: unknown,
