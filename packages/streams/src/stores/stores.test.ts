@@ -47,7 +47,7 @@ function setUp<S>(definition: StoreDefinition<S>, cacheBudget = budgetOf(1 << 20
     restored(): S {
       const empty = new MemoryStorage();
       const store = definition.create({ ...host, table: (part) => empty.table("store", part) });
-      for (const record of changelog) store.restore(...record);
+      for (const [key, value, timestampMs] of changelog) store.restore(key, value, timestampMs);
       return store.api;
     },
   };
