@@ -130,8 +130,9 @@ export interface KTable<K, V> {
     supplier: () => ValueTransformer<K, V, VR>,
     options?: Materialized<K, NoInfer<VR>> & WithStores,
   ): KTable<K, VR>;
-  toStream(options?: Named): KStream<K, V | null>;
+  // The mapper comes first, because a function has a name and would match `Named`.
   toStream<KR>(mapper: (key: K, value: V | null) => KR, options?: Named): KStream<KR, V | null>;
+  toStream(options?: Named): KStream<K, V | null>;
   suppress(rule: Suppressed, options?: Named): KTable<K, V>;
   groupBy<KR, VR>(
     selector: (key: K, value: V) => KeyValue<KR, VR>,
