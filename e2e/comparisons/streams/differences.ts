@@ -60,6 +60,21 @@ const JOIN_DIFFERENCES: readonly Difference[] = [
       mapOutputs(result, (output) => (RESPONSE_TOPIC.test(output[0]) && output[2] === "\0".repeat(17) ? null : output)),
   },
   {
+    name: "an inner foreign-key join can repeat a result when a row changes twice",
+    reason: "SJ16: it subscribes again after a stale response, where Java can keep a result that must be deleted.",
+    example: /changes twice$/,
+    erase(result, { name }) {
+      if (!/foreign-key join, .* changes twice$/.test(name)) return result;
+      const table = new Map<string | null, string | null>();
+      return mapOutputs(result, (output) => {
+        const [topic, key, value] = output;
+        if (topic !== "out" || (table.get(key) ?? null) === value) return null;
+        table.set(key, value);
+        return output;
+      });
+    },
+  },
+  {
     name: "a foreign-key join joins an empty foreign value",
     reason: "Java's response format cannot distinguish it from a missing row, so Java deletes the result.",
     example: /empty foreign value/,
@@ -102,7 +117,61 @@ const WINDOW_DIFFERENCES: readonly Difference[] = [
   },
 ];
 
+/** Changes the entries that a store's user has read with a matching method. */
+function mapReads(result: Result, method: RegExp, change: (entries: string[]) => string[]): Result {
+  return mapOutputs(result, (output) => {
+    const [topic, key, value, timestampMs, headers] = output;
+    if (topic !== "reads" || !method.test(key ?? "")) return output;
+    return [topic, key, change(value!.split(" ")).join(" "), timestampMs, headers];
+  });
+}
+
+const STORE_DIFFERENCES: readonly Difference[] = [
+  {
+    name: "a backward scan omits rows that were deleted in the cache",
+    reason: "Java can return them with a null value.",
+    example: /^stores: keyValue, cached/,
+    erase: (result) =>
+      mapReads(result, /^(?:reverse|backward)/, (entries) => entries.filter((entry) => !entry.endsWith("=null"))),
+  },
+  {
+    name: "a scan of windows or sessions does not interleave keys",
+    reason: "SS1: Java sorts by key and time as one string, so a key with a zero byte can precede its own prefix.",
+    example: /^stores: window, uncached/,
+    erase: (result) =>
+      mapReads(result, /^(?:fetchRange|fetchAll|all)/, (entries) =>
+        entries.toSorted((a, b) => Number(a.startsWith("a\0@")) - Number(b.startsWith("a\0@"))),
+      ),
+  },
+  {
+    name: "a cached window store finds all keys of a range",
+    reason: "Java misses the rows of the range's first key if its last key is that key and a zero byte.",
+    example: /^stores: window, cached/,
+    erase(result, { name, program }) {
+      if (!/^stores: .*window, cached/i.test(name)) return result;
+      const without = mapReads(result, /^fetchRange$/, (entries) => entries.filter((entry) => !entry.startsWith("a@")));
+      const steps = result.steps.map((outputs, at) => {
+        const step = program.steps[at]!;
+        return "key" in step && step.key === "a\0" ? without.steps[at]! : outputs;
+      });
+      return { ...result, steps };
+    },
+  },
+  {
+    name: "a window store with duplicates does not log a null value",
+    reason: "Both ignore the write, but Java logs a tombstone, which also uses up a sequence number.",
+    example: /^stores: window with duplicates/,
+    erase: (result, { program }) =>
+      mapOutputs(result, (output) => {
+        const [topic, key, value, timestampMs, headers] = output;
+        if (topic !== "app-probed-changelog" || !program.operators.some(({ duplicates }) => duplicates)) return output;
+        return value === null ? null : [topic, key!.slice(0, -4), value, timestampMs, headers];
+      }),
+  },
+];
+
 export const DIFFERENCES: readonly Difference[] = [
+  ...STORE_DIFFERENCES,
   ...WINDOW_DIFFERENCES,
   ...JOIN_DIFFERENCES,
   {

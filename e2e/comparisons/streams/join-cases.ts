@@ -106,6 +106,10 @@ function tableTableCases(op: "tableJoin" | "foreignKeyJoin", join: JoinType): Ca
       joined.add("regroup", { aggregation: "aggregate" }).show();
       t.stream("in3").add("lookupJoin", { join: "leftJoin" }, joined).show();
     }),
+    sketchCase(`${title}, of a row that changes twice`, (t) => {
+      const table = t.table("in1");
+      table.add("tableJoin", { join: "join" }, table).add(op, { join }, t.table("in2")).show();
+    }),
     ...bothCaches(`${title}, with itself`, (t) => {
       const table = t.table("in");
       table.add(op, { join }, table).show();

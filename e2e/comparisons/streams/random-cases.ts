@@ -63,7 +63,12 @@ function compose(t: Sketch, dice: Dice): void {
         a.add("globalJoin", { join: inner(), ...common() }, b),
       ),
     () => binary(table(), table(), (a, b) => a.add("tableJoin", { join: any(), ...common(), ...store() }, b)),
-    () => binary(table(), table(), (a, b) => a.add("foreignKeyJoin", { join: inner(), ...common(), ...store() }, b)),
+    () => {
+      const join = inner();
+      // If an inner join's left row changes twice in one step, the extra messages of SJ15 and SJ16 become visible.
+      const left = join === "join" ? t.table(unique("in-"), store()) : table();
+      return binary(left, table(), (a, b) => a.add("foreignKeyJoin", { join, ...common(), ...store() }, b));
+    },
   ];
   for (let count = 3 + dice.below(4); count > 0; count--) nodes.push(dice.of(moves)().show());
 }

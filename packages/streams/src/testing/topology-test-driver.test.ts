@@ -105,7 +105,7 @@ describe("the wall clock", () => {
           .windowedBy(TimeWindows.ofSizeWithNoGrace(1_000))
           .count({ store: "counts" })
           .suppress(Suppressed.untilWindowCloses())
-          .toStream((windowed) => windowed.key)
+          .toStream(({ key }) => key)
           .to("out", LONGS),
       { idleTimeoutMs: 5_000 },
     );
