@@ -41,7 +41,8 @@ final class Operators {
     for (JsonNode op : operators) nodes.add(new Operators(builder, op, nodes).add());
     Topology topology = builder.build();
     for (int id = 0; id < operators.size(); id++)
-      if (operators.get(id).get("op").asText().equals("withoutDsl")) addNodes(topology, new Functions(id, operators.get(id)));
+      if (operators.get(id).get("op").asText().equals("withoutDsl"))
+        addNodes(topology, new Functions(id, operators.get(id)));
     return topology;
   }
 
@@ -251,7 +252,8 @@ final class Operators {
       case "reduce" -> isMaterialized
           ? grouped.reduce((a, v) -> f.value("add", a, v), (a, v) -> f.value("sub", a, v), materialized())
           : grouped.reduce((a, v) -> f.value("add", a, v), (a, v) -> f.value("sub", a, v));
-      default -> grouped.aggregate(() -> "0", adder("add"), adder("sub"), this.<KeyValueStore<Bytes, byte[]>>materialized());
+      default ->
+          grouped.aggregate(() -> "0", adder("add"), adder("sub"), this.<KeyValueStore<Bytes, byte[]>>materialized());
     };
   }
 

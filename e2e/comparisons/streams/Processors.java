@@ -26,8 +26,8 @@ final class Processors {
       case "keyValue" -> Stores.keyValueStoreBuilder(Stores.persistentKeyValueStore(name), string, string);
       case "timestampedKeyValue" ->
           Stores.timestampedKeyValueStoreBuilder(Stores.persistentTimestampedKeyValueStore(name), string, string);
-      case "versioned" ->
-          Stores.versionedKeyValueStoreBuilder(Stores.persistentVersionedKeyValueStore(name, retention), string, string);
+      case "versioned" -> Stores.versionedKeyValueStoreBuilder(
+          Stores.persistentVersionedKeyValueStore(name, retention), string, string);
       case "window" ->
           Stores.windowStoreBuilder(Stores.persistentWindowStore(name, retention, size, duplicates), string, string);
       case "timestampedWindow" -> Stores.timestampedWindowStoreBuilder(
@@ -87,7 +87,8 @@ final class Processors {
         } else if (store instanceof WindowStore windows) {
           long step = 5 * scale;
           windows.put(key, value, time - time % step);
-          if (!f.operator().path("duplicates").asBoolean()) report.accept("get", windows.fetch(key, from - from % step));
+          if (!f.operator().path("duplicates").asBoolean())
+            report.accept("get", windows.fetch(key, from - from % step));
           report.accept("fetch", windows.fetch(key, from, to));
           report.accept("backwardFetch", windows.backwardFetch(key, from, to));
           report.accept("fetchRange", windows.fetch(other, key, from, to));
