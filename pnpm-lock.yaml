@@ -1333,6 +1333,9 @@ importers:
       '@vitrine/engine':
         specifier: workspace:*
         version: link:../engine
+      '@vitrine/engine-kafka':
+        specifier: workspace:*
+        version: link:../engine-kafka
       '@vitrine/group-member':
         specifier: workspace:*
         version: link:../group-member

@@ -7,6 +7,7 @@ import {
   type PasswordMechanism,
   type TlsChoice,
 } from "@vitrine/kafka-connections";
+import type { KafkaAddress } from "./engine-options.ts";
 import { type GetSetting, hasCredentials, readCredentials, readMechanism, SettingError } from "./sasl-properties.ts";
 
 export interface ClientProperties {
@@ -27,8 +28,20 @@ export type ReadProperties<Value = ClientProperties> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly sentence: string };
 
+const PORT_MAX = 65_535;
+const PORT_DEFAULT = 9092;
 const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 const PASSWORD_MECHANISM = "vitrine.password.mechanism";
+
+/** Parses `a:9092,[::1]:9093,b`; returns null if the text is invalid. */
+export function parseServers(text: string): KafkaAddress[] | null {
+  const servers = text.split(",").map((item) => {
+    const match = /^(?:[A-Z_]+:\/\/)?(?:\[([0-9a-fA-F:.]+)\]|([^:@/\s]+))(?::(\d{1,5}))?$/.exec(item.trim());
+    const port = Number(match?.[3] ?? PORT_DEFAULT);
+    return match && port > 0 && port <= PORT_MAX ? { host: match[1] ?? match[2]!, port } : null;
+  });
+  return servers.every((server) => server !== null) ? servers : null;
+}
 
 /** `clientPropertiesOf` for the text of a properties file. */
 export function readClientProperties(text: string): ReadProperties {

@@ -1,4 +1,5 @@
 /** `vitrine/streams`: Kafka Streams for TypeScript. */
+export type * from "./api/config.ts";
 export type * from "./api/dsl.ts";
 export * from "./api/errors.ts";
 export type * from "./api/options.ts";
@@ -17,6 +18,7 @@ export {
   TimeWindows,
 } from "./api/windows.ts";
 export { StreamsBuilder } from "./dsl/streams-builder.ts";
+export { KafkaStreams } from "./runtime/kafka-streams.ts";
 export { serdes } from "./serdes/serdes.ts";
 export type * from "./status/report.ts";
 export * from "./stores/stores.ts";

@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { parseAttached, parseAttachedBeside, parseServers } from "./attached-specs.ts";
+import { parseServers } from "@vitrine/engine-kafka/client-properties";
+import { parseAttached, parseAttachedBeside } from "./attached-specs.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "vitrine-specs-"));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));

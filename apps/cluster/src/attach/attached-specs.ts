@@ -5,6 +5,7 @@ import { CLUSTER_COLOURS, type ClusterColour } from "@vitrine/core";
 import type { KafkaAddress } from "@vitrine/engine-kafka";
 import {
   type ClientProperties,
+  parseServers,
   readClientProperties,
   type ReadProperties,
   readSignInProperties,
@@ -40,8 +41,6 @@ type ReadFile = (file: string | null) => Outcome<unknown>;
 export const OWN_NAME = "local";
 export const OWN_COLOUR: ClusterColour = "green";
 
-const PORT_MAX = 65_535;
-const PORT_DEFAULT = 9092;
 const CLUSTERS_MAX = 32;
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,59}$/;
 
@@ -153,14 +152,4 @@ function readCommandConfig<Value>(file: string, parse: (text: string) => ReadPro
   }
   const read = parse(text);
   return read.ok ? read : refused(`--command-config ${file}: ${read.sentence}`);
-}
-
-/** Parses `a:9092,[::1]:9093,b`; returns null if the text is invalid. */
-export function parseServers(text: string): KafkaAddress[] | null {
-  const servers = text.split(",").map((item) => {
-    const match = /^(?:[A-Z_]+:\/\/)?(?:\[([0-9a-fA-F:.]+)\]|([^:@/\s]+))(?::(\d{1,5}))?$/.exec(item.trim());
-    const port = Number(match?.[3] ?? PORT_DEFAULT);
-    return match && port > 0 && port <= PORT_MAX ? { host: match[1] ?? match[2]!, port } : null;
-  });
-  return servers.every((server) => server !== null) ? servers : null;
 }

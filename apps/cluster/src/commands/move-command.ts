@@ -1,7 +1,8 @@
 /** The `vitrine move` command: options, connections, signals, output and exit code. */
 import { VERSION, errorMessageOf } from "@vitrine/core";
 import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
-import { parseServers, readProperties } from "../attach/attached-specs.ts";
+import { parseServers } from "@vitrine/engine-kafka/client-properties";
+import { readProperties } from "../attach/attached-specs.ts";
 import { KafkaCluster, moveAll, counted, type Report } from "@vitrine/move";
 
 export interface RawMoveOptions {

@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { secretFrom } from "@vitrine/app-broker/config";
 import { errorMessageOf, isLoopback } from "@vitrine/core";
-import { parseServers } from "../attach/attached-specs.ts";
+import { parseServers } from "@vitrine/engine-kafka/client-properties";
 import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
 import { INSTALLATION } from "../installation.ts";
 import { hostPort, reachable } from "../layout/layout.ts";

@@ -6,7 +6,7 @@ import { isLoopback } from "@vitrine/core";
 import type { TlsSource } from "@vitrine/certificates";
 import { clientPropertiesOf } from "@vitrine/engine-kafka";
 import { CONNECTIONS_MAX, guardTlsPort, HANDSHAKE_MS } from "@vitrine/http-server";
-import { parseServers } from "../attach/attached-specs.ts";
+import { parseServers } from "@vitrine/engine-kafka/client-properties";
 import { endWith } from "../up/end-with.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf, failCommand } from "../outcome.ts";

@@ -65,6 +65,8 @@ const BUFFER_FULL = failureOf("REQUEST_TIMED_OUT", `${WAITING_CALLS_MAX} calls a
   sideEffects: "none",
 });
 
+const CANCELLED = failureOf("TRANSACTION_ABORTABLE", "the producer was cancelled");
+
 /** Called for the records at these indexes of a call, which share a partition and an outcome. */
 type ResultListener = (indexes: readonly number[], partition: number, outcome: ProduceOutcome) => void;
 
@@ -82,6 +84,7 @@ export class Producer {
   #lastWaiting: Promise<unknown> = Promise.resolve();
   #waitingCount = 0;
   #isClosed = false;
+  #isCancelled = false;
 
   constructor(engine: Engine, options: ProducerOptions = {}) {
     const { acks = "all", compression = "none", deliveryTimeoutMs: timeoutMs = DELIVERY_TIMEOUT_MS } = options;
@@ -98,7 +101,7 @@ export class Producer {
       // A random producer id needs no request, so the first write is fast and works without a controller.
       sequencers: transaction?.state ?? new SequencerPool(() => producerIdOf(randomUUID())),
       isTransactional: transaction !== null,
-      cancellation: () => transaction?.state.cancellation ?? null,
+      cancellation: () => (this.#isCancelled ? CANCELLED : (transaction?.state.cancellation ?? null)),
       shouldRetry: (failure) => (transaction?.state.failure ?? null) === null && shouldRetry(failure),
       stopsPartition: (failure) => stopsPartition(failure) || (transaction !== null && !isRecordFailure(failure)),
     });
@@ -193,6 +196,12 @@ export class Producer {
     // If the abort fails, the transaction times out instead.
     if (this.transactionPhase === "open") await this.abortTransaction().catch(() => undefined);
     await this.flush();
+  }
+
+  /** Fails all records, queued or future, instead of sending or retrying them (PR20). It does not end a transaction. */
+  cancel(): void {
+    this.#isCancelled = true;
+    this.#loop.schedule();
   }
 
   get transactionPhase(): TransactionPhase {

@@ -56,6 +56,11 @@ export class Task {
     return this.#state.isCommitRequested;
   }
 
+  /** When `tick` next has a wall-clock punctuator to run, or earlier. */
+  get wallClockDueMs(): number {
+    return this.#state.wallClockPunctuations.dueMs;
+  }
+
   /** Creates and initializes the processors, once the stores are restored. */
   start(inputs: readonly TaskInput[], progress: TaskProgress | null): void {
     const state = this.#state;

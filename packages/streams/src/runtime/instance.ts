@@ -1,0 +1,252 @@
+/**
+ * The main loop of a running instance. Only the loop runs, commits and stops active tasks; the group's callbacks leave
+ * a request and wake it. See SPEC.md.
+ */
+import { setImmediate } from "node:timers/promises";
+import { errorMessageOf } from "@vitrine/core";
+import type { TopicInfo } from "@vitrine/engine";
+import { sleep } from "@vitrine/kafka-client";
+import type { TaskLayout } from "../group/assignment/task-layout.ts";
+import { type GroupListener, StreamsGroup } from "../group/streams-group.ts";
+import { CommitCycle } from "./commit-cycle.ts";
+import { Committer } from "./committer.ts";
+import { isRecoverable } from "./failures.ts";
+import type { Application, InstanceContext } from "./instance-context.ts";
+import { RecordCollector } from "./record-collector.ts";
+import { TaskRunner } from "./task-runner.ts";
+import { TaskSet } from "./task-set.ts";
+import { WakeSignal } from "./wake-signal.ts";
+
+/** The resolution of `idleTimeoutMs` and `maxTaskIdleMs`. */
+const IDLE_WAIT_MS = 100;
+/** A resumed partition waits for the fetch in flight, so this must be short. */
+const FETCH_WAIT_MS = 100;
+const MAINTENANCE_INTERVAL_MS = 1_000;
+const SLOW_DRAIN_MS = 10_000;
+const ABORT_TIMEOUT_MS = 3_000;
+const LEAVE_TIMEOUT_MS = 3_000;
+
+export class Instance {
+  readonly group: StreamsGroup;
+  readonly tasks: TaskSet;
+  readonly #context: InstanceContext;
+  readonly #committer: Committer;
+  readonly #cycle: CommitCycle;
+  readonly #runner: TaskRunner;
+  readonly #wake = new WakeSignal();
+  readonly #stop = new AbortController();
+  #revocation: { readonly taskIds: readonly string[]; readonly done: () => void } | null = null;
+  #hasAssignment = false;
+  #loggedAssignment = "";
+  #isInOutage = false;
+  #isClosing = false;
+
+  constructor(application: Application, layout: TaskLayout) {
+    const { engine, plan, settings, directory } = application;
+    const stateTopics = new Map<string, TopicInfo>();
+    for (const name of layout.partitionCounts.keys()) stateTopics.set(name, engine.topic(name)!);
+    const context: InstanceContext = {
+      ...application,
+      collector: new RecordCollector(engine),
+      cacheBudget: { maxBytes: settings.statestoreCacheMaxBytes, usedBytes: 0, cacheCount: 0 },
+      stopped: this.#stop.signal,
+      wake: this.#wake.wake,
+      fail: (error) => this.#committer.fail(error),
+      stateTopic: (name) => stateTopics.set(name, engine.topic(name) ?? stateTopics.get(name)!).get(name)!,
+      globalStore: (name) => this.tasks.globalStore(name),
+    };
+    const { processId } = directory;
+    const { groupInstanceId: instanceId = processId, sessionTimeoutMs, applicationServer: endpoint = null } = settings;
+    const consumer = { instanceId, sessionTimeoutMs, fetchMaxWaitMs: FETCH_WAIT_MS, dedicatedConnection: true };
+    const group = new StreamsGroup(
+      engine,
+      plan,
+      layout,
+      { ...settings, processId, endpoint, consumer },
+      this.#listener(),
+    );
+    this.#context = context;
+    this.group = group;
+    this.tasks = new TaskSet(context);
+    this.#committer = new Committer(context, group);
+    this.#cycle = new CommitCycle(settings.commitIntervalMs, performance.now());
+    this.#runner = new TaskRunner(context, {
+      group,
+      tasks: this.tasks,
+      committer: this.#committer,
+      cycle: this.#cycle,
+    });
+  }
+
+  /** Resolves after `finish`, with whether all work was committed. Rejects with a fatal error. Call `close` next. */
+  async run(): Promise<boolean> {
+    // It also keeps the process alive.
+    const timer = setInterval(() => this.#maintain(), MAINTENANCE_INTERVAL_MS);
+    this.#stop.signal.addEventListener("abort", () => clearInterval(timer));
+    this.#context.directory.scan();
+    this.tasks.openGlobals();
+    await this.#committer.open();
+    this.#stop.signal.throwIfAborted();
+    this.group.start();
+    for (;;) {
+      try {
+        if (await this.#turn()) return true;
+      } catch (error) {
+        if (this.#stop.signal.aborted) return false;
+        if (!isRecoverable(error)) throw error;
+        if (this.#isClosing) return false;
+        await this.#recover(error);
+      }
+    }
+  }
+
+  /** Makes `run` commit and return. */
+  finish(): void {
+    this.#isClosing = true;
+    this.wake();
+  }
+
+  wake(): void {
+    this.#wake.wake();
+  }
+
+  /** Discards whatever is not committed, and releases the tasks. It takes a bounded time and never rejects. */
+  async close(leaveGroup: boolean): Promise<void> {
+    this.#stop.abort();
+    this.wake();
+    this.tasks.close();
+    await withTimeout(this.#committer.abort(), ABORT_TIMEOUT_MS);
+    this.#committer.close();
+    await withTimeout(this.group.close({ leaveGroup }), LEAVE_TIMEOUT_MS);
+  }
+
+  /** Returns true after the last commit. */
+  async #turn(): Promise<boolean> {
+    const { tasks, group } = this;
+    const { settings, plan } = this.#context;
+    const cycle = this.#cycle;
+    const committer = this.#committer;
+    this.#wake.reset();
+    committer.throwIfFailed();
+    const isUrgent =
+      this.#isClosing || this.#revocation !== null || tasks.running.some((local) => local.isCommitRequested);
+    const isRebalancing = !committer.followGroup() && plan.subtopologies.length > 0;
+    cycle.step(performance.now(), isUrgent ? "now" : isRebalancing && settings.isExactlyOnce ? "deferred" : "normal");
+    if (cycle.phase !== "aborted" && !this.#isClosing && this.#revocation === null) tasks.reconcile(group.consumer);
+    this.#context.onRunning(this.#hasAssignment && tasks.isComplete && !isRebalancing && this.#revocation === null);
+    committer.throwIfFailed();
+
+    if (cycle.phase === "draining" && this.#runner.flush()) {
+      const isLast = this.#isClosing;
+      await this.#commit();
+      // With a short interval, the commit itself may not have waited for anything.
+      await setImmediate();
+      if (isLast) return true;
+      committer.throwIfFailed();
+    }
+    const mayProcess = cycle.phase === "processing" && !this.#context.isPaused() && !this.#isClosing;
+    const hasProcessed = mayProcess && this.#runner.runSlice();
+    await committer.send();
+    this.#context.collector.followMetadata();
+    if (hasProcessed || this.#wake.signal.aborted) await setImmediate();
+    else if (mayProcess) await this.#runner.poll(this.#waitMs(), this.#wake.signal);
+    else await sleep(IDLE_WAIT_MS, this.#wake.signal);
+    return false;
+  }
+
+  #waitMs(): number {
+    if (this.#committer.roomBytes <= 0) return IDLE_WAIT_MS;
+    const nowMs = Date.now();
+    const commitInMs = this.#cycle.atMs - performance.now();
+    let waitMs = IDLE_WAIT_MS;
+    for (const local of this.tasks.running) {
+      waitMs = Math.min(waitMs, local.task.wallClockDueMs - nowMs);
+      if (local.needsCommit) waitMs = Math.min(waitMs, commitInMs > -IDLE_WAIT_MS ? commitInMs : IDLE_WAIT_MS);
+    }
+    return Math.max(0, waitMs);
+  }
+
+  async #commit(): Promise<void> {
+    const revocation = this.#revocation;
+    const changed = this.tasks.running.filter(({ needsCommit }) => needsCommit);
+    await this.#committer.commit(changed, { awaitsOffsets: revocation !== null || this.#isClosing });
+    this.#committer.throwIfFailed();
+    this.#cycle.onCommitted(performance.now());
+    if (revocation === null) return;
+    this.tasks.revoke(revocation.taskIds);
+    this.#revocation = null;
+    revocation.done();
+  }
+
+  /** SU7. */
+  async #recover(error: unknown): Promise<void> {
+    const { log, stopped } = this.#context;
+    const backoffMs = this.#cycle.onAborted(performance.now());
+    log.write("warn", `${errorMessageOf(error)}; the active tasks restart from their last commit in ${backoffMs} ms`);
+    this.#context.onRetry(error);
+    this.#context.onRunning(false);
+    await this.#committer.abort();
+    stopped.throwIfAborted();
+    this.tasks.rollBack(this.group.consumer);
+    await this.#committer.reopen();
+  }
+
+  #listener(): GroupListener {
+    return {
+      onAssigned: (assignment) => {
+        const list = (tasks: typeof assignment.active) => tasks.map(({ id }) => id).join(", ") || "none";
+        const text = `active tasks: ${list(assignment.active)}; standby tasks: ${list(assignment.standby)}`;
+        if (text !== this.#loggedAssignment) this.#context.log.write("info", text);
+        this.#loggedAssignment = text;
+        this.#hasAssignment = true;
+        this.#committer.followGroup();
+        this.tasks.assign(assignment);
+        this.wake();
+      },
+      onRevoked: (taskIds) =>
+        new Promise((done) => {
+          this.#revocation = { taskIds, done };
+          this.wake();
+        }),
+      onLost: (reason) => {
+        this.#hasAssignment = false;
+        this.#revocation?.done();
+        this.#revocation = null;
+        this.tasks.onLost();
+        this.#committer.onLost(reason);
+      },
+      onError: (error) => this.#committer.fail(error),
+      onWarning: (message) => this.#context.log.write("warn", message),
+      statePositions: () => this.tasks.statePositions(),
+    };
+  }
+
+  #maintain(): void {
+    const { engine, log, directory, settings } = this.#context;
+    // The loop may wait for brokers for any time. A blocked process is detected by its missing heartbeats.
+    this.group.consumer.keepAlive();
+    const outage = engine.outage?.() ?? null;
+    if (outage !== null && !this.#isInOutage) log.write("warn", `${outage.reason}; retrying`);
+    if (outage === null && this.#isInOutage) log.write("info", "the brokers are reachable again");
+    this.#isInOutage = outage !== null;
+    const waitedMs = this.#cycle.phase === "draining" ? performance.now() - this.#cycle.atMs : 0;
+    if (waitedMs >= SLOW_DRAIN_MS && waitedMs % SLOW_DRAIN_MS < MAINTENANCE_INTERVAL_MS)
+      log.write("warn", `a commit has waited ${Math.round(waitedMs / 1_000)} s for brokers or asynchronous operators`);
+    try {
+      for (const id of this.#hasAssignment ? directory.deleteUnused(settings.stateCleanupDelayMs) : [])
+        log.write("info", `deleted the state of task ${id}, which is no longer assigned to this instance`);
+    } catch (error) {
+      log.write("warn", `cannot delete unused state: ${errorMessageOf(error)}`);
+    }
+  }
+}
+
+/** Resolves with undefined at the timeout. */
+export async function withTimeout<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
+  const cancel = new AbortController();
+  try {
+    return await Promise.race([promise, sleep(timeoutMs, cancel.signal).then(() => undefined)]);
+  } finally {
+    cancel.abort();
+  }
+}

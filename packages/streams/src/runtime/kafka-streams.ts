@@ -1,0 +1,279 @@
+import { errorMessageOf } from "@vitrine/core";
+import { openKafkaEngine } from "@vitrine/engine-kafka";
+import { sleep } from "@vitrine/kafka-client";
+import type {
+  CloseOptions,
+  StateListener,
+  StateRestoreListener,
+  StreamsConfig,
+  StreamsState,
+  UncaughtExceptionHandler,
+} from "../api/config.ts";
+import { StreamsError } from "../api/errors.ts";
+import type { TopologyPlan } from "../core/plan.ts";
+import { graphOf } from "../core/topology-registry.ts";
+import { prepareTopics } from "../group/internal-topics.ts";
+import type { StreamsMetrics } from "../status/report.ts";
+import { StatusCollector } from "../status/status-collector.ts";
+import { StatusPublisher } from "../status/status-publisher.ts";
+import type { Topology } from "../topology.ts";
+import { isRecoverable } from "./failures.ts";
+import type { Application } from "./instance-context.ts";
+import { Instance, withTimeout } from "./instance.ts";
+import { Log } from "./log.ts";
+import { connectionOf, type Settings, settingsOf } from "./settings.ts";
+import { sharedEngineOf } from "./shared-engine.ts";
+import { StateDirectory } from "../state/state-directory.ts";
+
+const CLOSE_TIMEOUT_MS = 30_000;
+const REPLACE_DELAY_MS = 1_000;
+
+type Connection = Pick<Application, "engine"> & { close(): void };
+
+/** One instance of an application. Start more of them with the same `applicationId` to scale out. */
+export class KafkaStreams implements AsyncDisposable {
+  readonly #settings: Settings;
+  readonly #plan: TopologyPlan;
+  readonly #log: Log;
+  readonly #connect: () => Promise<Connection>;
+  readonly #running = Promise.withResolvers<void>();
+  readonly #closing = new AbortController();
+  /** Resolves when `close` has waited long enough for the last commit. */
+  readonly #overdue = Promise.withResolvers<false>();
+  #state: StreamsState = "CREATED";
+  #stateListener: StateListener | null = null;
+  #restoreListener: StateRestoreListener | null = null;
+  #exceptionHandler: UncaughtExceptionHandler | null = null;
+  #status: StatusCollector;
+  #instance: Instance | null = null;
+  /** Resolves when everything is released, with whether all work was committed. */
+  #lifetime: Promise<boolean> | null = null;
+  #lastError: unknown = null;
+  #hasRun = false;
+  #isPaused = false;
+  #leaveGroup = true;
+
+  /** Throws a `TopologyError` if the topology or a setting is invalid. */
+  constructor(topology: Topology, config: StreamsConfig) {
+    const settings = settingsOf(config);
+    const connection = connectionOf(settings);
+    const engine = sharedEngineOf(config);
+    this.#settings = settings;
+    this.#plan = graphOf(topology).plan(settings.applicationId);
+    this.#log = new Log(settings);
+    this.#status = new StatusCollector(this.#plan, { ...settings, instanceId: "" });
+    this.#connect = async () => {
+      if (engine !== undefined) return { engine, close: () => undefined };
+      const own = await openKafkaEngine(connection).catch((cause: unknown) => {
+        throw new StreamsError(`${errorMessageOf(cause)}; check bootstrapServers and clientProperties`, { cause });
+      });
+      return { engine: own, close: () => own.close() };
+    };
+  }
+
+  /** Resolves when the instance has restored its first tasks and runs. The process stays alive until `close`. */
+  start(): Promise<void> {
+    if (this.#state !== "CREATED")
+      return Promise.reject(new StreamsError(`cannot start in state ${this.#state}; create a new KafkaStreams`));
+    this.#state = "REBALANCING";
+    this.#lifetime = this.#live();
+    this.#notify("CREATED");
+    return this.#running.promise;
+  }
+
+  /** Commits and stops. Resolves with false if work was left uncommitted; it is processed again. Never rejects. */
+  async close(options: CloseOptions = {}): Promise<boolean> {
+    const { timeoutMs = CLOSE_TIMEOUT_MS, leaveGroup = this.#settings.groupInstanceId === undefined } = options;
+    if (this.#lifetime === null) {
+      this.#setState("NOT_RUNNING");
+      return true;
+    }
+    if (this.#isAlive) {
+      this.#leaveGroup = leaveGroup;
+      this.#closing.abort();
+      this.#instance?.finish();
+      this.#setState("PENDING_SHUTDOWN");
+    }
+    await withTimeout(this.#lifetime, Math.min(timeoutMs, 2 ** 31 - 1));
+    this.#overdue.resolve(false);
+    return this.#lifetime;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  state(): StreamsState {
+    return this.#state;
+  }
+
+  setStateListener(listener: StateListener): void {
+    this.#stateListener = listener;
+  }
+
+  setGlobalStateRestoreListener(listener: StateRestoreListener): void {
+    this.#restoreListener = listener;
+  }
+
+  /** Without a handler, a fatal error stops the instance, and then rejects `start` or becomes an uncaught exception. */
+  setUncaughtExceptionHandler(handler: UncaughtExceptionHandler): void {
+    this.#exceptionHandler = handler;
+  }
+
+  /** Stops processing and punctuating. The instance keeps its tasks, commits, restores and serves queries. */
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#instance?.wake();
+  }
+
+  isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  /** Deletes the local state that this instance would start with. It is restored from the changelogs. */
+  cleanUp(): void {
+    if (!["CREATED", "NOT_RUNNING", "ERROR"].includes(this.#state))
+      throw new StreamsError(`cannot clean up in state ${this.#state}; call cleanUp before start or after close`);
+    const directory = new StateDirectory(this.#settings);
+    try {
+      directory.deleteAll();
+    } finally {
+      directory.close();
+    }
+  }
+
+  metrics(): StreamsMetrics {
+    const tasks = this.#instance?.tasks;
+    return this.#status.report({
+      state: this.#state,
+      lastError: this.#lastError,
+      tasks: Array.from(tasks?.all.values() ?? [], (local) => local.status()),
+      lag: (topic, partition) => tasks?.lagOf(topic, partition) ?? null,
+    });
+  }
+
+  get #isAlive(): boolean {
+    return this.#state === "REBALANCING" || this.#state === "RUNNING";
+  }
+
+  /** Never rejects. */
+  async #live(): Promise<boolean> {
+    const settings = this.#settings;
+    const log = this.#log;
+    let directory: StateDirectory | undefined;
+    let connection: Connection | undefined;
+    let publisher: StatusPublisher | undefined;
+    let outcome: boolean | { readonly error: Error; readonly isHandled: boolean };
+    try {
+      directory = new StateDirectory(settings);
+      this.#status = new StatusCollector(this.#plan, { ...settings, instanceId: directory.processId });
+      log.write("info", `starting with ${settings.processingGuarantee} and the state directory ${directory.path}`);
+      connection = await this.#connect();
+      const { engine } = connection;
+      const warn = (message: string) => log.write("warn", message);
+      const reports = { intervalMs: settings.statusIntervalMs, report: () => this.metrics(), warn };
+      publisher = new StatusPublisher({ ...settings, engine, ...reports });
+      outcome = await this.#runInstances(this.#applicationOf(engine, directory), publisher);
+    } catch (error) {
+      outcome = { error: this.#noteFatal(error), isHandled: false };
+      this.#setState("PENDING_ERROR");
+    }
+    // The listener may start a new instance, which must find the state directory unlocked.
+    directory?.close();
+    this.#setState(typeof outcome === "boolean" ? "NOT_RUNNING" : "ERROR");
+    await publisher?.close();
+    connection?.close();
+    if (typeof outcome === "boolean") {
+      this.#running.reject(new StreamsError("the instance was closed before it was running"));
+      return outcome;
+    }
+    const { error, isHandled } = outcome;
+    this.#running.reject(error);
+    if (this.#hasRun && !isHandled)
+      process.nextTick(() => {
+        throw error;
+      });
+    return false;
+  }
+
+  /** Runs an instance, and replaces it after an error for as long as the handler wants that. */
+  async #runInstances(application: Application, publisher: StatusPublisher) {
+    const { engine, plan, settings, log } = application;
+    const { signal } = this.#closing;
+    for (let isFirst = true; ; isFirst = false) {
+      let instance: Instance | undefined;
+      try {
+        const layout = await Promise.race([prepareTopics(engine, plan, settings, signal), this.#overdue.promise]);
+        if (layout === false || signal.aborted) return true;
+        publisher.start();
+        instance = this.#instance = new Instance(application, layout);
+        const isCommitted = await Promise.race([instance.run(), this.#overdue.promise]);
+        if (!isCommitted) log.write("warn", "closing without a commit; the uncommitted input is processed again");
+        await instance.close(this.#leaveGroup);
+        return isCommitted;
+      } catch (cause) {
+        if (instance === undefined && signal.aborted) return true;
+        if (instance === undefined && isFirst) throw cause;
+        const error = this.#noteFatal(cause);
+        const action = instance === undefined && isRecoverable(cause) ? "REPLACE_THREAD" : this.#handle(error);
+        const isReplaced = action === "REPLACE_THREAD";
+        this.#setState(!isReplaced ? "PENDING_ERROR" : signal.aborted ? "PENDING_SHUTDOWN" : "REBALANCING");
+        await instance?.close(!isReplaced && settings.groupInstanceId === undefined);
+        if (!isReplaced) return { error, isHandled: action !== null };
+        await sleep(REPLACE_DELAY_MS, signal);
+        if (signal.aborted) return false;
+      }
+    }
+  }
+
+  /** Null if there is no handler, or it failed. */
+  #handle(error: Error): ReturnType<UncaughtExceptionHandler> | null {
+    let action: ReturnType<UncaughtExceptionHandler> | null = null;
+    this.#log.guard("uncaught exception handler", () => (action = this.#exceptionHandler?.(error) ?? null));
+    return action;
+  }
+
+  #noteFatal(cause: unknown): Error {
+    const error = cause instanceof Error ? cause : new StreamsError(String(cause), { cause });
+    this.#lastError = error;
+    this.#log.write("error", error.message);
+    return error;
+  }
+
+  #applicationOf(engine: Application["engine"], directory: StateDirectory): Application {
+    return {
+      engine,
+      directory,
+      plan: this.#plan,
+      settings: this.#settings,
+      log: this.#log,
+      status: this.#status,
+      isPaused: () => this.#isPaused,
+      restoreListener: () => this.#restoreListener,
+      onRetry: (error) => (this.#lastError = error),
+      onRunning: (isRunning) => {
+        if (!this.#isAlive) return;
+        this.#setState(isRunning ? "RUNNING" : "REBALANCING");
+        if (!isRunning) return;
+        this.#hasRun = true;
+        this.#running.resolve();
+      },
+    };
+  }
+
+  #setState(state: StreamsState): void {
+    const previous = this.#state;
+    this.#state = state;
+    if (state !== previous) this.#notify(previous);
+  }
+
+  #notify(previous: StreamsState): void {
+    const state = this.#state;
+    this.#log.write("info", `the state changed from ${previous} to ${state}`);
+    this.#log.guard("state listener", () => this.#stateListener?.(state, previous));
+  }
+}

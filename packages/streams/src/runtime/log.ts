@@ -1,0 +1,48 @@
+import type { LogLevel, StreamsConfig } from "../api/config.ts";
+
+const THROTTLE_PERIOD_MS = 10_000;
+const THROTTLE_LINES_MAX = 10;
+
+/** An instance's log. A logger that throws does not affect processing. */
+export class Log {
+  readonly #logger: NonNullable<StreamsConfig["logger"]>;
+  readonly #periods = new Map<string, { endMs: number; count: number }>();
+
+  constructor({ applicationId, logger }: StreamsConfig) {
+    this.#logger =
+      logger ??
+      ((level, message) => {
+        if (level !== "debug")
+          console.error(`${new Date().toISOString()} ${level.toUpperCase()} [${applicationId}] ${message}`);
+      });
+  }
+
+  write(level: LogLevel, message: string): void {
+    try {
+      this.#logger(level, message);
+    } catch (error) {
+      console.error(`the logger failed to write "${message}":`, error);
+    }
+  }
+
+  /** A warning that can occur for every record or retry. Each `kind` has its own limit. */
+  warnThrottled(kind: "skipped" | "retry", message: string): void {
+    const nowMs = performance.now();
+    let period = this.#periods.get(kind);
+    if (period === undefined || nowMs >= period.endMs) {
+      const omitted = (period?.count ?? 0) - THROTTLE_LINES_MAX;
+      if (omitted > 0) message += ` (${omitted} earlier warnings of this kind were omitted)`;
+      this.#periods.set(kind, (period = { endMs: nowMs + THROTTLE_PERIOD_MS, count: 0 }));
+    }
+    if (++period.count <= THROTTLE_LINES_MAX) this.write("warn", message);
+  }
+
+  /** Calls one of the application's listeners, whose errors are only logged. */
+  guard(listener: string, call: () => void): void {
+    try {
+      call();
+    } catch (error) {
+      this.write("error", `the ${listener} threw ${error instanceof Error ? error.stack : String(error)}`);
+    }
+  }
+}

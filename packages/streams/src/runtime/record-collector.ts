@@ -1,0 +1,185 @@
+/** Collects the output of all tasks by partition, and rejects the records that a broker would (SU10, SU11). */
+import { errorMessageOf } from "@vitrine/core";
+import type { Engine, TopicInfo } from "@vitrine/engine";
+import { Admin, checkName, untilMetadata } from "@vitrine/kafka-client";
+import { partitionOfKey } from "@vitrine/protocol";
+import { RetriableError, StreamsError } from "../api/errors.ts";
+import type { OutputRecord, PartitionChoice } from "../core/task-host.ts";
+
+/** Kafka's default for `max.message.bytes`. */
+const BATCH_BYTES_DEFAULT = 1_048_588;
+/** A batch header, and the most that a record and a header need besides their contents. */
+const BATCH_OVERHEAD_BYTES = 61 + 20;
+const HEADER_OVERHEAD_BYTES = 6;
+const NEW_TOPIC_TIMEOUT_MS = 5_000;
+const UNAVAILABLE_TOPICS_MAX = 1_000;
+
+/** The records for one partition that the producer does not have yet. */
+export interface PartitionBuffer {
+  readonly topic: TopicInfo;
+  readonly partition: number;
+  readonly bytesMax: number;
+  records: OutputRecord[];
+  /** After the last record that was acknowledged, or restored from a changelog; null before the first. */
+  nextOffset: number | null;
+}
+
+interface Route {
+  readonly buffers: readonly PartitionBuffer[];
+  readonly needsKey: boolean;
+  /** The partition of records without a key, until the next `take`. */
+  sticky: number;
+}
+
+export class RecordCollector {
+  /** Of the collected records. */
+  bytes = 0;
+  readonly #engine: Engine;
+  readonly #routes = new Map<string, Route>();
+  #filled: PartitionBuffer[] = [];
+  /** Records for topics that have to be looked up first. */
+  readonly #held = new Map<string, [PartitionChoice | null, OutputRecord][]>();
+  /** Why a lookup failed, by topic. */
+  readonly #unavailable = new Map<string, string>();
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  get needsLookup(): boolean {
+    return this.#held.size > 0;
+  }
+
+  /** Throws if the record cannot be produced. */
+  send(topic: string, choice: PartitionChoice | null, record: OutputRecord): void {
+    const route = this.#routes.get(topic) ?? this.#newRoute(topic);
+    if (route === null) {
+      this.bytes += sizeOf(record);
+      this.#held.get(topic)!.push([choice, record]);
+      return;
+    }
+    const { buffers } = route;
+    const { key } = record;
+    if (key === null && route.needsKey) throw new TypeError(`topic ${topic} is compacted, so its records need a key`);
+    const chosen = choice === null ? null : choice(buffers.length);
+    if (chosen !== null) for (const partition of chosen) this.#append(buffers[partition]!, record);
+    else this.#append(buffers[key === null ? route.sticky : partitionOfKey(key, buffers.length)]!, record);
+  }
+
+  sendChangelog(buffer: PartitionBuffer, record: OutputRecord): void {
+    try {
+      this.#append(buffer, record);
+    } catch (cause) {
+      throw new StreamsError(`cannot write to a store's changelog: ${errorMessageOf(cause)}`);
+    }
+  }
+
+  /** Looks up the topics of the held records, and lets the broker create them if it does that. */
+  async lookUpTopics(): Promise<void> {
+    await Promise.all(Array.from(this.#held.keys(), (topic) => this.#lookUp(topic)));
+    const held = [...this.#held];
+    this.#held.clear();
+    try {
+      for (const [topic, records] of held) for (const [choice, record] of records) this.send(topic, choice, record);
+    } catch (cause) {
+      // When the input is processed again, `send` throws at once, and the production handler sees the error.
+      throw new RetriableError("a record for a new topic was rejected after its input was processed", { cause });
+    }
+  }
+
+  /** Passes on and empties the buffers that have records. */
+  take(consume: (buffer: PartitionBuffer, records: readonly OutputRecord[]) => void): void {
+    const filled = this.#filled;
+    if (filled.length === 0) return;
+    this.#filled = [];
+    this.bytes = 0;
+    for (const buffer of filled) {
+      const { records, topic } = buffer;
+      buffer.records = [];
+      consume(buffer, records);
+      const route = this.#routes.get(topic.name);
+      if (route !== undefined) route.sticky = Math.floor(Math.random() * route.buffers.length);
+    }
+  }
+
+  /** Follows added partitions and changed configs. It has no effect while there are records, to keep their order. */
+  followMetadata(): void {
+    if (this.#filled.length > 0) return;
+    for (const [name, { buffers }] of this.#routes)
+      if (this.#engine.topic(name) !== buffers[0]!.topic) this.#routes.delete(name);
+  }
+
+  discard(): void {
+    this.take(() => undefined);
+    this.#held.clear();
+    this.#routes.clear();
+    this.bytes = 0;
+  }
+
+  #append(buffer: PartitionBuffer, record: OutputRecord): void {
+    const bytes = sizeOf(record);
+    if (bytes + BATCH_OVERHEAD_BYTES > buffer.bytesMax)
+      throw new RangeError(
+        `a record of ${bytes} bytes does not fit a batch of topic ${buffer.topic.name}; ` +
+          `raise the topic's max.message.bytes above ${buffer.bytesMax}`,
+      );
+    this.bytes += bytes;
+    if (buffer.records.push(record) === 1) this.#filled.push(buffer);
+  }
+
+  /** Null if the topic's records must be held. */
+  #newRoute(name: string): Route | null {
+    if (this.#held.has(name)) return null;
+    if (typeof name !== "string") throw new TypeError(`a topic name must be a string; got ${String(name)}`);
+    checkName(name);
+    const topic = this.#engine.topic(name);
+    if (topic === undefined || topic.partitions.length === 0) {
+      if (this.#unavailable.has(name)) throw new Error(this.#unavailable.get(name));
+      this.#held.set(name, []);
+      return null;
+    }
+    const buffers = topic.partitions.map(({ partition }) => newBuffer(topic, partition));
+    const needsKey = topic.config.get("cleanup.policy")?.includes("compact") === true;
+    const route = { buffers, needsKey, sticky: Math.floor(Math.random() * buffers.length) };
+    this.#routes.set(name, route);
+    this.#unavailable.delete(name);
+    return route;
+  }
+
+  async #lookUp(name: string): Promise<void> {
+    const engine = this.#engine;
+    const admin = new Admin(engine);
+    const isKnown = () => (engine.topic(name)?.partitions.length ?? 0) > 0;
+    await engine.loadTopics?.([name]);
+    if (isKnown()) return;
+    let error = await admin.topicError(name, { allowAutoCreation: true });
+    if (error !== "TOPIC_AUTHORIZATION_FAILED") {
+      if (await untilMetadata(engine, isKnown, performance.now() + NEW_TOPIC_TIMEOUT_MS, [name])) return;
+      error = await admin.topicError(name);
+    }
+    if (error === "NONE" || error === "LEADER_NOT_AVAILABLE")
+      throw new RetriableError(`the metadata of topic ${name} is not available yet`);
+    if (this.#unavailable.size >= UNAVAILABLE_TOPICS_MAX)
+      this.#unavailable.delete(this.#unavailable.keys().next().value!);
+    this.#unavailable.set(
+      name,
+      error === "TOPIC_AUTHORIZATION_FAILED"
+        ? `this user is not authorized to write to topic ${name}`
+        : `topic ${name} does not exist, and the broker did not create it (${error})`,
+    );
+  }
+}
+
+export function newBuffer(topic: TopicInfo, partition: number): PartitionBuffer {
+  const bytesMax = Number(topic.config.get("max.message.bytes") ?? BATCH_BYTES_DEFAULT);
+  return { topic, partition, bytesMax, records: [], nextOffset: null };
+}
+
+function sizeOf({ key, value, headers }: OutputRecord): number {
+  let bytes = (key === null ? 0 : key.length) + (value === null ? 0 : value.length);
+  for (let index = 0; index < headers.length; index++) {
+    const header = headers[index]!;
+    bytes += HEADER_OVERHEAD_BYTES + Buffer.byteLength(header.key) + (header.value?.length ?? 0);
+  }
+  return bytes;
+}

@@ -1,0 +1,16 @@
+/** Lets Vitrine's own servers run an application on their engine. It is not part of the published API. */
+import type { Engine } from "@vitrine/engine";
+import type { StreamsConfig } from "../api/config.ts";
+
+const engines = new WeakMap<StreamsConfig, Engine>();
+
+/** A `KafkaStreams` that is created with the returned object uses this engine, and does not close it. */
+export function configOnEngine(engine: Engine, config: Omit<StreamsConfig, "bootstrapServers">): StreamsConfig {
+  const complete = { ...config, bootstrapServers: "unused" };
+  engines.set(complete, engine);
+  return complete;
+}
+
+export function sharedEngineOf(config: StreamsConfig): Engine | undefined {
+  return engines.get(config);
+}
