@@ -77,7 +77,6 @@ export class StateReader {
   async #run(): Promise<void> {
     const { stopped } = this.#context;
     for (await setImmediate(); !stopped.aborted; await setImmediate()) {
-      this.#wake.reset();
       if (this.#hasChanged) this.#assign();
       const batches = await this.#consumer.poll({
         ...POLL_LIMITS,
@@ -85,6 +84,7 @@ export class StateReader {
         signal: this.#wake.signal,
       });
       if (stopped.aborted) return;
+      this.#wake.reset();
       for (const batch of batches) this.#apply(batch);
       this.#followPositions(batches);
       for (const local of this.#tasks.keys())

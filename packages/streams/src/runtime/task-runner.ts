@@ -78,6 +78,7 @@ export class TaskRunner {
 
   /** Waits for input. */
   async poll(timeoutMs: number, signal: AbortSignal): Promise<void> {
+    this.#parts.committer.throwIfFailed();
     this.#pauseBlockedInputs();
     const batches = await this.#parts.group.poll({ ...POLL_LIMITS, timeoutMs, signal });
     this.#parts.committer.throwIfFailed();
