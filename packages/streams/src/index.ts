@@ -25,3 +25,4 @@ export * from "./stores/stores.ts";
 export { Topology } from "./topology.ts";
 export type { InputTime, TestInputTopic, TestOutputTopic, TestRecord } from "./testing/test-topics.ts";
 export { type TestDriverConfig, type TestOperatorMetrics, TopologyTestDriver } from "./testing/topology-test-driver.ts";
+export * from "./api/queries.ts";

@@ -1,9 +1,10 @@
 /** The settings and listeners of `KafkaStreams`. */
 import type { ProcessingConfig } from "./errors.ts";
+import type { QueryServerConfig } from "./queries.ts";
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
-export interface StreamsConfig extends ProcessingConfig {
+export interface StreamsConfig extends ProcessingConfig, QueryServerConfig {
   /** The consumer group, and the prefix of internal topics and transactional ids. */
   readonly applicationId: string;
   /** `HOST:PORT`, several with commas or as an array. */
@@ -34,8 +35,6 @@ export interface StreamsConfig extends ProcessingConfig {
   readonly compressionType?: "none" | "gzip" | "snappy" | "lz4" | "zstd";
   /** Default: the process id that is stored in the state directory. */
   readonly groupInstanceId?: string;
-  /** Where this instance serves interactive queries. */
-  readonly applicationServer?: string;
   /** How long the state of a task that has moved stays on disk. Default: 600,000. */
   readonly stateCleanupDelayMs?: number;
   /** How often processed records are deleted from repartition topics. Default: 30,000. */

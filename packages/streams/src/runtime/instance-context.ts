@@ -16,6 +16,8 @@ export interface Application {
   readonly log: Log;
   readonly directory: StateDirectory;
   readonly status: StatusCollector;
+  /** Where this instance serves interactive queries. */
+  readonly endpoint: string | null;
   isPaused(): boolean;
   restoreListener(): StateRestoreListener | null;
   onRunning(isRunning: boolean): void;

@@ -8,6 +8,7 @@ import type { TopicInfo } from "@vitrine/engine";
 import { sleep } from "@vitrine/kafka-client";
 import type { TaskLayout } from "../group/assignment/task-layout.ts";
 import { type GroupListener, StreamsGroup } from "../group/streams-group.ts";
+import type { QueryHost } from "../queries/query-router.ts";
 import { CommitCycle } from "./commit-cycle.ts";
 import { Committer } from "./committer.ts";
 import { isRecoverable } from "./failures.ts";
@@ -42,7 +43,7 @@ export class Instance {
   #isClosing = false;
 
   constructor(application: Application, layout: TaskLayout) {
-    const { engine, plan, settings, directory } = application;
+    const { engine, plan, settings, directory, endpoint } = application;
     const stateTopics = new Map<string, TopicInfo>();
     for (const name of layout.partitionCounts.keys()) stateTopics.set(name, engine.topic(name)!);
     const context: InstanceContext = {
@@ -56,7 +57,7 @@ export class Instance {
       globalStore: (name) => this.tasks.globalStore(name),
     };
     const { processId } = directory;
-    const { groupInstanceId: instanceId = processId, sessionTimeoutMs, applicationServer: endpoint = null } = settings;
+    const { groupInstanceId: instanceId = processId, sessionTimeoutMs } = settings;
     const consumer = { instanceId, sessionTimeoutMs, fetchMaxWaitMs: FETCH_WAIT_MS, dedicatedConnection: true };
     const group = new StreamsGroup(
       engine,
@@ -98,6 +99,14 @@ export class Instance {
         await this.#recover(error);
       }
     }
+  }
+
+  /** Null once the instance has released its tasks. */
+  queryHost(): QueryHost | null {
+    if (this.#stop.signal.aborted) return null;
+    const { layout, instances } = this.group;
+    const { processId } = this.#context.directory;
+    return { processId, layout, instances, localState: (id, partition) => this.tasks.committedState(id, partition) };
   }
 
   /** Makes `run` commit and return. */

@@ -10,9 +10,19 @@ import type {
   UncaughtExceptionHandler,
 } from "../api/config.ts";
 import { StreamsError } from "../api/errors.ts";
+import {
+  InvalidStateStoreError,
+  type KeyQueryMetadata,
+  type Queryable,
+  type QueryableStoreType,
+  type QueryOptions,
+  type StreamsMetadata,
+} from "../api/queries.ts";
+import type { StreamPartitioner } from "../api/record.ts";
 import type { TopologyPlan } from "../core/plan.ts";
 import { graphOf } from "../core/topology-registry.ts";
 import { prepareTopics } from "../group/internal-topics.ts";
+import { InteractiveQueries } from "../queries/interactive-queries.ts";
 import type { StreamsMetrics } from "../status/report.ts";
 import { StatusCollector } from "../status/status-collector.ts";
 import { StatusPublisher } from "../status/status-publisher.ts";
@@ -35,6 +45,7 @@ export class KafkaStreams implements AsyncDisposable {
   readonly #settings: Settings;
   readonly #plan: TopologyPlan;
   readonly #log: Log;
+  readonly #queries: InteractiveQueries;
   readonly #connect: () => Promise<Connection>;
   readonly #running = Promise.withResolvers<void>();
   readonly #closing = new AbortController();
@@ -61,6 +72,10 @@ export class KafkaStreams implements AsyncDisposable {
     this.#settings = settings;
     this.#plan = graphOf(topology).plan(settings.applicationId);
     this.#log = new Log(settings);
+    this.#queries = new InteractiveQueries(this.#plan, settings, () => {
+      if (this.#isAlive) return this.#instance?.queryHost() ?? null;
+      throw new InvalidStateStoreError(`cannot query in state ${this.#state}; query between start and close`);
+    });
     this.#status = new StatusCollector(this.#plan, { ...settings, instanceId: "" });
     this.#connect = async () => {
       if (engine !== undefined) return { engine, close: () => undefined };
@@ -156,6 +171,20 @@ export class KafkaStreams implements AsyncDisposable {
     });
   }
 
+  /** Reads a store's committed state, from whichever instances have it. */
+  store<K, S>(name: string, type: QueryableStoreType<K, S>, options?: QueryOptions<K>): Queryable<S> {
+    return this.#queries.store(name, type, options);
+  }
+
+  /** The partition of a key, and the instances that have it, as of the last rebalance. */
+  queryMetadataForKey<K>(store: string, key: K, partitioner?: StreamPartitioner<K, null>): KeyQueryMetadata {
+    return this.#queries.queryMetadataForKey(store, key, partitioner);
+  }
+
+  metadataForAllStreamsClients(): StreamsMetadata[] {
+    return this.#queries.metadataForAllStreamsClients();
+  }
+
   get #isAlive(): boolean {
     return this.#state === "REBALANCING" || this.#state === "RUNNING";
   }
@@ -174,14 +203,16 @@ export class KafkaStreams implements AsyncDisposable {
       log.write("info", `starting with ${settings.processingGuarantee} and the state directory ${directory.path}`);
       connection = await this.#connect();
       const { engine } = connection;
+      const endpoint = await this.#queries.listen();
       const warn = (message: string) => log.write("warn", message);
       const reports = { intervalMs: settings.statusIntervalMs, report: () => this.metrics(), warn };
       publisher = new StatusPublisher({ ...settings, engine, ...reports });
-      outcome = await this.#runInstances(this.#applicationOf(engine, directory), publisher);
+      outcome = await this.#runInstances(this.#applicationOf(engine, directory, endpoint), publisher);
     } catch (error) {
       outcome = { error: this.#noteFatal(error), isHandled: false };
       this.#setState("PENDING_ERROR");
     }
+    await this.#queries.close();
     // The listener may start a new instance, which must find the state directory unlocked.
     directory?.close();
     this.#setState(typeof outcome === "boolean" ? "NOT_RUNNING" : "ERROR");
@@ -244,10 +275,11 @@ export class KafkaStreams implements AsyncDisposable {
     return error;
   }
 
-  #applicationOf(engine: Application["engine"], directory: StateDirectory): Application {
+  #applicationOf(engine: Application["engine"], directory: StateDirectory, endpoint: string | null): Application {
     return {
       engine,
       directory,
+      endpoint,
       plan: this.#plan,
       settings: this.#settings,
       log: this.#log,

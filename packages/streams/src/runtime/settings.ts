@@ -57,6 +57,9 @@ const RULES = new Map(
     compressionType: oneOf("none", "gzip", "snappy", "lz4", "zstd"),
     groupInstanceId: NAME,
     applicationServer: TEXT,
+    applicationServerListenHost: TEXT,
+    applicationServerSecret: TEXT,
+    applicationServerTls: { expected: "an object", accepts: (value) => typeof value === "object" && value !== null },
     stateCleanupDelayMs: integer(0, Number.MAX_SAFE_INTEGER),
     repartitionPurgeIntervalMs: integer(1),
     statusIntervalMs: integer(0),
@@ -93,6 +96,7 @@ const HINTS = new Map([
   ["defaultKeySerde", "pass it to new StreamsBuilder()"],
   ["defaultValueSerde", "pass it to new StreamsBuilder()"],
 ]);
+const SECRET_SETTINGS = new Set(["clientProperties", "applicationServerSecret", "applicationServerTls"]);
 const SECURITY_PROPERTY = /^(security\.protocol$|(ssl|sasl|https)\b)/;
 
 export type Settings = StreamsConfig &
@@ -105,8 +109,7 @@ export function settingsOf(config: StreamsConfig): Settings {
   for (const [name, value] of given) {
     const rule = RULES.get(name);
     if (rule === undefined) throw new TopologyError(`unknown setting ${name}; ${hintFor(name)}`);
-    // Client properties contain passwords.
-    const shown = name === "clientProperties" ? "" : `; got ${inspect(value)}`;
+    const shown = SECRET_SETTINGS.has(name) ? "" : `; got ${inspect(value)}`;
     if (!rule.accepts(value)) throw new TopologyError(`setting ${name} must be ${rule.expected}${shown}`);
   }
   for (const name of ["applicationId", "bootstrapServers"])

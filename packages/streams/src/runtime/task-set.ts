@@ -5,6 +5,7 @@ import { RetriableError } from "../api/errors.ts";
 import type { StatePosition } from "../group/assignment/task-assignor.ts";
 import { type TaskSpec, taskIdOf } from "../group/assignment/task-layout.ts";
 import type { TaskAssignment } from "../group/streams-group.ts";
+import type { LocalState } from "../queries/query-router.ts";
 import { isRecoverable } from "./failures.ts";
 import type { InstanceContext } from "./instance-context.ts";
 import { isPositionIn, LocalTask } from "./local-task.ts";
@@ -72,6 +73,15 @@ export class TaskSet {
 
   globalStore(name: string): unknown {
     return this.#globals.find(({ task }) => task.stores.has(name))?.task.stores.get(name)!.api;
+  }
+
+  /** For interactive queries. A global sub-topology has one task, whatever the partition. */
+  committedState(subtopologyId: number, partition: number): LocalState | null {
+    const global = this.#globals.find(({ task }) => task.subtopology.id === subtopologyId);
+    const local = global ?? this.all.get(taskIdOf(subtopologyId, partition));
+    if (local === undefined) return null;
+    const isOwned = local.role === "active" && this.#assignment.active.some(({ id }) => id === local.id);
+    return { storage: local.database.committed(), isStale: !(global?.isRestored ?? isOwned) };
   }
 
   /** Takes effect at the next `reconcile`. */

@@ -58,6 +58,19 @@ export class RowIterator implements IterableIterator<Row> {
   }
 }
 
+/** Continues an iteration after the row with the key `after`, if there is one. */
+export function rowsAfter(
+  table: Pick<ByteTable, "scan">,
+  from: BinaryString,
+  to: BinaryString | null,
+  isReverse: boolean,
+  after: BinaryString | undefined,
+): RowIterator {
+  if (after === undefined) return new RowIterator(table, from, to, isReverse);
+  if (isReverse) return new RowIterator(table, from, to === null || after < to ? after : to, true);
+  return new RowIterator(table, after >= from ? keyAfter(after) : from, to);
+}
+
 export interface RowReader {
   read(): Row | null;
 }

@@ -1,8 +1,8 @@
 import type { Row } from "../core/state.ts";
 import { type BinaryString, int64At, int64String } from "../serdes/binary-string.ts";
-import { delimited, keyAfter, prefixEnd } from "./key-ranges.ts";
+import { delimited, prefixEnd } from "./key-ranges.ts";
 import type { Rows } from "./record-cache.ts";
-import { RowIterator, type RowReader } from "./row-iterator.ts";
+import { type RowIterator, type RowReader, rowsAfter } from "./row-iterator.ts";
 import type { SegmentedRows } from "./segmented-rows.ts";
 
 /** With more segments to visit than a store retains, most are empty, so the reader searches for the next one. */
@@ -17,7 +17,7 @@ export interface Selection {
   /** For sessions. */
   readonly latestStartMs?: number | undefined;
   readonly isReverse?: boolean | undefined;
-  /** Continues a forward scan after the row with this key. */
+  /** Continues a scan after the row with this key. */
   readonly after?: BinaryString | undefined;
 }
 
@@ -42,22 +42,33 @@ export class SegmentReader implements RowReader {
     this.#selection = selection;
     this.#from = fromKey === null ? "" : delimited(fromKey) + int64String(fromMs);
     this.#to = toKey === null ? null : delimited(toKey) + int64String(toMs + 1);
-    this.#first = Math.max(layout.segmentOf(fromMs), after === undefined ? 0 : int64At(after, 0));
+    this.#first = layout.segmentOf(fromMs);
     this.#last = fromMs <= toMs ? layout.segmentOf(toMs) : -1;
+    if (after === undefined) return;
+    if (selection.isReverse === true) this.#last = Math.min(this.#last, int64At(after, 0));
+    else this.#first = Math.max(this.#first, int64At(after, 0));
   }
 
   read(): Row | null {
-    const { fromMs, toMs, latestStartMs } = this.#selection;
+    for (;;) {
+      const row = this.readCandidate();
+      if (row === null || this.isSelected(row[0])) return row;
+    }
+  }
+
+  /** The next row in the selection's segments and key range, whatever its times. */
+  readCandidate(): Row | null {
     for (;;) {
       const row = this.#current?.read() ?? null;
-      if (row === null) {
-        if (this.#openSegment()) continue;
-        return null;
-      }
-      const timeMs = this.#layout.timeOf(row[0]);
-      if (timeMs < fromMs || timeMs > toMs) continue;
-      if (latestStartMs === undefined || int64At(row[0], row[0].length - 8) <= latestStartMs) return row;
+      if (row !== null || !this.#openSegment()) return row;
     }
+  }
+
+  isSelected(rowKey: BinaryString): boolean {
+    const { fromMs, toMs, latestStartMs } = this.#selection;
+    const timeMs = this.#layout.timeOf(rowKey);
+    if (timeMs < fromMs || timeMs > toMs) return false;
+    return latestStartMs === undefined || int64At(rowKey, rowKey.length - 8) <= latestStartMs;
   }
 
   #openSegment(): boolean {
@@ -70,10 +81,8 @@ export class SegmentReader implements RowReader {
     }
     if (this.#first > this.#last) return false;
     const segment = int64String(isReverse ? this.#last-- : this.#first++);
-    const from = segment + this.#from;
     const to = this.#to === null ? prefixEnd(segment) : segment + this.#to;
-    const start = after !== undefined && after >= from ? keyAfter(after) : from;
-    this.#current = new RowIterator(this.#rows, start, to, isReverse);
+    this.#current = rowsAfter(this.#rows, segment + this.#from, to, isReverse, after);
     return true;
   }
 }

@@ -8,7 +8,7 @@ import type { ByteTable, Row, StoreHost } from "../core/state.ts";
 import { type BinaryString, int64At, int64String } from "../serdes/binary-string.ts";
 import { delimited, keyAfter, undelimited } from "./key-ranges.ts";
 import type { Rows } from "./record-cache.ts";
-import { RowIterator } from "./row-iterator.ts";
+import { rowsAfter } from "./row-iterator.ts";
 import type { ValueCodec } from "./store-codecs.ts";
 
 const MIN_SEGMENT_MS = 60_000;
@@ -122,8 +122,7 @@ export class SegmentedRows implements Rows {
     const rows: Row[] = [];
     for (const row of page) if (this.timeOf(row[0]) >= visibleFromMs) rows.push(row);
     if (page.length < limit || rows.length === limit) return rows;
-    const last = page.at(-1)![0];
-    const rest = new RowIterator(this.#table, isReverse ? from : keyAfter(last), isReverse ? last : to, isReverse);
+    const rest = rowsAfter(this.#table, from, to, isReverse, page.at(-1)![0]);
     for (const row of rest) if (this.timeOf(row[0]) >= visibleFromMs && rows.push(row) === limit) break;
     return rows;
   }

@@ -35,7 +35,7 @@ export abstract class SegmentedStore<K, V> {
 
   /** Returns false if the store has no cache, so that the operator must forward its changes itself. */
   setFlushListener(listener: FlushListener<Windowed<K>, V>, sendsOldValues: boolean): boolean {
-    const decodeKey = (rowKey: BinaryString) => this.#windowed(rowKey);
+    const decodeKey = (rowKey: BinaryString) => this.windowedOf(rowKey);
     this.#cache?.setListener(decodingListener(listener, decodeKey, this.values), sendsOldValues);
     return this.#cache !== null;
   }
@@ -67,7 +67,7 @@ export abstract class SegmentedStore<K, V> {
     this.rows.put(rowKey, value);
   }
 
-  select(selection: Selection): RowReader {
+  select(selection: Selection): SegmentReader {
     const { segments } = this;
     // As in Java, a row in the cache stays visible after it has expired.
     const earliestMs = this.#cache === null ? segments.visibleFromMs : 0;
@@ -82,12 +82,8 @@ export abstract class SegmentedStore<K, V> {
     });
   }
 
-  entryOf(row: Row): [Windowed<K>, V] {
-    return [this.#windowed(row[0]), this.values.decode(row[1])];
-  }
-
   entriesOf(rows: RowReader): Entries<Windowed<K>, V> {
-    return new DecodingIterator(rows, (row) => this.entryOf(row));
+    return new DecodingIterator(rows, (row) => [this.windowedOf(row[0]), this.values.decode(row[1])]);
   }
 
   encodeBound(key: K | null): BinaryString | null {
@@ -107,7 +103,7 @@ export abstract class SegmentedStore<K, V> {
     this.#cache?.close();
   }
 
-  #windowed(rowKey: BinaryString): Windowed<K> {
+  windowedOf(rowKey: BinaryString): Windowed<K> {
     return { key: this.keys.decode(this.segments.keyOf(rowKey)), window: this.windowOf(rowKey) };
   }
 }
