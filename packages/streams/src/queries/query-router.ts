@@ -63,7 +63,8 @@ export class QueryRouter {
     if (target !== undefined) return target;
     const names = [...this.#targets.keys()].join(", ") || "none";
     throw new InvalidStateStoreError(
-      `the topology has no queryable store named ${name} (it has: ${names}); name a table's store with the option "store"`,
+      `the topology has no queryable store named ${name} (it has: ${names}); ` +
+        `name a table's store with the option "store"`,
     );
   }
 

@@ -79,7 +79,7 @@ function selections<K, V>(store: SegmentedStore<K, unknown>, decode: Decode<V>) 
     }) satisfies ScanQuery;
   return {
     between,
-    ofKey(key: K, fromMs: number, toMs: number) {
+    ofKey: (key: K, fromMs: number, toMs: number) => {
       const bytes = store.keys.encode(key);
       return { ...between(null, null, fromMs, toMs), fromKey: bytes, toKey: bytes };
     },
