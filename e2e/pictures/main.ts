@@ -36,6 +36,8 @@ const PAGES: readonly (readonly [name: string, path: string])[] = [
   ["transactions", "/transactions"],
   ["connectors", "/connectors"],
   ["connector", "/connectors?connector=orders-to-file"],
+  ["streams", "/streams"],
+  ["streams-application", "/streams/sales-by-city"],
   ["schemas", "/schemas"],
   ["schema", "/schemas/orders-value"],
   ["brokers", "/brokers"],
@@ -83,6 +85,7 @@ try {
     if (values.all === undefined) await takeForManual(cluster, scene, camera);
     else {
       await scene.useServices();
+      await scene.runStreamsApplication(scratch);
       await takeAll(cluster, camera, values.all);
     }
   } finally {

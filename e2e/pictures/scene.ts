@@ -1,4 +1,6 @@
 /** A realistic workload: topics with constant traffic, and consumer groups of which one falls behind. */
+import { join } from "node:path";
+import { KafkaStreams, serdes, StreamsBuilder } from "@vitrine/streams";
 import { type Consumer, Kafka, logLevel } from "kafkajs";
 import type { RunningCluster } from "../fixtures/cluster.ts";
 import { createTopic, json } from "../fixtures/topics.ts";
@@ -28,6 +30,7 @@ export class Scene {
   readonly #consumers: Consumer[] = [];
   #timer: NodeJS.Timeout | null = null;
   #batches = 0;
+  #streams: KafkaStreams | null = null;
 
   constructor(cluster: RunningCluster) {
     this.#cluster = cluster;
@@ -69,6 +72,21 @@ export class Scene {
     });
   }
 
+  async runStreamsApplication(scratchDir: string): Promise<void> {
+    await createTopic(this.#cluster, "sales");
+    const builder = new StreamsBuilder();
+    builder
+      .stream("orders", { value: serdes.json<{ city: string }>() })
+      .groupBy((_key, order) => order.city, { key: serdes.string(), name: "by-city" })
+      .count({ store: "city-sales" })
+      .toStream()
+      .to("sales");
+    const { bootstrapServers } = this.#cluster;
+    const stateDir = join(scratchDir, "state");
+    this.#streams = new KafkaStreams(builder.build(), { applicationId: "sales-by-city", bootstrapServers, stateDir });
+    await this.#streams.start();
+  }
+
   async #ask(path: string, method: string, body: object): Promise<void> {
     const answer = await this.#cluster.fetch(`/services/${path}`, json(method, body));
     if (!answer.ok) throw new Error(`${path} answered ${answer.status}: ${await answer.text()}`);
@@ -98,6 +116,7 @@ export class Scene {
 
   async stop(): Promise<void> {
     if (this.#timer !== null) clearInterval(this.#timer);
+    await this.#streams?.close();
     await Promise.all(this.#consumers.map((consumer) => consumer.disconnect().catch(() => undefined)));
   }
 

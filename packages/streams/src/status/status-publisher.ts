@@ -87,7 +87,7 @@ export class StatusPublisher {
       const isTransient = !isDenied && error instanceof KafkaError && error.failure.retriable;
       if (this.#hasWarned || isTransient || this.#producer === null) return;
       this.#hasWarned = true;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = (error instanceof Error ? error.message : String(error)).replace(/\.$/, "");
       const fix = isDenied ? "grant CREATE and WRITE on that topic, or set" : "to disable the reports, set";
       warn(`cannot publish status reports to ${topic}: ${reason}; processing continues; ${fix} statusIntervalMs: 0`);
     }
