@@ -1,0 +1,43 @@
+/** `KafkaStreams` on a secured cluster, as a user who has only the ACLs that the manual lists. */
+import { readFileSync } from "node:fs";
+import { parseProperties } from "@vitrine/core";
+import { clientPropertiesOf, openKafkaEngine, parseServers } from "@vitrine/engine-kafka";
+import { afterAll, beforeAll } from "vitest";
+import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
+import { testRuntime } from "../streams-runtime/runtime-tests.ts";
+import type { Target } from "../streams-runtime/scenario.ts";
+
+let cluster: RunningCluster;
+let target: Target;
+
+beforeAll(async () => {
+  cluster = await startCluster({ secure: true, args: ["--brokers", "1"] });
+  const prefix = { resource_name: "app-", pattern_type: "PREFIXED" } as const;
+  const topics = { ...prefix, resource_type: "TOPIC" } as const;
+  const acls = [
+    ...(["CREATE", "READ", "WRITE", "DELETE"] as const).map((operation) => ({ ...topics, operation })),
+    { ...prefix, resource_type: "GROUP", operation: "READ" } as const,
+    { ...prefix, resource_type: "TRANSACTIONAL_ID", operation: "WRITE" } as const,
+  ];
+  const { username, password } = await cluster.createUser("streams", { acls });
+  const properties = parseProperties(readFileSync(cluster.security.client_properties, "utf8"));
+  const admin = clientPropertiesOf(properties);
+  if (!admin.ok) throw new Error(admin.sentence);
+  const { bootstrapServers } = cluster;
+  const clientProperties = {
+    "security.protocol": "SASL_SSL",
+    "sasl.mechanism": properties.get("sasl.mechanism")!,
+    "sasl.jaas.config": `org.apache.kafka.common.security.scram.ScramLoginModule required username="${username}" password="${password}";`,
+    "ssl.truststore.type": "PEM",
+    "ssl.truststore.location": cluster.security.ca_file,
+  };
+  const engine = await openKafkaEngine({ bootstrap: parseServers(bootstrapServers)!, ...admin.value });
+  target = { engine, config: { bootstrapServers, clientProperties } };
+});
+
+afterAll(async () => {
+  target?.engine.close();
+  await cluster?.stop();
+});
+
+testRuntime(() => target);

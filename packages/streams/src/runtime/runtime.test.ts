@@ -1,0 +1,75 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { StateDirectory } from "../state/state-directory.ts";
+import { CommitCycle } from "./commit-cycle.ts";
+import { decodeProgress, encodeProgress } from "./commit-metadata.ts";
+import { connectionOf, settingsOf } from "./settings.ts";
+
+test.each([
+  [99, "normal", "processing"],
+  [100, "normal", "draining"],
+  [0, "now", "draining"],
+  [1_099, "deferred", "processing"],
+  [1_100, "deferred", "draining"],
+] as const)("SU1, SU2: at %i ms with urgency %s, the cycle is %s", (nowMs, urgency, phase) => {
+  const cycle = new CommitCycle(100, 0);
+  cycle.step(nowMs, urgency);
+  expect(cycle.phase).toBe(phase);
+});
+
+test("SU3: the backoff doubles up to a limit, and starts again after a quiet period", () => {
+  const cycle = new CommitCycle(100, 0);
+  const backoffs = [0, 1, 2, 3, 4, 5, 6, 60_000].map((nowMs) => cycle.onAborted(nowMs));
+  expect(backoffs).toEqual([100, 200, 400, 800, 1_600, 3_200, 5_000, 100]);
+  cycle.step(60_099, "normal");
+  expect(cycle.phase).toBe("aborted");
+});
+
+test("SU4: after an abort, commits cover twice as many records each time", () => {
+  const cycle = new CommitCycle(100, 0);
+  cycle.onAborted(0);
+  cycle.step(100, "normal");
+  for (let records = 1; records <= 4_096; records *= 2) {
+    expect(cycle.allowance).toBe(records);
+    cycle.onProcessed(records);
+    cycle.step(100, "normal");
+    expect(cycle.phase).toBe("draining");
+    cycle.onCommitted(100);
+  }
+  expect(cycle.allowance).toBe(Infinity);
+});
+
+test("ST9: the commit metadata has a stable format, and foreign metadata is ignored", () => {
+  const progress = { streamTimeMs: 9, metadata: new Map(Object.entries({ a: 3, b: -Infinity })) };
+  const text = '[1,7,9,[["a",3],["b","-Infinity"]]]';
+  expect(encodeProgress(7, progress)).toBe(text);
+  expect(decodeProgress(text)).toEqual({ partitionTimeMs: 7, ...progress });
+  for (const foreign of ["", "AgAAAYs=", "5", "[2,1,1,[]]"]) expect(decodeProgress(foreign)).toBeNull();
+});
+
+test.each([
+  [{ "commit.interval.ms": 5 }, "did you mean commitIntervalMs?"],
+  [{ ssl: true }, "set in clientProperties"],
+  [{ applicationId: undefined }, "applicationId is required"],
+  [{ processingGuarantee: "exactly_once" }, "\"exactly_once_v2\"; got 'exactly_once'"],
+  [{ processingGuarantee: "exactly_once_v2", commitIntervalMs: 10_000 }, "less than transactionTimeoutMs"],
+  [{ bootstrapServers: "a:b" }, "HOST:PORT"],
+  [{ clientProperties: { "session.timeout.ms": "1" } }, "did you mean the setting sessionTimeoutMs?"],
+])("the settings %j are rejected", (config, message) => {
+  const complete = { applicationId: "app", bootstrapServers: "a:1", ...config };
+  expect(() => connectionOf(settingsOf(complete as never))).toThrow(message);
+});
+
+test("instances lock different slots, and a slot keeps its process id", () => {
+  const settings = { stateDir: mkdtempSync(join(tmpdir(), "streams-")), applicationId: "app" };
+  onTestFinished(() => rmSync(settings.stateDir, { recursive: true }));
+  const [first, second] = [new StateDirectory(settings), new StateDirectory(settings)];
+  expect(second.processId).not.toBe(first.processId);
+  first.close();
+  const third = new StateDirectory(settings);
+  expect([third.path, third.processId]).toEqual([first.path, first.processId]);
+  second.close();
+  third.close();
+});
