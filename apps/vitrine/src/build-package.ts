@@ -5,6 +5,7 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { build } from "./build.ts";
 import { buildForRequire } from "./build-for-require.ts";
+import { buildStreams, STREAMS_ENTRY } from "./build-streams.ts";
 import { emitDeclarations } from "./declarations.ts";
 import { ROOT } from "./root.ts";
 import { thirdPartyNotices } from "./third-party.ts";
@@ -20,9 +21,9 @@ const LIBRARY_ENTRIES = {
 /** Empties `outDir` first. Reports progress on standard error. */
 export async function buildPackage(outDir: string): Promise<void> {
   process.stderr.write("building the programs ...\n");
-  const files = await build(outDir, null);
+  const files = [...(await build(outDir, null)), ...(await buildStreams(outDir))];
   for (const [name, source] of Object.entries(LIBRARY_ENTRIES)) await buildForRequire(outDir, name, source);
-  emitDeclarations(Object.values(LIBRARY_ENTRIES), join(outDir, "types"));
+  emitDeclarations([...Object.values(LIBRARY_ENTRIES), STREAMS_ENTRY], join(outDir, "types"));
   process.stderr.write("building the console ...\n");
   buildConsole(join(outDir, "console"));
   for (const name of ["docs", "examples"]) cpSync(join(ROOT, "apps", name), join(outDir, name), { recursive: true });

@@ -33,7 +33,7 @@ const ENTRIES = {
  * Native modules are installed from the registry for the user's platform. The last two are optional dependencies of
  * `ws`.
  */
-const EXTERNAL = [
+export const EXTERNAL = [
   /^node:(?!http2$)/, // See NEVER_CALLED.
   "better-sqlite3",
   "snappy",

@@ -9,7 +9,8 @@ import { ROOT } from "./root.ts";
 
 const FLAGS =
   "--ignoreConfig --declaration --emitDeclarationOnly --target esnext --module nodenext --types node " +
-  "--strict --exactOptionalPropertyTypes --skipLibCheck --rewriteRelativeImportExtensions";
+  "--strict --exactOptionalPropertyTypes --noUncheckedIndexedAccess --skipLibCheck " +
+  "--rewriteRelativeImportExtensions";
 const IMPORTED = /(["'])(\.{1,2}\/[^"']+)\.ts\1/g;
 
 /** `sources` are paths relative to the checkout. Each is written to `outDir/PATH.d.ts` and `outDir/PATH.d.cts`. */

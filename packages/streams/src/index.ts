@@ -1,4 +1,6 @@
 /** `vitrine/streams`: Kafka Streams for TypeScript. */
+import "./require-node.ts";
+
 export type * from "./api/config.ts";
 export type * from "./api/dsl.ts";
 export * from "./api/errors.ts";

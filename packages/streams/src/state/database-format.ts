@@ -69,10 +69,23 @@ export function tableName(store: string, part = ""): string {
 /** Greater than every binary string. */
 export const AFTER_ALL_KEYS = "\u0100";
 
-export type Statements = ReturnType<typeof prepareStatements>;
+type Range = [table: number, from: string, to: string];
 
-export function prepareStatements(connection: Database.Database) {
-  type Range = [table: number, from: string, to: string];
+export interface Statements {
+  readonly get: Database.Statement<[table: number, key: string], string>;
+  readonly scan: Database.Statement<[...Range, limit: number], Row>;
+  readonly reverseScan: Statements["scan"];
+  readonly insert: Database.Statement<[table: number, key: string, value: string]>;
+  readonly update: Database.Statement<[value: string, table: number, key: string]>;
+  readonly delete: Database.Statement<[table: number, key: string]>;
+  readonly deleteRange: Database.Statement<Range>;
+  readonly tables: Database.Statement<[], { id: number; name: string; rowCount: number }>;
+  readonly saveTable: Database.Statement<[id: number, name: string, rowCount: number]>;
+  readonly positions: Database.Statement<[], { topic: string; partition: number; topicId: string; offset: number }>;
+  readonly savePosition: Database.Statement<[topic: string, partition: number, topicId: string, offset: number]>;
+}
+
+export function prepareStatements(connection: Database.Database): Statements {
   const range = "FROM rows WHERE table_id = ? AND key >= ? AND key < ?";
   // Without the cast, SQLite compiles the statement again whenever the limit is bound.
   const scan = (order: string) =>
@@ -83,17 +96,13 @@ export function prepareStatements(connection: Database.Database) {
     get: connection.prepare<[number, string], string>("SELECT value FROM rows WHERE table_id = ? AND key = ?").pluck(),
     scan: scan("ASC"),
     reverseScan: scan("DESC"),
-    insert: connection.prepare<[number, string, string]>("INSERT OR IGNORE INTO rows VALUES (?, ?, ?)"),
-    update: connection.prepare<[string, number, string]>("UPDATE rows SET value = ? WHERE table_id = ? AND key = ?"),
-    delete: connection.prepare<[number, string]>("DELETE FROM rows WHERE table_id = ? AND key = ?"),
-    deleteRange: connection.prepare<Range>(`DELETE ${range}`),
-    tables: connection.prepare<[], { id: number; name: string; rowCount: number }>(
-      "SELECT id, name, row_count AS rowCount FROM tables",
-    ),
-    saveTable: connection.prepare<[id: number, name: string, rowCount: number]>("REPLACE INTO tables VALUES (?, ?, ?)"),
-    positions: connection.prepare<[], { topic: string; partition: number; topicId: string; offset: number }>(
-      "SELECT topic, partition, topic_id AS topicId, offset FROM positions",
-    ),
-    savePosition: connection.prepare<[string, number, string, number]>("REPLACE INTO positions VALUES (?, ?, ?, ?)"),
+    insert: connection.prepare("INSERT OR IGNORE INTO rows VALUES (?, ?, ?)"),
+    update: connection.prepare("UPDATE rows SET value = ? WHERE table_id = ? AND key = ?"),
+    delete: connection.prepare("DELETE FROM rows WHERE table_id = ? AND key = ?"),
+    deleteRange: connection.prepare(`DELETE ${range}`),
+    tables: connection.prepare("SELECT id, name, row_count AS rowCount FROM tables"),
+    saveTable: connection.prepare("REPLACE INTO tables VALUES (?, ?, ?)"),
+    positions: connection.prepare("SELECT topic, partition, topic_id AS topicId, offset FROM positions"),
+    savePosition: connection.prepare("REPLACE INTO positions VALUES (?, ?, ?, ?)"),
   };
 }
