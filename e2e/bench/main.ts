@@ -24,6 +24,7 @@ import { schemaRegistry } from "./schema-registry.ts";
 import { security } from "./security.ts";
 import { startUp } from "./start-up.ts";
 import { storedData } from "./stored-data.ts";
+import { streams, streamsRecovery } from "./streams/streams.ts";
 import { subscribers } from "./subscribers.ts";
 
 const BENCHES: readonly Bench[] = [
@@ -45,6 +46,8 @@ const BENCHES: readonly Bench[] = [
   attach,
   schemaRegistry,
   connect,
+  streams,
+  streamsRecovery,
   consoleCost,
   consoleMemory,
 ];
