@@ -17,7 +17,8 @@ public class StreamsBench {
 
   public static void main(String[] args) throws Exception {
     BufferedReader commands = new BufferedReader(new InputStreamReader(System.in));
-    for (String id; (id = commands.readLine()) != null; ) {
+    for (String line; (line = commands.readLine()) != null; ) {
+      String id = line;
       Properties config = new Properties();
       config.put("application.id", id);
       config.put("bootstrap.servers", args[1]);

@@ -71,7 +71,7 @@ async function run(options: BenchOptions): Promise<Measured> {
 async function compare(workload: Workload, classPath: string, options: BenchOptions): Promise<BenchRow> {
   await using running = new AsyncDisposableStack();
   const { dir, cluster, argsOf, node } = await setUp(running);
-  execFileSync("javac", ["-cp", classPath, "-d", dir, neighbour("StreamsBench.java")]);
+  execFileSync("javac", ["-cp", classPath, "-d", dir, neighbour("StreamsBench.java")], { stdio: "inherit" });
   const java = ["java", `-Xmx${JAVA_HEAP_MB}m`, "-cp", `${dir}:${classPath}`, "StreamsBench"];
   for (const topic of workload.topics) await cluster.createTopic(topic);
   await cluster.load(0, workload.count, (index) => workload.record(index));
