@@ -1,7 +1,7 @@
 import { errorCode } from "@vitrine/core";
-import { newHeartbeatResponse } from "@vitrine/protocol/types";
+import { newHeartbeatResponse, newSyncGroupResponse } from "@vitrine/protocol/types";
 import { describe, expect, test } from "vitest";
-import { readAssignment, readSubscription } from "../src/index.ts";
+import { type CustomAssignor, readAssignment, readSubscription } from "../src/index.ts";
 import { names, Script } from "./script.ts";
 
 describe("joining", () => {
@@ -246,3 +246,47 @@ function joinBytes(script: Script): Uint8Array {
   if (effect.type !== "call" || effect.message.kind !== "join") throw new Error(`no join but ${effect.type}`);
   return effect.message.request.protocols[0]!.metadata;
 }
+
+describe("a custom assignor", () => {
+  const customAssignor: CustomAssignor = {
+    name: "tasks",
+    userData: () => Uint8Array.of(7),
+    assign: (members) =>
+      new Map(members.map(({ memberId }) => [memberId, { partitions: [], userData: Uint8Array.of(members.length) }])),
+  };
+
+  test("GM25 is the only protocol offered, and its user data reaches the members", () => {
+    const script = new Script({ customAssignor });
+    script.step({ type: "start" });
+    script.found();
+    expect(script.effects[0]).toMatchObject({ message: { request: { protocols: [{ name: "tasks" }] } } });
+    script.joined({ leader: "me", protocol: "tasks", members: ["me", "you"] });
+    const { call, message } = script.call("sync");
+    const body = newSyncGroupResponse({ assignment: message.request.assignments[0]!.assignment });
+    script.step({ type: "response", call, response: { kind: "sync", body } });
+    expect([...script.take("assigned").userData!]).toEqual([2]);
+  });
+
+  test("GM16 a rejoin keeps the partitions, and one that is requested during a rebalance follows it", () => {
+    const script = Script.stable({ customAssignor }, 0);
+    script.step({ type: "rejoin", reason: "first" });
+    script.step({ type: "rejoin", reason: "second" });
+    script.joined({ generation: 2 });
+    script.synced(0);
+    script.take("assigned");
+    expect(script.effects).toMatchObject([{ message: { request: { reason: "second" } } }]);
+    script.joined({ generation: 3 });
+    script.synced(0);
+    script.take("assigned");
+    expect(script.effects).toEqual([]);
+  });
+
+  test("GM17 a member that has missed a generation loses its partitions before it can use the new one", () => {
+    const script = Script.stable({ customAssignor }, 0);
+    script.step({ type: "rejoin", reason: "test" });
+    script.joined({ generation: 3 });
+    expect(names(script.take("lost").partitions)).toEqual(["orders/0"]);
+    script.synced(0);
+    expect(names(script.take("assigned").added)).toEqual(["orders/0"]);
+  });
+});

@@ -1,5 +1,5 @@
 /**
- * An instance's membership in its application's consumer group, in terms of tasks (SG30 to SG35).
+ * An instance's membership in its application's consumer group, in terms of tasks (SG30 to SG34).
  *
  *     const layout = await prepareTopics(engine, plan, config);
  *     const group = new StreamsGroup(engine, plan, layout, { ...config, processId, endpoint }, listener);

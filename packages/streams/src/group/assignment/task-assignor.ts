@@ -1,4 +1,4 @@
-/** Decides which instance runs which task, and where standby and warm-up replicas go (SG10 to SG17). */
+/** Decides which instance runs which task, and where standby and warm-up replicas go (SG10 to SG16). */
 
 export interface AssignableTask {
   readonly id: string;
