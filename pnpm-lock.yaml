@@ -452,6 +452,9 @@ importers:
       '@vitrine/security':
         specifier: workspace:*
         version: link:../../packages/security
+      '@vitrine/streams':
+        specifier: workspace:*
+        version: link:../../packages/streams
       commander:
         specifier: 'catalog:'
         version: 15.1.0

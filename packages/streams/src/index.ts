@@ -21,6 +21,8 @@ export {
 } from "./api/windows.ts";
 export { StreamsBuilder } from "./dsl/streams-builder.ts";
 export { KafkaStreams } from "./runtime/kafka-streams.ts";
+export type * from "./reset/options.ts";
+export { resetApplication } from "./reset/reset-application.ts";
 export { serdes } from "./serdes/serdes.ts";
 export type * from "./status/report.ts";
 export * from "./stores/stores.ts";

@@ -52,13 +52,20 @@ export function interruption(): AbortSignal {
 
 export const isAbort = (error: unknown): boolean => error instanceof Error && error.name === "AbortError";
 
-export async function runCommand(options: CommonOptions, command: (api: ClusterApi) => Promise<void>): Promise<void> {
-  // `write` reports errors through its callback.
-  for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
-  try {
+export function runCommand(options: CommonOptions, command: (api: ClusterApi) => Promise<void>): Promise<void> {
+  return runAction(async () => {
     const location = locateCluster(options);
     if (!location.ok) throw new CommandError(location.sentence, EXIT.unreachable);
     await command(new ClusterApi(location.value, await fetchFor(location.value)));
+  });
+}
+
+/** For a command that does not use the HTTP API. */
+export async function runAction(action: () => Promise<void>): Promise<void> {
+  // `write` reports errors through its callback.
+  for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
+  try {
+    await action();
   } catch (error) {
     if (error instanceof CommandError) {
       warn(error.message);

@@ -1,8 +1,7 @@
 /** Parses the target of an offset reset: a keyword, an offset, a time, a duration or a shift. */
 import type { ResetOffsetsBody } from "@vitrine/api";
 import { invalidField, refuse, type ResetTarget } from "@vitrine/operations";
-import { durationMs } from "../http/query.ts";
-import { parseDateMs } from "../http/parse-date.ts";
+import { durationMs, parseDateMs } from "../http/parse-date.ts";
 
 /** Reads `to` and `shift`. Fails with 422 when they say nothing, or two things. */
 export function resetTarget(body: ResetOffsetsBody, nowMs: number): ResetTarget {

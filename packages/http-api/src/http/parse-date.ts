@@ -4,3 +4,11 @@ export function parseDateMs(text: string): number {
   if (date !== undefined && !new Date(date).toJSON()?.startsWith(date)) return Number.NaN;
   return Date.parse(text);
 }
+
+const UNIT_MS = new Map(Object.entries({ ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 }));
+
+/** `500ms`, `5s`, `15m`, `2h`, `7d`; a bare number is seconds, as in `Prefer: wait`. Milliseconds, or null. */
+export function durationMs(text: string): number | null {
+  const match = /^(\d{1,12}(?:\.\d{1,3})?)(ms|s|m|h|d|w)?$/.exec(text);
+  return match === null ? null : Math.round(Number(match[1]) * UNIT_MS.get(match[2] ?? "s")!);
+}

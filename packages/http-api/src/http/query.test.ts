@@ -2,7 +2,8 @@ import Type from "typebox";
 import { expect, test } from "vitest";
 import { closest, editDistance } from "@vitrine/core";
 import { ProblemError } from "@vitrine/operations";
-import { durationMs, parameterParser } from "./query.ts";
+import { durationMs } from "./parse-date.ts";
+import { parameterParser } from "./query.ts";
 
 const schema = Type.Object(
   {

@@ -6,8 +6,8 @@ import { checkName, findTopic } from "@vitrine/kafka-client";
 import { refuse, rejectAs, rejectRequest } from "@vitrine/operations";
 import { refuseWhereAttached } from "../access/attached.ts";
 import type { RequestContext } from "../options.ts";
-import { parseDateMs } from "../http/parse-date.ts";
-import { durationMs, rejectParameter } from "../http/query.ts";
+import { durationMs, parseDateMs } from "../http/parse-date.ts";
+import { rejectParameter } from "../http/query.ts";
 
 export const AtQuery = {
   at: Type.Optional(

@@ -4,7 +4,8 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { SEPARATORS } from "../body/csv/csv-head.ts";
 import { fail, noPartition } from "@vitrine/kafka-client";
-import { DURATION, durationMs, querySchema } from "../http/query.ts";
+import { durationMs } from "../http/parse-date.ts";
+import { DURATION, querySchema } from "../http/query.ts";
 import type { Acks, Producer } from "@vitrine/kafka-client";
 import { rejectAs } from "@vitrine/operations";
 

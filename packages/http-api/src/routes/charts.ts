@@ -8,7 +8,8 @@ import { type ChartRow, CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } 
 import { rejectRequest } from "@vitrine/operations";
 import { onCluster, onGroup, onTopic } from "../access/permissions.ts";
 import { negotiate } from "../http/negotiation.ts";
-import { DURATION, durationMs, querySchema } from "../http/query.ts";
+import { durationMs } from "../http/parse-date.ts";
+import { DURATION, querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { InTypes, replies, TopicParams } from "./schemas.ts";
 

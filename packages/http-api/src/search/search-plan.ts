@@ -12,7 +12,8 @@ import {
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { hashOfKeyText } from "@vitrine/protocol";
 import { fail, startPositions, noPartition } from "@vitrine/kafka-client";
-import { durationMs, rejectParameter } from "../http/query.ts";
+import { durationMs } from "../http/parse-date.ts";
+import { rejectParameter } from "../http/query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
 import type { OffsetRange, SearchOrder, SearchPlan } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";

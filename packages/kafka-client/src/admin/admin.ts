@@ -172,6 +172,11 @@ export class Admin {
     return groups.deleteGroup(this.engine, groupId);
   }
 
+  /** Removes members of a classic group. One that has already left is no error; one that is alive joins again. */
+  removeGroupMembers(groupId: string, members: readonly groups.MemberDescription[], reason: string) {
+    return groups.removeGroupMembers(this.engine, groupId, members, reason);
+  }
+
   /** Committed offsets, ordered by topic and partition. A group that does not exist has none. */
   fetchOffsets(groupId: string, only: PartitionsByTopic | null = null) {
     return committedOffsets(this.engine, groupId, only);

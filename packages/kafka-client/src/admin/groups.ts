@@ -10,6 +10,7 @@ import {
   newConsumerGroupDescribeRequest,
   newDeleteGroupsRequest,
   newDescribeGroupsRequest,
+  newLeaveGroupRequest,
   newListGroupsRequest,
 } from "@vitrine/protocol/types";
 import { Attempts } from "../requests/attempts.ts";
@@ -186,4 +187,21 @@ export async function deleteGroup(engine: Engine, groupId: string): Promise<bool
   const message =
     error === "NON_EMPTY_GROUP" ? `group ${groupId} has members: it can be deleted only when it is empty` : undefined;
   return fail(attempts.failure(groupFailure(error, groupId, message)));
+}
+
+export async function removeGroupMembers(
+  engine: Engine,
+  groupId: string,
+  members: readonly Pick<MemberDescription, "memberId" | "instanceId">[],
+  reason: string,
+): Promise<void> {
+  const leaving = members.map(({ memberId, instanceId }) => ({ memberId, groupInstanceId: instanceId, reason }));
+  const { body } = await coordinatorCall(engine, groupId, {
+    apiKey: ApiKey.LeaveGroup,
+    body: newLeaveGroupRequest({ groupId, members: leaving }),
+    errorOf: ({ errorCode }) => errorCode,
+  });
+  const errors = [body, ...body.members].map(({ errorCode }) => errorFromCode(errorCode).name);
+  const error = errors.find((name) => name !== "NONE" && name !== "UNKNOWN_MEMBER_ID");
+  if (error !== undefined) fail(groupFailure(error, groupId));
 }

@@ -8,7 +8,7 @@ export function defineDataCommands(program: Command): void {
   defineProduce(program);
   defineConsume(program);
   defineGroups(program.command("groups").alias("group").description("list, describe and reset consumer groups"));
-  defineStreams(program.command("streams").description("inspect vitrine/streams applications"));
+  defineStreams(program.command("streams").description("inspect and reset vitrine/streams applications"));
   dataCommand(program, "open", "print a console sign-in link and open it in a browser")
     .option("--no-browser", "only print the link")
     .action((options) => run(options, async (api) => (await import("../open.ts")).openConsole(api, options)));
@@ -127,6 +127,25 @@ function defineStreams(streams: Command): void {
   dataCommand(streams, "describe <application>", "show an application's instances, tasks and operators").action(
     (id, options) => run(options, async (api) => (await load()).describeApplication(api, id, options)),
   );
+  dataCommand(streams, "reset <application>", "delete a stopped application's state and rewind its input topics")
+    .option("--to <position>", "earliest (default), latest, an ISO 8601 time, or a duration before now such as 15m")
+    .option("--input-topic <topic>", "topic to rewind; repeatable (default: all with committed offsets)", collect)
+    .option("--internal-topic <topic>", "delete this topic although its name is ambiguous; repeatable", collect)
+    .option("--keep-topic <topic>", "do not delete this topic; repeatable", collect)
+    .option("--force", "remove group members, such as killed instances whose sessions have not expired")
+    .option("--dry-run", "show the changes without making them")
+    .optionsGroup("Cluster options:")
+    .addOption(
+      new Option("--bootstrap-server <servers>", "brokers of any Kafka cluster, as host:9092,host:9093").conflicts([
+        "url",
+        "dataDir",
+        "user",
+        "token",
+        "caFile",
+      ]),
+    )
+    .option("--command-config <file>", "Kafka client properties file (security.protocol, sasl.*, ssl.*)")
+    .action(async (id, options) => (await import("../streams-reset.ts")).resetStreams(id, options));
 }
 
 function pairs(delimiter: RegExp) {
