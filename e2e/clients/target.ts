@@ -21,6 +21,8 @@ export interface Target {
   killBroker(brokerId: number): Promise<void>;
   /** Starts a killed one again, on its port and its data. */
   restartBroker(brokerId: number): Promise<void>;
+  /** SIGSTOP, or SIGCONT. */
+  setFrozen(brokerId: number, isFrozen: boolean): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -48,7 +50,7 @@ async function startVitrineTarget(): Promise<Target> {
   const cluster = await startCluster({ env });
   const { brokers } = cluster.ready;
   const proxy = await RecordingProxy.start(brokers.map((broker) => broker.kafka));
-  const control = async (brokerId: number, verb: "kill" | "restart") => {
+  const control = async (brokerId: number, verb: "kill" | "restart" | "freeze" | "unfreeze") => {
     const reply = await cluster.control(`/brokers/${brokerId}/${verb}`);
     if (reply.status !== 200) throw new Error(`broker ${brokerId}: ${verb} is refused: ${await reply.text()}`);
   };
@@ -61,6 +63,7 @@ async function startVitrineTarget(): Promise<Target> {
     addressOf: (brokerId) => brokers.find((broker) => broker.id === brokerId)!.kafka,
     killBroker: (brokerId) => control(brokerId, "kill"),
     restartBroker: (brokerId) => control(brokerId, "restart"),
+    setFrozen: (brokerId, isFrozen) => control(brokerId, isFrozen ? "freeze" : "unfreeze"),
     async stop() {
       await proxy.stop();
       await cluster.stop();
@@ -85,6 +88,9 @@ async function startKafkaTarget(): Promise<Target> {
     addressOf: (brokerId) => addresses[kafka.brokers.findIndex((broker) => broker.id === brokerId)]!,
     killBroker: (brokerId) => kafka.killBroker(brokerId),
     restartBroker: (brokerId) => kafka.restartBroker(brokerId),
+    async setFrozen(brokerId, isFrozen) {
+      kafka.brokers.find(({ id }) => id === brokerId)!.process.kill(isFrozen ? "SIGSTOP" : "SIGCONT");
+    },
     async stop() {
       await proxy.stop();
       await kafka.stop();

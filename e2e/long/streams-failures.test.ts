@@ -1,0 +1,43 @@
+/** Three instances of vitrine/streams, while instances and brokers are killed and frozen. `pnpm streams-failures` runs longer. */
+import { spawnSync } from "node:child_process";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { startTarget, type Target } from "../clients/target.ts";
+import { kafkaJars } from "../fixtures/kafka-jars.ts";
+import { describeWith } from "../fixtures/prerequisite.ts";
+import { FAULTS, type RunOptions, runWithFaults } from "../streams/failures/run.ts";
+
+const TIMEOUT_MS = 400_000;
+const kcat = spawnSync("kcat", ["-V"]).error
+  ? ({ ok: false, reason: "kcat is not installed" } as const)
+  : ({ ok: true } as const);
+
+function clusterOf(name: Target["name"]) {
+  let target: Target;
+  beforeAll(async () => void (target = await startTarget(name)), 180_000);
+  afterAll(() => target?.stop());
+  return async (processingGuarantee: RunOptions["processingGuarantee"], faults: RunOptions["faults"]) => {
+    const { problems } = await runWithFaults({
+      target,
+      applicationId: processingGuarantee,
+      processingGuarantee,
+      faults,
+      seed: 1,
+    });
+    expect(problems).toEqual([]);
+  };
+}
+
+describeWith(kcat, "on Vitrine", () => {
+  const check = clusterOf("vitrine");
+  test("exactly-once results are exact", () => check("exactly_once_v2", FAULTS), TIMEOUT_MS);
+  test(
+    "at-least-once loses nothing",
+    () => check("at_least_once", ["kill instance", "freeze instance", "kill broker"]),
+    TIMEOUT_MS,
+  );
+});
+
+describeWith(kcat.ok ? kafkaJars() : kcat, "on Apache Kafka", () => {
+  const check = clusterOf("kafka");
+  test("exactly-once results are exact", () => check("exactly_once_v2", FAULTS), TIMEOUT_MS);
+});

@@ -1,0 +1,231 @@
+/** Runs three instances under continuous input, injects faults, and checks the results with librdkafka's kcat. */
+import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { seededRandom } from "@vitrine/core";
+import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
+import { Admin, Producer, sleep } from "@vitrine/kafka-client";
+import { untilInSync } from "../../clients/log-questions.ts";
+import type { Target } from "../../clients/target.ts";
+import { waitFor } from "../../fixtures/cluster.ts";
+import { Instance, type InstanceOptions, SESSION_TIMEOUT_MS, TRANSACTION_TIMEOUT_MS } from "./instance.ts";
+import { eventOf, OUTPUTS, PARTITIONS, problemsOf, receiptOf, type Result, type Results } from "./workload.ts";
+
+export const FAULTS = ["kill instance", "freeze instance", "delete state", "kill broker", "freeze broker"] as const;
+export type Fault = (typeof FAULTS)[number];
+
+const TASK_COUNT = 2 * PARTITIONS;
+const BATCH_EVENTS = 12;
+const BATCH_INTERVAL_MS = 25;
+const WAIT_MS = 90_000;
+const FREEZE_MS = Math.max(SESSION_TIMEOUT_MS, TRANSACTION_TIMEOUT_MS) + 500;
+
+export interface RunOptions extends Pick<InstanceOptions, "applicationId" | "processingGuarantee"> {
+  readonly target: Target;
+  readonly faults: Iterable<Fault>;
+  /** Chooses the victims. */
+  readonly seed: number;
+  readonly log?: (line: string) => void;
+}
+
+export interface RunResult {
+  readonly events: number;
+  readonly problems: readonly string[];
+}
+
+export async function runWithFaults(options: RunOptions): Promise<RunResult> {
+  const { target } = options;
+  const addresses = target.brokerIds.map((id) => new URL(`kafka://${target.addressOf(id)}`));
+  const engine = await openKafkaEngine({
+    bootstrap: addresses.map(({ hostname, port }) => ({ host: hostname, port: Number(port) })),
+  });
+  const run = new Run(options, engine);
+  try {
+    return await run.run();
+  } finally {
+    await run.cleanUp();
+    engine.close();
+  }
+}
+
+class Run {
+  readonly #options: RunOptions;
+  readonly #admin: Admin;
+  readonly #producer: Producer;
+  readonly #servers: string;
+  readonly #directory = mkdtempSync(join(tmpdir(), "streams-failures-"));
+  readonly #instances: Instance[] = [];
+  readonly #startMs = Date.now();
+  #eventCount = 0;
+  #isProducing = true;
+
+  constructor(options: RunOptions, engine: KafkaEngine) {
+    this.#options = options;
+    this.#admin = new Admin(engine);
+    this.#producer = new Producer(engine, { deliveryTimeoutMs: WAIT_MS });
+    this.#servers = options.target.brokerIds.map((id) => options.target.addressOf(id)).join();
+  }
+
+  async run(): Promise<RunResult> {
+    const { applicationId, processingGuarantee, faults, seed, log } = this.#options;
+    const spec = { partitions: PARTITIONS, replicationFactor: 3, configs: {} };
+    await Promise.all(
+      ["events", "receipts", ...OUTPUTS].map((name) => this.#admin.createTopic({ ...spec, name: this.#topic(name) })),
+    );
+    for (const name of "abc") {
+      const stateDir = join(this.#directory, name);
+      this.#instances.push(
+        new Instance({ applicationId, processingGuarantee, bootstrapServers: this.#servers, stateDir }),
+      );
+    }
+    const producing = this.#produce();
+    const injecting = (async () => {
+      const random = seededRandom(seed);
+      await this.#untilHealthy();
+      for (const fault of faults) {
+        log?.(`${fault}, after ${this.#eventCount} events`);
+        await this.#inject(fault, random.nextUint32());
+        await this.#untilHealthy();
+      }
+    })();
+    await Promise.all([producing, injecting.finally(() => (this.#isProducing = false))]);
+    log?.("checking the results");
+    const isExactlyOnce = processingGuarantee === "exactly_once_v2";
+    const check = async () => problemsOf(await this.#readResults(), this.#eventCount, this.#startMs, isExactlyOnce);
+    await this.#untilCommitted();
+    // The last events may still be in the repartition topic. If results stay wrong, the check below reports them.
+    await this.#until("correct results", async () => (await check()).length === 0, 30_000).catch(() => {});
+    await Promise.all(this.#instances.map((instance) => instance.end("SIGTERM")));
+    return { events: this.#eventCount, problems: (await check()).slice(0, 20) };
+  }
+
+  async cleanUp(): Promise<void> {
+    this.#isProducing = false;
+    await Promise.all(this.#instances.map((instance) => instance.end("SIGKILL")));
+    void this.#producer.close();
+    rmSync(this.#directory, { recursive: true, force: true });
+  }
+
+  /** Each fault lasts until the application has shown that it was affected and has recovered. */
+  async #inject(fault: Fault, pick: number): Promise<void> {
+    const { target, applicationId } = this.#options;
+    const instance = this.#instances[pick % this.#instances.length]!;
+    const others = this.#instances.filter((other) => other !== instance);
+    const untilTakenOver = () => this.#until("the other instances to take over", () => runAllTasks(others));
+    switch (fault) {
+      case "kill instance":
+        await instance.signalWhileProcessing("SIGKILL");
+        return instance.start();
+      case "delete state":
+        await instance.signalWhileProcessing("SIGKILL");
+        rmSync(instance.options.stateDir, { recursive: true });
+        return instance.start();
+      case "freeze instance":
+        await instance.signalWhileProcessing("SIGSTOP");
+        await Promise.all([sleep(FREEZE_MS), untilTakenOver().then(() => this.#untilCommitted())]);
+        return instance.resume();
+      case "kill broker": {
+        const { coordinator } = await this.#admin.describeGroup(applicationId);
+        await target.killBroker(coordinator);
+        await this.#untilCommitted();
+        await target.restartBroker(coordinator);
+        return untilInSync(target);
+      }
+      case "freeze broker": {
+        const { leader } = this.#admin.engine.topic(this.#topic("totals"))!.partitions[pick % PARTITIONS]!;
+        await target.setFrozen(leader, true);
+        await Promise.all([sleep(FREEZE_MS), this.#untilCommitted()]).finally(() => target.setFrozen(leader, false));
+        return untilInSync(target);
+      }
+    }
+  }
+
+  async #untilHealthy(): Promise<void> {
+    const isBalanced = ({ report }: Instance) => report?.active.length === TASK_COUNT / this.#instances.length;
+    const standbyCount = () => this.#instances.flatMap(({ report }) => report?.standby ?? []).length;
+    await this.#until(
+      "balanced tasks with standbys",
+      () => runAllTasks(this.#instances) && this.#instances.every(isBalanced) && standbyCount() === TASK_COUNT,
+    );
+    await this.#untilCommitted();
+  }
+
+  /** Waits until every task has committed input that it had not processed at the time of the call. */
+  async #untilCommitted(): Promise<void> {
+    const { applicationId } = this.#options;
+    const rounds = this.#eventCount / PARTITIONS + (this.#isProducing ? 1 : 0);
+    let first: Map<number, number> | undefined;
+    await this.#until("commits by all tasks", async () => {
+      const committed = await this.#admin.fetchOffsets(applicationId);
+      const repartitioned = committed.filter(({ topic }) => topic.endsWith("-repartition"));
+      const inputs = committed.filter((row) => !repartitioned.includes(row));
+      first ??= new Map(repartitioned.map(({ partition, offset }) => [partition, offset]));
+      const hasAdvanced = repartitioned.every(({ partition, offset }) => offset > (first!.get(partition) ?? 0));
+      return (
+        committed.length === 3 * PARTITIONS &&
+        inputs.every(({ offset }) => offset >= rounds) &&
+        (hasAdvanced || !this.#isProducing)
+      );
+    });
+  }
+
+  async #until(what: string, condition: () => boolean | Promise<boolean>, timeoutMs = WAIT_MS): Promise<void> {
+    const describe = () => `${what}\n${this.#instances.map(({ description }) => description).join("\n")}`;
+    await waitFor(condition, { what: describe, timeoutMs, everyMs: 100 }, () => {
+      if (this.#instances.some(({ failure, report }) => failure !== null || report?.state === "ERROR"))
+        throw new Error(`an instance failed while waiting for ${describe()}`);
+    });
+  }
+
+  async #produce(): Promise<void> {
+    while (this.#isProducing) {
+      const records = Array.from({ length: BATCH_EVENTS }, (_, at) => this.#eventCount + at).flatMap((id) => {
+        const shared = { key: String(id), partition: id % PARTITIONS, timestampMs: this.#startMs + id };
+        return [
+          { ...shared, topic: this.#topic("events"), value: JSON.stringify(eventOf(id)) },
+          { ...shared, topic: this.#topic("receipts"), value: JSON.stringify(receiptOf(id)) },
+        ];
+      });
+      this.#eventCount += BATCH_EVENTS;
+      await Promise.all([sleep(BATCH_INTERVAL_MS), ...records.map((record) => this.#producer.produce(record))]);
+    }
+  }
+
+  async #readResults(): Promise<Results> {
+    const read = async (name: string): Promise<Result[]> => {
+      const settings = ["isolation.level=read_committed", "fetch.wait.max.ms=10"].flatMap((setting) => ["-X", setting]);
+      const args = [
+        "-C",
+        "-b",
+        this.#servers,
+        "-t",
+        this.#topic(name),
+        "-o",
+        "beginning",
+        "-e",
+        "-q",
+        "-K",
+        "\t",
+        ...settings,
+      ];
+      const { stdout } = await promisify(execFile)("kcat", args, { maxBuffer: 1 << 28, timeout: WAIT_MS });
+      return Array.from(stdout.matchAll(/^(.*)\t(.*)$/gm), ([, key, value]) => ({
+        key: key!,
+        value: JSON.parse(value!),
+      }));
+    };
+    const [totals, windows, joined] = await Promise.all([read("totals"), read("windows"), read("joined")]);
+    return { totals, windows, joined };
+  }
+
+  #topic(name: string): string {
+    return `${this.#options.applicationId}.${name}`;
+  }
+}
+
+function runAllTasks(instances: readonly Instance[]): boolean {
+  const active = instances.flatMap(({ report }) => report?.active ?? []);
+  return active.length === TASK_COUNT && new Set(active).size === TASK_COUNT;
+}
