@@ -110,7 +110,11 @@ describe("leader", () => {
       fc.jsonValue().map(json),
       fc.jsonValue().map((value) => json({ ...data, version: 1, positions: [value] })),
     );
-    fc.assert(fc.property(garbage, (bytes) => void expect(errorFor(bytes)).toHaveProperty("error")));
+    fc.assert(
+      fc.property(garbage, (bytes) => {
+        expect(errorFor(bytes)).toHaveProperty("error");
+      }),
+    );
     expect(assign(member("new", { userData: json({ ...data, version: 1, added: true }) })).warnings).toEqual([]);
   });
 

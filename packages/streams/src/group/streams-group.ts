@@ -1,5 +1,5 @@
 /**
- * An instance's membership in its application's consumer group, in terms of tasks (SG30 to SG34).
+ * An instance's membership in its application's consumer group, in terms of tasks (SG30 to SG35).
  *
  *     const layout = await prepareTopics(engine, plan, config);
  *     const group = new StreamsGroup(engine, plan, layout, { ...config, processId, endpoint }, listener);
@@ -86,6 +86,7 @@ export class StreamsGroup {
   #syncedMemberId: string | null = null;
   #hasRetriedFencing = false;
   #timer: NodeJS.Timeout | undefined;
+  #lastCheckMs = 0;
   #hasFailed = false;
   #isClosed = false;
 
@@ -122,6 +123,7 @@ export class StreamsGroup {
 
   /** Joins the group. A topology that has only global tables needs no group, and gets an empty assignment at once. */
   start(): void {
+    this.#lastCheckMs = performance.now();
     this.#timer = setInterval(() => this.#guarded(() => this.#check()), CHECK_INTERVAL_MS).unref();
     if (this.#plan.subtopologies.length > 0) this.#subscribe(this.#consumer);
     else this.#listener.onAssigned({ active: [], standby: [] });
@@ -137,6 +139,13 @@ export class StreamsGroup {
       if (consumer === this.#consumer) throw error;
       return [];
     }
+  }
+
+  /** Call this before producing. A process that was stalled learns of its eviction only a round trip later (SG35). */
+  checkSession(): void {
+    const stalledMs = Math.round(performance.now() - this.#lastCheckMs);
+    if (this.#active.length > 0 && stalledMs > (this.#settings.consumer?.sessionTimeoutMs ?? Infinity))
+      this.rejoin(`the process was frozen or blocked for ${stalledMs} ms, which is longer than sessionTimeoutMs`);
   }
 
   /** Gives up all tasks, with a synchronous `onLost`, and joins with a new consumer. */
@@ -303,6 +312,8 @@ export class StreamsGroup {
   }
 
   #check(): void {
+    this.checkSession();
+    this.#lastCheckMs = performance.now();
     if (this.#topics.check()) this.#consumer.requestRejoin("a source topic has new partitions");
     if (this.#warmup.length === 0 || !this.#consumer.groupState().isStable) return;
     const positions = this.#listener.statePositions();

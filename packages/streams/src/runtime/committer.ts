@@ -85,6 +85,7 @@ export class Committer {
   /** Hands the collected records to the producer. */
   async send(): Promise<void> {
     const { collector } = this.#context;
+    this.#group.checkSession();
     while (collector.needsLookup) await collector.lookUpTopics();
     this.throwIfFailed();
     collector.take(this.#produce);

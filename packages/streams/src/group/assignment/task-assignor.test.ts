@@ -91,7 +91,11 @@ class Group {
 }
 
 test("SG10 to SG16 any sequence of joins, failures and restarts converges to a balanced and stable assignment", () => {
-  const step = fc.record({ id: fc.constantFrom(..."abcde"), keepsState: fc.boolean(), rebalances: fc.nat(3) });
+  const step = fc.record({
+    id: fc.constantFrom("a", "b", "c", "d", "e"),
+    keepsState: fc.boolean(),
+    rebalances: fc.nat(3),
+  });
   const settings = fc.record({ numStandbyReplicas: fc.nat(2), maxWarmupReplicas: fc.integer({ min: 1, max: 3 }) });
   const counts = fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 4 });
   fc.assert(
