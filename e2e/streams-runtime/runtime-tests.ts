@@ -7,28 +7,11 @@ import { text } from "node:stream/consumers";
 import { EARLIEST, findTopic, Producer } from "@vitrine/kafka-client";
 import { KafkaStreams, RetriableError, serdes, StreamsBuilder, Suppressed, TimeWindows } from "@vitrine/streams";
 import { configOnEngine } from "@vitrine/streams/shared-engine";
-import { type ExpectStatic, test } from "vitest";
-import { Scenario, STRINGS, type Target } from "./scenario.ts";
-
-const EXACTLY_ONCE = { processingGuarantee: "exactly_once_v2" } as const;
+import { test } from "vitest";
+import { EXACTLY_ONCE, scenariosOn, STRINGS, type Target } from "./scenario.ts";
 
 export function testRuntime(target: () => Target): void {
-  let count = 0;
-  const scenario = (title: string, run: (s: Scenario, expect: ExpectStatic) => Promise<void>, partitions = 1) => {
-    const name = `${count++}x`;
-    test.concurrent(title, async ({ expect }) => {
-      const s = new Scenario(target(), name);
-      try {
-        await Promise.all([s.createTopic(s.input, partitions), s.createTopic(s.output)]);
-        await run(s, expect);
-      } catch (error) {
-        console.error([title, ...s.logs].join("\n"));
-        throw error;
-      } finally {
-        await s.close();
-      }
-    });
-  };
+  const scenario = scenariosOn(target, test.concurrent);
 
   for (const processingGuarantee of ["at_least_once", "exactly_once_v2"] as const)
     scenario(`SU14, SU15: ${processingGuarantee} counts words across restarts and lost state`, async (s, expect) => {

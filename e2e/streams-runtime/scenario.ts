@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
 import { Admin, Consumer, Producer, type ProducerRecord } from "@vitrine/kafka-client";
 import { KafkaStreams, serdes, StreamsBuilder, type StreamsConfig } from "@vitrine/streams";
+import type { ExpectStatic, TestFunction } from "vitest";
 
 export interface Target {
   /** With all permissions. */
@@ -14,7 +15,28 @@ export interface Target {
 
 export const STRINGS = { key: serdes.string(), value: serdes.string() };
 
-export class Scenario {
+export const EXACTLY_ONCE = { processingGuarantee: "exactly_once_v2" } as const;
+
+let scenarioCount = 0;
+
+/** Returns a function that defines tests, each with its own scenario. A failed test prints its instances' logs. */
+export function scenariosOn(target: () => Target, define: (title: string, run: TestFunction) => void) {
+  return (title: string, run: (s: Scenario, expect: ExpectStatic) => Promise<void>, partitions = 1): void =>
+    define(title, async ({ expect }) => {
+      const s = new Scenario(target(), `${scenarioCount++}x`);
+      try {
+        await Promise.all([s.createTopic(s.input, partitions), s.createTopic(s.output)]);
+        await run(s, expect);
+      } catch (error) {
+        console.error([title, ...s.logs].join("\n"));
+        throw error;
+      } finally {
+        await s.close();
+      }
+    });
+}
+
+class Scenario {
   readonly id: string;
   readonly input: string;
   readonly output: string;

@@ -2,11 +2,12 @@
 import type { ProcessingConfig, RecordError } from "../src/api/errors.ts";
 import { MemoryStorage } from "../src/stores/memory-storage.ts";
 import type { Topology } from "../src/topology.ts";
+import type { TaskStorage } from "../src/core/state.ts";
 import { Task, type TaskProgress } from "../src/core/task.ts";
 import { graphOf } from "../src/core/topology-registry.ts";
 
 interface Start {
-  readonly storage?: MemoryStorage;
+  readonly storage?: TaskStorage;
   readonly progress?: TaskProgress;
 }
 

@@ -1,7 +1,9 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { mergeReports } from "./merge-reports.ts";
 import { ReportHistory } from "./report-history.ts";
-import type { StatusReport } from "./status-report.ts";
+import { parseReport, type StatusReport } from "./status-report.ts";
 
 const SOURCE = { name: "in", label: "stream", kind: "source" as const, children: [], topics: ["orders"], stores: [] };
 const NOW_MS = 1_000_000_000;
@@ -123,4 +125,11 @@ test("invalid reports are ignored, and the number of instances is bounded", () =
   ];
   expect(merge(invalid.map((value) => [0, value]))).toMatchObject({ state: "unknown", instances: [] });
   expect(merge(Array.from({ length: 300 }, (_, at) => [0, report(`i${at}`, 1, 1)])).instances).toHaveLength(200);
+});
+
+const STORED = join(import.meta.dirname, "../../../streams/testdata/stored");
+
+test.each(readdirSync(STORED))("the report that is stored in %s is still read", (name) => {
+  const stored = parseReport(readFileSync(join(STORED, name, "status-report.txt")));
+  expect(stored).toMatchObject({ instanceId: "process", state: "RUNNING", tasks: [{ id: "0_3", streamTimeMs: 15 }] });
 });

@@ -11,7 +11,7 @@ export interface StreamsConfig extends ProcessingConfig, QueryServerConfig {
   readonly bootstrapServers: string | readonly string[];
   /** Java client properties for TLS and SASL, such as `security.protocol` and `sasl.jaas.config`. */
   readonly clientProperties?: Readonly<Record<string, string>>;
-  /** Default: `vitrine-streams` in the system's temporary directory. */
+  /** Default: `vitrine-streams-UID` in the system's temporary directory, accessible only to this user. */
   readonly stateDir?: string;
   /** Default: "at_least_once". */
   readonly processingGuarantee?: "at_least_once" | "exactly_once_v2";

@@ -84,6 +84,13 @@ export class Task {
     }
   }
 
+  /** For a started global task, whose only topic has grown. */
+  addPartition(partition: number): void {
+    const { topic, source } = this.inputs[0]!;
+    const plan = this.subtopology.nodes.find((node) => node.kind === "source")!;
+    this.inputs.push(new InputQueue(topic, partition, plan, source));
+  }
+
   /**
    * Forwards the results of asynchronous operators, then processes up to `maxRecords` input records, each followed by
    * the stream-time punctuators that are due. Returns how many of both it handled. After an error, close the task.

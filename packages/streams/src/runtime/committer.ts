@@ -35,6 +35,7 @@ export class Committer {
   /** Why the work since the last commit must be discarded. */
   #failure: unknown = null;
   #lossCount = 0;
+  #transactionStartMs: number | null = null;
   /** At least once: the offsets that are safe to commit, by task. */
   readonly #pendingOffsets = new Map<string, readonly OffsetToCommit[]>();
   #sendingOffsets: Promise<void> | null = null;
@@ -49,6 +50,11 @@ export class Committer {
   /** How many more bytes the tasks may output before they wait for acknowledgements. */
   get roomBytes(): number {
     return BUFFER_BYTES - this.#budget.usedBytes - this.#context.collector.bytes;
+  }
+
+  /** The age of the transaction that is not yet committed or aborted; 0 without one. */
+  get transactionAgeMs(): number {
+    return this.#transactionStartMs === null ? 0 : performance.now() - this.#transactionStartMs;
   }
 
   /** Fences the process that had this state directory before, and ends its transaction. */
@@ -113,6 +119,7 @@ export class Committer {
   /** Ends the uncommitted work. When it resolves, the changelogs and the committed offsets no longer change. */
   async abort(): Promise<void> {
     this.#context.collector.discard();
+    this.#transactionStartMs = null;
     const producer = this.#producer;
     if (this.#context.settings.isExactlyOnce) {
       if (producer.transactionPhase === "open") await producer.abortTransaction().catch(() => undefined);
@@ -136,7 +143,7 @@ export class Committer {
 
   readonly #produce = (buffer: PartitionBuffer, records: readonly OutputRecord[]): void => {
     const producer = this.#producer;
-    if (producer.transactionPhase === "ready") producer.beginTransaction();
+    this.#beginTransaction();
     const { topic, partition } = buffer;
     const { compressionType: compression } = this.#context.settings;
     const delivery = { topic, partition, acks: "all", timeoutMs: Infinity, compression } as const;
@@ -146,6 +153,12 @@ export class Committer {
     });
     if (this.#budget.isFull) void this.#budget.room().then(this.#context.wake);
   };
+
+  #beginTransaction(): void {
+    if (this.#producer.transactionPhase !== "ready") return;
+    this.#producer.beginTransaction();
+    this.#transactionStartMs = performance.now();
+  }
 
   async #flush(): Promise<void> {
     await this.#producer.flush();
@@ -157,13 +170,14 @@ export class Committer {
     this.followGroup();
     // After a loss the member soon has a valid generation again, so nothing may be awaited after this check.
     this.throwIfFailed();
-    if (producer.transactionPhase === "ready") producer.beginTransaction();
+    this.#beginTransaction();
     // The commit waits for the offsets and the records together, and reports the first failure of either.
     producer.sendOffsets(offsets, this.#member!).catch(() => undefined);
     await this.#retry(
       () => producer.commitTransaction(),
       () => producer.transactionPhase === "in-doubt",
     );
+    this.#transactionStartMs = null;
     this.#purger.onCommitted(offsets);
   }
 
@@ -187,7 +201,7 @@ export class Committer {
         } else if (this.followGroup()) log.warnThrottled("retry", `${errorMessageOf(error)}; retrying`);
         await sleep(RETRY_MS, stopped);
       }
-    } while (pending.size > 0);
+    } while (pending.size > 0 && !stopped.aborted);
     this.#sendingOffsets = null;
   }
 

@@ -5,7 +5,8 @@
 import { setImmediate } from "node:timers/promises";
 import { errorMessageOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
-import { sleep } from "@vitrine/kafka-client";
+import { KafkaError, sleep } from "@vitrine/kafka-client";
+import { RetriableError } from "../api/errors.ts";
 import type { TaskLayout } from "../group/assignment/task-layout.ts";
 import { type GroupListener, StreamsGroup } from "../group/streams-group.ts";
 import type { QueryHost } from "../queries/query-router.ts";
@@ -39,6 +40,7 @@ export class Instance {
   #revocation: { readonly taskIds: readonly string[]; readonly done: () => void } | null = null;
   #hasAssignment = false;
   #loggedAssignment = "";
+  #maintainedMs = performance.now();
   #isInOutage = false;
   #isClosing = false;
 
@@ -188,8 +190,14 @@ export class Instance {
   }
 
   /** SU7. */
-  async #recover(error: unknown): Promise<void> {
-    const { log, stopped } = this.#context;
+  async #recover(cause: unknown): Promise<void> {
+    const { log, stopped, settings } = this.#context;
+    const ageMs = Math.round(this.#committer.transactionAgeMs);
+    const timeout =
+      `a transaction was open for ${ageMs} ms, longer than transactionTimeoutMs (${settings.transactionTimeoutMs}); ` +
+      "if an operator can be this slow, raise that setting";
+    const isTimeout = ageMs >= settings.transactionTimeoutMs && cause instanceof KafkaError;
+    const error = isTimeout ? new RetriableError(`${timeout} (${cause.failure.error})`) : cause;
     const backoffMs = this.#cycle.onAborted(performance.now());
     log.write("warn", `${errorMessageOf(error)}; the active tasks restart from their last commit in ${backoffMs} ms`);
     this.#context.onRetry(error);
@@ -234,6 +242,16 @@ export class Instance {
     const { engine, log, directory, settings } = this.#context;
     // The loop may wait for brokers for any time. A blocked process is detected by its missing heartbeats.
     this.group.consumer.keepAlive();
+    const blockedMs = Math.round(performance.now() - this.#maintainedMs - MAINTENANCE_INTERVAL_MS);
+    this.#maintainedMs = performance.now();
+    // The block may have begun at any time during the interval.
+    if (blockedMs >= Math.max(settings.sessionTimeoutMs - MAINTENANCE_INTERVAL_MS, settings.sessionTimeoutMs / 2))
+      log.write(
+        "warn",
+        `the process was blocked for at least ${blockedMs} ms and sent no heartbeats; ` +
+          `raise sessionTimeoutMs (${settings.sessionTimeoutMs}), or move slow work to mapAsync`,
+      );
+    this.tasks.followGlobalPartitions();
     const outage = engine.outage?.() ?? null;
     if (outage !== null && !this.#isInOutage) log.write("warn", `${outage.reason}; retrying`);
     if (outage === null && this.#isInOutage) log.write("info", "the brokers are reachable again");

@@ -9,13 +9,17 @@ import type { StatePosition } from "../group/assignment/task-assignor.ts";
 import { changelogsOf, type TaskSpec } from "../group/assignment/task-layout.ts";
 import { toBinaryString } from "../serdes/binary-string.ts";
 import { CorruptStateError } from "../state/database-errors.ts";
-import type { ChangelogPosition, TaskDatabase } from "../state/task-database.ts";
+import type { ChangelogPosition } from "../state/database-format.ts";
+import type { TaskDatabase } from "../state/task-database.ts";
 import type { TaskMetrics } from "../status/report.ts";
 import type { TaskStatus } from "../status/status-collector.ts";
 import { decodeProgress, encodeProgress } from "./commit-metadata.ts";
 import type { InstanceContext } from "./instance-context.ts";
 import { newBuffer, type PartitionBuffer } from "./record-collector.ts";
 import type { LoadRequest, StartOffsets } from "./start-offsets.ts";
+
+/** Kafka's default for `delete.retention.ms`. */
+const TOMBSTONE_RETENTION_MS = 86_400_000;
 
 /** A changelog partition, or a partition of a global store's topic. */
 export interface StateLog extends PartitionBuffer {
@@ -25,6 +29,8 @@ export interface StateLog extends PartitionBuffer {
   endOffset: number | null;
   /** Null until a fetch has confirmed the position. */
   lag: number | null;
+  /** As in `ChangelogPosition`. */
+  caughtUpMs: number;
   restoredRecords: number;
   /** Whether the restore listener knows of it. */
   isAnnounced: boolean;
@@ -116,6 +122,24 @@ export class LocalTask {
     consumer.resume(this.task.inputs);
   }
 
+  /** Makes a global task read the partitions that were added to its topic. Remove it from its reader first. */
+  addPartitions(topic: TopicInfo): void {
+    const added = topic.partitions.slice(this.logs.length);
+    this.logs = [...this.logs, ...added.map(({ partition }) => newLog(this.logs[0]!.storeName, topic, partition))];
+    for (const { partition } of added) this.task.addPartition(partition);
+  }
+
+  /** Whether compaction may have removed tombstones between the log's position and `endOffset` (SU18). */
+  mayMissTombstones({ topic, storeName, nextOffset, caughtUpMs }: StateLog, endOffset: number): boolean {
+    // A task's own transaction marker follows its position, and compaction keeps a log's last record.
+    if (nextOffset === null || endOffset <= nextOffset + 1) return false;
+    if (topic.config.get("cleanup.policy")?.includes("compact") === false) return false;
+    const { definition } = this.#spec.subtopology.stores.find((store) => store.definition.name === storeName)!;
+    const name = "delete.retention.ms";
+    const retentionMs = topic.config.get(name) ?? definition.changelogConfigs?.[name] ?? TOMBSTONE_RETENTION_MS;
+    return Date.now() - caughtUpMs > Number(retentionMs);
+  }
+
   /** Applies records of one of its logs. */
   apply(log: StateLog, records: readonly InputRecord[], nextOffset: number): void {
     const { task } = this;
@@ -144,8 +168,11 @@ export class LocalTask {
 
   /** Commits the database. For an active task, its changelog records must be committed in Kafka. */
   commitState(): void {
-    const positions = this.logs.flatMap(({ topic, partition, nextOffset: offset }) =>
-      offset === null ? [] : { topic: topic.name, partition, topicId: storableTopicId(topic) ?? "", offset },
+    for (const log of this.logs) if (this.role === "active" || log.lag === 0) log.caughtUpMs = Date.now();
+    const positions = this.logs.flatMap(({ topic, partition, nextOffset: offset, caughtUpMs }) =>
+      offset === null
+        ? []
+        : { topic: topic.name, partition, topicId: storableTopicId(topic) ?? "", offset, caughtUpMs },
     );
     try {
       this.database.commit(positions);
@@ -222,8 +249,7 @@ export class LocalTask {
     const stored = this.database.positions();
     const logOf = (storeName: string, topic: TopicInfo, index: number): StateLog => {
       const position = stored.find((row) => row.topic === topic.name && row.partition === index);
-      const progress = { startOffset: null, endOffset: null, lag: null, restoredRecords: 0, isAnnounced: false };
-      return { ...newBuffer(topic, index), nextOffset: position?.offset ?? null, storeName, ...progress };
+      return newLog(storeName, topic, index, position);
     };
     if (this.role === "global") {
       const topic = this.#context.stateTopic(subtopology.sourceTopics[0]!);
@@ -282,6 +308,12 @@ export class LocalTask {
       onSkipped: (error) => context.log.warnThrottled("skipped", `skipped a record: ${error.message}`),
     };
   }
+}
+
+function newLog(storeName: string, topic: TopicInfo, partition: number, position?: ChangelogPosition): StateLog {
+  const { offset: nextOffset = null, caughtUpMs = Date.now() } = position ?? {};
+  const progress = { startOffset: null, endOffset: null, lag: null, restoredRecords: 0, isAnnounced: false };
+  return { ...newBuffer(topic, partition), nextOffset, caughtUpMs, storeName, ...progress };
 }
 
 /** Brokers before Kafka 2.8 have no topic ids. */

@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, rmSync, statSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { StateDirectory } from "../state/state-directory.ts";
 import { CommitCycle } from "./commit-cycle.ts";
 import { decodeProgress, encodeProgress } from "./commit-metadata.ts";
@@ -55,11 +55,35 @@ test.each([
   [{ applicationId: undefined }, "applicationId is required"],
   [{ processingGuarantee: "exactly_once" }, "\"exactly_once_v2\"; got 'exactly_once'"],
   [{ processingGuarantee: "exactly_once_v2", commitIntervalMs: 10_000 }, "less than transactionTimeoutMs"],
+  [{ applicationId: ".." }, "other than . and .."],
   [{ bootstrapServers: "a:b" }, "HOST:PORT"],
   [{ clientProperties: { "session.timeout.ms": "1" } }, "did you mean the setting sessionTimeoutMs?"],
 ])("the settings %j are rejected", (config, message) => {
   const complete = { applicationId: "app", bootstrapServers: "a:1", ...config };
   expect(() => connectionOf(settingsOf(complete as never))).toThrow(message);
+});
+
+test("the default state directory is private, and is rejected if other users could control it", () => {
+  const shared = mkdtempSync(join(tmpdir(), "streams-"));
+  vi.stubEnv("TMPDIR", shared);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    vi.restoreAllMocks();
+    rmSync(shared, { recursive: true });
+  });
+  const settings = () => settingsOf({ applicationId: "app", bootstrapServers: "a:1" });
+  const open = () => new StateDirectory(settings()).close();
+  const { stateDir } = settings();
+  open();
+  expect(statSync(stateDir).mode & 0o777).toBe(0o700);
+  chmodSync(stateDir, 0o777);
+  expect(open).toThrow("no other user can write to");
+  rmSync(stateDir, { recursive: true });
+  symlinkSync(shared, stateDir);
+  expect(open).toThrow("must be a directory");
+  vi.spyOn(process, "geteuid").mockReturnValue(process.geteuid!() + 1);
+  expect(settings().stateDir).not.toBe(stateDir);
+  expect(open).toThrow("that this user owns");
 });
 
 test("instances lock different slots, and a slot keeps its process id", () => {

@@ -1,11 +1,11 @@
 /** Validates a `StreamsConfig` and applies its defaults. */
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { inspect } from "node:util";
 import { closest } from "@vitrine/core";
 import { clientPropertiesOf, type KafkaEngineOptions, parseServers } from "@vitrine/engine-kafka";
 import type { StreamsConfig } from "../api/config.ts";
 import { TopologyError } from "../api/errors.ts";
+import { defaultStateDir } from "../state/state-directory.ts";
 
 interface Rule {
   readonly expected: string;
@@ -28,8 +28,8 @@ const either = (a: Rule, b: Rule): Rule => ({
 });
 const TEXT: Rule = { expected: "a non-empty string", accepts: (value) => typeof value === "string" && value !== "" };
 const NAME: Rule = {
-  expected: "1 to 249 of the characters a-z A-Z 0-9 . _ -",
-  accepts: (value) => typeof value === "string" && /^[\w.-]{1,249}$/.test(value),
+  expected: "1 to 249 of the characters a-z A-Z 0-9 . _ -, other than . and ..",
+  accepts: (value) => typeof value === "string" && /^(?!\.\.?$)[\w.-]{1,249}$/.test(value),
 };
 const FUNCTION: Rule = { expected: "a function", accepts: (value) => typeof value === "function" };
 const HANDLER = either(oneOf("fail", "skip", "dead-letter"), FUNCTION);
@@ -116,7 +116,7 @@ export function settingsOf(config: StreamsConfig): Settings {
     if (!given.has(name)) throw new TopologyError(`setting ${name} is required`);
   const valid = { ...DEFAULTS, ...Object.fromEntries(given) } as Settings;
   const isExactlyOnce = valid.processingGuarantee === "exactly_once_v2";
-  const { commitIntervalMs = isExactlyOnce ? 100 : 1_000, stateDir = join(tmpdir(), "vitrine-streams") } = config;
+  const { commitIntervalMs = isExactlyOnce ? 100 : 1_000, stateDir = defaultStateDir() } = config;
   if (isExactlyOnce && commitIntervalMs >= valid.transactionTimeoutMs)
     throw new TopologyError(
       `commitIntervalMs (${commitIntervalMs}) must be less than transactionTimeoutMs (${valid.transactionTimeoutMs})`,

@@ -1,8 +1,9 @@
 /** Reads changelogs or global topics into tasks, concurrently with the main loop (SU13 to SU16). */
 import { setImmediate } from "node:timers/promises";
-import { partitionKey } from "@vitrine/core";
-import { Consumer, type ConsumerBatch } from "@vitrine/kafka-client";
+import { errorMessageOf, partitionKey } from "@vitrine/core";
+import { Consumer, type ConsumerBatch, sleep } from "@vitrine/kafka-client";
 import type { StateRestoreListener } from "../api/config.ts";
+import { isRecoverable } from "./failures.ts";
 import type { InstanceContext } from "./instance-context.ts";
 import type { LocalTask, StateLog } from "./local-task.ts";
 import { WakeSignal } from "./wake-signal.ts";
@@ -78,13 +79,10 @@ export class StateReader {
     const { stopped } = this.#context;
     for (await setImmediate(); !stopped.aborted; await setImmediate()) {
       if (this.#hasChanged) this.#assign();
-      const batches = await this.#consumer.poll({
-        ...POLL_LIMITS,
-        timeoutMs: POLL_TIMEOUT_MS,
-        signal: this.#wake.signal,
-      });
+      const batches = await this.#poll();
       if (stopped.aborted) return;
       this.#wake.reset();
+      this.#discardOutdated();
       for (const batch of batches) this.#apply(batch);
       this.#followPositions(batches);
       for (const local of this.#tasks.keys())
@@ -93,6 +91,28 @@ export class StateReader {
         } catch (error) {
           this.#listener.onFailed(local, error);
         }
+    }
+  }
+
+  /** Restarting the active tasks would not restart this loop for the global ones, so it retries by itself. */
+  async #poll(): Promise<ConsumerBatch[]> {
+    try {
+      return await this.#consumer.poll({ ...POLL_LIMITS, timeoutMs: POLL_TIMEOUT_MS, signal: this.#wake.signal });
+    } catch (error) {
+      if (!isRecoverable(error)) throw error;
+      this.#context.log.warnThrottled("retry", `${errorMessageOf(error)}; retrying`);
+      await sleep(FETCH_WAIT_MS, this.#context.stopped);
+      return [];
+    }
+  }
+
+  /** SU18, at the first fetch of each log. */
+  #discardOutdated(): void {
+    for (const { topic, partition, log: offsets } of this.#consumer.assignment()) {
+      const entry = this.#entries.get(partitionKey(topic, partition));
+      if (entry?.isPositioned !== true || entry.log.lag !== null || offsets === null) continue;
+      if (!entry.local.mayMissTombstones(entry.log, offsets.end)) continue;
+      this.#listener.onInvalid(entry.local, `it is older than the delete.retention.ms of topic ${topic}`);
     }
   }
 

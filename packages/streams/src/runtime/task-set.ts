@@ -59,6 +59,17 @@ export class TaskSet {
     }
   }
 
+  /** SU16. */
+  followGlobalPartitions(): void {
+    for (const local of this.#globals) {
+      const topic = this.#context.stateTopic(local.logs[0]!.topic.name);
+      if (!local.isRestored || topic.partitions.length <= local.logs.length) continue;
+      this.#globalTopics.remove(local);
+      local.addPartitions(topic);
+      this.#globalTopics.add(local);
+    }
+  }
+
   /** The task that has this input, in any role. */
   taskOf(topic: string, partition: number): LocalTask | undefined {
     return this.all.get(taskIdOf(this.#subtopologyIds.get(topic) ?? -1, partition));

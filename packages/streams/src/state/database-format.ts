@@ -23,7 +23,7 @@ const SCHEMA = `
   ) WITHOUT ROWID;
   CREATE TABLE positions (
     topic TEXT NOT NULL, partition INTEGER NOT NULL, topic_id TEXT NOT NULL, offset INTEGER NOT NULL,
-    PRIMARY KEY (topic, partition)
+    caught_up_ms INTEGER NOT NULL, PRIMARY KEY (topic, partition)
   ) WITHOUT ROWID;
   PRAGMA application_id = ${APPLICATION_ID};
   PRAGMA user_version = ${FORMAT_VERSION};`;
@@ -69,6 +69,17 @@ export function tableName(store: string, part = ""): string {
 /** Greater than every binary string. */
 export const AFTER_ALL_KEYS = "\u0100";
 
+export interface ChangelogPosition {
+  readonly topic: string;
+  readonly partition: number;
+  /** A topic that was created again has another id, and then the offset is meaningless. */
+  readonly topicId: string;
+  /** The next offset to restore. */
+  readonly offset: number;
+  /** When the state last had all of the log's records, or was empty. */
+  readonly caughtUpMs: number;
+}
+
 type Range = [table: number, from: string, to: string];
 
 export interface Statements {
@@ -81,8 +92,8 @@ export interface Statements {
   readonly deleteRange: Database.Statement<Range>;
   readonly tables: Database.Statement<[], { id: number; name: string; rowCount: number }>;
   readonly saveTable: Database.Statement<[id: number, name: string, rowCount: number]>;
-  readonly positions: Database.Statement<[], { topic: string; partition: number; topicId: string; offset: number }>;
-  readonly savePosition: Database.Statement<[topic: string, partition: number, topicId: string, offset: number]>;
+  readonly positions: Database.Statement<[], ChangelogPosition>;
+  readonly savePosition: Database.Statement<[ChangelogPosition]>;
 }
 
 export function prepareStatements(connection: Database.Database): Statements {
@@ -102,7 +113,11 @@ export function prepareStatements(connection: Database.Database): Statements {
     deleteRange: connection.prepare(`DELETE ${range}`),
     tables: connection.prepare("SELECT id, name, row_count AS rowCount FROM tables"),
     saveTable: connection.prepare("REPLACE INTO tables VALUES (?, ?, ?)"),
-    positions: connection.prepare("SELECT topic, partition, topic_id AS topicId, offset FROM positions"),
-    savePosition: connection.prepare("REPLACE INTO positions VALUES (?, ?, ?, ?)"),
+    positions: connection.prepare(
+      "SELECT topic, partition, topic_id AS topicId, offset, caught_up_ms AS caughtUpMs FROM positions",
+    ),
+    savePosition: connection.prepare(
+      "REPLACE INTO positions VALUES (@topic, @partition, @topicId, @offset, @caughtUpMs)",
+    ),
   };
 }

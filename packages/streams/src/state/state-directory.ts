@@ -1,15 +1,22 @@
 /** `stateDir/APPLICATION_ID/SLOT/`: an instance's lock, its process id and its task databases. */
 import { randomUUID } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
 import { errorMessageOf } from "@vitrine/core";
 import Database from "better-sqlite3";
 import { StreamsError } from "../api/errors.ts";
-import { type ChangelogPosition, deleteTaskDatabase, openTaskDatabase, type TaskDatabase } from "./task-database.ts";
+import type { ChangelogPosition } from "./database-format.ts";
+import { deleteTaskDatabase, openTaskDatabase, type TaskDatabase } from "./task-database.ts";
 
 const SLOTS_MAX = 1_000;
 const SUFFIX = ".sqlite";
 const PROCESS_ID = /^[\da-f-]{36}$/;
+
+/** Users share the temporary directory, except on Windows. */
+export function defaultStateDir(): string {
+  return resolve(tmpdir(), process.geteuid === undefined ? "vitrine-streams" : `vitrine-streams-${process.geteuid()}`);
+}
 
 export class StateDirectory {
   readonly path: string;
@@ -23,6 +30,7 @@ export class StateDirectory {
     const parent = join(stateDir, applicationId);
     let slot: ReturnType<typeof lockSlot> | undefined;
     try {
+      if (stateDir === defaultStateDir()) createPrivateDirectory(stateDir);
       slot = lockSlot(parent);
       this.path = slot.path;
       this.#lock = slot.lock;
@@ -88,6 +96,15 @@ export class StateDirectory {
   #pathOf(taskId: string): string {
     return join(this.path, taskId + SUFFIX);
   }
+}
+
+/** Another user may have created it first, and could then read or replace the state. */
+function createPrivateDirectory(path: string): void {
+  mkdirSync(path, { recursive: true, mode: 0o700 });
+  if (process.geteuid === undefined) return;
+  const stats = lstatSync(path);
+  if (!stats.isDirectory() || stats.uid !== process.geteuid() || (stats.mode & 0o022) !== 0)
+    throw new Error(`${path} must be a directory that this user owns and that no other user can write to`);
 }
 
 /** Node has no file locks. SQLite's are released by the operating system when a process dies. */

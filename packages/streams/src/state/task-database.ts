@@ -7,7 +7,14 @@ import type { Database } from "better-sqlite3";
 import { StreamsError } from "../api/errors.ts";
 import type { ByteTable, TaskStorage } from "../core/state.ts";
 import { CorruptStateError, databaseError } from "./database-errors.ts";
-import { openForReading, openForWriting, prepareStatements, type Statements, tableName } from "./database-format.ts";
+import {
+  type ChangelogPosition,
+  openForReading,
+  openForWriting,
+  prepareStatements,
+  type Statements,
+  tableName,
+} from "./database-format.ts";
 import { type Session, SqliteTable } from "./sqlite-table.ts";
 
 /** The page caches of all open files in this process together. The operating system caches the rest. */
@@ -17,20 +24,17 @@ const WRITE_BUFFER_BYTES = 1 << 20;
 /** After a crash, SQLite reads the whole WAL before the file can be used. */
 const MAX_WAL_BYTES = 128 << 20;
 
-export interface ChangelogPosition {
-  readonly topic: string;
-  readonly partition: number;
-  /** A topic that was created again has another id, and then the offset is meaningless. */
-  readonly topicId: string;
-  /** The next offset to restore. */
-  readonly offset: number;
-}
+/** With the size of each one's page cache. */
+const openConnections = new Map<Database, number>();
 
-const openConnections = new Set<Database>();
-
+/** The shares are rounded, so that opening many files does not resize all of them each time. */
 function sharePageCache(): void {
-  const shareKib = Math.max(MIN_PAGE_CACHE_KIB, Math.floor(PAGE_CACHE_KIB / openConnections.size));
-  for (const connection of openConnections) connection.pragma(`cache_size = -${shareKib}`);
+  const shareKib =
+    MIN_PAGE_CACHE_KIB * Math.max(1, Math.floor(PAGE_CACHE_KIB / MIN_PAGE_CACHE_KIB / openConnections.size));
+  for (const [connection, sizeKib] of openConnections) {
+    if (sizeKib !== shareKib) connection.pragma(`cache_size = -${shareKib}`);
+    openConnections.set(connection, shareKib);
+  }
 }
 
 function fileBytes(path: string): number {
@@ -67,7 +71,7 @@ export class TaskDatabase implements TaskStorage {
       table.committedRowCount = rowCount;
       this.#tables.set(name, table);
     }
-    openConnections.add(connection);
+    openConnections.set(connection, 0);
     sharePageCache();
   }
 
@@ -105,8 +109,7 @@ export class TaskDatabase implements TaskStorage {
       const { saveTable, savePosition } = this.#begin();
       for (const [name, { id, rowCount, committedRowCount }] of this.#tables)
         if (rowCount !== committedRowCount) saveTable.run(id, name, rowCount);
-      for (const { topic, partition, topicId, offset } of positions)
-        savePosition.run(topic, partition, topicId, offset);
+      for (const position of positions) savePosition.run(position);
       this.#connection.exec("COMMIT");
       this.#isInTransaction = false;
       for (const table of this.#tables.values()) table.committedRowCount = table.rowCount;

@@ -18,7 +18,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 
 let fileCount = 0;
 const newPath = () => join(directory, `${fileCount++}.sqlite`);
-const at = (offset: number) => [{ topic: "changelog", partition: 0, topicId: "id", offset }];
+const at = (offset: number) => [{ topic: "changelog", partition: 0, topicId: "id", offset, caughtUpMs: 1 }];
 const all = (table: ByteTable) => [...new RowIterator(table, "", null)];
 
 function open(path = newPath()): TaskDatabase {
