@@ -193,7 +193,7 @@ exclusiveScenario(
 );
 
 exclusiveScenario("instances continue, or close, when all brokers are down", async (s, expect) => {
-  const app = await s.start(s.wordCount(), EXACTLY_ONCE);
+  await s.start(s.wordCount(), EXACTLY_ONCE);
   const other = await s.start(tableOf(s.input), { applicationId: `${s.id}-table` });
   const closing = await s.start(tableOf(s.input), { applicationId: `${s.id}-closing` });
   await s.produce({ key: "k", value: "a b a" });

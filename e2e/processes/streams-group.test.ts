@@ -145,7 +145,13 @@ describe.concurrent("a streams group", () => {
     const { run } = await commandLine(() => ({}));
     const reset = (id: string, ...args: string[]) => run(["streams", "reset", id, ...args]);
     const startMs = Date.now() - 10_000;
-    const config = { applicationId: "shop", bootstrapServers: cluster.bootstrapServers, stateDir, logger: () => {} };
+    const config = {
+      applicationId: "shop",
+      bootstrapServers: cluster.bootstrapServers,
+      stateDir,
+      sessionTimeoutMs: 120_000,
+      logger: () => {},
+    };
     await Promise.all(["sales", "shop-eu-totals-changelog"].map((name) => createTopic(name, 1)));
     const producer = new Producer(engine, {});
     await producer.produceAll(
