@@ -23,7 +23,7 @@ test("two instances: drops appear on their operators, and a killed instance's ta
 
   const placeOfCount = () => count.locator("..").getAttribute("style");
   const place = await placeOfCount();
-  const victim = application.startInstance();
+  const victim = application.startInstance({ sessionTimeoutMs: 6_000 });
   await expect(async () => {
     await application.sendOrders(5);
     expect(await page.getByTestId("subtopology-0").textContent()).toMatch(/[1-9][\d.]*\/s/);

@@ -219,6 +219,6 @@ exclusiveScenario(
     await s.start(s.wordCount(block), { ...EXACTLY_ONCE, sessionTimeoutMs: 6_000 });
     await s.produce({ value: "a b a" });
     await expect.poll(() => s.latest()).toEqual(["a=2", "b=1"]);
-    await expect.poll(() => s.logs.join()).toContain("raise sessionTimeoutMs (6000)");
+    await expect.poll(() => s.logs.join()).toContain("longer than sessionTimeoutMs");
   },
 );

@@ -40,7 +40,6 @@ export class Instance {
   #revocation: { readonly taskIds: readonly string[]; readonly done: () => void } | null = null;
   #hasAssignment = false;
   #loggedAssignment = "";
-  #maintainedMs = performance.now();
   #isInOutage = false;
   #isClosing = false;
 
@@ -242,15 +241,6 @@ export class Instance {
     const { engine, log, directory, settings } = this.#context;
     // The loop may wait for brokers for any time. A blocked process is detected by its missing heartbeats.
     this.group.consumer.keepAlive();
-    const blockedMs = Math.round(performance.now() - this.#maintainedMs - MAINTENANCE_INTERVAL_MS);
-    this.#maintainedMs = performance.now();
-    // The block may have begun at any time during the interval.
-    if (blockedMs >= Math.max(settings.sessionTimeoutMs - MAINTENANCE_INTERVAL_MS, settings.sessionTimeoutMs / 2))
-      log.write(
-        "warn",
-        `the process was blocked for at least ${blockedMs} ms and sent no heartbeats; ` +
-          `raise sessionTimeoutMs (${settings.sessionTimeoutMs}), or move slow work to mapAsync`,
-      );
     this.tasks.followGlobalPartitions();
     const outage = engine.outage?.() ?? null;
     if (outage !== null && !this.#isInOutage) log.write("warn", `${outage.reason}; retrying`);
