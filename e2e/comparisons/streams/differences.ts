@@ -1,5 +1,6 @@
 /** Where `vitrine/streams` deliberately differs from Java. The test checks that each difference still occurs. */
 import type { Case, Output, Result } from "./case.ts";
+import { DOWNSTREAM_DIFFERENCES } from "./downstream-differences.ts";
 
 export interface Difference {
   readonly name: string;
@@ -107,6 +108,13 @@ const WINDOW_DIFFERENCES: readonly Difference[] = [
     },
   },
   {
+    name: "whether a window accepts a record depends only on the operator's time",
+    reason: "SW1, SW6: in Java, it also depends on the cache, the retention and a cogroup's input. See `sketchCase`.",
+    example: /at its limit$/,
+    erase: (result, { name }) =>
+      name.endsWith("at its limit") ? { ...result, steps: result.steps.slice(0, -1) } : result,
+  },
+  {
     name: "a final result is emitted even if the record that closes its window also expires it",
     reason: "SW5: Java writes the record first, and then no longer finds the window.",
     example: /jump in time/,
@@ -174,6 +182,7 @@ export const DIFFERENCES: readonly Difference[] = [
   ...STORE_DIFFERENCES,
   ...WINDOW_DIFFERENCES,
   ...JOIN_DIFFERENCES,
+  ...DOWNSTREAM_DIFFERENCES,
   {
     name: "a versioned store does not log a write that it ignored as too old",
     reason: "Java logs it, and compaction can then keep it instead of the key's latest value.",

@@ -107,8 +107,9 @@ function tableTableCases(op: "tableJoin" | "foreignKeyJoin", join: JoinType): Ca
       t.stream("in3").add("lookupJoin", { join: "leftJoin" }, joined).show();
     }),
     sketchCase(`${title}, of a row that changes twice`, (t) => {
-      const table = t.table("in1");
-      table.add("tableJoin", { join: "join" }, table).add(op, { join }, t.table("in2")).show();
+      const stream = t.stream("in1");
+      const table = stream.add("merge", {}, stream.add("peek")).add("toTable", { materialized: { caching: false } });
+      table.add(op, { join }, t.table("in2")).show();
     }),
     ...bothCaches(`${title}, with itself`, (t) => {
       const table = t.table("in");

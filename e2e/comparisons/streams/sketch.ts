@@ -115,11 +115,37 @@ function storesOf(operators: readonly Operator[]): Program["stores"] {
   });
 }
 
+/** With less retention, Java's stores hide rows that the operator still needs. Ours keep them in any case. */
+function withSufficientRetention(operator: Operator): Operator {
+  const { windows, materialized } = operator;
+  if (windows?.kind !== "session" && windows?.kind !== "sliding") return operator;
+  const retentionMs = (windows.sizeMs + 1) * (windows.kind === "sliding" ? 2 : 1) + windows.graceMs;
+  return { ...operator, materialized: { retentionMs, ...materialized } };
+}
+
+/** Java merges closed sessions while it has them, and gives each input of a cogroup its own time (SW1, SW6). */
+function maxDelayOf({ op, windows, emitFinal, materialized }: Operator, config: Config): number {
+  if (windows === undefined) return Infinity;
+  const keepsClosedSessions =
+    windows.kind === "session" &&
+    ((config.cache !== false && !emitFinal) || materialized!.retentionMs! > windows.sizeMs + windows.graceMs + 1);
+  return op === "cogroup" || keepsClosedSessions ? windows.graceMs : Infinity;
+}
+
+function withDelaysUpTo(maxDelayMs: number, steps: readonly Step[]): Step[] {
+  let timeMs = 0;
+  return steps.map((step) => {
+    if ("advanceMs" in step) return step;
+    timeMs = Math.max(timeMs, step.timestampMs);
+    return { ...step, timestampMs: Math.max(step.timestampMs, timeMs - maxDelayMs) };
+  });
+}
+
 /** Only topics whose names start with "in" get input. */
 export function sketchCase(name: string, draw: (sketch: Sketch) => unknown, options: CaseOptions = {}): Case {
   const sketch = new Sketch();
   draw(sketch);
-  const { operators } = sketch;
+  const operators = sketch.operators.map(withSufficientRetention);
   const { config = {}, drops = [], fails = false, scale = 1 } = options;
   const topics = operators
     .flatMap(({ inputs, topic, topics: several }) => (inputs.length > 0 ? [] : (several ?? [topic!])))
@@ -130,7 +156,9 @@ export function sketchCase(name: string, draw: (sketch: Sketch) => unknown, opti
   const steps = (options.steps ?? messySteps(new Dice(name), topics, scale, usesWallClock))
     .filter((step) => !options.withoutNullKeys || "advanceMs" in step || step.key !== null)
     .map((step) => (keepsEmptyValues || "advanceMs" in step || step.value !== "" ? step : { ...step, value: "same" }));
-  return { name, drops, fails, program: { operators, stores: storesOf(operators), config, steps } };
+  const maxDelayMs = Math.min(...operators.map((operator) => maxDelayOf(operator, config)));
+  const program = { operators, stores: storesOf(operators), config, steps: withDelaysUpTo(maxDelayMs, steps) };
+  return { name, drops: drops.filter((reason) => reason !== "late" || maxDelayMs === Infinity), fails, program };
 }
 
 /** The case with the record cache, and without it. */

@@ -135,6 +135,12 @@ export function windowCases(): Case[] {
       (t) => aggregated(t, { windows: { kind: "time", sizeMs: 10, graceMs: 0 }, emitFinal: true }).show(),
       { steps: [input("lost", 1), input("a", 25), input("a", 30)], config: { cache: false } },
     ),
+    sketchCase(
+      "windows: a session at its limit",
+      (t) =>
+        aggregated(t, { windows: { kind: "session", sizeMs: 5, graceMs: 0 }, materialized: { retentionMs: 5 } }).show(),
+      { steps: [input("a", 0), input("b", 5), input("a", 5)], config: { cache: false } },
+    ),
     ...suppressCases(),
   ];
 }

@@ -117,6 +117,12 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     this.task.idleListeners.push(check);
   }
 
+  /** Calls `listener` before each commit, once nothing upstream has changes to emit. It returns whether it had any. */
+  onFlushed(listener: () => boolean): void {
+    // Operators are initialized children first.
+    this.task.flushListeners.unshift(listener);
+  }
+
   /**
    * Holds back commits until the returned function has been called, once. The task then runs its argument as if the
    * current record were still being processed (ST10).

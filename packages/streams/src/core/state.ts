@@ -35,6 +35,8 @@ export interface Cursor {
   source: SourceRecord | null;
   timestampMs: number;
   headers: readonly Header[];
+  /** Set by reading a row whose change has not been emitted yet. A reader that needs to know clears it first. */
+  hasReadAhead?: boolean;
 }
 
 /** The memory that all record caches of an instance share. */

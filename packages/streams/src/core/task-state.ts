@@ -17,16 +17,18 @@ export interface OperatorCounters {
 export class TaskState {
   readonly id: string;
   readonly host: TaskHost;
-  readonly cursor: Cursor = { source: null, timestampMs: 0, headers: NO_HEADERS };
+  readonly cursor: Cursor = { source: null, timestampMs: 0, headers: NO_HEADERS, hasReadAhead: false };
   readonly stores = new Map<string, TaskStore>();
   readonly streamTimePunctuations = new Punctuations();
   readonly wallClockPunctuations = new Punctuations();
   readonly idleListeners: ((streamTimeMs: number) => void)[] = [];
   /** Run before each record, parents first (ST11). */
   readonly deadlineChecks: ((streamTimeMs: number) => void)[] = [];
+  /** Run when `flush` has emptied the caches, parents first. Each returns whether it had anything to emit. */
+  readonly flushListeners: (() => boolean)[] = [];
   /** Results of asynchronous operators that `process` has yet to forward. */
   readonly continuations: (() => void)[] = [];
-  /** Numbers that operators commit with the input offsets (ST9). */
+  /** Numbers that operators commit with the input offsets (ST9). They add their names in `init`. */
   readonly metadata = new Map<string, number>();
   streamTimeMs = -1;
   /** Records that asynchronous operators have accepted but not forwarded. */

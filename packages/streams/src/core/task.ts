@@ -137,6 +137,7 @@ export class Task {
     for (let isDirty = true; isDirty;) {
       isDirty = this.#resume() > 0;
       for (const store of state.stores.values()) isDirty = store.flush() || isDirty;
+      isDirty ||= state.flushListeners.some((listener) => listener());
     }
     state.isCommitRequested = false;
     return state.suspendedCount === 0;

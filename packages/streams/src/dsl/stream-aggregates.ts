@@ -83,7 +83,7 @@ function aggregateProcessor(
       } else if (initializer === null) writer.update(record, value, null, timestampMs);
       else {
         const result = syncResult(aggregator(key, value, syncResult(initializer(), operator)), operator);
-        writer.update(record, result, writer.needsOldValue ? (initializer() ?? null) : null, timestampMs);
+        writer.update(record, result, null, timestampMs);
       }
     },
   };

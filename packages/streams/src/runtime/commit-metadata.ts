@@ -2,9 +2,12 @@
  * A task's progress in the metadata of its committed offsets (ST9). Version 1 is the JSON array
  * `[1, partitionTimeMs, streamTimeMs, [[name, value], ...]]`.
  */
+import { TopologyError } from "../api/errors.ts";
 import type { TaskProgress } from "../core/task.ts";
 
 const VERSION = 1;
+/** The default of the broker's `offset.metadata.max.bytes`. */
+const METADATA_BYTES_MAX = 4_096;
 
 export interface InputProgress extends TaskProgress {
   readonly partitionTimeMs: number;
@@ -14,6 +17,18 @@ export function encodeProgress(partitionTimeMs: number, { streamTimeMs, metadata
   // JSON has no infinite numbers.
   const entries = Array.from(metadata, ([name, value]) => [name, Number.isFinite(value) ? value : String(value)]);
   return JSON.stringify([VERSION, partitionTimeMs, streamTimeMs, entries]);
+}
+
+/** Throws if a started task's metadata can outgrow the broker's limit, which would fail its commits later. */
+export function checkProgressSize(taskId: string, { metadata }: TaskProgress): void {
+  const timeMs = Number.MAX_SAFE_INTEGER;
+  const largest = new Map(metadata.keys().map((name) => [name, timeMs]));
+  const { length } = encodeProgress(timeMs, { streamTimeMs: timeMs, metadata: largest });
+  if (length <= METADATA_BYTES_MAX) return;
+  throw new TopologyError(
+    `task ${taskId} has so many windowed operators and joins that its commit metadata needs up to ${length} bytes, ` +
+      `but the limit is ${METADATA_BYTES_MAX}; give their stores shorter names, or divide them with repartition()`,
+  );
 }
 
 /** Null for metadata that another program wrote, as when the offsets were reset. */

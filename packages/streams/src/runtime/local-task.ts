@@ -13,7 +13,7 @@ import type { ChangelogPosition } from "../state/database-format.ts";
 import type { TaskDatabase } from "../state/task-database.ts";
 import type { TaskMetrics } from "../status/report.ts";
 import type { TaskStatus } from "../status/status-collector.ts";
-import { decodeProgress, encodeProgress } from "./commit-metadata.ts";
+import { checkProgressSize, decodeProgress, encodeProgress } from "./commit-metadata.ts";
 import type { InstanceContext } from "./instance-context.ts";
 import { newBuffer, type PartitionBuffer } from "./record-collector.ts";
 import type { LoadRequest, StartOffsets } from "./start-offsets.ts";
@@ -113,6 +113,7 @@ export class LocalTask {
     const starts = this.#starts.map((row) => ({ ...row, ...decodeProgress(row.metadata) }));
     const progress = this.#starts.flatMap(({ metadata }) => decodeProgress(metadata) ?? []);
     this.task.start(starts, progress.toSorted((a, b) => b.streamTimeMs - a.streamTimeMs)[0] ?? null);
+    checkProgressSize(this.id, this.task.progress);
     for (const queue of this.task.inputs) {
       const { offset, leaderEpoch: epoch } = starts.find(({ topic }) => topic === queue.topic)!;
       queue.add([], offset);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { StateDirectory } from "../state/state-directory.ts";
 import { CommitCycle } from "./commit-cycle.ts";
-import { decodeProgress, encodeProgress } from "./commit-metadata.ts";
+import { checkProgressSize, decodeProgress, encodeProgress } from "./commit-metadata.ts";
 import { connectionOf, settingsOf } from "./settings.ts";
 
 test.each([
@@ -47,6 +47,15 @@ test("ST9: the commit metadata has a stable format, and foreign metadata is igno
   expect(encodeProgress(7, progress)).toBe(text);
   expect(decodeProgress(text)).toEqual({ partitionTimeMs: 7, ...progress });
   for (const foreign of ["", "AgAAAYs=", "5", "[2,1,1,[]]"]) expect(decodeProgress(foreign)).toBeNull();
+});
+
+test("ST9: a task whose commit metadata can exceed 4 KB is rejected", () => {
+  const check = (length: number) => {
+    const names = Array.from({ length }, (_, at) => `KSTREAM-AGGREGATE-STATE-STORE-${1e9 + at}`);
+    checkProgressSize("0_1", { streamTimeMs: -1, metadata: new Map(names.map((name) => [name, -1])) });
+  };
+  expect(() => check(60)).not.toThrow();
+  expect(() => check(70)).toThrow(/^task 0_1 .* the limit is 4096; /);
 });
 
 test.each([

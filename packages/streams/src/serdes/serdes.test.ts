@@ -57,3 +57,9 @@ test.each<[name: string, serde: Serde<unknown>, hex: string]>([
 ])("%s rejects unreadable bytes (%#)", (_name, serde, hex) => {
   expect(() => serde.deserialize(Buffer.from(hex, "hex"), CONTEXT)).toThrow(Error);
 });
+
+test("json rejects a circular value", () => {
+  const order = { items: [] as unknown[] };
+  order.items.push(order);
+  expect(() => serdes.json().toBinaryString!(order)).toThrow(/^serdes.json\(\) cannot serialize .* it is circular/);
+});

@@ -17,7 +17,10 @@ const BYTES: Serde<Uint8Array> = {
 /** The built-in serdes. Strings, numbers and windowed keys have the same bytes as in Java. */
 export const serdes = {
   string: (): Serde<string> => STRING,
-  /** An integer beyond 2^53 is read as a bigint, and a bigint is written exactly. `T` is not checked. */
+  /**
+   * An integer beyond 2^53 is read as a bigint, and a bigint is written exactly. `T` is not checked. Keys are compared
+   * by their bytes, so objects with the same properties in another order are different keys.
+   */
   json: <T = unknown>(): Serde<T> => JSON_TEXT as Serde<T>,
   bytes: (): Serde<Uint8Array> => BYTES,
   boolean: (): Serde<boolean> => BOOLEAN,

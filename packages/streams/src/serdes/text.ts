@@ -6,6 +6,9 @@ import { type BinaryString, bufferOf } from "./binary-string.ts";
 import { rejectValue } from "./reject-value.ts";
 
 const NON_ASCII = /[\u0080-\uffff]/;
+/** V8 copies a shorter substring. A longer one refers to the whole string that it was taken from. */
+const SLICE_LENGTH_MIN = 13;
+const JSON_DEPTH_MAX = 1_000;
 const JSON_FIX = "convert it to plain objects, arrays, strings and finite numbers, or pass another serde";
 
 function checkedString(value: unknown): string {
@@ -26,24 +29,30 @@ export const toBinary = (text: string): BinaryString =>
 export const fromBinary = (bytes: BinaryString) =>
   NON_ASCII.test(bytes) ? decodeUtf8(Buffer.from(bytes, "latin1")) : bytes;
 
+/** A copy that retains no larger string, which a cache could not account for. */
+function detached(text: string): string {
+  return text.length < SLICE_LENGTH_MIN ? text : ` ${text}`.slice(1);
+}
+
 export const STRING: Serde<string> = {
   serialize: (value) => Buffer.from(checkedString(value)),
   deserialize: decodeUtf8,
-  toBinaryString: (value) => toBinary(checkedString(value)),
+  toBinaryString: (value) => toBinary(detached(checkedString(value))),
   fromBinaryString: fromBinary,
 };
 
 /** Throws for a part that `JSON.stringify` would change. Returns whether the value has a bigint. */
-function checkJson(value: unknown): boolean {
+function checkJson(value: unknown, depth = 0): boolean {
   if (typeof value === "string" || typeof value === "boolean" || value === null) return false;
   if (typeof value === "bigint") return true;
   if (typeof value === "number" && Number.isFinite(value)) return false;
+  if (depth === JSON_DEPTH_MAX) rejectValue("json", value, `it is circular, or more than ${depth} levels deep`);
   let hasBigint = false;
-  if (Array.isArray(value)) for (const item of value) hasBigint = checkJson(item ?? null) || hasBigint;
+  if (Array.isArray(value)) for (const item of value) hasBigint = checkJson(item ?? null, depth + 1) || hasBigint;
   else if (Object.prototype.toString.call(value) !== "[object Object]") rejectValue("json", value, JSON_FIX);
   else
     for (const name in value as object)
-      hasBigint = checkJson(ownValue(value as Record<string, unknown>, name) ?? null) || hasBigint;
+      hasBigint = checkJson(ownValue(value as Record<string, unknown>, name) ?? null, depth + 1) || hasBigint;
   return hasBigint;
 }
 

@@ -86,7 +86,9 @@ export class RecordCache implements Rows {
   get(key: BinaryString): BinaryString | null {
     const entry = this.#entries.get(key);
     if (entry !== undefined) {
-      this.#touch(entry);
+      if (entry.sequence !== 0 && this.#listener !== null) this.#cursor.hasReadAhead = true;
+      // An eviction must not emit a window before those that were written earlier, which it could close downstream.
+      if (!this.#isWindowed) this.#touch(entry);
       return entry.value;
     }
     const value = this.#below.get(key);

@@ -76,7 +76,9 @@ export class DelayedJoiner implements BuiltInProcessor<unknown, unknown, unknown
     this.#buffer = operator.getStateStore(this.#grace.buffer);
     this.#key = codecOf(this.#grace.key, this.#buffer.topic, true);
     this.#value = codecOf(this.#grace.value, this.#buffer.topic, false);
-    this.#streamTimeMs = operator.task.metadata.get(this.#timeKey) ?? -1;
+    const { metadata } = operator.task;
+    this.#streamTimeMs = metadata.get(this.#timeKey) ?? -1;
+    metadata.set(this.#timeKey, this.#streamTimeMs).set(this.#sequenceKey, metadata.get(this.#sequenceKey) ?? 0);
     operator.onIdle((streamTimeMs) => this.#advance(streamTimeMs));
   }
 

@@ -21,7 +21,7 @@ import {
 } from "./foreign-key-processors.ts";
 import type { JoinMethod } from "./stream-joins.ts";
 import { SubscriptionStore } from "./subscription-store.ts";
-import { joinedView, tableJoiner, type TableJoinSide } from "./table-table-processors.ts";
+import { joinedView, type TableJoin, TableJoiner, type TableJoinSide } from "./table-table-processors.ts";
 
 /** Chooses the overload by the number of functions, and checks the arguments. */
 export function joinTables(table: Table, method: JoinMethod, [facade, ...args]: readonly unknown[]): Table {
@@ -37,6 +37,16 @@ export function joinTables(table: Table, method: JoinMethod, [facade, ...args]: 
   const rest = args.slice(2) as [TableJoined<unknown, unknown, unknown>?];
   const options = checkedOptions(method, [...MATERIALIZED, "partitioner", "otherPartitioner"], ...rest);
   return joinByForeignKey(table, other, method, { extractor, joiner }, options);
+}
+
+/** The table's node and those that lead to it without a topic in between, if they have stores. */
+function statefulAncestors({ context: { graph }, node }: Table): string[] {
+  const names = new Set([node]);
+  for (const name of names) for (const parent of graph.nodes.get(name)!.parents) names.add(parent);
+  return [...names].filter((name) => {
+    const found = graph.nodes.get(name)!;
+    return found.kind === "processor" && found.stores.length > 0;
+  });
 }
 
 function joinByKey(
@@ -59,9 +69,15 @@ function joinByKey(
   const leftSide = { other: right.view(), isOuter: isLeftOuter, isOtherOuter: isRightOuter, joiner };
   const reversed = (value: unknown, otherValue: unknown) => joiner(otherValue, value);
   const rightSide = { other: leftView, isOuter: isRightOuter, isOtherOuter: isLeftOuter, joiner: reversed };
-  let sendsOldValues = false;
+  const upstream = statefulAncestors(left);
+  const join: TableJoin = {
+    key: context.serdes(left).key,
+    hasSharedInput: statefulAncestors(right).some((node) => upstream.includes(node)),
+    sendsOldValues: false,
+    deferred: new WeakMap(),
+  };
   const addSide = (node: string, parent: Table, side: TableJoinSide) => {
-    const create = () => tableJoiner(side, sendsOldValues);
+    const create = () => new TableJoiner(join, side);
     context.addProcessor({ name: node, label, parents: [parent.node], stores: side.other.stores, create });
     return node;
   };
@@ -92,11 +108,11 @@ function joinByKey(
       left.enableOldValues(true);
       right.enableOldValues(true);
       if (store !== null) store.sendsOldValues = true;
-      return (sendsOldValues = true);
+      return (join.sendsOldValues = true);
     },
   };
   if (store === null) {
-    const view = () => joinedView(leftView, leftSide);
+    const view = () => joinedView(join, leftView, leftSide);
     return { context, node: name, ...serdes, queryableName: null, isVersioned: false, view, ...shared };
   }
   store.connect(name);

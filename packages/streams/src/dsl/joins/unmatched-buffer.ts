@@ -53,6 +53,7 @@ export class UnmatchedBuffer {
     this.#metadata = metadata;
     this.streamTimeMs = metadata.get(this.#timeKey) ?? -1;
     this.#markMs = metadata.get(this.#markKey) ?? EMPTY;
+    metadata.set(this.#timeKey, this.streamTimeMs).set(this.#markKey, this.#markMs);
     // With at-least-once, the changelog can be ahead of the commit.
     if (this.#markMs === EMPTY && (first(this.#left) ?? first(this.#right)) !== null) this.#setMark(0);
   }

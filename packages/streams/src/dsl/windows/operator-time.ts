@@ -5,10 +5,13 @@ import type { Operator } from "../../core/operator.ts";
 export class OperatorTime {
   timeMs: number;
   readonly #operator: Operator;
+  readonly #storeName: string;
   readonly #onAdvance: (previousMs: number) => void;
 
-  constructor(operator: Operator, onAdvance: (previousMs: number) => void) {
-    this.timeMs = operator.task.metadata.get(operator.name) ?? -1;
+  constructor(operator: Operator, storeName: string, onAdvance: (previousMs: number) => void) {
+    this.timeMs = operator.task.metadata.get(storeName) ?? -1;
+    operator.task.metadata.set(storeName, this.timeMs);
+    this.#storeName = storeName;
     this.#operator = operator;
     this.#onAdvance = onAdvance;
     operator.onIdle((timeMs) => this.advance(timeMs));
@@ -18,7 +21,7 @@ export class OperatorTime {
     const previousMs = this.timeMs;
     if (timeMs <= previousMs) return;
     this.timeMs = timeMs;
-    this.#operator.task.metadata.set(this.#operator.name, timeMs);
+    this.#operator.task.metadata.set(this.#storeName, timeMs);
     this.#onAdvance(previousMs);
   }
 }

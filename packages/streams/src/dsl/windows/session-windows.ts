@@ -38,15 +38,19 @@ export class SessionWindowProcessor extends WindowedProcessor<unknown, SessionAg
     // What can fail comes first: if the record is skipped, its neighbours must remain.
     const value = this.add(record, aggregate);
     const bytes = store.values.encode(value);
-    if (startMs < endMs)
-      for (const row of neighbours) {
+    let oldValue: unknown = null;
+    for (const row of neighbours) {
+      const replaced = this.needsOldValues ? store.values.decode(row[1]) : null;
+      if (startMs === endMs) oldValue = replaced;
+      else {
         const window = store.windowOf(row[0]);
         store.putRow(row[0], window.endMs, null);
-        this.#emitUpdate(record, window, null, this.needsOldValues ? store.values.decode(row[1]) : null);
+        this.#emitUpdate(record, window, null, replaced);
       }
+    }
     store.putRow(store.segments.rowKey(key, endMs, int64String(startMs)), endMs, bytes);
     this.track(endMs);
-    this.#emitUpdate(record, { startMs, endMs }, value, null);
+    this.#emitUpdate(record, { startMs, endMs }, value, oldValue);
   }
 
   aggregateOf(stored: unknown): unknown {
@@ -57,14 +61,12 @@ export class SessionWindowProcessor extends WindowedProcessor<unknown, SessionAg
     return key.window.endMs;
   }
 
-  /** The key's sessions within the gap, of which there are at most two. */
+  /** The key's open sessions within the gap, of which there are at most two (SW6). */
   #neighbours(key: BinaryString, timeMs: number): Row[] {
-    // The store's retention hides closed sessions, but it does not follow the idle timeout (SW6).
-    const floorMs = this.operator.task.host.config.idleTimeoutMs === undefined ? 0 : this.openFromMs;
-    const fromMs = Math.max(timeMs - this.#gapMs, floorMs);
+    const fromMs = Math.max(timeMs - this.#gapMs, this.openFromMs);
     const reader = this.store.select({ fromKey: key, toKey: key, fromMs, toMs: Infinity });
     const rows: Row[] = [];
-    // A key's sessions do not overlap, so their order by end is their order by start.
+    // A key's open sessions do not overlap, so their order by end is their order by start.
     for (let row = reader.read(); row !== null; row = reader.read()) {
       if (this.store.windowOf(row[0]).startMs > timeMs + this.#gapMs) break;
       rows.push(row);

@@ -95,7 +95,9 @@ export class SlidingWindowProcessor extends FixedSizeProcessor {
     if (this.dropsLate(startMs)) return;
     const value = this.add(record, this.#aggregate(base));
     const timestampMs = base === null ? record.timestampMs : Math.max(record.timestampMs, lastMsOf(base));
-    this.write(record, key, startMs, { value, timestampMs }, this.needsOldValues ? this.#aggregate(base) : null);
+    // `base` can be another window's row.
+    const oldValue = this.needsOldValues ? (this.store.getEncoded(key, startMs)?.value ?? null) : null;
+    this.write(record, key, startMs, { value, timestampMs }, oldValue);
   }
 
   #aggregate(row: RowValue | null): unknown {

@@ -40,7 +40,7 @@ class SuppressProcessor implements BuiltInProcessor<unknown, Change<unknown>, un
   init(operator: Operator): void {
     this.#operator = operator;
     this.#buffer = operator.getStateStore(this.#definition);
-    this.#time = new OperatorTime(operator, () => this.#emitDue());
+    this.#time = new OperatorTime(operator, this.#definition.name, () => this.#emitDue());
   }
 
   process(record: StreamRecord<unknown, Change<unknown>>): void {

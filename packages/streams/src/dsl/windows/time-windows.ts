@@ -28,7 +28,7 @@ export class TimeWindowProcessor extends FixedSizeProcessor {
     const value = this.add(record, row === null ? this.initial() : row.value);
     const timestampMs = row === null ? record.timestampMs : Math.max(record.timestampMs, row.timestampMs);
     // The old value is created again because the aggregator may have changed it in place.
-    const oldValue = this.needsOldValues ? (this.store.getEncoded(key, startMs)?.value ?? this.initial()) : null;
+    const oldValue = this.needsOldValues ? (this.store.getEncoded(key, startMs)?.value ?? null) : null;
     this.write(record, key, startMs, { value, timestampMs }, oldValue);
   }
 }

@@ -42,6 +42,7 @@ type Processor = BuiltInProcessor<unknown, unknown, unknown, Change<unknown>>;
 interface WindowedStore {
   readonly definition: StoreDefinition;
   readonly keySerde: Serde<unknown>;
+  /** From a window's end until it closes (SW2). */
   readonly graceMs: number;
   processor(settings: Omit<WindowedSettings<unknown>, "definition">): Processor;
   reader(operator: Operator): (key: Windowed<unknown>) => ValueAndTimestamp<unknown> | null;
@@ -57,7 +58,7 @@ function sessionStore(
   return {
     definition,
     keySerde: sessionWindowed(spec.key),
-    graceMs: windows.gapMs + windows.graceMs,
+    graceMs: windows.gapMs + windows.graceMs + 1,
     processor: (settings) => new SessionWindowProcessor({ ...settings, definition }, windows, merger),
     reader(operator) {
       const store = operator.getStateStore(definition);
@@ -79,7 +80,7 @@ function windowStore(
   return {
     definition,
     keySerde: timeWindowed(spec.key, windowSizeMs),
-    graceMs: windows.graceMs,
+    graceMs: windows.kind === "time" ? windows.graceMs : windows.graceMs + 1,
     processor: (settings) =>
       windows.kind === "time"
         ? new TimeWindowProcessor({ ...settings, definition }, windows)
@@ -99,7 +100,9 @@ function retentionOf(name: string, windows: Windows, givenMs: number | undefined
         ? [windows.gapMs, "the inactivity gap"]
         : [2 * windows.timeDifferenceMs, "twice the time difference"];
   const minMs = spanMs + windows.graceMs;
-  if (givenMs === undefined || givenMs >= minMs) return givenMs ?? minMs;
+  // Java's minimum lets the oldest open session expire, and the window that precedes the oldest open sliding window.
+  const neededMs = minMs + { time: 0, session: 1, sliding: 2 }[windows.kind];
+  if (givenMs === undefined || givenMs >= minMs) return Math.max(givenMs ?? 0, neededMs);
   throw new TopologyError(
     `the retentionMs of store ${name} must be at least ${minMs}, ${span} plus the grace period; got ${givenMs}`,
   );
@@ -117,7 +120,7 @@ function windowedTable(
   const spec = {
     ...context.serdes(options, inherited),
     logging: options.logging,
-    // As in Java: the cache would let expired sessions and sliding windows affect final results.
+    // As in Java.
     caching: (options.caching ?? true) && (!emitsFinal || windows.kind === "time"),
     isQueryable: options.store !== undefined,
     isTimeOrdered: emitsFinal,

@@ -17,6 +17,9 @@ export interface WindowedSettings<Store> {
   readonly sendsOldValues: boolean;
 }
 
+/** The inputs of a cogroup share a time, or one could start a window again that another has let expire (SW1). */
+const timesByStore = new WeakMap<object, OperatorTime>();
+
 /** A row's time is its window's start or its session's end. */
 export abstract class WindowedProcessor<
   Stored,
@@ -47,7 +50,9 @@ export abstract class WindowedProcessor<
     const { definition, emitsFinal, sendsOldValues } = this.#settings;
     this.operator = operator;
     this.store = operator.getStateStore(definition);
-    this.time = new OperatorTime(operator, emitsFinal ? (previousMs) => this.#emitClosed(previousMs) : () => {});
+    const onAdvance = emitsFinal ? (previousMs: number) => this.#emitClosed(previousMs) : () => {};
+    this.time = timesByStore.get(this.store) ?? new OperatorTime(operator, definition.name, onAdvance);
+    timesByStore.set(this.store, this.time);
     if (emitsFinal) return;
     this.emitsUpdates = !this.store.setFlushListener(
       (key, now, old) => this.#emitStored(key, now, old),

@@ -1,0 +1,155 @@
+/** Runs a topology as production does, but without a broker: many tasks, commits, aborts and restores, all seeded. */
+import { join } from "node:path";
+import { randomBelow, seededRandom } from "@vitrine/core";
+import { partitionOfKey } from "@vitrine/protocol";
+import type { Subtopology } from "../src/core/plan.ts";
+import { Task, type TaskProgress } from "../src/core/task.ts";
+import type { InputRecord, OutputRecord } from "../src/core/task-host.ts";
+import { graphOf } from "../src/core/topology-registry.ts";
+import { toBinaryString } from "../src/serdes/binary-string.ts";
+import { deleteTaskDatabase, openTaskDatabase, type TaskDatabase } from "../src/state/task-database.ts";
+import { MemoryStorage } from "../src/stores/memory-storage.ts";
+import type { Topology } from "../src/topology.ts";
+
+export interface Conditions {
+  readonly seed: number;
+  readonly partitionCount: number;
+  readonly cacheBytes: number;
+  /** The average number of records in a task's transaction. */
+  readonly commitRecords: number;
+  /** For SQLite files; null keeps the state in memory. */
+  readonly directory: string | null;
+}
+
+/** A task's partition of the state and the inputs, which outlives the task. */
+interface Slot {
+  readonly subtopology: Subtopology;
+  readonly partition: number;
+  readonly offsets: Map<string, number>;
+  progress: TaskProgress | null;
+  database: TaskDatabase | null;
+  task: Task | null;
+  uncommitted: (readonly [topic: string, partition: number, record: OutputRecord])[];
+}
+
+export class SimulatedRun {
+  readonly #conditions: Conditions;
+  readonly #random;
+  readonly #cacheBudget;
+  readonly #slots: Slot[];
+  readonly #logs = new Map<string, InputRecord[]>();
+
+  constructor(topology: Topology, conditions: Conditions) {
+    this.#conditions = conditions;
+    this.#random = seededRandom(conditions.seed);
+    this.#cacheBudget = { maxBytes: conditions.cacheBytes, usedBytes: 0, cacheCount: 0 };
+    const { subtopologies } = graphOf(topology).plan("app");
+    this.#slots = subtopologies.flatMap((subtopology) =>
+      Array.from({ length: conditions.partitionCount }, (_, partition) => {
+        return {
+          subtopology,
+          partition,
+          offsets: new Map(),
+          progress: null,
+          database: null,
+          task: null,
+          uncommitted: [],
+        };
+      }),
+    );
+  }
+
+  /** The committed records of a partition. */
+  log(topic: string, partition: number): InputRecord[] {
+    const name = `${topic}/${partition}`;
+    if (!this.#logs.has(name)) this.#logs.set(name, []);
+    return this.#logs.get(name)!;
+  }
+
+  partitionOf(key: Uint8Array | null): number {
+    return key === null ? 0 : partitionOfKey(key, this.#conditions.partitionCount);
+  }
+
+  append(topic: string, partition: number, record: OutputRecord): void {
+    const log = this.log(topic, partition);
+    log.push({ ...record, offset: log.length });
+  }
+
+  /** Runs until all records are processed and committed. */
+  run(): void {
+    const isBehind = ({ subtopology, partition, offsets }: Slot) =>
+      subtopology.sourceTopics.some((topic) => (offsets.get(topic) ?? 0) < this.log(topic, partition).length);
+    for (let behind = this.#slots.filter(isBehind); behind.length > 0; behind = this.#slots.filter(isBehind))
+      this.#step(behind[this.#below(behind.length)]!);
+    for (const { task, database } of this.#slots) {
+      task?.close();
+      database?.close();
+      if (database !== null) deleteTaskDatabase(database.path);
+    }
+  }
+
+  #below(end: number): number {
+    return randomBelow(this.#random, end);
+  }
+
+  /** Tasks take turns within their transactions, so that they compete for the cache. */
+  #step(slot: Slot): void {
+    const task = (slot.task ??= this.#start(slot));
+    for (const queue of task.inputs) {
+      const log = this.log(queue.topic, slot.partition);
+      queue.add(log.slice(queue.position! + queue.size), log.length);
+    }
+    if (task.process(1) > 0 && this.#below(this.#conditions.commitRecords) > 0) return;
+    task.flush();
+    const isAborted = this.#below(12) === 0;
+    if (isAborted) slot.database?.rollback();
+    else {
+      for (const sent of slot.uncommitted) this.append(...sent);
+      for (const { topic, position } of task.inputs) slot.offsets.set(topic, position!);
+      slot.progress = { ...task.progress, metadata: new Map(task.progress.metadata) };
+      slot.database?.commit([]);
+    }
+    slot.uncommitted = [];
+    if (!isAborted && this.#below(12) > 0) return;
+    task.close();
+    slot.task = null;
+  }
+
+  #start(slot: Slot): Task {
+    const { subtopology, partition } = slot;
+    const { directory, partitionCount } = this.#conditions;
+    const id = `${subtopology.id}_${partition}`;
+    const mustRestore = slot.database === null || this.#below(4) === 0;
+    if (mustRestore && directory !== null) {
+      slot.database?.close();
+      deleteTaskDatabase(join(directory, id));
+      slot.database = openTaskDatabase(join(directory, id));
+    }
+    const task = new Task(id, subtopology, {
+      applicationId: "app",
+      config: {},
+      storage: slot.database ?? new MemoryStorage(),
+      cacheBudget: this.#cacheBudget,
+      nowMs: () => 0,
+      send: (topic, choice, record) =>
+        void slot.uncommitted.push([topic, choice?.(partitionCount)?.[0] ?? this.partitionOf(record.key), record]),
+      sendChangelog: (topic, record) => void slot.uncommitted.push([topic, partition, record]),
+      lag: () => 0,
+      globalStore: () => undefined,
+      wake: () => undefined,
+      onSkipped: () => undefined,
+    });
+    if (mustRestore) {
+      for (const { definition, changelogTopic } of subtopology.stores)
+        for (const { key, value, timestampMs } of this.log(changelogTopic, partition))
+          task.stores.get(definition.name)!.restore(toBinaryString(key!), value && toBinaryString(value), timestampMs);
+      slot.database?.commit([]);
+    }
+    task.start(
+      subtopology.sourceTopics.map((topic) => ({ topic, partition })),
+      slot.progress,
+    );
+    for (const queue of task.inputs) queue.add([], slot.offsets.get(queue.topic) ?? 0);
+    return task;
+  }
+}
