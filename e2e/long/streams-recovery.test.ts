@@ -143,6 +143,18 @@ scenario("an instance closes while it restores", async (s, expect) => {
   expect([await app.close(), await started]).toEqual([true, "the instance was closed before it was running"]);
 });
 
+scenario("close gives up on offsets that an unfinished rebalance keeps it from committing", async (s, expect) => {
+  const app = await s.start(tableOf(s.input));
+  const absent = await s.start(tableOf(s.input), { stateDir: join(s.stateDir, "absent") });
+  await expect.poll(() => [app.metadataForAllStreamsClients().length, app.state()]).toEqual([2, "RUNNING"]);
+  await absent.close({ leaveGroup: false });
+  void s.start(tableOf(s.input)).catch(() => undefined);
+  await expect.poll(() => app.state()).toBe("REBALANCING");
+  await s.produce({ key: "a", value: "1" });
+  await expect.poll(() => rowsOf(app)).toEqual(["a=1"]);
+  expect(await app.close({ timeoutMs: 100 })).toBe(false);
+});
+
 scenario("an operator that outlasts the transaction timeout is reported with that setting", async (s, expect) => {
   const builder = new StreamsBuilder();
   const input = builder.stream(s.input, STRINGS);
