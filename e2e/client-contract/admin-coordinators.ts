@@ -1,7 +1,7 @@
 /** The part of the `Admin` contract that concerns groups and transactions. */
 import { partitionKey } from "@vitrine/core";
 import { type Admin, LATEST } from "@vitrine/kafka-client";
-import { ApiKey, newConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
+import { ApiKey, newConsumerGroupHeartbeatRequest, newJoinGroupRequest } from "@vitrine/protocol/types";
 import { expect, test, vi } from "vitest";
 import type { Target } from "./target.ts";
 
@@ -74,6 +74,36 @@ export function testAdminOfGroups(target: () => Target, admin: () => Admin): voi
       failure("NON_EMPTY_GROUP"),
     );
     await expect(admin().deleteOffsets(group, {})).rejects.toMatchObject(failure("GROUP_SUBSCRIBED_TO_TOPIC"));
+  });
+
+  test.concurrent("removes static members of a classic group, also ones that have left already", async () => {
+    const topic = await target().createTopic("removal");
+    const group = target().uniqueName("removal");
+    await admin().alterOffsets(group, [offsetOf(topic, 0, 0)]);
+    const { coordinator } = await admin().describeGroup(group);
+    // It never syncs or sends a heartbeat, so only a removal can end its membership during the test.
+    const join = newJoinGroupRequest({
+      groupId: group,
+      groupInstanceId: "killed",
+      sessionTimeoutMs: 300_000,
+      rebalanceTimeoutMs: 300_000,
+      protocolType: "consumer",
+      protocols: [{ name: "range", metadata: new Uint8Array(0) }],
+    });
+    const options = { to: { node: coordinator }, timeoutMs: 30_000, longPoll: true };
+    expect(await admin().engine.call(ApiKey.JoinGroup, join, options)).toMatchObject({ body: { errorCode: 0 } });
+    const describeMembers = async () => (await admin().describeGroup(group)).members;
+    await eventually(async () => expect(await describeMembers()).toMatchObject([{ instanceId: "killed" }]));
+    const members = await describeMembers();
+
+    const predecessor = { ...members[0]!, memberId: "earlier" };
+    await expect(admin().removeGroupMembers(group, [predecessor], "a test")).rejects.toMatchObject(
+      failure("FENCED_INSTANCE_ID", { group }),
+    );
+    await admin().removeGroupMembers(group, members, "a test");
+    await eventually(async () => expect(await describeMembers()).toEqual([]));
+    await admin().removeGroupMembers(group, members, "a test");
+    expect(await admin().fetchOffsets(group)).toEqual([offsetOf(topic, 0, 0)]);
   });
 
   test.concurrent("describes a group of the consumer protocol", async () => {

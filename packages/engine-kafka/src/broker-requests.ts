@@ -5,7 +5,7 @@
 import type { NodeId } from "@vitrine/core";
 import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
 import type { TcpPeerNetwork } from "@vitrine/kafka-connections";
-import { ApiKey, type FindCoordinatorRequest, newestVersion } from "@vitrine/protocol/types";
+import { ApiKey, type FindCoordinatorRequest, type Lane, newestVersion } from "@vitrine/protocol/types";
 import { earlierForm } from "./earlier-versions.ts";
 import { isRead, missingCoordinators } from "./read-only.ts";
 import type { ServedVersions } from "./served-versions.ts";
@@ -30,7 +30,7 @@ export class BrokerRequests {
 
   async send<Body>(node: NodeId, apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>> {
     const { engine, versions } = this.#parts;
-    const { timeoutMs, longPoll = false } = options;
+    const { timeoutMs } = options;
     const startedMs = performance.now();
     const serves = await versions.of(node, timeoutMs);
     // The request itself was not sent, whatever happened to the ApiVersions request before it.
@@ -44,8 +44,7 @@ export class BrokerRequests {
       if (missing !== null) return { ok: true, body: missing as Body, servedBy: node };
     }
     const leftMs = Math.max(1, timeoutMs - (performance.now() - startedMs));
-    const isRecords = apiKey === ApiKey.Produce || apiKey === ApiKey.Fetch;
-    const lane = longPoll ? "poll" : isRecords ? "data" : "control";
+    const lane = laneOf(apiKey, options);
     const request = (one: unknown) => this.#request<Body>(node, lane, { apiKey, apiVersion, body: one }, leftMs);
     const earlier = earlierForm(apiKey, apiVersion, body);
     if (earlier === null) return request(body);
@@ -59,7 +58,7 @@ export class BrokerRequests {
 
   #request<Body>(
     node: NodeId,
-    lane: "poll" | "data" | "control",
+    lane: Lane,
     request: { readonly apiKey: number; readonly apiVersion: number; readonly body: unknown },
     timeoutMs: number,
   ): Promise<CallResult<Body>> {
@@ -69,5 +68,30 @@ export class BrokerRequests {
       resolve(result.ok ? { ok: true, body: result.body as Body, servedBy: node } : result);
     });
     return promise;
+  }
+}
+
+/**
+ * A broker serves one request of a connection at a time. If it passes a request on to a frozen node, Apache Kafka waits
+ * 30 s, even after that node was replaced. Heartbeats and metadata must not queue behind such requests (MD13).
+ */
+function laneOf(apiKey: number, { to, longPoll = false }: CallOptions): Lane {
+  if (longPoll) return "poll";
+  switch (apiKey) {
+    case ApiKey.Produce:
+    case ApiKey.Fetch:
+      return "data";
+    case ApiKey.Metadata:
+    case ApiKey.DescribeCluster:
+    case ApiKey.DescribeConfigs:
+      return "metadata";
+    // The group coordinator verifies it with the transaction coordinator (KIP-890).
+    case ApiKey.TxnOffsetCommit:
+      return "transactions";
+    case ApiKey.DescribeQuorum:
+    case ApiKey.IncrementalAlterConfigs:
+      return "forwarded";
+    default:
+      return to === "controller" ? "forwarded" : "control";
   }
 }

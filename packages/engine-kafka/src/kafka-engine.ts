@@ -25,6 +25,7 @@ import type {
 } from "@vitrine/engine";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import {
+  ApiKey,
   type ApiKeyNumber,
   GATEWAY_SPEAKS,
   type MetadataResponse,
@@ -282,7 +283,7 @@ class AttachedEngine implements KafkaEngine {
       const result = await this.#requests.send<ResponseOf<K>>(node, apiKey, body, options);
       if (result.ok && isBlankMetadata(apiKey, result.body)) continue;
       if (result.ok) {
-        this.#lastSourceId = node;
+        if (apiKey !== ApiKey.DescribeQuorum) this.#lastSourceId = node;
         return { body: result.body, elapsedMs: performance.now() - startedMs };
       }
       if (result.reason === "unserved") this.#lastError = NO_BROKER;

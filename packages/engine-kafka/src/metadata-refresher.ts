@@ -19,6 +19,10 @@ import { readConfigs } from "./read-configs.ts";
 import { type Refresh, RefreshSchedule } from "./refresh-schedule.ts";
 import { changedTopics, isLeaderRequest, requestedTopics, staleTopics } from "./refresh-triggers.ts";
 
+/** How long a refresh waits for DescribeQuorum (MD14). */
+const QUORUM_WAIT_MS = 250;
+const FIRST_QUORUM_WAIT_MS = 5_000;
+
 export interface TimedResponse<K extends ApiKeyNumber> {
   readonly body: ResponseOf<K>;
   readonly elapsedMs: number;
@@ -46,6 +50,7 @@ export class MetadataRefresher {
   #timerDueMs = Number.POSITIVE_INFINITY;
   #workMs = 0;
   #refreshed = Promise.withResolvers<void>();
+  #isDescribingQuorum = false;
   #isClosed = false;
 
   constructor(parts: Parts) {
@@ -135,9 +140,7 @@ export class MetadataRefresher {
     this.clusterId = response.clusterId ?? this.clusterId;
     const cluster = await this.#describeCluster(response, isFull);
     this.#parts.onBrokers(response.brokers);
-    const isNewController =
-      isFull &&
-      (await this.controller.refresh(response.controllerId, (body) => this.#send(ApiKey.DescribeQuorum, body)));
+    const isNewController = isFull && (await this.#refreshController(response));
     // Before a topic is published, or every new topic would appear to be reconfigured right after its creation.
     const unknown = new Set(this.cache.unknownConfigs(response));
     const hasNewConfigs = await this.#readConfigs([...unknown]);
@@ -150,6 +153,23 @@ export class MetadataRefresher {
       if (name !== null && this.#schedule.isTracked(name) && partitions.some(({ leaderId }) => leaderId === -1))
         this.#schedule.request(name, "retry", performance.now());
     return true;
+  }
+
+  /** Returns true if the controller changed. A response that arrives after the wait notifies the listeners itself. */
+  async #refreshController({ controllerId }: MetadataResponse): Promise<boolean> {
+    if (this.#isDescribingQuorum) return false;
+    this.#isDescribingQuorum = true;
+    const late = Promise.withResolvers<null>();
+    const timer = setTimeout(late.resolve, this.controller.id === -1 ? FIRST_QUORUM_WAIT_MS : QUORUM_WAIT_MS, null);
+    const refreshing = this.controller
+      .refresh(controllerId, async (body) => (await this.#parts.request(ApiKey.DescribeQuorum, body))?.body ?? null)
+      .finally(() => {
+        this.#isDescribingQuorum = false;
+        clearTimeout(timer);
+      });
+    const isNew = await Promise.race([refreshing, late.promise]);
+    if (isNew === null) void refreshing.then((hasChanged) => hasChanged && !this.#isClosed && this.#parts.onChange());
+    return isNew === true;
   }
 
   /** A listing that only replaces a request by name (MD12) yields just the tracked topics. */

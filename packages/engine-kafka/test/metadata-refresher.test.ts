@@ -16,7 +16,7 @@ const DYNAMIC_TOPIC_CONFIG = 1;
 /** A refresher on a virtual clock, for a cluster whose topics have one partition each. */
 async function start(topics: readonly string[], tracksCluster = false) {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
-  const cluster = { leaderId: 1, hasQuorum: true, requested: new Set<string>() };
+  const cluster = { leaderId: 1, hasQuorum: true, isControllerFrozen: false, requested: new Set<string>() };
   const describe = (name: string) => {
     if (!topics.includes(name)) return newTopic({ name, errorCode: errorCode("UNKNOWN_TOPIC_OR_PARTITION") });
     const partitions = [newPartition({ leaderId: cluster.leaderId, replicaNodes: [1, 2] })];
@@ -38,6 +38,7 @@ async function start(topics: readonly string[], tracksCluster = false) {
   const refresher = new MetadataRefresher({
     tracksCluster,
     request(apiKey, body) {
+      if (apiKey === ApiKey.DescribeQuorum && cluster.isControllerFrozen) return new Promise(() => {});
       const response = respond(apiKey, body);
       return Promise.resolve(response && { body: response as never, elapsedMs: 0 });
     },
@@ -62,6 +63,17 @@ test("MD1: the successor of a frozen leader is found within a second, without an
   cluster.leaderId = 2;
   await vi.advanceTimersByTimeAsync(1_000);
   expect(leader()).toBe(2);
+});
+
+test("MD14: a frozen controller does not delay the discovery of new leaders", async () => {
+  const { cluster, load, leader } = await start(["a"]);
+  await load(["a"]);
+  cluster.isControllerFrozen = true;
+  for (const leaderId of [2, 1]) {
+    cluster.leaderId = leaderId;
+    await vi.advanceTimersByTimeAsync(1_250);
+    expect(leader()).toBe(leaderId);
+  }
 });
 
 test("MD4, MD6: at the end of a long election, the new leader is found within the retry backoff", async () => {

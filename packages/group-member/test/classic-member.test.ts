@@ -181,6 +181,8 @@ describe("failures", () => {
     script.pass(3_000);
     const { call } = script.call("heartbeat");
     script.step({ type: "failed", call });
+    // No tick can help while the lookup is in flight, and one that stayed due would make the driver spin.
+    expect(script.member.wakeAtMs).toBeGreaterThan(60_000);
     script.found(3);
     script.pass(3_000);
     expect(script.call("heartbeat").to).toBe(3);

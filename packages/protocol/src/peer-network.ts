@@ -35,7 +35,17 @@ export type PeerEvent =
   | { readonly type: "refused"; readonly nodeId: NodeId };
 
 /** Broker to broker, in Kafka's protocol. Loss and refusal are events; the result callback is called exactly once. */
-export type Lane = "control" | "vote" | "raft" | "replication" | "data" | "transactions" | "poll" | "follow";
+export type Lane =
+  | "control"
+  | "vote"
+  | "raft"
+  | "replication"
+  | "data"
+  | "transactions"
+  | "poll"
+  | "follow"
+  | "metadata"
+  | "forwarded";
 
 export interface PeerNetwork {
   /** Replaces the known peer addresses. The network connects lazily and reconnects on the next request or probe. */

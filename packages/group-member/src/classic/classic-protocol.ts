@@ -45,7 +45,9 @@ export class ClassicProtocol implements MemberProtocol {
   }
 
   get #heartbeatDueMs(): number {
-    return this.#sendsHeartbeats && !this.#member.inFlight.has("heartbeat") ? this.#nextHeartbeatMs : Infinity;
+    const { inFlight, coordinator } = this.#member;
+    const isWaiting = inFlight.has("heartbeat") || (coordinator === null && inFlight.has("rediscovery"));
+    return this.#sendsHeartbeats && !isWaiting ? this.#nextHeartbeatMs : Infinity;
   }
 
   start(): void {

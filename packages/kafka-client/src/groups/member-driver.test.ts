@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { errorCode, type ErrorName, type Uuid } from "@vitrine/core";
 import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
 import { writeAssignment } from "@vitrine/group-member";
@@ -119,4 +120,34 @@ test("GM62 a commit with a stale member epoch is retried with the new epoch", as
   expect(await driver.commit([OFFSET])).toEqual({ ok: true });
   expect(coordinator.commits).toEqual([1, 2]);
   await driver.leave("the test is over");
+});
+
+test("GM18 a join is abandoned when its coordinator is fenced, but not while it is only slow", async () => {
+  const { engine: healthy } = new Coordinator();
+  const listeners = new Set<() => void>();
+  const joining = Promise.withResolvers<AbortSignal>();
+  const assigned = Promise.withResolvers<void>();
+  let isFenced = false;
+  const engine = {
+    ...healthy,
+    broker: () => ({ fenced: isFenced }),
+    onMetadata: (listener: () => void) => (listeners.add(listener), () => listeners.delete(listener)),
+    async call(apiKey: number, body: unknown, options: CallOptions) {
+      if (apiKey !== ApiKey.JoinGroup || isFenced) return healthy.call(apiKey, body, options);
+      joining.resolve(options.signal!);
+      await once(options.signal!, "abort");
+      return { ok: false, reason: "timeout" };
+    },
+  } as unknown as Engine;
+  const hooks = { assigned: () => assigned.resolve(), revoke() {}, lost() {}, ended() {} };
+  const driver = new MemberDriver(engine, SETTINGS, hooks);
+  driver.start();
+  const signal = await joining.promise;
+  for (const listener of listeners) listener();
+  expect(signal.aborted).toBe(false);
+  isFenced = true;
+  for (const listener of listeners) listener();
+  await assigned.promise;
+  await driver.leave("the test is over");
+  expect(listeners.size).toBe(0);
 });

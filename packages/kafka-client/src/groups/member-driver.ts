@@ -3,8 +3,8 @@
  * timer for its deadlines, wakes it on metadata changes, and reports assignment changes through hooks.
  */
 import { randomInt } from "node:crypto";
-import { errorFromCode, type ErrorName, type SideEffects } from "@vitrine/core";
-import type { Engine, Target } from "@vitrine/engine";
+import { errorFromCode, type ErrorName, type NodeId, type SideEffects } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
 import {
   GroupMember,
   type LeaveRequest,
@@ -222,12 +222,23 @@ export class MemberDriver {
       await sleep(RETRY_MS, undefined, this.#engine);
       return this.#step({ type: "failed", call });
     }
-    const options = { to: target, timeoutMs, longPoll };
+    const fencing = longPoll ? this.#watchFencing(target.node) : null;
+    const options = { to: target, timeoutMs, longPoll, ...(fencing && { signal: fencing.signal }) };
     const result = await this.#engine.call(API_KEYS[message.kind], message.request, options);
+    fencing?.stop();
     if (!result.ok) return this.#step({ type: "failed", call, isUnsupported: result.reason === "unserved" });
     const response = { kind: message.kind, body: result.body } as MemberResponse;
     await this.#engine.loadTopics?.(this.#topicsNeededFor(response));
     this.#step({ type: "response", call, response });
+  }
+
+  /** The signal fires when the metadata shows the broker as fenced (GM18). */
+  #watchFencing(node: NodeId) {
+    const abort = new AbortController();
+    const stop = this.#engine.onMetadata(() => {
+      if (this.#engine.broker(node)?.fenced !== false) abort.abort();
+    });
+    return { signal: abort.signal, stop };
   }
 
   /** The topics that the member looks up to handle a response. A classic leader assigns those of all members. */
@@ -247,7 +258,7 @@ export class MemberDriver {
   }
 
   /** Rotates through the brokers, so that an unresponsive one cannot block coordinator discovery. */
-  #anyBroker(): Target | null {
+  #anyBroker(): { readonly node: NodeId } | null {
     const live = this.#engine.brokers().filter((broker) => !broker.fenced);
     if (live.length === 0) return null;
     const own = live.find((broker) => broker.id === this.#engine.selfId);
