@@ -39,8 +39,11 @@ const SETTINGS: Readonly<Record<string, string>> = {
 
 export const isKafka = process.env["CLIENTS_TARGET"] === "kafka";
 
-export async function startTarget(name: Target["name"] = isKafka ? "kafka" : "vitrine"): Promise<Target> {
-  return name === "kafka" ? startKafkaTarget() : startVitrineTarget();
+export async function startTarget(
+  name: Target["name"] = isKafka ? "kafka" : "vitrine",
+  kafkaSettings: Readonly<Record<string, string>> = {},
+): Promise<Target> {
+  return name === "kafka" ? startKafkaTarget(kafkaSettings) : startVitrineTarget();
 }
 
 async function startVitrineTarget(): Promise<Target> {
@@ -71,11 +74,11 @@ async function startVitrineTarget(): Promise<Target> {
   };
 }
 
-async function startKafkaTarget(): Promise<Target> {
+async function startKafkaTarget(settings: Readonly<Record<string, string>>): Promise<Target> {
   const jars = kafkaJars();
   if (!jars.ok) throw new Error(jars.reason);
   const kafka = await startKafka(jars.classPath, {
-    settings: { ...SETTINGS, "broker.heartbeat.interval.ms": "500", "broker.session.timeout.ms": "3000" },
+    settings: { ...SETTINGS, "broker.heartbeat.interval.ms": "500", "broker.session.timeout.ms": "3000", ...settings },
   });
   const addresses = kafka.brokers.map((broker) => `127.0.0.1:${broker.port}`);
   const proxy = await RecordingProxy.start(addresses);

@@ -1,27 +1,38 @@
 /** Three instances of vitrine/streams, while instances and brokers are killed and frozen. `pnpm streams-failures` runs longer. */
 import { spawnSync } from "node:child_process";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFailed, test } from "vitest";
 import { startTarget, type Target } from "../clients/target.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 import { FAULTS, type RunOptions, runWithFaults } from "../streams/failures/run.ts";
 
 const TIMEOUT_MS = 400_000;
+/** By default, a broker waits 30 s for a frozen peer, for example to write a transaction marker. */
+const KAFKA_SETTINGS = {
+  "request.timeout.ms": "5000",
+  "controller.socket.timeout.ms": "5000",
+  "offsets.topic.num.partitions": "3",
+  "transaction.state.log.num.partitions": "3",
+};
 const kcat = spawnSync("kcat", ["-V"]).error
   ? ({ ok: false, reason: "kcat is not installed" } as const)
   : ({ ok: true } as const);
 
 function clusterOf(name: Target["name"]) {
   let target: Target;
-  beforeAll(async () => void (target = await startTarget(name)), 180_000);
+  beforeAll(async () => void (target = await startTarget(name, KAFKA_SETTINGS)), 180_000);
   afterAll(() => target?.stop());
   return async (processingGuarantee: RunOptions["processingGuarantee"], faults: RunOptions["faults"]) => {
+    const startedMs = performance.now();
+    const timeline: string[] = [];
+    onTestFailed(() => console.error(timeline.join("\n")));
     const { problems } = await runWithFaults({
       target,
       applicationId: processingGuarantee,
       processingGuarantee,
       faults,
       seed: 1,
+      log: (line) => timeline.push(`${((performance.now() - startedMs) / 1_000).toFixed(1)} s: ${line}`),
     });
     expect(problems).toEqual([]);
   };

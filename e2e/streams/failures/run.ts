@@ -96,9 +96,10 @@ class Run {
     const check = async () => problemsOf(await this.#readResults(), this.#eventCount, this.#startMs, isExactlyOnce);
     await this.#untilCommitted();
     // The last events may still be in the repartition topic. If results stay wrong, the check below reports them.
-    await this.#until("correct results", async () => (await check()).length === 0, 30_000).catch(() => {});
+    await this.#until("correct results", async () => (await check()).length === 0).catch(() => {});
     await Promise.all(this.#instances.map((instance) => instance.end("SIGTERM")));
-    return { events: this.#eventCount, problems: (await check()).slice(0, 20) };
+    const crashes = this.#instances.filter(({ failure }) => failure !== null).map(({ description }) => description);
+    return { events: this.#eventCount, problems: [...crashes, ...(await check())].slice(0, 20) };
   }
 
   async cleanUp(): Promise<void> {
@@ -127,14 +128,17 @@ class Run {
         await Promise.all([sleep(FREEZE_MS), untilTakenOver().then(() => this.#untilCommitted())]);
         return instance.resume();
       case "kill broker": {
-        const { coordinator } = await this.#admin.describeGroup(applicationId);
+        const { coordinator } = await this.#until("the group", () => this.#admin.describeGroup(applicationId));
         await target.killBroker(coordinator);
         await this.#untilCommitted();
         await target.restartBroker(coordinator);
         return untilInSync(target);
       }
       case "freeze broker": {
-        const { leader } = this.#admin.engine.topic(this.#topic("totals"))!.partitions[pick % PARTITIONS]!;
+        const { leader } = await this.#until("a partition leader", () => {
+          const partition = this.#admin.engine.topic(this.#topic("totals"))?.partitions[pick % PARTITIONS];
+          return partition?.leader === -1 ? undefined : partition;
+        });
         await target.setFrozen(leader, true);
         await Promise.all([sleep(FREEZE_MS), this.#untilCommitted()]).finally(() => target.setFrozen(leader, false));
         return untilInSync(target);
@@ -171,9 +175,9 @@ class Run {
     });
   }
 
-  async #until(what: string, condition: () => boolean | Promise<boolean>, timeoutMs = WAIT_MS): Promise<void> {
+  #until<T>(what: string, condition: () => T | Promise<T>): Promise<NonNullable<T>> {
     const describe = () => `${what}\n${this.#instances.map(({ description }) => description).join("\n")}`;
-    await waitFor(condition, { what: describe, timeoutMs, everyMs: 100 }, () => {
+    return waitFor(condition, { what: describe, timeoutMs: WAIT_MS, everyMs: 100 }, () => {
       if (this.#instances.some(({ failure, report }) => failure !== null || report?.state === "ERROR"))
         throw new Error(`an instance failed while waiting for ${describe()}`);
     });
