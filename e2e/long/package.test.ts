@@ -20,6 +20,7 @@ import { codeBlocks, printedCommands } from "../fixtures/manual-blocks.ts";
 import { writeExample } from "../fixtures/testing-example.ts";
 import { NODE_20_VERSION, node20WithNpm10, snapshotRepository, UserProject } from "../fixtures/user-project.ts";
 import { ROOT, runCommand } from "../run-command.ts";
+import { testStreamsPackage } from "../streams-package/package-tests.ts";
 
 const { Kafka, logLevel } = kafkajs;
 /** Excluding better-sqlite3, which contains SQLite for every platform. */
@@ -236,6 +237,10 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
     const run = await user().run("node --no-experimental-require-module old.cjs");
     expect(run.stdout).toContain("function function 200");
   });
+});
+
+describe("vitrine/streams", () => {
+  testStreamsPackage({ current: () => projects.get(TARBALL)!, node20: () => projects.get(GIT_URL)! });
 });
 
 describe("the command on Node 20", () => {
