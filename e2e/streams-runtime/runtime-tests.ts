@@ -43,6 +43,29 @@ export function testRuntime(target: () => Target): void {
       expect(s.logs.join()).toContain("state of task 1_0 is deleted and restored");
     });
 
+  scenario("warns about a created source topic, a dropped record and a renamed store", async (s, expect) => {
+    const source = `${s.id}-misspelled`;
+    const countInto = (store: string) => {
+      const builder = new StreamsBuilder();
+      builder
+        .stream(source, STRINGS)
+        .groupByKey()
+        .count({ name: "count", store })
+        .toStream()
+        .to(s.output, { value: serdes.json() });
+      return s.start(builder);
+    };
+    const app = await countInto("before");
+    await s.produce({ topic: source }, { topic: source }, { topic: source, key: "a" });
+    await expect.poll(() => s.latest()).toEqual(["a=1"]);
+    await app.close();
+    await countInto("after");
+    const log = s.logs.join("\n");
+    expect(log).toContain(`source topic ${source} did not exist`);
+    expect(log).toContain(`operator count dropped a record because its key is null (topic ${source}, partition `);
+    expect(log).toContain(`no longer uses topic ${s.id}-before-changelog`);
+  });
+
   scenario(
     "SU14: scales out and in, with standby tasks",
     async (s, expect) => {

@@ -1,6 +1,7 @@
 /** What a task needs from the code that runs it: `KafkaStreams` or `TopologyTestDriver`. */
 import type { ProcessingConfig, RecordError } from "../api/errors.ts";
-import type { Header } from "../api/record.ts";
+import type { DropReason } from "../api/processor.ts";
+import type { Header, RecordMetadata } from "../api/record.ts";
 import type { CacheBudget, TaskStorage } from "./state.ts";
 
 export interface OutputRecord {
@@ -36,4 +37,6 @@ export interface TaskHost {
   wake(): void;
   /** A record was skipped or sent to the dead-letter topic. */
   onSkipped(error: RecordError): void;
+  /** An operator of this task dropped its first record for this reason. */
+  onFirstDrop?(operator: string, reason: DropReason, input: RecordMetadata | null): void;
 }

@@ -56,7 +56,9 @@ export class TaskState {
   drop(operator: OperatorCounters, reason: DropReason): void {
     const { source } = this.cursor;
     const last = source && { topic: source.topic, partition: source.partition, offset: source.offset };
-    operator.dropped.set(reason, { count: (operator.dropped.get(reason)?.count ?? 0) + 1, last });
+    const count = (operator.dropped.get(reason)?.count ?? 0) + 1;
+    operator.dropped.set(reason, { count, last });
+    if (count === 1) this.host.onFirstDrop?.(operator.name, reason, last);
   }
 
   /** Returns if the application skips the record or dead-letters it, and throws otherwise (ST6, ST7). */

@@ -22,6 +22,7 @@ const REPARTITION_CONFIGS = {
 export interface TopicSettings extends ProcessingConfig {
   /** Default: -1, the broker's default. */
   readonly replicationFactor?: number | undefined;
+  readonly warn?: (message: string) => void;
 }
 
 /**
@@ -56,10 +57,11 @@ async function prepare(admin: Admin, plan: TopologyPlan, settings: TopicSettings
   const sinks = plan.subtopologies.flatMap(sinkTopicsOf).filter((topic) => !repartitionTopics.has(topic));
   const external = [...new Set([...externalSourcesOf(plan), ...sinks])];
   await engine.loadTopics?.([...external, ...internal.keys()]);
-  await requireTopics(
-    admin,
-    external.filter((topic) => engine.topic(topic) === undefined),
-  );
+  const missing = external.filter((topic) => engine.topic(topic) === undefined);
+  await requireTopics(admin, missing);
+  // With auto-creation, a misspelled source topic would otherwise look like one without input.
+  for (const topic of externalSourcesOf(plan))
+    if (missing.includes(topic)) settings.warn?.(`source topic ${topic} did not exist, so the broker created it`);
 
   const layout = layoutOf(plan, (topic) => engine.topic(topic)?.partitions.length);
   await Promise.all(

@@ -235,10 +235,11 @@ export class KafkaStreams implements AsyncDisposable {
   async #runInstances(application: Application, publisher: StatusPublisher) {
     const { engine, plan, settings, log } = application;
     const { signal } = this.#closing;
+    const topics = { ...settings, warn: (message: string) => log.write("warn", message) };
     for (let isFirst = true; ; isFirst = false) {
       let instance: Instance | undefined;
       try {
-        const layout = await Promise.race([prepareTopics(engine, plan, settings, signal), this.#overdue.promise]);
+        const layout = await Promise.race([prepareTopics(engine, plan, topics, signal), this.#overdue.promise]);
         if (layout === false || signal.aborted) return true;
         publisher.start();
         instance = this.#instance = new Instance(application, layout);

@@ -264,7 +264,12 @@ export class LocalTask {
     const stale = stored.find((row) => !isPositionIn(row, topicOf(row.topic)));
     if (stale !== undefined) {
       this.database.close();
-      this.#recreateDatabase(`it was read from topic ${stale.topic}, which was created again or is no longer used`);
+      this.#recreateDatabase(
+        topicOf(stale.topic) === undefined
+          ? `the topology has changed, and the task no longer uses topic ${stale.topic}. A renamed store starts ` +
+              `empty; give stores permanent names with the option "store"`
+          : `topic ${stale.topic} was deleted and created again`,
+      );
       return this.#create();
     }
     this.isDirty = this.isRestored = false;
@@ -307,6 +312,7 @@ export class LocalTask {
       globalStore: (name) => context.globalStore(name),
       wake: context.wake,
       onSkipped: (error) => context.log.warnThrottled("skipped", `skipped a record: ${error.message}`),
+      onFirstDrop: (operator, reason, input) => context.log.warnDropped(operator, reason, input),
     };
   }
 }

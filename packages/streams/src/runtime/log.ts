@@ -1,7 +1,16 @@
 import type { LogLevel, StreamsConfig } from "../api/config.ts";
+import type { DropReason } from "../api/processor.ts";
+import type { RecordMetadata } from "../api/record.ts";
 
 const THROTTLE_PERIOD_MS = 10_000;
 const THROTTLE_LINES_MAX = 10;
+/** A join without a match is normal, and errors have their own warning. */
+const DROP_CAUSES = new Map<DropReason, string>([
+  ["late", "it is late"],
+  ["null_key", "its key is null"],
+  ["null_value", "its value is null"],
+  ["invalid_timestamp", "its timestamp is invalid"],
+]);
 
 /** An instance's log. A logger that throws does not affect processing. */
 export class Log {
@@ -26,7 +35,7 @@ export class Log {
   }
 
   /** A warning that can occur for every record or retry. Each `kind` has its own limit. */
-  warnThrottled(kind: "skipped" | "retry", message: string): void {
+  warnThrottled(kind: "dropped" | "skipped" | "retry", message: string): void {
     const nowMs = performance.now();
     let period = this.#periods.get(kind);
     if (period === undefined || nowMs >= period.endMs) {
@@ -35,6 +44,15 @@ export class Log {
       this.#periods.set(kind, (period = { endMs: nowMs + THROTTLE_PERIOD_MS, count: 0 }));
     }
     if (++period.count <= THROTTLE_LINES_MAX) this.write("warn", message);
+  }
+
+  warnDropped(operator: string, reason: DropReason, input: RecordMetadata | null): void {
+    const cause = DROP_CAUSES.get(reason);
+    if (cause === undefined) return;
+    const origin =
+      input === null ? "" : ` (topic ${input.topic}, partition ${input.partition}, offset ${input.offset})`;
+    const message = `operator ${operator} dropped a record because ${cause}${origin}`;
+    this.warnThrottled("dropped", `${message}; further ones are only counted in the metrics`);
   }
 
   /** Calls one of the application's listeners, whose errors are only logged. */
