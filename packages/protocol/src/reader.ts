@@ -170,6 +170,12 @@ export class Reader {
     if (this.elementsLeft < 0) throw new ProtocolError("the message contains more array elements than are allowed");
   }
 
+  /** The next bytes as a string with one character each. */
+  latin1(length: number): string {
+    const at = this.take(length);
+    return (this.#text ??= bufferOf(this.source)).toString("latin1", at, at + length);
+  }
+
   string(flexible: boolean): string {
     const value = this.nullableString(flexible);
     if (value === null) throw new ProtocolError(`a non-nullable string is null at byte ${this.at}`);

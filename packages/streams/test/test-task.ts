@@ -1,5 +1,6 @@
 /** Runs a topology's first sub-topology as a task whose input, lag, clock and commits the test controls. */
 import type { ProcessingConfig, RecordError } from "../src/api/errors.ts";
+import { fromBinaryString } from "../src/serdes/binary-string.ts";
 import { MemoryStorage } from "../src/stores/memory-storage.ts";
 import type { Topology } from "../src/topology.ts";
 import type { TaskStorage } from "../src/core/state.ts";
@@ -19,7 +20,8 @@ export function startTask(topology: Topology, config: ProcessingConfig = {}, sta
   const lags = new Map<string, number | null>();
   const skipped: RecordError[] = [];
   const sent: string[] = [];
-  const text = (bytes: Uint8Array | null) => bytes && new TextDecoder().decode(bytes);
+  const text = (bytes: Uint8Array | string | null) =>
+    bytes === null ? null : new TextDecoder().decode(fromBinaryString(bytes));
   const task = new Task("0_3", subtopology, {
     applicationId: "app",
     config,

@@ -2,6 +2,7 @@
 import { errorInfo, type ErrorName, invariant, isInTopic, lagOf, type Position } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
+import type { RecordBytes } from "@vitrine/protocol";
 import { alterOffsets } from "../admin/group-offsets.ts";
 import { sleep } from "../backoff.ts";
 import { fail, type Failure, failureOf } from "../failure.ts";
@@ -30,7 +31,7 @@ const FETCH_BYTES_MIN = 64 * 1024;
 const KEEP_ALIVE_MS = 500;
 const LOOKUP_BACKOFF_MS = 100;
 
-export class Consumer {
+export class Consumer<Bytes extends RecordBytes = Uint8Array> {
   readonly #engine: Engine;
   readonly #options: ConsumerOptions & Required<Pick<ConsumerOptions, keyof typeof DEFAULTS>>;
   readonly #state: ConsumerState;
@@ -51,7 +52,9 @@ export class Consumer {
   #error: { readonly cause: unknown } | null = null;
   #ended: Failure | null = null;
 
-  constructor(engine: Engine, options: ConsumerOptions = {}) {
+  constructor(engine: Engine, given: ConsumerOptions<Bytes> = {}) {
+    // Only the lengths of keys and values are used in between, so their type is restored when they are returned.
+    const options = given as ConsumerOptions;
     this.#engine = engine;
     this.#options = { ...DEFAULTS, ...options };
     this.#state = new ConsumerState(this.#options.offsetReset);
@@ -101,7 +104,7 @@ export class Consumer {
    * Waits for records. Returns no batch at the timeout, and earlier if only a position or an end offset has changed.
    * Throws if there are no records and a partition cannot be read (CO9). A new poll ends the previous one.
    */
-  async poll(options: PollOptions): Promise<ConsumerBatch[]> {
+  async poll(options: PollOptions): Promise<ConsumerBatch<Bytes>[]> {
     const poll = ++this.#polls;
     const deadlineMs = performance.now() + options.timeoutMs;
     const isOnDemand = this.#options.prefetchBytes === 0;
@@ -133,10 +136,10 @@ export class Consumer {
   }
 
   /** The prefetched records, without waiting. */
-  pollBuffered(limits: TakeLimits = {}): ConsumerBatch[] {
+  pollBuffered(limits: TakeLimits = {}): ConsumerBatch<Bytes>[] {
     if (this.#options.prefetchBytes === 0) return [];
     this.#startPoll();
-    const batches = this.#state.take(limits);
+    const batches = this.#take(limits);
     this.#prefetch();
     return batches;
   }
@@ -262,6 +265,10 @@ export class Consumer {
     return state;
   }
 
+  #take(limits: TakeLimits): ConsumerBatch<Bytes>[] {
+    return this.#state.take(limits) as ConsumerBatch<Bytes>[];
+  }
+
   #startPoll(): void {
     if (this.#ended !== null) fail(this.#ended);
     const error = this.#error;
@@ -279,7 +286,7 @@ export class Consumer {
   }
 
   /** Returns null while it waits for leaders that respond at once, so that the result includes all of them (CO13). */
-  #pollOnDemand(options: PollOptions, isFirst: boolean, remainingMs: number): ConsumerBatch[] | null {
+  #pollOnDemand(options: PollOptions, isFirst: boolean, remainingMs: number): ConsumerBatch<Bytes>[] | null {
     this.#startPoll();
     const { isolation = this.#options.isolation, maxRecords = Infinity } = options;
     const maxBytes = Math.max(FETCH_BYTES_MIN, options.maxBytes ?? this.#options.fetchMaxBytes);
@@ -291,7 +298,7 @@ export class Consumer {
     // A position that turned out to be out of range gets one attempt at its reset, even after the timeout.
     const needsReset = this.#state.active.some(({ step, lastError }) => step.kind === "out-of-range" && !lastError);
     if (!isDone || needsReset) this.#fetcher.send(isolation, isDone ? null : terms);
-    return this.#fetcher.awaitsResponse ? null : this.#state.take(options);
+    return this.#fetcher.awaitsResponse ? null : this.#take(options);
   }
 
   #prefetch(): void {

@@ -155,6 +155,7 @@ export class Fetcher {
       bytes: terms.maxBytes,
       isolation: terms.isolation,
       recordsMax: terms.maxRecords,
+      readBatch: this.#options.readBatch,
       dedicatedConnection: this.#options.dedicatedConnection === true,
       signal: abort.signal,
     });

@@ -2,12 +2,13 @@
 import type { ErrorName } from "@vitrine/core";
 import type { AssignorName, CustomAssignor, GroupProtocol, TopicPartition } from "@vitrine/group-member";
 import type { Committed } from "../groups/fetch-offsets.ts";
+import type { ReadBatch } from "../read/decode.ts";
 import type { OffsetReset, TakeLimits } from "./state/types.ts";
 
 /** `isolation.level`: `read_committed` or `read_uncommitted`. */
 export type Isolation = "committed" | "uncommitted";
 
-export interface ConsumerOptions {
+export interface ConsumerOptions<Bytes = Uint8Array> {
   /** Required for `subscribe`, `commit` and `committed`. */
   readonly groupId?: string;
   /** `group.instance.id` of a static member (KIP-345). */
@@ -42,6 +43,8 @@ export interface ConsumerOptions {
    * fetches only during `poll`, and holds no records in between (CO13).
    */
   readonly prefetchBytes?: number;
+  /** Decodes a batch. Default: `readRecords`, whose keys and values are views of the response. */
+  readonly readBatch?: ReadBatch<Bytes>;
   /** Keeps fetches off the connection that this process produces on, where they would wait behind its writes. */
   readonly dedicatedConnection?: boolean;
   /**

@@ -1,11 +1,11 @@
 import type { TopicInfo } from "@vitrine/engine";
-import type { RecordHeader } from "@vitrine/protocol";
+import { type RecordBytes, type RecordHeader, sizeOfBytes } from "@vitrine/protocol";
 
 /** A record that has no offset yet. */
-export interface NewRecord {
-  readonly key: Uint8Array | null;
+export interface NewRecord<Bytes = Uint8Array> {
+  readonly key: Bytes | null;
   /** null: a tombstone. */
-  readonly value: Uint8Array | null;
+  readonly value: Bytes | null;
   readonly headers: readonly RecordHeader[];
   /** Milliseconds since 1970. */
   readonly timestampMs: number;
@@ -13,18 +13,21 @@ export interface NewRecord {
   readonly hasOwnTimestamp?: true;
 }
 
+/** A record whose key and value may be binary strings. */
+export type AnyNewRecord = NewRecord<RecordBytes>;
+
 /** The batch header, with a margin. */
 const BATCH_OVERHEAD_BYTES = 128;
 const BATCH_BYTES_MAX = 1_048_588;
 
 /** An upper bound of a record's size in a batch: its bytes and the varints around them. */
-function recordBytesMax(record: NewRecord): number {
-  let bytes = 30 + (record.key?.length ?? 0) + (record.value?.length ?? 0);
+function recordBytesMax(record: AnyNewRecord): number {
+  let bytes = 30 + sizeOfBytes(record.key) + sizeOfBytes(record.value);
   for (const header of record.headers) bytes += 10 + header.key.length * 3 + (header.value?.length ?? 0);
   return bytes;
 }
 
-export function sizeOf(records: readonly NewRecord[]): number {
+export function sizeOf(records: readonly AnyNewRecord[]): number {
   let bytes = 0;
   for (const record of records) bytes += recordBytesMax(record);
   return bytes;
@@ -37,7 +40,7 @@ export function batchCapacity({ config }: TopicInfo): number {
 }
 
 /** Splits records into runs within the limits. A record above `bytesMax` forms a run of its own. */
-export function* splitBySize<Item extends NewRecord>(
+export function* splitBySize<Item extends AnyNewRecord>(
   records: readonly Item[],
   bytesMax: number,
   countMax = Infinity,

@@ -21,7 +21,7 @@ import {
   type ProduceOutcome,
 } from "./delivery.ts";
 import { sendWithKey } from "./idempotency-key.ts";
-import type { NewRecord } from "./new-record.ts";
+import type { AnyNewRecord, NewRecord } from "./new-record.ts";
 import { groupByPartition, type ProducerRecord, type TopicLookup } from "./partitioning.ts";
 import { PendingCalls } from "./pending-calls.ts";
 import { ProducerSequences } from "./producer-sequences.ts";
@@ -170,8 +170,11 @@ export class Producer {
     });
   }
 
-  /** Writes the records in order. Each has its own outcome, so an invalid record does not affect the others. */
-  sendEach(delivery: Delivery, records: readonly NewRecord[], listener: OutcomeListener): void {
+  /**
+   * Writes the records in order. Each has its own outcome, so an invalid record does not affect the others. A key or
+   * value that is a string has one character per byte; it is not encoded as UTF-8.
+   */
+  sendEach(delivery: Delivery, records: readonly AnyNewRecord[], listener: OutcomeListener): void {
     const failure = this.#rejection();
     if (failure !== null) return listener(0, records.length, { ok: false, failure });
     const end = this.#calls.begin();

@@ -7,6 +7,8 @@ import { compressionOf, ProtocolError, readControlBatch, readRecords, splitBatch
 import type { BatchError, BatchSlice, Compression, StoredRecord } from "@vitrine/protocol";
 import type { FetchResponseAbortedTransaction } from "@vitrine/protocol/types";
 
+export type ReadBatch<Bytes = Uint8Array> = (batch: Uint8Array) => StoredRecord<Bytes>[];
+
 interface Decoded {
   readonly records: StoredRecord[];
   /** The codec of the first compressed batch. */
@@ -33,6 +35,7 @@ export function decodeRecords(
   from: Position,
   aborted: readonly FetchResponseAbortedTransaction[],
   recordsMax = Number.POSITIVE_INFINITY,
+  readBatch: ReadBatch = readRecords,
 ): Decoded {
   const { batches, error } = splitBatches(bytes);
   if (error !== null && batches.length === 0) throw new ProtocolError(error.message, ERROR_NAMES[error.reason]);
@@ -46,7 +49,7 @@ export function decodeRecords(
     const before = records.length;
     try {
       if (!filter.hides(batch))
-        for (const record of readRecords(batch.bytes)) if (record.offset >= from.offset) records.push(record);
+        for (const record of readBatch(batch.bytes)) if (record.offset >= from.offset) records.push(record);
     } catch (failure) {
       if (!(failure instanceof ProtocolError) || next === from) throw failure;
       records.length = before;

@@ -4,7 +4,7 @@ import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { type Compression, ProtocolError } from "@vitrine/protocol";
 import { ApiKey, newFetchRequest, newFetchRequestFetchPartition } from "@vitrine/protocol/types";
 import type { FetchResponsePartitionData } from "@vitrine/protocol/types";
-import { decodeRecords } from "./decode.ts";
+import { decodeRecords, type ReadBatch } from "./decode.ts";
 import { QUOTA_WAIT_MS_MAX } from "../quota-wait.ts";
 import type { LogRecord } from "./log-record.ts";
 import { DECODE_ERRORS } from "./read-failures.ts";
@@ -27,6 +27,7 @@ interface FetchTerms {
   readonly dedicatedConnection?: boolean;
   /** Decoding of a partition stops at the batch that reaches it. */
   readonly recordsMax?: number;
+  readonly readBatch?: ReadBatch | undefined;
   readonly rackId?: string;
 }
 
@@ -133,16 +134,17 @@ function chunkOf(response: FetchResponsePartitionData, from: Position, terms: Fe
 function decodedChunk(
   response: FetchResponsePartitionData,
   from: Position,
-  { isolation, recordsMax }: FetchTerms,
+  { isolation, recordsMax, readBatch }: FetchTerms,
 ): PartitionChunk {
   const error = errorFromCode(response.errorCode).name;
   const diverges =
     response.divergingEpoch.endOffset >= 0 ? Math.min(response.divergingEpoch.endOffset, from.offset) : null;
   const bytes = error === "NONE" && diverges === null ? response.records : null;
+  const aborted = isolation === "committed" ? (response.abortedTransactions ?? []) : [];
   const decoded =
     bytes === null || bytes.length === 0
       ? { records: [], next: from, compression: "none" as const }
-      : decodeRecords(bytes, from, isolation === "committed" ? (response.abortedTransactions ?? []) : [], recordsMax);
+      : decodeRecords(bytes, from, aborted, recordsMax, readBatch);
   const stable = response.lastStableOffset < 0 ? response.highWatermark : response.lastStableOffset;
   return {
     partition: response.partitionIndex,

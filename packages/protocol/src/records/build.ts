@@ -1,4 +1,5 @@
 import { ATTRIBUTE, BATCH_AT, BATCH_HEADER_BYTES, patchBatch } from "../batch.ts";
+import type { RecordBytes } from "./binary-strings.ts";
 import { compress, COMPRESSIONS, type Compression } from "./compression.ts";
 import { sealBatch } from "./crc32c.ts";
 import { putRecord, recordSize, type RecordToWrite } from "./record-bytes.ts";
@@ -19,7 +20,7 @@ export interface BatchOptions {
 }
 
 /** One batch of format v2 with its CRC. There must be at least one record; offsets follow each other without gaps. */
-export function buildBatch(records: readonly RecordToWrite[], options: BatchOptions = {}): Uint8Array {
+export function buildBatch(records: readonly RecordToWrite<RecordBytes>[], options: BatchOptions = {}): Uint8Array {
   const first = records[0];
   if (first === undefined) throw new RangeError("a batch must contain at least one record");
   const compression = options.compression ?? "none";

@@ -2,17 +2,18 @@ import { ATTRIBUTE, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "../
 import { ProtocolError } from "../protocol-error.ts";
 import { Reader } from "../reader.ts";
 import type { RecordHeader } from "./build.ts";
+import { nullableBinaryString } from "./binary-strings.ts";
 import { compressionOf, decompress, MAX_DECOMPRESSED_BYTES } from "./compression.ts";
 import { nullableBytes } from "./nullable-bytes.ts";
 
 /**
  * A record as stored in the log. Its key, value and header values are views of the batch or its decompressed payload.
  */
-export interface StoredRecord {
+export interface StoredRecord<Bytes = Uint8Array> {
   readonly offset: number;
   readonly timestampMs: number;
-  readonly key: Uint8Array | null;
-  readonly value: Uint8Array | null;
+  readonly key: Bytes | null;
+  readonly value: Bytes | null;
   readonly headers: readonly RecordHeader[];
 }
 
@@ -25,16 +26,27 @@ const NO_HEADERS: readonly RecordHeader[] = [];
 export function* iterateRecords(batch: Uint8Array, maxBytes = MAX_DECOMPRESSED_BYTES): Generator<StoredRecord, void> {
   const { reader, facts, stampMs } = openBatch(batch, maxBytes);
   for (let count = 0; count < facts.recordCount; count++)
-    yield readRecord(reader, facts.baseOffset, facts.baseTimestampMs, stampMs);
+    yield readRecord(reader, facts.baseOffset, facts.baseTimestampMs, stampMs, nullableBytes);
   checkEnd(reader);
 }
 
 /** All records of one batch. */
 export function readRecords(batch: Uint8Array, maxBytes = MAX_DECOMPRESSED_BYTES): StoredRecord[] {
+  return readAll(batch, maxBytes, nullableBytes);
+}
+
+/** As `readRecords`, with keys and values as binary strings. */
+export function readBinaryStringRecords(batch: Uint8Array): StoredRecord<string>[] {
+  return readAll(batch, MAX_DECOMPRESSED_BYTES, nullableBinaryString);
+}
+
+type ReadBytes<Bytes> = (reader: Reader) => Bytes | null;
+
+function readAll<Bytes>(batch: Uint8Array, maxBytes: number, readBytes: ReadBytes<Bytes>): StoredRecord<Bytes>[] {
   const { reader, facts, stampMs } = openBatch(batch, maxBytes);
-  const records: StoredRecord[] = [];
+  const records: StoredRecord<Bytes>[] = [];
   for (let count = 0; count < facts.recordCount; count++)
-    records.push(readRecord(reader, facts.baseOffset, facts.baseTimestampMs, stampMs));
+    records.push(readRecord(reader, facts.baseOffset, facts.baseTimestampMs, stampMs, readBytes));
   checkEnd(reader);
   return records;
 }
@@ -55,7 +67,13 @@ function checkEnd(reader: Reader): void {
     throw new ProtocolError(`${reader.remaining} bytes follow the last record`, "CORRUPT_MESSAGE");
 }
 
-function readRecord(reader: Reader, baseOffset: number, baseTimestampMs: number, stampMs: number | null): StoredRecord {
+function readRecord<Bytes>(
+  reader: Reader,
+  baseOffset: number,
+  baseTimestampMs: number,
+  stampMs: number | null,
+  readBytes: ReadBytes<Bytes>,
+): StoredRecord<Bytes> {
   try {
     const length = reader.varint();
     const end = reader.at + length;
@@ -63,8 +81,8 @@ function readRecord(reader: Reader, baseOffset: number, baseTimestampMs: number,
     reader.int8();
     const timestampMs = baseTimestampMs + reader.varlong();
     const offset = baseOffset + reader.varint();
-    const key = nullableBytes(reader);
-    const value = nullableBytes(reader);
+    const key = readBytes(reader);
+    const value = readBytes(reader);
     const headers = readHeaders(reader);
     reader.tagDone(end);
     return { offset, timestampMs: stampMs ?? timestampMs, key, value, headers };

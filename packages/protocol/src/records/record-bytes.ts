@@ -1,5 +1,6 @@
 /** Computes the encoded size of one v2 record, and writes it into a buffer that is known to have room. */
 import { ProtocolError } from "../protocol-error.ts";
+import { putBinaryString, type RecordBytes, sizeOfBytes } from "./binary-strings.ts";
 import { varlongSize } from "./varlong-size.ts";
 
 export interface RecordHeader {
@@ -8,9 +9,9 @@ export interface RecordHeader {
 }
 
 /** A record before it has an offset. */
-export interface RecordToWrite {
-  readonly key: Uint8Array | null;
-  readonly value: Uint8Array | null;
+export interface RecordToWrite<Bytes = Uint8Array> {
+  readonly key: Bytes | null;
+  readonly value: Bytes | null;
   readonly headers?: readonly RecordHeader[];
   readonly timestampMs: number;
 }
@@ -18,7 +19,7 @@ export interface RecordToWrite {
 const NO_HEADERS: readonly RecordHeader[] = [];
 
 /** Bytes of the record behind its length. Throws ProtocolError for a time that no batch can state. */
-export function recordSize(record: RecordToWrite, timestampDelta: number, offsetDelta: number): number {
+export function recordSize(record: RecordToWrite<RecordBytes>, timestampDelta: number, offsetDelta: number): number {
   if (!Number.isSafeInteger(timestampDelta * 2)) throw new ProtocolError(`${timestampDelta} does not fit in a varlong`);
   const headers = record.headers ?? NO_HEADERS;
   let size = 1 + varlongSize(timestampDelta) + varlongSize(offsetDelta);
@@ -30,15 +31,16 @@ export function recordSize(record: RecordToWrite, timestampDelta: number, offset
   return size;
 }
 
-function nullableSize(bytes: Uint8Array | null): number {
-  return bytes === null ? 1 : varlongSize(bytes.length) + bytes.length;
+function nullableSize(bytes: RecordBytes | null): number {
+  const size = sizeOfBytes(bytes);
+  return varlongSize(size) + size;
 }
 
 /** Writes the record with its length, `size`, at `at`; where the next one begins. */
 export function putRecord(
   out: Buffer,
   at: number,
-  record: RecordToWrite,
+  record: RecordToWrite<RecordBytes>,
   deltas: { readonly size: number; readonly timestamp: number; readonly offset: number },
 ): number {
   const headers = record.headers ?? NO_HEADERS;
@@ -57,9 +59,10 @@ export function putRecord(
   return at;
 }
 
-function putNullable(out: Buffer, at: number, bytes: Uint8Array | null): number {
+function putNullable(out: Buffer, at: number, bytes: RecordBytes | null): number {
   if (bytes === null) return putVarlong(out, at, -1);
-  at = putVarlong(out, at, bytes.length);
+  at = putVarlong(out, at, sizeOfBytes(bytes));
+  if (typeof bytes === "string") return putBinaryString(out, at, bytes);
   out.set(bytes, at);
   return at + bytes.length;
 }

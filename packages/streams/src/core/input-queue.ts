@@ -1,5 +1,6 @@
 import type { StreamRecord } from "../api/record.ts";
 import type { Serde } from "../api/serde.ts";
+import { fromBinaryString } from "../serdes/binary-string.ts";
 import type { Operator } from "./operator.ts";
 import type { SourcePlan } from "./plan.ts";
 import type { SourceRecord } from "./state.ts";
@@ -89,7 +90,9 @@ export class InputQueue {
     return null;
   }
 
-  #deserialize(serde: Serde<unknown>, bytes: Uint8Array | null, isKey: boolean, headers: InputRecord["headers"]) {
-    return bytes === null ? null : (serde.deserialize(bytes, { topic: this.topic, isKey, headers }) ?? null);
+  #deserialize(serde: Serde<unknown>, bytes: InputRecord["key"], isKey: boolean, headers: InputRecord["headers"]) {
+    if (bytes === null) return null;
+    if (typeof bytes === "string" && serde.fromBinaryString !== undefined) return serde.fromBinaryString(bytes) ?? null;
+    return serde.deserialize(fromBinaryString(bytes), { topic: this.topic, isKey, headers }) ?? null;
   }
 }

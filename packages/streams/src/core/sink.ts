@@ -1,6 +1,7 @@
-import { partitionOfKey } from "@vitrine/protocol";
+import { partitionOfKey, type RecordBytes } from "@vitrine/protocol";
 import { NO_HEADERS, type StreamRecord } from "../api/record.ts";
 import type { Serde } from "../api/serde.ts";
+import { fromBinaryString } from "../serdes/binary-string.ts";
 import type { SinkPlan } from "./plan.ts";
 import type { PartitionChoice, TaskHost } from "./task-host.ts";
 
@@ -23,7 +24,7 @@ export class Sink {
     this.#host.send(topic, this.#choice(topic, record, key), { key, value, timestampMs, headers });
   }
 
-  #choice(topic: string, record: StreamRecord<unknown, unknown>, key: Uint8Array | null): PartitionChoice | null {
+  #choice(topic: string, record: StreamRecord<unknown, unknown>, key: RecordBytes | null): PartitionChoice | null {
     const { partitioner, key: serde } = this.#plan;
     if (partitioner !== null)
       return (count) => {
@@ -35,11 +36,13 @@ export class Sink {
         return partitions;
       };
     if (key === null || serde.partitionKey === undefined) return null;
-    const hashed = serde.partitionKey(key);
+    const hashed = serde.partitionKey(fromBinaryString(key));
     return (count) => [partitionOfKey(hashed, count)];
   }
 }
 
-function serialize(serde: Serde<unknown>, value: unknown, topic: string, isKey: boolean): Uint8Array | null {
-  return value === null || value === undefined ? null : serde.serialize(value, { topic, isKey, headers: NO_HEADERS });
+function serialize(serde: Serde<unknown>, value: unknown, topic: string, isKey: boolean): RecordBytes | null {
+  if (value === null || value === undefined) return null;
+  if (serde.toBinaryString !== undefined) return serde.toBinaryString(value);
+  return serde.serialize(value, { topic, isKey, headers: NO_HEADERS });
 }

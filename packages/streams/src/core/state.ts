@@ -25,9 +25,9 @@ export interface TaskStorage {
 
 /** An input record as it was read. */
 export interface SourceRecord extends RecordMetadata {
-  /** Undefined where holding on to them would retain a whole fetch response, as in the record cache. */
-  readonly rawKey?: Uint8Array | null;
-  readonly rawValue?: Uint8Array | null;
+  /** Undefined after the record cache, which does not retain them. */
+  readonly rawKey?: Uint8Array | BinaryString | null;
+  readonly rawValue?: Uint8Array | BinaryString | null;
 }
 
 /** What a task is processing. Forwarding a record replaces the timestamp and headers until the call returns. */

@@ -1,12 +1,14 @@
 /** What a task needs from the code that runs it: `KafkaStreams` or `TopologyTestDriver`. */
+import type { RecordBytes } from "@vitrine/protocol";
 import type { ProcessingConfig, RecordError } from "../api/errors.ts";
 import type { DropReason } from "../api/processor.ts";
 import type { Header, RecordMetadata } from "../api/record.ts";
 import type { CacheBudget, TaskStorage } from "./state.ts";
 
+/** Keys and values are binary strings unless a serde has returned bytes. */
 export interface OutputRecord {
-  readonly key: Uint8Array | null;
-  readonly value: Uint8Array | null;
+  readonly key: RecordBytes | null;
+  readonly value: RecordBytes | null;
   readonly timestampMs: number;
   readonly headers: readonly Header[];
 }

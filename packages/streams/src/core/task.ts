@@ -1,6 +1,5 @@
 /** One sub-topology for one partition: a synchronous, deterministic state machine. See SPEC.md. */
 import { NO_HEADERS } from "../api/record.ts";
-import { fromBinaryString } from "../serdes/binary-string.ts";
 import { InputQueue } from "./input-queue.ts";
 import { Operator } from "./operator.ts";
 import type { NodePlan, SourcePlan, StorePlan, Subtopology } from "./plan.ts";
@@ -249,8 +248,7 @@ export class Task {
       table: (part) => host.storage.table(definition.name, part),
       log(key, value, timestampMs, headers = NO_HEADERS) {
         if (!isLogged) return;
-        const bytes = value === null ? null : fromBinaryString(value);
-        host.sendChangelog(topic, { key: fromBinaryString(key), value: bytes, timestampMs, headers });
+        host.sendChangelog(topic, { key, value, timestampMs, headers });
       },
     });
   }

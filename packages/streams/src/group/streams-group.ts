@@ -20,8 +20,10 @@ import type { ErrorName } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { CustomAssignor, TopicPartition } from "@vitrine/group-member";
 import { Consumer, type ConsumerBatch, type ConsumerOptions, untilMetadata } from "@vitrine/kafka-client";
+import { readBinaryStringRecords } from "@vitrine/protocol";
 import { StreamsError } from "../api/errors.ts";
 import type { TopologyPlan } from "../core/plan.ts";
+import type { BinaryString } from "../serdes/binary-string.ts";
 import { assignGroup, sourcePartitionCount } from "./assignment/group-leader.ts";
 import type { AssignorSettings, StatePosition } from "./assignment/task-assignor.ts";
 import { changelogsOf, type TaskLayout, type TaskSpec, taskIdOf } from "./assignment/task-layout.ts";
@@ -76,7 +78,7 @@ export class StreamsGroup {
   readonly #listener: GroupListener;
   readonly #topics: TopicWatch;
   readonly #topologyId: string;
-  #consumer: Consumer;
+  #consumer: Consumer<BinaryString>;
   #assignment: AssignmentData | null = null;
   #active: readonly TaskSpec[] = [];
   /** The assignment that takes effect after the revocation in progress. */
@@ -108,7 +110,7 @@ export class StreamsGroup {
   }
 
   /** For pause, resume, seek, commit and groupMetadata. It is replaced after an eviction, so do not store it. */
-  get consumer(): Consumer {
+  get consumer(): Consumer<BinaryString> {
     return this.#consumer;
   }
 
@@ -130,7 +132,7 @@ export class StreamsGroup {
   }
 
   /** `consumer.poll`, except that it returns nothing if the consumer is replaced meanwhile. */
-  async poll(options: Parameters<Consumer["poll"]>[0]): Promise<ConsumerBatch[]> {
+  async poll(options: Parameters<Consumer["poll"]>[0]): Promise<ConsumerBatch<BinaryString>[]> {
     const consumer = this.#consumer;
     try {
       const batches = await consumer.poll(options);
@@ -166,7 +168,7 @@ export class StreamsGroup {
     await this.#consumer.close("the instance is closing", { isTemporary: !leaveGroup });
   }
 
-  #newConsumer(): Consumer {
+  #newConsumer(): Consumer<BinaryString> {
     const { processId, consumer: options = {} } = this.#settings;
     const { instanceId = processId, sessionTimeoutMs = Infinity } = options;
     const { heartbeatIntervalMs = Math.min(HEARTBEAT_INTERVAL_MS, Math.floor(sessionTimeoutMs / 3)) } = options;
@@ -180,7 +182,14 @@ export class StreamsGroup {
       },
     };
     const groupId = this.#plan.applicationId;
-    return new Consumer(this.#engine, { ...options, groupId, instanceId, heartbeatIntervalMs, customAssignor });
+    return new Consumer(this.#engine, {
+      ...options,
+      groupId,
+      instanceId,
+      heartbeatIntervalMs,
+      customAssignor,
+      readBatch: readBinaryStringRecords,
+    });
   }
 
   #subscriptionData(): Uint8Array {
@@ -193,7 +202,7 @@ export class StreamsGroup {
     return writeUserData({ processId, endpoint, topologyId: this.#topologyId, promised, positions });
   }
 
-  #subscribe(consumer: Consumer): void {
+  #subscribe(consumer: Consumer<BinaryString>): void {
     const topics = this.#plan.subtopologies.flatMap(({ sourceTopics }) => sourceTopics);
     const ifCurrent = <T>(action: () => T) => (this.#isCurrent(consumer) ? this.#guarded(action) : undefined);
     consumer.subscribe(topics, {
@@ -325,7 +334,7 @@ export class StreamsGroup {
     this.#consumer.requestRejoin(`task ${warm} has warmed up`);
   }
 
-  #isCurrent(consumer: Consumer): boolean {
+  #isCurrent(consumer: Consumer<BinaryString>): boolean {
     return consumer === this.#consumer && !this.#isClosed;
   }
 

@@ -7,7 +7,7 @@ import type { InputRecord, TaskHost } from "../core/task-host.ts";
 import { Task } from "../core/task.ts";
 import type { StatePosition } from "../group/assignment/task-assignor.ts";
 import { changelogsOf, type TaskSpec } from "../group/assignment/task-layout.ts";
-import { toBinaryString } from "../serdes/binary-string.ts";
+import { type BinaryString, toBinaryString } from "../serdes/binary-string.ts";
 import { CorruptStateError } from "../state/database-errors.ts";
 import type { ChangelogPosition } from "../state/database-format.ts";
 import type { TaskDatabase } from "../state/task-database.ts";
@@ -106,7 +106,7 @@ export class LocalTask {
   }
 
   /** Starts a restored task at its committed offsets. */
-  start(consumer: Consumer): void {
+  start(consumer: Consumer<BinaryString>): void {
     this.role = "active";
     // The first commit stores the starting offsets, which the next owner must use too.
     this.isDirty = true;
@@ -151,14 +151,15 @@ export class LocalTask {
     } else {
       const store = task.stores.get(log.storeName)!;
       for (const { key, value, timestampMs } of records)
-        if (key !== null) store.restore(toBinaryString(key), value && toBinaryString(value), timestampMs);
+        if (key !== null)
+          store.restore(toBinaryString(key), value === null ? null : toBinaryString(value), timestampMs);
     }
     log.nextOffset = nextOffset;
     log.restoredRecords += records.length;
   }
 
   /** The offsets of all inputs, so that the coordinator fences a former owner even if only a punctuator ran. */
-  offsets(consumer: Consumer): OffsetToCommit[] {
+  offsets(consumer: Consumer<BinaryString>): OffsetToCommit[] {
     return this.task.inputs.map(({ topic, partition, position, partitionTimeMs }) => {
       const fetched = consumer.position({ topic, partition });
       if (fetched === null) throw new RetriableError(`task ${this.id} no longer owns ${topic}-${partition}`);

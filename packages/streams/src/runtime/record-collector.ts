@@ -2,7 +2,7 @@
 import { errorMessageOf } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin, checkName, untilMetadata } from "@vitrine/kafka-client";
-import { partitionOfKey } from "@vitrine/protocol";
+import { partitionOfBytes, sizeOfBytes } from "@vitrine/protocol";
 import { RetriableError, StreamsError } from "../api/errors.ts";
 import type { OutputRecord, PartitionChoice } from "../core/task-host.ts";
 
@@ -63,7 +63,7 @@ export class RecordCollector {
     if (key === null && route.needsKey) throw new TypeError(`topic ${topic} is compacted, so its records need a key`);
     const chosen = choice === null ? null : choice(buffers.length);
     if (chosen !== null) for (const partition of chosen) this.#append(buffers[partition]!, record);
-    else this.#append(buffers[key === null ? route.sticky : partitionOfKey(key, buffers.length)]!, record);
+    else this.#append(buffers[key === null ? route.sticky : partitionOfBytes(key, buffers.length)]!, record);
   }
 
   sendChangelog(buffer: PartitionBuffer, record: OutputRecord): void {
@@ -176,7 +176,7 @@ export function newBuffer(topic: TopicInfo, partition: number): PartitionBuffer 
 }
 
 function sizeOf({ key, value, headers }: OutputRecord): number {
-  let bytes = (key === null ? 0 : key.length) + (value === null ? 0 : value.length);
+  let bytes = sizeOfBytes(key) + sizeOfBytes(value);
   for (let index = 0; index < headers.length; index++) {
     const header = headers[index]!;
     bytes += HEADER_OVERHEAD_BYTES + Buffer.byteLength(header.key) + (header.value?.length ?? 0);

@@ -2,7 +2,9 @@
 import { setImmediate } from "node:timers/promises";
 import { errorMessageOf, partitionKey } from "@vitrine/core";
 import { Consumer, type ConsumerBatch, sleep } from "@vitrine/kafka-client";
+import { readBinaryStringRecords } from "@vitrine/protocol";
 import type { StateRestoreListener } from "../api/config.ts";
+import type { BinaryString } from "../serdes/binary-string.ts";
 import { isRecoverable } from "./failures.ts";
 import type { InstanceContext } from "./instance-context.ts";
 import type { LocalTask, StateLog } from "./local-task.ts";
@@ -33,7 +35,7 @@ export interface ReaderListener {
 export class StateReader {
   readonly #context: InstanceContext;
   readonly #listener: ReaderListener;
-  readonly #consumer: Consumer;
+  readonly #consumer: Consumer<BinaryString>;
   readonly #entries = new Map<string, Entry>();
   readonly #tasks = new Map<LocalTask, { committedMs: number; loggedMs: number }>();
   readonly #wake = new WakeSignal();
@@ -44,7 +46,7 @@ export class StateReader {
     this.#context = context;
     this.#listener = listener;
     const options = { fetchMaxWaitMs: FETCH_WAIT_MS, prefetchBytes: 2 << 20, dedicatedConnection: true };
-    this.#consumer = new Consumer(context.engine, options);
+    this.#consumer = new Consumer(context.engine, { ...options, readBatch: readBinaryStringRecords });
   }
 
   /** For a task that is being read, it only checks again whether the task is restored. */
@@ -131,7 +133,7 @@ export class StateReader {
     }
   }
 
-  #apply({ topic, partition, records, next, reset }: ConsumerBatch): void {
+  #apply({ topic, partition, records, next, reset }: ConsumerBatch<BinaryString>): void {
     const entry = this.#entries.get(partitionKey(topic, partition));
     if (entry?.isPositioned !== true) return;
     const { local, log } = entry;
@@ -148,7 +150,7 @@ export class StateReader {
   }
 
   /** Positions also advance without a batch: past transaction markers and aborted records. */
-  #followPositions(batches: readonly ConsumerBatch[]): void {
+  #followPositions(batches: readonly ConsumerBatch<BinaryString>[]): void {
     for (const { topic, partition, position, log: offsets } of this.#consumer.assignment()) {
       const entry = this.#entries.get(partitionKey(topic, partition));
       if (entry?.isPositioned !== true || position === null || offsets === null) continue;

@@ -2,6 +2,7 @@
 import type { Consumer, ConsumerBatch } from "@vitrine/kafka-client";
 import { StreamsError } from "../api/errors.ts";
 import type { StreamsGroup } from "../group/streams-group.ts";
+import type { BinaryString } from "../serdes/binary-string.ts";
 import type { CommitCycle } from "./commit-cycle.ts";
 import type { Committer } from "./committer.ts";
 import type { InstanceContext } from "./instance-context.ts";
@@ -114,7 +115,7 @@ export class TaskRunner {
   }
 
   /** Returns whether there is new input, or a task has stopped waiting for some. */
-  #feed(batches: readonly ConsumerBatch[]): boolean {
+  #feed(batches: readonly ConsumerBatch<BinaryString>[]): boolean {
     const { consumer } = this.#parts.group;
     for (const batch of batches) {
       const local = this.#runningTaskOf(batch);
@@ -141,7 +142,11 @@ export class TaskRunner {
     return local?.role === "active" ? local : undefined;
   }
 
-  #onReset(consumer: Consumer, local: LocalTask, { topic, partition, reset, next, log }: ConsumerBatch): void {
+  #onReset(
+    consumer: Consumer<BinaryString>,
+    local: LocalTask,
+    { topic, partition, reset, next, log }: ConsumerBatch<BinaryString>,
+  ): void {
     const { reason, from } = reset!;
     const policy = resetPolicyOf(this.#context, local.task.subtopology, topic);
     const offset = reason === "beyond_end" && policy === "latest" ? log!.end : next.offset;

@@ -6,6 +6,7 @@ import type { StatePosition } from "../group/assignment/task-assignor.ts";
 import { type TaskSpec, taskIdOf } from "../group/assignment/task-layout.ts";
 import type { TaskAssignment } from "../group/streams-group.ts";
 import type { LocalState } from "../queries/query-router.ts";
+import type { BinaryString } from "../serdes/binary-string.ts";
 import { isRecoverable } from "./failures.ts";
 import type { InstanceContext } from "./instance-context.ts";
 import { isPositionIn, LocalTask } from "./local-task.ts";
@@ -115,14 +116,14 @@ export class TaskSet {
   }
 
   /** Discards the uncommitted state of all active tasks. `reconcile` restarts those that are still assigned. */
-  rollBack(consumer: Consumer): void {
+  rollBack(consumer: Consumer<BinaryString>): void {
     consumer.pause(consumer.assignment());
     this.#stop([...this.all.values()]);
     this.#hasChanged = true;
   }
 
   /** Applies the assignment, and starts the tasks that are restored. */
-  reconcile(consumer: Consumer): void {
+  reconcile(consumer: Consumer<BinaryString>): void {
     if (!this.#hasChanged) return;
     this.#hasChanged = false;
     const { active, standby } = this.#assignment;

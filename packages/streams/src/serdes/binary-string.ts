@@ -13,12 +13,12 @@ export function bufferOf(bytes: Uint8Array): Buffer {
   return bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-export function toBinaryString(bytes: Uint8Array): BinaryString {
-  return bufferOf(bytes).toString("latin1");
+export function toBinaryString(bytes: Uint8Array | BinaryString): BinaryString {
+  return typeof bytes === "string" ? bytes : bufferOf(bytes).toString("latin1");
 }
 
-export function fromBinaryString(bytes: BinaryString): Uint8Array {
-  return Buffer.from(bytes, "latin1");
+export function fromBinaryString(bytes: Uint8Array | BinaryString): Uint8Array {
+  return typeof bytes === "string" ? Buffer.from(bytes, "latin1") : bytes;
 }
 
 /** Big-endian two's complement, so non-negative numbers sort correctly. */
@@ -50,6 +50,17 @@ export function int32At(bytes: BinaryString, at: number): number {
 /** Exact only for safe integers. */
 export function int64At(bytes: BinaryString, at: number): number {
   return int32At(bytes, at) * TWO_TO_32 + (int32At(bytes, at + 4) >>> 0);
+}
+
+/** The added methods are not enumerable, so they cannot bypass the overrides in `{ ...serde, deserialize }`. */
+export function withBinaryStrings<T>(
+  serde: Serde<T>,
+  methods: Required<Pick<Serde<T>, "toBinaryString" | "fromBinaryString">>,
+): Serde<T> {
+  return Object.defineProperties(serde, {
+    toBinaryString: { value: methods.toBinaryString },
+    fromBinaryString: { value: methods.fromBinaryString },
+  });
 }
 
 /** A serde that is bound to a topic and works on binary strings. */

@@ -1,6 +1,6 @@
 /** Big-endian numbers, as Java's serdes write them. */
 import type { Serde } from "../api/serde.ts";
-import { bufferOf, int64At, int64String } from "./binary-string.ts";
+import { bufferOf, int64At, int64String, withBinaryStrings } from "./binary-string.ts";
 import { rejectValue } from "./reject-value.ts";
 
 interface Format<T> {
@@ -54,8 +54,8 @@ const SAFE_INTEGER = "a safe integer; use serdes.bigint() for larger ones";
 export const SHORT = signed("short", 2);
 export const INTEGER = signed("integer", 4);
 
-export const LONG: Serde<number> = {
-  ...fixedSize<number>({
+export const LONG = withBinaryStrings(
+  fixedSize<number>({
     name: "long",
     sizeBytes: 8,
     expected: SAFE_INTEGER,
@@ -63,13 +63,15 @@ export const LONG: Serde<number> = {
     write: (bytes, value) => bytes.writeUInt32BE(value >>> 0, bytes.writeInt32BE(Math.floor(value / 2 ** 32))),
     read: (bytes) => safe(bytes.readInt32BE(0) * 2 ** 32 + bytes.readUInt32BE(4)),
   }),
-  toBinaryString: (value) =>
-    Number.isSafeInteger(value) ? int64String(value) : rejectValue("long", value, `expected ${SAFE_INTEGER}`),
-  fromBinaryString(bytes) {
-    checkSize("long", 8, bytes.length);
-    return safe(int64At(bytes, 0));
+  {
+    toBinaryString: (value) =>
+      Number.isSafeInteger(value) ? int64String(value) : rejectValue("long", value, `expected ${SAFE_INTEGER}`),
+    fromBinaryString(bytes) {
+      checkSize("long", 8, bytes.length);
+      return safe(int64At(bytes, 0));
+    },
   },
-};
+);
 
 export const BIGINT = fixedSize<bigint>({
   name: "bigint",

@@ -1,8 +1,7 @@
 /** UTF-8 strings and JSON. Both reject what they could not read back unchanged. */
 import { isUtf8 } from "node:buffer";
 import { exactNumber, ownValue, parseExact } from "@vitrine/core";
-import type { Serde } from "../api/serde.ts";
-import { type BinaryString, bufferOf } from "./binary-string.ts";
+import { type BinaryString, bufferOf, withBinaryStrings } from "./binary-string.ts";
 import { rejectValue } from "./reject-value.ts";
 
 const NON_ASCII = /[\u0080-\uffff]/;
@@ -34,12 +33,14 @@ function detached(text: string): string {
   return text.length < SLICE_LENGTH_MIN ? text : ` ${text}`.slice(1);
 }
 
-export const STRING: Serde<string> = {
-  serialize: (value) => Buffer.from(checkedString(value)),
-  deserialize: decodeUtf8,
-  toBinaryString: (value) => toBinary(detached(checkedString(value))),
-  fromBinaryString: fromBinary,
-};
+export const STRING = withBinaryStrings<string>(
+  { serialize: (value) => Buffer.from(checkedString(value)), deserialize: decodeUtf8 },
+  {
+    toBinaryString: (value) =>
+      typeof value === "string" && !NON_ASCII.test(value) ? detached(value) : toBinary(checkedString(value)),
+    fromBinaryString: fromBinary,
+  },
+);
 
 /** Throws for a part that `JSON.stringify` would change. Returns whether the value has a bigint. */
 function checkJson(value: unknown, depth = 0): boolean {
@@ -61,9 +62,7 @@ export function stringify(value: unknown): string {
   return JSON.stringify(value, (_name, part: unknown) => (typeof part === "bigint" ? exactNumber(part) : part));
 }
 
-export const JSON_TEXT: Serde<unknown> = {
-  serialize: (value) => Buffer.from(stringify(value)),
-  deserialize: (bytes) => parseExact(decodeUtf8(bytes)),
-  toBinaryString: (value) => toBinary(stringify(value)),
-  fromBinaryString: (bytes) => parseExact(fromBinary(bytes)),
-};
+export const JSON_TEXT = withBinaryStrings<unknown>(
+  { serialize: (value) => Buffer.from(stringify(value)), deserialize: (bytes) => parseExact(decodeUtf8(bytes)) },
+  { toBinaryString: (value) => toBinary(stringify(value)), fromBinaryString: (bytes) => parseExact(fromBinary(bytes)) },
+);

@@ -34,7 +34,9 @@ export class CompactedLog {
       if (this.#lagMs === null || record.timestampMs >= (latest.get(key)?.timestampMs ?? 0)) latest.set(key, record);
     }
     const survivors = new Set(
-      latest.values().filter(({ value, timestampMs }) => value && timestampMs >= this.#timeMs - this.#retentionMs),
+      latest
+        .values()
+        .filter(({ value, timestampMs }) => value !== null && timestampMs >= this.#timeMs - this.#retentionMs),
     );
     this.records = this.records.filter((record) => survivors.has(record) || isProtected(record));
     this.#compactAt = this.records.length * 2 + COMPACTION_RECORDS_MIN;

@@ -3,9 +3,9 @@ import { StreamsError } from "../api/errors.ts";
 import { type Header, NO_HEADERS, type StreamRecord } from "../api/record.ts";
 import type { Serde, Serdes } from "../api/serde.ts";
 import { checkedDuration } from "../api/windows.ts";
+import type { OutputRecord } from "../core/task-host.ts";
+import { fromBinaryString, toBinaryString } from "../serdes/binary-string.ts";
 import { serdes as builtIn } from "../serdes/serdes.ts";
-
-type RawRecord = StreamRecord<Uint8Array | null, Uint8Array | null>;
 
 export interface TestRecord<K, V> {
   readonly key?: K | null;
@@ -56,13 +56,17 @@ export function inputTopic<K, V>(
   topic: string,
   given: Serdes<K, V>,
   time: Required<InputTime>,
-  pipe: (record: RawRecord) => void,
+  pipe: (record: OutputRecord) => void,
 ): TestInputTopic<K, V> {
   const serdes = withDefaults(given);
   const stepMs = checkedDuration("advanceMs", time.advanceMs);
   let nowMs = checkedDuration("startMs", time.startMs);
-  const serialize = (serde: Serde<unknown>, value: unknown, isKey: boolean) =>
-    value === null || value === undefined ? null : serde.serialize(value, { topic, isKey, headers: NO_HEADERS });
+  const serialize = (serde: Serde<unknown>, value: unknown, isKey: boolean) => {
+    if (value === null || value === undefined) return null;
+    const bytes = serde.serialize(value, { topic, isKey, headers: NO_HEADERS });
+    // As the runtime reads them.
+    return bytes === null ? null : toBinaryString(bytes);
+  };
   const pipeRecord = (record: TestRecord<K, V>) => {
     const { timestampMs = nowMs, headers = NO_HEADERS } = record;
     checkedDuration("the record's timestamp", timestampMs, -1);
@@ -90,11 +94,13 @@ export function inputTopic<K, V>(
   };
 }
 
-export function outputTopic<K, V>(topic: string, given: Serdes<K, V>, unread: RawRecord[]): TestOutputTopic<K, V> {
+export function outputTopic<K, V>(topic: string, given: Serdes<K, V>, unread: OutputRecord[]): TestOutputTopic<K, V> {
   const serdes = withDefaults(given);
-  const decode = ({ key, value, timestampMs, headers }: RawRecord): StreamRecord<K, V> => ({
-    key: (key && serdes.key.deserialize(key, { topic, isKey: true, headers })) as K,
-    value: (value && serdes.value.deserialize(value, { topic, isKey: false, headers })) as V,
+  const decode = ({ key, value, timestampMs, headers }: OutputRecord): StreamRecord<K, V> => ({
+    key: (key === null ? null : serdes.key.deserialize(fromBinaryString(key), { topic, isKey: true, headers })) as K,
+    value: (value === null
+      ? null
+      : serdes.value.deserialize(fromBinaryString(value), { topic, isKey: false, headers })) as V,
     timestampMs,
     headers,
   });

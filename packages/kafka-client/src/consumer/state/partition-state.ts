@@ -2,7 +2,7 @@
 import { type ErrorName, isInTopic, type Position } from "@vitrine/core";
 import type { CallFailure } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
-import type { StoredRecord } from "@vitrine/protocol";
+import { sizeOfBytes, type StoredRecord } from "@vitrine/protocol";
 import type { Failure } from "../../failure.ts";
 import type { ConsumerBatch, LogOffsets, PartitionStatus, PositionReset, SeekTarget } from "./types.ts";
 
@@ -176,5 +176,5 @@ function spend(budget: Budget, records: readonly StoredRecord[], start: number):
 }
 
 function sizeOf({ key, value }: StoredRecord): number {
-  return (key?.length ?? 0) + (value?.length ?? 0);
+  return sizeOfBytes(key) + sizeOfBytes(value);
 }

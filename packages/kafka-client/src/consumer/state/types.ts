@@ -31,9 +31,9 @@ export interface PositionReset {
 }
 
 /** Consecutive records of one partition. `next` is the position after them, so a batch can be passed to `commit`. */
-export interface ConsumerBatch extends TopicPosition {
+export interface ConsumerBatch<Bytes = Uint8Array> extends TopicPosition {
   /** Empty only if `reset` is set. */
-  readonly records: readonly StoredRecord[];
+  readonly records: readonly StoredRecord<Bytes>[];
   readonly reset: PositionReset | null;
   /** As the leader last reported them; null after a topic was recreated. */
   readonly log: LogOffsets | null;

@@ -3,7 +3,7 @@ import type { PartitionInfo } from "@vitrine/engine";
 import { buildBatch } from "@vitrine/protocol";
 import type { Failure } from "../../failure.ts";
 import type { BatchIdentity, ClusterMetadata, Delivery, Failed, ProduceOutcome } from "../delivery.ts";
-import type { NewRecord } from "../new-record.ts";
+import type { AnyNewRecord } from "../new-record.ts";
 import type { AttemptResult } from "./produce-response.ts";
 import type { Job } from "./record-queue.ts";
 import { notConfirmedInTime, notSentInTime, rejectedAfterUnknown, rejectedByLeader } from "../write-failures.ts";
@@ -27,7 +27,7 @@ export interface BatchContext {
 export class Batch {
   readonly delivery: Delivery;
   readonly jobs: readonly Job[];
-  readonly records: readonly NewRecord[];
+  readonly records: readonly AnyNewRecord[];
   readonly identity: BatchIdentity | null;
   /** No attempt starts before this time. */
   retryAtMs = 0;
@@ -133,7 +133,7 @@ export class Batch {
 }
 
 /** Why no batch can represent the records' timestamps; null if one can. */
-function invalidTimestamps(records: readonly NewRecord[]): string | null {
+function invalidTimestamps(records: readonly AnyNewRecord[]): string | null {
   const firstMs = records[0]!.timestampMs;
   for (const { timestampMs } of records) {
     if (!Number.isInteger(timestampMs) || Math.abs(timestampMs) > 2 ** 63)

@@ -10,13 +10,13 @@ import {
   type ProduceOutcome,
   type RecordFault,
 } from "../delivery.ts";
-import { type NewRecord, sizeOf, splitBySize } from "../new-record.ts";
+import { type AnyNewRecord, sizeOf, splitBySize } from "../new-record.ts";
 
 /** The records of one call for one partition, or a part of them. */
 export interface Job {
   /** Increases with every call. */
   readonly id: number;
-  readonly records: readonly NewRecord[];
+  readonly records: readonly AnyNewRecord[];
   readonly bytes: number;
   /** The index of the first record among those of the call. */
   readonly from: number;

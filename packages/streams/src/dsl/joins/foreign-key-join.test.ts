@@ -1,5 +1,5 @@
 import { randomBelow, seededRandom } from "@vitrine/core";
-import { partitionOfKey } from "@vitrine/protocol";
+import { partitionOfBytes } from "@vitrine/protocol";
 import { expect, test } from "vitest";
 import { Task } from "../../core/task.ts";
 import type { InputRecord, OutputRecord, TaskHost } from "../../core/task-host.ts";
@@ -17,7 +17,8 @@ const SEEDS = [...Array.from({ length: 150 }).keys(), 389, 928, 985];
 /** A left value is a foreign key, or "-" for none, and a version. */
 const foreignKeyOf = (value: string) => (value.startsWith("-") ? null : value[0]!);
 const pair = (left: string, right: string | null) => `${left}+${right}`;
-const textOf = (bytes: Uint8Array | null) => bytes && Buffer.from(bytes).toString();
+const textOf = (bytes: OutputRecord["key"]) =>
+  typeof bytes === "string" ? bytes : bytes && Buffer.from(bytes).toString();
 const customPartitioner = (_topic: string, key: string, _value: null, count: number) => (key.charCodeAt(0) + 1) % count;
 
 function planOf(method: "join" | "leftJoin", options: TableJoined<string, string, string>) {
@@ -54,7 +55,7 @@ function simulate(plan: ReturnType<typeof planOf>, isLeft: boolean, isCustom: bo
     send(topic, choice, record) {
       if (topic === "out") return void apply(tables.out, textOf(record.key)!, textOf(record.value));
       const count = countOf(topic);
-      const partition = choice?.(count)?.[0] ?? (record.key && partitionOfKey(record.key, count));
+      const partition = choice?.(count)?.[0] ?? (record.key === null ? null : partitionOfBytes(record.key, count));
       produce(id, topic, partition ?? randomBelow(random, count), record);
     },
     sendChangelog() {},
@@ -89,7 +90,7 @@ function simulate(plan: ReturnType<typeof planOf>, isLeft: boolean, isCustom: bo
   const write = (topic: "left" | "right", key: string, value: string | null) => {
     apply(tables[topic], key, value);
     const [bytes, count] = [Buffer.from(key), countOf(topic)];
-    const partition = isCustom ? customPartitioner(topic, key, null, count) : partitionOfKey(bytes, count);
+    const partition = isCustom ? customPartitioner(topic, key, null, count) : partitionOfBytes(bytes, count);
     const timestampMs = randomBelow(random, 100);
     deliver(topic, partition, {
       key: bytes,

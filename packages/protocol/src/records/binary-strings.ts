@@ -1,0 +1,39 @@
+/**
+ * Keys and values as strings with one character per byte. A short string takes a quarter of a typed array's memory, is
+ * created faster, and does not retain the response that it came from.
+ */
+import type { Reader } from "../reader.ts";
+
+/** A key or value: bytes, or a binary string. */
+export type RecordBytes = Uint8Array | string;
+
+/** Reading `length` without knowing that a value is a string is slow, because V8 has many kinds of strings. */
+export function sizeOfBytes(bytes: RecordBytes | null): number {
+  if (typeof bytes === "string") return bytes.length;
+  return bytes === null ? 0 : bytes.length;
+}
+
+/** Up to this length, a loop costs less than a call into Node. */
+const SHORT_BYTES = 32;
+
+/** Arrays of each short length, for `String.fromCharCode`. */
+const codesByLength = Array.from({ length: SHORT_BYTES + 1 }, (_, length) => Array.from({ length }, () => 0));
+
+export function nullableBinaryString(reader: Reader): string | null {
+  const length = reader.varint();
+  if (length < 0) return null;
+  if (length > SHORT_BYTES) return reader.latin1(length);
+  const { source } = reader;
+  const at = reader.take(length);
+  const codes = codesByLength[length]!;
+  for (let index = 0; index < length; index++) codes[index] = source[at + index]!;
+  return String.fromCharCode.apply(null, codes);
+}
+
+/** Returns the position after the bytes. */
+export function putBinaryString(out: Buffer, at: number, bytes: string): number {
+  const { length } = bytes;
+  if (length > SHORT_BYTES) return at + out.write(bytes, at, length, "latin1");
+  for (let index = 0; index < length; index++) out[at + index] = bytes.charCodeAt(index);
+  return at + length;
+}
