@@ -82,12 +82,25 @@ export interface ChangelogPosition {
 
 type Range = [table: number, from: string, to: string];
 
+/** A statement for this many rows costs half as much per row. */
+export const BULK_ROWS = 32;
+
+/** The table, key and value of each row. */
+export type RowParameters = (number | string)[];
+
+export interface RowWriter {
+  /** Leaves existing rows as they are. */
+  readonly insert: Database.Statement<RowParameters>;
+  readonly replace: Database.Statement<RowParameters>;
+}
+
 export interface Statements {
   readonly get: Database.Statement<[table: number, key: string], string>;
   readonly scan: Database.Statement<[...Range, limit: number], Row>;
   readonly reverseScan: Statements["scan"];
-  readonly insert: Database.Statement<[table: number, key: string, value: string]>;
-  readonly update: Database.Statement<[value: string, table: number, key: string]>;
+  readonly writeOne: RowWriter;
+  /** For `BULK_ROWS` rows. */
+  readonly writeBulk: RowWriter;
   readonly delete: Database.Statement<[table: number, key: string]>;
   readonly deleteRange: Database.Statement<Range>;
   readonly tables: Database.Statement<[], { id: number; name: string; rowCount: number }>;
@@ -97,8 +110,15 @@ export interface Statements {
 }
 
 export function prepareStatements(connection: Database.Database): Statements {
-  const range = "FROM rows WHERE table_id = ? AND key >= ? AND key < ?";
-  // Without the cast, SQLite compiles the statement again whenever the limit is bound.
+  // Without the unary plus and the cast, SQLite compiles the statement again whenever its parameters are bound.
+  const range = "FROM rows WHERE table_id = +? AND key >= +? AND key < +?";
+  const writer = (rows: number): RowWriter => {
+    const values = `INTO rows VALUES ${Array.from({ length: rows }, () => "(?, ?, ?)").join()}`;
+    return {
+      insert: connection.prepare(`INSERT OR IGNORE ${values}`),
+      replace: connection.prepare(`REPLACE ${values}`),
+    };
+  };
   const scan = (order: string) =>
     connection
       .prepare<[...Range, limit: number], Row>(`SELECT key, value ${range} ORDER BY key ${order} LIMIT CAST(? AS INT)`)
@@ -107,8 +127,8 @@ export function prepareStatements(connection: Database.Database): Statements {
     get: connection.prepare<[number, string], string>("SELECT value FROM rows WHERE table_id = ? AND key = ?").pluck(),
     scan: scan("ASC"),
     reverseScan: scan("DESC"),
-    insert: connection.prepare("INSERT OR IGNORE INTO rows VALUES (?, ?, ?)"),
-    update: connection.prepare("UPDATE rows SET value = ? WHERE table_id = ? AND key = ?"),
+    writeOne: writer(1),
+    writeBulk: writer(BULK_ROWS),
     delete: connection.prepare("DELETE FROM rows WHERE table_id = ? AND key = ?"),
     deleteRange: connection.prepare(`DELETE ${range}`),
     tables: connection.prepare("SELECT id, name, row_count AS rowCount FROM tables"),

@@ -1,7 +1,7 @@
 import type { StreamsError } from "../api/errors.ts";
 import type { ByteTable, Row } from "../core/state.ts";
 import type { BinaryString } from "../serdes/binary-string.ts";
-import { AFTER_ALL_KEYS, type Statements } from "./database-format.ts";
+import { AFTER_ALL_KEYS, BULK_ROWS, type RowParameters, type RowWriter, type Statements } from "./database-format.ts";
 
 /** What a table needs from its connection. */
 export interface Session {
@@ -23,8 +23,6 @@ export class SqliteTable implements ByteTable {
   committedRowCount: number | null = null;
   readonly #session: Session;
   #buffer = new Map<BinaryString, BinaryString | null>();
-  /** An upsert would not report whether it added a row, so the statement that matched last is tried first. */
-  #expectsNewRow = true;
 
   constructor(session: Session, id: number, rowCount: number) {
     this.#session = session;
@@ -78,7 +76,11 @@ export class SqliteTable implements ByteTable {
     if (this.#buffer.size === 0) return;
     try {
       const statements = this.#session.statements();
-      for (const [key, value] of this.#buffer) this.#write(statements, key, value);
+      const rows: RowParameters = [];
+      for (const [key, value] of this.#buffer)
+        if (value === null) this.rowCount -= statements.delete.run(this.id, key).changes;
+        else if (rows.push(this.id, key, value) === BULK_ROWS * 3) this.#write(statements.writeBulk, rows.splice(0));
+      for (let at = 0; at < rows.length; at += 3) this.#write(statements.writeOne, rows.slice(at, at + 3));
     } catch (error) {
       throw this.#session.failed(error);
     } finally {
@@ -91,14 +93,10 @@ export class SqliteTable implements ByteTable {
     this.rowCount = this.committedRowCount ?? 0;
   }
 
-  #write(statements: Statements, key: BinaryString, value: BinaryString | null): void {
-    if (value === null) {
-      this.rowCount -= statements.delete.run(this.id, key).changes;
-      return;
-    }
-    if (!this.#expectsNewRow && statements.update.run(value, this.id, key).changes > 0) return;
-    this.#expectsNewRow = statements.insert.run(this.id, key, value).changes > 0;
-    if (this.#expectsNewRow) this.rowCount++;
-    else statements.update.run(value, this.id, key);
+  /** `replace` alone would not report how many rows are new. */
+  #write({ insert, replace }: RowWriter, rows: RowParameters): void {
+    const added = insert.run(...rows).changes;
+    this.rowCount += added;
+    if (added * 3 < rows.length) replace.run(...rows);
   }
 }
