@@ -16,10 +16,10 @@ import { MapTable } from "../../ui/table/map-table.tsx";
 import { ApplicationState } from "./application-state.tsx";
 import { useStreams } from "./use-streams.ts";
 
-const example = (bootstrapServers: string) => `import { KafkaStreams, StreamsBuilder } from "vitrine/streams";
+const example = (bootstrapServers: string) => `import { KafkaStreams, StreamsBuilder, serdes } from "vitrine/streams";
 
 const builder = new StreamsBuilder();
-builder.stream("orders").groupByKey().count().toStream().to("order-counts");
+builder.stream("orders").groupByKey().count().toStream().to("order-counts", { value: serdes.json() });
 
 await new KafkaStreams(builder.build(), {
   applicationId: "order-counts",
