@@ -1,5 +1,3 @@
-import { putBinaryString, type RecordBytes } from "./records/binary-strings.ts";
-
 const SEED = 0x9747b28c;
 const M = 0x5bd1e995;
 const R = 24;
@@ -27,13 +25,4 @@ export function murmur2(key: Uint8Array, from = 0, until = key.length): number {
 /** The partition the Java client gives a key: over all partitions, available or not. */
 export function partitionOfKey(key: Uint8Array, partitionCount: number): number {
   return (murmur2(key) & 0x7fff_ffff) % partitionCount;
-}
-
-const scratch = Buffer.alloc(256);
-
-/** As `partitionOfKey`, for a key that may be a binary string. */
-export function partitionOfBytes(key: RecordBytes, partitionCount: number): number {
-  if (typeof key !== "string") return partitionOfKey(key, partitionCount);
-  const bytes = key.length <= scratch.length ? scratch : Buffer.allocUnsafe(key.length);
-  return (murmur2(bytes, 0, putBinaryString(bytes, 0, key)) & 0x7fff_ffff) % partitionCount;
 }

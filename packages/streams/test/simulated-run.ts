@@ -1,7 +1,7 @@
 /** Runs a topology as production does, but without a broker: many tasks, commits, aborts and restores, all seeded. */
 import { join } from "node:path";
 import { randomBelow, seededRandom } from "@vitrine/core";
-import { partitionOfKey } from "@vitrine/protocol";
+import { partitionOfBytes, type RecordBytes } from "@vitrine/protocol";
 import type { Subtopology } from "../src/core/plan.ts";
 import { Task, type TaskProgress } from "../src/core/task.ts";
 import type { InputRecord, OutputRecord } from "../src/core/task-host.ts";
@@ -66,8 +66,8 @@ export class SimulatedRun {
     return this.#logs.get(name)!;
   }
 
-  partitionOf(key: Uint8Array | null): number {
-    return key === null ? 0 : partitionOfKey(key, this.#conditions.partitionCount);
+  partitionOf(key: RecordBytes | null): number {
+    return key === null ? 0 : partitionOfBytes(key, this.#conditions.partitionCount);
   }
 
   append(topic: string, partition: number, record: OutputRecord): void {

@@ -2,6 +2,7 @@
  * Keys and values as strings with one character per byte. A short string takes a quarter of a typed array's memory, is
  * created faster, and does not retain the response that it came from.
  */
+import { murmur2, partitionOfKey } from "../murmur2.ts";
 import type { Reader } from "../reader.ts";
 
 /** A key or value: bytes, or a binary string. */
@@ -36,4 +37,13 @@ export function putBinaryString(out: Buffer, at: number, bytes: string): number 
   if (length > SHORT_BYTES) return at + out.write(bytes, at, length, "latin1");
   for (let index = 0; index < length; index++) out[at + index] = bytes.charCodeAt(index);
   return at + length;
+}
+
+const scratch = Buffer.alloc(256);
+
+/** As `partitionOfKey`, for a key that may be a binary string. */
+export function partitionOfBytes(key: RecordBytes, partitionCount: number): number {
+  if (typeof key !== "string") return partitionOfKey(key, partitionCount);
+  const bytes = key.length <= scratch.length ? scratch : Buffer.allocUnsafe(key.length);
+  return (murmur2(bytes, 0, putBinaryString(bytes, 0, key)) & 0x7fff_ffff) % partitionCount;
 }

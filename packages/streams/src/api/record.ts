@@ -45,4 +45,5 @@ export type StreamPartitioner<K, V> = (
 
 export type TopicNameExtractor<K, V> = (key: K, value: V, record: StreamRecord<K, V>) => string;
 
-export const NO_HEADERS: readonly Header[] = Object.freeze([]);
+/** Not frozen, because V8 iterates over frozen arrays slowly. */
+export const NO_HEADERS: readonly Header[] = [];

@@ -8,6 +8,7 @@ import { type Conditions, SimulatedRun } from "../../test/simulated-run.ts";
 import type { KTable } from "../api/dsl.ts";
 import type { Windowed } from "../api/record.ts";
 import { EmitStrategy, SessionWindows, SlidingWindows, Suppressed, TimeWindows } from "../api/windows.ts";
+import { fromBinaryString } from "../serdes/binary-string.ts";
 import { StreamsBuilder } from "./streams-builder.ts";
 
 type Below = (end: number) => number;
@@ -48,11 +49,11 @@ function run(builder: StreamsBuilder, inputs: readonly Input[], conditions: Cond
     simulation.append(topic, simulation.partitionOf(record.key), { ...record, headers: [] });
   }
   simulation.run();
-  const text = (bytes: Uint8Array) => Buffer.from(bytes).toString();
+  const text = (bytes: Uint8Array | string) => Buffer.from(fromBinaryString(bytes)).toString();
   const read = (topic: string) =>
     [0, 1]
       .flatMap((partition) => simulation.log(topic, partition))
-      .map(({ key, value }) => [text(key!), value && Number(text(value))] as const);
+      .map(({ key, value }) => [text(key!), value === null ? null : Number(text(value))] as const);
   return { read, partitionOf: (key: string) => simulation.partitionOf(Buffer.from(key)) };
 }
 

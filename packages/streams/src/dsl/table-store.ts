@@ -24,7 +24,9 @@ type RowStore = TypedKeyValueStore<unknown, Row> | TypedVersionedStore<unknown, 
 
 /** Whether a Java program would have passed a `Materialized`, which affects generated names. */
 export function hasStoreSettings(options: StoreSettings): boolean {
-  return [...MATERIALIZED, "retentionMs"].some((option) => option !== "name" && Reflect.get(options, option) !== undefined);
+  return [...MATERIALIZED, "retentionMs"].some(
+    (option) => option !== "name" && Reflect.get(options, option) !== undefined,
+  );
 }
 
 /** Whether the options require a store even if no operator does. */

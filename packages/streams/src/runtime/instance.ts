@@ -21,8 +21,13 @@ import { WakeSignal } from "./wake-signal.ts";
 
 /** The resolution of `idleTimeoutMs` and `maxTaskIdleMs`. */
 const IDLE_WAIT_MS = 100;
-/** A resumed partition waits for the fetch in flight, so this must be short. */
-const FETCH_WAIT_MS = 100;
+const FETCH_LIMITS = {
+  /** A resumed partition waits for the fetch in flight, so this must be short. */
+  fetchMaxWaitMs: 100,
+  /** Small records take ten times their size on the heap, and those that wait long reach the old generation. */
+  fetchMaxBytes: 256 << 10,
+  prefetchBytes: 2 << 20,
+};
 const MAINTENANCE_INTERVAL_MS = 1_000;
 const SLOW_DRAIN_MS = 10_000;
 const ABORT_TIMEOUT_MS = 3_000;
@@ -59,7 +64,7 @@ export class Instance {
     };
     const { processId } = directory;
     const { groupInstanceId: instanceId = processId, sessionTimeoutMs } = settings;
-    const consumer = { instanceId, sessionTimeoutMs, fetchMaxWaitMs: FETCH_WAIT_MS, dedicatedConnection: true };
+    const consumer = { instanceId, sessionTimeoutMs, ...FETCH_LIMITS, dedicatedConnection: true };
     const group = new StreamsGroup(
       engine,
       plan,

@@ -97,7 +97,7 @@ export class StateReader {
   }
 
   /** Restarting the active tasks would not restart this loop for the global ones, so it retries by itself. */
-  async #poll(): Promise<ConsumerBatch[]> {
+  async #poll(): Promise<ConsumerBatch<BinaryString>[]> {
     try {
       return await this.#consumer.poll({ ...POLL_LIMITS, timeoutMs: POLL_TIMEOUT_MS, signal: this.#wake.signal });
     } catch (error) {

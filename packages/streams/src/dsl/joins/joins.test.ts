@@ -17,7 +17,10 @@ function failingPair(left: unknown, right: unknown): string {
   return pair(left, right);
 }
 
-function run(define: (builder: StreamsBuilder) => KStream<string, string> | KStream<string, string | null>, config: TestDriverConfig = {}) {
+function run(
+  define: (builder: StreamsBuilder) => KStream<string, string> | KStream<string, string | null>,
+  config: TestDriverConfig = {},
+) {
   const builder = new StreamsBuilder({ defaultValueSerde: serdes.string() });
   define(builder).to("out", TEXT);
   const driver = new TopologyTestDriver(builder.build(), config);
