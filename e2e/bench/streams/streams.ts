@@ -1,6 +1,7 @@
 /** `vitrine/streams` beside Java's Kafka Streams, on one broker and the same inputs; and recovery with large state. */
 import { execFileSync } from "node:child_process";
-import { mkdtempDisposableSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -15,7 +16,6 @@ import { Instance } from "./instance.ts";
 import { DOCUMENT_BYTES, documentRecord, type Workload, WORKLOADS } from "./workloads.ts";
 
 const ROUNDS = 3;
-const JAVA_HEAP_MB = 512;
 const COMMIT_INTERVAL_MS = { exactly_once_v2: 100, at_least_once: 1_000 };
 const RECOVERY = "streams-recovery";
 const STATE_SIZES_MB = [100, 1_000];
@@ -37,6 +37,9 @@ async function setUp(running: AsyncDisposableStack) {
   const cluster = await BenchCluster.connect(running.use(await startCluster({ args: ["--brokers", "1"], env })));
   running.defer(() => cluster.close());
   await buildStreams(LIBRARY_DIR);
+  // Compiled beforehand like the Java program, because Node's type stripper stays in memory.
+  const program = join(dir, "application.mjs");
+  writeFileSync(program, stripTypeScriptTypes(readFileSync(neighbour("application.ts"), "utf8")));
   const argsOf = (stateDir: string, { topology, guarantee }: Pick<Workload, "topology" | "guarantee">) => [
     topology,
     cluster.bootstrapServers,
@@ -48,7 +51,7 @@ async function setUp(running: AsyncDisposableStack) {
     dir,
     cluster,
     argsOf,
-    node: [process.execPath, neighbour("application.ts"), join(LIBRARY_DIR, "streams.js")],
+    node: [process.execPath, program, join(LIBRARY_DIR, "streams.js")],
   };
 }
 
@@ -60,8 +63,8 @@ async function run(options: BenchOptions): Promise<Measured> {
     if (options.only?.includes(workload.name) ?? true) rows.push(await compare(workload, jars.classPath, options));
   const method =
     `One process of each library reads a backlog in ${PARTITIONS} partitions from the same Vitrine broker, with one ` +
-    `processing thread and a 10 MiB record cache. Java is Kafka Streams ${KAFKA_VERSION} with RocksDB and a ` +
-    `${JAVA_HEAP_MB} MB heap. Both commit every ${COMMIT_INTERVAL_MS.exactly_once_v2} ms with exactly-once, or every ` +
+    `processing thread and a 10 MiB record cache. Java is Kafka Streams ${KAFKA_VERSION} with RocksDB. Both runtimes ` +
+    `have their default heap settings. Both commit every ${COMMIT_INTERVAL_MS.exactly_once_v2} ms with exactly-once, or every ` +
     `${COMMIT_INTERVAL_MS.at_least_once} ms with at-least-once. After a warm-up round in the same process, they ` +
     `alternate for ${options.repeat ?? ROUNDS} rounds; rates are medians of input records (words, for word count), from ` +
     "the state RUNNING to the last commit. Memory is the peak resident size. `wrong` is 1 if the outputs differ.";
@@ -72,7 +75,7 @@ async function compare(workload: Workload, classPath: string, options: BenchOpti
   await using running = new AsyncDisposableStack();
   const { dir, cluster, argsOf, node } = await setUp(running);
   execFileSync("javac", ["-cp", classPath, "-d", dir, neighbour("StreamsBench.java")], { stdio: "inherit" });
-  const java = ["java", `-Xmx${JAVA_HEAP_MB}m`, "-cp", `${dir}:${classPath}`, "StreamsBench"];
+  const java = ["java", "-cp", `${dir}:${classPath}`, "StreamsBench"];
   for (const topic of workload.topics) await cluster.createTopic(topic);
   await cluster.load(0, workload.count, (index) => workload.record(index));
   const records = workload.count * Math.max(1, workload.fanOut);

@@ -39,7 +39,7 @@ const WORD_COUNT: Workload = {
   topology: "word-count",
   guarantee: "exactly_once_v2",
   topics: ["lines"],
-  count: 300_000,
+  count: 150_000,
   fanOut: WORDS_PER_LINE,
   isTable: true,
   record: (index) => ({
@@ -76,7 +76,7 @@ export const WORKLOADS: readonly Workload[] = [
     title: "stream-stream join, 10 s window",
     topology: "stream-join",
     topics: ["orders", "payments"],
-    count: 600_000,
+    count: 300_000,
     isTable: false,
     record: (index) => ({
       topic: index % 2 === 0 ? "orders" : "payments",
@@ -91,7 +91,7 @@ export const WORKLOADS: readonly Workload[] = [
     title: "stream-table join, 100,000 rows",
     topology: "table-join",
     topics: ["users", "clicks"],
-    count: 1_500_000,
+    count: 1_000_000,
     isTable: false,
     record: (index) => ({
       topic: index < USERS ? "users" : "clicks",
