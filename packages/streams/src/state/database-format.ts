@@ -62,6 +62,10 @@ export function openForReading(path: string): Database.Database {
   return connection;
 }
 
+export function databaseBytes(connection: Database.Database): number {
+  return (connection.pragma("page_count", { simple: true }) as number) * PAGE_BYTES;
+}
+
 export function tableName(store: string, part = ""): string {
   return `${store}/${part}`;
 }

@@ -9,6 +9,7 @@ import type { ByteTable, TaskStorage } from "../core/state.ts";
 import { CorruptStateError, databaseError } from "./database-errors.ts";
 import {
   type ChangelogPosition,
+  databaseBytes,
   openForReading,
   openForWriting,
   prepareStatements,
@@ -58,6 +59,7 @@ export class TaskDatabase implements TaskStorage {
   #reader: { readonly connection: Database; readonly session: Session } | null = null;
   #isInTransaction = false;
   #bufferedBytes = 0;
+  #sizeBytes: number;
   #isWalFull = false;
   /** SQLite may have rolled back after an error, so later writes must not be committed. */
   #failure: StreamsError | null = null;
@@ -66,6 +68,7 @@ export class TaskDatabase implements TaskStorage {
     this.path = path;
     this.#connection = connection;
     this.#statements = prepareStatements(connection);
+    this.#sizeBytes = databaseBytes(connection);
     for (const { id, name, rowCount } of this.#statements.tables.all()) {
       const table = new SqliteTable(this.#session, id, rowCount);
       table.committedRowCount = rowCount;
@@ -111,6 +114,7 @@ export class TaskDatabase implements TaskStorage {
         if (rowCount !== committedRowCount) saveTable.run(id, name, rowCount);
       for (const position of positions) savePosition.run(position);
       this.#connection.exec("COMMIT");
+      this.#sizeBytes = databaseBytes(this.#connection);
       this.#isInTransaction = false;
       for (const table of this.#tables.values()) table.committedRowCount = table.rowCount;
       this.#truncateFullWal();
@@ -129,9 +133,9 @@ export class TaskDatabase implements TaskStorage {
     if (!(this.#failure instanceof CorruptStateError)) this.#failure = null;
   }
 
-  /** Of the file and its WAL on disk. */
+  /** As last committed. It excludes the WAL, which grows with every commit even if the state does not. */
   sizeBytes(): number {
-    return fileBytes(this.path) + fileBytes(`${this.path}-wal`);
+    return this.#sizeBytes;
   }
 
   /** Discards uncommitted writes. A file that proved corrupt is deleted, so that the next start restores it. */

@@ -135,6 +135,19 @@ describe("a task's file", () => {
     expect(open(database.path).table("new").get("key")).toBe("3");
   });
 
+  test("its size follows the state, not the number of commits", () => {
+    const database = open(newPath());
+    const emptyBytes = database.sizeBytes();
+    for (let round = 0; round < 20; round++) {
+      database.table("store").put("key", String(round));
+      database.commit([]);
+    }
+    expect(database.sizeBytes()).toBe(emptyBytes);
+    database.table("store").put("key", "x".repeat(100_000));
+    database.commit([]);
+    expect(database.sizeBytes()).toBeGreaterThan(100_000);
+  });
+
   test("reuses the pages of deleted rows", () => {
     const path = newPath();
     const sizes = [0, 1, 2].map((round) => {
