@@ -92,7 +92,7 @@ scenario("SU15: a position below the changelog's start, or in a deleted changelo
   expect(s.logs.join()).toContain(`offset 1 is no longer in ${topic}-0`);
   expect((await cluster.fetch(`/topics/${topic}`, { method: "DELETE" })).ok).toBe(true);
   await run([]);
-  expect(s.logs.join()).toContain("which was created again");
+  expect(s.logs.join()).toContain(`topic ${topic} was deleted and created again`);
 });
 
 scenario("SU14: a promoted standby task restores only what it had not read", async (s, expect) => {
