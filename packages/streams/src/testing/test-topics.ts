@@ -3,9 +3,11 @@ import { StreamsError } from "../api/errors.ts";
 import { type Header, NO_HEADERS, type StreamRecord } from "../api/record.ts";
 import type { Serde, Serdes } from "../api/serde.ts";
 import { checkedDuration } from "../api/windows.ts";
-import type { OutputRecord } from "../core/task-host.ts";
 import { fromBinaryString, toBinaryString } from "../serdes/binary-string.ts";
 import { serdes as builtIn } from "../serdes/serdes.ts";
+
+/** The task's `OutputRecord`, which the published types must not import. */
+type RawRecord = StreamRecord<Uint8Array | string | null, Uint8Array | string | null>;
 
 export interface TestRecord<K, V> {
   readonly key?: K | null;
@@ -56,7 +58,7 @@ export function inputTopic<K, V>(
   topic: string,
   given: Serdes<K, V>,
   time: Required<InputTime>,
-  pipe: (record: OutputRecord) => void,
+  pipe: (record: RawRecord) => void,
 ): TestInputTopic<K, V> {
   const serdes = withDefaults(given);
   const stepMs = checkedDuration("advanceMs", time.advanceMs);
@@ -94,9 +96,9 @@ export function inputTopic<K, V>(
   };
 }
 
-export function outputTopic<K, V>(topic: string, given: Serdes<K, V>, unread: OutputRecord[]): TestOutputTopic<K, V> {
+export function outputTopic<K, V>(topic: string, given: Serdes<K, V>, unread: RawRecord[]): TestOutputTopic<K, V> {
   const serdes = withDefaults(given);
-  const decode = ({ key, value, timestampMs, headers }: OutputRecord): StreamRecord<K, V> => ({
+  const decode = ({ key, value, timestampMs, headers }: RawRecord): StreamRecord<K, V> => ({
     key: (key === null ? null : serdes.key.deserialize(fromBinaryString(key), { topic, isKey: true, headers })) as K,
     value: (value === null
       ? null
