@@ -14,6 +14,8 @@ export default defineConfig({
     maxWorkers: 4,
     // Loading the same clients anew for each file took a second of processor time; what a file keeps is its own.
     isolate: false,
+    // Otherwise the start of one concurrent test erases the calls that another has recorded.
+    clearMocks: false,
     // For what hangs, not for what is slow.
     testTimeout: 300_000,
     hookTimeout: 300_000,
