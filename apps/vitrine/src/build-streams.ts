@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { rolldown } from "rolldown";
-import { EXTERNAL } from "./build.ts";
+import { COMPACT_OUTPUT, EXTERNAL } from "./build.ts";
 import { ROOT } from "./root.ts";
 
 export const STREAMS_ENTRY = "packages/streams/src/index.ts";
@@ -12,7 +12,7 @@ export const STREAMS_ENTRY = "packages/streams/src/index.ts";
 /** Adds `streams.js` and `streams.cjs` to `outDir`. Resolves with the paths of the bundled source files. */
 export async function buildStreams(outDir: string): Promise<readonly string[]> {
   const bundle = await rolldown({ input: join(ROOT, STREAMS_ENTRY), platform: "node", external: EXTERNAL });
-  const options = { comments: false, codeSplitting: false } as const;
+  const options = { ...COMPACT_OUTPUT, codeSplitting: false } as const;
   const { output } = await bundle.write({ ...options, file: join(outDir, "streams.js"), format: "esm" });
   await bundle.write({ ...options, file: join(outDir, "streams.cjs"), format: "cjs" });
   await bundle.close();

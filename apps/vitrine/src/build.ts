@@ -44,6 +44,19 @@ export const EXTERNAL = [
   "utf-8-validate",
 ];
 
+/**
+ * V8 keeps each file's text in memory, so local variables get short names. Line breaks and the names of functions and
+ * classes stay for readable stack traces. A single character beyond Latin-1 would double a file's memory.
+ */
+export const COMPACT_OUTPUT = {
+  comments: false,
+  minify: {
+    compress: false,
+    mangle: { toplevel: false, keepNames: true },
+    codegen: { removeWhitespace: false, asciiOnly: true },
+  },
+} as const;
+
 /** Keeps `new URL("./x", import.meta.url)` working: an entry gets its built name, and any other file is copied. */
 const adjacentFiles: Plugin = {
   name: "adjacent files",
@@ -128,14 +141,7 @@ export async function build(outDir: string, checkout: string | null): Promise<re
     format: "esm",
     entryFileNames: "[name].js",
     chunkFileNames: "[name]-[hash].js",
-    // V8 keeps each file's text in memory, so local variables get short names. Line breaks and the names of functions
-    // and classes stay for readable stack traces. A single character beyond Latin-1 would double a file's memory.
-    comments: false,
-    minify: {
-      compress: false,
-      mangle: { toplevel: false, keepNames: true },
-      codegen: { removeWhitespace: false, asciiOnly: true },
-    },
+    ...COMPACT_OUTPUT,
   });
   await bundle.close();
   const pageFiles = await buildForPages(outDir);
