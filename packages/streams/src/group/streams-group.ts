@@ -12,7 +12,7 @@
  * - Tasks that stay are processed throughout a rebalance. `consumer.commit` fails with REBALANCE_IN_PROGRESS while
  *   `consumer.groupState().canCommit` is false, and a transactional commit that races with a rebalance may get
  *   ILLEGAL_GENERATION. Neither means that tasks are lost; only `onLost` does.
- * - After `onLost` the member rejoins by itself and soon has a valid generation again. Work from before the loss must
+ * - After `onLost` the member rejoins automatically and soon has a valid generation. Work from before the loss must
  *   never be committed with it: check for a loss synchronously before every call of `consumer.groupMetadata()`.
  */
 import { createHash } from "node:crypto";

@@ -96,7 +96,7 @@ export class StateReader {
     }
   }
 
-  /** Restarting the active tasks would not restart this loop for the global ones, so it retries by itself. */
+  /** Restarting the active tasks would not restart this loop for the global ones, so it retries here. */
   async #poll(): Promise<ConsumerBatch<BinaryString>[]> {
     try {
       return await this.#consumer.poll({ ...POLL_LIMITS, timeoutMs: POLL_TIMEOUT_MS, signal: this.#wake.signal });
