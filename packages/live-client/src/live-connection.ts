@@ -126,8 +126,9 @@ export class LiveConnection {
     this.#goodbyeMs = null;
     const gateway = this.#gateways[this.#status.attempt % this.#gateways.length] ?? "";
     const kind = this.#kind();
-    this.#set({ state: "connecting", gateway, transport: kind, retryInMs: null, broker: null });
     const drops = this.#drops;
+    this.#set({ state: "connecting", gateway, transport: kind, retryInMs: null, broker: null });
+    if (drops !== this.#drops) return;
     const { tokens } = this.#options;
     if (tokens === undefined) return this.#open(gateway, kind);
     tokens.get().then(
@@ -189,6 +190,7 @@ export class LiveConnection {
       return;
     }
     const retryInMs = this.#choice.isBlocked ? 0 : (this.#goodbyeMs ?? this.#backoff.nextMs());
+    this.#timer = setTimeout(() => this.#connect(), retryInMs);
     this.#set({
       state: "waiting",
       attempt,
@@ -197,7 +199,6 @@ export class LiveConnection {
       transport: null,
       ...unauthorized,
     });
-    this.#timer = setTimeout(() => this.#connect(), retryInMs);
   }
 
   #watch(startedAt: number): void {
@@ -239,6 +240,8 @@ export class LiveConnection {
         this.#session = frame.session;
         this.#welcomed = true;
         this.#backoff.reset();
+        this.#options.tokens?.expiresIn(this.#token, frame.expires_in_ms);
+        this.#traffic.welcomed();
         this.#set({
           state: "live",
           attempt: 0,
@@ -247,8 +250,6 @@ export class LiveConnection {
           broker: frame.broker,
           ...(this.#status.isUnauthorized && { isUnauthorized: false }),
         });
-        this.#options.tokens?.expiresIn(this.#token, frame.expires_in_ms);
-        this.#traffic.welcomed();
         return;
       case "authed":
         this.#options.tokens?.expiresIn(this.#token, frame.expires_in_ms);
@@ -282,6 +283,7 @@ export class LiveConnection {
     this.#welcomed = false;
   }
 
+  /** Listeners may subscribe, stop or retry, so call this last, or check `#drops` afterwards. */
   #set(change: Partial<LiveStatus>): void {
     this.#status = { ...this.#status, ...change };
     tellAll(this.#listeners, (listener) => listener(this.#status));

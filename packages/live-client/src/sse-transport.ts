@@ -67,7 +67,7 @@ class SseTransport implements Transport {
         return;
       case "sub":
         if ("view" in frame) this.#changeViews(() => this.#views.set(frame.id, frame));
-        else if ("group" in frame) this.#emit({ t: "error", id: frame.id, problem: groupNeedsSocket() });
+        else if ("group" in frame) this.#reject(frame.id, groupNeedsSocket());
         else void this.#openRecords(frame);
         return;
       case "unsub":
@@ -81,7 +81,7 @@ class SseTransport implements Transport {
         if (frame.id === undefined) this.#changeViews(() => (this.#paused = frame.t === "pause"));
         return;
       case "seek":
-        this.#emit({ t: "error", id: frame.id, problem: seekNeedsSocket() });
+        this.#reject(frame.id, seekNeedsSocket());
         return;
       case "credit":
       case "ack":
@@ -164,7 +164,7 @@ class SseTransport implements Transport {
   async #openRecords(frame: SubRecordsFrame): Promise<void> {
     const topic = frame.topics[0]!;
     if (frame.topics.length > 1) {
-      this.#emit({ t: "error", id: frame.id, problem: oneTopicOnly() });
+      this.#reject(frame.id, oneTopicOnly());
       return;
     }
     const stream = new AbortController();
@@ -232,6 +232,11 @@ class SseTransport implements Transport {
     } catch (error) {
       if (!stream.signal.aborted) this.#fail(error);
     }
+  }
+
+  /** Rejects a frame that SSE does not support. Like a server's response, the error arrives after `send` returns. */
+  #reject(id: SubId, problem: Problem): void {
+    queueMicrotask(() => this.#emit({ t: "error", id, problem }));
   }
 
   #emit(frame: object): void {

@@ -11,6 +11,7 @@ export interface TransportEvents {
 /** A connection that carries frames both ways: a WebSocket, or SSE over fetch that plays the same part. */
 export interface Transport {
   readonly kind: "websocket" | "sse";
+  /** Never raises an event before it returns: the caller may be in the middle of updating its subscriptions. */
   send(frame: ClientFrame): void;
   close(): void;
 }

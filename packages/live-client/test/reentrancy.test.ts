@@ -1,0 +1,85 @@
+/** Handlers and status listeners that call back into the client: each subscription is sent once, and `stop` is final. */
+import type { ClientFrame } from "@vitrine/api";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { LiveSocket, type LiveStatus, type OpenTransport, type TransportEvents } from "../src/index.ts";
+import { subscribeWaiting } from "../src/waiting-subscription.ts";
+
+const handlers = { records: () => undefined };
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => {
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+});
+
+describe("a subscription to several topics over SSE opens one stream per topic", () => {
+  test.each(["before", "after"])("if it is created %s the connection is live", async (when) => {
+    const streams: string[] = [];
+    vi.stubGlobal("fetch", (url: string) => {
+      const topic = /\/topics\/(\w+)\/records/.exec(url)?.[1];
+      if (topic === undefined) return Promise.resolve({ ok: true, arrayBuffer: () => new ArrayBuffer(0) });
+      streams.push(topic);
+      return new Promise(() => {});
+    });
+    const socket = new LiveSocket({ gateways: ["http://gateway.invalid"], transport: "sse" });
+    socket.start();
+    if (when === "after") await vi.advanceTimersByTimeAsync(0);
+    expect(socket.status.state).toBe(when === "after" ? "live" : "connecting");
+    subscribeWaiting(socket, { topics: ["a", "b"] }, handlers);
+    await vi.advanceTimersByTimeAsync(0);
+    expect(streams).toEqual(["a", "b"]);
+  });
+});
+
+describe("a status listener", () => {
+  /** A started socket on scripted connections. `act` runs the first time that the socket reaches `state`. */
+  function start(state: LiveStatus["state"], act: (socket: LiveSocket) => unknown) {
+    const connections: TransportEvents[] = [];
+    const sent: ClientFrame[] = [];
+    const open: OpenTransport = (_url, events) => {
+      connections.push(events);
+      return { kind: "websocket", send: (frame) => void sent.push(frame), close: () => undefined };
+    };
+    const socket = new LiveSocket({ gateways: ["http://gateway.invalid"], open: { websocket: open, sse: open } });
+    const stopListening = socket.onStatus((status) => {
+      if (status.state !== state) return;
+      stopListening();
+      act(socket);
+    });
+    socket.start();
+    const welcome = () => connections.at(-1)!.frame('{"t":"welcome","session":"s","broker":null}', 0);
+    return { socket, connections, sent, welcome };
+  }
+
+  test.each<[string, (socket: LiveSocket) => unknown]>([
+    ["records", (socket) => socket.records({ topics: ["a"] }, handlers)],
+    ["a group", (socket) => socket.group({ group: "g", topics: ["a"] }, handlers)],
+    ["a view", (socket) => socket.watch("topics", { frame: () => undefined })],
+  ])("that subscribes to %s when the connection is live subscribes once", (_name, subscribe) => {
+    const { sent, welcome } = start("live", subscribe);
+    welcome();
+    expect(sent.map(({ t }) => t)).toEqual(["sub"]);
+  });
+
+  test("that stops a connecting socket prevents the connection", () => {
+    const { connections } = start("connecting", (socket) => socket.stop());
+    expect(connections).toHaveLength(0);
+  });
+
+  test("that stops a waiting socket prevents the reconnect", () => {
+    const { socket, connections } = start("waiting", (socket) => socket.stop());
+    connections[0]!.closed(1006, "");
+    vi.advanceTimersByTime(5_000);
+    expect(socket.status.state).toBe("stopped");
+    expect(connections).toHaveLength(1);
+  });
+
+  test("that retries at once cancels the backoff", () => {
+    const { socket, connections, welcome } = start("waiting", (socket) => socket.retryNow());
+    connections[0]!.closed(1006, "");
+    welcome();
+    vi.advanceTimersByTime(5_000);
+    expect(socket.status.state).toBe("live");
+    expect(connections).toHaveLength(2);
+  });
+});
