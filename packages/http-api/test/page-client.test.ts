@@ -36,7 +36,7 @@ test("what a page writes it reads again, with the digits that a number lost on t
   await fetch(`${cluster.url}/topics/orders/values`, { method: "POST", body: "9007199254740993" });
   const seen: ConsumerRecord[] = [];
   const subscription = cluster.subscribe("orders", (records) => void seen.push(...records), { from: "earliest" });
-  await until(() => seen.length === 4);
+  await until(() => seen.length >= 4);
   expect(seen[0]).toMatchObject({ key: "7", value: { id: 7 }, headers: [["from", "page"]], timestampMs: 1_000 });
   expect(seen.slice(1).map(({ value }) => value)).toEqual(["eight", null, 9007199254740992]);
   expect(seen[3]!.text).toBe("9007199254740993");
@@ -63,7 +63,7 @@ test("a topic that does not exist yet is waited for", async () => {
   const isLive = new Promise<void>((resolve) => cluster.onStatus(({ state }) => state === "live" && resolve()));
   await isLive;
   await cluster.produce("later", [{ value: 1 }, { value: 2 }]);
-  await until(() => values.length === 2);
+  await until(() => values.length >= 2);
   expect(values).toEqual([1, 2]);
 });
 
@@ -82,12 +82,12 @@ test("a topic that does not exist yet keeps no other one waiting", async () => {
   });
   await until(() => subscription.cursor("there") !== null);
   await cluster.produce("there", { value: 1 });
-  await until(() => seen.length === 1);
+  await until(() => seen.length >= 1);
   await cluster.produce("later", { value: 2 });
   await cluster.produce("there", { value: 3 });
-  await until(() => seen.length === 3);
+  await until(() => seen.length >= 3);
   await cluster.produce("later", { value: 4 });
-  await until(() => seen.length === 4);
+  await until(() => seen.length >= 4);
   expect(seen.toSorted()).toEqual(["later 2", "later 4", "there 1", "there 3"]);
   expect(subscription.cursor("later")).toMatch(/^0:[12]@0/);
   subscription.close();
@@ -102,7 +102,7 @@ test("several topics are followed also where a proxy lets no WebSocket through",
   const take = (records: readonly ConsumerRecord[]) => void seen.push(...records.map(({ topic }) => topic));
   cluster.subscribe(["a", "b"], take, { from: "earliest" });
   for (const topic of ["a", "b"]) await cluster.produce(topic, { value: 1 });
-  await until(() => seen.length === 2);
+  await until(() => seen.length >= 2);
   expect(seen.toSorted()).toEqual(["a", "b"]);
 });
 

@@ -173,11 +173,11 @@ test.each(["websocket", "sse"] as const)(
       },
     );
     socket.start();
-    await until(() => told.length === 3);
+    await until(() => told.length >= 3);
     await first.close();
     engine.create(name);
     await produce(server, name, ["a", "b", "c", "d"]);
-    await until(() => told.length === 8);
+    await until(() => told.length >= 8);
     expect(told).toEqual(["0", "1", "2", "topic_recreated 3 0", "0", "1", "2", "3"]);
     socket.stop();
   },
