@@ -84,6 +84,9 @@ catalogs:
     '@types/better-sqlite3':
       specifier: 9.6.0
       version: 9.6.0
+    '@types/big.js':
+      specifier: 7.0.0
+      version: 7.0.0
     '@types/oidc-provider':
       specifier: 9.13.1
       version: 9.13.1
@@ -114,6 +117,9 @@ catalogs:
     better-sqlite3:
       specifier: 13.2.0
       version: 13.2.0
+    big.js:
+      specifier: 7.0.1
+      version: 7.0.1
     commander:
       specifier: 15.1.0
       version: 15.1.0
@@ -1327,6 +1333,58 @@ importers:
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
+
+  packages/sql:
+    dependencies:
+      '@vitrine/api':
+        specifier: workspace:*
+        version: link:../api
+      '@vitrine/core':
+        specifier: workspace:*
+        version: link:../core
+      '@vitrine/engine':
+        specifier: workspace:*
+        version: link:../engine
+      '@vitrine/http-server':
+        specifier: workspace:*
+        version: link:../http-server
+      '@vitrine/kafka-client':
+        specifier: workspace:*
+        version: link:../kafka-client
+      '@vitrine/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@vitrine/schema-registry':
+        specifier: workspace:*
+        version: link:../schema-registry
+      '@vitrine/security':
+        specifier: workspace:*
+        version: link:../security
+      '@vitrine/streams':
+        specifier: workspace:*
+        version: link:../streams
+      better-sqlite3:
+        specifier: 'catalog:'
+        version: 13.2.0
+      big.js:
+        specifier: 'catalog:'
+        version: 7.0.1
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.8
+      re2js:
+        specifier: 'catalog:'
+        version: 2.10.0
+    devDependencies:
+      '@types/better-sqlite3':
+        specifier: 'catalog:'
+        version: 9.6.0
+      '@types/big.js':
+        specifier: 'catalog:'
+        version: 7.0.0
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   packages/streams:
     dependencies:
@@ -3688,6 +3746,9 @@ packages:
   '@types/better-sqlite3@9.6.0':
     resolution: {integrity: sha512-ZEEwBSgMu7GYJOynoagg5X9JbxfL6dTJDsgViJIqh67jV44kyOr9RXfmFjLK5rzC4MWssP06t9hu/JwGDnUbCg==}
 
+  '@types/big.js@7.0.0':
+    resolution: {integrity: sha512-WfAGp7IbJvyB8EmWK4tJD24rJRAL6uVbw3LV/hJntFNam+os9KWKj0PzXo8rRRpjupYK8U0M8FoBB8dBhWF2dg==}
+
   '@types/body-parser@2.2.0':
     resolution: {integrity: sha512-2xqOfKcCjEVvPzOqRa3Db4+CzY45+urO0ib+EvtV5G8z2SRhjVsEI8C6fXZjd0gLEszk27Z3UTpSgTI5Nh5QTg==}
 
@@ -4103,6 +4164,9 @@ packages:
   better-sqlite3@13.2.0:
     resolution: {integrity: sha512-Z8Q/9x/uNyKxA1v4FNodyItRVRw1TeKBrmj32JhxhR0ceNcBY+wMobt/Bv7M7TzwPAXjnZRtNaEsATnUZSKWZQ==}
     engines: {node: '>=22'}
+
+  big.js@7.0.1:
+    resolution: {integrity: sha512-iFgV784tD8kq4ccF1xtNMZnXeZzVuXWWM+ERFzKQjv+A5G9HC8CY3DuV45vgzFFcW+u2tIvmF95+AzWgs6BjCg==}
 
   bindings@1.5.0:
     resolution: {integrity: sha512-p2q/t/mhvuOj/UeLlV6566GD/guowlr0hHxClI0W9m7MWYkL1F0hLo+0Aexs9HSPCtR1SXQ0TD3MMKrXZajbiQ==}
@@ -7681,6 +7745,8 @@ snapshots:
     dependencies:
       '@types/node': 26.6.6
 
+  '@types/big.js@7.0.0': {}
+
   '@types/body-parser@2.2.0':
     dependencies:
       '@types/connect': 3.4.38
@@ -8022,6 +8088,8 @@ snapshots:
   better-sqlite3@13.2.0:
     dependencies:
       node-addon-api: 8.9.2
+
+  big.js@7.0.1: {}
 
   bindings@1.5.0:
     dependencies:

@@ -28,6 +28,7 @@ catalog:
   "@tanstack/react-table": 9.3.1
   "@tanstack/react-virtual": 3.14.26
   "@types/better-sqlite3": 9.6.0
+  "@types/big.js": 7.0.0
   "@types/oidc-provider": 9.13.1
   "@types/pg": 8.23.1
   "@types/react": 19.3.0
@@ -38,6 +39,7 @@ catalog:
   ajv-draft-04: 1.0.0
   avsc: 5.7.9
   better-sqlite3: 13.2.0
+  big.js: 7.0.1
   commander: 15.1.0
   cross-spawn: 8.0.0
   csv-parse: 7.0.3

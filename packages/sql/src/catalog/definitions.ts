@@ -1,0 +1,60 @@
+/** Streams and tables. These shapes are stored as JSON in the command topic, so they are permanent. */
+import type { SourceKind } from "../language/statement.ts";
+import type { Field, SqlType } from "../language/types.ts";
+
+export type FormatName = "JSON" | "JSON_SR" | "AVRO" | "PROTOBUF" | "PROTOBUF_NOSR" | "DELIMITED" | "KAFKA" | "NONE";
+
+export interface Format {
+  readonly name: FormatName;
+  /** Whether the columns are inside an object or record. False only for a single column. Already defaulted. */
+  readonly isWrapped: boolean;
+  readonly delimiter?: string;
+  /** KEY_SCHEMA_ID or VALUE_SCHEMA_ID: records are written with this schema. */
+  readonly schemaId?: number;
+  readonly schemaFullName?: string;
+  /** How Protobuf represents null. */
+  readonly nullableRepresentation?: "OPTIONAL" | "WRAPPER";
+}
+
+export interface Column extends Field {
+  /** "headers" has all headers, and "header" the last one with the key `header`. */
+  readonly role: "key" | "value" | "headers" | "header";
+  readonly header?: string;
+}
+
+export interface KeyWindow {
+  readonly type: "TUMBLING" | "HOPPING" | "SESSION";
+  /** Null for sessions, whose keys contain both bounds. */
+  readonly sizeMs: number | null;
+  /** How long pull queries return a window, in stream time; null if it is not limited. */
+  readonly retentionMs: number | null;
+}
+
+/** How rows are stored in a topic. */
+export interface TopicLayout {
+  readonly topic: string;
+  /** Key columns come first. */
+  readonly columns: readonly Column[];
+  readonly keyFormat: Format;
+  readonly valueFormat: Format;
+  readonly window: KeyWindow | null;
+  /** The column that replaces the record's timestamp, with its Java pattern if it is a string. */
+  readonly timestamp: { readonly column: string; readonly format: string | null } | null;
+}
+
+export interface SourceDefinition extends TopicLayout {
+  readonly name: string;
+  readonly kind: SourceKind;
+  /** CREATE SOURCE STREAM or TABLE: nothing may write to it. */
+  readonly isReadOnly: boolean;
+}
+
+/** What planning needs to know of the catalog and the cluster. */
+export interface Catalog {
+  source(name: string): SourceDefinition | undefined;
+  /** For suggestions in errors. */
+  sourceNames(): Iterable<string>;
+  customType(name: string): SqlType | undefined;
+  /** Of the topic of a source that the statement names. */
+  partitionCount(topic: string): number;
+}

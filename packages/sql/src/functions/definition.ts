@@ -1,0 +1,70 @@
+/** How functions are declared. The type checker, DESCRIBE FUNCTION, completion and the manual all read this. */
+import type { SqlType } from "../language/types.ts";
+import type { Value } from "../values/value.ts";
+
+/** One call in a query, after its overload was chosen and its arguments were converted to the parameter types. */
+export interface Call {
+  /** For a lambda, the type of its result. */
+  readonly types: readonly SqlType[];
+  /** The value of each argument that is a literal, otherwise undefined. */
+  readonly constants: readonly (Value | undefined)[];
+}
+
+export interface Overload<Implementation> {
+  /**
+   * Such as `text STRING, start INT`, `items ARRAY<T>, fn (T) => U` or `first T, ...rest T`. A single letter is a type
+   * variable. `DECIMAL` accepts any precision, `ANY` any type, and `UNIT` a time unit, passed as milliseconds.
+   */
+  readonly parameters: string;
+  /** A type in the same notation. A function may throw a `SqlError`, which gets the position of the call. */
+  readonly returns: string | { readonly text: string; readonly of: (call: Call) => SqlType };
+  /** Runs once per call in a query. It may throw a `SqlError`, for example for an invalid literal pattern. */
+  readonly implement: (call: Call, returnType: SqlType) => Implementation;
+}
+
+/** Parameters are typed by each implementation. A lambda arrives as a function. It may throw a `ValueError`. */
+export type Implementation<Result> = (...args: never[]) => Result;
+
+export interface FunctionDefinition<O> {
+  readonly name: string;
+  readonly category: string;
+  /** One or two sentences for users. */
+  readonly description: string;
+  /** An expression, and its result as JSON. The manual prints them, and a test evaluates them. */
+  readonly example: readonly [sql: string, result: string];
+  /** In order of preference. */
+  readonly overloads: readonly O[];
+}
+
+export interface ScalarOverload extends Overload<Implementation<Value>> {
+  /** Without it, the result is NULL if an argument is, and the implementation is not called. */
+  readonly acceptsNull?: true;
+}
+
+export interface ScalarFunction extends FunctionDefinition<ScalarOverload> {
+  /** Its result differs between calls, so it must not be computed in advance. */
+  readonly isVolatile?: true;
+}
+
+/** It is also called with null arguments. */
+export type TableFunction = FunctionDefinition<Overload<Implementation<readonly Value[]>>>;
+
+/**
+ * The state is a value of `stateType`, which is stored in changelogs and therefore permanent. `add` and `subtract` also
+ * get null arguments. They may modify and return the state, which no other code holds.
+ */
+export interface Accumulator {
+  readonly stateType: SqlType;
+  initial(): Value;
+  /** `offset` is that of the record in the partition that the aggregation reads. */
+  add(state: Value, args: readonly Value[], offset: number): Value;
+  /** Absent if the function cannot aggregate a table. */
+  subtract?(state: Value, args: readonly Value[]): Value;
+  /** Combines two sessions. `first` is the earlier one. */
+  merge(first: Value, second: Value): Value;
+  /** Must not share anything modifiable with the state. */
+  result(state: Value): Value;
+}
+
+/** Its example aggregates a column X with the values 1, 2, 2 and NULL. */
+export type AggregateFunction = FunctionDefinition<Overload<Accumulator>>;

@@ -1,0 +1,15 @@
+/** Words that need backticks to be names. Other keywords, such as KEY, TIME and END, are keywords only in context. */
+export const RESERVED_WORDS: ReadonlySet<string> = new Set(
+  `AND AS BETWEEN BY CASE CAST CREATE DISTINCT ELSE EMIT FALSE FROM FULL GROUP HAVING IN INNER INSERT INTO IS JOIN
+  LEFT LIKE LIMIT NOT NULL ON OR OUTER RIGHT SELECT THEN TRUE WHEN WHERE WINDOW WITH WITHIN`.split(/\s+/),
+);
+
+/** The text that the parser reads back as the same name. */
+export function formatName(name: string, isAlwaysQuoted = false): string {
+  const isPlain = !isAlwaysQuoted && /^[A-Z_][A-Z0-9_@]*$/.test(name) && !RESERVED_WORDS.has(name);
+  return isPlain ? name : `\`${name.replaceAll("`", "``")}\``;
+}
+
+export function formatString(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`;
+}

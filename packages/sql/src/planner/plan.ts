@@ -1,0 +1,101 @@
+/**
+ * The plan of a streaming query. Persistent queries store it as JSON in the command topic and are never planned again,
+ * so a plan must always build the same topology, with the same internal topics. A change needs a new version.
+ */
+import type { Format, KeyWindow, SourceDefinition } from "../catalog/definitions.ts";
+import type { Expression } from "../language/expression.ts";
+import type { JoinType, JoinWindow, SourceKind, WindowClause } from "../language/statement.ts";
+import type { Field, SqlType } from "../language/types.ts";
+
+export const PLAN_VERSION = 1;
+
+export type PseudoColumn = "ROWTIME" | "ROWPARTITION" | "ROWOFFSET" | "WINDOWSTART" | "WINDOWEND";
+
+/** How the key is serialized in repartition topics and stores. Both sides of a join have the same layout. */
+export interface KeyLayout {
+  readonly columns: readonly Field[];
+  readonly format: Format;
+  readonly window: KeyWindow | null;
+}
+
+/**
+ * A step produces records with a key and a row. Expressions see only the row, through slots, so the row repeats the
+ * key columns that they need. The key is used for partitioning, joining and the output.
+ */
+interface StepOutput {
+  /** Unique in the plan, and valid in a topic name. Operators, stores and internal topics are named after it. */
+  readonly id: string;
+  readonly produces: SourceKind;
+  readonly key: KeyLayout;
+  readonly rowTypes: readonly SqlType[];
+}
+
+export interface FunctionCall {
+  readonly name: string;
+  readonly args: readonly Expression[];
+}
+
+export type Step = StepOutput &
+  (
+    | {
+        readonly kind: "source";
+        readonly source: SourceDefinition;
+        /** The row: indexes into the source's columns, and pseudo-columns. */
+        readonly columns: readonly (number | PseudoColumn)[];
+      }
+    /** On a table, a row that stops matching becomes a tombstone. */
+    | { readonly kind: "filter"; readonly input: Step; readonly condition: Expression }
+    | { readonly kind: "project"; readonly input: Step; readonly expressions: readonly Expression[] }
+    /** Appends a column for each table function. Their results are zipped, and shorter ones padded with NULL. */
+    | { readonly kind: "explode"; readonly input: Step; readonly calls: readonly FunctionCall[] }
+    | {
+        readonly kind: "rekey";
+        readonly input: Step;
+        /** Null keeps the key's values and changes only its layout or partition count; a table allows only that. */
+        readonly expressions: readonly Expression[] | null;
+        /** Null if no repartition topic is needed, because only the output follows. */
+        readonly partitions: number | null;
+      }
+    /** The row: the `groupBy` values, the results of `calls`, ROWTIME, then WINDOWSTART and WINDOWEND if windowed. */
+    | {
+        readonly kind: "aggregate";
+        readonly input: Step;
+        readonly groupBy: readonly Expression[];
+        /** The input's key already is the group, with the same layout, so no repartitioning is needed. */
+        readonly isGroupedByKey: boolean;
+        readonly calls: readonly FunctionCall[];
+        readonly window: WindowClause | null;
+        readonly isFinal: boolean;
+      }
+    /** The row: the left row, the right row, then ROWTIME of the result. A missing side is all NULL. */
+    | {
+        readonly kind: "join";
+        readonly type: JoinType;
+        readonly left: Step;
+        readonly right: Step;
+        readonly within: JoinWindow | null;
+        /** For a foreign-key join, the right table's key, computed from the left row. Otherwise the keys are joined. */
+        readonly foreignKey: Expression | null;
+      }
+  );
+
+export type StepOf<Kind extends Step["kind"]> = Extract<Step, { kind: Kind }>;
+
+/** A persistent query. The key of `root` has the sink's key columns, and its row the sink's value columns. */
+export interface PersistentPlan {
+  readonly version: typeof PLAN_VERSION;
+  readonly root: Step;
+  readonly sink: SourceDefinition;
+}
+
+export interface ResultColumn extends Field {
+  /** The index of the key column that it shows, or a window bound. A tombstone has only these columns. */
+  readonly fromKey: number | "WINDOWSTART" | "WINDOWEND" | null;
+}
+
+/** A query whose rows go to a client. The row of `root` has `columns`. */
+export interface TransientPlan {
+  readonly root: Step;
+  readonly columns: readonly ResultColumn[];
+  readonly limit: number | null;
+}

@@ -1,0 +1,49 @@
+/** What push and pull queries return. The HTTP routes encode it. */
+import type { ResultColumn } from "../planner/plan.ts";
+import type { Row } from "../values/value.ts";
+
+export interface ResultRow {
+  readonly values: Row;
+  /** In the changes of a table, text that is equal for the same key and window. Otherwise null. */
+  readonly key: string | null;
+  /** A tombstone. Only its key columns have values. */
+  readonly isDeleted: boolean;
+}
+
+/** Explains missing rows or values. A later notice with the same reason replaces the earlier one. */
+export interface Notice {
+  readonly reason:
+    | "started_at_latest"
+    | "empty_input"
+    | "unreadable"
+    | "null_key"
+    | "null_value"
+    | "invalid_timestamp"
+    | "late"
+    | "no_join_match"
+    | "filtered"
+    | "window_open"
+    | "error";
+  /** What happened, an example, and what to do. */
+  readonly message: string;
+  /** The number of records, if it applies. */
+  readonly count: number | null;
+}
+
+export type QueryEvent =
+  | { readonly type: "rows"; readonly rows: readonly ResultRow[] }
+  | { readonly type: "notice"; readonly notice: Notice };
+
+export interface QueryResult {
+  readonly id: string;
+  /** "stream" and "table" are push queries, which return appended rows and changes. */
+  readonly kind: "pull" | "stream" | "table";
+  readonly columns: readonly ResultColumn[];
+  /**
+   * The query advances only while this is read, which bounds what a slow reader can hold. It ends at the limit, at the
+   * end of a pull query or after `close`, and throws a `SqlError` if the query fails.
+   */
+  readonly events: AsyncIterable<QueryEvent>;
+  /** Releases the query, also while `events` is waiting or if it was never read. It can be called again. */
+  close(): void;
+}

@@ -1,0 +1,17 @@
+import type { Principal } from "@vitrine/core";
+import type { Permissions } from "@vitrine/security";
+
+/** Who sends a statement. The service uses its own Kafka connections, so it authorizes each access itself. */
+export interface Caller {
+  readonly principal: Principal;
+  readonly permissions: Permissions;
+}
+
+/** The settings and variables of one request. SET and DEFINE change them for the statements that follow. */
+export interface Session {
+  readonly caller: Caller;
+  readonly properties: Map<string, string>;
+  readonly variables: Map<string, string>;
+  /** Aborted when the client disconnects. */
+  readonly signal: AbortSignal;
+}
