@@ -9,20 +9,24 @@ interface Manifest {
 }
 
 /**
- * Returns the notices of all packages that contain one of the files, sorted by name. Throws if a package has no
- * license.
+ * Returns the notices of all packages that contain one of the files, sorted by name. Packages with an identical
+ * license text share one notice. Throws if a package has no license.
  */
 export function thirdPartyNotices(files: readonly string[]): string {
   const homes = new Set(files.map(packageOf).filter((home) => home !== null));
-  const notices = new Map<string, string>();
+  const packagesByText = new Map<string, Set<string>>();
   for (const home of homes) {
     const { name, version, license } = readManifest(home);
     const file = readdirSync(home).find((entry) => /^(licen[cs]e|copying)/i.test(entry));
     if (license === undefined && file === undefined) throw new Error(`${name} in ${home} has no license.`);
     const text = file === undefined ? "" : `\n${readFileSync(join(home, file), "utf8").trim()}\n`;
-    notices.set(`${name} ${version}`, `${name} ${version} (${license ?? "see below"})\n${text}`);
+    const packages = packagesByText.get(text) ?? new Set();
+    packagesByText.set(text, packages.add(`${name} ${version} (${license ?? "see below"})`));
   }
-  const sorted = [...notices].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, notice]) => notice);
+  const sorted = Array.from(
+    packagesByText,
+    ([text, packages]) => `${[...packages].toSorted().join("\n")}\n${text}`,
+  ).toSorted();
   return `Vitrine's built files contain these packages.\n\n${sorted.join(`\n${"-".repeat(80)}\n\n`)}`;
 }
 
