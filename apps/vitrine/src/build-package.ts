@@ -1,6 +1,6 @@
 /** Builds the `dist` directory of the package `vitrine`: programs, library entries, types, console, manual, examples. */
 import { execFileSync } from "node:child_process";
-import { cpSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { build } from "./build.ts";
@@ -8,6 +8,7 @@ import { buildForRequire } from "./build-for-require.ts";
 import { buildStreams, STREAMS_ENTRY } from "./build-streams.ts";
 import { emitDeclarations } from "./declarations.ts";
 import { ROOT } from "./root.ts";
+import { stripSpaces } from "./strip-spaces.ts";
 import { thirdPartyNotices } from "./third-party.ts";
 
 /** The source of each library entry, by the name of its built file. The root `package.json` exports them. */
@@ -23,6 +24,8 @@ export async function buildPackage(outDir: string): Promise<void> {
   process.stderr.write("building the programs ...\n");
   const files = [...(await build(outDir, null)), ...(await buildStreams(outDir))];
   for (const [name, source] of Object.entries(LIBRARY_ENTRIES)) await buildForRequire(outDir, name, source);
+  for (const name of readdirSync(outDir).filter((file) => /\.c?js$/.test(file)))
+    writeFileSync(join(outDir, name), stripSpaces(name, readFileSync(join(outDir, name), "utf8")));
   emitDeclarations([...Object.values(LIBRARY_ENTRIES), STREAMS_ENTRY], join(outDir, "types"));
   process.stderr.write("building the console ...\n");
   buildConsole(join(outDir, "console"));

@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { stripSpaces } from "./strip-spaces.ts";
+
+test.each([
+  ["function add(a, b) {\n\treturn a + +b;\n}\n", "function add(a,b){\nreturn a + +b;\n}\n"],
+  ['const text = "é, 😀 = (b)", next = 1;', 'const text="é, 😀 = (b)",next=1;'],
+  ["const text = `a, \n\t${f(1, ` ( `)} = b`;", "const text=`a, \n\t${f(1,` ( `)} = b`;"],
+  ["const found = /[ ,] (a)/.test(b) ? .5 : 1;", "const found=/[ ,] (a)/.test(b)?.5:1;"],
+  ["const A = class { };", "const A=class {};"],
+  ["#!/usr/bin/env node\nrun( );", "#!/usr/bin/env node\nrun();"],
+  ["// node_modules/.pnpm/ws@8/node_modules/ws/index.js\nrun();", "// ws/index.js\nrun();"],
+])("strips %j", (code, stripped) => {
+  expect(stripSpaces("file.js", code)).toBe(stripped);
+});
+
+test("rejects invalid code", () => {
+  expect(() => stripSpaces("file.js", "const = ;")).toThrow("file.js is not valid JavaScript");
+});

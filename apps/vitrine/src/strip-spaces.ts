@@ -1,0 +1,44 @@
+/**
+ * Removes indentation and the spaces around punctuation from built JavaScript, which are a sixth of its size. The
+ * minifier can only remove them together with the line breaks, which stack traces need.
+ */
+import { minifySync, parseSync, Visitor } from "rolldown/utils";
+
+/** The space after `class` stays, because a bundled library recognizes classes by their source text. */
+const OPTIONAL_SPACES = /(?<=[\n,;:(){}[\]=?&|])[ \t]+|(?<!\bclass)[ \t]+(?=[,;:(){}[\]=?&|])/g;
+/** The bundler precedes each module with its path. The name of a dependency is enough to find the file. */
+const INSTALL_DIRECTORY = /^\/\/ \S*node_modules\//gm;
+
+/** Keeps every name and line number. Throws if the result is a different program. */
+export function stripSpaces(fileName: string, code: string): string {
+  const strip = (text: string) => text.replaceAll(OPTIONAL_SPACES, "").replaceAll(INSTALL_DIRECTORY, "// ");
+  let stripped = "";
+  let position = 0;
+  for (const { start, end } of literalsOf(fileName, code)) {
+    stripped += strip(code.slice(position, start)) + code.slice(start, end);
+    position = end;
+  }
+  stripped += strip(code.slice(position));
+  if (normalize(fileName, stripped) !== normalize(fileName, code))
+    throw new Error(`Removing spaces changed the meaning of ${fileName}; correct OPTIONAL_SPACES in strip-spaces.ts`);
+  return stripped;
+}
+
+interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Strings, regular expressions and the text of templates, in source order. */
+function literalsOf(fileName: string, code: string): readonly Span[] {
+  const spans: Span[] = [];
+  const add = (span: Span) => void spans.push(span);
+  new Visitor({ Literal: add, TemplateElement: add }).visit(parseSync(fileName, code).program);
+  return spans.toSorted((a, b) => a.start - b.start);
+}
+
+function normalize(fileName: string, code: string): string {
+  const result = minifySync(fileName, code, { compress: false, mangle: false });
+  if (result.errors.length > 0) throw new Error(`${fileName} is not valid JavaScript: ${result.errors[0]?.message}`);
+  return result.code;
+}
