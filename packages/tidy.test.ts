@@ -180,6 +180,7 @@ const MACHINES = [
   "packages/connect/src/cluster",
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
+  "packages/sql/src/language",
   "packages/streams/src/core",
   "packages/streams/src/dsl",
   "packages/streams/src/stores",

@@ -14,7 +14,7 @@ export interface Name {
 
 /** One entry of a WITH clause. Duplicates are already rejected. */
 export interface Property {
-  /** In upper case, unless it was quoted. */
+  /** In upper case, except for a connector, whose settings are as typed. */
   readonly name: string;
   /** The text of the string, number or boolean. */
   readonly value: string;

@@ -1,0 +1,178 @@
+import type { Cursor } from "./cursor.ts";
+import { SqlError } from "./errors.ts";
+import { type Expression, UNIT_MS } from "./expression.ts";
+import { COLUMNS_MAX, JOINS_MAX } from "./limits.ts";
+import { readExpression, readTimeUnit } from "./parse-expression.ts";
+import type { Join, JoinWindow, OrderItem, Query, Relation, SelectItem, WindowClause } from "./statement.ts";
+
+const CLAUSES = ["FROM", "JOIN", "WINDOW", "WHERE", "GROUP", "PARTITION", "HAVING", "ORDER", "EMIT", "LIMIT"];
+
+/** Standard SQL that would otherwise be read as an alias. */
+const UNSUPPORTED = new Map([
+  ["UNION", "create a stream, and add the other query with INSERT INTO ... SELECT"],
+  ["INTERSECT", "use a JOIN"],
+  ["EXCEPT", "use a LEFT JOIN with IS NULL"],
+  ["CROSS", "use JOIN ... ON, or EXPLODE for arrays"],
+  ["NATURAL", "use JOIN ... ON"],
+  ["USING", "write ON a.column = b.column"],
+]);
+
+export function readQuery(cursor: Cursor): Query {
+  const { at } = cursor;
+  cursor.expect("SELECT");
+  if (cursor.is("DISTINCT")) cursor.unsupported("SELECT DISTINCT", "use GROUP BY");
+  const items = cursor.list(() => readItem(cursor));
+  if (items.length > COLUMNS_MAX)
+    throw new SqlError(`a query can select at most ${COLUMNS_MAX} columns; select fewer`, at);
+  const from = cursor.accept("FROM") ? readRelation(cursor) : null;
+  const joins = from === null ? [] : readJoins(cursor);
+  const window = readWindow(cursor);
+  const where = cursor.accept("WHERE") ? readExpression(cursor) : null;
+  const groupBy = readKeys(cursor, "GROUP");
+  const partitionBy = readKeys(cursor, "PARTITION");
+  const having = cursor.accept("HAVING") ? readExpression(cursor) : null;
+  const orderBy = acceptBy(cursor, "ORDER") ? cursor.list(() => readOrderItem(cursor)) : [];
+  const emitAt = cursor.at;
+  const emit = cursor.accept("EMIT") ? { mode: cursor.expectOneOf("CHANGES", "FINAL"), at: emitAt } : null;
+  const limitAt = cursor.at;
+  const limit = cursor.accept("LIMIT") ? { count: cursor.integer("the limit"), at: limitAt } : null;
+  if (cursor.is("OFFSET")) cursor.unsupported("OFFSET", "filter on the column that the rows are ordered by");
+  rejectUnsupported(cursor);
+  if (CLAUSES.some((clause) => cursor.is(clause))) {
+    const order = "FROM, JOIN, WINDOW, WHERE, GROUP BY, PARTITION BY, HAVING, ORDER BY, EMIT, LIMIT";
+    throw new SqlError(`${cursor.peek().value} is misplaced; the order of clauses is ${order}`, cursor.at);
+  }
+  return { items, from, joins, window, where, groupBy, partitionBy, having, orderBy, emit, limit, at };
+}
+
+/** Such as `5 MINUTES`. */
+export function readDurationMs(cursor: Cursor): number {
+  const { at } = cursor;
+  const durationMs = cursor.integer("the duration") * UNIT_MS[readTimeUnit(cursor)];
+  // Window bounds are sums of timestamps and durations, and must stay exact.
+  if (durationMs > 365_000 * UNIT_MS.DAYS) throw new SqlError("this duration is too long; use at most 365000 DAYS", at);
+  return durationMs;
+}
+
+function rejectUnsupported(cursor: Cursor): void {
+  const { kind, value } = cursor.peek();
+  const fix = kind === "word" ? UNSUPPORTED.get(value) : undefined;
+  if (fix !== undefined) cursor.unsupported(value, fix);
+}
+
+function readAlias(cursor: Cursor): string | null {
+  if (cursor.accept("AS")) return cursor.name("an alias").name;
+  rejectUnsupported(cursor);
+  return cursor.isName() && !cursor.is("BY", 1) ? cursor.name("an alias").name : null;
+}
+
+function readItem(cursor: Cursor): SelectItem {
+  const { at } = cursor;
+  if (cursor.accept("*")) return { kind: "all", source: null, at };
+  if (cursor.is(".", 1) && cursor.is("*", 2)) {
+    const source = cursor.name("a stream or table").name;
+    cursor.expect(".", "*");
+    return { kind: "all", source, at };
+  }
+  if (cursor.is("FROM")) cursor.fail("an expression or *", "add one, or remove the comma before FROM");
+  const expression = readExpression(cursor);
+  if (!cursor.is("->")) return { kind: "expression", expression, alias: readAlias(cursor), at };
+  cursor.expect("->", "*");
+  return { kind: "fields", expression, at };
+}
+
+function readRelation(cursor: Cursor): Relation {
+  if (cursor.is("(")) cursor.unsupported("a subquery", "create a stream or table for it, and select from that");
+  const relation = { ...cursor.topicName("a stream, table or topic"), alias: readAlias(cursor) };
+  if (cursor.is(",")) cursor.unsupported("a list of sources", "use JOIN ... ON");
+  return relation;
+}
+
+function readJoins(cursor: Cursor): Join[] {
+  const joins: Join[] = [];
+  for (;;) {
+    const { at } = cursor;
+    const type = cursor.accept("JOIN") ? null : cursor.acceptOneOf("INNER", "LEFT", "RIGHT", "FULL", "OUTER");
+    if (type === undefined) return joins;
+    if (type !== null && type !== "INNER" && type !== "OUTER") cursor.accept("OUTER");
+    if (type !== null) cursor.expect("JOIN");
+    if (joins.length === JOINS_MAX) throw new SqlError(`a query can have at most ${JOINS_MAX} joins; split it`, at);
+    const relation = readRelation(cursor);
+    const within = cursor.accept("WITHIN") ? readJoinWindow(cursor) : null;
+    rejectUnsupported(cursor);
+    cursor.expect("ON");
+    joins.push({
+      type: type === "OUTER" ? "FULL" : (type ?? "INNER"),
+      relation,
+      within,
+      on: readExpression(cursor),
+      at,
+    });
+    if (cursor.is("WITHIN")) throw new SqlError("WITHIN is misplaced; move it before ON", cursor.at);
+  }
+}
+
+function readJoinWindow(cursor: Cursor): JoinWindow {
+  const isPair = cursor.accept("(");
+  const beforeMs = readDurationMs(cursor);
+  if (isPair) cursor.expect(",");
+  const afterMs = isPair ? readDurationMs(cursor) : beforeMs;
+  if (isPair) cursor.expect(")");
+  return { beforeMs, afterMs, graceMs: cursor.accept("GRACE", "PERIOD") ? readDurationMs(cursor) : null };
+}
+
+function readWindow(cursor: Cursor): WindowClause | null {
+  const { at } = cursor;
+  if (!cursor.accept("WINDOW")) return null;
+  // A window may have a name, which nothing can refer to.
+  if (cursor.isName() && cursor.isName(1) && cursor.is("(", 2) && !cursor.is("SIZE", 1)) cursor.next();
+  const type = cursor.expectOneOf("TUMBLING", "HOPPING", "SESSION");
+  cursor.expect("(");
+  if (type !== "SESSION") cursor.expect("SIZE");
+  const sizeMs = readDurationMs(cursor);
+  if (type === "HOPPING" && !cursor.is(",")) cursor.fail('","', "add the step, such as , ADVANCE BY 10 SECONDS");
+  if (type === "HOPPING") cursor.expect(",", "ADVANCE", "BY");
+  const advanceMs = type === "HOPPING" ? readDurationMs(cursor) : null;
+  const options = new Map<string, number>();
+  while (cursor.accept(",")) {
+    const optionAt = cursor.at;
+    const option = cursor.expectOneOf("RETENTION", "GRACE PERIOD");
+    if (options.has(option)) throw new SqlError(`${option} appears twice; remove one`, optionAt);
+    options.set(option, readDurationMs(cursor));
+  }
+  cursor.expect(")");
+  const [retentionMs, graceMs] = [options.get("RETENTION") ?? null, options.get("GRACE PERIOD") ?? null];
+  return { type, sizeMs, advanceMs, retentionMs, graceMs, at };
+}
+
+function acceptBy(cursor: Cursor, keyword: string): boolean {
+  if (!cursor.is(keyword)) return cursor.accept(keyword, "BY");
+  cursor.expect(keyword, "BY");
+  return true;
+}
+
+function readKeys(cursor: Cursor, keyword: "GROUP" | "PARTITION"): Expression[] {
+  if (!acceptBy(cursor, keyword)) return [];
+  const isWrapped = isListInParentheses(cursor);
+  if (isWrapped) cursor.next();
+  const keys = cursor.list(() => readExpression(cursor));
+  if (isWrapped) cursor.expect(")");
+  return keys;
+}
+
+/** Distinguishes `(a, b)` from `(a + b) * c`. */
+function isListInParentheses(cursor: Cursor): boolean {
+  if (!cursor.is("(")) return false;
+  for (let ahead = 1, depth = 1; depth > 0 && cursor.peek(ahead).kind !== "end"; ahead++) {
+    if (cursor.is("(", ahead) || cursor.is("[", ahead)) depth++;
+    else if (cursor.is(")", ahead) || cursor.is("]", ahead)) depth--;
+    else if (depth === 1 && cursor.is(",", ahead)) return true;
+  }
+  return false;
+}
+
+function readOrderItem(cursor: Cursor): OrderItem {
+  const expression = readExpression(cursor);
+  const isDescending = cursor.acceptOneOf("ASC", "DESC") === "DESC";
+  return { expression, isDescending, nulls: cursor.accept("NULLS") ? cursor.expectOneOf("FIRST", "LAST") : null };
+}
