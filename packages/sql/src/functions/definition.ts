@@ -62,7 +62,7 @@ export interface Accumulator {
   subtract?(state: Value, args: readonly Value[]): Value;
   /** Combines two sessions. `first` is the earlier one. */
   merge(first: Value, second: Value): Value;
-  /** Must not share anything modifiable with the state. */
+  /** Must not share anything modifiable with the state. It may throw a `ValueError`, as SUM does on overflow. */
   result(state: Value): Value;
 }
 

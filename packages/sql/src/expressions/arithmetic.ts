@@ -1,0 +1,134 @@
+/** Arithmetic and concatenation (XE7 to XE10). */
+import type { Big } from "big.js";
+import { type Position, SqlError } from "../language/errors.ts";
+import type { ArithmeticOperator } from "../language/expression.ts";
+import { BYTES, formatType, type SqlType, STRING } from "../language/types.ts";
+import {
+  addLongs,
+  divideLongs,
+  type Long,
+  multiplyLongs,
+  remainderOfLongs,
+  subtractLongs,
+  toInteger,
+} from "../values/bigint.ts";
+import { commonType, isNumeric } from "../values/cast.ts";
+import { asDecimalType, boundedDecimalType, type DecimalType, divideDecimals, fitDecimal } from "../values/decimal.ts";
+import { divisionByZero } from "../values/invalid-value.ts";
+import { checkLength } from "../values/limits.ts";
+import { cast, describeOperand, isTimeType } from "./coercion.ts";
+import { type Compiled, constantOf, derive, deriveBinary, deriveUnary } from "./compiled.ts";
+
+type Operations<T> = Readonly<Record<ArithmeticOperator, (a: T, b: T) => T>>;
+
+const INTEGER_OPERATIONS: Operations<number> = {
+  "+": (a, b) => toInteger(a + b),
+  "-": (a, b) => toInteger(a - b),
+  "*": (a, b) => toInteger(multiplyLongs(a, b)),
+  "/": (a, b) => toInteger(divideLongs(a, b)),
+  "%": (a, b) => toInteger(remainderOfLongs(a, b)),
+};
+
+const BIGINT_OPERATIONS: Operations<Long> = {
+  "+": addLongs,
+  "-": subtractLongs,
+  "*": multiplyLongs,
+  "/": divideLongs,
+  "%": remainderOfLongs,
+};
+
+const DOUBLE_OPERATIONS: Operations<number> = {
+  "+": (a, b) => a + b,
+  "-": (a, b) => a - b,
+  "*": (a, b) => a * b,
+  "/": (a, b) => a / b,
+  "%": (a, b) => a % b,
+};
+
+function decimalOperations(type: DecimalType): Operations<Big> {
+  return {
+    "+": (a, b) => fitDecimal(a.plus(b), type),
+    "-": (a, b) => fitDecimal(a.minus(b), type),
+    "*": (a, b) => fitDecimal(a.times(b), type),
+    "/": (a, b) => fitDecimal(divideDecimals(a, b, type.scale), type),
+    "%": (a, b) => {
+      if (b.c[0] === 0) throw divisionByZero();
+      return fitDecimal(a.mod(b), type);
+    },
+  };
+}
+
+function decimalResultType(operator: ArithmeticOperator, a: DecimalType, b: DecimalType): DecimalType {
+  const aDigits = a.precision - a.scale;
+  const bDigits = b.precision - b.scale;
+  if (operator === "*") return boundedDecimalType(aDigits + bDigits + 1, a.scale + b.scale);
+  if (operator === "/") return boundedDecimalType(aDigits + b.scale, Math.max(6, a.scale + b.precision + 1));
+  const digits = operator === "%" ? Math.min(aDigits, bDigits) : Math.max(aDigits, bDigits) + 1;
+  return boundedDecimalType(digits, Math.max(a.scale, b.scale));
+}
+
+export function compileArithmetic(
+  operator: ArithmeticOperator,
+  left: Compiled,
+  right: Compiled,
+  at: Position | undefined,
+): Compiled {
+  const type = commonType(left.type, right.type);
+  if (type?.kind === "STRING" && operator === "+") return deriveBinary(STRING, left, right, joinStrings);
+  if (type === null || !(isNumeric(type) || type.kind === "NULL")) {
+    const hasTime = isTimeType(left.type) || isTimeType(right.type);
+    const fix = hasTime ? "use a function such as TIMESTAMPADD or UNIX_TIMESTAMP" : "convert an operand with CAST";
+    throw new SqlError(
+      `cannot apply ${operator} to ${describeOperand(left)} and ${describeOperand(right)}; ${fix}`,
+      at,
+    );
+  }
+  if (left.type.kind === "NULL" || right.type.kind === "NULL") return constantOf(type, null);
+  if (type.kind === "INTEGER") return deriveBinary(type, left, right, INTEGER_OPERATIONS[operator]);
+  if (type.kind === "BIGINT") return deriveBinary(type, left, right, BIGINT_OPERATIONS[operator]);
+  if (type.kind === "DOUBLE")
+    return deriveBinary(type, cast(left, type), cast(right, type), DOUBLE_OPERATIONS[operator]);
+  const leftType = asDecimalType(left.type);
+  const rightType = asDecimalType(right.type);
+  const result = decimalResultType(operator, leftType, rightType);
+  return deriveBinary(result, cast(left, leftType), cast(right, rightType), decimalOperations(result)[operator]);
+}
+
+export function compileSign(operator: "+" | "-", operand: Compiled, at: Position | undefined): Compiled {
+  const { type } = operand;
+  if (!isNumeric(type) && type.kind !== "NULL") {
+    throw new SqlError(`cannot apply ${operator} to ${formatType(type)}; convert it to a number with CAST`, at);
+  }
+  return operator === "+" ? operand : deriveUnary(type, operand, negationFor(type));
+}
+
+function negationFor(type: SqlType): (value: never) => Long | Big {
+  if (type.kind === "INTEGER") return (value: number) => toInteger(-value);
+  if (type.kind === "BIGINT") return (value: Long) => subtractLongs(0, value);
+  return type.kind === "DECIMAL" ? (value: Big) => value.neg() : (value: number) => -value;
+}
+
+function joinStrings(a: string, b: string): string {
+  checkLength(a.length + b.length);
+  return a + b;
+}
+
+function joinBytes(a: Uint8Array, b: Uint8Array): Uint8Array {
+  checkLength(a.length + b.length);
+  return Buffer.concat([a, b]);
+}
+
+export function compileConcatenation(left: Compiled, right: Compiled, at: Position | undefined): Compiled {
+  const kind = commonType(left.type, right.type)?.kind;
+  if (kind !== "STRING" && kind !== "BYTES" && kind !== "NULL") {
+    const operands = `${describeOperand(left)} and ${describeOperand(right)}`;
+    throw new SqlError(`cannot apply || to ${operands}; convert them with CAST(... AS STRING)`, at);
+  }
+  const join = kind === "BYTES" ? joinBytes : joinStrings;
+  const empty = kind === "BYTES" ? new Uint8Array() : "";
+  const first = left.evaluate;
+  const second = right.evaluate;
+  return derive(kind === "BYTES" ? BYTES : STRING, [left, right], (row) =>
+    join((first(row) ?? empty) as never, (second(row) ?? empty) as never),
+  );
+}

@@ -1,0 +1,65 @@
+/** Lambdas: their parameters and the bound on their work (XE21). */
+import { ValueError } from "../language/errors.ts";
+import type { SqlType } from "../language/types.ts";
+import { isCompound } from "../values/compare.ts";
+import { LENGTH_MAX } from "../values/limits.ts";
+import type { Row, Value } from "../values/value.ts";
+import type { Compiled } from "./compiled.ts";
+
+/** One unit per character, byte or element that lambdas produce, and `CALL_COST` per call. */
+const WORK_MAX = 2 * LENGTH_MAX;
+const CALL_COST = 8;
+
+/** Shared by a lambda and those inside it, whose work multiplies. */
+export interface Budget {
+  remaining: number;
+}
+
+/** A lambda cannot call itself, so one cell per parameter is enough. */
+export interface Variable {
+  readonly type: SqlType;
+  value: Value;
+}
+
+/** Stops counting above the limit, because shared elements can make a small value count as huge. */
+function sizeOf(value: Value, limit: number): number {
+  if (typeof value === "string" || value instanceof Uint8Array) return value.length;
+  if (!Array.isArray(value) && !(value instanceof Map)) return 0;
+  let size = 0;
+  for (const item of value as Iterable<Value>) {
+    size += 1 + sizeOf(item, limit - size);
+    if (size > limit) break;
+  }
+  return size;
+}
+
+/** The evaluator returns a function instead of a value. Only a function's implementation receives it. */
+export function lambdaOf(
+  body: Compiled,
+  variables: readonly Variable[],
+  budget: Budget,
+  isOutermost: boolean,
+): Compiled {
+  const { type, evaluate } = body;
+  const hasSize = isCompound(type) || type.kind === "STRING" || type.kind === "BYTES";
+  const [first, second, third] = variables;
+  let currentRow: Row = [];
+  const call = (a: Value, b: Value, c: Value): Value => {
+    if (first !== undefined) first.value = a;
+    if (second !== undefined) second.value = b;
+    if (third !== undefined) third.value = c;
+    const result = evaluate(currentRow);
+    budget.remaining -= CALL_COST;
+    // Only growth counts, because REDUCE passes each result on as the next first argument.
+    if (hasSize && result !== a) budget.remaining -= Math.max(0, sizeOf(result, 2 * WORK_MAX) - sizeOf(a, WORK_MAX));
+    if (budget.remaining >= 0) return result;
+    const limits = `${WORK_MAX / CALL_COST} calls or ${WORK_MAX} characters and elements`;
+    throw new ValueError(`a lambda exceeded the limit of ${limits} for one row; use smaller collections`);
+  };
+  const prepare = (row: Row): Value => {
+    currentRow = row;
+    if (isOutermost) budget.remaining = WORK_MAX;
+    return call as never;
+  };
+  return { type, evaluate: prepare };
+}

@@ -1,0 +1,101 @@
+/** COUNT, SUM, SUM_LIST and AVG. */
+import { BIGINT, NULL, type SqlType, structType } from "../../language/types.ts";
+import type { Row, Value } from "../../values/value.ts";
+import type { Accumulator, AggregateFunction, Call } from "../definition.ts";
+import { summationFor } from "./summation.ts";
+
+const NUMERIC_TYPES = ["INT", "BIGINT", "DECIMAL", "DOUBLE"];
+
+/** Without arguments, `args[0]` is undefined, so every row counts. */
+const COUNTER: Accumulator = {
+  stateType: BIGINT,
+  initial: () => 0,
+  add: (count: number, args) => (args[0] === null ? count : count + 1),
+  subtract: (count: number, args) => (args[0] === null ? count : count - 1),
+  merge: (first: number, second: number) => first + second,
+  result: (count) => count,
+};
+
+function sumOf(type: SqlType, isList: boolean): Accumulator {
+  const summation = summationFor(type);
+  const addValue = (state: Value, value: Value, sign: 1 | -1): Value =>
+    value === null ? state : summation.add(state, value, sign);
+  const addList = (state: Value, items: Value, sign: 1 | -1): Value => {
+    let sum = state;
+    if (items !== null) for (const item of items as Row) sum = addValue(sum, item, sign);
+    return sum;
+  };
+  const update = isList ? addList : addValue;
+  return {
+    stateType: summation.stateType,
+    initial: () => summation.initial(),
+    add: (state, args) => update(state, args[0] ?? null, 1),
+    subtract: (state, args) => update(state, args[0] ?? null, -1),
+    merge: (first, second) => summation.merge(first, second),
+    result: (state) => summation.total(state),
+  };
+}
+
+type AverageState = [sum: Value, count: number];
+
+function averageOf({ types: [type = NULL] }: Call): Accumulator {
+  const summation = summationFor(type);
+  const update = (state: AverageState, value: Value, sign: 1 | -1): Value => {
+    if (value === null) return state;
+    state[0] = summation.add(state[0], value, sign);
+    state[1] += sign;
+    return state;
+  };
+  return {
+    stateType: structType([
+      { name: "SUM", type: summation.stateType },
+      { name: "COUNT", type: BIGINT },
+    ]),
+    initial: () => [summation.initial(), 0],
+    add: (state: AverageState, args) => update(state, args[0] ?? null, 1),
+    subtract: (state: AverageState, args) => update(state, args[0] ?? null, -1),
+    merge: (first: AverageState, second: AverageState) => [summation.merge(first[0], second[0]), first[1] + second[1]],
+    result: (state: AverageState) => (state[1] === 0 ? 0 : summation.approximate(state[0]) / state[1]),
+  };
+}
+
+const itemType = ({ types: [type] }: Call): SqlType => (type?.kind === "ARRAY" ? type.item : NULL);
+
+export const SUMMING_AGGREGATES: readonly AggregateFunction[] = [
+  {
+    name: "COUNT",
+    category: "aggregate",
+    description: "Counts the values that are not NULL. COUNT(*) counts all rows.",
+    example: ["COUNT(X)", "3"],
+    overloads: ["value ANY", ""].map((parameters) => ({ parameters, returns: "BIGINT", implement: () => COUNTER })),
+  },
+  {
+    name: "SUM",
+    category: "aggregate",
+    description: "Adds the values that are not NULL. The result has their type, and is NULL while it does not fit.",
+    example: ["SUM(X)", "5"],
+    overloads: NUMERIC_TYPES.map((name) => ({
+      parameters: `value ${name}`,
+      returns: name,
+      implement: (_call, type) => sumOf(type, false),
+    })),
+  },
+  {
+    name: "SUM_LIST",
+    category: "aggregate",
+    description: "Adds the elements of all arrays, except NULL.",
+    example: ["SUM_LIST(ARRAY[X, 10])", "45"],
+    overloads: NUMERIC_TYPES.map((name) => ({
+      parameters: `items ARRAY<${name}>`,
+      returns: { text: name, of: itemType },
+      implement: (_call, type) => sumOf(type, true),
+    })),
+  },
+  {
+    name: "AVG",
+    category: "aggregate",
+    description: "Returns the mean of the values that are not NULL, or 0 if there are none.",
+    example: ["AVG(X)", "1.6666666666666667"],
+    overloads: NUMERIC_TYPES.map((name) => ({ parameters: `value ${name}`, returns: "DOUBLE", implement: averageOf })),
+  },
+];

@@ -1,0 +1,46 @@
+/** All functions by name. */
+import { COLLECTING_AGGREGATES } from "./aggregate/collect.ts";
+import { COUNT_DISTINCT } from "./aggregate/count-distinct.ts";
+import { SELECTING_AGGREGATES } from "./aggregate/select.ts";
+import { STATISTICAL_AGGREGATES } from "./aggregate/statistics.ts";
+import { SUMMING_AGGREGATES } from "./aggregate/sum.ts";
+import type { AggregateFunction, ScalarFunction, TableFunction } from "./definition.ts";
+import { TABLE_FUNCTIONS } from "./table.ts";
+
+export type RegisteredFunction =
+  | (ScalarFunction & { readonly kind: "scalar" })
+  | (AggregateFunction & { readonly kind: "aggregate" })
+  | (TableFunction & { readonly kind: "table" });
+
+/** One list per file in `scalar`. */
+const SCALAR_FUNCTIONS: readonly (readonly ScalarFunction[])[] = [];
+
+const AGGREGATE_FUNCTIONS: readonly AggregateFunction[] = [
+  ...SUMMING_AGGREGATES,
+  ...STATISTICAL_AGGREGATES,
+  ...SELECTING_AGGREGATES,
+  ...COLLECTING_AGGREGATES,
+  COUNT_DISTINCT,
+];
+
+const FUNCTIONS: readonly RegisteredFunction[] = [
+  ...SCALAR_FUNCTIONS.flat().map((definition) => ({ ...definition, kind: "scalar" as const })),
+  ...AGGREGATE_FUNCTIONS.map((definition) => ({ ...definition, kind: "aggregate" as const })),
+  ...TABLE_FUNCTIONS.map((definition) => ({ ...definition, kind: "table" as const })),
+].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+
+const BY_NAME = new Map(FUNCTIONS.map((definition) => [definition.name, definition]));
+
+/** Sorted by name. */
+export function allFunctions(): readonly RegisteredFunction[] {
+  return FUNCTIONS;
+}
+
+/** Function names ignore case, even in backticks. */
+export function findFunction(name: string): RegisteredFunction | undefined {
+  return BY_NAME.get(name.toUpperCase());
+}
+
+export function functionKind(name: string): RegisteredFunction["kind"] | undefined {
+  return findFunction(name)?.kind;
+}
