@@ -79,6 +79,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "security",
     "streams",
     "streams/shared-engine",
+    "streams/shared-serdes",
   ].map((name) => `@vitrine/${name}`),
   "packages/connect": [
     "core",

@@ -7,4 +7,7 @@ export interface RowCodec {
   decode(bytes: Uint8Array, headers: readonly Header[]): Row;
   /** Null for an unwrapped NULL, and for the format NONE. */
   encode(row: Row): Uint8Array | null;
+  /** Optional, for speed: the same conversions with one character per byte, the form in which stores hold data. */
+  readonly toBinaryString?: (row: Row) => string | null;
+  readonly fromBinaryString?: (bytes: string) => Row;
 }

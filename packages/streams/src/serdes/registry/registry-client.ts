@@ -24,13 +24,18 @@ export class Rejection extends Error {
   }
 }
 
+interface ClientOptions extends RegistrySerdeOptions {
+  /** For Vitrine's own servers: returns the `Authorization` header of each request. */
+  readonly authorization?: (() => string) | undefined;
+}
+
 export class RegistryClient {
-  readonly #options: RegistrySerdeOptions;
+  readonly #options: ClientOptions;
   /** The first is the one that responded last. */
   readonly #urls: string[];
   readonly #timeoutMs: number;
 
-  constructor(options: RegistrySerdeOptions) {
+  constructor(options: ClientOptions) {
     this.#options = options;
     this.#urls = checkedUrls(options.url);
     this.#timeoutMs = checkedDuration("the registry's timeoutMs", options.timeoutMs ?? TIMEOUT_MS, 1);
@@ -86,7 +91,8 @@ export class RegistryClient {
   }
 
   #credentials(): { readonly Authorization?: string } {
-    const { basicAuth, bearerToken } = this.#options;
+    const { basicAuth, bearerToken, authorization } = this.#options;
+    if (authorization !== undefined) return { Authorization: authorization() };
     if (basicAuth !== undefined)
       return {
         Authorization: `Basic ${Buffer.from(`${basicAuth.username}:${basicAuth.password}`).toString("base64")}`,

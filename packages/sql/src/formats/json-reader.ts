@@ -1,0 +1,187 @@
+/**
+ * Reads JSON text as a value of a type (XF1 to XF4). The native parser rounds numbers and forgets their spelling, so
+ * the text is parsed again, with each number's source, only if a column depends on that and the text has such a number.
+ */
+import { ValueError } from "../language/errors.ts";
+import { type Field, formatType, type SqlType, type TypeOf } from "../language/types.ts";
+import { abbreviate } from "../values/invalid-value.ts";
+import type { Value } from "../values/value.ts";
+import { inField, matchNames } from "./field-names.ts";
+import { exactDecimal, integerReaderFor, isIntegral, textParserFor } from "./scalars.ts";
+import type { Shape } from "./shape.ts";
+
+/** Never called with null. */
+type Reader = (json: unknown) => Value;
+
+/** A number as it was written. `JSON.stringify` writes it back unchanged. */
+interface RawNumber {
+  readonly rawJSON: string;
+}
+
+/** ECMAScript 2026 APIs that TypeScript's library does not declare yet. */
+export const SOURCE_JSON = JSON as unknown as {
+  parse(text: string, reviver: (name: string, value: unknown, context: { source: string }) => unknown): unknown;
+  rawJSON(text: string): RawNumber;
+  isRawJSON(value: unknown): value is RawNumber;
+};
+
+const MAY_BE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
+const MAY_BE_RESPELLED = /(?:^|[:,[\s])(?:-0(?![.\d])|-?(?:\d[\d.]{15}|[\d.]+[eE]|\d+\.\d*0(?!\d)|0\.0{6}))/;
+/** Of the properties of one object, how many positions remember their last match. */
+const POSITIONS_MAX = 4_096;
+const BYTE_ORDER_MARK = 0xfeff;
+
+/** Set by the readers of the current text: if the text matches, their results may be wrong. */
+let doubt: RegExp | null = null;
+
+export function parseWithSource(text: string): unknown {
+  return SOURCE_JSON.parse(text, (_name, value, { source }) =>
+    typeof value === "number" && String(value) !== source ? SOURCE_JSON.rawJSON(source) : value,
+  );
+}
+
+/** `wanted` selects fields of a struct; `shape` is the writer's JSON Schema, if there is one. */
+export function jsonReaderFor(type: SqlType, wanted?: readonly boolean[], shape?: Shape): (text: string) => Value {
+  const read = type.kind === "STRUCT" ? structReader(type, wanted, shape) : readerFor(type, shape);
+  const readExactly = (text: string) => {
+    const json: unknown = JSON.parse(text);
+    if (json === null) return null;
+    try {
+      const value = read(json);
+      if (!isInDoubt(text)) return value;
+    } catch (error) {
+      if (!isInDoubt(text)) throw error;
+    }
+    return read(parseWithSource(text));
+  };
+  return (text) => {
+    doubt = null;
+    try {
+      return readExactly(text.charCodeAt(0) === BYTE_ORDER_MARK ? text.slice(1) : text);
+    } catch (error) {
+      throw error instanceof ValueError ? error : new ValueError(`invalid JSON: ${(error as Error).message}`);
+    }
+  };
+}
+
+function isInDoubt(text: string): boolean {
+  return doubt !== null && doubt.test(text);
+}
+
+function mismatch(type: SqlType, json: unknown): ValueError {
+  const expected = type.kind === "STRUCT" ? "a JSON object" : formatType(type);
+  return new ValueError(`expected ${expected}, found ${abbreviate(JSON.stringify(json))}`);
+}
+
+function isObject(json: unknown): json is object {
+  // A raw number has no prototype, and so no constructor; that test is much faster than `isRawJSON`.
+  if (typeof json !== "object" || Array.isArray(json)) return false;
+  return (json as object).constructor !== undefined || !SOURCE_JSON.isRawJSON(json);
+}
+
+function readerFor(type: SqlType, shape: Shape | undefined): Reader {
+  if (type.kind === "STRUCT") return structReader(type, undefined, shape);
+  if (type.kind === "MAP") return mapReader(type, shape?.kind === "map" ? shape.value : undefined);
+  if (type.kind === "ARRAY") {
+    const read = readerFor(type.item, shape?.kind === "array" ? shape.item : undefined);
+    const readItem = (item: unknown) => (item === null ? null : read(item));
+    return (json) => {
+      if (!Array.isArray(json)) throw mismatch(type, json);
+      return json.map(readItem);
+    };
+  }
+  if (type.kind === "DECIMAL" && shape?.kind === "scalar" && shape.isBinary === true)
+    return (json) => exactDecimal(shape.read(json as never) as never, type);
+  return scalarReader(type);
+}
+
+function readString(json: unknown): string {
+  if (typeof json === "string") return json;
+  if (typeof json !== "boolean") doubt = MAY_BE_RESPELLED;
+  return JSON.stringify(json);
+}
+
+function scalarReader(type: SqlType): Reader {
+  if (type.kind === "STRING") return readString;
+  const parse = textParserFor(type);
+  const isNumber = type.kind !== "BOOLEAN" && type.kind !== "BYTES";
+  const readOther: Reader = (json) => {
+    if (typeof json === "string") return parse(json);
+    if (isNumber && SOURCE_JSON.isRawJSON(json)) return parse(json.rawJSON);
+    if (!isNumber || typeof json !== "number") throw mismatch(type, json);
+    doubt ??= MAY_BE_ROUNDED;
+    return parse(String(json));
+  };
+  if (type.kind === "BOOLEAN") return (json) => (typeof json === "boolean" ? json : readOther(json));
+  if (type.kind === "DOUBLE") return (json) => (typeof json === "number" ? json : readOther(json));
+  if (!isIntegral(type)) return readOther;
+  // Adding 0 turns -0 into 0.
+  if (type.kind === "BIGINT" || type.kind === "TIMESTAMP")
+    return (json) => (Number.isSafeInteger(json) ? (json as number) + 0 : readOther(json));
+  const readInteger = integerReaderFor(type);
+  return (json) => (Number.isSafeInteger(json) ? readInteger((json as number) + 0) : readOther(json));
+}
+
+function mapReader(type: TypeOf<"MAP">, valueShape: Shape | undefined): Reader {
+  const readKey = textParserFor(type.key);
+  const readValue = readerFor(type.value, valueShape);
+  return (json) => {
+    if (!isObject(json)) throw mismatch(type, json);
+    const map = new Map<Value, Value>();
+    for (const [key, item] of Object.entries(json)) map.set(readKey(key), item === null ? null : readValue(item));
+    return map;
+  };
+}
+
+function fieldShapes(fields: readonly Field[], shape: Shape | undefined): (Shape | undefined)[] {
+  const known = shape?.kind === "struct" ? shape.fields() : [];
+  const names = known.map((field) => field.name);
+  return matchNames(fields, names).map((index) => known[index]?.shape);
+}
+
+function structReader(
+  type: TypeOf<"STRUCT">,
+  wanted: readonly boolean[] | undefined,
+  shape: Shape | undefined,
+): Reader {
+  const { fields } = type;
+  const shapes = fieldShapes(fields, shape);
+  const readers = fields.map((field, index) => readerFor(field.type, shapes[index]));
+  const exact = new Map(fields.map((field, index) => [field.name, index]));
+  const folded = new Map(fields.map((field, index) => [field.name.toUpperCase(), index] as const).toReversed());
+  const empty: unknown[] = fields.map(() => undefined);
+  /** Twice the field's index, plus 1 for an exact match; -1 if no wanted field matches. */
+  const matchOf = (name: string) => {
+    const index = exact.get(name) ?? folded.get(name.toUpperCase());
+    return index === undefined || wanted?.[index] === false ? -1 : 2 * index + Number(exact.has(name));
+  };
+  // Records of a topic have their properties in the same order, and comparing two property names is a pointer check.
+  const lastNames: string[] = [];
+  const lastMatches: number[] = [];
+  return (json) => {
+    if (!isObject(json)) throw mismatch(type, json);
+    const row = empty.slice();
+    const items: unknown[] = Object.values(json);
+    let position = 0;
+    for (const name in json) {
+      const isKnown = position < lastNames.length && lastNames[position] === name;
+      const match = isKnown ? lastMatches[position]! : matchOf(name);
+      if (!isKnown && position < POSITIONS_MAX) {
+        lastNames[position] = name;
+        lastMatches[position] = match;
+      }
+      if (match >= 0 && ((match & 1) === 1 || row[match >> 1] === undefined)) row[match >> 1] = items[position];
+      position++;
+    }
+    let index = 0;
+    try {
+      for (; index < row.length; index++) {
+        const item = row[index];
+        row[index] = item === undefined || item === null ? null : readers[index]!(item);
+      }
+    } catch (error) {
+      throw inField(fields[index]!.name, error);
+    }
+    return row as Value[];
+  };
+}

@@ -1,0 +1,123 @@
+/** Requests to the Schema Registry: blocking ones while a record is processed, and asynchronous ones for statements. */
+import { request as requestHttp, type IncomingMessage } from "node:http";
+import { request as requestHttps } from "node:https";
+import {
+  type Exchange,
+  readResponse,
+  type RegistryRequest,
+  RESPONSE_BYTES_MAX,
+  type SchemaBody,
+} from "@vitrine/schema-registry/client-protocol";
+import { RegistryClient, Rejection } from "@vitrine/streams/shared-serdes";
+import { SqlError, ValueError } from "../../language/errors.ts";
+
+export interface RegistryAddress {
+  /** `mock://NAME` is an in-memory registry for tests. */
+  readonly url: string;
+  /** Returns the `Authorization` header. It is called for each request, because a node's credentials expire. */
+  readonly authorization?: (() => string) | undefined;
+  readonly tls?: { readonly ca: string; readonly servername?: string } | undefined;
+}
+
+/** Null if the service has no registry. Schemas are cached for each object, so share one. */
+export type RegistryAccess = RegistryAddress | null;
+
+/** A statement may have to wait for the registry's process to start. */
+const STATEMENT_TIMEOUT_MS = 30_000;
+
+export function requireRegistry(registry: RegistryAccess, purpose: string): RegistryAddress {
+  if (registry !== null) return registry;
+  const reason = `${purpose} needs a Schema Registry, but this SQL service has none; start it with one`;
+  throw new SqlError(reason, undefined, "registryNotConfigured");
+}
+
+export function isNotFound(error: unknown): boolean {
+  return error instanceof Rejection && error.status === 404;
+}
+
+function* single(request: RegistryRequest): Exchange<SchemaBody> {
+  return yield request;
+}
+
+function sendBlocking({ url, authorization, tls }: RegistryAddress, request: RegistryRequest): SchemaBody {
+  return new RegistryClient({ url, authorization, ...(tls && { tls }) }).run(single(request));
+}
+
+/** A failed request throws inside the exchange: a `Rejection`, or a `StreamsError` if the registry is unavailable. */
+export function runBlocking<Result>(registry: RegistryAddress, exchange: Exchange<Result>): Result {
+  let step = exchange.next();
+  while (step.done !== true) {
+    let body: SchemaBody;
+    try {
+      body = sendBlocking(registry, step.value);
+    } catch (error) {
+      step = exchange.throw(error);
+      continue;
+    }
+    step = exchange.next(body);
+  }
+  return step.value;
+}
+
+/** As `runBlocking`, for statements: what the exchange does not handle becomes a `SqlError`. */
+export async function run<Result>(registry: RegistryAddress, exchange: Exchange<Result>): Promise<Result> {
+  try {
+    let step = exchange.next();
+    while (step.done !== true)
+      step = await bodyOf(registry, step.value).then(
+        (body) => exchange.next(body),
+        (error: unknown) => exchange.throw(error),
+      );
+    return step.value;
+  } catch (error) {
+    throw error instanceof Rejection || error instanceof ValueError ? new SqlError(error.message) : error;
+  }
+}
+
+async function bodyOf(registry: RegistryAddress, request: RegistryRequest): Promise<SchemaBody> {
+  if (registry.url.startsWith("mock:")) return sendBlocking(registry, request);
+  const { status, text } = await send(registry, request.method, request.path, request.body);
+  const response = readResponse(registry.url, status, text);
+  if (response.outcome === "ok") return response.body;
+  if (response.outcome === "rejected") throw new Rejection(status, response.message);
+  throw unexpected(registry, status, text);
+}
+
+export function unexpected({ url }: RegistryAddress, status: number, text: string): SqlError {
+  const response = readResponse(url, status, text);
+  const reason = "message" in response ? response.message : `the schema registry at ${url} responded ${status}`;
+  return new SqlError(reason, undefined, "serverError");
+}
+
+export async function send(
+  { url, authorization, tls }: RegistryAddress,
+  method: string,
+  path: string,
+  body?: object,
+): Promise<{ readonly status: number; readonly text: string }> {
+  const headers = {
+    Accept: "application/json",
+    ...(body && { "Content-Type": "application/json" }),
+    ...(authorization && { Authorization: authorization() }),
+  };
+  const options = { ...tls, method, headers, agent: false, signal: AbortSignal.timeout(STATEMENT_TIMEOUT_MS) };
+  const request = url.startsWith("https:") ? requestHttps : requestHttp;
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(url.replace(/\/$/, "") + path, options, resolve)
+        .on("error", reject)
+        .end(body && JSON.stringify(body));
+    });
+    const chunks: Buffer[] = [];
+    let sizeBytes = 0;
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      sizeBytes += chunk.length;
+      if (sizeBytes > RESPONSE_BYTES_MAX) throw new Error(`the response exceeds ${RESPONSE_BYTES_MAX} bytes`);
+      chunks.push(chunk);
+    }
+    return { status: response.statusCode!, text: Buffer.concat(chunks).toString() };
+  } catch (error) {
+    const { message, code } = error as NodeJS.ErrnoException;
+    throw new SqlError(`the schema registry at ${url} is unavailable: ${message || code}`, undefined, "serverError");
+  }
+}
