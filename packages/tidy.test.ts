@@ -182,6 +182,7 @@ const MACHINES = [
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
   "packages/sql/src/language",
+  "packages/sql/src/planner",
   "packages/streams/src/core",
   "packages/streams/src/dsl",
   "packages/streams/src/stores",
