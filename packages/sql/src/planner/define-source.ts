@@ -44,7 +44,8 @@ export function columnsToInfer(statement: Create, settings: PlanSettings = {}): 
     if (count > 0 && format.schemaId !== undefined)
       throw properties.error(
         `${side}_SCHEMA_ID`,
-        `${side}_SCHEMA_ID defines the ${side.toLowerCase()} columns, but the statement also declares some; remove either`,
+        `${side}_SCHEMA_ID defines the ${side.toLowerCase()} columns, but the statement also declares some; ` +
+          `remove either`,
       );
     return count === 0 && usesRegistry(format) ? [{ topic, isKey, format }] : [];
   });
@@ -66,12 +67,14 @@ export function defineSource(
   const columns = [...columnsOf(all, "key"), ...all.columns.filter(({ role }) => role !== "key")];
   if (columns.length === 0)
     throw new SqlError(
-      `${formatName(name.name)} has no columns; declare them, or use AVRO, JSON_SR or PROTOBUF to infer them from a schema`,
+      `${formatName(name.name)} has no columns; ` +
+        `declare them, or use AVRO, JSON_SR or PROTOBUF to infer them from a schema`,
       name.at,
     );
   if (kind === "TABLE" && columns[0]!.role !== "key")
     throw new SqlError(
-      `table ${formatName(name.name)} has no primary key; declare the column in the record key, such as id STRING PRIMARY KEY`,
+      `table ${formatName(name.name)} has no primary key; ` +
+        `declare the column in the record key, such as id STRING PRIMARY KEY`,
       name.at,
     );
   const formatFor = (side: Side): Format =>
@@ -151,7 +154,8 @@ class ColumnList {
     const name = formatName(column.name);
     if (PSEUDO_COLUMNS.has(column.name))
       throw new SqlError(
-        `${name} is the name of a pseudo-column; ${isInferred ? "declare the columns without it" : "choose another name"}`,
+        `${name} is the name of a pseudo-column; ` +
+          `${isInferred ? "declare the columns without it" : "choose another name"}`,
         at,
       );
     if (this.#inferred.has(column.name))

@@ -35,6 +35,13 @@ export function planFrom(query: Query, scope: Scope, catalog: Catalog): Stage {
   const [first, ...others] = scope.relations.map((relation) => sourceStage(relation, scope, catalog));
   let stage = first!;
   for (const [index, join] of query.joins.entries()) {
+    const { topic } = scope.relations[index + 1]!.source;
+    if (scope.relations.slice(0, index + 1).some(({ source }) => source.topic === topic))
+      throw new SqlError(
+        `a streaming query cannot read the topic ${topic} twice; copy one side with CREATE ... AS SELECT *, and ` +
+          "join the copy",
+        join.relation.at,
+      );
     const [leftOn, rightOn] = operandsOf(join, index + 1, scope);
     const [left, right] = [sideOf(stage, leftOn), sideOf(others[index]!, rightOn)];
     checkJoin(join, left, right, scope);

@@ -60,7 +60,9 @@ export interface InferredColumns {
 
 export type Side = "KEY" | "VALUE";
 
-/** `columnCount` is null while the columns are yet to be inferred. `fallback` applies if the statement names no format. */
+/**
+ * `columnCount` is null while the columns are yet to be inferred. `fallback` applies if the statement names no format.
+ */
 export function readFormat(
   properties: Properties,
   side: Side,

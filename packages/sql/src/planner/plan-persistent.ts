@@ -51,7 +51,8 @@ export function planCreateAs(
   const { produces } = planned.stage;
   if (produces !== kind)
     throw new SqlError(
-      `the query produces a ${produces.toLowerCase()}; use CREATE ${produces}${kind === "TABLE" ? ", or add GROUP BY" : ""}`,
+      `the query produces a ${produces.toLowerCase()}; ` +
+        `use CREATE ${produces}${kind === "TABLE" ? ", or add GROUP BY" : ""}`,
       statement.at,
     );
   const projection = splitProjection(planned, query);
@@ -193,7 +194,8 @@ function matchValues(values: readonly OutputColumn[], sink: SourceDefinition, at
     if (canCoerce(value.type, type))
       return { ...value, type, computed: { kind: "cast", operand: value.computed, type } };
     throw new SqlError(
-      `${column} is ${formatType(value.type)} in the query, but ${typeText} in ${formatName(sink.name)}; convert it with CAST`,
+      `${column} is ${formatType(value.type)} in the query, but ${typeText} in ${formatName(sink.name)}; ` +
+        `convert it with CAST`,
       value.at,
     );
   });

@@ -14,7 +14,6 @@ import {
   filterStage,
   idsIn,
   internalKey,
-  isKeyedBy,
   isSameExpression,
   localize,
   outputOf,
@@ -148,8 +147,6 @@ function planPartitionBy(query: Query, input: Stage, expressions: readonly Expre
     );
   const window = expressions.length > 0 ? input.key.window : null;
   const key = { ...internalKey(expressions.map((expression) => typeOf(expression))), window };
-  const isUnchanged = expressions.length > 0 && isKeyedBy(input, expressions);
-  if (isUnchanged && input.keyParts.every(({ selectors }) => selectors.length === 1)) return input;
   return rekeyStage("partition-by", input, { key, expressions, partitions: null });
 }
 

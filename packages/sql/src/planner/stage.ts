@@ -1,5 +1,5 @@
 /**
- * A query is checked from its sources upwards, as a chain of stages. Its steps are then built from the result downwards,
+ * A query is checked from its sources upwards, as a chain of stages. Its steps are then built from the result down,
  * so that each step carries only the columns that later steps use (XP25).
  *
  * In a stage's expressions, a slot's index is a column id that is the same throughout the query: an index into the
@@ -40,8 +40,16 @@ export interface Stage {
 /** The id of a position that no expression refers to. */
 export const UNUSED = -1;
 
+/** Every selected expression is compared with every key expression. */
+const jsonCache = new WeakMap<Expression, string>();
+
+function jsonOf(expression: Expression): string {
+  if (!jsonCache.has(expression)) jsonCache.set(expression, jsonWithoutPositions(expression));
+  return jsonCache.get(expression)!;
+}
+
 export function isSameExpression(first: Expression, second: Expression): boolean {
-  return first.kind === second.kind && jsonWithoutPositions(first) === jsonWithoutPositions(second);
+  return first.kind === second.kind && jsonOf(first) === jsonOf(second);
 }
 
 export function slotsIn(expression: Expression): (Expression & { kind: "slot" })[] {

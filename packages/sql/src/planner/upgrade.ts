@@ -41,7 +41,9 @@ export function checkReplacement(old: SourceDefinition, next: SourceDefinition, 
   }
 }
 
-/** The new plan continues with the offsets, stores and repartition topics of the old one. It includes the sink's check. */
+/**
+ * The new plan continues with the offsets, stores and repartition topics of the old one. It includes the sink's check.
+ */
 export function checkUpgrade(old: PersistentPlan, next: PersistentPlan, at: Position): void {
   checkReplacement(old.sink, next.sink, at);
   const [before, after] = [durableParts(old.root), durableParts(next.root)];
@@ -49,7 +51,8 @@ export function checkUpgrade(old: PersistentPlan, next: PersistentPlan, at: Posi
     if (before[index] !== after[index])
       throw rejection(
         old.sink,
-        `the query could not continue from its stored state: [${before[index] ?? "nothing"}] would become [${after[index] ?? "nothing"}]`,
+        `the query could not continue from its stored state: ` +
+          `[${before[index] ?? "nothing"}] would become [${after[index] ?? "nothing"}]`,
         at,
       );
 }
