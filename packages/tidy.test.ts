@@ -181,6 +181,7 @@ const MACHINES = [
   "packages/connect/src/cluster",
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
+  "packages/sql/src/expressions",
   "packages/sql/src/language",
   "packages/sql/src/planner",
   "packages/streams/src/core",

@@ -5,7 +5,7 @@ import { allFunctions } from "../functions/registry.ts";
 import { SqlError, ValueError } from "../language/errors.ts";
 import { type Expression, type ExpressionOf, rewrite } from "../language/expression.ts";
 import { parseExpression, parseType } from "../language/parse.ts";
-import { formatType } from "../language/types.ts";
+import { formatType, type SqlType } from "../language/types.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
 import { LENGTH_MAX } from "../values/limits.ts";
 import type { Row, Value } from "../values/value.ts";
@@ -140,8 +140,7 @@ describe("expressions", () => {
       ARRAY[STRUCT(X := 1), STRUCT(Y := 2)][2]->X ==> INTEGER null
       ARRAY[NULL] ==> rejected: the type ARRAY<NULL> is incomplete
       MAP(NS := 1) ==> fails: a map key is NULL
-      MAP(B := 1) ==> rejected: a map key cannot be BYTES
-      STRUCT(X := 1, X := 2) ==> rejected: STRUCT has the field X twice`);
+      MAP(B := 1) ==> rejected: a map key cannot be BYTES`);
   });
 
   test("XE7, XE8, XE9, XE10: arithmetic and concatenation", () => {
@@ -187,7 +186,7 @@ describe("expressions", () => {
       L > 9007199254740992 AND L < 9007199254740993.5 AND L > 0.5 AND L = 9007199254740993.0 ==> true
       I = 7.0 AND I < 7.00000000000000000001 AND I BETWEEN 7 AND 7.5e0 AND I = '7' ==> true
       0e0 / 0 = 0e0 / 0 OR 0e0 / 0 IN (0e0 / 0) ==> false
-      'B' < 'a' AND B < B || B AND (I > 1) = 'yes' ==> true
+      'B' < 'a' AND S LIKE S AND B < B || B AND (I > 1) = 'yes' ==> true
       TS = S AND TS = CAST(S AS DATE) AND TS < '2019-07-30T00:00:00.001' AND TS IN ('2019-07-30') ==> true
       MS = '2019-07-30T11:00' AND MS = '2019-07-30T13:00+02:00' AND MS > '2019-07' AND MS IN ('2019-07-30T11') ==> true
       MS > '2019' ==> rejected: '2019' may be a year or a number
@@ -202,12 +201,11 @@ describe("expressions", () => {
   test("XE14: LIKE", () => {
     check(`
       '50%' LIKE '50!%' ESCAPE '!' AND '50x' NOT LIKE '50!%' ESCAPE '!' AND 'a!' LIKE 'a!!' ESCAPE '!' ==> true
-      S LIKE S ==> true
-      S LIKE 'x' ESCAPE 'ab' ==> rejected: ESCAPE must be one character
       I LIKE '7' ==> rejected: the operand of LIKE must be STRING`);
     const columns = [["X", "STRING"] as const, ["Y", "STRING"] as const];
     const { evaluate } = compileExpression(resolve("X LIKE Y", columns));
-    const strings = (...units: string[]) => fc.string({ unit: fc.constantFrom("a", ".", "😀", "\n", ...units), maxLength: 6 });
+    const strings = (...units: string[]) =>
+      fc.string({ unit: fc.constantFrom("a", ".", "😀", "\n", ...units), maxLength: 6 });
     const property = fc.property(strings(), strings("%", "%", "%", "_", "_"), (text, pattern) => {
       const source = pattern.replaceAll(".", "[.]").replaceAll("_", ".").replaceAll("%", ".*");
       return evaluate([text, pattern]) === new RegExp(`^${source}$`, "su").test(text);
@@ -238,7 +236,7 @@ describe("calls", () => {
     const definition: ScalarFunction = { name: "F", category: "", description: "", example: ["", ""], overloads };
     const args = (resolve(`F(${sql})`) as ExpressionOf<"call">).args.map((node): Argument => {
       if (node.kind !== "lambda") return { kind: "value", value: compileExpression(node) };
-      const compile = (types: readonly Parameters<typeof formatType>[0][]) => {
+      const compile = (types: readonly SqlType[]) => {
         const body = rewrite(node.body, (part) => {
           const type = part.kind === "variable" ? types[node.parameters.indexOf(part.name)] : undefined;
           return type && { kind: "slot", index: 0, type };
@@ -311,9 +309,10 @@ describe("aggregates", () => {
     const subtractor = accumulator as Required<Accumulator>;
     return {
       accumulator,
-      add: (values: Row, firstOffset = 0) =>
-        values.reduce((state, value, index) => accumulator.add(state, argsOf(value), firstOffset + index), accumulator.initial()),
-      subtract: (from: Value, values: Row) => values.reduce((state, value) => subtractor.subtract(state, argsOf(value)), from),
+      add: (values: Row, offset = 0) =>
+        values.reduce((state, value, n) => accumulator.add(state, argsOf(value), offset + n), accumulator.initial()),
+      subtract: (from: Value, values: Row) =>
+        values.reduce((state, value) => subtractor.subtract(state, argsOf(value)), from),
       show: (state: Value) => outcome(() => jsonWriterFor(type)(accumulator.result(state))),
     };
   }

@@ -164,7 +164,7 @@ function compile(node: Expression, scope: Scope): Compiled {
     }
     case "struct": {
       const fields = node.fields.map(({ name, value }) => ({ name, value: child(value) }));
-      return compileStruct(fields, at);
+      return compileStruct(fields);
     }
   }
 }

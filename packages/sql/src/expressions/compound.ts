@@ -65,15 +65,8 @@ export function compileMap(keys: readonly Compiled[], values: readonly Compiled[
   return { ...mapOf(mapType(key.type, value.type), key.items, value.items), coerceLiteral };
 }
 
-export function compileStruct(
-  fields: readonly { readonly name: string; readonly value: Compiled }[],
-  at: Position | undefined,
-): Compiled {
-  const values = new Map<string, Compiled>();
-  for (const { name, value } of fields) {
-    if (values.has(name)) throw new SqlError(`STRUCT has the field ${formatName(name)} twice; rename one`, at);
-    values.set(name, value);
-  }
+export function compileStruct(fields: readonly { readonly name: string; readonly value: Compiled }[]): Compiled {
+  const values = new Map(fields.map(({ name, value }) => [name, value]));
   const coerceLiteral = (target: SqlType): Compiled | null => {
     if (target.kind !== "STRUCT") return null;
     const coerced = target.fields.map((field) => tryCoerce(values.get(field.name) ?? NULL_LITERAL, field.type));

@@ -1,6 +1,6 @@
 /** LIKE without backtracking: each segment between two `%` takes its leftmost match (XE14). */
 import { RE2JS } from "re2js";
-import { type Position, SqlError, ValueError } from "../language/errors.ts";
+import { type Position, ValueError } from "../language/errors.ts";
 import { BOOLEAN, STRING } from "../language/types.ts";
 import { coerce } from "./coercion.ts";
 import { type Compiled, derive } from "./compiled.ts";
@@ -95,9 +95,6 @@ export function compileLike(
   escape: string | null,
   at: Position | undefined,
 ): Compiled {
-  if (escape !== null && escape.length !== (isSurrogatePair(escape, 0) ? 2 : 1)) {
-    throw new SqlError(`ESCAPE must be one character, such as '!', but has ${escape.length}`, at);
-  }
   const readText = coerce(operand, STRING, "the operand of LIKE", at).evaluate;
   const readPattern = coerce(pattern, STRING, "the pattern of LIKE", at).evaluate;
   let lastPattern = "";
