@@ -115,7 +115,10 @@ function joinStrings(a: string, b: string): string {
 
 function joinBytes(a: Uint8Array, b: Uint8Array): Uint8Array {
   checkLength(a.length + b.length);
-  return Buffer.concat([a, b]);
+  const joined = new Uint8Array(a.length + b.length);
+  joined.set(a);
+  joined.set(b, a.length);
+  return joined;
 }
 
 export function compileConcatenation(left: Compiled, right: Compiled, at: Position | undefined): Compiled {
