@@ -16,6 +16,7 @@ export * from "./group-partition.ts";
 export * from "./ids.ts";
 export * from "./invariant.ts";
 export * from "./ip-address.ts";
+export { portableSyntax } from "./java-pattern-syntax.ts";
 export * from "./lag.ts";
 export * from "./lag-probe.ts";
 export * from "./listener-names.ts";

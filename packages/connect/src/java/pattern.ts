@@ -1,8 +1,7 @@
 /** Java regular expressions in settings, matched in bounded time. */
 import { createRequire } from "node:module";
 import { type Context, createContext, Script } from "node:vm";
-import { ownValue } from "@vitrine/core";
-import { portableSyntax } from "./pattern-syntax.ts";
+import { ownValue, portableSyntax } from "@vitrine/core";
 
 export interface JavaPattern {
   /** Whether the whole text matches, as in Java's `Matcher.matches`. */
