@@ -36,6 +36,9 @@ catalogs:
     '@fastify/websocket':
       specifier: 11.3.8
       version: 11.3.8
+    '@js-joda/core':
+      specifier: 6.3.2
+      version: 6.3.2
     '@kafkajs/confluent-schema-registry':
       specifier: 4.1.0
       version: 4.1.0
@@ -1336,6 +1339,12 @@ importers:
 
   packages/sql:
     dependencies:
+      '@date-fns/tz':
+        specifier: 'catalog:'
+        version: 1.5.0
+      '@js-joda/core':
+        specifier: 'catalog:'
+        version: 6.3.2
       '@vitrine/api':
         specifier: workspace:*
         version: link:../api
@@ -1769,6 +1778,9 @@ packages:
 
   '@jridgewell/trace-mapping@0.3.31':
     resolution: {integrity: sha512-zzNR+SdQSDJzc8joaeP8QQoCQr8NuYx2dIIytl1QeBEZHJ9uW6hebsrYgbz8hJwUQao3TWCMtmfV8Nu1twOLAw==}
+
+  '@js-joda/core@6.3.2':
+    resolution: {integrity: sha512-BVsYu84Gut8YTNR1v5/PnifmqXv4SVcfA/hVIM/mXADZfIocip/DfNppBtv+4am5hGH1XuH6FSoU8OHkBvZMeA==}
 
   '@kafkajs/confluent-schema-registry@4.1.0':
     resolution: {integrity: sha512-0/OM85fT66zsi+eBE56FnmdI2qAKBkhiXIYKnB4q1jB0AvUucRBvyqmld0l05q0r2FIODa0NG9612dLblxxI5Q==}
@@ -6105,6 +6117,8 @@ snapshots:
     dependencies:
       '@jridgewell/resolve-uri': 3.1.3
       '@jridgewell/sourcemap-codec': 1.6.0
+
+  '@js-joda/core@6.3.2': {}
 
   '@kafkajs/confluent-schema-registry@4.1.0':
     dependencies:

@@ -12,6 +12,7 @@ catalog:
   "@date-fns/utc": 2.1.1
   "@fastify/swagger": 9.9.3
   "@fastify/websocket": 11.3.8
+  "@js-joda/core": 6.3.2
   "@kafkajs/confluent-schema-registry": 4.1.0
   "@msgpack/msgpack": 3.1.3
   "@node-rs/crc32": 1.10.8

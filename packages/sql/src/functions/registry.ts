@@ -5,6 +5,15 @@ import { SELECTING_AGGREGATES } from "./aggregate/select.ts";
 import { STATISTICAL_AGGREGATES } from "./aggregate/statistics.ts";
 import { SUMMING_AGGREGATES } from "./aggregate/sum.ts";
 import type { AggregateFunction, ScalarFunction, TableFunction } from "./definition.ts";
+import { BYTE_FUNCTIONS } from "./scalar/bytes.ts";
+import { COLLECTION_FUNCTIONS } from "./scalar/collections.ts";
+import { JSON_FUNCTIONS } from "./scalar/json.ts";
+import { NULL_FUNCTIONS } from "./scalar/nulls.ts";
+import { NUMBER_FUNCTIONS } from "./scalar/numbers.ts";
+import { REGEX_FUNCTIONS } from "./scalar/regex.ts";
+import { STRING_FUNCTIONS } from "./scalar/strings.ts";
+import { TIME_FUNCTIONS } from "./scalar/times.ts";
+import { URL_FUNCTIONS } from "./scalar/urls.ts";
 import { TABLE_FUNCTIONS } from "./table.ts";
 
 export type RegisteredFunction =
@@ -13,7 +22,17 @@ export type RegisteredFunction =
   | (TableFunction & { readonly kind: "table" });
 
 /** One list per file in `scalar`. */
-const SCALAR_FUNCTIONS: readonly (readonly ScalarFunction[])[] = [];
+const SCALAR_FUNCTIONS: readonly (readonly ScalarFunction[])[] = [
+  BYTE_FUNCTIONS,
+  COLLECTION_FUNCTIONS,
+  JSON_FUNCTIONS,
+  NULL_FUNCTIONS,
+  NUMBER_FUNCTIONS,
+  REGEX_FUNCTIONS,
+  STRING_FUNCTIONS,
+  TIME_FUNCTIONS,
+  URL_FUNCTIONS,
+];
 
 const AGGREGATE_FUNCTIONS: readonly AggregateFunction[] = [
   ...SUMMING_AGGREGATES,

@@ -15,3 +15,8 @@ export function checkLength(length: number): void {
 export function checkItemCount(count: number): void {
   if (count > ITEMS_MAX) throw new ValueError(`the result would have ${count} elements; the limit is ${ITEMS_MAX}`);
 }
+
+export function joinWithinLimit(parts: readonly string[], separator: string): string {
+  checkLength(parts.reduce((sum, part) => sum + part.length + separator.length, -separator.length));
+  return parts.join(separator);
+}

@@ -1,0 +1,68 @@
+/** Functions that choose one of their arguments. */
+import { SqlError } from "../../language/errors.ts";
+import { formatType, type SqlType } from "../../language/types.ts";
+import { comparatorFor, equalityFor, isCompound } from "../../values/compare.ts";
+import type { Value } from "../../values/value.ts";
+import type { ScalarOverload } from "../definition.ts";
+import { acceptingNull, declare, fixed } from "./declare.ts";
+
+/** The largest value that is not NULL, or with a sign of -1 the smallest. */
+export function extremeOf(type: SqlType, sign: 1 | -1): (values: readonly Value[]) => Value {
+  if (isCompound(type))
+    throw new SqlError(`values of type ${formatType(type)} have no order; compare one of their parts`);
+  const compare = comparatorFor(type);
+  return (values) => {
+    let best: Value = null;
+    for (const value of values) if (value !== null && (best === null || sign * compare(value, best) > 0)) best = value;
+    return best;
+  };
+}
+
+const extreme = (sign: 1 | -1): ScalarOverload => ({
+  parameters: "first T, ...rest T",
+  returns: "T",
+  acceptsNull: true,
+  implement(_, type) {
+    const choose = extremeOf(type, sign);
+    return (...values: Value[]) => choose(values);
+  },
+});
+
+export const NULL_FUNCTIONS = declare("Nulls and comparison", [
+  [
+    "AS_VALUE",
+    "Copies a key column into the record's value.",
+    ["AS_VALUE(7)", "7"],
+    fixed("key T", "T", (key: Value) => key),
+  ],
+  [
+    "COALESCE",
+    "The first argument that is not NULL.",
+    ["COALESCE(NULL, 'a', 'b')", '"a"'],
+    acceptingNull(
+      fixed("first T, ...rest T", "T", (...values: Value[]) => values.find((value) => value !== null) ?? null),
+    ),
+  ],
+  ["GREATEST", "The largest argument, ignoring NULL.", ["GREATEST(1, NULL, 3)", "3"], extreme(1)],
+  [
+    "IFNULL",
+    "The value, or the alternative if the value is NULL.",
+    ["IFNULL(NULL, 0)", "0"],
+    acceptingNull(fixed("value T, alternative T", "T", (value: Value, alternative: Value) => value ?? alternative)),
+  ],
+  ["LEAST", "The smallest argument, ignoring NULL.", ["LEAST('b', 'a')", '"a"'], extreme(-1)],
+  [
+    "NULLIF",
+    "NULL if both arguments are equal, otherwise the first.",
+    ["NULLIF(0, 0)", "null"],
+    {
+      parameters: "value T, other T",
+      returns: "T",
+      acceptsNull: true,
+      implement(_, type) {
+        const isEqual = equalityFor(type);
+        return (value: Value, other: Value) => (isEqual(value, other) ? null : value);
+      },
+    },
+  ],
+]);

@@ -1,0 +1,91 @@
+import { tzOffset } from "@date-fns/tz/tzOffset";
+import { ValueError } from "../language/errors.ts";
+import { abbreviate } from "../values/invalid-value.ts";
+import { DAY_MS } from "../values/time.ts";
+import { boundedCache } from "./bounded-cache.ts";
+
+export interface TimeZone {
+  readonly id: string;
+  offsetMs(instantMs: number): number;
+  name(instantMs: number, style: "short" | "long"): string;
+}
+
+const HOUR_MS = 3_600_000;
+/** That of JavaScript's `Date`, less some days for offsets. */
+export const INSTANT_MS_MAX = 8.6e15;
+
+/** Abbreviations that mean one offset, whatever the date. */
+const ABBREVIATION_HOURS = new Map(
+  Object.entries({
+    Z: 0,
+    UT: 0,
+    UTC: 0,
+    GMT: 0,
+    EST: -5,
+    EDT: -4,
+    CST: -6,
+    CDT: -5,
+    MST: -7,
+    MDT: -6,
+    PST: -8,
+    PDT: -7,
+    CEST: 2,
+    EEST: 3,
+  }),
+);
+
+/** An IANA name, an abbreviation or an offset such as `+02:00`. Throws a `ValueError`. */
+export const timeZone = boundedCache((id): TimeZone => {
+  const fixedMs = fixedOffsetMs(id);
+  if (fixedMs === undefined) return regionalZone(id);
+  return {
+    id,
+    offsetMs: () => fixedMs,
+    name: (_, style) => (id === "UTC" && style === "long" ? "Coordinated Universal Time" : id),
+  };
+});
+
+/** As in Java, a local time that occurs twice is the earlier one, and one that is skipped moves forward. */
+export function instantOf(localMs: number, zone: TimeZone): number {
+  const beforeMs = zone.offsetMs(localMs - DAY_MS);
+  if (zone.offsetMs(localMs - beforeMs) === beforeMs) return localMs - beforeMs;
+  const afterMs = zone.offsetMs(localMs + DAY_MS);
+  return localMs - (zone.offsetMs(localMs - afterMs) === afterMs ? afterMs : beforeMs);
+}
+
+export function checkInstant(ms: number | bigint): number {
+  if (typeof ms === "number" && Math.abs(ms) <= INSTANT_MS_MAX) return ms + 0;
+  throw new ValueError(`${ms} ms is out of range for TIMESTAMP; check that the value is in milliseconds`);
+}
+
+function fixedOffsetMs(id: string): number | undefined {
+  const [, sign, hours, minutes = "0"] = /^(?:GMT|UTC?)?([+-])(0?\d|1[0-8])(?::?([0-5]\d))?$/.exec(id) ?? [];
+  const signedHours =
+    sign === undefined ? ABBREVIATION_HOURS.get(id) : Number(`${sign}1`) * (Number(hours) + Number(minutes) / 60);
+  return signedHours === undefined ? undefined : Math.round(signedHours * HOUR_MS) + 0;
+}
+
+function regionalZone(id: string): TimeZone {
+  const namer = (timeZoneName: "short" | "long") => new Intl.DateTimeFormat("en-US", { timeZone: id, timeZoneName });
+  let names: Record<"short" | "long", Intl.DateTimeFormat>;
+  try {
+    names = { short: namer("short"), long: namer("long") };
+  } catch {
+    throw new ValueError(
+      `unknown time zone '${abbreviate(id)}'; use a name such as 'Europe/Paris', or an offset such as '+02:00'`,
+    );
+  }
+  // The library caches by name without a limit, so it gets only canonical names.
+  const canonical = names.short.resolvedOptions().timeZone;
+  const lookUp = (ms: number) => Math.round(tzOffset(canonical, new Date(checkInstant(ms))) * 60) * 1_000;
+  // A lookup takes microseconds, and most days have one offset.
+  const offsetOfDay = boundedCache((day) => {
+    const [firstMs, lastMs] = [lookUp(Number(day) * DAY_MS), lookUp((Number(day) + 1) * DAY_MS - 1)];
+    return firstMs === lastMs ? firstMs : null;
+  });
+  return {
+    id,
+    offsetMs: (ms) => offsetOfDay(String(Math.floor(ms / DAY_MS))) ?? lookUp(ms),
+    name: (ms, style) => names[style].formatToParts(ms).find(({ type }) => type === "timeZoneName")!.value,
+  };
+}
