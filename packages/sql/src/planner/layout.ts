@@ -1,7 +1,8 @@
 /** Turns WITH properties into formats, a timestamp column and topic settings (XP21 to XP23). */
 import type { Column, Format, FormatName, SourceDefinition, TopicLayout } from "../catalog/definitions.ts";
 import { checkFormat, usesRegistry } from "../formats/check-format.ts";
-import { SqlError } from "../language/errors.ts";
+import { datePattern } from "../functions/date-pattern.ts";
+import { SqlError, ValueError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import { type Field, formatType } from "../language/types.ts";
 import { INT32_MAX, type Properties } from "./properties.ts";
@@ -186,12 +187,22 @@ export function readTimestamp(properties: Properties, columns: readonly Column[]
         "TIMESTAMP",
         `${described}; add its pattern, such as TIMESTAMP_FORMAT = 'yyyy-MM-dd HH:mm:ss'`,
       );
+    checkPattern(format, properties);
   } else if (column.type.kind !== "BIGINT" && column.type.kind !== "TIMESTAMP") {
     throw properties.error("TIMESTAMP", `${described}; use a BIGINT, TIMESTAMP or STRING column`);
   } else if (format !== null) {
     throw properties.error("TIMESTAMP_FORMAT", `${described}, which needs no pattern; remove TIMESTAMP_FORMAT`);
   }
   return { column: column.name, format };
+}
+
+function checkPattern(pattern: string, properties: Properties): void {
+  try {
+    datePattern(pattern);
+  } catch (error) {
+    if (!(error instanceof ValueError)) throw error;
+    throw properties.error("TIMESTAMP_FORMAT", error.message);
+  }
 }
 
 export function readTopicSettings(

@@ -54,7 +54,7 @@ describe("result columns", () => {
   });
 
   test.each([
-    ["XP26", "STREAM", "n, id AS k, id + 0 AS copy FROM s", "K:key N COPY"],
+    ["XP26", "STREAM", "n, id AS k, AS_VALUE(id) AS copy FROM s", "K:key N COPY"],
     ["XP6", "STREAM", "* FROM s PARTITION BY u", "U:key N TAGS ID"],
     ["XP6", "STREAM", "* FROM p PARTITION BY paid + 1", "KSQL_COL_0:key PAID ID"],
     ["XP6", "STREAM", "*, paid + 1 AS k FROM p PARTITION BY paid + 1", "K:key PAID ID"],

@@ -97,6 +97,7 @@ test.each([
   ["XP22", "CREATE STREAM o WITH (^WRAP_SINGLE_VALUE=true) AS SELECT * FROM s", "exactly one value column"],
   ["XP22", "CREATE STREAM o WITH (^WRAP_SINGLE_VALUE=true) AS SELECT v FROM bare", "never wraps"],
   ["XP22", "CREATE STREAM o WITH (FORMAT='PROTOBUF', ^WRAP_SINGLE_VALUE=false) AS SELECT * FROM p", "always wraps"],
+  ["XP23", "CREATE STREAM o WITH (TIMESTAMP='u', ^TIMESTAMP_FORMAT='yyyy-MM-ddTHH') AS SELECT * FROM s", "pattern"],
   ["XP23", "CREATE STREAM o WITH (^TIMESTAMP='payd') AS SELECT * FROM p", "did you mean PAID?"],
   ["XP23", "CREATE STREAM o WITH (^TIMESTAMP='n') AS SELECT * FROM s", "use a BIGINT"],
   ["XP23", "CREATE STREAM o WITH (^TIMESTAMP='u') AS SELECT * FROM s", "add its pattern"],
