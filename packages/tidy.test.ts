@@ -78,6 +78,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "schema-registry/formats",
     "security",
     "streams",
+    "streams/embedding",
     "streams/shared-engine",
     "streams/shared-serdes",
   ].map((name) => `@vitrine/${name}`),

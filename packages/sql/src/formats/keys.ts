@@ -16,7 +16,7 @@ import type { RegistryAccess } from "./registry/connection.ts";
 type Normalizer = (value: Value) => Value;
 
 /** Replaces -0.0, which equals 0.0 but has other bytes. Null if the type has no DOUBLE. */
-function normalizerFor(type: SqlType): Normalizer | null {
+export function normalizerFor(type: SqlType): Normalizer | null {
   if (type.kind === "DOUBLE") return (value) => (value === 0 ? 0 : value);
   if (type.kind === "ARRAY") {
     const normalize = normalizerFor(type.item);

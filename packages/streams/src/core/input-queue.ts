@@ -22,6 +22,8 @@ export class InputQueue {
   size = 0;
   /** Since when the queue has been empty without lag; null if it is not (ST3). */
   caughtUpSinceMs: number | null = null;
+  /** Its records are processed before those of other inputs, whatever their timestamps (ST12). */
+  hasPriority = false;
   readonly #plan: SourcePlan;
   readonly #batches: (readonly InputRecord[])[] = [];
   #index = 0;

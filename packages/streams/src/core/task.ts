@@ -83,11 +83,14 @@ export class Task {
     }
   }
 
-  /** For a started global task, whose only topic has grown. */
-  addPartition(partition: number): void {
-    const { topic, source } = this.inputs[0]!;
-    const plan = this.subtopology.nodes.find((node) => node.kind === "source")!;
-    this.inputs.push(new InputQueue(topic, partition, plan, source));
+  /** For a started task that reads all partitions of a topic, which has grown. A global task has only one topic. */
+  addPartition(partition: number, topic = this.inputs[0]!.topic): InputQueue {
+    const at = this.inputs.findLastIndex((queue) => queue.topic === topic);
+    const { source } = this.inputs[at]!;
+    const plan = this.subtopology.nodes.find(({ name }) => name === source.name) as SourcePlan;
+    const queue = new InputQueue(topic, partition, plan, source);
+    this.inputs.splice(at + 1, 0, queue);
+    return queue;
   }
 
   /**
@@ -171,6 +174,7 @@ export class Task {
     for (const queue of this.inputs) {
       const head = queue.peek();
       if (head === null) hasEmpty = true;
+      else if (queue.hasPriority) return queue;
       else if (head.record.timestampMs < nextMs || (queue === preferred && head.record.timestampMs === nextMs)) {
         next = queue;
         nextMs = head.record.timestampMs;

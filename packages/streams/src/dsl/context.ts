@@ -159,6 +159,11 @@ export class Descriptors<T extends { readonly context: BuildContext }> {
     return this.#byFacade.has(facade as object);
   }
 
+  /** For a facade that is known to be of this type. */
+  get(facade: object): T {
+    return this.#byFacade.get(facade)!;
+  }
+
   of(method: string, facade: unknown, context: BuildContext): T {
     const descriptor = this.#byFacade.get(facade as object);
     if (descriptor === undefined)

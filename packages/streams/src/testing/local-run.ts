@@ -238,7 +238,7 @@ export class LocalRun {
 }
 
 /** `order` has the names of all nodes, in the order in which they were added. */
-function merged(subtopologies: readonly Subtopology[], order: readonly string[]): Subtopology {
+export function merged(subtopologies: readonly Subtopology[], order: readonly string[]): Subtopology {
   const byName = new Map(subtopologies.flatMap(({ nodes }) => nodes.map((node) => [node.name, node] as const)));
   const plans = new Map(
     subtopologies.flatMap(({ stores }) => stores.map((plan) => [plan.definition.name, plan] as const)),

@@ -57,13 +57,15 @@ export function joinStream(stream: Stream, method: JoinMethod, [other, ...args]:
   return { ...stream, node: name, value: null };
 }
 
-function joinStreams(
+/** `isEager`: SJ19. */
+export function joinStreams(
   left: Stream,
   right: Stream,
   label: JoinMethod,
   joiner: UserFunction,
   windows: JoinWindows,
   options: StreamJoined<unknown, unknown, unknown>,
+  { isEager = false } = {},
 ): Stream {
   const { context } = left;
   const { name, store, logging } = options;
@@ -121,16 +123,17 @@ function joinStreams(
   const join = {
     left: addSide(leftWriter, inputs[0], leftName(store), leftValue, isLeftOuter),
     right: addSide(rightWriter, inputs[1], rightName(store), rightValue, isRightOuter),
-    unmatched: isLeftOuter
-      ? byteStore(bufferName, logging, (host) => new UnmatchedBuffer(bufferName, host, windows))
-      : null,
+    unmatched:
+      isLeftOuter && !isEager
+        ? byteStore(bufferName, logging, (host) => new UnmatchedBuffer(bufferName, host, windows))
+        : null,
     key,
     windows,
     joiner,
   };
   if (join.unmatched !== null) context.graph.addStore(join.unmatched);
   const addJoiner = (node: string, writer: string, other: JoinSide) => {
-    const stores = isLeftOuter ? [other.store.name, bufferName] : [other.store.name];
+    const stores = join.unmatched === null ? [other.store.name] : [other.store.name, bufferName];
     const create = () => new SideJoiner(join, other === join.right);
     context.addProcessor({ name: node, label, parents: [writer], stores, create });
     return node;

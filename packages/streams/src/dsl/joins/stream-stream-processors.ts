@@ -24,7 +24,7 @@ export interface StreamStreamJoin {
   readonly key: Serde<unknown>;
   readonly windows: JoinWindows;
   readonly joiner: UserFunction;
-  /** Null for an inner join. */
+  /** Null for an inner join, and for an eager one (SJ19). */
   readonly unmatched: StoreBuilder<UnmatchedBuffer> | null;
 }
 
@@ -105,13 +105,13 @@ export class SideJoiner implements BuiltInProcessor<unknown, unknown, unknown, u
     let isMatched = false;
     for (const [otherMs, other] of this.#otherStore.fetch(key, Math.max(0, timestampMs - this.#beforeMs), toMs)) {
       isMatched = true;
-      if (this.#other.isOuter) unmatched!.buffer.remove(!this.#isLeft, unmatched!.key.encode(key)!, otherMs);
+      if (this.#other.isOuter) unmatched?.buffer.remove(!this.#isLeft, unmatched.key.encode(key)!, otherMs);
       this.#emit(record, other, Math.max(timestampMs, otherMs), operator);
     }
     if (isMatched) return;
-    if (unmatched === null || !isOuter) {
+    if (!isOuter) {
       if (this.#ownStore.isExpired(timestampMs)) operator.drop("late");
-    } else if (toMs < unmatched.buffer.streamTimeMs) {
+    } else if (unmatched === null || toMs < unmatched.buffer.streamTimeMs) {
       this.#emit(record, null, timestampMs, operator);
     } else {
       const bytes = (this.#isLeft ? unmatched.left : unmatched.right).encode(value);

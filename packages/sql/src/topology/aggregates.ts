@@ -1,0 +1,94 @@
+/** The operators of GROUP BY (XT5 to XT7). */
+import { type KStream, type KTable, type Serde, SessionWindows, TimeWindows } from "@vitrine/streams";
+import { addOperator } from "@vitrine/streams/embedding";
+import { internalSerde } from "../formats/internal.ts";
+import type { StepOf } from "../planner/plan.ts";
+import type { Row } from "../values/value.ts";
+import { Aggregator, type GroupState } from "./aggregator.ts";
+import { type BuildContext, isWindowed, recordWith, type RowKey, type RowStream, type RowTable } from "./flows.ts";
+import { windowGraceMs } from "./grace.ts";
+import { keyFunctionOf } from "./row-functions.ts";
+import { storeKeySerde } from "./store-serdes.ts";
+
+type Aggregate = StepOf<"aggregate">;
+
+/** The index of ROWTIME in the step's row. */
+export function aggregateTimeSlot({ groupBy, calls }: Aggregate): number {
+  return groupBy.length + calls.length;
+}
+
+function partsOf(context: BuildContext, step: Aggregate) {
+  const aggregator = new Aggregator(step.calls, context.onProblem);
+  const key = storeKeySerde(step.rowTypes.slice(0, step.groupBy.length));
+  const state = internalSerde(aggregator.stateTypes) as Serde<GroupState>;
+  return {
+    aggregator,
+    initial: () => aggregator.initial(),
+    groupOf: keyFunctionOf(step.groupBy, context.onProblem),
+    grouped: { name: `${step.id}-group`, key, value: internalSerde(step.input.rowTypes) },
+    materialized: { name: step.id, store: step.id, key, value: state },
+  };
+}
+
+/** ROWTIME is left NULL. */
+function resultRows<Key extends RowKey>(step: Aggregate, states: KTable<Key, GroupState>, aggregator: Aggregator) {
+  const rowOf = (state: GroupState, key: RowKey): Row => {
+    const row = (isWindowed(key) ? key.key : key).slice();
+    aggregator.appendResults(state, row);
+    row.push(null);
+    if (isWindowed(key)) row.push(key.window.startMs, key.window.endMs);
+    return row;
+  };
+  return states.mapValues(rowOf, { name: `${step.id}-result` }) as unknown as RowTable;
+}
+
+export function aggregateStream(context: BuildContext, step: Aggregate, input: RowStream): RowTable {
+  const { aggregator, initial, groupOf, grouped, materialized } = partsOf(context, step);
+  const { id, window, isFinal } = step;
+  const { isSingleTask } = context;
+  let rows: KStream<Row, Row> = addOperator(input, `${id}-key`, "GROUP BY", (record, operator) => {
+    const key = groupOf(record.value);
+    if (key === null) return;
+    if (key.includes(null)) operator.drop("null_key");
+    else operator.emit(recordWith(record, key, record.value));
+  });
+  if (!step.isGroupedByKey && !isSingleTask) rows = rows.repartition(grouped);
+  // Tasks are synchronous, so they can share this. The offsets of different partitions are not comparable.
+  let offset = 0;
+  const groups = addOperator<Row, Row>(rows, `${id}-offset`, "read offset", (record, operator) => {
+    offset = isSingleTask ? offset + 1 : (operator.task.cursor.source?.offset ?? offset);
+    operator.emit(record);
+  }).groupByKey();
+  const add = (_key: Row, row: Row, state: GroupState) => aggregator.add(state, row, offset);
+  if (window === null) return resultRows(step, groups.aggregate(initial, add, materialized), aggregator);
+
+  const graceMs = windowGraceMs(window, isFinal);
+  const strategy = isFinal ? "onWindowClose" : "onWindowUpdate";
+  const states =
+    window.type === "SESSION"
+      ? groups
+          .windowedBy(SessionWindows.ofInactivityGapAndGrace(window.sizeMs, graceMs))
+          .emitStrategy(strategy)
+          .aggregate(initial, add, (_key, first, second) => aggregator.merge(first, second), materialized)
+      : groups
+          .windowedBy(TimeWindows.ofSizeAndGrace(window.sizeMs, graceMs).advanceBy(window.advanceMs ?? window.sizeMs))
+          .emitStrategy(strategy)
+          .aggregate(initial, add, materialized);
+  return resultRows(step, states, aggregator);
+}
+
+export function aggregateTable(context: BuildContext, step: Aggregate, input: RowTable): RowTable {
+  const { aggregator, initial, groupOf, grouped, materialized } = partsOf(context, step);
+  const select = (_key: RowKey, row: Row) => {
+    const key = groupOf(row);
+    return [key === null || key.includes(null) ? null : key, row] as const;
+  };
+  const states = input.groupBy<Row | null, Row>(select, grouped).aggregate<GroupState>(
+    initial,
+    (_key, row, state) => aggregator.add(state, row, 0),
+    // Null deletes the group.
+    (_key, row, state) => aggregator.subtract(state, row)!,
+    materialized,
+  );
+  return resultRows(step, states, aggregator);
+}

@@ -1,0 +1,113 @@
+/** The stored state of one group, and how the aggregate functions of a query update it (XT6, XT7). */
+import { compileAggregate } from "../expressions/compile.ts";
+import type { Accumulator } from "../functions/definition.ts";
+import { arrayType, BIGINT, INTEGER, type SqlType } from "../language/types.ts";
+import type { FunctionCall } from "../planner/plan.ts";
+import type { Evaluator, Row, Value } from "../values/value.ts";
+import { guarded, type OnProblem, reportError } from "./problems.ts";
+import { evaluateAll } from "./row-functions.ts";
+
+/** Stored in changelogs: the indexes of the failed calls or NULL, the row count, and then each call's state. */
+export type GroupState = Value[];
+
+const FAILED = 0;
+const ROW_COUNT = 1;
+const STATES = 2;
+
+function hasFailed(state: GroupState, call: number): boolean {
+  return state[FAILED] !== null && (state[FAILED] as number[]).includes(call);
+}
+
+export class Aggregator {
+  readonly stateTypes: readonly SqlType[];
+  readonly #names: readonly string[];
+  readonly #accumulators: readonly Accumulator[];
+  readonly #args: readonly (readonly Evaluator[])[];
+  readonly #onProblem: OnProblem;
+
+  constructor(calls: readonly FunctionCall[], onProblem: OnProblem) {
+    const compiled = calls.map((call) => compileAggregate({ kind: "call", ...call }));
+    this.#names = calls.map(({ name }) => name);
+    this.#accumulators = compiled.map(({ accumulator }) => accumulator);
+    this.#args = compiled.map(({ args }, call) =>
+      args.map((evaluate) => guarded(evaluate, onProblem, `an argument of ${this.#names[call]} was set to NULL`)),
+    );
+    this.#onProblem = onProblem;
+    this.stateTypes = [arrayType(INTEGER), BIGINT, ...this.#accumulators.map(({ stateType }) => stateType)];
+  }
+
+  initial(): GroupState {
+    const state: GroupState = [null, 0];
+    for (const accumulator of this.#accumulators) state.push(accumulator.initial());
+    return state;
+  }
+
+  add(state: GroupState, row: Row, offset: number): GroupState {
+    const accumulators = this.#accumulators;
+    (state[ROW_COUNT] as number)++;
+    for (let call = 0; call < accumulators.length; call++) {
+      if (hasFailed(state, call)) continue;
+      const args = evaluateAll(this.#args[call]!, row);
+      try {
+        state[STATES + call] = accumulators[call]!.add(state[STATES + call]!, args, offset);
+      } catch (error) {
+        this.#fail(state, call, error);
+      }
+    }
+    return state;
+  }
+
+  /** Returns null if that was the group's last row. */
+  subtract(state: GroupState, row: Row): GroupState | null {
+    const accumulators = this.#accumulators;
+    if (--(state[ROW_COUNT] as number) === 0) return null;
+    for (let call = 0; call < accumulators.length; call++) {
+      if (hasFailed(state, call)) continue;
+      const args = evaluateAll(this.#args[call]!, row);
+      try {
+        state[STATES + call] = accumulators[call]!.subtract!(state[STATES + call]!, args);
+      } catch (error) {
+        this.#fail(state, call, error);
+      }
+    }
+    return state;
+  }
+
+  merge(first: GroupState, second: GroupState): GroupState {
+    const accumulators = this.#accumulators;
+    if (first[ROW_COUNT] === 0) return second;
+    (first[ROW_COUNT] as number) += second[ROW_COUNT] as number;
+    for (let call = 0; call < accumulators.length; call++) {
+      if (hasFailed(first, call)) continue;
+      try {
+        if (hasFailed(second, call)) this.#markFailed(first, call);
+        else first[STATES + call] = accumulators[call]!.merge(first[STATES + call]!, second[STATES + call]!);
+      } catch (error) {
+        this.#fail(first, call, error);
+      }
+    }
+    return first;
+  }
+
+  appendResults(state: GroupState, row: Value[]): void {
+    const accumulators = this.#accumulators;
+    for (let call = 0; call < accumulators.length; call++)
+      try {
+        row.push(hasFailed(state, call) ? null : accumulators[call]!.result(state[STATES + call]!));
+      } catch (error) {
+        reportError(this.#onProblem, `the result of ${this.#names[call]} was set to NULL`, error);
+        row.push(null);
+      }
+  }
+
+  /** Continuing without the value would give a wrong result that looks right. */
+  #fail(state: GroupState, call: number, error: unknown): void {
+    reportError(this.#onProblem, `${this.#names[call]} is NULL for one group from now on`, error);
+    this.#markFailed(state, call);
+  }
+
+  #markFailed(state: GroupState, call: number): void {
+    state[FAILED] = [...((state[FAILED] as number[] | null) ?? []), call];
+    state[STATES + call] = null;
+  }
+}

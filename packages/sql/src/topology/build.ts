@@ -1,0 +1,47 @@
+/** Builds the topology of a query. See SPEC.md. */
+import { errorMessageOf } from "@vitrine/core";
+import { StreamsBuilder, type Topology } from "@vitrine/streams";
+import { addOperator } from "@vitrine/streams/embedding";
+import type { PersistentPlan, TransientPlan } from "../planner/plan.ts";
+import type { Row } from "../values/value.ts";
+import type { BuildOptions, Changes, RowKey } from "./flows.ts";
+import type { OnProblem } from "./problems.ts";
+import { type TimestampReader, timestampReader } from "./row-time.ts";
+import { layoutKeySerde, layoutValueSerde } from "./source-rows.ts";
+import { addSteps } from "./steps.ts";
+
+function withTimestamps(changes: Changes, read: TimestampReader, onProblem: OnProblem): Changes {
+  return addOperator(changes, "result-timestamp", "TIMESTAMP", ({ key, value, timestampMs, headers }, operator) => {
+    try {
+      timestampMs = read(key, value, timestampMs);
+    } catch (error) {
+      onProblem({ reason: "invalid_timestamp", message: errorMessageOf(error), at: operator.recordMetadata() });
+      return operator.drop("invalid_timestamp");
+    }
+    operator.emit({ key, value, timestampMs, headers });
+  });
+}
+
+/** Run it with the settings of `exceptionHandlers(onProblem)`. `QueryNotices` provides an `onProblem`. */
+export function buildPersistent({ root, sink }: PersistentPlan, { registry, onProblem }: BuildOptions): Topology {
+  const builder = new StreamsBuilder();
+  const names = sink.columns.filter(({ role }) => role === "value").map(({ name }) => name);
+  const changes = addSteps({ builder, registry, onProblem, isSingleTask: false }, root, names);
+  const read = timestampReader(sink);
+  const serdes = { key: layoutKeySerde(sink, registry), value: layoutValueSerde(sink, registry) };
+  (read === null ? changes : withTimestamps(changes, read, onProblem)).to(sink.topic, { name: "result", ...serdes });
+  return builder.build();
+}
+
+/** For one task that reads all partitions. `onResult` gets null for a tombstone. */
+export function buildTransient(
+  { root, columns }: TransientPlan,
+  { registry, onProblem }: BuildOptions,
+  onResult: (key: RowKey | null, row: Row | null) => void,
+): Topology {
+  const builder = new StreamsBuilder();
+  const names = columns.map(({ name }) => name);
+  const context = { builder, registry, onProblem, isSingleTask: true };
+  addSteps(context, root, names).foreach(onResult, { name: "result" });
+  return builder.build();
+}

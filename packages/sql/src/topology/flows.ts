@@ -1,0 +1,46 @@
+/** What the operators of a query exchange, and what building them needs. */
+import type { KStream, KTable, Serde, StreamRecord, StreamsBuilder, Windowed } from "@vitrine/streams";
+import type { RegistryAccess } from "../formats/registry-access.ts";
+import type { Row } from "../values/value.ts";
+import type { OnProblem } from "./problems.ts";
+
+/** The key columns, with the window if the key has one. */
+export type RowKey = Row | Windowed<Row>;
+
+export type RowStream = KStream<RowKey | null, Row>;
+export type RowTable = KTable<RowKey, Row>;
+/** A stream's rows, or a table's changes, in which null is a tombstone. */
+export type Changes = KStream<RowKey | null, Row | null>;
+
+export interface BuildOptions {
+  readonly registry: RegistryAccess;
+  readonly onProblem: OnProblem;
+}
+
+export interface BuildContext extends BuildOptions {
+  readonly builder: StreamsBuilder;
+  /** One task reads all partitions, so nothing is repartitioned (XT12). */
+  readonly isSingleTask: boolean;
+}
+
+export interface RowSerdes {
+  readonly key: Serde<RowKey>;
+  readonly value: Serde<Row>;
+}
+
+export function isWindowed(key: RowKey): key is Windowed<Row> {
+  return !Array.isArray(key);
+}
+
+export function columnsOfKey(key: RowKey): Row {
+  return isWindowed(key) ? key.key : key;
+}
+
+/** XT2. */
+export function isNullKey(columns: Row): boolean {
+  return columns.length === 0 || (columns.length === 1 && columns[0] === null);
+}
+
+export function recordWith<K, V>(record: StreamRecord<unknown, unknown>, key: K, value: V): StreamRecord<K, V> {
+  return { key, value, timestampMs: record.timestampMs, headers: record.headers };
+}

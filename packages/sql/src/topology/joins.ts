@@ -1,0 +1,95 @@
+/** The operators of JOIN (XT8, XT9). ROWTIME is left NULL in their rows. */
+import { JoinWindows } from "@vitrine/streams";
+import { addOperator, joinEagerly } from "@vitrine/streams/embedding";
+import { compileExpression } from "../expressions/compile.ts";
+import type { Step, StepOf } from "../planner/plan.ts";
+import type { Row, Value } from "../values/value.ts";
+import type { BuildContext, RowKey, RowStream, RowTable } from "./flows.ts";
+import { joinGraceMs } from "./grace.ts";
+import { guarded } from "./problems.ts";
+import { partitionKeySerde, storeSerdes } from "./store-serdes.ts";
+
+type Join = StepOf<"join">;
+type Joiner = (first: Row | null, second: Row | null) => Row;
+
+/** For a RIGHT join, which is a LEFT join of the swapped inputs, it takes the right row first. */
+function joinerOf({ type, left, right }: Join): Joiner {
+  const [leftWidth, rightWidth] = [left.rowTypes.length, right.rowTypes.length];
+  const joiner: Joiner = (leftRow, rightRow) => {
+    const row: Value[] = [];
+    for (let at = 0; at < leftWidth; at++) row.push(leftRow === null ? null : leftRow[at]!);
+    for (let at = 0; at < rightWidth; at++) row.push(rightRow === null ? null : rightRow[at]!);
+    row.push(null);
+    return row;
+  };
+  return type === "RIGHT" ? (rightRow, leftRow) => joiner(leftRow, rightRow) : joiner;
+}
+
+function ordered<T>({ type }: Join, left: T, right: T): [first: T, second: T] {
+  return type === "RIGHT" ? [right, left] : [left, right];
+}
+
+function withoutNullKeys(rows: RowStream, name: string): RowStream {
+  return addOperator(rows, name, "filter null keys", (record, operator) => {
+    if (record.key === null) operator.drop("null_key");
+    else operator.emit(record);
+  });
+}
+
+export function joinStreams(step: Join, left: RowStream, right: RowStream): RowStream {
+  const { id, type } = step;
+  const within = step.within!;
+  const [beforeMs, afterMs] = ordered(step, within.beforeMs, within.afterMs);
+  const graceMs = joinGraceMs(within);
+  const windows = JoinWindows.ofTimeDifferenceAndGrace(beforeMs, graceMs).after(afterMs);
+  const [firstSerdes, secondSerdes] = ordered(step, storeSerdes(step.left), storeSerdes(step.right));
+  const options = { name: id, store: id, ...firstSerdes, otherValue: secondSerdes.value };
+  const joiner = joinerOf(step);
+  if (type === "INNER") return left.join(right, joiner, windows, options);
+  const [first, second] = ordered(step, withoutNullKeys(left, `${id}-left`), withoutNullKeys(right, `${id}-right`));
+  if (within.graceMs === null)
+    return joinEagerly(type === "FULL" ? "outerJoin" : "leftJoin", first, second, joiner, windows, options);
+  return type === "FULL"
+    ? first.outerJoin(second, joiner, windows, options)
+    : first.leftJoin(second, joiner, windows, options);
+}
+
+export function joinStreamWithTable(step: Join, left: RowStream, right: RowTable): RowStream {
+  const options = { name: step.id };
+  return step.type === "INNER"
+    ? left.join(right, joinerOf(step), options)
+    : left.leftJoin(right, joinerOf(step), options);
+}
+
+export function joinTables(step: Join, left: RowTable, right: RowTable): RowTable {
+  const [first, second] = ordered(step, left, right);
+  const [joiner, options] = [joinerOf(step), { name: step.id }];
+  if (step.type === "INNER") return first.join(second, joiner, options);
+  return step.type === "FULL" ? first.outerJoin(second, joiner, options) : first.leftJoin(second, joiner, options);
+}
+
+/** With `isStored`, the result gets a store, because it cannot be computed from the stores of its inputs. */
+export function joinByForeignKey(
+  context: BuildContext,
+  step: Join,
+  left: RowTable,
+  right: RowTable,
+  isStored: boolean,
+): RowTable {
+  const { id } = step;
+  const { evaluate } = compileExpression(step.foreignKey!, step.right.key.columns[0]!.type);
+  const valueOf = guarded(evaluate, context.onProblem, "a foreign key was set to NULL");
+  const foreignKeyOf = (row: Row): RowKey | null => {
+    const value = valueOf(row);
+    return value === null ? null : [value];
+  };
+  // The join's messages use its inputs' serdes, and a subscription must reach the partition of the right row.
+  const withSerdes = (table: RowTable, input: Step, name: string, key = storeSerdes(input).key) =>
+    table.mapValues((row) => row, { name, key, value: storeSerdes(input).value });
+  const first = withSerdes(left, step.left, `${id}-left`);
+  const second = withSerdes(right, step.right, `${id}-right`, partitionKeySerde(context, step.right));
+  const options = { name: id, ...storeSerdes(step), ...(isStored && { store: id }) };
+  return step.type === "INNER"
+    ? first.join(second, foreignKeyOf, joinerOf(step), options)
+    : first.leftJoin(second, foreignKeyOf, joinerOf(step), options);
+}

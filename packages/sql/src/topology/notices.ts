@@ -1,0 +1,138 @@
+/** Explains the records that a query skipped, and why it has no results. Persistent and push queries share it. */
+import type { DropReason, OperatorMetrics, RecordMetadata } from "@vitrine/streams";
+import type { Step, StepOf } from "../planner/plan.ts";
+import { stepsOf } from "../planner/sources.ts";
+import type { Notice } from "../queries/query-result.ts";
+import { windowGraceMs } from "./grace.ts";
+import type { OnProblem, Problem } from "./problems.ts";
+
+/** A problem's message may quote a large value. */
+const SAMPLE_CHARS_MAX = 500;
+
+/** Such as "1 record" and "1,200 records". */
+export function counted(count: number, noun: string): string {
+  return `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+function located(at: RecordMetadata | null): string {
+  return at === null ? "" : ` (topic ${at.topic}, partition ${at.partition}, offset ${at.offset})`;
+}
+
+const PROBLEM_MESSAGES: Readonly<Record<Problem["reason"], (count: number, example: string) => string>> = {
+  unreadable: (count, example) =>
+    `Skipped ${counted(count, "unreadable record")}. Example${example}. ` +
+    "Compare KEY_FORMAT, VALUE_FORMAT and the column types with the output of PRINT.",
+  invalid_timestamp: (count, example) =>
+    `Skipped ${counted(count, "record")} without a valid timestamp. Example${example}. ` +
+    "Check the TIMESTAMP and TIMESTAMP_FORMAT properties.",
+  error: (count, example) => `The query continued after ${counted(count, "error")}. Example${example}.`,
+};
+
+/** The drops that are not reported as problems. */
+const DROP_MESSAGES = new Map<DropReason, (count: number, at: string) => string>([
+  [
+    "null_key",
+    (count, at) =>
+      `Skipped ${counted(count, "record")} with a NULL key${at}. A table's primary key, a join key and GROUP BY ` +
+      "values must not be NULL. Produce records with keys, or replace NULL with COALESCE.",
+  ],
+  [
+    "null_value",
+    (count, at) =>
+      `Skipped ${counted(count, "record")} with a NULL value${at}. Streams ignore tombstones; ` +
+      "declare the topic as a table to apply them.",
+  ],
+  [
+    "late",
+    (count, at) =>
+      `Skipped ${counted(count, "late record")}${at}, counted once per window that had already closed. ` +
+      "Increase the GRACE PERIOD to include older records.",
+  ],
+  [
+    "no_join_match",
+    (count, at) =>
+      `The join found no matching table row for ${counted(count, "record")}${at}. The row must have the same key ` +
+      "and, to match a stream's record, a timestamp that is not later. Use LEFT JOIN to keep such records.",
+  ],
+]);
+
+function dropNotices(drops: OperatorMetrics["dropped"]): Notice[] {
+  return [...DROP_MESSAGES].flatMap(([reason, messageOf]) => {
+    const matching = drops.filter((drop) => drop.reason === reason);
+    const count = matching.reduce((sum, drop) => sum + drop.count, 0);
+    return count === 0 ? [] : { reason, message: messageOf(count, located(matching[0]!.last)), count };
+  });
+}
+
+type Counters = ReadonlyMap<string, OperatorMetrics>;
+
+function streamJoinNotice({ id, type, within }: StepOf<"join">, counters: Counters): Notice | null {
+  if (within === null || counters.get(`${id}-merge`)?.forwarded !== 0) return null;
+  const count = ["this", "other"].reduce(
+    (sum, side) => sum + (counters.get(`${id}-${side}-windowed`)?.processed ?? 0),
+    0,
+  );
+  if (count === 0) return null;
+  const start = `The join has found no match for ${counted(count, "record")}.`;
+  if (type === "INNER") {
+    const rule = "Records match if their keys are equal and their timestamps are in the WITHIN range.";
+    return { reason: "no_join_match", message: `${start} ${rule}`, count };
+  }
+  const rule = "With a GRACE PERIOD, an unmatched record is emitted only after a newer record has closed its window.";
+  return { reason: "window_open", message: `${start} ${rule}`, count };
+}
+
+/** Null unless the step has had input, but no output. */
+function stepNotice(step: Step, counters: Counters): Notice | null {
+  if (step.kind === "join") return streamJoinNotice(step, counters);
+  const { processed: count = 0, forwarded = 0 } = counters.get(step.id) ?? {};
+  if (count === 0 || forwarded > 0) return null;
+  if (step.kind === "filter") {
+    const clause = stepsOf(step).some(({ kind }) => kind === "aggregate") ? "HAVING" : "WHERE";
+    const message = `The ${clause} condition has rejected every row so far (${counted(count, "row")}).`;
+    return { reason: "filtered", message, count };
+  }
+  if (step.kind === "explode") {
+    const message = `${step.calls[0]!.name} has returned no rows for ${counted(count, "record")}: the arrays are empty or NULL.`;
+    return { reason: "filtered", message, count };
+  }
+  if (step.kind !== "aggregate" || !step.isFinal) return null;
+  const message =
+    `No window has closed after ${counted(count, "record")}. EMIT FINAL emits a window when a record arrives whose ` +
+    `timestamp is past the window's end plus the grace period (${windowGraceMs(step.window!, true)} ms). ` +
+    "Use EMIT CHANGES to see open windows.";
+  return { reason: "window_open", message, count };
+}
+
+/** Retains a count and the latest example for each reason. */
+export class QueryNotices {
+  readonly #steps: readonly Step[];
+  readonly #problems = new Map<Problem["reason"], { count: number; last: Problem }>();
+
+  constructor(root: Step) {
+    this.#steps = stepsOf(root);
+  }
+
+  readonly onProblem: OnProblem = (problem) => {
+    const count = (this.#problems.get(problem.reason)?.count ?? 0) + 1;
+    this.#problems.set(problem.reason, { count, last: problem });
+  };
+
+  /** The notices about records and values that were skipped. `drops` are those of all operators. */
+  skipped(drops: OperatorMetrics["dropped"]): Notice[] {
+    const problems = Array.from(this.#problems, ([reason, { count, last }]): Notice => {
+      const { message, at } = last;
+      const text = message.length > SAMPLE_CHARS_MAX ? `${message.slice(0, SAMPLE_CHARS_MAX)}...` : message;
+      return { reason, message: PROBLEM_MESSAGES[reason](count, `${located(at)}: ${text}`), count };
+    });
+    return [...problems, ...dropNotices(drops)];
+  }
+
+  /** Adds the steps that have had input but no output. `operators` are those of the query's metrics. */
+  list(operators: readonly OperatorMetrics[]): Notice[] {
+    const counters = new Map(operators.map((operator) => [operator.name, operator]));
+    const stalls = this.#steps.flatMap((step) => stepNotice(step, counters) ?? []);
+    const notices = [...this.skipped(operators.flatMap(({ dropped }) => dropped)), ...stalls];
+    return [...new Map(notices.map((notice) => [notice.reason, notice])).values()];
+  }
+}

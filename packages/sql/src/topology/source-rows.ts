@@ -1,0 +1,114 @@
+/** Reads the records of a stream or table as rows. */
+import type { Header, Serde, Window } from "@vitrine/streams";
+import type { Column, TopicLayout } from "../catalog/definitions.ts";
+import { createCodec } from "../formats/create-codec.ts";
+import type { RegistryAccess } from "../formats/registry-access.ts";
+import type { PseudoColumn } from "../planner/plan.ts";
+import type { Row, Value } from "../values/value.ts";
+import { columnsOfKey, isNullKey, isWindowed, type RowKey } from "./flows.ts";
+import { type TimestampReader, timestampReader } from "./row-time.ts";
+import { topicKeySerde } from "./store-serdes.ts";
+
+/** A record whose key and value are deserialized, and whose timestamp is that of the timestamp column. */
+export interface DecodedRecord {
+  readonly key: RowKey | null;
+  /** The value columns. */
+  readonly value: Row;
+  readonly timestampMs: number;
+  readonly headers: readonly Header[];
+}
+
+export interface RecordPosition {
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** The serdes and `timestampOf` throw a `ValueError` for a bad record. */
+export interface SourceRows {
+  /** Returns null if there are no key columns, or the only one is NULL. */
+  readonly key: Serde<RowKey | null>;
+  /** Columns that `rowOf` does not need may be NULL. */
+  readonly value: Serde<Row>;
+  /** Null if records keep their own timestamps. */
+  readonly timestampOf: TimestampReader | null;
+  readonly rowOf: (record: DecodedRecord, position: RecordPosition) => Row;
+}
+
+type Getter = (record: DecodedRecord, position: RecordPosition) => Value;
+
+const windowOf = ({ key }: DecodedRecord): Window | null => (key !== null && isWindowed(key) ? key.window : null);
+
+const PSEUDO_COLUMNS: Readonly<Record<PseudoColumn, Getter>> = {
+  ROWTIME: (record) => record.timestampMs,
+  ROWPARTITION: (_record, position) => position.partition,
+  ROWOFFSET: (_record, position) => position.offset,
+  WINDOWSTART: (record) => windowOf(record)?.startMs ?? null,
+  WINDOWEND: (record) => windowOf(record)?.endMs ?? null,
+};
+
+function getterOf(column: Column, { columns }: TopicLayout): Getter {
+  const index = columns.filter(({ role }) => role === column.role).indexOf(column);
+  switch (column.role) {
+    case "key":
+      return ({ key }) => (key === null ? null : columnsOfKey(key)[index]!);
+    case "value":
+      return ({ value }) => value[index]!;
+    case "headers":
+      return ({ headers }) => headers.map(({ key, value }) => [key, value]);
+    case "header":
+      return ({ headers }) => headers.findLast(({ key }) => key === column.header)?.value ?? null;
+  }
+}
+
+const NO_KEY: Serde<null> = { serialize: () => null, deserialize: () => null, fromBinaryString: () => null };
+
+/** The serde of the keys in a stream's or table's topic (XT2). */
+export function layoutKeySerde(layout: TopicLayout, registry: RegistryAccess): Serde<RowKey | null> {
+  const columns = layout.columns.filter(({ role }) => role === "key");
+  if (columns.length === 0) return NO_KEY;
+  const inner = topicKeySerde({ columns, format: layout.keyFormat, window: layout.window }, layout.topic, registry);
+  const orNull = (key: RowKey | null) => (key === null || isNullKey(columnsOfKey(key)) ? null : key);
+  return {
+    serialize: (key, context) => inner.serialize(key, context),
+    deserialize: (bytes, context) => orNull(inner.deserialize(bytes, context)),
+    ...(inner.partitionKey && { partitionKey: (bytes: Uint8Array) => inner.partitionKey!(bytes) }),
+    ...(inner.toBinaryString && { toBinaryString: (key: RowKey) => inner.toBinaryString!(key) }),
+    ...(inner.fromBinaryString && { fromBinaryString: (bytes: string) => orNull(inner.fromBinaryString!(bytes)) }),
+  };
+}
+
+/** The serde of the values in a stream's or table's topic. */
+export function layoutValueSerde(layout: TopicLayout, registry: RegistryAccess, wanted?: boolean[]): Serde<Row> {
+  const columns = layout.columns.filter(({ role }) => role === "value");
+  const { topic, valueFormat: format } = layout;
+  const codec = createCodec({ format, columns, topic, isKey: false, registry, ...(wanted && { wanted }) });
+  return {
+    serialize: (row) => codec.encode(row),
+    deserialize: (bytes, { headers }) => codec.decode(bytes, headers),
+    ...(codec.toBinaryString && { toBinaryString: codec.toBinaryString }),
+    ...(codec.fromBinaryString && { fromBinaryString: codec.fromBinaryString }),
+  };
+}
+
+/** `selected` defines the row: indexes into the layout's columns, and pseudo-columns. */
+export function sourceRows(
+  layout: TopicLayout,
+  selected: readonly (number | PseudoColumn)[],
+  registry: RegistryAccess,
+): SourceRows {
+  const { columns, timestamp } = layout;
+  const wanted = columns.flatMap(({ name, role }, index) =>
+    role === "value" ? selected.includes(index) || name === timestamp?.column : [],
+  );
+  const getters = selected.map((at) => (typeof at === "number" ? getterOf(columns[at]!, layout) : PSEUDO_COLUMNS[at]));
+  return {
+    key: layoutKeySerde(layout, registry),
+    value: layoutValueSerde(layout, registry, wanted),
+    timestampOf: timestampReader(layout),
+    rowOf(record, position) {
+      const row: Value[] = [];
+      for (let at = 0; at < getters.length; at++) row.push(getters[at]!(record, position));
+      return row;
+    },
+  };
+}

@@ -1,0 +1,43 @@
+/** The operators that read a stream's or table's topic. */
+import { errorMessageOf } from "@vitrine/core";
+import { StreamsError, type TimestampExtractor } from "@vitrine/streams";
+import { addOperator, asTableChanges } from "@vitrine/streams/embedding";
+import type { StepOf } from "../planner/plan.ts";
+import type { Row } from "../values/value.ts";
+import { type BuildContext, type Changes, recordWith, type RowKey } from "./flows.ts";
+import type { OnProblem } from "./problems.ts";
+import type { TimestampReader } from "./row-time.ts";
+import { type DecodedRecord, sourceRows } from "./source-rows.ts";
+
+function extractorOf(read: TimestampReader, onProblem: OnProblem): TimestampExtractor<RowKey | null, Row> {
+  return ({ key, value, timestampMs, topic, partition, offset }) => {
+    try {
+      return read(key, value, timestampMs);
+    } catch (error) {
+      if (error instanceof StreamsError) throw error;
+      onProblem({ reason: "invalid_timestamp", message: errorMessageOf(error), at: { topic, partition, offset } });
+      return -1;
+    }
+  };
+}
+
+/** With `readsAll`, the query starts at the topic's first record, whatever `auto.offset.reset` is (XT10). */
+export function readSource(context: BuildContext, step: StepOf<"source">, readsAll: boolean): Changes {
+  const { key, value, timestampOf, rowOf } = sourceRows(step.source, step.columns, context.registry);
+  const records = context.builder.stream<RowKey | null, Row>(step.source.topic, {
+    name: step.id,
+    key,
+    value,
+    ...(timestampOf && { timestampExtractor: extractorOf(timestampOf, context.onProblem) }),
+    ...(readsAll && { offsetReset: "earliest" as const }),
+  });
+  const isTable = step.produces === "TABLE";
+  const input = (isTable ? asTableChanges(records) : records) as Changes;
+  return addOperator(input, `${step.id}-row`, "read columns", (record, operator) => {
+    if (isTable && record.key === null) operator.drop("null_key");
+    else if (record.value !== null)
+      operator.emit(recordWith(record, record.key, rowOf(record as DecodedRecord, operator.task.cursor.source!)));
+    else if (isTable) operator.emit(record);
+    else operator.drop("null_value");
+  });
+}

@@ -1,0 +1,55 @@
+/** The serdes of stores and internal topics (XT11). */
+import { type Serde, serdes } from "@vitrine/streams";
+import { internalSerde } from "../formats/internal.ts";
+import { keySerde, normalizerFor, windowedKeySerde } from "../formats/keys.ts";
+import type { RegistryAccess } from "../formats/registry-access.ts";
+import { type SqlType, structType } from "../language/types.ts";
+import type { KeyLayout, Step } from "../planner/plan.ts";
+import type { Row } from "../values/value.ts";
+import type { BuildContext, RowKey, RowSerdes } from "./flows.ts";
+
+/** An operator reads and then writes the same key, which is serialized only once. */
+export function storeKeySerde(types: readonly SqlType[]): Serde<Row> {
+  const inner = internalSerde(types);
+  const normalize = normalizerFor(structType(types.map((type) => ({ name: "", type }))));
+  const normalized = (key: Row) => (normalize === null ? key : (normalize(key) as Row));
+  let lastKey: Row | null = null;
+  let lastBytes: string | null = null;
+  return {
+    serialize: (key, context) => inner.serialize(normalized(key), context),
+    deserialize: (bytes, context) => inner.deserialize(bytes, context),
+    fromBinaryString: (bytes) => inner.fromBinaryString(bytes),
+    toBinaryString(key) {
+      if (key !== lastKey) {
+        lastBytes = inner.toBinaryString(normalized(key));
+        lastKey = key;
+      }
+      return lastBytes;
+    },
+  };
+}
+
+function internalKeySerde({ columns, window }: KeyLayout): Serde<RowKey> {
+  const inner = storeKeySerde(columns.map(({ type }) => type));
+  if (window === null) return inner;
+  return window.sizeMs === null ? serdes.sessionWindowed(inner) : serdes.timeWindowed(inner, window.sizeMs);
+}
+
+export function storeSerdes(step: Step): RowSerdes {
+  return { key: internalKeySerde(step.key), value: internalSerde(step.rowTypes) };
+}
+
+/** The key as a stream's or table's topic has it. */
+export function topicKeySerde(layout: KeyLayout, topic: string, registry: RegistryAccess): Serde<RowKey> {
+  return layout.window === null ? keySerde(layout, topic, registry) : windowedKeySerde(layout, topic, registry);
+}
+
+/** The serde whose bytes determine the partition of a step's records. */
+export function partitionKeySerde(context: BuildContext, step: Step): Serde<RowKey> {
+  if (context.isSingleTask || step.kind === "aggregate") return internalKeySerde(step.key);
+  if (step.kind === "source") return topicKeySerde(step.key, step.source.topic, context.registry);
+  if (step.kind === "join") return partitionKeySerde(context, step.left);
+  if (step.kind !== "rekey" || step.partitions === null) return partitionKeySerde(context, step.input);
+  // The planner never partitions by a format that needs the Schema Registry.
+  return topicKeySerde(step.key, step.id, null);
+}

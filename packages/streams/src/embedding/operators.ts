@@ -1,0 +1,42 @@
+/** DSL operators that omit the checks which protect an application from its own mistakes. */
+import type { KStream } from "../api/dsl.ts";
+import type { StreamJoined } from "../api/options.ts";
+import type { JoinWindows } from "../api/windows.ts";
+import type { BuiltInProcessor } from "../core/operator.ts";
+import type { UserFunction } from "../dsl/arguments.ts";
+import { STREAMS } from "../dsl/context.ts";
+import { joinStreams } from "../dsl/joins/stream-joins.ts";
+
+/** A stateless operator. It may change the key, and the caller then decides whether to repartition. */
+export function addOperator<K, V, KR = K, VR = V>(
+  input: KStream<K, V>,
+  name: string,
+  label: string,
+  process: BuiltInProcessor<K, V, KR, VR>["process"],
+): KStream<KR, VR> {
+  const { context, node } = STREAMS.get(input);
+  context.addProcessor({ name, label, parents: [node], create: () => ({ process }) });
+  return context.facades.stream({ context, node: name, key: null, value: null, needsRepartition: false });
+}
+
+/** Marks the result of `stream` or `repartition` as a table's topic, whose records win ties (ST2). */
+export function asTableChanges<K, V>(input: KStream<K, V>): KStream<K, V> {
+  const { context, node } = STREAMS.get(input);
+  const source = context.graph.nodes.get(node)!;
+  if (source.kind === "source") context.graph.nodes.set(node, { ...source, isTable: true });
+  return input;
+}
+
+/** A left or outer join that does not wait for the window to close (SJ19). */
+export function joinEagerly<K, V, VR>(
+  method: "leftJoin" | "outerJoin",
+  left: KStream<K, V>,
+  right: KStream<K, V>,
+  joiner: (value: V | null, otherValue: V | null) => VR,
+  windows: JoinWindows,
+  options: StreamJoined<unknown, unknown, unknown>,
+): KStream<K, VR> {
+  const [first, second] = [STREAMS.get(left), STREAMS.get(right)];
+  const joined = joinStreams(first, second, method, joiner as UserFunction, windows, options, { isEager: true });
+  return first.context.facades.stream(joined);
+}
