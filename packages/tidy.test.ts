@@ -185,6 +185,7 @@ const MACHINES = [
   "packages/sql/src/expressions",
   "packages/sql/src/language",
   "packages/sql/src/planner",
+  "packages/sql/src/topology",
   "packages/streams/src/core",
   "packages/streams/src/dsl",
   "packages/streams/src/stores",
