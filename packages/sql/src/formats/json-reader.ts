@@ -139,6 +139,16 @@ function fieldShapes(fields: readonly Field[], shape: Shape | undefined): (Shape
   return matchNames(fields, names).map((index) => known[index]?.shape);
 }
 
+const INLINE_KINDS: readonly SqlType["kind"][] = ["STRING", "DOUBLE", "BIGINT", "INTEGER"];
+
+/** Whether the JSON value needs no conversion. `kind` is an index into `INLINE_KINDS`. This saves a call per field. */
+function isValueOf(kind: number, json: unknown): boolean {
+  if (typeof json !== "number") return kind === 0 && typeof json === "string";
+  if (kind === 1) return true;
+  // 0 may be -0.
+  return json !== 0 && (kind === 2 ? Number.isSafeInteger(json) : kind === 3 && (json | 0) === json);
+}
+
 function structReader(
   type: TypeOf<"STRUCT">,
   wanted: readonly boolean[] | undefined,
@@ -147,6 +157,7 @@ function structReader(
   const { fields } = type;
   const shapes = fieldShapes(fields, shape);
   const readers = fields.map((field, index) => readerFor(field.type, shapes[index]));
+  const kinds = fields.map((field) => INLINE_KINDS.indexOf(field.type.kind));
   const exact = new Map(fields.map((field, index) => [field.name, index]));
   const folded = new Map(fields.map((field, index) => [field.name.toUpperCase(), index] as const).toReversed());
   const empty: unknown[] = fields.map(() => undefined);
@@ -177,7 +188,8 @@ function structReader(
     try {
       for (; index < row.length; index++) {
         const item = row[index];
-        row[index] = item === undefined || item === null ? null : readers[index]!(item);
+        if (item === undefined) row[index] = null;
+        else if (item !== null && !isValueOf(kinds[index]!, item)) row[index] = readers[index]!(item);
       }
     } catch (error) {
       throw inField(fields[index]!.name, error);

@@ -13,6 +13,10 @@ export function decodeUtf8(bytes: Uint8Array): string {
   throw new ValueError("the bytes are not valid UTF-8; check the format and the column types with PRINT");
 }
 
+export function decodeBinaryString(bytes: string): string {
+  return NON_ASCII.test(bytes) ? decodeUtf8(Buffer.from(bytes, "latin1")) : bytes;
+}
+
 /** JSON escapes unpaired surrogates; other text formats cannot. */
 export function wellFormed(text: string): string {
   if (text.isWellFormed()) return text;
@@ -31,6 +35,6 @@ export function textCodec(parse: (text: string) => Row, print: (row: Row) => str
       const text = print(row);
       return text === null ? null : STRING_SERDE.toBinaryString!(text);
     },
-    fromBinaryString: (bytes) => parse(NON_ASCII.test(bytes) ? decodeUtf8(Buffer.from(bytes, "latin1")) : bytes),
+    fromBinaryString: (bytes) => parse(decodeBinaryString(bytes)),
   };
 }

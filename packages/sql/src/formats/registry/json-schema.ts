@@ -20,6 +20,7 @@ import { jsonWriterFor } from "../../values/json-text.ts";
 import { formatBase64 } from "../../values/text.ts";
 import type { Value } from "../../values/value.ts";
 import { jsonReaderFor, SOURCE_JSON } from "../json-reader.ts";
+import { jsonEncoderFor } from "../json-writer.ts";
 import { parseBase64 } from "../scalars.ts";
 import { objectMapShape, scalarShape, type Shape, type ShapeField } from "../shape.ts";
 import { decodeUtf8 } from "../utf8.ts";
@@ -196,10 +197,7 @@ export const JSON_SCHEMA: SchemaFormat = {
     return (payload) => read(decodeUtf8(payload));
   },
   writer(schema, type, _format, isGenerated) {
-    if (isGenerated) {
-      const print = jsonWriterFor(type, { times: "number" });
-      return (value) => Buffer.from(print(value));
-    }
+    if (isGenerated) return jsonEncoderFor(type).toBytes;
     const write = writerFor(rootShapeOf(schema), type);
     return (value) => {
       const bytes = (schema as JsonSchemaText).encodeText(JSON.stringify(write(value)));
