@@ -27,6 +27,8 @@ type Reading = readonly [format: string, text: string];
 type Renderer = (payload: Uint8Array) => Reading;
 
 const RENDERERS_MAX = 100;
+/** Binary numbers can look like a different schema id in each record, and each lookup blocks. */
+const FAILED_IDS_MAX = 50;
 /** The year 2286. Larger numbers are not taken for window bounds. */
 const WINDOW_TIME_MAX_MS = 1e13;
 const TIME_BYTES = 8;
@@ -54,6 +56,7 @@ export class RecordPrinter {
   readonly #values = new FormatGuess();
   /** By schema id and, for Protobuf, message. */
   readonly #renderers = new Map<string, Renderer>();
+  readonly #failedIds = new Set<number | string>();
   #printed = { key: "", value: "" };
   #isRegistryDown = false;
 
@@ -120,7 +123,8 @@ export class RecordPrinter {
     const message = `${id} ${payload.subarray(0, 1 + ((payload[0] ?? 0) >> 1)).join()}`;
     try {
       const known = this.#renderers.get(String(id)) ?? this.#renderers.get(message);
-      if (known !== undefined || this.#isRegistryDown) return known === undefined ? [] : [known(payload)];
+      if (known !== undefined) return [known(payload)];
+      if (this.#isRegistryDown || this.#failedIds.size >= FAILED_IDS_MAX) return [];
       const schema = lookUpSchema(this.#registry!, id);
       const render = rendererFor(schema, payload);
       if (this.#renderers.size >= RENDERERS_MAX) this.#renderers.clear();
@@ -129,6 +133,7 @@ export class RecordPrinter {
     } catch (error) {
       // Waiting for an unavailable registry at each record would stall every query.
       if (error instanceof StreamsError) this.#isRegistryDown = true;
+      this.#failedIds.add(id);
       return [];
     }
   }
