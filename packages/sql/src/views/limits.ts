@@ -1,0 +1,27 @@
+/** The limits of table views, pull queries and subscriptions. The manual states each. */
+export const VIEWS_OPEN_MAX = 100;
+/** A view without queries and subscriptions stops following its topic. Its file stays. */
+export const VIEW_IDLE_MS = 30 * 60_000;
+/** Removes the files of tables that were dropped while this server was down. */
+export const VIEW_FILE_UNUSED_MS = 7 * 86_400_000;
+/** A pull query sees every record that was committed this long before it started. */
+export const STALENESS_MAX_MS = 1_000;
+export const CATCH_UP_TIMEOUT_MS = 15_000;
+/** Per table. A cursor from before the oldest of them gets a new snapshot. */
+export const TOMBSTONES_MAX = 100_000;
+
+/** Pull queries other than key lookups. More of them wait for `SCAN_QUEUE_TIMEOUT_MS`. */
+export const SCANS_MAX = 8;
+export const SCANS_QUEUED_MAX = 1_000;
+export const SCAN_QUEUE_TIMEOUT_MS = 15_000;
+/** Processing time of one pull query, without the time that it waits for other work or for its client. */
+export const PULL_BUSY_MAX_MS = 30_000;
+/** How long a client may stop reading the result of a pull query. */
+export const PULL_UNREAD_MAX_MS = 60_000;
+/** Disk space of one pull query for sorting, grouping and joining. */
+export const SCRATCH_BYTES_MAX = 1024 ** 3;
+
+/** A subscription reports that its view is stale after this time. */
+export const SUBSCRIPTION_STALENESS_MAX_MS = 10_000;
+/** The encoded changes that the subscriptions of one table share. */
+export const SHARED_CHANGES_BYTES = 4 * 1024 ** 2;

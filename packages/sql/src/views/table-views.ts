@@ -1,0 +1,152 @@
+/** The local copies of tables on this server, which serve pull queries and subscriptions. See SPEC.md. */
+import { createHash } from "node:crypto";
+import { mkdirSync, readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
+import type { Engine } from "@vitrine/engine";
+import type { Catalog, SourceDefinition } from "../catalog/definitions.ts";
+import type { RegistryAccess } from "../formats/registry-access.ts";
+import { SqlError } from "../language/errors.ts";
+import type { Query } from "../language/statement.ts";
+import type { QueryResult } from "../queries/query-result.ts";
+import { ChangeFeed, type ChangeEvent } from "./changes/change-feed.ts";
+import { VIEW_FILE_UNUSED_MS, VIEW_IDLE_MS, VIEWS_OPEN_MAX } from "./limits.ts";
+import { planPull } from "./pull/plan-pull.ts";
+import { PullResult } from "./pull/pull-result.ts";
+import { ScanScheduler } from "./pull/scan-scheduler.ts";
+import { TableView } from "./table-view.ts";
+import { deleteViewFile } from "./view-store.ts";
+
+const IDLE_CHECK_MS = 60_000;
+const SUFFIX = ".sqlite";
+
+export interface TableViewsOptions {
+  readonly engine: Engine;
+  readonly registry: RegistryAccess;
+  /** The files go into its folder `views`, which no other server may use. */
+  readonly stateDir: string;
+}
+
+export class TableViews {
+  readonly #options: TableViewsOptions;
+  readonly #directory: string;
+  readonly #views = new Map<string, TableView>();
+  readonly #feeds = new WeakMap<TableView, ChangeFeed>();
+  readonly #scheduler = new ScanScheduler();
+  readonly #timer = setInterval(() => this.#closeIdle(), IDLE_CHECK_MS).unref();
+  #closedBy: SqlError | null = null;
+
+  constructor(options: TableViewsOptions) {
+    this.#options = options;
+    this.#directory = join(options.stateDir, "views");
+    mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
+    for (const name of readdirSync(this.#directory)) {
+      const path = join(this.#directory, name);
+      if (name.endsWith(SUFFIX) && Date.now() - statSync(path).mtimeMs > VIEW_FILE_UNUSED_MS) deleteViewFile(path);
+    }
+  }
+
+  /** Throws if the query is invalid. It opens no view. */
+  check(query: Query, catalog: Catalog): QueryResult["columns"] {
+    return planPull(query, catalog).columns;
+  }
+
+  /** Runs a query without EMIT over tables, or without FROM. Resolves once the views are current. */
+  async pull(query: Query, catalog: Catalog, options: { id: string; signal: AbortSignal }): Promise<QueryResult> {
+    const { id, signal } = options;
+    const plan = planPull(query, catalog);
+    const views: TableView[] = [];
+    let releaseSlot: (() => void) | null = null;
+    const release = () => {
+      releaseSlot?.();
+      for (const view of views) this.#release(view);
+    };
+    try {
+      for (const source of plan.sources) views.push(this.#acquire(source));
+      const inputs = await Promise.all(views.map(async (view) => ({ view, store: await view.current(signal) })));
+      if (plan.isScan) releaseSlot = await this.#scheduler.acquire(signal);
+      return new PullResult({ id, plan, inputs, signal, scheduler: this.#scheduler, release });
+    } catch (error) {
+      release();
+      throw error;
+    }
+  }
+
+  /**
+   * The table's columns, its rows (or its changes since the cursor), and then its changes. The first event follows once
+   * the view is current. It ends when the signal is aborted, and throws if that has a `SqlError` as its reason.
+   */
+  async *subscribe(source: SourceDefinition, cursor: string | null, signal: AbortSignal): AsyncGenerator<ChangeEvent> {
+    if (source.kind !== "TABLE")
+      throw new SqlError(`${source.name} is a stream, not a table; use SELECT * FROM ${source.name} EMIT CHANGES`);
+    const view = this.#acquire(source);
+    try {
+      // A cursor may come from a server that was further ahead.
+      await view.current(signal, 0);
+      if (!this.#feeds.has(view)) this.#feeds.set(view, new ChangeFeed(view));
+      yield* this.#feeds.get(view)!.read(cursor, signal);
+    } finally {
+      this.#release(view);
+    }
+  }
+
+  /** Later queries see at least the records that the topic has now. Call it after a write was acknowledged. */
+  noteWrite(topic: string): void {
+    for (const view of this.#views.values()) if (view.source.topic === topic) view.noteWrite();
+  }
+
+  /** Deletes the copy of a table that was dropped or redefined, and ends its queries and subscriptions. */
+  drop(name: string): void {
+    this.#close(name, new SqlError(`table ${name} was dropped or redefined; retry the request`, undefined, "notReady"));
+    deleteViewFile(this.#pathOf(name));
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#closedBy = new SqlError("the SQL server is shutting down", undefined, "shuttingDown");
+    for (const name of this.#views.keys()) this.#close(name, this.#closedBy);
+  }
+
+  #acquire(source: SourceDefinition): TableView {
+    if (this.#closedBy !== null) throw this.#closedBy;
+    const known = this.#views.get(source.name)?.source ?? source;
+    if (known !== source && JSON.stringify(known) !== JSON.stringify(source)) this.drop(source.name);
+    const view = this.#views.get(source.name) ?? this.#open(source);
+    view.users++;
+    return view;
+  }
+
+  #release(view: TableView): void {
+    view.users--;
+    view.usedAtMs = performance.now();
+  }
+
+  #open(source: SourceDefinition): TableView {
+    if (this.#views.size >= VIEWS_OPEN_MAX) {
+      const [oldest] = this.#unused().toSorted((a, b) => a.usedAtMs - b.usedAtMs);
+      const limit = `this server already has queries or subscriptions on ${VIEWS_OPEN_MAX} tables, which is its limit`;
+      if (oldest === undefined) throw new SqlError(`${limit}; retry later`, undefined, "tooManyRequests");
+      this.#close(oldest.source.name);
+    }
+    const { engine, registry } = this.#options;
+    const view = new TableView({ engine, registry, source, path: this.#pathOf(source.name) });
+    this.#views.set(source.name, view);
+    return view;
+  }
+
+  #unused(): TableView[] {
+    return [...this.#views.values()].filter(({ users }) => users === 0);
+  }
+
+  #closeIdle(): void {
+    for (const view of this.#unused()) if (performance.now() - view.usedAtMs > VIEW_IDLE_MS) this.#close(view.source.name);
+  }
+
+  #close(name: string, reason = new SqlError(`the copy of table ${name} was closed`, undefined, "notReady")): void {
+    this.#views.get(name)?.close(reason);
+    this.#views.delete(name);
+  }
+
+  #pathOf(name: string): string {
+    return join(this.#directory, createHash("sha256").update(name).digest("hex").slice(0, 32) + SUFFIX);
+  }
+}

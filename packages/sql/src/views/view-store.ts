@@ -1,0 +1,221 @@
+/** The SQLite file of one view: the last record of each key, with the topic positions that they include (XV2). */
+import { rmSync } from "node:fs";
+import type { Position } from "@vitrine/core";
+import Database from "better-sqlite3";
+import type { SourceDefinition } from "../catalog/definitions.ts";
+import type { Notice } from "../queries/query-result.ts";
+import type { Row } from "../values/value.ts";
+import { TOMBSTONES_MAX } from "./limits.ts";
+import { type RowBytes, rowBytes } from "./row-bytes.ts";
+import { type RowLayout, rowLayoutOf } from "./row-layout.ts";
+import { AFTER_ALL, rowKeyFor } from "./sort-key.ts";
+
+/** Part of a view's identity, so a file of another version is rebuilt. */
+export const VIEW_FORMAT_VERSION = 1;
+
+const PAGE_ROWS = 500;
+const PAGE_BYTES = 256 * 1024;
+/** Reads skip expired windows, so deleting them can be spread over many commits. */
+const EXPIRED_PER_COMMIT = 2_000;
+
+/** `tombstone` numbers the deletions, and is NULL for a live row. `window_ms` is NULL without retention. */
+const SCHEMA = `
+  PRAGMA journal_mode = WAL;
+  PRAGMA synchronous = NORMAL;
+  PRAGMA cache_size = -4096;
+  PRAGMA journal_size_limit = 16777216;
+  CREATE TABLE IF NOT EXISTS state (id INTEGER PRIMARY KEY, json TEXT NOT NULL);
+  CREATE TABLE IF NOT EXISTS rows (
+    key TEXT PRIMARY KEY, part INTEGER NOT NULL, offs INTEGER NOT NULL, timestamp_ms INTEGER NOT NULL,
+    window_ms INTEGER, tombstone INTEGER, row BLOB NOT NULL
+  ) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS by_offset ON rows (part, offs);
+  CREATE INDEX IF NOT EXISTS by_window ON rows (window_ms) WHERE window_ms IS NOT NULL;
+  CREATE INDEX IF NOT EXISTS by_tombstone ON rows (tombstone) WHERE tombstone IS NOT NULL;`;
+
+export interface ViewState {
+  /** A hash of the table's definition and its topic id, which is the same on every server. */
+  readonly identity: string;
+  /** By partition. */
+  readonly positions: readonly Position[];
+  /** By partition, the offset from which all tombstones are stored. */
+  readonly tombstonesFrom: readonly number[];
+  readonly tombstoneCount: number;
+  /** Windows before this time have expired; null if none has. */
+  readonly expiredBeforeMs: number | null;
+  /** Wall clock: every record that is missing from the view was written after this time. */
+  readonly completeAtMs: number;
+  /** The records that were skipped. */
+  readonly skipped: readonly Notice[];
+}
+
+export interface Change {
+  readonly partition: number;
+  readonly offset: number;
+  readonly timestampMs: number;
+  /** Of a tombstone, only the key and window have values. */
+  readonly row: Row;
+  readonly isDeleted: boolean;
+}
+
+/** Sort keys; `from` is inclusive and `to` exclusive. */
+export interface KeyRange {
+  readonly from: string;
+  readonly to: string;
+}
+
+export const ALL_KEYS: KeyRange = { from: "", to: AFTER_ALL };
+
+export interface ChangePage {
+  readonly changes: readonly Pick<Change, "row" | "isDeleted">[];
+  /** By partition, where the next page starts. */
+  readonly next: readonly number[];
+}
+
+export class ViewStore {
+  readonly layout: RowLayout;
+  readonly #database: Database.Database;
+  readonly #statements: ReturnType<typeof prepareStatements>;
+  readonly #serde: RowBytes;
+  readonly #keyOf: (row: Row) => string;
+  readonly #retentionMs: number | null;
+  #state: ViewState;
+
+  /** `initial` applies if the file is new. */
+  constructor(path: string, source: SourceDefinition, initial: ViewState) {
+    this.layout = rowLayoutOf(source);
+    this.#serde = rowBytes(this.layout.types);
+    this.#keyOf = rowKeyFor(this.layout.types, this.layout.identity);
+    this.#retentionMs = source.window?.retentionMs ?? null;
+    this.#database = new Database(path, { timeout: 0 });
+    try {
+      this.#database.exec(SCHEMA);
+      this.#statements = prepareStatements(this.#database);
+      const stored = this.#statements.loadState.get();
+      this.#state = stored === undefined ? initial : (JSON.parse(stored) as ViewState);
+    } catch (error) {
+      this.#database.close();
+      throw error;
+    }
+  }
+
+  get state(): ViewState {
+    return this.#state;
+  }
+
+  get isOpen(): boolean {
+    return this.#database.open;
+  }
+
+  /** Stores the changes and the new state in one transaction. */
+  commit(changes: readonly Change[], update: Partial<ViewState>): void {
+    const { put, expire, pruneTombstones, saveState } = this.#statements;
+    const state = { ...this.#state, ...update };
+    const tombstonesFrom = [...state.tombstonesFrom];
+    let { tombstoneCount, expiredBeforeMs } = state;
+    this.#state = this.#database.transaction(() => {
+      for (const { partition, offset, timestampMs, row, isDeleted } of changes) {
+        const windowMs = this.#retentionMs === null ? null : Number(row[this.layout.expiresBy!]);
+        if (windowMs !== null && !isDeleted)
+          expiredBeforeMs = Math.max(expiredBeforeMs ?? -Infinity, windowMs - this.#retentionMs! + 1);
+        const tombstone = isDeleted ? ++tombstoneCount : null;
+        put.run(this.#keyOf(row), partition, offset, timestampMs, windowMs, tombstone, this.#serde.encode(row));
+      }
+      if (expiredBeforeMs !== null) expire.run(expiredBeforeMs, EXPIRED_PER_COMMIT + changes.length);
+      if (tombstoneCount > state.tombstoneCount)
+        for (const [partition, offset] of pruneTombstones.all(tombstoneCount - TOMBSTONES_MAX))
+          tombstonesFrom[partition] = Math.max(tombstonesFrom[partition] ?? 0, offset + 1);
+      const next = { ...state, tombstonesFrom, tombstoneCount, expiredBeforeMs };
+      saveState.run(JSON.stringify(next));
+      return next;
+    })();
+  }
+
+  /** The first live rows of the range, in key order, and the range that remains. */
+  readRows({ from, to }: KeyRange): { readonly rows: readonly Row[]; readonly rest: KeyRange | null } {
+    const rows: Row[] = [];
+    let bytes = 0;
+    for (const stored of this.#statements.range.iterate(from, to, this.#state.expiredBeforeMs)) {
+      const row = this.#serde.decode(stored);
+      rows.push(row);
+      bytes += stored.length;
+      if (rows.length === PAGE_ROWS || bytes >= PAGE_BYTES)
+        return { rows, rest: { from: this.#keyOf(row) + AFTER_ALL, to } };
+    }
+    return { rows, rest: null };
+  }
+
+  hasRows(): boolean {
+    return this.#statements.range.get(ALL_KEYS.from, ALL_KEYS.to, this.#state.expiredBeforeMs) !== undefined;
+  }
+
+  /** The rows that last changed at or after `from`, without the tombstones before `deletionsFrom`. */
+  readChanges(from: readonly number[], deletionsFrom: readonly number[]): ChangePage {
+    const { positions, expiredBeforeMs } = this.#state;
+    const next = positions.map((_, partition) => from[partition] ?? 0);
+    const changes: ChangePage["changes"][number][] = [];
+    let count = 0;
+    let bytes = 0;
+    // The first partition varies, so that a busy one cannot starve the others.
+    const first = next.reduce((hash, offset) => (hash + (offset % 1_000_003)) % 1_000_003, 0);
+    for (let turn = 0; turn < next.length; turn++) {
+      const partition = (first + turn) % next.length;
+      const end = positions[partition]!.offset;
+      if (next[partition]! >= end) continue;
+      for (const [offset, windowMs, tombstone, row] of this.#statements.changed.iterate(partition, next[partition]!)) {
+        if (count++ === PAGE_ROWS || bytes >= PAGE_BYTES) return { changes, next };
+        next[partition] = offset + 1;
+        if (tombstone !== null && offset < (deletionsFrom[partition] ?? 0)) continue;
+        if (windowMs !== null && windowMs < (expiredBeforeMs ?? -Infinity)) continue;
+        bytes += row.length;
+        changes.push({ row: this.#serde.decode(row), isDeleted: tombstone !== null });
+      }
+      next[partition] = end;
+    }
+    return { changes, next };
+  }
+
+  close(): void {
+    this.#database.close();
+  }
+}
+
+/** The file must be closed. */
+export function deleteViewFile(path: string): void {
+  for (const suffix of ["", "-wal", "-shm"]) rmSync(path + suffix, { force: true });
+}
+
+export function isCorruptFile(error: unknown): boolean {
+  return error instanceof Database.SqliteError && /^SQLITE_(?:CORRUPT|NOTADB)/.test(error.code);
+}
+
+function prepareStatements(database: Database.Database) {
+  return {
+    loadState: database.prepare<[], string>("SELECT json FROM state").pluck(),
+    saveState: database.prepare<[string]>("INSERT OR REPLACE INTO state VALUES (1, ?)"),
+    // Partitions are read in any order, so a key that moved to another partition is decided by its timestamps.
+    put: database.prepare<[string, number, number, number, number | null, number | null, Uint8Array]>(
+      `INSERT INTO rows VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (key) DO UPDATE
+       SET part = excluded.part, offs = excluded.offs, timestamp_ms = excluded.timestamp_ms,
+         tombstone = excluded.tombstone, row = excluded.row
+       WHERE excluded.part = part OR (excluded.timestamp_ms, excluded.part) > (timestamp_ms, part)`,
+    ),
+    expire: database.prepare<[number, number]>(
+      "DELETE FROM rows WHERE key IN (SELECT key FROM rows WHERE window_ms < ? LIMIT ?)",
+    ),
+    pruneTombstones: database
+      .prepare<[number], [number, number]>("DELETE FROM rows WHERE tombstone <= ? RETURNING part, offs")
+      .raw(),
+    range: database
+      .prepare<[string, string, number | null], Uint8Array>(
+        `SELECT row FROM rows WHERE key >= ? AND key < ? AND tombstone IS NULL AND (window_ms < ?) IS NOT TRUE
+         ORDER BY key`,
+      )
+      .pluck(),
+    changed: database
+      .prepare<[number, number], [number, number | null, number | null, Uint8Array]>(
+        "SELECT offs, window_ms, tombstone, row FROM rows WHERE part = ? AND offs >= ? ORDER BY offs",
+      )
+      .raw(),
+  };
+}
