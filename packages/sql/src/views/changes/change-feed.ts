@@ -16,12 +16,12 @@ export interface ChangeEvent {
   /** Resumes after this event; null if the previous one still applies. */
   readonly cursor: string | null;
   /** One line of JSON, which other subscribers may share. */
-  readonly data: Uint8Array;
+  readonly data: string;
 }
 
 interface EncodedPage {
   /** Null if the page has no rows. */
-  readonly data: Uint8Array | null;
+  readonly data: string | null;
   readonly next: readonly number[];
   readonly sizeBytes: number;
 }
@@ -38,12 +38,9 @@ const RESET_MESSAGES: Record<ResetReason, string> = {
   cursor_expired: "the deletions since the cursor are no longer known",
 };
 
-/** Not from Node's buffer pool, where a small page would retain a whole slab. */
-const encoder = new TextEncoder();
-
 export class ChangeFeed {
   readonly #view: TableView;
-  readonly #columns: Uint8Array;
+  readonly #columns: string;
   readonly #writeRow: (row: Row) => string;
   readonly #writeKey: (row: Row) => string;
   /** By start position, oldest first. */
@@ -64,7 +61,7 @@ export class ChangeFeed {
     this.#view = view;
     this.#writeRow = writerOf(shown);
     this.#writeKey = writerOf(identity);
-    this.#columns = encode({
+    this.#columns = JSON.stringify({
       kind: "table",
       columns: shown.map((at) => ({ name: names[at], type: formatType(types[at]!), is_key: identity.includes(at) })),
       ...(expiresBy !== null && { expires_by: names[expiresBy] }),
@@ -89,7 +86,7 @@ export class ChangeFeed {
         switch (action.type) {
           case "reset": {
             const message = `${RESET_MESSAGES[action.reason]}; discard all rows, because a new snapshot follows`;
-            yield { event: "reset", cursor: action.cursor, data: encode({ reason: action.reason, message }) };
+            yield { event: "reset", cursor: action.cursor, data: JSON.stringify({ reason: action.reason, message }) };
             break;
           }
           case "read": {
@@ -100,10 +97,10 @@ export class ChangeFeed {
             break;
           }
           case "caught-up":
-            yield { event: "caught-up", cursor: action.cursor, data: encode({}) };
+            yield { event: "caught-up", cursor: action.cursor, data: "{}" };
             break;
           case "stale":
-            yield { event: "stale", cursor: null, data: encode({ message: view.describeDelay() }) };
+            yield { event: "stale", cursor: null, data: JSON.stringify({ message: view.describeDelay() }) };
             break;
           case "wait": {
             const notice = status?.build.state.skipped.find((skipped) => !reported.has(skipped));
@@ -111,7 +108,7 @@ export class ChangeFeed {
             else {
               for (const earlier of reported) if (earlier.reason === notice.reason) reported.delete(earlier);
               reported.add(notice);
-              yield { event: "notice", cursor: null, data: encode(notice) };
+              yield { event: "notice", cursor: null, data: JSON.stringify(notice) };
             }
           }
         }
@@ -144,7 +141,7 @@ export class ChangeFeed {
     if (shared !== undefined) return shared;
     const { changes, next } = this.#view.read(store, () => store.readChanges(from, deletionsFrom));
     const data = changes.length === 0 ? null : this.#encodeRows(changes, store.state.expiredBeforeMs);
-    const page = { data, next, sizeBytes: (data?.length ?? 0) + key.length + 8 * next.length + PAGE_OVERHEAD_BYTES };
+    const page = { data, next, sizeBytes: 2 * (data?.length ?? 0) + key.length + 8 * next.length + PAGE_OVERHEAD_BYTES };
     for (const [oldKey, old] of this.#pages) {
       if (this.#sizeBytes + page.sizeBytes <= SHARED_CHANGES_BYTES) break;
       this.#pages.delete(oldKey);
@@ -155,7 +152,7 @@ export class ChangeFeed {
     return page;
   }
 
-  #encodeRows(changes: ChangePage["changes"], expiredBeforeMs: number | null): Uint8Array {
+  #encodeRows(changes: ChangePage["changes"], expiredBeforeMs: number | null): string {
     const rows = changes.map(({ row }) => this.#writeRow(row));
     const deleted = changes.flatMap(({ isDeleted }, index) => (isDeleted ? index : []));
     const rest = JSON.stringify({
@@ -163,7 +160,7 @@ export class ChangeFeed {
       ...(deleted.length > 0 && { deleted }),
       ...(expiredBeforeMs !== null && { expired_before: expiredBeforeMs }),
     });
-    return encoder.encode(`{"rows":[${rows.join(",")}],${rest.slice(1)}`);
+    return `{"rows":[${rows.join(",")}],${rest.slice(1)}`;
   }
 
   #clear(store: ViewStore | null): void {
@@ -171,8 +168,4 @@ export class ChangeFeed {
     this.#pagesOf = store;
     this.#sizeBytes = 0;
   }
-}
-
-function encode(value: object): Uint8Array {
-  return encoder.encode(JSON.stringify(value));
 }
