@@ -5,6 +5,7 @@ import type {
   ConsumerRecord,
   GroupState,
   OnRecords,
+  OnTable,
   Problem,
   ProducedRange,
   ProducerRecord,
@@ -18,6 +19,7 @@ import type { TailRecord } from "./tail-record.ts";
 import { TokenSource } from "./token-source.ts";
 import { subscribeWaiting } from "./waiting-subscription.ts";
 import { watchRows } from "./watch-rows.ts";
+import { watchTable } from "./watch-table.ts";
 
 /** Creates the browser client for a cluster URL. Throws a TypeError if the URL is invalid. */
 export function openCluster(address: string | undefined, { token }: ConnectOptions = {}): Cluster {
@@ -26,6 +28,7 @@ export function openCluster(address: string | undefined, { token }: ConnectOptio
   const tokens = token === undefined ? undefined : new TokenSource(token);
   const socket = new LiveSocket({ gateways: [url], client: "vitrine-browser", tokens });
   const http = new HttpClient({ baseUrl: url, tokens });
+  const closed = new AbortController();
   explainSilence(socket, url, page?.origin);
   socket.start();
   return {
@@ -68,11 +71,21 @@ export function openCluster(address: string | undefined, { token }: ConnectOptio
     },
     watchTopics: (listener) => watchRows(socket, "topics", topicOf, listener),
     watchGroups: (listener) => watchRows(socket, "groups", groupOf, listener),
+    watchTable(name, listener, { onError = tellConsole, ...options } = {}) {
+      const stopped = new AbortController();
+      const signal = AbortSignal.any([stopped.signal, closed.signal]);
+      const changes = `${url}/sql/tables/${encodeURIComponent(name)}/changes`;
+      void watchTable(listener as OnTable<unknown>, { ...options, url: changes, tokens, onError, signal });
+      return () => stopped.abort();
+    },
     onStatus(listener) {
       listener(statusOf(socket.status));
       return socket.onStatus((status) => listener(statusOf(status)));
     },
-    close: () => socket.stop(),
+    close() {
+      closed.abort();
+      socket.stop();
+    },
   };
 }
 

@@ -146,6 +146,22 @@ export interface GroupState {
   readonly verdict: string;
 }
 
+/**
+ * Receives all rows of a table, as objects by column name, in no particular order. An unchanged row is the same object.
+ * `texts` has each row as unparsed JSON. Use it for BIGINT and DECIMAL values that lose precision in `rows`.
+ */
+export type OnTable<Row> = (rows: readonly Row[], texts: readonly string[]) => void;
+
+export interface WatchTableOptions {
+  /** Called with true when the rows are up to date, and with false when the page or the server loses its connection. */
+  readonly onCurrent?: (isCurrent: boolean) => void;
+  /**
+   * Called when the watch ends because the server rejected it or the listener threw. By default the error is logged to
+   * the browser console.
+   */
+  readonly onError?: (problem: Problem) => void;
+}
+
 /** The body of a `POST /page-tokens` response. */
 export interface PageToken {
   readonly token: string;
@@ -212,6 +228,11 @@ export interface Cluster {
   watchTopics(listener: (topics: readonly TopicState[]) => void): () => void;
   /** Like `watchTopics`, for consumer groups. */
   watchGroups(listener: (groups: readonly GroupState[]) => void): () => void;
+  /**
+   * Calls the listener with the rows of a SQL table once they have loaded, and after each change. If the table does not
+   * exist yet, waits for it. Each watch uses an HTTP connection. Returns a function that stops watching.
+   */
+  watchTable<Row = Record<string, unknown>>(name: string, listener: OnTable<Row>, options?: WatchTableOptions): () => void;
   /** Calls the listener with the connection status now and after each change. Returns a function that removes it. */
   onStatus(listener: (status: ConnectionStatus) => void): () => void;
   /** Closes the connection and all its subscriptions. */

@@ -1,6 +1,6 @@
 /**
- * `vitrine/react`: hooks that expose a cluster's records, topics and groups as component state. Each takes the result
- * of `connect()`; call that once, outside the component.
+ * `vitrine/react`: hooks that expose a cluster's records, topics, groups and SQL tables as component state. Each takes
+ * the result of `connect()`; call that once, outside the component.
  */
 import { useEffect, useRef, useState } from "react";
 import type {
@@ -10,6 +10,7 @@ import type {
   GroupState,
   SubscribeOptions,
   TopicState,
+  WatchTableOptions,
 } from "./browser-types.ts";
 
 export interface UseRecordsOptions extends Pick<SubscribeOptions, "from" | "partitions" | "filter" | "onError"> {
@@ -66,6 +67,30 @@ export function useGroups(cluster: Cluster): readonly GroupState[] {
   const [groups, setGroups] = useState<readonly GroupState[]>([]);
   useEffect(() => cluster.watchGroups(setGroups), [cluster]);
   return groups;
+}
+
+/** Returns the rows of a SQL table, in no particular order, and updates as they change. Empty until they have loaded. */
+export function useTable<Row = Record<string, unknown>>(
+  cluster: Cluster,
+  name: string,
+  options: WatchTableOptions = {},
+): readonly Row[] {
+  const [rows, setRows] = useState<readonly Row[]>([]);
+  const latest = useRef(options);
+  useEffect(() => {
+    latest.current = options;
+  });
+  useEffect(() => {
+    const stop = cluster.watchTable<Row>(name, (current) => setRows(current), {
+      onCurrent: (isCurrent) => latest.current.onCurrent?.(isCurrent),
+      ...(latest.current.onError && { onError: (problem) => latest.current.onError?.(problem) }),
+    });
+    return () => {
+      stop();
+      setRows([]);
+    };
+  }, [cluster, name]);
+  return rows;
 }
 
 /** Returns the connection state and the reason for the last disconnect. */
