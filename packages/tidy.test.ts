@@ -186,6 +186,7 @@ const MACHINES = [
   "packages/sql/src/language",
   "packages/sql/src/planner",
   "packages/sql/src/topology",
+  "packages/sql/src/views/changes/state",
   "packages/streams/src/core",
   "packages/streams/src/dsl",
   "packages/streams/src/stores",

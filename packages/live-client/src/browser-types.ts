@@ -232,7 +232,11 @@ export interface Cluster {
    * Calls the listener with the rows of a SQL table once they have loaded, and after each change. If the table does not
    * exist yet, waits for it. Each watch uses an HTTP connection. Returns a function that stops watching.
    */
-  watchTable<Row = Record<string, unknown>>(name: string, listener: OnTable<Row>, options?: WatchTableOptions): () => void;
+  watchTable<Row = Record<string, unknown>>(
+    name: string,
+    listener: OnTable<Row>,
+    options?: WatchTableOptions,
+  ): () => void;
   /** Calls the listener with the connection status now and after each change. Returns a function that removes it. */
   onStatus(listener: (status: ConnectionStatus) => void): () => void;
   /** Closes the connection and all its subscriptions. */

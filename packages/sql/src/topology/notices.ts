@@ -28,6 +28,11 @@ const PROBLEM_MESSAGES: Readonly<Record<Problem["reason"], (count: number, examp
   error: (count, example) => `The query continued after ${counted(count, "error")}. Example${example}.`,
 };
 
+export function problemNotice({ reason, message, at }: Problem, count: number): Notice {
+  const text = message.length > SAMPLE_CHARS_MAX ? `${message.slice(0, SAMPLE_CHARS_MAX)}...` : message;
+  return { reason, message: PROBLEM_MESSAGES[reason](count, `${located(at)}: ${text}`), count };
+}
+
 /** The drops that are not reported as problems. */
 const DROP_MESSAGES = new Map<DropReason, (count: number, at: string) => string>([
   [
@@ -120,11 +125,7 @@ export class QueryNotices {
 
   /** The notices about records and values that were skipped. `drops` are those of all operators. */
   skipped(drops: OperatorMetrics["dropped"]): Notice[] {
-    const problems = Array.from(this.#problems, ([reason, { count, last }]): Notice => {
-      const { message, at } = last;
-      const text = message.length > SAMPLE_CHARS_MAX ? `${message.slice(0, SAMPLE_CHARS_MAX)}...` : message;
-      return { reason, message: PROBLEM_MESSAGES[reason](count, `${located(at)}: ${text}`), count };
-    });
+    const problems = Array.from(this.#problems.values(), ({ count, last }) => problemNotice(last, count));
     return [...problems, ...dropNotices(drops)];
   }
 

@@ -118,7 +118,7 @@ export class Follower {
       for (const [partition, position] of store.state.positions.entries())
         consumer.seek({ topic: topic.name, partition }, { ...position, topic: topic.topicId });
       this.#options.onChange();
-      for (let readAtMs = Date.now(); ; ) {
+      for (let readAtMs = Date.now(); ;) {
         const batches = await consumer.poll({ ...POLL, signal });
         if (this.store !== store || engine.topic(topic.name)?.partitions.length !== partitions.length) return;
         const outageMs = Date.now() - Math.max(readAtMs, this.#completeAtMs);

@@ -36,7 +36,10 @@ export function orderKeyFor(type: SqlType, isDescending: boolean, isNullFirst: b
 }
 
 /** The key of a row, from its values at these indexes. */
-export function rowKeyFor(types: readonly SqlType[], indexes: readonly number[] = [...types.keys()]): (row: Row) => string {
+export function rowKeyFor(
+  types: readonly SqlType[],
+  indexes: readonly number[] = [...types.keys()],
+): (row: Row) => string {
   const parts = indexes.map((index) => ({ index, encode: sortKeyFor(types[index]!) }));
   return (row) => {
     let key = "";

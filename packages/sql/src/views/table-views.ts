@@ -133,7 +133,8 @@ export class TableViews {
   }
 
   #closeIdle(): void {
-    for (const view of this.#unused()) if (performance.now() - view.usedAtMs > VIEW_IDLE_MS) this.#close(view.source.name);
+    for (const view of this.#unused())
+      if (performance.now() - view.usedAtMs > VIEW_IDLE_MS) this.#close(view.source.name);
   }
 
   #close(name: string, reason = new SqlError(`the copy of table ${name} was closed`, undefined, "notReady")): void {

@@ -156,15 +156,22 @@ afterAll(async () => {
 
 test("XV1 sort keys order and identify values as expressions do", () => {
   const text = fc.string({ unit: fc.constantFrom("", "\0", "\x02", " ", "a", "}", "~", "\uFFFF", "😀"), maxLength: 3 });
-  const long = fc.oneof(fc.integer({ min: -11, max: 11 }), fc.maxSafeInteger(), fc.constantFrom(-(2n ** 63n), 2n ** 60n));
+  const long = fc.oneof(
+    fc.integer({ min: -11, max: 11 }),
+    fc.maxSafeInteger(),
+    fc.constantFrom(-(2n ** 63n), 2n ** 60n),
+  );
   const kinds: [string, fc.Arbitrary<Value>][] = [
     ["STRING", text],
     ["BIGINT", long],
     ["DOUBLE", fc.oneof(fc.double(), fc.constantFrom(0, -0, NaN, -Infinity))],
-    ["DECIMAL(30, 12)", fc.tuple(fc.integer({ min: -120, max: 120 }), fc.nat(14)).map(([n, e]) => new Big(`${n}e${e - 12}`))],
+    [
+      "DECIMAL(30, 12)",
+      fc.tuple(fc.integer({ min: -120, max: 120 }), fc.nat(14)).map(([n, e]) => new Big(`${n}e${e - 12}`)),
+    ],
     ["BYTES", fc.uint8Array({ maxLength: 2 })],
     ["ARRAY<STRING>", fc.array(fc.option(text), { maxLength: 2 })],
-    ["STRUCT<a STRING, b BIGINT>", fc.tuple(fc.option(text), fc.option(long))],
+    ["STRUCT<a STRING, b BIGINT>", fc.tuple<[Value, Value]>(fc.option(text), fc.option(long))],
     ["MAP<STRING, BIGINT>", fc.array(fc.tuple(text, long), { maxLength: 2 }).map((entries) => new Map(entries))],
   ];
   const order = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b));
@@ -228,7 +235,10 @@ describe("pull queries", () => {
 
   test("XV7 XV8 results that span pages; scans wait for a slot, and lookups do not", async () => {
     await create("many");
-    await write("many", numbered(1_200, 0).map(([key], v) => [key, { v }]));
+    await write(
+      "many",
+      numbered(1_200, 0).map(([key], v) => [key, { v }]),
+    );
     expect(await rowsOf("SELECT v FROM many ORDER BY v DESC LIMIT 2")).toBe("1199 1198");
     expect(await rowsOf("SELECT COUNT(*), MIN(b.k) FROM many a FULL JOIN many b ON a.v = b.v + 1")).toBe("1201,k0");
     const scan = () => views.pull(queryOf("SELECT * FROM many"), catalog, { id: "q", signal });
@@ -246,8 +256,16 @@ describe("the copy", () => {
   test("XV5 counts skipped records, and explains an empty table", async () => {
     await create("messy");
     expect((await run("SELECT * FROM messy")).notices).toMatchObject([{ reason: "empty_input" }]);
-    await write("messy", [["a", { v: 1 }, 0], ["a", "{", 0], [null, { v: 2 }, 0], ["b", { v: "x" }, 0]]);
-    const notices = [{ reason: "unreadable", count: 2 }, { reason: "null_key", count: 1 }];
+    await write("messy", [
+      ["a", { v: 1 }, 0],
+      ["a", "{", 0],
+      [null, { v: 2 }, 0],
+      ["b", { v: "x" }, 0],
+    ]);
+    const notices = [
+      { reason: "unreadable", count: 2 },
+      { reason: "null_key", count: 1 },
+    ];
     expect(await run("SELECT * FROM messy")).toMatchObject({ rows: "a,1", notices });
   });
 
@@ -260,14 +278,21 @@ describe("the copy", () => {
     expect(await rowsOf("SELECT * FROM ledger")).toBe("");
     await producer.abortTransaction();
     await admin.createPartitions("ledger", 3);
-    await write("ledger", [["b", { v: 2 }, 0], ["b", { v: 3 }, 2], ["c", { v: 4 }, 2]]);
+    await write("ledger", [
+      ["b", { v: 2 }, 0],
+      ["b", { v: 3 }, 2],
+      ["c", { v: 4 }, 2],
+    ]);
     expect(await rowsOf("SELECT * FROM ledger")).toBe("b,3 c,4");
   });
 
   test("XV2 XV6 windows are narrowed by their bounds, and expire", async () => {
     const source = await create("hits", undefined, ", window_type = 'TUMBLING', window_size = '1 SECOND'");
     sources.set("HITS", { ...source, window: { ...source.window!, retentionMs: 10_000 } });
-    await write("hits", [0, 1, 2, 3].map((v) => [windowKey("a", v * 1_000), { v }, 0]));
+    await write(
+      "hits",
+      [0, 1, 2, 3].map((v) => [windowKey("a", v * 1_000), { v }, 0]),
+    );
     const where = (bounds: string) => rowsOf(`SELECT v FROM hits WHERE k = 'a' AND ${bounds}`);
     expect(await where("1000 <= WINDOWSTART AND WINDOWEND <= 3000")).toBe("1 2");
     expect(await where("WINDOWEND BETWEEN 1000 AND '1970-01-01T00:00:02'")).toBe("0 1");
@@ -295,7 +320,10 @@ describe("the copy", () => {
     expect(await select(restart())).toBe("a,1 b,2");
 
     opened.at(-1)!.close();
-    await write("kept", [["a", null, 0], ["c", { v: 3, w: 7 }, 0]]);
+    await write("kept", [
+      ["a", null, 0],
+      ["c", { v: 3, w: 7 }, 0],
+    ]);
     await admin.deleteRecords({ topic: "kept", partition: 0 }, 3);
     expect(await select(restart())).toBe("c,3");
     await create("kept", "k STRING PRIMARY KEY, w INT");
@@ -330,7 +358,9 @@ describe("subscriptions", () => {
     while (fast.cursor!.split(".")[3] !== slow.cursor!.split(".")[3]) await fast.until("rows");
     for (const { rows, received } of [slow, fast]) {
       expect(new Set(received).size).toBe(received.length);
-      expect([...rows.values()].map(String).toSorted()).toEqual((await rowsOf("SELECT * FROM board")).split(" ").toSorted());
+      expect([...rows.values()].map(String).toSorted()).toEqual(
+        (await rowsOf("SELECT * FROM board")).split(" ").toSorted(),
+      );
     }
     await Promise.all([slow.close(), fast.close()]);
   });
@@ -341,7 +371,10 @@ describe("subscriptions", () => {
     const [first, second] = [reader("MOVED"), reader("MOVED")];
     await Promise.all([first.until("caught-up"), second.until("caught-up")]);
     const { cursor } = first;
-    await write("moved", [["k0", null], ["k9", { v: 9 }]]);
+    await write("moved", [
+      ["k0", null],
+      ["k9", { v: 9 }],
+    ]);
     await rowsOf("SELECT * FROM moved");
     await first.until("rows");
     const stringify = vi.spyOn(JSON, "stringify");
@@ -350,7 +383,10 @@ describe("subscriptions", () => {
     const other = open("other");
     const resumed = reader("MOVED", other, cursor);
     await resumed.until("caught-up");
-    expect([resumed.events, resumed.received.toSorted()]).toEqual([["columns", "rows", "caught-up"], ["k0,null", "k9,9"]]);
+    expect([resumed.events, resumed.received.toSorted()]).toEqual([
+      ["columns", "rows", "caught-up"],
+      ["k0,null", "k9,9"],
+    ]);
 
     await admin.deleteTopic("moved");
     await create("moved");
@@ -366,7 +402,14 @@ describe("subscriptions", () => {
     await second.close();
   });
 
-  const view: ViewStatus = { build: {}, identity: "a", completeAtMs: 900, offsets: [9, 9], tombstonesFrom: [4, 0], isCurrent: true };
+  const view: ViewStatus = {
+    build: {},
+    identity: "a",
+    completeAtMs: 900,
+    offsets: [9, 9],
+    tombstonesFrom: [4, 0],
+    isCurrent: true,
+  };
   test.each([
     [[4, 0], 500, { type: "read", from: [4, 0] }],
     [[9], 500, { type: "read", deletionsFrom: [9, 0] }],
@@ -375,14 +418,18 @@ describe("subscriptions", () => {
     [[9, 9], 499, { type: "reset", reason: "cursor_expired" }],
     [[9, 10], 500, { type: "reset", reason: "table_changed" }],
   ])("XV13 the cursor %j from time %i", (offsets, completeAtMs, action) => {
-    expect(new Subscription(view, formatCursor({ identity: "a", completeAtMs, offsets }), 500).next(view)).toMatchObject(action);
+    expect(
+      new Subscription(view, formatCursor({ identity: "a", completeAtMs, offsets }), 500).next(view),
+    ).toMatchObject(action);
   });
 
   test("XV13 XV14 a subscriber is told when the view is stale, and reset when it falls behind the tombstones", () => {
     const subscription = new Subscription(view, formatCursor(view), 0);
     const stale = { ...view, isCurrent: false };
     const pruned = { ...view, offsets: [20, 9], tombstonesFrom: [10, 0] };
-    const actions = [view, view, stale, stale, view, null, null, pruned, pruned].map((status) => subscription.next(status).type);
+    const actions = [view, view, stale, stale, view, null, null, pruned, pruned].map(
+      (status) => subscription.next(status).type,
+    );
     expect(actions.join(" ")).toBe("caught-up wait stale wait caught-up stale wait reset read");
   });
 });
@@ -400,7 +447,10 @@ test("XV4 XV14 a copy that is cut off from the brokers is not served as current"
   const query = rowsOf("SELECT * FROM cities", isolated);
   const now = performance.now.bind(performance);
   vi.spyOn(performance, "now").mockImplementation(() => now() + CATCH_UP_TIMEOUT_MS);
-  await expect(query).rejects.toMatchObject({ code: "catchUpTimeout", message: expect.stringContaining("out of date") });
+  await expect(query).rejects.toMatchObject({
+    code: "catchUpTimeout",
+    message: expect.stringContaining("out of date"),
+  });
   expect(await client.until("stale")).toContain("out of date");
   await client.close();
 });

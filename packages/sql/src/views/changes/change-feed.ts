@@ -141,7 +141,11 @@ export class ChangeFeed {
     if (shared !== undefined) return shared;
     const { changes, next } = this.#view.read(store, () => store.readChanges(from, deletionsFrom));
     const data = changes.length === 0 ? null : this.#encodeRows(changes, store.state.expiredBeforeMs);
-    const page = { data, next, sizeBytes: 2 * (data?.length ?? 0) + key.length + 8 * next.length + PAGE_OVERHEAD_BYTES };
+    const page = {
+      data,
+      next,
+      sizeBytes: 2 * (data?.length ?? 0) + key.length + 8 * next.length + PAGE_OVERHEAD_BYTES,
+    };
     for (const [oldKey, old] of this.#pages) {
       if (this.#sizeBytes + page.sizeBytes <= SHARED_CHANGES_BYTES) break;
       this.#pages.delete(oldKey);

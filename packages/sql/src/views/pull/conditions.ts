@@ -64,7 +64,11 @@ export function keyRangesOf(
 }
 
 function comparedType(first: SqlType, second: SqlType): SqlType | null {
-  const isPair = (a: string, b: string) => [first, second].map(({ kind }) => kind).toSorted().join(" ") === `${a} ${b}`;
+  const isPair = (a: string, b: string) =>
+    [first, second]
+      .map(({ kind }) => kind)
+      .toSorted()
+      .join(" ") === `${a} ${b}`;
   if (isPair("DATE", "TIMESTAMP") || isPair("STRING", "TIMESTAMP")) return TIMESTAMP;
   if (isPair("DATE", "STRING") || isPair("STRING", "TIME")) return first.kind === "STRING" ? second : first;
   return commonType(first, second);

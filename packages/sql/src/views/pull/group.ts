@@ -47,7 +47,10 @@ export function* group(input: Rows, plan: GroupPlan, context: Context): Rows {
       }
     }
   };
-  const finish = ({ values, states }: Group): Row => [...values, ...calls.map(({ result }, at) => result([states[at]!]))];
+  const finish = ({ values, states }: Group): Row => [
+    ...values,
+    ...calls.map(({ result }, at) => result([states[at]!])),
+  ];
 
   // The functions that depend on the order of rows all have a state of variable size.
   let freeBytes = calls.every(({ accumulator }) => hasFixedSize(accumulator.stateType)) ? MEMORY_BYTES_MAX : 0;

@@ -64,7 +64,8 @@ export function planPull(query: Query, catalog: Catalog): PullPlan {
   const sources = scope.relations.map(({ source }) => source);
   const layouts = sources.map(rowLayoutOf);
   const inputTypes = [...layouts.flatMap(({ types }) => types), ...(scope.isJoin ? [BIGINT] : [])];
-  const firstSlotOf = (relation: number) => layouts.slice(0, relation).reduce((sum, { types }) => sum + types.length, 0);
+  const firstSlotOf = (relation: number) =>
+    layouts.slice(0, relation).reduce((sum, { types }) => sum + types.length, 0);
   const toInput = (expression: Expression) => localize(expression, scope, layouts, firstSlotOf);
   const scalar = (written: Expression, clause: string) => {
     const expression = scope.resolve(written);
@@ -90,7 +91,10 @@ export function planPull(query: Query, catalog: Catalog): PullPlan {
   if (having !== null) requireCondition(having, "HAVING");
   const orderBy = query.orderBy.map((item) => ({ ...item, expression: resolveOrder(item.expression, columns, scope) }));
 
-  const outputs = [...[...columns, ...orderBy].map(({ expression }) => expression), ...(having === null ? [] : [having])];
+  const outputs = [
+    ...[...columns, ...orderBy].map(({ expression }) => expression),
+    ...(having === null ? [] : [having]),
+  ];
   for (const expression of outputs) requireNoTableFunction(expression, "a pull query over a table");
   const isGrouped = groupBy.length > 0 || callsIn("aggregate", outputs).length > 0;
   if (having !== null && !isGrouped)

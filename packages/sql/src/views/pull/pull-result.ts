@@ -74,7 +74,7 @@ export class PullResult implements QueryResult {
     let [count, busyMs] = [0, 0];
     try {
       const source = pipeline(plan, inputs, { scratch: this.#scratch, onProblem }, this.#counts)[Symbol.iterator]();
-      for (let isDone = limit === 0; !isDone; ) {
+      for (let isDone = limit === 0; !isDone;) {
         if (plan.isScan || busyMs > 0) await scheduler.nextTurn();
         if (this.#failure !== null) throw this.#failure;
         if (this.#isClosed) return;

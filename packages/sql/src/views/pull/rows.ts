@@ -22,7 +22,7 @@ export interface Context {
 
 export function* scan({ view, store }: Input, ranges: readonly KeyRange[]): Rows {
   for (const range of ranges) {
-    for (let rest: KeyRange | null = range; rest !== null; ) {
+    for (let rest: KeyRange | null = range; rest !== null;) {
       const remaining: KeyRange = rest;
       const page = view.read(store, () => store.readRows(remaining));
       yield* page.rows;

@@ -68,7 +68,7 @@ export class Scratch {
       // An open statement would block writes to the other tables, so each page is read to its end.
       *entries(only) {
         let [key, id] = [only ?? "", -1];
-        for (let isFull = true; isFull; ) {
+        for (let isFull = true; isFull;) {
           const page: Stored[] = [];
           let bytes = 0;
           isFull = false;
