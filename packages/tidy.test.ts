@@ -183,6 +183,7 @@ const MACHINES = [
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
   "packages/sql/src/expressions",
+  "packages/sql/src/catalog",
   "packages/sql/src/language",
   "packages/sql/src/planner",
   "packages/sql/src/topology",

@@ -23,6 +23,8 @@ export interface SqlServiceOptions {
   readonly properties?: ReadonlyMap<string, string> | undefined;
   /** Null if the user no longer exists. Rejects if the authorizer is unreachable. */
   readonly permissionsOf: (principal: Principal) => Promise<Permissions | null>;
+  /** How often running queries are authorized again. Default: 2,000. */
+  readonly permissionCheckIntervalMs?: number | undefined;
   /** Whether persistent queries exist. Called once the command topic has been read, and after each change. */
   readonly onWork?: ((hasWork: boolean) => void) | undefined;
   readonly log?: ((level: LogLevel, message: string) => void) | undefined;
@@ -48,7 +50,7 @@ export interface ReadLease {
   readonly id: string;
   /** Aborted when the client disconnects, or with a `SqlError` after TERMINATE, a lost permission or shutdown. */
   readonly signal: AbortSignal;
-  release(): void;
+  readonly release: () => void;
 }
 
 export interface ServiceHealth {

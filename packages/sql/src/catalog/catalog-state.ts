@@ -1,0 +1,197 @@
+/** Applies the command topic's records (XC1 to XC7). */
+import type { Principal } from "@vitrine/core";
+import type { SqlType } from "../language/types.ts";
+import { type Command, parseCommand, type QueryDefinition } from "./command.ts";
+import type { SourceDefinition } from "./definitions.ts";
+
+interface Origin {
+  readonly sql: string;
+  readonly creator: Principal;
+}
+
+export interface StoredSource extends Origin {
+  readonly definition: SourceDefinition;
+  /** It was created by a query, which may have ended since. */
+  readonly isDerived: boolean;
+}
+
+export interface StoredQuery extends Origin {
+  readonly definition: QueryDefinition;
+  readonly isPaused: boolean;
+}
+
+export interface StoredType extends Origin {
+  readonly type: SqlType;
+}
+
+/** The last command with one of ksqlDB's command ids, such as `stream/ORDERS/create`. */
+export interface CommandRecord {
+  readonly commandId: string;
+  readonly offset: number;
+  readonly message: string;
+  readonly creator: Principal;
+  readonly queryId: string | null;
+}
+
+type Summary = readonly [commandId: string, message: string, queryId?: string];
+
+const CONTROL_MESSAGES = { terminate: "terminated", pause: "paused", resume: "resumed" };
+
+export class CatalogState {
+  readonly sources = new Map<string, StoredSource>();
+  readonly queries = new Map<string, StoredQuery>();
+  readonly types = new Map<string, StoredType>();
+  /** In the order in which they were set, because a property has several spellings. */
+  readonly systemProperties = new Map<string, string>();
+  readonly commands = new Map<string, CommandRecord>();
+  readonly retiredApplicationIds = new Set<string>();
+  readonly deletedTopicIds = new Set<string>();
+  #revision = 0;
+  #isTerminated = false;
+  #problem: string | null = null;
+
+  /** What statements are validated against. Commands can be applied to it tentatively. */
+  copy(): CatalogState {
+    const copy = new CatalogState();
+    for (const [name, source] of this.sources) copy.sources.set(name, source);
+    for (const [id, query] of this.queries) copy.queries.set(id, query);
+    for (const [name, type] of this.types) copy.types.set(name, type);
+    for (const [name, value] of this.systemProperties) copy.systemProperties.set(name, value);
+    for (const topicId of this.deletedTopicIds) copy.deletedTopicIds.add(topicId);
+    copy.#revision = this.#revision;
+    return copy;
+  }
+
+  get revision(): number {
+    return this.#revision;
+  }
+
+  get isTerminated(): boolean {
+    return this.#isTerminated;
+  }
+
+  /** Why the catalog has halted (XC3); null if it has not. */
+  get problem(): string | null {
+    return this.#problem;
+  }
+
+  halt(problem: string): void {
+    this.#problem ??= problem;
+  }
+
+  /** Returns null if the record changed nothing. */
+  applyRecord(offset: number, text: string): { readonly id: string; readonly record: CommandRecord } | null {
+    if (this.#problem !== null) return null;
+    const command = parseCommand(text);
+    if (command === "newer")
+      this.halt(`the command at offset ${offset} was written by a newer version of Vitrine; upgrade this server`);
+    else if (command === "unreadable")
+      this.halt(`the record at offset ${offset} is not a valid command; restore the topic, or use a new service id`);
+    else {
+      const record = this.apply(offset, command);
+      if (record !== null) return { id: command.id, record };
+    }
+    return null;
+  }
+
+  apply(offset: number, command: Command): CommandRecord | null {
+    if (command.revision !== this.#revision || this.#isTerminated) return null;
+    this.#revision++;
+    const [commandId, message, queryId = null] = this.#change(command);
+    const record = { commandId, offset, message, queryId, creator: command.creator };
+    this.commands.set(commandId, record);
+    return record;
+  }
+
+  /** The running query of CREATE ... AS SELECT. */
+  queryThatCreated(name: string): StoredQuery | undefined {
+    return this.queries.values().find(({ definition }) => definition.createsSink && definition.plan.sink.name === name);
+  }
+
+  queriesThatRead(name: string): StoredQuery[] {
+    return [...this.queries.values()].filter(({ definition }) => definition.sources.includes(name));
+  }
+
+  queriesThatWrite(name: string): StoredQuery[] {
+    return [...this.queries.values()].filter(({ definition }) => definition.plan.sink.name === name);
+  }
+
+  /** What DROP ... CASCADE removes, starting with the source itself (XC6). */
+  cascadeOf(name: string): { readonly sources: readonly string[]; readonly queries: readonly StoredQuery[] } {
+    const sources = new Set([name]);
+    const queries = new Set<StoredQuery>();
+    for (const source of sources)
+      for (const query of [...this.queriesThatWrite(source), ...this.queriesThatRead(source)]) {
+        queries.add(query);
+        if (query.definition.createsSink) sources.add(query.definition.plan.sink.name);
+      }
+    return { sources: [...sources], queries: [...queries] };
+  }
+
+  #change({ change, sql, creator }: Command): Summary {
+    switch (change.kind) {
+      case "create":
+      case "alter": {
+        const { source: definition } = change;
+        const altered = change.kind === "alter" ? this.sources.get(definition.name) : undefined;
+        this.sources.set(definition.name, { sql, creator, isDerived: false, ...altered, definition });
+        const noun = definition.kind === "STREAM" ? "Stream" : "Table";
+        return [commandIdOf(definition, change.kind), `${noun} ${change.kind === "alter" ? "altered" : "created"}`];
+      }
+      case "query": {
+        const { id, plan, createsSink } = change.query;
+        const replaced = this.queries.get(id);
+        const { applicationId } = replaced?.definition ?? change.query;
+        const definition = { ...change.query, applicationId };
+        this.queries.set(id, { definition, sql, creator, isPaused: replaced?.isPaused ?? false });
+        if (createsSink) this.sources.set(plan.sink.name, { definition: plan.sink, sql, creator, isDerived: true });
+        return [commandIdOf(plan.sink, createsSink ? "create" : "insert"), `Created query with ID ${id}`, id];
+      }
+      case "drop": {
+        const [name = ""] = change.sources;
+        const kind = this.sources.get(name)?.definition.kind ?? "STREAM";
+        for (const source of change.sources) this.sources.delete(source);
+        this.#end(change.queries, change.deletedTopicIds);
+        return [commandIdOf({ kind, name }, "drop"), `Dropped ${change.sources.join(", ")}`];
+      }
+      case "createType":
+        this.types.set(change.name, { type: change.type, sql, creator });
+        return [`type/${change.name}/create`, `Type ${change.name} created`];
+      case "dropType":
+        this.types.delete(change.name);
+        return [`type/${change.name}/drop`, `Type ${change.name} dropped`];
+      case "terminate":
+      case "pause":
+      case "resume": {
+        if (change.kind === "terminate") this.#end(change.queries, []);
+        for (const id of change.queries) {
+          const query = this.queries.get(id);
+          if (query !== undefined) this.queries.set(id, { ...query, isPaused: change.kind === "pause" });
+        }
+        const message = `${change.isAll ? "Queries" : "Query"} ${CONTROL_MESSAGES[change.kind]}`;
+        return [`${change.kind}/${change.isAll ? "ALL" : change.queries.join(",")}/execute`, message];
+      }
+      case "alterSystem":
+        this.systemProperties.delete(change.name);
+        this.systemProperties.set(change.name, change.value);
+        return [`cluster/${change.name}/alter`, `Property ${change.name} set to ${change.value}`];
+      case "terminateCluster":
+        this.#end([...this.queries.keys()], change.deletedTopicIds);
+        this.#isTerminated = true;
+        return ["cluster/ALL/terminate", "Cluster terminated"];
+    }
+  }
+
+  #end(queryIds: readonly string[], deletedTopicIds: readonly string[]): void {
+    for (const id of queryIds) {
+      const query = this.queries.get(id);
+      if (query !== undefined) this.retiredApplicationIds.add(query.definition.applicationId);
+      this.queries.delete(id);
+    }
+    for (const topicId of deletedTopicIds) this.deletedTopicIds.add(topicId);
+  }
+}
+
+function commandIdOf({ kind, name }: Pick<SourceDefinition, "kind" | "name">, action: string): string {
+  return `${kind.toLowerCase()}/${name}/${action}`;
+}

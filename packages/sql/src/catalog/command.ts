@@ -1,0 +1,128 @@
+/** The records of the command topic. Their JSON is permanent (XC4). */
+import type { Principal } from "@vitrine/core";
+import { jsonWithoutPositions } from "../language/expression.ts";
+import type { SqlType } from "../language/types.ts";
+import { PLAN_VERSION, type PersistentPlan } from "../planner/plan.ts";
+import type { SourceDefinition } from "./definitions.ts";
+
+export const COMMAND_VERSION = 1;
+
+export type PropertyList = readonly (readonly [name: string, value: string])[];
+
+export interface QueryDefinition {
+  readonly id: string;
+  readonly applicationId: string;
+  readonly plan: PersistentPlan;
+  /** The sources that the plan reads. */
+  readonly sources: readonly string[];
+  /** False for INSERT INTO. */
+  readonly createsSink: boolean;
+  /** The session's overrides. */
+  readonly properties: PropertyList;
+}
+
+export type Change =
+  | { readonly kind: "create" | "alter"; readonly source: SourceDefinition }
+  | { readonly kind: "query"; readonly query: QueryDefinition }
+  | {
+      readonly kind: "drop";
+      /** The first is the one that the statement names. */
+      readonly sources: readonly string[];
+      readonly queries: readonly string[];
+      readonly deletedTopicIds: readonly string[];
+    }
+  | { readonly kind: "createType"; readonly name: string; readonly type: SqlType }
+  | { readonly kind: "dropType"; readonly name: string }
+  | { readonly kind: "terminate" | "pause" | "resume"; readonly queries: readonly string[]; readonly isAll: boolean }
+  | { readonly kind: "alterSystem"; readonly name: string; readonly value: string }
+  | { readonly kind: "terminateCluster"; readonly deletedTopicIds: readonly string[] };
+
+export interface Command {
+  readonly version: typeof COMMAND_VERSION;
+  /** Lets the writer recognize its command in the log. */
+  readonly id: string;
+  readonly revision: number;
+  readonly sql: string;
+  readonly creator: Principal;
+  readonly change: Change;
+}
+
+export function formatCommand(command: Command): string {
+  return jsonWithoutPositions(command);
+}
+
+type Check = (value: unknown) => boolean;
+
+const isString: Check = (value) => typeof value === "string";
+const isBoolean: Check = (value) => typeof value === "boolean";
+const listOf =
+  (isItem: Check): Check =>
+  (value) =>
+    Array.isArray(value) && value.every((item) => isItem(item));
+const fieldOf = (value: unknown, name: string): unknown =>
+  typeof value === "object" && value !== null ? Reflect.get(value, name) : undefined;
+const shape =
+  (fields: Readonly<Record<string, Check>>): Check =>
+  (value) =>
+    Object.entries(fields).every(([name, isValid]) => isValid(fieldOf(value, name)));
+
+const isStrings = listOf(isString);
+const isType = shape({ kind: isString });
+const isFormat = shape({ name: isString });
+const isSource = shape({
+  name: isString,
+  kind: (kind) => kind === "STREAM" || kind === "TABLE",
+  topic: isString,
+  columns: listOf(shape({ name: isString, type: isType, role: isString })),
+  keyFormat: isFormat,
+  valueFormat: isFormat,
+});
+/** The steps are not checked: a plan that cannot be built fails only its own query. */
+const isQuery = shape({
+  id: isString,
+  // It names a directory, and the prefix of the topics that are deleted with the query.
+  applicationId: (id) => typeof id === "string" && /^_vitrine-sql-[\w.-]+$/.test(id),
+  plan: shape({ version: (version) => version === PLAN_VERSION, root: shape({ kind: isString }), sink: isSource }),
+  sources: isStrings,
+  createsSink: isBoolean,
+  properties: listOf(isStrings),
+});
+const isControl = shape({ queries: isStrings, isAll: isBoolean });
+
+const CHANGES: ReadonlyMap<unknown, Check> = new Map(
+  Object.entries({
+    create: shape({ source: isSource }),
+    alter: shape({ source: isSource }),
+    query: shape({ query: isQuery }),
+    drop: shape({ sources: isStrings, queries: isStrings, deletedTopicIds: isStrings }),
+    createType: shape({ name: isString, type: isType }),
+    dropType: shape({ name: isString }),
+    terminate: isControl,
+    pause: isControl,
+    resume: isControl,
+    alterSystem: shape({ name: isString, value: isString }),
+    terminateCluster: shape({ deletedTopicIds: isStrings }),
+  } satisfies Record<Change["kind"], Check>),
+);
+
+const isCommand = shape({
+  version: (version) => version === COMMAND_VERSION,
+  id: isString,
+  revision: Number.isSafeInteger,
+  sql: isString,
+  creator: shape({ type: isString, name: isString }),
+  change: (change) => CHANGES.get(fieldOf(change, "kind"))?.(change) === true,
+});
+
+export function parseCommand(text: string): Command | "newer" | "unreadable" {
+  let json: unknown;
+  try {
+    json = JSON.parse(text);
+  } catch {
+    return "unreadable";
+  }
+  if (isCommand(json)) return json as Command;
+  const planVersion = ["change", "query", "plan", "version"].reduce(fieldOf, json);
+  const isNewer = Number(fieldOf(json, "version")) > COMMAND_VERSION || Number(planVersion) > PLAN_VERSION;
+  return isNewer ? "newer" : "unreadable";
+}

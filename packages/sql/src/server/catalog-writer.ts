@@ -1,0 +1,138 @@
+/** Validates a change against the current catalog, performs its side effects and appends its command (XC1, XC11). */
+import { randomUUID } from "node:crypto";
+import { errorMessageOf } from "@vitrine/core";
+import { Admin, Backoff, findTopic, startPositions } from "@vitrine/kafka-client";
+import type { CommandRecord } from "../catalog/catalog-state.ts";
+import { type Change, type Command, COMMAND_VERSION } from "../catalog/command.ts";
+import { deleteSubjects, registerSchemas } from "../formats/registry-access.ts";
+import { SqlError } from "../language/errors.ts";
+import { subjectsOf } from "./authorization.ts";
+import type { Cleanup } from "./cleanup.ts";
+import type { CommandLog } from "./command-log.ts";
+import { CATALOG_TIMEOUT_MS, WAITING_CHANGES_MAX } from "./limits.ts";
+import type { ApplicationHost } from "./query-application.ts";
+import type { StatementResult } from "./results.ts";
+import type { Draft, Prepared, StatementContext } from "./statement-context.ts";
+import type { Supervisor } from "./supervisor.ts";
+
+export function commandOf(change: Change, sql: string, { state, session }: StatementContext): Command {
+  // A login ends with the request's session, and a query outlives it.
+  const { loginId: _loginId, ...creator } = session.caller.principal;
+  return { version: COMMAND_VERSION, id: randomUUID(), revision: state.revision, sql, creator, change };
+}
+
+export class CatalogWriter {
+  readonly #host: ApplicationHost;
+  readonly #admin: Admin;
+  readonly #commands: CommandLog;
+  readonly #supervisor: Supervisor;
+  readonly #cleanup: Cleanup;
+  /** One change at a time, so that this server's statements do not conflict with each other. */
+  #last: Promise<unknown> = Promise.resolve();
+  #waiting = 0;
+
+  constructor(host: ApplicationHost, commands: CommandLog, supervisor: Supervisor, cleanup: Cleanup) {
+    this.#host = host;
+    this.#admin = new Admin(host.engine);
+    this.#commands = commands;
+    this.#supervisor = supervisor;
+    this.#cleanup = cleanup;
+  }
+
+  change(
+    sql: string,
+    contextOf: () => StatementContext,
+    prepare: (context: StatementContext) => Prepared | Promise<Prepared>,
+  ): Promise<StatementResult> {
+    if (this.#waiting >= WAITING_CHANGES_MAX)
+      throw new SqlError(
+        `${WAITING_CHANGES_MAX} statements are already waiting; retry later`,
+        undefined,
+        "tooManyRequests",
+      );
+    this.#waiting++;
+    const result = this.#last.then(() => this.#change(sql, contextOf, prepare)).finally(() => this.#waiting--);
+    this.#last = result.catch(() => undefined);
+    return result;
+  }
+
+  async #change(
+    sql: string,
+    contextOf: () => StatementContext,
+    prepare: (context: StatementContext) => Prepared | Promise<Prepared>,
+  ): Promise<StatementResult> {
+    const backoff = new Backoff({ timeoutMs: CATALOG_TIMEOUT_MS });
+    do {
+      await this.#commands.sync();
+      const current = contextOf();
+      this.#checkWritable(current);
+      // The catalog may advance while the statement is validated, and the command must name what it has seen.
+      const context = { ...current, state: current.state.copy() };
+      const draft = await prepare(context);
+      if ("unchanged" in draft) return { kind: "unchanged", message: draft.unchanged, warnings: [] };
+      const record = await this.#write(commandOf(draft.change, sql, context), draft);
+      if (record === null) continue;
+      const { commandId, offset: sequenceNumber, message, queryId } = record;
+      const warnings = await this.#finish(draft);
+      return { kind: "command", commandId, sequenceNumber, status: "SUCCESS", message, queryId, warnings };
+    } while (await backoff.wait(Math.random() * 20));
+    throw new SqlError("other servers keep changing the catalog; retry later", undefined, "notReady");
+  }
+
+  #checkWritable({ state }: StatementContext): void {
+    if (state.problem !== null) throw new SqlError(this.#commands.problem!, undefined, "serverError");
+    if (state.isTerminated) throw new SqlError("the SQL cluster is being terminated", undefined, "shuttingDown");
+    if (this.#host.engine.isReadOnly === true)
+      throw new SqlError("the cluster is attached read-only, so only queries can run", undefined, "forbidden");
+  }
+
+  async #write(command: Command, { newTopic, registered, latestTopics = [] }: Draft): Promise<CommandRecord | null> {
+    if (registered !== undefined && subjectsOf(registered).length > 0) {
+      if (newTopic !== undefined) await this.#admin.createTopic(newTopic, { validateOnly: true });
+      await registerSchemas(this.#host.registry, registered, command.change.kind === "query");
+    }
+    // If another client was faster, its topic must be validated like any existing one.
+    if (newTopic !== undefined && !(await this.#admin.createTopic(newTopic))) return null;
+    if (command.change.kind !== "query" || latestTopics.length === 0) return this.#commands.append(command);
+    const { applicationId } = command.change.query;
+    await this.#commitEndOffsets(applicationId, latestTopics);
+    const record = await this.#commands.append(command);
+    // If this fails, the unused offsets expire.
+    if (record === null) await this.#admin.deleteGroup(applicationId).catch(() => undefined);
+    return record;
+  }
+
+  async #commitEndOffsets(groupId: string, topics: readonly string[]): Promise<void> {
+    const { engine } = this.#host;
+    const deadline = performance.now() + CATALOG_TIMEOUT_MS;
+    const endsOf = async (name: string) => {
+      const topic = await findTopic(engine, name);
+      const partitions = topic.partitions.map(({ partition }) => partition);
+      const query = { topic, partitions, start: { from: "latest" }, isolation: "committed", deadline } as const;
+      const ends = await startPositions(engine, query);
+      return Array.from(ends, ([partition, { offset }]) => ({
+        topic: name,
+        partition,
+        offset,
+        leaderEpoch: -1,
+        metadata: "",
+      }));
+    };
+    await this.#admin.alterOffsets(groupId, (await Promise.all(topics.map(endsOf))).flat());
+  }
+
+  /** The command is applied, so failures are only warnings. */
+  async #finish({ deleted = [] }: Draft): Promise<string[]> {
+    await this.#supervisor.settled();
+    const warnings: string[] = [];
+    const warn = (what: string) => (error: unknown) => warnings.push(`cannot delete ${what}: ${errorMessageOf(error)}`);
+    if (deleted.length > 0) await this.#cleanup.deleteDroppedTopics(this.#commands.state).catch(warn("the topic yet"));
+    for (const layout of deleted) {
+      const { topic } = layout;
+      if (this.#host.engine.topic(topic)?.hasSubstituteId) await this.#admin.deleteTopic(topic).catch(warn(topic));
+      if (subjectsOf(layout).length > 0)
+        await deleteSubjects(this.#host.registry, layout).catch(warn(`the schemas of topic ${topic}`));
+    }
+    return warnings;
+  }
+}

@@ -1,0 +1,79 @@
+/** Decides how a SELECT runs, and infers the columns of undeclared topics. */
+import { findTopic, type LogRecord, openRecordTail } from "@vitrine/kafka-client";
+import type { Catalog, SourceDefinition, TopicLayout } from "../catalog/definitions.ts";
+import { inferLayout } from "../formats/infer-topic.ts";
+import { type Position, SqlError } from "../language/errors.ts";
+import type { Query, Relation } from "../language/statement.ts";
+import { planTransient } from "../planner/plan-query.ts";
+import { relationsOf, requireSource } from "../planner/sources.ts";
+import { accessTo, mayDescribe, requireAccess } from "./authorization.ts";
+import { CATALOG_TIMEOUT_MS, SAMPLE_BYTES_MAX, SAMPLE_RECORDS_MAX } from "./limits.ts";
+import type { ReadRequest } from "./open-reads.ts";
+import { planningCatalog } from "./planning-catalog.ts";
+import type { StatementContext } from "./statement-context.ts";
+import { lookUpTopic } from "./topics.ts";
+
+/** The request has no plan if the query is a pull query over tables. */
+export async function planSelect(
+  query: Query,
+  sql: string,
+  context: StatementContext,
+): Promise<{ request: ReadRequest; catalog: Catalog }> {
+  const relations = relationsOf(query);
+  const inferred = new Map<string, SourceDefinition>();
+  for (const relation of relations) {
+    const { name, at } = relation;
+    const topic = context.state.sources.has(name) || inferred.has(name) ? null : await topicNamed(relation, context);
+    if (topic !== null)
+      inferred.set(name, { ...(await inferTopic(topic, context, at)), name, kind: "STREAM", isReadOnly: true });
+  }
+  const catalog = await planningCatalog(context, { read: relations, inferred });
+  const sources = relations.map((relation) => requireSource(relation, catalog));
+  const isOverTables = query.emit === null && sources.every(({ kind }) => kind === "TABLE");
+  const request: ReadRequest = {
+    kind: query.emit === null ? "pull" : "push",
+    sql,
+    sources: sources.map(({ name }) => name),
+    access: sources.flatMap((source) => accessTo(source, "READ")),
+    plan: isOverTables ? null : planTransient(query, catalog),
+  };
+  return { request, catalog };
+}
+
+async function topicNamed({ name, written }: Relation, context: StatementContext): Promise<string | null> {
+  const isQuoted = name !== written.toUpperCase();
+  for (const topic of new Set(isQuoted ? [written] : [written, name, written.toLowerCase()]))
+    if (mayDescribe(context.session.caller, topic) && (await lookUpTopic(context, topic)) !== null) return topic;
+  return null;
+}
+
+export async function inferTopic(topic: string, context: StatementContext, at?: Position): Promise<TopicLayout> {
+  const { caller } = context.session;
+  requireAccess(caller, [["READ", "TOPIC", topic]], at);
+  if ((await lookUpTopic(context, topic)) === null) throw new SqlError(`topic ${topic} does not exist`, at, "notFound");
+  const layout = await inferLayout(topic, await sampleOf(topic, context), context.host.registry);
+  requireAccess(caller, accessTo(layout, "READ"), at);
+  return layout;
+}
+
+async function sampleOf(topic: string, { admin: { engine }, session }: StatementContext): Promise<LogRecord[]> {
+  const { partitions } = await findTopic(engine, topic);
+  const start = { from: "last", count: Math.ceil(SAMPLE_RECORDS_MAX / partitions.length) } as const;
+  const done = new AbortController();
+  const timer = setTimeout(() => done.abort(), CATALOG_TIMEOUT_MS);
+  const sample: LogRecord[] = [];
+  let bytes = 0;
+  try {
+    const closing = AbortSignal.any([done.signal, session.signal]);
+    const tail = await openRecordTail({ engine, closing }, { topic, start, isolation: "committed" });
+    for (let event = await tail.next(); event?.type === "records" || event?.type === "gap"; event = await tail.next())
+      for (const record of event.type === "records" ? event.records : []) {
+        bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
+        if (sample.push(record) >= SAMPLE_RECORDS_MAX || bytes >= SAMPLE_BYTES_MAX) return sample;
+      }
+    return sample;
+  } finally {
+    clearTimeout(timer);
+    done.abort();
+  }
+}

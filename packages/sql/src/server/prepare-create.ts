@@ -1,0 +1,183 @@
+/** Validates CREATE, ALTER and INSERT INTO ... SELECT. */
+import { randomBytes } from "node:crypto";
+import type { StoredQuery, StoredSource } from "../catalog/catalog-state.ts";
+import type { QueryDefinition } from "../catalog/command.ts";
+import { SqlError } from "../language/errors.ts";
+import { formatName } from "../language/names.ts";
+import type { Name, StatementOf } from "../language/statement.ts";
+import { alterSource, columnsToInfer, defineSource } from "../planner/define-source.ts";
+import { planCreateAs, planInsertSelect, schemasToCheck } from "../planner/plan-persistent.ts";
+import type { PersistentPlan } from "../planner/plan.ts";
+import { relationsOf, sourcesOf } from "../planner/sources.ts";
+import { checkReplacement, checkUpgrade } from "../planner/upgrade.ts";
+import { accessTo, requireAccess, requireOwnership, subjectsOf } from "./authorization.ts";
+import { SOURCES_MAX } from "./limits.ts";
+import { planningCatalog } from "./planning-catalog.ts";
+import { planSettingsOf } from "./properties.ts";
+import { createApplication } from "./query-application.ts";
+import { checkHasRegistry, readSchemas } from "./schemas.ts";
+import { type Draft, findSource, type Prepared, requireSource, type StatementContext } from "./statement-context.ts";
+import { checkWritable, planTopic } from "./topics.ts";
+
+type Creation = StatementOf<"create" | "createAs">;
+
+/** With the service id and a store's name, it must fit in a topic name. */
+const ID_CHARS_IN_TOPICS_MAX = 80;
+
+/** The source that is replaced, if there is one. */
+function checkName(statement: Creation, context: StatementContext): StoredSource | { unchanged: string } | undefined {
+  const { name, at } = statement.name;
+  const existing = findSource(context, statement.name);
+  if (existing === undefined) {
+    if (context.state.sources.size < SOURCES_MAX) return undefined;
+    throw new SqlError(`the limit of ${SOURCES_MAX} streams and tables is reached; drop one`, at);
+  }
+  const { kind, topic } = existing.definition;
+  const described = `${kind.toLowerCase()} ${formatName(name)}`;
+  if (statement.ifNotExists) return { unchanged: `${described} already exists` };
+  if (!statement.orReplace)
+    throw new SqlError(`${described} already exists; drop it, or use CREATE OR REPLACE or IF NOT EXISTS`, at);
+  if (!context.properties.isOn("ksql.create.or.replace.enabled"))
+    throw new SqlError(`cannot replace ${described}, because ksql.create.or.replace.enabled is false`, at);
+  requireOwnership(context.session.caller, `replace ${described}`, { creator: existing.creator, topic, at });
+  return existing;
+}
+
+export async function prepareCreate(statement: StatementOf<"create">, context: StatementContext): Promise<Prepared> {
+  const { at } = statement.name;
+  const { caller } = context.session;
+  const existing = checkName(statement, context);
+  if (existing !== undefined && "unchanged" in existing) return existing;
+  if (context.state.queryThatCreated(statement.name.name) !== undefined)
+    throw new SqlError(`a query writes ${formatName(statement.name.name)}; use CREATE OR REPLACE ... AS SELECT`, at);
+  const settings = planSettingsOf(context.properties);
+  const inferred = await readSchemas(columnsToInfer(statement, settings), context, at);
+  const { source, topicSettings } = defineSource(statement, inferred, settings);
+  // A producer may declare a stream for INSERT, without the permission to read it.
+  if (!caller.permissions.allows("WRITE", "TOPIC", source.topic))
+    requireAccess(caller, [["READ", "TOPIC", source.topic]], at);
+  if (existing !== undefined) checkReplacement(existing.definition, source, at);
+  checkHasRegistry(source, context);
+  const newTopic = await planTopic(context, source.topic, topicSettings, at);
+  // Reading needs no registered schema, so a caller that may not register one can still declare the source.
+  const mayRegister = subjectsOf(source).every((subject) => caller.permissions.allows("WRITE", "SUBJECT", subject));
+  const registered = mayRegister && !source.isReadOnly ? source : undefined;
+  return { change: { kind: "create", source }, newTopic, registered };
+}
+
+export async function prepareAlter(statement: StatementOf<"alter">, context: StatementContext): Promise<Draft> {
+  const { name, at } = statement.name;
+  const { definition, creator, isDerived } = requireSource(context, statement.name);
+  requireOwnership(context.session.caller, `alter ${formatName(name)}`, { creator, topic: definition.topic, at });
+  if (isDerived)
+    throw new SqlError(`${formatName(name)} was created by a query; use CREATE OR REPLACE ... AS SELECT`, at);
+  const catalog = await planningCatalog(context, {});
+  return { change: { kind: "alter", source: alterSource(statement, { ...catalog, source: () => definition }) } };
+}
+
+export async function prepareCreateAs(
+  statement: StatementOf<"createAs">,
+  context: StatementContext,
+): Promise<Prepared> {
+  const { name, at } = statement.name;
+  const { state, session } = context;
+  const existing = checkName(statement, context);
+  if (existing !== undefined && "unchanged" in existing) return existing;
+  const catalog = await planningCatalog(context, { read: relationsOf(statement.query) });
+  const settings = planSettingsOf(context.properties);
+  const { plan, topicSettings } = planCreateAs(statement, catalog, {}, settings);
+  checkWritable(plan.sink.topic, at);
+  requireAccess(session.caller, accessTo(plan.sink, "WRITE"), at);
+  checkHasRegistry(plan.sink, context);
+  const requests = schemasToCheck(plan.sink);
+  if (requests.length > 0) planCreateAs(statement, catalog, await readSchemas(requests, context, at), settings);
+  const replaced = state.queryThatCreated(name);
+  if (replaced !== undefined) checkUpgrade(replaced.definition.plan, plan, at);
+  else if (existing !== undefined) checkReplacement(existing.definition, plan.sink, at);
+  const newTopic = await planTopic(context, plan.sink.topic, topicSettings, at);
+  const prefix = plan.sink.kind === "STREAM" ? "CSAS" : "CTAS";
+  const id = replaced?.definition.id ?? unusedId(`${prefix}_${name.toUpperCase().replaceAll(/\W/g, "_")}`, context);
+  return {
+    ...draftQuery({ id, plan, createsSink: true }, replaced, statement.name, context),
+    newTopic,
+    registered: plan.sink,
+  };
+}
+
+export async function prepareInsertSelect(statement: StatementOf<"insertSelect">, context: StatementContext) {
+  const { name } = statement;
+  const catalog = await planningCatalog(context, { read: relationsOf(statement.query), written: name });
+  const { plan, queryId } = planInsertSelect(statement, catalog);
+  checkWritable(plan.sink.topic, name.at);
+  if (queryId !== null && context.state.queries.has(queryId))
+    throw new SqlError(`query ${queryId} already exists; choose another QUERY_ID`, statement.properties[0]?.at);
+  return draftQuery(
+    { id: queryId ?? unusedId("INSERTQUERY", context), plan, createsSink: false },
+    undefined,
+    name,
+    context,
+  );
+}
+
+/** A QUERY_ID may have taken the usual one. */
+function unusedId(prefix: string, { state }: StatementContext): string {
+  let number = state.revision;
+  while (state.queries.has(`${prefix}_${number}`)) number++;
+  return `${prefix}_${number}`;
+}
+
+function draftQuery(
+  { id, plan, createsSink }: Pick<QueryDefinition, "id" | "plan" | "createsSink">,
+  replaced: StoredQuery | undefined,
+  { at }: Name,
+  context: StatementContext,
+): Draft {
+  const { host, state, session, properties } = context;
+  const limit = properties.number("ksql.query.persistent.active.limit")!;
+  if (replaced === undefined && state.queries.size >= limit)
+    throw new SqlError(
+      `the limit of ${limit} persistent queries is reached; terminate one, or raise ksql.query.persistent.active.limit`,
+      at,
+    );
+  checkHasNoCycle(plan, at, context);
+  const sources = sourcesOf(plan.root);
+  // The suffix keeps a reused id from finding the offsets and state of an earlier query.
+  const suffix = randomBytes(4).toString("hex");
+  const query: QueryDefinition = {
+    id,
+    applicationId: `_vitrine-sql-${host.serviceId}-${id.slice(0, ID_CHARS_IN_TOPICS_MAX)}-${suffix}`,
+    plan,
+    sources: sources.map(({ name }) => name),
+    createsSink,
+    properties: [...session.properties],
+  };
+  createApplication(host, query, properties, () => undefined);
+  const startsAtEnd = replaced === undefined && properties.text("auto.offset.reset") === "latest";
+  const streams = sources.filter(({ kind }) => kind === "STREAM");
+  return {
+    change: { kind: "query", query },
+    latestTopics: startsAtEnd ? [...new Set(streams.map(({ topic }) => topic))] : [],
+  };
+}
+
+/** Records would circulate forever, and fill the disks. */
+function checkHasNoCycle({ root, sink }: PersistentPlan, at: Name["at"], { state }: StatementContext): void {
+  const reached = new Set([sink.topic]);
+  const readersByTopic = Map.groupBy(
+    state.queries.values().flatMap(({ definition }) =>
+      definition.sources.map((name) => ({
+        from: state.sources.get(name)?.definition.topic,
+        to: definition.plan.sink.topic,
+      })),
+    ),
+    ({ from }) => from,
+  );
+  for (const topic of reached) for (const { to } of readersByTopic.get(topic) ?? []) reached.add(to);
+  const source = sourcesOf(root).find(({ topic }) => reached.has(topic));
+  if (source === undefined) return;
+  const names = `${formatName(sink.name)} to ${formatName(source.name)}`;
+  throw new SqlError(
+    `the query would read its own output, because other queries lead from ${names}; write to another stream`,
+    at,
+  );
+}

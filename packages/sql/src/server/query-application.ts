@@ -1,0 +1,39 @@
+/** The Streams application of a persistent query. */
+import type { Engine } from "@vitrine/engine";
+import { KafkaStreams, type LogLevel } from "@vitrine/streams";
+import { configOnEngine } from "@vitrine/streams/shared-engine";
+import type { QueryDefinition } from "../catalog/command.ts";
+import type { RegistryAccess } from "../formats/registry-access.ts";
+import { buildPersistent } from "../topology/build.ts";
+import { exceptionHandlers, type OnProblem } from "../topology/problems.ts";
+import { type Properties, streamsSettingsOf } from "./properties.ts";
+
+export interface ApplicationHost {
+  readonly serviceId: string;
+  readonly engine: Engine;
+  readonly registry: RegistryAccess;
+  /** It has one directory for each application. */
+  readonly stateDir: string;
+  readonly log: (level: LogLevel, message: string) => void;
+}
+
+/** It throws if the plan or a setting is invalid, and has no side effects until it is started. */
+export function createApplication(
+  { engine, registry, stateDir, log }: ApplicationHost,
+  { id, applicationId, plan }: QueryDefinition,
+  properties: Properties,
+  onProblem: OnProblem,
+): KafkaStreams {
+  const config = configOnEngine(engine, {
+    ...streamsSettingsOf(properties),
+    ...exceptionHandlers(onProblem),
+    ...(properties.isOn("ksql.fail.on.deserialization.error") && { deserializationExceptionHandler: "fail" }),
+    ...(properties.isOn("ksql.fail.on.production.error") && { productionExceptionHandler: "fail" }),
+    applicationId,
+    stateDir,
+    // A query that starts at the end has committed offsets before it exists (XC11).
+    autoOffsetReset: "earliest",
+    logger: (level, message) => log(level === "info" ? "debug" : level, `query ${id}: ${message}`),
+  });
+  return new KafkaStreams(buildPersistent(plan, { registry, onProblem }), config);
+}

@@ -1,0 +1,121 @@
+/** The data of SHOW QUERIES and EXPLAIN. */
+import type { StoredQuery } from "../catalog/catalog-state.ts";
+import { SqlError } from "../language/errors.ts";
+import type { Name, StatementOf } from "../language/statement.ts";
+import { explainPlan } from "../planner/explain.ts";
+import type { ResultColumn } from "../planner/plan.ts";
+import { buildPersistent } from "../topology/build.ts";
+import { planPull } from "../views/pull/plan-pull.ts";
+import { missingAccess, type Access } from "./authorization.ts";
+import type { OpenRead, OpenReads, ReadRequest } from "./open-reads.ts";
+import { planSelect } from "./plan-select.ts";
+import { requireQuery } from "./prepare-control.ts";
+import { prepare } from "./prepare.ts";
+import type { QueryDescription, QuerySummary } from "./results.ts";
+import type { StatementContext } from "./statement-context.ts";
+import type { Supervisor } from "./supervisor.ts";
+
+export interface QueryContext extends StatementContext {
+  readonly supervisor: Supervisor;
+  readonly reads: OpenReads;
+}
+
+const HIDDEN = "the details may quote records, so they need READ on the query's topics";
+
+/** Errors and notices can quote the query's input. */
+function maySeeRecords({ definition }: StoredQuery, { state, session }: StatementContext): boolean {
+  const reads = definition.sources.map((name): Access => [
+    "READ",
+    "TOPIC",
+    state.sources.get(name)?.definition.topic ?? "",
+  ]);
+  return missingAccess(session.caller, reads) === null;
+}
+
+export function summarizePersistent(query: StoredQuery, context: QueryContext): QuerySummary {
+  const { id, sources, applicationId, plan } = query.definition;
+  const runner = context.supervisor.runnerOf(query);
+  const isOpen = maySeeRecords(query, context);
+  const failure = runner?.error ?? null;
+  return {
+    id,
+    sql: query.sql,
+    type: "PERSISTENT",
+    state: failure !== null ? "ERROR" : query.isPaused ? "PAUSED" : "RUNNING",
+    error: failure === null ? null : isOpen || failure.type === "USER" ? failure.message : HIDDEN,
+    sources,
+    sink: { name: plan.sink.name, topic: plan.sink.topic },
+    applicationId,
+    notices: (runner?.notices ?? []).map((notice) => (isOpen ? notice : { ...notice, message: HIDDEN })),
+    metrics: runner?.metrics ?? null,
+  };
+}
+
+export function describePersistent(query: StoredQuery, context: QueryContext): QueryDescription {
+  const { plan, properties } = query.definition;
+  const errors = context.supervisor.runnerOf(query)?.errors ?? [];
+  const isOpen = maySeeRecords(query, context);
+  return {
+    ...summarizePersistent(query, context),
+    columns: plan.sink.columns.map(({ name, type, role }) => ({ name, type, isKey: role === "key" })),
+    windowType: plan.sink.window?.type ?? null,
+    executionPlan: explainPlan(plan),
+    topology: buildPersistent(plan, { registry: context.host.registry, onProblem: () => undefined }).describe(),
+    overriddenProperties: new Map(properties),
+    errors: errors.map((error) => (isOpen || error.type === "USER" ? error : { ...error, message: HIDDEN })),
+  };
+}
+
+type Read = ReadRequest & Pick<OpenRead, "id" | "session">;
+
+export function summarizeRead({ id, sql, sources }: Read): QuerySummary {
+  const none = { error: null, sink: null, applicationId: null, metrics: null };
+  return { id, sql, type: "PUSH", state: "RUNNING", sources, notices: [], ...none };
+}
+
+function columnsOfResult(columns: readonly ResultColumn[]): QueryDescription["columns"] {
+  return columns.map(({ name, type, fromKey }) => ({ name, type, isKey: fromKey !== null }));
+}
+
+export function describeRead(read: Read): QueryDescription {
+  const { plan } = read;
+  return {
+    ...summarizeRead(read),
+    columns: columnsOfResult(plan?.columns ?? []),
+    windowType: plan?.root.key.window?.type ?? null,
+    executionPlan: plan === null ? "" : explainPlan(plan),
+    topology: "",
+    overriddenProperties: new Map(read.session.properties),
+    errors: [],
+  };
+}
+
+export function explainQuery(name: Name, context: QueryContext): QueryDescription {
+  const read = context.reads.find(name.name, context.session.caller);
+  return read === undefined ? describePersistent(requireQuery(context, name), context) : describeRead(read);
+}
+
+export async function explainStatement(
+  { statement, text: sql }: StatementOf<"explain">,
+  context: QueryContext,
+): Promise<QueryDescription> {
+  const { session } = context;
+  if (statement.kind === "select") {
+    const { request, catalog } = await planSelect(statement.query, sql, context);
+    const description = describeRead({ ...request, id: "", session });
+    if (request.plan !== null) return description;
+    const columns = columnsOfResult(planPull(statement.query, catalog).columns);
+    return {
+      ...description,
+      columns,
+      executionPlan: `Pull query on this server's copy of: ${request.sources.join(", ")}`,
+    };
+  }
+  if (statement.kind !== "createAs" && statement.kind !== "insertSelect")
+    throw new SqlError("EXPLAIN needs a query id, or a statement with a SELECT", statement.at);
+  const prepared = await prepare(statement, context);
+  if ("unchanged" in prepared) throw new SqlError(`the statement starts no query: ${prepared.unchanged}`, statement.at);
+  if (prepared.change.kind !== "query") throw new TypeError(`${statement.kind} has no query`);
+  const query = { definition: prepared.change.query, sql, creator: session.caller.principal, isPaused: false };
+  return { ...describePersistent(query, context), id: "", applicationId: null };
+}

@@ -1,0 +1,159 @@
+/** Keeps one persistent query running on this server (XC12, XC16). */
+import { errorMessageOf, principalText } from "@vitrine/core";
+import { sleep } from "@vitrine/kafka-client";
+import type { KafkaStreams, StreamsMetrics } from "@vitrine/streams";
+import type { StoredQuery } from "../catalog/catalog-state.ts";
+import type { Notice } from "../queries/query-result.ts";
+import { QueryNotices } from "../topology/notices.ts";
+import { accessOfPlan, missingAccess } from "./authorization.ts";
+import type { Properties } from "./properties.ts";
+import { createApplication, type ApplicationHost } from "./query-application.ts";
+import type { QueryError } from "./results.ts";
+import type { SqlServiceOptions } from "./service.ts";
+
+const RESTART_DELAY_MS = 500;
+const RESTART_DELAY_MAX_MS = 30_000;
+/** A query that ran this long before it failed restarts after the shortest delay. */
+const STABLE_MS = 60_000;
+const CLOSE_TIMEOUT_MS = 5_000;
+const AUTHORIZER_TIMEOUT_MS = 10_000;
+const ERRORS_MAX = 10;
+
+export type RunnerHost = ApplicationHost &
+  Pick<SqlServiceOptions, "permissionsOf"> & { readonly permissionCheckIntervalMs: number };
+
+type Grant = "granted" | { readonly message: string; readonly isDenied: boolean };
+
+export class QueryRunner {
+  readonly errors: QueryError[] = [];
+  readonly #host: RunnerHost;
+  readonly #query: StoredQuery;
+  readonly #properties: Properties;
+  readonly #stopping = new AbortController();
+  readonly #stopped: Promise<void>;
+  #streams: KafkaStreams | null = null;
+  #notices: QueryNotices | null = null;
+  #isPaused: boolean;
+  #error: QueryError | null = null;
+
+  /** It starts once `predecessor` has released the state directory. */
+  constructor(host: RunnerHost, query: StoredQuery, properties: Properties, predecessor: Promise<void> | undefined) {
+    this.#host = host;
+    this.#query = query;
+    this.#properties = properties;
+    this.#isPaused = query.isPaused;
+    this.#stopped = this.#supervise(predecessor);
+  }
+
+  /** Why the query is not running; null if it is running or starting. */
+  get error(): QueryError | null {
+    return this.#error;
+  }
+
+  get metrics(): StreamsMetrics | null {
+    return this.#streams?.metrics() ?? null;
+  }
+
+  get notices(): readonly Notice[] {
+    return this.#notices?.list(this.metrics?.operators ?? []) ?? [];
+  }
+
+  /** A paused query stays in its group, so that its offsets do not expire. */
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused;
+    if (isPaused) this.#streams?.pause();
+    else this.#streams?.resume();
+  }
+
+  /** Never rejects. */
+  stop(): Promise<void> {
+    this.#stopping.abort();
+    return this.#stopped;
+  }
+
+  async #supervise(predecessor: Promise<void> | undefined): Promise<void> {
+    await predecessor;
+    const { signal } = this.#stopping;
+    let delayMs = RESTART_DELAY_MS;
+    while (!signal.aborted) {
+      const startMs = performance.now();
+      try {
+        const grant = await this.#authorize();
+        if (signal.aborted) return;
+        if (grant === "granted") await this.#run();
+        else this.#report(grant.message, grant.isDenied ? "USER" : "SYSTEM");
+        await sleep(this.#host.permissionCheckIntervalMs, signal);
+      } catch (error) {
+        if (signal.aborted) return;
+        this.#report(errorMessageOf(error), "SYSTEM");
+        if (performance.now() - startMs > STABLE_MS) delayMs = RESTART_DELAY_MS;
+        await sleep(delayMs, signal);
+        delayMs = Math.min(2 * delayMs, RESTART_DELAY_MAX_MS);
+      }
+    }
+  }
+
+  /** Returns when the query is stopped or loses a permission, and throws when it fails. */
+  async #run(): Promise<void> {
+    const { definition } = this.#query;
+    this.#notices ??= new QueryNotices(definition.plan.root);
+    const streams = createApplication(this.#host, definition, this.#properties, this.#notices.onProblem);
+    const failed = new AbortController();
+    const signal = AbortSignal.any([failed.signal, this.#stopping.signal]);
+    streams.setUncaughtExceptionHandler((error) => {
+      failed.abort(error);
+      return "SHUTDOWN_CLIENT";
+    });
+    streams.setStateListener((state) => {
+      if (state === "RUNNING" && !signal.aborted) this.#error = null;
+    });
+    if (this.#isPaused) streams.pause();
+    this.#streams = streams;
+    streams.start().catch((error: unknown) => failed.abort(error));
+    try {
+      for (;;) {
+        await sleep(this.#host.permissionCheckIntervalMs, signal);
+        failed.signal.throwIfAborted();
+        if (signal.aborted) return;
+        const grant = await this.#authorize();
+        if (grant !== "granted" && grant.isDenied) return this.#report(grant.message, "USER");
+      }
+    } finally {
+      streams.setStateListener(() => undefined);
+      await streams.close({ timeoutMs: CLOSE_TIMEOUT_MS });
+      this.#streams = null;
+    }
+  }
+
+  async #authorize(): Promise<Grant> {
+    const { creator: principal, definition } = this.#query;
+    const needed = accessOfPlan(definition.plan);
+    const answered = new AbortController();
+    const giveUp = async (): Promise<never> => {
+      await sleep(AUTHORIZER_TIMEOUT_MS, AbortSignal.any([answered.signal, this.#stopping.signal]));
+      throw new Error("the authorizer does not respond");
+    };
+    try {
+      const permissions = await Promise.race([this.#host.permissionsOf(principal), giveUp()]);
+      if (permissions === null)
+        return { message: `the query's creator, ${principalText(principal)}, no longer exists`, isDenied: true };
+      const missing = missingAccess({ principal, permissions }, needed);
+      if (missing === null) return "granted";
+      return { message: `${missing}; the query resumes when its creator has this permission again`, isDenied: true };
+    } catch (error) {
+      return {
+        message: `cannot check the permissions of the query's creator: ${errorMessageOf(error)}`,
+        isDenied: false,
+      };
+    } finally {
+      answered.abort();
+    }
+  }
+
+  #report(message: string, type: QueryError["type"]): void {
+    if (message === this.#error?.message) return;
+    this.#error = { message, type, timestampMs: Date.now() };
+    if (this.errors.push(this.#error) > ERRORS_MAX) this.errors.shift();
+    this.#host.log("warn", `query ${this.#query.definition.id} is not running: ${message}`);
+  }
+}

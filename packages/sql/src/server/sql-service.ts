@@ -1,0 +1,306 @@
+/** Connects the command topic, the statements and the queries of one server. */
+import { setMaxListeners } from "node:events";
+import { join } from "node:path";
+import { Admin, Backoff, Producer } from "@vitrine/kafka-client";
+import { type Position, SqlError } from "../language/errors.ts";
+import type { StatementOf, StatementText } from "../language/statement.ts";
+import { relationsOf } from "../planner/sources.ts";
+import { isAdministrator } from "@vitrine/security";
+import { isCreator } from "./authorization.ts";
+import type { Caller, Session } from "./caller.ts";
+import { CatalogWriter } from "./catalog-writer.ts";
+import { checkScript, parseIn } from "./check-script.ts";
+import { Cleanup } from "./cleanup.ts";
+import { CommandLog } from "./command-log.ts";
+import { type InsertOutput, insertValues, openInserts } from "./inserts.ts";
+import { CATALOG_TIMEOUT_MS, COMMAND_WAIT_MS, INSERT_TIMEOUT_MS, PERMISSION_CHECK_INTERVAL_MS } from "./limits.ts";
+import { describeFunction, describeSource, listFunctions, listQueries, listTypes, show } from "./listings.ts";
+import { OpenReads } from "./open-reads.ts";
+import { inferTopic } from "./plan-select.ts";
+import { prepareTermination } from "./prepare-control.ts";
+import { isChange, prepare } from "./prepare.ts";
+import { checkProperty, Properties } from "./properties.ts";
+import type { ApplicationHost } from "./query-application.ts";
+import { explainQuery, explainStatement, type QueryContext } from "./query-descriptions.ts";
+import type { CommandStatus, StatementOutcome, StatementResult } from "./results.ts";
+import type { ParsedStatement, QueryOptions, ServiceHealth, SqlService, SqlServiceOptions } from "./service.ts";
+import { changeSession, isSessionStatement } from "./session-statements.ts";
+import { requireSource, visibleSources } from "./statement-context.ts";
+import { Supervisor } from "./supervisor.ts";
+import { toSqlError } from "./to-sql-error.ts";
+import { TransientQueries } from "./transient-queries.ts";
+
+const DEFAULT_SERVICE_ID = "default_";
+const NO_PLANNED_TOPICS = new Map<string, null>();
+
+/** Returns at once, and reads the command topic in the background. Throws if an option is invalid. */
+export function openSqlService(options: SqlServiceOptions): SqlService {
+  return new Service(options);
+}
+
+class Service implements SqlService {
+  readonly serviceId: string;
+  readonly #host: ApplicationHost;
+  readonly #admin: Admin;
+  readonly #output: InsertOutput;
+  readonly #onWork: (hasWork: boolean) => void;
+  readonly #closing = new AbortController();
+  readonly #serverProperties: Properties;
+  readonly #commands: CommandLog;
+  readonly #supervisor: Supervisor;
+  readonly #cleanup: Cleanup;
+  readonly #writer: CatalogWriter;
+  readonly #reads: OpenReads;
+  readonly #transient: TransientQueries;
+  /** The server's properties with those of ALTER SYSTEM. */
+  #defaults: Properties;
+  #hasWork: boolean | null = null;
+
+  constructor(options: SqlServiceOptions) {
+    const { engine, registry, serviceId = DEFAULT_SERVICE_ID, log = () => undefined, properties = new Map() } = options;
+    if (!/^[\w.-]{1,64}$/.test(serviceId))
+      throw new SqlError(
+        `the service id must be 1 to 64 letters, digits, dots, hyphens and underscores; got '${serviceId}'`,
+      );
+    for (const [name, value] of properties) {
+      const warning = checkProperty(name, value);
+      if (warning !== null) log("warn", warning);
+    }
+    const { permissionsOf, permissionCheckIntervalMs = PERMISSION_CHECK_INTERVAL_MS } = options;
+    const { signal } = this.#closing;
+    setMaxListeners(0, signal);
+    const stateDir = join(options.stateDir, `service-${serviceId}`);
+    const host = { serviceId, engine, registry, log, stateDir: join(stateDir, "queries") };
+    this.serviceId = serviceId;
+    this.#host = host;
+    this.#admin = new Admin(engine);
+    const producer = new Producer(engine, { deliveryTimeoutMs: INSERT_TIMEOUT_MS });
+    this.#output = { producer, onWritten: (topic) => this.#transient.views.noteWrite(topic) };
+    this.#onWork = options.onWork ?? (() => undefined);
+    this.#defaults = this.#serverProperties = new Properties().with("server", properties);
+    this.#commands = new CommandLog(engine, `_vitrine-sql-${serviceId}-commands`, signal, () => this.#reconcile());
+    this.#supervisor = new Supervisor({ ...host, permissionsOf, permissionCheckIntervalMs });
+    this.#cleanup = new Cleanup(host, this.#commands, this.#supervisor, signal);
+    this.#writer = new CatalogWriter(host, this.#commands, this.#supervisor, this.#cleanup);
+    this.#reads = new OpenReads(permissionCheckIntervalMs);
+    this.#transient = new TransientQueries({ engine, registry, stateDir }, this.#reads);
+    void this.#commands.follow();
+  }
+
+  health(): ServiceHealth {
+    const { problem, hasLoaded, state } = this.#commands;
+    if (state.isTerminated) return { state: "TERMINATED", problem };
+    return { state: problem !== null ? "DEGRADED" : hasLoaded ? "RUNNING" : "STARTING", problem };
+  }
+
+  async parse(text: StatementText, session: Session): Promise<ParsedStatement> {
+    try {
+      if (this.#commands.hasLoaded) return { statement: parseIn(text, this.#contextOf(session)), text: text.text };
+    } catch {
+      // Another server may have just created a type that the statement uses.
+    }
+    await this.#refresh();
+    return { statement: parseIn(text, this.#contextOf(session)), text: text.text };
+  }
+
+  execute(parsed: ParsedStatement, session: Session): Promise<StatementResult> {
+    const { statement, text } = parsed;
+    return this.#serve(statement.at, async () => {
+      const warnings = this.checkProperties(session.properties);
+      if (isSessionStatement(statement))
+        return { kind: "session", warnings: changeSession(statement, this.#contextOf(session)) };
+      const terminated = statement.kind === "control" ? this.#terminatePushQuery(statement, session.caller) : null;
+      if (terminated !== null) return { ...terminated, warnings };
+      if (isChange(statement)) {
+        const contextOf = () => this.#contextOf(session);
+        const result = await this.#writer.change(text, contextOf, (context) => prepare(statement, context));
+        return { ...result, warnings: [...warnings, ...result.warnings] };
+      }
+      await this.#refresh();
+      const { problem } = this.#commands;
+      const outcome = await this.#inspect(parsed, this.#contextOf(session));
+      return { ...outcome, warnings: problem === null ? warnings : [...warnings, problem] };
+    });
+  }
+
+  query({ statement, text }: ParsedStatement<StatementOf<"select">>, session: Session, options: QueryOptions = {}) {
+    return this.#serve(statement.at, async () => {
+      this.checkProperties(session.properties);
+      // A lookup by key must not wait for the broker, so the followed catalog suffices if it has the names.
+      const { sources } = this.#commands.state;
+      if (relationsOf(statement.query).some(({ name }) => !sources.has(name))) await this.#refresh();
+      return this.#transient.start(statement.query, text, this.#contextOf(session), options);
+    });
+  }
+
+  leaseTopic(topic: string, sql: string, session: Session) {
+    const request = { kind: "push", sql, sources: [], access: [["READ", "TOPIC", topic]], plan: null } as const;
+    return this.#reads.open(request, session, this.#defaults);
+  }
+
+  closeQuery(id: string, caller: Caller): void {
+    const read = this.#reads.find(id, caller);
+    if (read === undefined) throw new SqlError(`query ${id} is not open on this server`, undefined, "badRequest");
+    read.end();
+  }
+
+  openInserts(target: string, session: Session) {
+    return this.#serve(undefined, async () => {
+      await this.#refresh();
+      return openInserts(target, this.#contextOf(session), this.#output, () => this.#commands.state);
+    });
+  }
+
+  async check(script: string, session: Session) {
+    await this.#refresh();
+    return checkScript(script, this.#contextOf(session), this.#serverProperties);
+  }
+
+  checkProperties(properties: ReadonlyMap<string, string | null>): string[] {
+    return [...properties].flatMap(([name, value]) => this.#defaults.checkOverride(name, value) ?? []);
+  }
+
+  async awaitCommand(sequenceNumber: number, signal: AbortSignal): Promise<void> {
+    const backoff = new Backoff({ timeoutMs: COMMAND_WAIT_MS, signal });
+    while (this.#commands.nextOffset <= sequenceNumber) {
+      await this.#commands.sync();
+      if (this.#commands.nextOffset > sequenceNumber || (await backoff.wait())) continue;
+      const reason = `command ${sequenceNumber} does not exist yet; the last one is ${this.#commands.nextOffset - 1}`;
+      throw new SqlError(this.#commands.problem ?? reason, undefined, "catchUpTimeout");
+    }
+  }
+
+  async commandStatuses(caller: Caller) {
+    await this.#refresh();
+    const { commands, queries } = this.#commands.state;
+    const seesAll = isAdministrator(caller.permissions);
+    const statuses = new Map<string, CommandStatus>();
+    for (const { commandId, creator, message, queryId } of commands.values()) {
+      const status = queryId === null || queries.has(queryId) ? "SUCCESS" : "TERMINATED";
+      if (seesAll || isCreator(caller, creator)) statuses.set(commandId, { status, message, queryId });
+    }
+    return statuses;
+  }
+
+  async overview(caller: Caller) {
+    await this.#refresh();
+    const context = this.#contextOf({
+      caller,
+      properties: new Map(),
+      variables: new Map(),
+      signal: this.#closing.signal,
+    });
+    return {
+      sources: visibleSources(context).map(({ definition }) => definition),
+      types: listTypes(context),
+      functions: listFunctions(),
+      queries: listQueries(context),
+    };
+  }
+
+  inferTopic(topic: string, session: Session) {
+    return this.#serve(undefined, () => inferTopic(topic, this.#contextOf(session)));
+  }
+
+  terminateCluster(patterns: readonly string[], session: Session) {
+    return this.#serve(undefined, async () => {
+      const contextOf = () => this.#contextOf(session);
+      await this.#writer.change("TERMINATE CLUSTER;", contextOf, (context) => prepareTermination(patterns, context));
+      // What remains after this time is deleted in the background.
+      const backoff = new Backoff({ timeoutMs: CATALOG_TIMEOUT_MS, backoffMs: 100, signal: this.#closing.signal });
+      while (!(await this.#cleanup.sweep()) && (await backoff.wait()));
+      await this.#commands.sync();
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    this.#reads.close();
+    this.#transient.close();
+    await Promise.all([this.#supervisor.close(), this.#cleanup.sweep()]);
+  }
+
+  async #serve<Result>(at: Position | undefined, run: () => Promise<Result>): Promise<Result> {
+    if (this.#closing.signal.aborted) throw new SqlError("the SQL server is shutting down", undefined, "shuttingDown");
+    try {
+      return await run();
+    } catch (error) {
+      throw toSqlError(error, at);
+    }
+  }
+
+  /** While the command topic is unavailable, statements that change nothing use the last known catalog. */
+  async #refresh(): Promise<void> {
+    const commands = this.#commands;
+    if (!commands.hasLoaded) await commands.sync();
+    else if (commands.problem === null) await commands.sync().catch(() => undefined);
+  }
+
+  #contextOf(session: Session): QueryContext {
+    return {
+      host: this.#host,
+      admin: this.#admin,
+      state: this.#commands.state,
+      session,
+      properties: session.properties.size === 0 ? this.#defaults : this.#defaults.with("session", session.properties),
+      plannedTopics: NO_PLANNED_TOPICS,
+      supervisor: this.#supervisor,
+      reads: this.#reads,
+    };
+  }
+
+  /** Push queries are local, so ending one needs no command. */
+  #terminatePushQuery({ action, query }: StatementOf<"control">, caller: Caller): StatementOutcome | null {
+    const error = new SqlError("the query was terminated by a TERMINATE statement");
+    if (query === null) {
+      if (action === "TERMINATE") for (const read of this.#reads.visibleTo(caller)) read.end(error);
+      return null;
+    }
+    const read = this.#reads.find(query.name, caller);
+    if (read === undefined) return null;
+    if (action !== "TERMINATE")
+      throw new SqlError(`${action} applies only to persistent queries; use TERMINATE`, query.at);
+    read.end(error);
+    const status = { status: "SUCCESS", message: "Query terminated", queryId: null } as const;
+    return { kind: "command", commandId: `terminate/${read.id}/execute`, sequenceNumber: -1, ...status };
+  }
+
+  async #inspect({ statement }: ParsedStatement, context: QueryContext): Promise<StatementOutcome> {
+    const { kind, at } = statement;
+    if (kind === "insertValues")
+      return { kind: "inserted", rows: await insertValues(statement, context, this.#output) };
+    if (kind === "show") return show(statement, context);
+    if (kind === "describe") {
+      const { name, isExtended } = statement;
+      const description = await describeSource(requireSource(context, name), isExtended, context);
+      return { kind: "sourceDescription", description, isExtended };
+    }
+    if (kind === "describeFunction")
+      return { kind: "functionDescription", description: describeFunction(statement.name) };
+    if (kind === "explainQuery")
+      return { kind: "queryDescription", description: explainQuery(statement.name, context) };
+    if (kind === "explain")
+      return { kind: "queryDescription", description: await explainStatement(statement, context) };
+    if (kind === "runScript")
+      throw new SqlError("RUN SCRIPT names a file of the client; send the file's text, or use vitrine sql", at);
+    if (kind === "select" || kind === "print")
+      throw new SqlError(
+        `${kind.toUpperCase()} returns rows; send it to /query, /query-stream or /sql`,
+        at,
+        "wrongEndpoint",
+      );
+    throw new TypeError(`the HTTP layer runs ${kind} statements`);
+  }
+
+  #reconcile(): void {
+    if (this.#closing.signal.aborted) return;
+    const { state, problem } = this.#commands;
+    if (problem !== null) this.#host.log("error", problem);
+    this.#defaults = this.#serverProperties.with("system", state.systemProperties);
+    this.#supervisor.reconcile(state, this.#defaults);
+    this.#transient.reconcile(state);
+    this.#cleanup.request();
+    const hasWork = state.queries.size > 0;
+    if (hasWork !== this.#hasWork) this.#onWork((this.#hasWork = hasWork));
+  }
+}

@@ -1,0 +1,71 @@
+/** What one statement is validated against. */
+import { closest } from "@vitrine/core";
+import type { Admin, TopicSpec } from "@vitrine/kafka-client";
+import type { CatalogState, StoredSource } from "../catalog/catalog-state.ts";
+import type { Change } from "../catalog/command.ts";
+import type { TopicLayout } from "../catalog/definitions.ts";
+import { SqlError } from "../language/errors.ts";
+import { formatName } from "../language/names.ts";
+import type { Name } from "../language/statement.ts";
+import { mayDescribe } from "./authorization.ts";
+import type { Session } from "./caller.ts";
+import type { Properties } from "./properties.ts";
+import type { ApplicationHost } from "./query-application.ts";
+
+export interface PlannedTopic {
+  readonly partitions: number;
+  readonly replicationFactor: number;
+}
+
+export interface StatementContext {
+  readonly host: ApplicationHost;
+  readonly admin: Admin;
+  readonly state: CatalogState;
+  readonly session: Session;
+  /** With the session's overrides. */
+  readonly properties: Properties;
+  /** While a script is checked, the topics that earlier statements would have created, or with null deleted. */
+  readonly plannedTopics: ReadonlyMap<string, PlannedTopic | null>;
+}
+
+/** A validated change and its side effects, none of which has happened yet. */
+export interface Draft {
+  readonly change: Change;
+  readonly newTopic?: TopicSpec | undefined;
+  /** Its schemas are registered. */
+  readonly registered?: TopicLayout | undefined;
+  /** The topics that a new query reads from their current end. */
+  readonly latestTopics?: readonly string[];
+  /** Their topics and subjects are deleted. */
+  readonly deleted?: readonly TopicLayout[];
+}
+
+export type Prepared = Draft | { readonly unchanged: string };
+
+export function visibleSources({ state, session }: Pick<StatementContext, "state" | "session">): StoredSource[] {
+  return [...state.sources.values()]
+    .filter(({ definition }) => mayDescribe(session.caller, definition.topic))
+    .sort((first, second) => (first.definition.name < second.definition.name ? -1 : 1));
+}
+
+/** Throws if it exists and is hidden from the caller, without revealing its topic or columns. */
+export function findSource({ state, session }: StatementContext, { name, at }: Name): StoredSource | undefined {
+  const source = state.sources.get(name);
+  if (source === undefined || mayDescribe(session.caller, source.definition.topic)) return source;
+  session.caller.permissions.authorize("DESCRIBE", "TOPIC", source.definition.topic);
+  const reason = `you are not authorized to describe the topic of ${formatName(name)}; an administrator can add an ACL`;
+  throw new SqlError(reason, at, "forbiddenKafkaAccess");
+}
+
+export function requireSource(context: StatementContext, name: Name): StoredSource {
+  const source = findSource(context, name);
+  if (source !== undefined) return source;
+  const names = visibleSources(context).map(({ definition }) => definition.name);
+  throw unknownName("stream or table", name, names, "SHOW STREAMS and SHOW TABLES list them");
+}
+
+export function unknownName(noun: string, { name, at }: Name, candidates: Iterable<string>, fix: string): SqlError {
+  const near = closest(name, candidates);
+  const advice = near === undefined ? fix : `did you mean ${formatName(near)}?`;
+  return new SqlError(`${noun} ${formatName(name)} does not exist; ${advice}`, at);
+}

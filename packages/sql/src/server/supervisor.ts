@@ -1,0 +1,73 @@
+/** Makes the queries that run on this server match the catalog (XC12). */
+import type { CatalogState, StoredQuery } from "../catalog/catalog-state.ts";
+import { type Properties, streamsSettingsOf } from "./properties.ts";
+import { QueryRunner, type RunnerHost } from "./query-runner.ts";
+
+interface Running {
+  readonly runner: QueryRunner;
+  readonly definition: StoredQuery["definition"];
+  /** ALTER SYSTEM restarts only the queries whose settings it changes. */
+  readonly settings: string;
+}
+
+export class Supervisor {
+  readonly #host: RunnerHost;
+  /** Both are by application id. */
+  readonly #running = new Map<string, Running>();
+  readonly #stopping = new Map<string, Promise<void>>();
+
+  constructor(host: RunnerHost) {
+    this.#host = host;
+  }
+
+  runnerOf({ definition }: StoredQuery): QueryRunner | undefined {
+    return this.#running.get(definition.applicationId)?.runner;
+  }
+
+  /** Whether the application may be using its state directory. */
+  isActive(applicationId: string): boolean {
+    return this.#running.has(applicationId) || this.#stopping.has(applicationId);
+  }
+
+  reconcile(state: CatalogState, defaults: Properties): void {
+    const wanted = new Map(state.queries.values().map((query) => [query.definition.applicationId, query]));
+    for (const applicationId of this.#running.keys()) if (!wanted.has(applicationId)) this.#stop(applicationId);
+    for (const [applicationId, query] of wanted) {
+      const { definition } = query;
+      const properties = defaults.with("session", definition.properties);
+      const settings = JSON.stringify([
+        streamsSettingsOf(properties),
+        properties.isOn("ksql.fail.on.deserialization.error"),
+        properties.isOn("ksql.fail.on.production.error"),
+      ]);
+      const running = this.#running.get(applicationId);
+      if (running?.definition === definition && running.settings === settings) {
+        running.runner.setPaused(query.isPaused);
+        continue;
+      }
+      this.#stop(applicationId);
+      const runner = new QueryRunner(this.#host, query, properties, this.#stopping.get(applicationId));
+      this.#running.set(applicationId, { runner, definition, settings });
+    }
+  }
+
+  /** Resolves when the queries that have ended or were replaced write nothing more. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#stopping.values());
+  }
+
+  close(): Promise<void> {
+    for (const applicationId of this.#running.keys()) this.#stop(applicationId);
+    return this.settled();
+  }
+
+  #stop(applicationId: string): void {
+    const running = this.#running.get(applicationId);
+    if (running === undefined) return;
+    this.#running.delete(applicationId);
+    const stopped: Promise<void> = running.runner.stop().finally(() => {
+      if (this.#stopping.get(applicationId) === stopped) this.#stopping.delete(applicationId);
+    });
+    this.#stopping.set(applicationId, stopped);
+  }
+}

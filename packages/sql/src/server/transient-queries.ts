@@ -1,0 +1,90 @@
+/** Starts push and pull queries, and ends them with their lease. */
+import type { Engine } from "@vitrine/engine";
+import type { CatalogState } from "../catalog/catalog-state.ts";
+import type { SourceDefinition } from "../catalog/definitions.ts";
+import type { RegistryAccess } from "../formats/registry-access.ts";
+import { SqlError } from "../language/errors.ts";
+import { formatName } from "../language/names.ts";
+import type { Query } from "../language/statement.ts";
+import type { QueryEvent, QueryResult } from "../queries/query-result.ts";
+import { runTransient } from "../transient/run.ts";
+import { TableViews } from "../views/table-views.ts";
+import type { OpenReads } from "./open-reads.ts";
+import { planSelect } from "./plan-select.ts";
+import type { QueryOptions, ReadLease } from "./service.ts";
+import type { StatementContext } from "./statement-context.ts";
+import { toSqlError } from "./to-sql-error.ts";
+
+interface TransientHost {
+  readonly engine: Engine;
+  readonly registry: RegistryAccess;
+  readonly stateDir: string;
+}
+
+export class TransientQueries {
+  readonly views: TableViews;
+  readonly #host: TransientHost;
+  readonly #reads: OpenReads;
+  #sources: readonly SourceDefinition[] = [];
+
+  constructor(host: TransientHost, reads: OpenReads) {
+    this.views = new TableViews(host);
+    this.#host = host;
+    this.#reads = reads;
+  }
+
+  async start(query: Query, sql: string, context: StatementContext, options: QueryOptions): Promise<QueryResult> {
+    const { session, properties } = context;
+    const { request, catalog } = await planSelect(query, sql, context);
+    const lease = this.#reads.open(request, session, properties);
+    const { id, signal } = lease;
+    try {
+      if (request.plan === null) return leased(await this.views.pull(query, catalog, { id, signal }), lease);
+      const isPull = request.kind === "pull";
+      const configured = properties.text("auto.offset.reset") === "earliest" ? "earliest" : "latest";
+      const from = properties.isFromSession("auto.offset.reset") ? configured : (options.from ?? configured);
+      const result = await runTransient(request.plan, {
+        ...this.#host,
+        id,
+        from: isPull ? "earliest" : from,
+        until: isPull ? "end" : "never",
+        cacheMaxBytes: properties.number("statestore.cache.max.bytes")!,
+        idleTimeoutMs: properties.number("idle.timeout.ms"),
+      });
+      return leased(isPull && result.kind === "stream" ? { ...result, kind: "pull" } : result, lease);
+    } catch (error) {
+      lease.release();
+      throw error;
+    }
+  }
+
+  /** Ends the queries on sources that were dropped, and deletes their copies. */
+  reconcile({ sources }: CatalogState): void {
+    for (const { name, kind } of this.#sources) {
+      if (sources.has(name)) continue;
+      this.#reads.endReadersOf(name, new SqlError(`${kind.toLowerCase()} ${formatName(name)} was dropped`));
+      if (kind === "TABLE") this.views.drop(name);
+    }
+    this.#sources = Array.from(sources.values(), ({ definition }) => definition);
+  }
+
+  close(): void {
+    this.views.close();
+  }
+}
+
+function leased(result: QueryResult, { signal, release }: ReadLease): QueryResult {
+  async function* events(): AsyncGenerator<QueryEvent> {
+    try {
+      yield* result.events;
+    } catch (error) {
+      if (!signal.aborted) throw toSqlError(error);
+    } finally {
+      release();
+    }
+    if (signal.reason instanceof SqlError) throw signal.reason;
+  }
+  if (signal.aborted) result.close();
+  else signal.addEventListener("abort", () => result.close(), { once: true });
+  return { id: result.id, kind: result.kind, columns: result.columns, events: events(), close: release };
+}

@@ -1,0 +1,94 @@
+/** SQL services on an in-process broker. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ANONYMOUS } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
+import { UNRESTRICTED } from "@vitrine/security";
+import { onTestFinished, vi } from "vitest";
+import { SqlError } from "../src/language/errors.ts";
+import { splitScript } from "../src/language/parse.ts";
+import type { QueryResult } from "../src/queries/query-result.ts";
+import type { Caller, Session } from "../src/server/caller.ts";
+import type { StatementResult } from "../src/server/results.ts";
+import type { SqlService, SqlServiceOptions } from "../src/server/service.ts";
+import { openSqlService } from "../src/server/sql-service.ts";
+import type { Row } from "../src/values/value.ts";
+
+export const ANYONE: Caller = { principal: ANONYMOUS, permissions: UNRESTRICTED };
+
+export function until<Result>(check: () => Result | Promise<Result>): Promise<Result> {
+  return vi.waitFor(check, { timeout: 50_000, interval: 5 });
+}
+
+/** The service is closed, and its directory deleted, when the test ends. */
+export function startService(engine: Engine, serviceId: string, options: Partial<SqlServiceOptions> = {}) {
+  const stateDir = options.stateDir ?? mkdtempSync(join(tmpdir(), "vitrine-sql-"));
+  const service = openSqlService({
+    engine,
+    serviceId,
+    stateDir,
+    registry: null,
+    properties: new Map([["commit.interval.ms", "10"]]),
+    permissionsOf: () => Promise.resolve(UNRESTRICTED),
+    ...options,
+  });
+  onTestFinished(async () => {
+    await service.close();
+    rmSync(stateDir, { recursive: true, force: true });
+  });
+  return { service, stateDir, client: new Client(service, ANYONE) };
+}
+
+export class Client {
+  readonly session: Session;
+  readonly #service: SqlService;
+
+  constructor(service: SqlService, caller: Caller) {
+    this.#service = service;
+    this.session = { caller, properties: new Map(), variables: new Map(), signal: new AbortController().signal };
+  }
+
+  /** Returns the result of the last statement. */
+  async run(script: string): Promise<StatementResult> {
+    let result: StatementResult | undefined;
+    for (const text of splitScript(script))
+      result = await this.#service.execute(await this.#service.parse(text, this.session), this.session);
+    return result!;
+  }
+
+  async query(sql: string): Promise<QueryResult> {
+    const { statement, text } = await this.#service.parse(splitScript(sql)[0]!, this.session);
+    if (statement.kind !== "select") throw new TypeError(`not a query: ${sql}`);
+    return this.#service.query({ statement, text }, this.session);
+  }
+
+  async rows(sql: string): Promise<Row[]> {
+    return rowsOf(await this.query(sql));
+  }
+
+  /** The error's code and reason. */
+  async failure(script: string): Promise<string> {
+    try {
+      await (script.startsWith("SELECT") ? this.rows(script) : this.run(script));
+      return "no error";
+    } catch (error) {
+      if (error instanceof SqlError) return `${error.code}: ${error.reason}`;
+      throw error;
+    }
+  }
+
+  async queries() {
+    return (await this.#service.overview(this.session.caller)).queries;
+  }
+
+  async sourceNames(): Promise<string[]> {
+    return (await this.#service.overview(this.session.caller)).sources.map(({ name }) => name);
+  }
+}
+
+export async function rowsOf({ events }: QueryResult): Promise<Row[]> {
+  const rows: Row[] = [];
+  for await (const event of events) if (event.type === "rows") rows.push(...event.rows.map(({ values }) => values));
+  return rows;
+}
