@@ -197,7 +197,7 @@ describe("keys and internal rows", () => {
     const serdeOf = (row: Row) => internalSerde(row.map(() => ({ kind: "NULL" })));
     for (const row of [...FLAT_ROWS, NESTED_ROW, [-0, "\ud800", "ÿ", "€".repeat(50_000), null, 2 ** 31]]) {
       const serde = serdeOf(row);
-      expect(serde.fromBinaryString(serde.toBinaryString(row))).toEqual(row);
+      expect(serde.fromBinaryString(serde.toBinaryString(row)!)).toEqual(row);
       expect(serde.deserialize(serde.serialize(row, context)!, context)).toEqual(row);
     }
     const row = [null, true, -1, 0.5, "a", "€", hex("ff"), new Big(1), [false], new Map([[2n ** 53n, null]])];

@@ -1,7 +1,8 @@
 /** Builds the topology of a query. See SPEC.md. */
-import { errorMessageOf } from "@vitrine/core";
-import { StreamsBuilder, type Topology } from "@vitrine/streams";
+import { errorMessageOf, SCHEMA_ID_HEADERS } from "@vitrine/core";
+import { type Header, StreamsBuilder, type Topology } from "@vitrine/streams";
 import { addOperator } from "@vitrine/streams/embedding";
+import { usesRegistry } from "../formats/check-format.ts";
 import type { PersistentPlan, TransientPlan } from "../planner/plan.ts";
 import type { Row } from "../values/value.ts";
 import type { BuildOptions, Changes, RowKey } from "./flows.ts";
@@ -22,11 +23,23 @@ function withTimestamps(changes: Changes, read: TimestampReader, onProblem: OnPr
   });
 }
 
+/** Readers prefer such a header to a result's prefix, so they would read the result with the input's schema. */
+function withoutSchemaIds(changes: Changes): Changes {
+  const isRetained = ({ key }: Header) => key !== SCHEMA_ID_HEADERS.key && key !== SCHEMA_ID_HEADERS.value;
+  return addOperator(changes, "result-headers", "HEADERS", (record, operator) => {
+    const { key, value, timestampMs, headers } = record;
+    operator.emit(
+      headers.every(isRetained) ? record : { key, value, timestampMs, headers: headers.filter(isRetained) },
+    );
+  });
+}
+
 /** Run it with the settings of `exceptionHandlers(onProblem)`. `QueryNotices` provides an `onProblem`. */
 export function buildPersistent({ root, sink }: PersistentPlan, { registry, onProblem }: BuildOptions): Topology {
   const builder = new StreamsBuilder();
   const names = sink.columns.filter(({ role }) => role === "value").map(({ name }) => name);
-  const changes = addSteps({ builder, registry, onProblem, isSingleTask: false }, root, names);
+  const results = addSteps({ builder, registry, onProblem, isSingleTask: false }, root, names);
+  const changes = usesRegistry(sink.keyFormat) || usesRegistry(sink.valueFormat) ? withoutSchemaIds(results) : results;
   const read = timestampReader(sink);
   const serdes = { key: layoutKeySerde(sink, registry), value: layoutValueSerde(sink, registry) };
   (read === null ? changes : withTimestamps(changes, read, onProblem)).to(sink.topic, { name: "result", ...serdes });

@@ -243,6 +243,14 @@ describe("records", () => {
     expect(counts(sql)).toEqual(["invalid_timestamp 3"]);
   });
 
+  test("XT1: a result in a registry format does not pass on the input's schema id", () => {
+    const script = `${stream("s", "v STRING")} CREATE STREAM out WITH (VALUE_FORMAT='AVRO') AS SELECT * FROM s;`;
+    const sql = new SqlTestDriver(script, { registry: { url: "mock://schema-id-headers" } });
+    const headers = ["a", "__value_schema_id"].map((key) => ({ key, value: Buffer.of(0, 0, 0, 0, 99) }));
+    sql.writeRaw("s", { value: '{"v":"x"}', headers });
+    expect(sql.read("OUT")).toMatchObject([{ value: ["x"], headers: [headers[0]] }]);
+  });
+
   test("XT1: headers and pseudo-columns can be selected, and headers are passed on", () => {
     const sql = new SqlTestDriver(`${stream("s", "v STRING, h BYTES HEADER('a')")}
       CREATE STREAM every (v STRING, h ARRAY<STRUCT<key STRING, value BYTES>> HEADERS) ${json("s")};
