@@ -127,7 +127,7 @@ export const SessionUser = Type.Object({
   allow_if_no_acl: Type.Boolean(),
   reserved: Type.Optional(
     Type.Array(Type.Object({ resource_type: ResourceTypeSchema, resource_name: Type.String() }), {
-      description: "resources that need an administrator, or an ACL with their exact name",
+      description: "resources that need an administrator, or an ACL with their exact name; a final * marks a prefix",
     }),
   ),
   acls: Type.Array(AclRow, { description: "the ACLs that apply to the caller" }),

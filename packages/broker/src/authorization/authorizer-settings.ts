@@ -29,13 +29,13 @@ export function authorizerSettingsError(properties: Properties): string | null {
     return `authorizer.class.name ${name} is not supported: use ${STANDARD_AUTHORIZER}, or leave it empty to allow everything`;
   const invalid = listSetting(properties, RESERVED, ",").find((entry) => readResource(entry) === null);
   if (invalid !== undefined)
-    return `${invalid} in ${RESERVED} is invalid: write ${RESERVABLE.join(":name, ")}:name, without wildcards`;
+    return `${invalid} in ${RESERVED} is invalid: write ${RESERVABLE.join(":name, ")}:name; a final * makes the name a prefix`;
   const untyped = [...authorizerSettings(properties).superUsers].find((user) => readPrincipal(user) === null);
   return untyped === undefined ? null : `${untyped} in super.users has no principal type: write it as User:${untyped}`;
 }
 
 function readResource(entry: string) {
-  const [, type, resourceName] = /^(\w+):(.*[^*])$/.exec(entry) ?? [];
+  const [, type, resourceName] = /^(\w+):(.*[^*]\*?)$/.exec(entry) ?? [];
   const resourceType = RESERVABLE.find((known) => known === type?.toUpperCase());
   return resourceType === undefined || resourceName === undefined ? null : { resourceType, resourceName };
 }

@@ -159,6 +159,36 @@ test("AC12 exported rules decide alike, and allowsAll never claims too much", ()
   );
 });
 
+test("AC16 a reserved prefix needs an administrator, a literal name or a prefix within it", () => {
+  const user = { type: "User", name: "alice" };
+  const reserved = [{ resourceType: "TOPIC", resourceName: "sql-*" }] as const;
+  const grant = { principal: "User:alice", host: "*", permission: "ALLOW", operation: "ALL" } as const;
+  const onTopic = (resourceName: string, patternType: Acl["patternType"]): Acl => ({
+    ...grant,
+    resourceType: "TOPIC",
+    resourceName,
+    patternType,
+  });
+  const withWildcard = (acl: Acl) =>
+    new Authorizer([onTopic("*", "LITERAL"), acl], { superUsers: new Set(), allowIfNoAcl: false, reserved });
+  const admin: Acl = { ...grant, resourceType: "CLUSTER", resourceName: "kafka-cluster", patternType: "LITERAL" };
+  const cases = [
+    [onTopic("sql", "PREFIXED"), false],
+    [onTopic("sql-", "LITERAL"), false],
+    [onTopic("sql-b", "PREFIXED"), false],
+    [onTopic("sql-", "PREFIXED"), true],
+    [onTopic("sql-a", "PREFIXED"), true],
+    [onTopic("sql-ab", "LITERAL"), true],
+    [admin, true],
+  ] as const;
+  for (const [acl, isAllowed] of cases) {
+    const authorizer = withWildcard(acl);
+    expect(authorizer.allows(user, "WRITE", "TOPIC", "sql-ab"), acl.resourceName).toBe(isAllowed);
+    expect(authorizer.allows(user, "WRITE", "TOPIC", "sql")).toBe(true);
+    expect(authorizer.allowsAll(user, "WRITE", "TOPIC")).toBe(acl === admin);
+  }
+});
+
 test("AC16 a reserved resource needs an administrator or its literal name, in ACLs and in a scope", () => {
   const topic = (resourceName: string, operation: Grant["operation"] = "ALL"): Grant => ({
     resourceType: "TOPIC",

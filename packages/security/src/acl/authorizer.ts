@@ -19,7 +19,7 @@ export interface AuthorizerSettings {
   readonly superUsers: ReadonlySet<string>;
   /** `allow.everyone.if.no.acl.found`. */
   readonly allowIfNoAcl: boolean;
-  /** `vitrine.admin.resources` (AC16). */
+  /** `vitrine.admin.resources` (AC16). A name that ends with `*` is a prefix. */
   readonly reserved?: readonly Resource[] | undefined;
 }
 
@@ -50,14 +50,22 @@ const ALLOWED_BY_DEFAULT: Decision = { isAllowed: true, reason: "no-acl", acl: n
 /** Kafka checks a resource with this name before it searches the ACLs (AC7). */
 const PROBE_NAME = "hardcode";
 
+export function reservedPattern({ resourceType, resourceName }: Resource): Omit<Grant, "operation"> {
+  return resourceName.endsWith("*")
+    ? { resourceType, resourceName: resourceName.slice(0, -1), patternType: "PREFIXED" }
+    : { resourceType, resourceName, patternType: "LITERAL" };
+}
+
 /** Immutable: a change of ACLs creates a new one. */
 export class Authorizer {
   readonly #index: AclIndex;
   readonly #settings: AuthorizerSettings;
+  readonly #reserved: readonly Omit<Grant, "operation">[];
 
   constructor(acls: Iterable<Acl>, settings: AuthorizerSettings) {
     this.#index = new AclIndex(acls);
     this.#settings = settings;
+    this.#reserved = settings.reserved?.map(reservedPattern) ?? [];
   }
 
   /** AC1. A token's scope still limits a super user. */
@@ -98,8 +106,11 @@ export class Authorizer {
     const isWildcard = (grant: Grant) =>
       grant.resourceType === type && coversAll(grant) && includesOperation(grant.operation, operation);
     if (principal.scope?.some(isWildcard) === false) return false;
-    for (const { resourceType, resourceName } of this.#settings.reserved ?? [])
-      if (resourceType === type && !this.allows(principal, operation, type, resourceName)) return false;
+    for (const { resourceType, resourceName, patternType } of this.#reserved) {
+      if (resourceType !== type) continue;
+      if (!this.allows(principal, operation, type, resourceName)) return false;
+      if (patternType === "PREFIXED" && !this.allows(principal, "ALTER", "CLUSTER", CLUSTER_RESOURCE)) return false;
+    }
     if (this.isSuperUser(principal)) return true;
     const acls = this.#aclsOf(principal);
     if (acls.some((acl) => acl.permission === "DENY" && acl.resourceType === type && namesOperation(acl, operation)))
@@ -116,7 +127,7 @@ export class Authorizer {
   }
 
   #isReserved(type: AclResourceType, name: string): boolean {
-    return this.#settings.reserved?.some((one) => one.resourceName === name && one.resourceType === type) === true;
+    return this.#reserved.some((one) => one.resourceType === type && covers(one, name));
   }
 
   /** AC16, for an operation that the other rules allow. */
@@ -126,11 +137,17 @@ export class Authorizer {
     type: AclResourceType,
     name: string,
   ): Decision | null {
+    const isWithinReservations = (prefix: string) =>
+      this.#reserved.every(
+        (one) =>
+          one.resourceType !== type || !covers(one, name) || (one.patternType === "PREFIXED" && covers(one, prefix)),
+      );
     const namesIt = (grant: Grant) =>
       grant.resourceType === type &&
-      grant.patternType === "LITERAL" &&
-      grant.resourceName === name &&
-      includesOperation(grant.operation, operation);
+      includesOperation(grant.operation, operation) &&
+      (grant.patternType === "LITERAL"
+        ? grant.resourceName === name
+        : covers(grant, name) && isWithinReservations(grant.resourceName));
     const { scope, ...owner } = principal;
     if (scope && !scope.some(namesIt) && !isInScope(scope, "ALTER", "CLUSTER", CLUSTER_RESOURCE)) return OUT_OF_SCOPE;
     if (this.isSuperUser(owner) || this.#decideByAcls(owner, "ALTER", "CLUSTER", CLUSTER_RESOURCE).isAllowed)
