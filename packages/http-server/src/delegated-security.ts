@@ -3,7 +3,7 @@ import { createHmac, randomBytes } from "node:crypto";
 import { aclOfRow, grantOfRow, httpProblem, type SessionReply, type SessionUser } from "@vitrine/api";
 import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/authentication";
 import { canonicalAddress, NODE_PRINCIPAL, type Principal, principalKey, readPrincipal } from "@vitrine/core";
-import { authorizerOfRules, type DeniedOperation, permissionsOf } from "@vitrine/security";
+import { authorizerOfRules, type DeniedOperation, type Permissions, permissionsOf } from "@vitrine/security";
 import { challengeFor, credentialsIn } from "./credentials.ts";
 import { type Authentication, type HttpSecurity, type Identity, type Unauthenticated, UNSECURED } from "./security.ts";
 
@@ -48,6 +48,23 @@ export function delegatedAuthentication(options: DelegationOptions): HttpSecurit
         ? { ...resolved, headers: { "www-authenticate": challengeFor(headers, options.service) } }
         : resolved,
     );
+  };
+}
+
+/**
+ * Looks up the current permissions of a user who was authenticated earlier. The result is null if the user no longer
+ * exists, and the promise rejects if the cluster cannot tell.
+ */
+export function delegatedPermissions(
+  options: DelegationOptions & { readonly secret: string },
+): (principal: Principal) => Promise<Permissions | null> {
+  const delegation = new Delegation(options);
+  return async (principal) => {
+    const address = principal.host ?? "127.0.0.1";
+    const result = await delegation.authenticate(nodeAuthorization(options.secret, principal), address);
+    if (!("problem" in result)) return result.permissions;
+    if (result.problem.status === 401) return null;
+    throw new Error(result.problem.detail);
   };
 }
 

@@ -6,6 +6,8 @@ export { guardRequests, SIGNED_OUT } from "./guard.ts";
 export * from "./security.ts";
 export { type AccessOptions, isFromOwnPage, isSameOriginOrNoPage } from "./host-and-origin.ts";
 export { discardRest, lingerBeforeClose } from "./linger.ts";
+export { acceptedType } from "./negotiation.ts";
+export { RecordSplitter, type SplitMode } from "./line-splitter.ts";
 export { CONNECTIONS_MAX, createServer } from "./server.ts";
 export { guardTlsPort, HANDSHAKE_MS } from "./tls-port.ts";
 export {

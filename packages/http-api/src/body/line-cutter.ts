@@ -2,13 +2,12 @@
  * Splits a streamed body into lines, converting text to UTF-8. Rejects the whole body if it is evidently not
  * line-delimited.
  */
+import { RecordSplitter, type SplitMode } from "@vitrine/http-server";
 import { httpProblem } from "@vitrine/api";
 import { refuse } from "@vitrine/operations";
 import { opensArray, skipSpace } from "./json-scanner.ts";
 import { LineEnds } from "./line-ends.ts";
 import type { LineEndRule } from "./line-ends.ts";
-import { RecordSplitter } from "./line-splitter.ts";
-import type { SplitMode } from "./line-splitter.ts";
 import type { RecordCutter } from "./record-cutter.ts";
 import { Utf8Converter } from "./text-encoding.ts";
 

@@ -22,6 +22,7 @@ export async function addOpenApi(app: FastifyInstance, context: HttpContext): Pr
         { name: "transactions", description: "Atomic writes and open transactions" },
         { name: "groups", description: "Consumer groups, their members and offsets" },
         { name: "streams", description: "Applications of vitrine/streams" },
+        { name: "sql", description: "Streaming SQL; ksqlDB's API is also served under /sql/" },
         { name: "topics", description: "Topics and their configuration" },
         { name: "cluster", description: "Brokers, controller, metadata" },
         {

@@ -34,6 +34,8 @@ export interface Onward {
   readonly signal?: AbortSignal;
   /** So long it may say nothing. */
   readonly silenceMs: number;
+  /** Once the response has begun, it may be silent for any length of time. */
+  readonly isEndless?: boolean;
 }
 
 export class NoAnswer extends Error {
@@ -48,7 +50,7 @@ export class NoAnswer extends Error {
 
 /** Rejects with NoAnswer. What was sent is never sent again. */
 export async function passOn(request: FastifyRequest, reply: FastifyReply, onward: Onward): Promise<FastifyReply> {
-  const answer = await ask(request, onward);
+  const answer = await sendOnward(request, onward);
   for (const name of GIVEN_BACK) {
     const value = answer.headers[name];
     if (value !== undefined) reply.header(name, value);
@@ -78,7 +80,8 @@ export function requestAsCaller(
   return outgoing.once("close", () => clearInterval(timer));
 }
 
-function ask(request: FastifyRequest, onward: Onward): Promise<IncomingMessage> {
+/** Resolves with the response, which the caller must read. Rejects with NoAnswer. */
+export function sendOnward(request: FastifyRequest, onward: Onward): Promise<IncomingMessage> {
   const { raw, method } = request;
   const { hostname, port, path, body, signal, silenceMs } = onward;
   const headers: Record<string, string> = { ...onward.headers };
@@ -93,6 +96,7 @@ function ask(request: FastifyRequest, onward: Onward): Promise<IncomingMessage> 
   return new Promise((resolve, reject) => {
     const options = { hostname, port, path, method, headers, timeout: silenceMs, ...(signal ? { signal } : {}) };
     const outgoing = requestAsCaller(request, options, onward.isHttps).once("response", resolve);
+    if (onward.isEndless === true) outgoing.once("response", () => outgoing.setTimeout(0));
     let wasConnected = false;
     outgoing.once("socket", (socket) => {
       if (socket.connecting)

@@ -1,5 +1,6 @@
 /** Formats records as CSV rows (RFC 4180) for spreadsheets. */
 import { isUtf8 } from "node:buffer";
+import { csvTextCell } from "@vitrine/core";
 import { headersJson } from "./format.ts";
 import { type DecodedRecord, jsonOf } from "../schemas/decoded-records.ts";
 
@@ -19,7 +20,7 @@ export function csvRow(
     Number.isNaN(time.getTime()) ? String(timestampMs) : time.toISOString(),
     bytesCell(keyJson === null ? key : Buffer.from(keyJson)),
     bytesCell(value),
-    headers.length === 0 ? "" : quoted(headersJson(headers)),
+    headers.length === 0 ? "" : csvTextCell(headersJson(headers)),
   ];
   return `${cells.join(",")}\r\n`;
 }
@@ -28,14 +29,5 @@ function bytesCell(bytes: Uint8Array | null): string {
   if (bytes === null) return "";
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (!isUtf8(bytes)) return `"data:;base64,${buffer.toString("base64")}"`;
-  return quoted(harmless(buffer.toString("utf8")));
-}
-
-/** Spreadsheets run what begins like a formula, whoever wrote it; behind an apostrophe it is a text. A number stays one. */
-function harmless(text: string): string {
-  return /^[=+\-@\t\r\n]/.test(text) && !/^[+-]?\d+(?:\.\d+)?$/.test(text) ? `'${text}` : text;
-}
-
-function quoted(text: string): string {
-  return `"${text.replaceAll('"', '""')}"`;
+  return csvTextCell(buffer.toString("utf8"));
 }

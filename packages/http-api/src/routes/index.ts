@@ -33,6 +33,7 @@ import { aclRoutes } from "../security/admin/acl-routes.ts";
 import { decisionRoutes } from "../security/admin/decision-routes.ts";
 import { userRoutes } from "../security/admin/user-routes.ts";
 import { serviceRoutes } from "../services/service-routes.ts";
+import { sqlRoutes } from "../services/sql-routes.ts";
 import { traceRoutes } from "./trace.ts";
 import { transactionRoutes } from "./transactions.ts";
 import { transactionRunRoutes } from "./transactions-run.ts";
@@ -77,6 +78,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   groupRoutes(app, context);
   groupMemberRoutes(app, context, gate);
   streamsRoutes(app);
+  sqlRoutes(app, options.services ?? (() => ({})));
   brokerRoutes(app);
   reassignmentRoutes(app, context);
   historyRoutes(app);

@@ -1,15 +1,16 @@
 /** The caller's session: who it is, signing in and out, changing the password, and tickets for another window. */
 import { aclRow, ChangePasswordBody, grantRow, SessionReply, type SessionUser, SignInBody } from "@vitrine/api";
-import { principalText } from "@vitrine/core";
+import { isNode, principalText } from "@vitrine/core";
 import { credentialsIn, type Identity, isSameOriginOrNoPage, SIGNED_OUT } from "@vitrine/http-server";
 import { refuse, rejectRequest } from "@vitrine/operations";
-import { isAdministrator, roleOf } from "@vitrine/security";
+import { isAdministrator, reservedPattern, roleOf } from "@vitrine/security";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { actorOf } from "../access/caller.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { passwordLoginOf } from "../security/accounts.ts";
+import { INVALID_TOKEN } from "../security/rejections.ts";
 import {
   authenticatorOf,
   rejectMethod,
@@ -46,6 +47,10 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
       const isReported = credentialsIn(headers) !== null || authenticationFailure?.problem.status === 503;
       if (authenticationFailure !== null && isReported && !guard.mayControl(headers))
         rejectUnauthenticated(authenticationFailure);
+      // HA17: a service asks about a user whom it authenticated earlier.
+      const { method, principal } = identity;
+      if (method === "node" && !isNode(principal) && security?.authenticator?.mayExist(principal.name) === false)
+        rejectUnauthenticated(INVALID_TOKEN);
       return reply.header("cache-control", "no-store").send(sessionReply(context, { headers, identity }));
     },
   });
@@ -163,7 +168,7 @@ function sessionUser(identity: Identity, managesAccounts: boolean): SessionUser 
   const { scope } = principal;
   const shown = scope === undefined ? acls : acls.filter((acl) => affectsScope(acl, scope));
   const shownReserved = reserved
-    ?.filter((one) => scope === undefined || affectsScope({ ...one, patternType: "LITERAL", operation: "ALL" }, scope))
+    ?.filter((one) => scope === undefined || affectsScope({ ...reservedPattern(one), operation: "ALL" }, scope))
     .map(({ resourceType, resourceName }) => ({ resource_type: resourceType, resource_name: resourceName }));
   return {
     principal: text,

@@ -133,6 +133,15 @@ export class Authenticator {
     return user === ANONYMOUS.name || isLocalSuperUser ? null : { user, fingerprint: null };
   }
 
+  /** HA17: false only if nothing could authenticate this user. An attached cluster has no list of tokens or users. */
+  mayExist(user: string): boolean {
+    const { accounts } = this;
+    if (accounts.fingerprintOf(user) !== null || accounts.tokens === undefined) return true;
+    if ((this.oidc !== null || this.#jwts !== null) && this.providerLogin(user) !== null) return true;
+    const tokensOfAll = accounts.tokens.all().values();
+    return tokensOfAll.some(({ owner }) => owner === user);
+  }
+
   identityOf(request: AuthenticatedRequest, login: Login, method: SignInMethod, limits: Limits = {}): UserIdentity {
     const { accounts } = this;
     const { user, fingerprint, apiTokenId } = login;

@@ -5,9 +5,9 @@
 import { urlToHttpOptions } from "node:url";
 import { ownValue } from "@vitrine/core";
 import { rejectRequest } from "@vitrine/operations";
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
-import { NoAnswer, passOn } from "../http/pass-on.ts";
+import { NoAnswer, type Onward, passOn } from "../http/pass-on.ts";
 
 /** Name to address; null: its port could not be had. */
 export type ServiceAddresses = Readonly<Partial<Record<string, string | null>>>;
@@ -23,39 +23,39 @@ export function serviceRoutes(app: FastifyInstance, addresses: () => ServiceAddr
     config: { allowedWhenReadOnly: true, permission: { checkedBy: "the service authorizes the request" } },
     schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
     handler(request, reply) {
-      const { name } = request.params;
-      const address = ownValue(addresses() as Record<string, string | null>, name);
-      if (typeof address === "string") return passToService(request, reply, { name, address });
-      const known = Object.keys(addresses()).join(", ");
-      return rejectRequest({
-        status: 404,
-        slug: "unknown-service",
-        title: "Unknown service",
-        detail:
-          address === null
-            ? `${name} is not running for this cluster because its port was in use at start-up`
-            : `this cluster has no service ${JSON.stringify(name.slice(0, 100))}; available services: ${known || "none"}`,
-      });
+      const { url, params } = request;
+      const prefix = `/services/${params.name}`;
+      const onward = { path: url.slice(url.indexOf(`${prefix}/`) + prefix.length), silenceMs: ANSWER_MS };
+      return callService(request, addresses(), params.name, (target) =>
+        passOn(request, reply, { ...target, ...onward }),
+      );
     },
   });
 }
 
-async function passToService(
+/** Rejects the request if the service is unknown or does not respond to `send`. */
+export async function callService<Result>(
   request: FastifyRequest,
-  reply: FastifyReply,
-  { name, address }: { readonly name: string; readonly address: string },
-): Promise<FastifyReply> {
-  const { url } = request;
-  const path = url.slice(url.indexOf(`/services/${name}/`) + `/services/${name}`.length);
+  addresses: ServiceAddresses,
+  name: string,
+  send: (target: Pick<Onward, "isHttps" | "hostname" | "port">) => Promise<Result>,
+): Promise<Result> {
+  const address = ownValue(addresses as Record<string, string | null>, name);
+  if (typeof address !== "string") {
+    const known = Object.keys(addresses).join(", ");
+    return rejectRequest({
+      status: 404,
+      slug: "unknown-service",
+      title: "Unknown service",
+      detail:
+        address === null
+          ? `${name} is not running for this cluster because its port was in use at start-up`
+          : `this cluster has no service ${JSON.stringify(name.slice(0, 100))}; available services: ${known || "none"}`,
+    });
+  }
   const { protocol, hostname, port } = urlToHttpOptions(new URL(address));
   try {
-    return await passOn(request, reply, {
-      isHttps: protocol === "https:",
-      hostname: String(hostname),
-      port: Number(port),
-      path,
-      silenceMs: ANSWER_MS,
-    });
+    return await send({ isHttps: protocol === "https:", hostname: String(hostname), port: Number(port) });
   } catch (error) {
     if (!(error instanceof NoAnswer)) throw error;
     return rejectRequest({

@@ -1,0 +1,133 @@
+/** Forwards `/sql` and everything below it to the SQL service, which authorizes each statement as the caller. */
+import type { IncomingMessage } from "node:http";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import Type from "typebox";
+import { onTopic } from "../access/permissions.ts";
+import { sendOnward } from "../http/pass-on.ts";
+import { querySchema } from "../http/query.ts";
+import { addRoute } from "../routes/add-route.ts";
+import { bodies, InTypes, replies, TopicParams } from "../routes/schemas.ts";
+import { CREDENTIALS_ENDED } from "../security/rejections.ts";
+import { callService, type ServiceAddresses } from "./service-routes.ts";
+
+const SERVICE = "ksql";
+/** Until the response begins. It covers the longest ASSERT. */
+const RESPONSE_MS = 330_000;
+/** How long a client may take to read the last event of a revoked stream. */
+const FINAL_OUTPUT_MS = 2_000;
+const REQUEST_HEADERS = ["last-event-id", "cache-control"] as const;
+const RESPONSE_HEADERS = ["content-type", "content-length", "cache-control", "retry-after", "allow"] as const;
+const LF = 0x0a;
+
+const permission = { checkedBy: "the SQL service authorizes each topic and subject that a statement uses" };
+/** The service rejects changes itself. */
+const options = { config: { allowedWhenReadOnly: true } };
+
+const Text = Type.String();
+const Strings = Type.Record(Text, Text);
+const Objects = Type.Array(Type.Object({}, { additionalProperties: true }));
+const Columns = Type.Array(Type.Object({ name: Text, type: Text, is_key: Type.Boolean() }));
+const SCRIPT_BODY = bodies({
+  "text/plain": Type.String({ description: "statements separated by semicolons, with any content type" }),
+  "application/json": Type.Object({ sql: Text, properties: Type.Optional(Strings), variables: Type.Optional(Strings) }),
+});
+
+export function sqlRoutes(app: FastifyInstance, addresses: () => ServiceAddresses): void {
+  const handler = (request: FastifyRequest, reply: FastifyReply) => forward(request, reply, addresses());
+  const common = { permission, options, handler, tags: ["sql"] };
+  addRoute(app, "POST", "/sql", {
+    ...common,
+    operationId: "runSql",
+    summary: "Run SQL statements; the last one may be a push or pull query",
+    description: "The problem document of an invalid statement has `line`, `column`, `offset` and `error_code`.",
+    querystring: querySchema({
+      format: Type.String({ description: "ndjson (default), sse or csv; replaces the Accept header" }),
+      from: Type.String({ description: "where a push query starts: earliest or latest" }),
+    }),
+    body: SCRIPT_BODY,
+    response: replies(
+      { 200: new InTypes({ "application/x-ndjson": Text, "text/event-stream": Text, "text/csv": Text }) },
+      [400, 403, 406, 413, 429, 503],
+    ),
+  });
+  addRoute(app, "POST", "/sql/check", {
+    ...common,
+    operationId: "checkSql",
+    summary: "Find the errors in SQL statements without running them",
+    body: SCRIPT_BODY,
+    response: replies({ 200: Type.Object({ errors: Objects }) }, [400, 413, 503]),
+  });
+  addRoute(app, "GET", "/sql/catalog", {
+    ...common,
+    operationId: "sqlCatalog",
+    summary: "List streams, tables, types, functions and queries",
+    response: replies(
+      { 200: Type.Object({ sources: Objects, types: Objects, functions: Objects, queries: Objects }) },
+      [503],
+    ),
+  });
+  addRoute(app, "GET", "/sql/topics/:topic/columns", {
+    ...common,
+    permission: onTopic("READ"),
+    operationId: "inferSqlColumns",
+    summary: "Infer the columns of a topic from its schemas or records",
+    params: TopicParams,
+    response: replies({ 200: Type.Object({ columns: Columns, create_statement: Text }) }, [400, 404, 503]),
+  });
+  // ksqlDB's API and the subscriptions.
+  app.route({
+    method: ["GET", "POST"],
+    url: "/sql/*",
+    config: { ...options.config, permission },
+    schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
+    handler,
+  });
+}
+
+async function forward(request: FastifyRequest, reply: FastifyReply, addresses: ServiceAddresses): Promise<void> {
+  const headers: Record<string, string> = {};
+  for (const name of REQUEST_HEADERS)
+    if (request.headers[name] !== undefined) headers[name] = String(request.headers[name]);
+  const path = request.url.replace(/^(?:\/v1)?\/[^/?]*/, "/sql");
+  const disconnected = new AbortController();
+  const { raw } = reply;
+  raw.once("close", () => raw.writableFinished || disconnected.abort());
+  const onward = { path, headers, signal: disconnected.signal, silenceMs: RESPONSE_MS, isEndless: true };
+  relay(
+    await callService(request, addresses, SERVICE, (target) => sendOnward(request, { ...target, ...onward })),
+    reply,
+  );
+}
+
+/** Fastify would hold back the headers until the first row, which a push query may never produce. */
+function relay(response: IncomingMessage, reply: FastifyReply): void {
+  const { raw, request } = reply;
+  for (const name of RESPONSE_HEADERS)
+    if (response.headers[name] !== undefined) reply.header(name, response.headers[name]);
+  const isStream = response.headers["content-length"] === undefined;
+  if (isStream) reply.header("x-accel-buffering", "no");
+  reply.hijack();
+  raw.writeHead(response.statusCode ?? 502, reply.getHeaders() as Record<string, string>);
+  response.pipe(raw);
+  if (!isStream) return void response.once("error", () => raw.destroy());
+  raw.flushHeaders();
+  let isBetweenLines = true;
+  response.on("data", (chunk: Buffer) => (isBetweenLines = chunk.at(-1) === LF));
+  const { closing } = request.context;
+  const close = () => void raw.destroy();
+  closing.addEventListener("abort", close);
+  raw.once("close", () => closing.removeEventListener("abort", close));
+  response.once("error", () => {
+    const last = isBetweenLines && !request.identity.isValid() ? revocationText(response) : null;
+    // A response without its regular end cannot be mistaken for a complete result.
+    if (last === null) return close();
+    raw.end(last);
+    setTimeout(() => raw.writableFinished || close(), FINAL_OUTPUT_MS).unref();
+  });
+}
+
+function revocationText({ headers }: IncomingMessage): string | null {
+  const problem = JSON.stringify(CREDENTIALS_ENDED.problem);
+  if (headers["content-type"] === "text/event-stream") return `\nevent: error\ndata: ${problem}\n\n`;
+  return headers["content-type"] === "application/x-ndjson" ? `{"@error":${problem}}\n` : null;
+}
