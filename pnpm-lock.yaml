@@ -162,6 +162,12 @@ catalogs:
     kafkajs:
       specifier: 2.2.4
       version: 2.2.4
+    ksqldb-client:
+      specifier: 1.0.5
+      version: 1.0.5
+    ksqldb-js:
+      specifier: 1.1.2
+      version: 1.1.2
     lucide-react:
       specifier: 1.73.0
       version: 1.73.0
@@ -461,6 +467,9 @@ importers:
       '@vitrine/security':
         specifier: workspace:*
         version: link:../../packages/security
+      '@vitrine/sql':
+        specifier: workspace:*
+        version: link:../../packages/sql
       '@vitrine/streams':
         specifier: workspace:*
         version: link:../../packages/streams
@@ -651,6 +660,12 @@ importers:
       kafkajs:
         specifier: 'catalog:'
         version: 2.2.4
+      ksqldb-client:
+        specifier: 'catalog:'
+        version: 1.0.5
+      ksqldb-js:
+        specifier: 'catalog:'
+        version: 1.1.2(debug@4.4.3)
       lz4-napi:
         specifier: 'catalog:'
         version: 2.10.0
@@ -1033,6 +1048,10 @@ importers:
       fastify:
         specifier: 'catalog:'
         version: 5.12.8
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   packages/kafka-client:
     dependencies:
@@ -1342,6 +1361,9 @@ importers:
       '@date-fns/tz':
         specifier: 'catalog:'
         version: 1.5.0
+      '@fastify/websocket':
+        specifier: 'catalog:'
+        version: 11.3.8
       '@js-joda/core':
         specifier: 'catalog:'
         version: 6.3.2
@@ -1391,6 +1413,9 @@ importers:
       '@types/big.js':
         specifier: 'catalog:'
         version: 7.0.0
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.2
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -4118,6 +4143,9 @@ packages:
     peerDependencies:
       axios: 0.x || 1.x
 
+  axios@0.27.2:
+    resolution: {integrity: sha512-t+yRIyySRTp/wua5xEr+z1q60QmLq8ABsS5O9Me1AsE5dfKqgnCFzwiCZZ/cGNd1lq4/7akDWMxdhVlucjmnOQ==}
+
   axios@1.22.0:
     resolution: {integrity: sha512-lVasoE0YvI6ep7jo1dAsukB7lV6VO7uqQZv03ylIc4g7Y2Vamnl0Fim+EBPgp24gUPgqbDXRAMvynAW4KK119g==}
 
@@ -4678,6 +4706,12 @@ packages:
   koa@3.3.0:
     resolution: {integrity: sha512-NdsWJYxVzUuYt718DtEQRhUXqqsAPA4VlaUGrlidjh/T2TP/4OQXqQg4ouUHfHD9f+tgmwLZWPm+JQLgqM9YbA==}
     engines: {node: '>= 18'}
+
+  ksqldb-client@1.0.5:
+    resolution: {integrity: sha512-HIxr1+JfBXzVXbuskFN4XIvY/2RtHddn+fXaMQaCT2D5Gcw2j7drtXhMhnxhd4XTHVFbao7vNQrDYuS7ZGtWVQ==}
+
+  ksqldb-js@1.1.2:
+    resolution: {integrity: sha512-/lneft1jTWwqedKIgjVjMsX3UcsE8fL3YHMmgmAzGmZkymRMHIwk98Q1hsc3CRwjBRPLqj68TpWLq+3wVa16fA==}
 
   light-my-request@6.8.1:
     resolution: {integrity: sha512-20biUK0HAIPG9BZOK3/4s8uVAkAoi1+qW55lciHZCR0puTWipBgyMPEUjqXDWLjsZeqfO6DGsuwW5eyfsTGtyg==}
@@ -8051,6 +8085,13 @@ snapshots:
       axios: 1.22.0(debug@4.4.3)
       is-retry-allowed: 2.2.0
 
+  axios@0.27.2(debug@4.4.3):
+    dependencies:
+      follow-redirects: 1.16.3(debug@4.4.3)
+      form-data: 4.0.7
+    transitivePeerDependencies:
+      - debug
+
   axios@1.22.0(debug@4.4.3):
     dependencies:
       follow-redirects: 1.16.3(debug@4.4.3)
@@ -8604,6 +8645,16 @@ snapshots:
       statuses: 2.0.2
       type-is: 2.1.0
       vary: 1.1.2
+
+  ksqldb-client@1.0.5:
+    dependencies:
+      '@babel/runtime': 7.29.20
+
+  ksqldb-js@1.1.2(debug@4.4.3):
+    dependencies:
+      axios: 0.27.2(debug@4.4.3)
+    transitivePeerDependencies:
+      - debug
 
   light-my-request@6.8.1:
     dependencies:

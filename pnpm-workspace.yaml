@@ -55,6 +55,8 @@ catalog:
   jose: 6.3.1
   kafkajs: 2.2.4
   lucide-react: 1.73.0
+  ksqldb-client: 1.0.5
+  ksqldb-js: 1.1.2
   lz4-napi: 2.10.0
   marked: 18.2.1
   minisearch: 7.2.0

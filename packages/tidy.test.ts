@@ -71,6 +71,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "api",
     "engine",
     "http-server",
+    "http-server/http2",
     "kafka-client",
     "protocol",
     "protocol/types",

@@ -12,6 +12,7 @@ services:
       # - "127.0.0.1:8080:8080" # console and HTTP API
       # - "127.0.0.1:8081:8081" # Schema Registry
       # - "127.0.0.1:8083:8083" # Kafka Connect
+      # - "127.0.0.1:8088:8088" # SQL
     # Opens those three ports, without authentication, to the Compose network.
     # command: ["--host", "0.0.0.0", "--insecure", "--allowed-host", "kafka"]
     environment:

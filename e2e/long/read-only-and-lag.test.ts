@@ -33,7 +33,7 @@ const SETTINGS = {
 };
 const AGE_SECONDS = 600;
 /** The only routes with another method than GET that a read-only server accepts. */
-const READING = /\/(read|search|decode|encode|session|tickets)$/;
+const READING = /\/(read|search|decode|encode|session|tickets|sql|sql\/check)$/;
 const VIEWS = ["cluster", "topics", "topic:orders", "quorum", "groups", "group:billing", "group:new", "transactions"];
 
 const clientOf = (servers: string) =>

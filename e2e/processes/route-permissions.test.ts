@@ -28,6 +28,7 @@ const SERVERS = [
   { name: "broker", has: "/topics", open: [...HEALTH, ...SIGN_IN, ...STATIC] },
   { name: "Schema Registry", has: "/subjects", open: [] },
   { name: "Connect", has: "/connectors", open: ["GET /health"] },
+  { name: "SQL", has: "/query-stream", open: gets("/healthcheck /sql/healthcheck") },
 ] as const;
 type ServerName = (typeof SERVERS)[number]["name"];
 
@@ -81,7 +82,7 @@ beforeAll(async () => {
     cluster.createUser("stranger"),
     cluster.createUser("planted-user", { role: "operator" }),
   ]);
-  const { schema_registry: registry, connect } = cluster.ready;
+  const { schema_registry: registry, connect, ksql } = cluster.ready;
   await send(planter, "PUT", "/topics/planted-topic", { partitions: 1 });
   await Promise.all([
     send(planter, "POST", "/transactions:run", { records: [{ topic: "planted-topic", value: "planted-value" }] }),
@@ -90,6 +91,9 @@ beforeAll(async () => {
     send(planter, "POST", "/tokens", { name: "planted-token" }),
     send(planter, "POST", `${registry}/subjects/planted-topic-value/versions`, SCHEMA),
     admin.fetch(`${connect}/connectors`),
+    send(planter, "POST", `${ksql}/sql`, {
+      sql: "CREATE STREAM `planted-stream` (n INT) WITH (KAFKA_TOPIC = 'planted-topic', VALUE_FORMAT = 'JSON')",
+    }),
   ]);
 });
 afterAll(async () => {
@@ -98,8 +102,8 @@ afterAll(async () => {
 });
 
 function urlOf(server: ServerName): string {
-  const { gateway, brokers, schema_registry: registry, connect } = cluster.ready;
-  const urls = { gateway, broker: brokers[0]!.http, "Schema Registry": registry, Connect: connect };
+  const { gateway, brokers, schema_registry: registry, connect, ksql } = cluster.ready;
+  const urls = { gateway, broker: brokers[0]!.http, "Schema Registry": registry, Connect: connect, SQL: ksql };
   return urls[server];
 }
 
@@ -175,6 +179,8 @@ test("the administrator does see the planted names", async () => {
   const paths = [
     ..."/topics /metadata /groups /transactions /actions /users /acls /tokens /metrics /cluster/events".split(" "),
     ..."/cluster/history /topics/planted-topic/records /live?view=topics /live?view=groups /streams".split(" "),
+    "/sql/catalog",
+    "/sql/status",
     ...["/subjects", "/schemas/ids/1"].map((path) => cluster.ready.schema_registry + path),
   ];
   for (const path of paths)

@@ -14,15 +14,15 @@ let gateway: RunningGateway | null = null;
 let control: RemoteProcessControl | null = null;
 let frozen: readonly number[] = [];
 let ending = false;
-let onConnectStopped = () => {};
+let onWorkersStopped = () => {};
 
 function send(message: object): void {
   if (process.connected && process.send) process.send(message);
 }
 
-function stopConnect(): Promise<void> {
-  send({ type: "stop-connect" });
-  return new Promise((resolve) => (onConnectStopped = resolve));
+function stopWorkers(): Promise<void> {
+  send({ type: "stop-workers" });
+  return new Promise((resolve) => (onWorkersStopped = resolve));
 }
 
 function end(withinMs: number): void {
@@ -39,7 +39,7 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
     const { openGateway } = await import("./wire.ts");
     control = new RemoteProcessControl(send, start.rows);
     const onAdminPassword = (password: string | null) => send({ type: "admin-password", password });
-    gateway = await openGateway({ start, processControl: control, stopConnect, onAdminPassword, onFatal: fail });
+    gateway = await openGateway({ start, processControl: control, stopWorkers, onAdminPassword, onFatal: fail });
     if (awaitQuorum) await gateway.following;
     send({ type: "ready" });
   } catch (error) {
@@ -70,8 +70,8 @@ process.on("message", (message: ToGateway) => {
     case "result":
       control?.settle(message.requestId, message.result);
       return;
-    case "connect-stopped":
-      onConnectStopped();
+    case "workers-stopped":
+      onWorkersStopped();
       return;
     case "frozen":
       frozen = message.pids;

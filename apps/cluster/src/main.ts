@@ -9,19 +9,21 @@ import { defineContainerCommand } from "./commands/definitions/container.ts";
 import { defineDataCommands } from "./commands/definitions/data.ts";
 import { defineOperationCommands } from "./commands/definitions/operations.ts";
 import { defineSecurityCommands } from "./commands/definitions/security.ts";
+import { defineSqlCommands } from "./commands/definitions/sql.ts";
 import { INSTALLATION } from "./installation.ts";
 
 // Must run before a command imports its implementation, which is the code worth caching.
 enableCompileCache(INSTALLATION.compileCacheDir);
 
 const program = new Command("vitrine")
-  .description("A Kafka-compatible cluster with an HTTP API, a web console, a schema registry and Kafka Connect.")
+  .description("A Kafka-compatible cluster with an HTTP API, a web console, a schema registry, Kafka Connect and SQL.")
   .version(VERSION, "-V, --version", "print the version")
   .helpOption("-h, --help", "print help");
 
 defineClusterCommands(program.commandsGroup("Run a local cluster:"));
 defineContainerCommand(program);
 defineDataCommands(program.commandsGroup("Work with topics, records and groups:"));
+defineSqlCommands(program);
 defineSecurityCommands(program.commandsGroup("Manage access to a secured cluster:"));
 defineOperationCommands(program.commandsGroup("Operate clusters:"));
 defineComponentCommands(program.commandsGroup("Run a single component:"));

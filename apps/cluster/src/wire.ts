@@ -50,8 +50,8 @@ const AUTHORIZER_SETTINGS = new Set([
 export interface GatewayParts {
   readonly start: GatewayStart;
   readonly processControl: ProcessControl | null;
-  /** Stops the supervisor's Connect worker, before a reset. */
-  readonly stopConnect?: () => Promise<void>;
+  /** Stops the supervisor's Connect worker and SQL server, before a reset. */
+  readonly stopWorkers?: () => Promise<void>;
   /** Receives the password in the administrator file, or null once it has been changed. */
   readonly onAdminPassword?: (password: string | null) => void;
   /** Called on a fatal error; the process must exit. */
@@ -62,7 +62,7 @@ export interface GatewayParts {
 export async function openGateway({
   start,
   processControl,
-  stopConnect,
+  stopWorkers,
   onAdminPassword,
   onFatal,
 }: GatewayParts): Promise<RunningGateway> {
@@ -154,7 +154,7 @@ export async function openGateway({
     errors: broker.errors,
     asyncapi: () => asyncApiDocument(VERSION, start.httpAccess.pathPrefix),
     ephemeral: start.ephemeral,
-    ...(stopConnect && { aroundReset: resetHook(start.declared ?? null, ownUrl, stopConnect, start) }),
+    ...(stopWorkers && { aroundReset: resetHook(start.declared ?? null, ownUrl, stopWorkers, start) }),
     services: () => start.services,
     consoleDir: start.consoleDir,
     clientFile: INSTALLATION.clientFile,

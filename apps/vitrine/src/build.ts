@@ -21,6 +21,7 @@ const ENTRIES = {
   connectors: "packages/connectors/src/index.ts",
   "registry-converters": "packages/connectors/src/registry-converters/index.ts",
   "schema-registry-main": "apps/cluster/src/services/schema-registry-main.ts",
+  "sql-main": "apps/cluster/src/services/sql-main.ts",
   "check-thread": "apps/broker/src/batch-checks/check-thread.ts",
   "schema-thread": "packages/schema-registry/src/budget/schema-thread.ts",
   "storage-thread": "packages/log-sqlite/src/storage-thread.ts",

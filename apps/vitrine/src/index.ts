@@ -36,6 +36,8 @@ export interface RunningVitrine extends AsyncDisposable {
   readonly schemaRegistryUrl: string;
   /** Base URL of the Kafka Connect REST API; empty if its port was unavailable. */
   readonly connectUrl: string;
+  /** Base URL of the SQL service, which has ksqlDB's REST API; empty if its port was unavailable. */
+  readonly ksqlUrl: string;
   /** Deletes all topics, groups, users and ACLs, except the administrator, then restores `topics` and `init`. */
   reset(): Promise<void>;
   /** Stops the cluster and deletes its data. Further calls have no effect. */
@@ -115,6 +117,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
       url: ready.gateway,
       schemaRegistryUrl: ready.schema_registry ?? "",
       connectUrl: ready.connect ?? "",
+      ksqlUrl: ready.ksql ?? "",
       ...(ready.security && securedMembers(ready)),
       reset: () => adminRequest(ready, "Vitrine could not be reset", "POST", "/v1/reset"),
       stop,

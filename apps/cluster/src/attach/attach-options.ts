@@ -9,13 +9,14 @@ import {
   readSignIn,
 } from "./attached-specs.ts";
 import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
+import { parseSqlConfig, type RawSqlOptions } from "../sql/sql-properties.ts";
 import { type Outcome, refused } from "../outcome.ts";
 import { parsePort } from "../layout/ports.ts";
 import { type OwnCertificatePaths, parseSecureOptions, type RawSecureOptions } from "../secure/secure-options.ts";
 import { type HttpAccessOptions, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
 
 export interface RawAttachOptions
-  extends RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions, RawSecureOptions {
+  extends RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions, RawSqlOptions, RawSecureOptions {
   readonly port: string;
   readonly host: string;
   readonly readyFile?: string;
@@ -32,6 +33,8 @@ export interface AttachOptions {
   readonly httpAccess: HttpAccessOptions;
   /** The Kafka Connect worker properties file; null for the defaults. */
   readonly connectConfig: string | null;
+  /** The SQL server's properties file; null for the defaults. */
+  readonly sqlConfig: string | null;
   /** null without `--secure`. */
   readonly secure: AttachSecurity | null;
 }
@@ -62,6 +65,8 @@ export function parseAttachOptions(clusters: readonly string[], raw: RawAttachOp
     return refused("--connect-config cannot be combined with --read-only: Kafka Connect writes to the cluster.");
   const connectConfig = parseConnectConfig(raw);
   if (!connectConfig.ok) return connectConfig;
+  const sqlConfig = parseSqlConfig(raw);
+  if (!sqlConfig.ok) return sqlConfig;
   const { host, readyFile = null } = raw;
   const value = {
     clusters: specs.value,
@@ -70,6 +75,7 @@ export function parseAttachOptions(clusters: readonly string[], raw: RawAttachOp
     readyFile,
     httpAccess: httpAccess.value,
     connectConfig: connectConfig.value,
+    sqlConfig: sqlConfig.value,
     secure: secure.value,
   };
   return { ok: true, value };

@@ -22,7 +22,7 @@ import { openServices, type OpenServices } from "../services/open-services.ts";
 const FIRST_ANSWERS_MS = 3_000;
 const TOPICS_KNOWN_MS = 10_000;
 
-const NO_SERVICES: Omit<OpenServices, "stopConnect"> = { addresses: {}, goOn: async () => {}, close: async () => {} };
+const NO_SERVICES: Omit<OpenServices, "stopWorkers"> = { addresses: {}, goOn: async () => {}, close: async () => {} };
 
 export async function attach(clusters: readonly string[], raw: RawAttachOptions): Promise<void> {
   const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
@@ -68,7 +68,8 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
           commandConfig,
           readOnly,
           connectConfig: options.connectConfig,
-          logDir: null,
+          sqlConfig: options.sqlConfig,
+          dataDir: null,
           tell: (sentence) => progress.line(sentence),
           ...(secure && { security: secure.settings, secret: secure.secret, apiUrls }),
         });

@@ -50,7 +50,7 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
     if (asked === null) process.stderr.write(`vitrine: ${ready.sentence}\n`);
     process.exit(asked === null ? 1 : codeOf(null, asked));
   }
-  const { brokers: nodes, gateway, token, schema_registry: schemas, connect, security } = ready.value;
+  const { brokers: nodes, gateway, token, schema_registry: schemas, connect, ksql, security } = ready.value;
   const child = crossSpawn(command[0]!, command.slice(1), {
     stdio: "inherit",
     env: {
@@ -60,6 +60,7 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
       VITRINE_TOKEN: token,
       ...(schemas && { SCHEMA_REGISTRY_URL: schemas }),
       ...(connect && { CONNECT_URL: connect }),
+      ...(ksql && { KSQL_URL: ksql }),
       ...(security && securityVariables(security)),
     },
   });

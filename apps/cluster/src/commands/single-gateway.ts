@@ -2,16 +2,16 @@
  * `vitrine gateway`: HTTP, WebSocket and the console for a Vitrine cluster that runs elsewhere, without process
  * control.
  */
-import { readFileSync } from "node:fs";
-import { secretFrom } from "@vitrine/app-broker/config";
 import { errorMessageOf, isLoopback } from "@vitrine/core";
 import { parseServers } from "@vitrine/engine-kafka/client-properties";
 import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
+import { parseSqlConfig, type RawSqlOptions } from "../sql/sql-properties.ts";
 import { INSTALLATION } from "../installation.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf, failCommand, refused } from "../outcome.ts";
 import { parsePort, portSentence } from "../layout/ports.ts";
 import { topicCheck } from "../secure/node-access.ts";
+import { readSecret } from "../secure/secret-file.ts";
 import { httpSchemeOf, protectsHttp } from "../secure/secure-settings.ts";
 import { openServices } from "../services/open-services.ts";
 import type { GatewayStart } from "../supervisor/control-messages.ts";
@@ -19,7 +19,7 @@ import { parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-opti
 import { openGateway } from "../wire.ts";
 import { readGatewayConfig } from "./gateway-config.ts";
 
-export interface RawGatewayOptions extends RawHttpAccessOptions, RawConnectOptions {
+export interface RawGatewayOptions extends RawHttpAccessOptions, RawConnectOptions, RawSqlOptions {
   readonly config?: string;
   readonly controllers?: string;
   readonly clusterId?: string;
@@ -32,7 +32,7 @@ export interface RawGatewayOptions extends RawHttpAccessOptions, RawConnectOptio
 export async function startGateway(raw: RawGatewayOptions): Promise<void> {
   const plan = planGateway(raw);
   if (!plan.ok) return failCommand(plan.sentence);
-  const { start, bootstrap, connectConfig } = plan.value;
+  const { start, bootstrap, connectConfig, sqlConfig } = plan.value;
   const { spec, httpAccess, secret, security } = start;
   const { host, port } = spec;
   const ownUrl = `${httpSchemeOf(security)}://${hostPort(reachable(host), port)}`;
@@ -44,8 +44,9 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
       httpAccess,
       bootstrap,
       connectConfig,
+      sqlConfig,
+      dataDir: null,
       commandConfig: null,
-      logDir: null,
       ...(security && { security, secret, apiUrls: [ownUrl] }),
       tell: (sentence) => process.stderr.write(`vitrine: ${sentence}\n`),
     }));
@@ -98,6 +99,8 @@ function planGateway(raw: RawGatewayOptions) {
   if (!httpAccess.ok) return httpAccess;
   const connectConfig = parseConnectConfig(raw);
   if (!connectConfig.ok) return connectConfig;
+  const sqlConfig = parseSqlConfig(raw);
+  if (!sqlConfig.ok) return sqlConfig;
   const bootstrap = config.value.bootstrap === undefined ? undefined : parseServers(config.value.bootstrap);
   if (bootstrap === null)
     return refused(`${raw.config}: bootstrap.servers must look like host:8392, not ${config.value.bootstrap}.`);
@@ -126,7 +129,10 @@ function planGateway(raw: RawGatewayOptions) {
     chartsFile: null,
     rows: [],
   };
-  return { ok: true as const, value: { start, bootstrap, connectConfig: connectConfig.value } };
+  return {
+    ok: true as const,
+    value: { start, bootstrap, connectConfig: connectConfig.value, sqlConfig: sqlConfig.value },
+  };
 }
 
 /** `1@127.0.0.1:9192,2@127.0.0.1:9193` */
@@ -136,14 +142,4 @@ export function parseVoters(text: string): { nodeId: number; host: string; port:
     return match && { nodeId: Number(match[1]), host: match[2] ?? match[3]!, port: Number(match[4]) };
   });
   return voters.every((voter) => voter !== null) ? voters : null;
-}
-
-/** A cluster.json, or the bare secret. */
-function readSecret(file: string, isSecured: boolean): string | null {
-  try {
-    const text = readFileSync(file, "utf8");
-    return secretFrom(text) ?? (isSecured ? secretFrom(text, "securedSecret") : null);
-  } catch {
-    return null;
-  }
 }

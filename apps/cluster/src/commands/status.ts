@@ -43,12 +43,13 @@ export function status(options: { readonly dataDir: string; readonly json?: bool
   if (options.json) return void say(JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)) }));
   if (lock === null) return void say(`No cluster is running in ${dataDir}.`);
   if (lock.ready === null) return void say(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
-  const { gateway, brokers, schema_registry: schemas, connect, security } = lock.ready;
+  const { gateway, brokers, schema_registry: schemas, connect, ksql, security } = lock.ready;
   say(`The cluster in ${dataDir} is running (supervisor process ${lock.pid}).`);
   say(`  Console    ${gateway}`);
   say(`  Kafka      ${brokers.map(({ kafka }) => kafka).join(",")}`);
   if (schemas) say(`  Schemas    ${schemas}`);
   if (connect) say(`  Connect    ${connect}`);
+  if (ksql) say(`  SQL        ${ksql}`);
   if (security) say(`  Secured    certificates and client files are in ${dirname(security.ca_file)}`);
   say(`  To stop    ${commandFor("down", dataDir)}`);
 }

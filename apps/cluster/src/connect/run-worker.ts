@@ -2,19 +2,19 @@
 import { once } from "node:events";
 import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { isLoopback } from "@vitrine/core";
 import type { TlsSource } from "@vitrine/certificates";
 import { clientPropertiesOf } from "@vitrine/engine-kafka";
 import { CONNECTIONS_MAX, guardTlsPort, HANDSHAKE_MS } from "@vitrine/http-server";
+import { delegatedAuthentication } from "@vitrine/http-server/delegated";
 import { parseServers } from "@vitrine/engine-kafka/client-properties";
 import { endWith } from "../up/end-with.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf, failCommand } from "../outcome.ts";
 import { parsePort, portSentence } from "../layout/ports.ts";
+import { openStandaloneSecurity } from "../services/standalone-security.ts";
 import { acceptedHosts, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
 import { openConnect } from "./open-connect.ts";
 import { readWorkerProperties } from "./worker-properties.ts";
-import { AUTHENTICATION_SETTING, KEYSTORE_SETTING, openWorkerSecurity } from "./worker-security.ts";
 
 /** The default of `task.shutdown.graceful.timeout.ms`. */
 const GRACE_MS = 5_000;
@@ -36,15 +36,10 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
   if (!httpAccess.ok) return failCommand(httpAccess.sentence);
   const settings = readWorkerProperties(raw.config ?? null);
   if (!settings.ok) return failCommand(settings.sentence);
-  const security = await openWorkerSecurity(settings.value);
+  const security = await openStandaloneSecurity(settings.value, raw);
   if (!security.ok) return failCommand(security.sentence);
-  const { tls, authenticate } = security.value;
-  const lacking = [...(tls ? [] : ["encryption"]), ...(authenticate ? [] : ["authentication"])];
-  if (!isLoopback(host) && lacking.length > 0 && raw.insecure !== true)
-    return failCommand(
-      `--host ${host} would accept connections from other hosts without ${lacking.join(" or ")}; ` +
-        `pass --insecure to allow this, or set ${KEYSTORE_SETTING} and ${AUTHENTICATION_SETTING} in the --config file.`,
-    );
+  const { tls, api } = security.value;
+  const authenticate = api && delegatedAuthentication({ ...api, service: "Kafka Connect", secret: null });
   const named = servers ?? settings.value.get("bootstrap.servers");
   if (named === undefined)
     return failCommand(

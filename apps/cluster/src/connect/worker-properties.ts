@@ -1,8 +1,7 @@
 /** Reads a Kafka Connect worker properties file. */
-import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { parseProperties } from "@vitrine/core";
-import { type Outcome, refused } from "../outcome.ts";
+import type { Outcome } from "../outcome.ts";
+import { readPropertiesFile } from "../properties-file.ts";
 
 /** As commander gives it. */
 export interface RawConnectOptions {
@@ -17,10 +16,5 @@ export function parseConnectConfig({ connectConfig }: RawConnectOptions): Outcom
 }
 
 export function readWorkerProperties(file: string | null): Outcome<ReadonlyMap<string, string>> {
-  if (file === null) return { ok: true, value: new Map() };
-  try {
-    return { ok: true, value: parseProperties(readFileSync(file, "utf8")) };
-  } catch (error) {
-    return refused(`Cannot read the Kafka Connect worker settings in ${file}: ${(error as Error).message}`);
-  }
+  return readPropertiesFile(file, "the Kafka Connect worker settings");
 }

@@ -110,8 +110,8 @@ export function isSecuredDirectory(path: string): boolean {
 }
 
 /** What a cluster creates. The directory may be one in which other programs write too. */
-const CLUSTER_ENTRY = /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|security)$/;
-const LOG_ENTRY = /^(?:(?:broker|controller)-\d+|gateway|schema-registry|connect)\.(?:log|out)$/;
+const CLUSTER_ENTRY = /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|security|sql-state)$/;
+const LOG_ENTRY = /^(?:(?:broker|controller)-\d+|gateway|schema-registry|connect|ksql)\.(?:log|out)$/;
 
 /** The directories of a cluster's brokers and controllers. */
 export function nodeDirectories(path: string): string[] {

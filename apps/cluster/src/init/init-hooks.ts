@@ -19,21 +19,21 @@ export async function createDeclared(state: DeclaredState | null, target: InitTa
 
 /**
  * IN8: the HTTP server's `aroundReset` option. `url` is that server's own address. Resets run one after another.
- * A Connect worker does not recover from the loss of its topics and group, so it is stopped; its next caller starts it.
+ * A Connect worker or SQL server does not recover from the loss of its topics, so both are stopped until their next use.
  */
 export function resetHook(
   state: DeclaredState | null,
   url: string,
-  stopConnect: () => Promise<void>,
+  stopWorkers: () => Promise<void>,
   access: NodeAccess,
 ) {
   let previous: Promise<unknown> = Promise.resolve();
   return (reset: () => Promise<void>): Promise<string | null> => {
     const done = previous.then(async () => {
-      await stopConnect();
+      await stopWorkers();
       await reset();
       // A request during the reset may have started another worker.
-      await stopConnect();
+      await stopWorkers();
       return createDeclared(state, { url, access, dataDir: null, progress: { line() {}, warn() {} } });
     });
     previous = done.catch(() => {});

@@ -122,7 +122,7 @@ function instructions(plan: Bundle, out: string): string {
     "",
     "On every host, in any order:",
     "  vitrine broker --config DIR/broker.json",
-    "On one or more hosts, for the console, Schema Registry and Kafka Connect:",
+    "On one or more hosts, for the console, Schema Registry, Kafka Connect and SQL:",
     "  vitrine gateway --config DIR/gateway.json",
     "",
     `Clients use ports ${ports.kafka} (Kafka), ${plan.port} (console), ${plan.port + 1} and ${plan.port + 3}.`,

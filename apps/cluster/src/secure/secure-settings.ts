@@ -9,6 +9,7 @@ import {
   PEER_LISTENER,
 } from "@vitrine/core";
 import { type Outcome, refused } from "../outcome.ts";
+import { SQL_RESOURCES } from "../sql/sql-properties.ts";
 import { ADMIN_USERNAME, type SecurityFiles } from "./security-files.ts";
 
 type Properties = ReadonlyMap<string, string>;
@@ -123,7 +124,7 @@ function serviceResources(worker: Properties): string[] {
   const ofConnect = CONNECT_RESOURCES.flatMap(([setting, type, byDefault]) =>
     [byDefault, worker.get(setting)?.trim() || byDefault].map((name) => `${type}:${name}`),
   );
-  return [...ofConnect, ...REGISTRY_RESOURCES];
+  return [...ofConnect, ...REGISTRY_RESOURCES, ...SQL_RESOURCES];
 }
 
 /** The settings that name files. `ownListeners` show the user's own certificate. */

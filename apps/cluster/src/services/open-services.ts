@@ -1,16 +1,21 @@
 /** Opens the cluster's services, each on the port that its clients expect. An unused service costs only a socket. */
+import { randomUUID } from "node:crypto";
+import { rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { KafkaAddress } from "@vitrine/engine-kafka";
 import { childEnv } from "../supervisor/child-env.ts";
 import { readWorkerProperties } from "../connect/worker-properties.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { portSentence } from "../layout/ports.ts";
+import type { Outcome } from "../outcome.ts";
+import { commandTopicOf, readSqlProperties } from "../sql/sql-properties.ts";
 import { acceptedHosts, type HttpAccessOptions } from "../up/up-options.ts";
 import type { ServiceStart } from "./service-messages.ts";
 import { ServicePort } from "./service-port.ts";
 import type { ServicePlan } from "./service-process.ts";
 
-type ServiceName = "schema_registry" | "connect";
+type ServiceName = "schema_registry" | "connect" | "ksql";
 
 interface Service {
   /** In the ready file. */
@@ -22,7 +27,7 @@ interface Service {
   /** The module of its process, which calls `runService`; `build.ts` lists it. */
   readonly entry: URL;
   /** Where this topic is, the service has had work: it goes on with the cluster, and not when somebody calls. */
-  readonly workTopic?: (connect: ReadonlyMap<string, string>) => string;
+  readonly workTopic?: (request: ServicesRequest) => string;
   readonly halfOfYoungMib?: number;
   /** It can serve a read-only cluster. */
   readonly supportsReadOnly?: true;
@@ -41,9 +46,19 @@ const SERVICES: readonly Service[] = [
     title: "Kafka Connect",
     portAt: 3,
     entry: new URL("./connect-main.ts", import.meta.url),
-    workTopic: (connect) => connect.get("config.storage.topic") ?? "connect-configs",
+    workTopic: ({ connectConfig }) =>
+      orDefaults(readWorkerProperties(connectConfig)).get("config.storage.topic") ?? "connect-configs",
     // Records on their way outlive a small one, and are copied again and again: a fifth of its time went there.
     halfOfYoungMib: 64,
+  },
+  {
+    name: "ksql",
+    title: "SQL",
+    portAt: 8,
+    entry: new URL("./sql-main.ts", import.meta.url),
+    workTopic: ({ sqlConfig }) => commandTopicOf(orDefaults(readSqlProperties(sqlConfig))),
+    halfOfYoungMib: 64,
+    supportsReadOnly: true,
   },
 ];
 
@@ -63,8 +78,10 @@ export interface ServicesRequest extends Pick<ServiceStart, "security" | "secret
   readonly readOnly?: boolean;
   /** Settings of Kafka Connect's worker; null: its defaults. */
   readonly connectConfig: string | null;
-  /** For what their processes say; null: to the standard error of this one. */
-  readonly logDir: string | null;
+  /** The SQL server's properties file; null for the defaults. */
+  readonly sqlConfig: string | null;
+  /** Holds the logs and the SQL state. Without it, logs go to standard error and the state is temporary. */
+  readonly dataDir: string | null;
   /** Takes a sentence for each service whose port cannot be had: no reason for the cluster not to start. */
   readonly tell: (sentence: string) => void;
 }
@@ -73,13 +90,17 @@ export interface OpenServices {
   readonly addresses: ServiceAddresses;
   /** The cluster serves: services that had work go on with it. `hasTopic` asks the cluster. */
   goOn(hasTopic: (name: string) => Promise<boolean>): Promise<void>;
-  /** Stops the Connect worker, if it is running. The next request starts a new one. */
-  stopConnect(): Promise<void>;
+  /** For a reset: stops the Connect worker and the SQL server, and deletes the SQL state. Requests restart them. */
+  stopWorkers(): Promise<void>;
   close(): Promise<void>;
 }
 
 export async function openServices(request: ServicesRequest): Promise<OpenServices> {
-  const { host, httpAccess, bootstrap, commandConfig, connectConfig, logDir, readOnly = false } = request;
+  const { host, httpAccess, bootstrap, commandConfig, connectConfig, dataDir, readOnly = false } = request;
+  // Topics have everything that the state is made of, so a backup omits it.
+  const stateDir = dataDir === null ? join(tmpdir(), `vitrine-sql-${randomUUID()}`) : join(dataDir, "sql-state");
+  const deleteState = () => rm(stateDir, { recursive: true, force: true, maxRetries: 3 }).catch(() => {});
+  const sql = { config: request.sqlConfig, stateDir, isStateTemporary: dataDir === null };
   const start: Omit<ServicePlan["start"], "schemaRegistry"> = {
     bootstrap,
     commandConfig,
@@ -96,12 +117,16 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
   const addresses: Partial<Record<ServiceName, string | null>> = {};
   const open = async (service: Service): Promise<string | null> => {
     const { name, title, portAt, entry, halfOfYoungMib } = service;
-    const outputFile = logDir === null ? null : join(logDir, `${name.replaceAll("_", "-")}.out`);
+    const outputFile = dataDir === null ? null : join(dataDir, "logs", `${name.replaceAll("_", "-")}.out`);
     const port = new ServicePort({
       title,
       entry,
-      // It is opened first.
-      start: { ...start, schemaRegistry: addresses.schema_registry ?? null },
+      // Each service is opened after those that it calls.
+      start: {
+        ...start,
+        schemaRegistry: addresses.schema_registry ?? null,
+        sql: { ...sql, connect: addresses.connect ?? null },
+      },
       env: childEnv(),
       outputFile,
       tls,
@@ -123,19 +148,27 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
   return {
     addresses,
     async goOn(hasTopic) {
-      const settings = readWorkerProperties(connectConfig);
-      const connect = settings.ok ? settings.value : new Map<string, string>();
-      for (const [{ workTopic }, port] of ports)
-        if (workTopic !== undefined && (await hasTopic(workTopic(connect)))) await port.wake();
+      if (readOnly) return;
+      await Promise.all(
+        Array.from(ports, async ([{ workTopic }, port]) => {
+          if (workTopic !== undefined && (await hasTopic(workTopic(request)))) await port.wake();
+        }),
+      );
     },
-    async stopConnect() {
-      for (const [{ name }, port] of ports) if (name === "connect") await port.stopProcess();
+    async stopWorkers() {
+      await Promise.all(Array.from(ports, async ([{ workTopic }, port]) => workTopic && port.stopProcess()));
+      await deleteState();
     },
     async close() {
       await Promise.all(Array.from(ports.values(), (port) => port.close()));
+      if (sql.isStateTemporary) await deleteState();
       certificates?.close();
     },
   };
+}
+
+function orDefaults(settings: Outcome<ReadonlyMap<string, string>>): ReadonlyMap<string, string> {
+  return settings.ok ? settings.value : new Map();
 }
 
 async function openCertificates(settings: Readonly<Record<string, string>>) {

@@ -1,9 +1,19 @@
 /** How a service reaches the brokers and authenticates its callers. The two are independent. */
 import type { KafkaEngineOptions } from "@vitrine/engine-kafka";
 import type { HttpSecurity } from "@vitrine/http-server";
+import type { DelegationOptions } from "@vitrine/http-server/delegated";
 import type { Logger } from "@vitrine/kafka-connections";
 import { readProperties } from "../attach/attached-specs.ts";
 import type { ServiceStart } from "./service-messages.ts";
+
+/** How to call a secured cluster's API and services on behalf of a user. */
+export interface SecuredCluster extends DelegationOptions {
+  readonly secret: string;
+  /** For connections that do not use `fetch`. */
+  readonly tls: { readonly ca: string; readonly servername?: string } | undefined;
+  /** The users and their permissions are those of an Apache Kafka cluster. */
+  readonly isAttached: boolean;
+}
 
 export interface ServiceAccess {
   readonly client: Pick<KafkaEngineOptions, "auth" | "tls">;
@@ -11,6 +21,7 @@ export interface ServiceAccess {
   readonly security?: HttpSecurity;
   /** For requests to the cluster's other services. `ca` is null without node certificates. */
   readonly node?: { readonly secret: string; readonly ca: string | null };
+  readonly cluster?: SecuredCluster;
 }
 
 export const logProblems: Logger = (level, message) => {
@@ -38,10 +49,14 @@ export async function openServiceAccess(service: string, start: ServiceStart): P
     if (tls === undefined) return fetch(url, init);
     return tlsFetch(ca === undefined ? { ca: tls.options.ca } : nodeTlsOptions({ ca }))(url, init);
   };
-  const authenticate = delegatedAuthentication({ service, apiUrls, secret, fetch: fetchApi });
+  const nodeCa = tls && currentCa();
+  const ownCa = tls?.options.ca && { ca: [tls.options.ca].flat().join("\n") };
+  const trust = nodeCa === undefined ? ownCa || undefined : nodeTlsOptions({ ca: nodeCa });
+  const cluster = { service, apiUrls, secret, fetch: fetchApi, tls: trust, isAttached: commandConfig !== null };
   return {
     client: commandConfig === null ? { auth: { user: "gateway", secret }, tls: peerTls } : properties.value,
-    security: { tls, nodeTls, authenticate },
-    node: { secret, ca: (tls && currentCa()) ?? null },
+    security: { tls, nodeTls, authenticate: delegatedAuthentication(cluster) },
+    cluster,
+    node: { secret, ca: nodeCa ?? null },
   };
 }

@@ -14,6 +14,16 @@ export interface ServiceStart {
   readonly connectConfig: string | null;
   /** The address of the cluster's own Schema Registry; null: it has none. */
   readonly schemaRegistry: string | null;
+  /** For the SQL service. */
+  readonly sql?: {
+    /** Its properties file. */
+    readonly config: string | null;
+    readonly stateDir: string;
+    /** The service deletes the directory when it stops. */
+    readonly isStateTemporary: boolean;
+    /** The address of the cluster's own Kafka Connect worker; null if it has none. */
+    readonly connect: string | null;
+  };
   /** The port that the service has; with the name of the machine it is known by that to others. */
   readonly port: number;
   readonly access: AccessOptions;

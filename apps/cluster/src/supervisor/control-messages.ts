@@ -42,7 +42,7 @@ export interface GatewayStart {
   readonly httpAccess: HttpAccessOptions;
   /** Attached Apache Kafka clusters that the gateway also serves. */
   readonly attached: readonly AttachedSpec[];
-  /** Addresses of Schema Registry and Connect. */
+  /** Addresses of Schema Registry, Connect and SQL. */
   readonly services: ServiceAddresses;
   readonly consoleDir: string;
   readonly docsDir: string;
@@ -60,7 +60,7 @@ export type ToGateway =
    * report a lost quorum.
    */
   | { readonly type: "start"; readonly start: GatewayStart; readonly awaitQuorum: boolean }
-  | { readonly type: "connect-stopped" }
+  | { readonly type: "workers-stopped" }
   | { readonly type: "processes"; readonly rows: readonly ProcessRow[] }
   | { readonly type: "result"; readonly requestId: number; readonly result: ProcessResult };
 
@@ -72,8 +72,8 @@ export type FromChild =
   /** The child received a signal. The supervisor decides what to do, since it may have received the same one. */
   | { readonly type: "signal"; readonly signal: string }
   | { readonly type: "isolation"; readonly isolated: boolean }
-  /** From the gateway, before a reset. The supervisor replies with "connect-stopped". */
-  | { readonly type: "stop-connect" }
+  /** From the gateway, before a reset. The supervisor replies with "workers-stopped". */
+  | { readonly type: "stop-workers" }
   /** From the gateway: the password in the administrator file, or null if it has been changed since. */
   | { readonly type: "admin-password"; readonly password: string | null }
   /** From the gateway: a user requested a process action. */
@@ -88,8 +88,8 @@ export function readFromChild(message: unknown): FromChild | null {
   switch (message.type) {
     case "ready":
       return { type: "ready" };
-    case "stop-connect":
-      return { type: "stop-connect" };
+    case "stop-workers":
+      return { type: "stop-workers" };
     case "admin-password":
       return { type: "admin-password", password: typeof fields["password"] === "string" ? fields["password"] : null };
     case "failed":

@@ -15,7 +15,7 @@ export interface GatewayPlan {
   readonly start: Omit<GatewayStart, "ticket" | "rows">;
   /** One-time ticket for the first console URL. */
   readonly ticket: string;
-  readonly stopConnect: () => Promise<void>;
+  readonly stopWorkers: () => Promise<void>;
   readonly onAdminPassword: (password: string | null) => void;
 }
 
@@ -113,8 +113,8 @@ export class GatewayProcess {
         void this.#hooks.run(command).then((result) => this.send({ type: "result", requestId, result }));
         return;
       }
-      case "stop-connect":
-        void this.#plan.stopConnect().then(() => this.send({ type: "connect-stopped" }));
+      case "stop-workers":
+        void this.#plan.stopWorkers().then(() => this.send({ type: "workers-stopped" }));
         return;
       case "admin-password":
         this.#plan.onAdminPassword(message.password);

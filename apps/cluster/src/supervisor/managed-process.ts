@@ -184,7 +184,7 @@ export class ManagedProcess {
         return;
       case "command":
       case "admin-password":
-      case "stop-connect":
+      case "stop-workers":
       case "full-disk":
         return;
     }

@@ -1,6 +1,5 @@
 /** One attempt to start a cluster, in one process or in several. */
 import { randomBytes } from "node:crypto";
-import { join } from "node:path";
 import { objectOf } from "@vitrine/core";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
 import { prepareConsole } from "./console-build.ts";
@@ -50,7 +49,7 @@ export interface StartFailure {
 /** Plans the nodes and opens the services' ports, which both kinds of start do before their first broker. */
 export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly hasGatewayProcess: boolean }) {
   const { options, directory, ports, listeners, security, progress } = run;
-  const { port, host, rackPrefix, ephemeral, connectConfig, readyFile } = options;
+  const { port, host, rackPrefix, ephemeral, connectConfig, sqlConfig, readyFile } = options;
   const { cluster, path: dataDir } = directory;
   const { httpAccess, brokerHosts } = httpAccessOf(run);
   const layout = planLayout({
@@ -82,8 +81,9 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
     bootstrap: layout.internalBootstrap,
     commandConfig: null,
     connectConfig,
+    sqlConfig,
     ...(security && { ...access, apiUrls: [...new Set([gateway, ...brokerUrls])] }),
-    logDir: join(dataDir, "logs"),
+    dataDir,
     tell: (sentence) => progress.line(sentence),
   });
 

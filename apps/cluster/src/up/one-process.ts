@@ -50,7 +50,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
       consoleDir: INSTALLATION.consoleDir,
       docsDir: INSTALLATION.docsDir,
       processControl: noProcessControl(spec),
-      aroundReset: resetHook(plan.declared, gateway, () => services.stopConnect(), access),
+      aroundReset: resetHook(plan.declared, gateway, () => services.stopWorkers(), access),
     },
     onAdminPassword(password) {
       prepared.setAdminPassword(password);

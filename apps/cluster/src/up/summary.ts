@@ -118,8 +118,8 @@ export function attachedText({ ready, startedInMs, consoleState }: AttachedSumma
 }
 
 /** Where the services beside the cluster are, of those whose port could be had. */
-function serviceLines({ schema_registry: schemas, connect }: ServiceAddresses, width = 9): readonly string[] {
-  const services = [["Schemas", schemas] as const, ["Connect", connect] as const];
+function serviceLines({ schema_registry: schemas, connect, ksql }: ServiceAddresses, width = 9): readonly string[] {
+  const services = [["Schemas", schemas] as const, ["Connect", connect] as const, ["SQL", ksql] as const];
   return services.flatMap(([name, address]) => (address ? [`  ${name.padEnd(width)}  ${address}`] : []));
 }
 

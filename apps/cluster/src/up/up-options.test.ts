@@ -21,6 +21,7 @@ test("nothing said gives Kafka's ports on loopback, three brokers by the data di
       adminPasswordFile: null,
       httpAccess: { allowedHosts: [], allowedOrigins: [], pathPrefix: "" },
       connectConfig: null,
+      sqlConfig: null,
       json: false,
     },
   });

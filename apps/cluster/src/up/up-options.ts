@@ -4,6 +4,7 @@ import { isLoopback } from "@vitrine/core";
 import { readHostName, readOrigin, readPathPrefix } from "@vitrine/api";
 import type { RawAttachedOptions } from "../attach/attached-specs.ts";
 import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
+import { parseSqlConfig, type RawSqlOptions } from "../sql/sql-properties.ts";
 import type { InitOptions } from "../init/load-declared.ts";
 import { type Outcome, refused } from "../outcome.ts";
 import { parseSecureOptions, type RawSecureOptions, type SecureOptions } from "../secure/secure-options.ts";
@@ -29,6 +30,8 @@ export interface UpOptions extends SecureOptions {
   readonly httpAccess: HttpAccessOptions;
   /** The Connect worker's properties file; null for the defaults. */
   readonly connectConfig: string | null;
+  /** The SQL server's properties file; null for the defaults. */
+  readonly sqlConfig: string | null;
   readonly json: boolean;
 }
 
@@ -51,7 +54,7 @@ export interface RawHttpAccessOptions {
 
 /** The options as parsed by commander: strings and flags. */
 export interface RawUpOptions
-  extends InitOptions, RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions, RawSecureOptions {
+  extends InitOptions, RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions, RawSqlOptions, RawSecureOptions {
   readonly attach?: readonly string[];
   readonly brokers?: string;
   readonly controllers?: string;
@@ -113,6 +116,8 @@ export function parseUpOptions(raw: RawUpOptions, isSecured = (_dataDir: string)
   if (!httpAccess.ok) return httpAccess;
   const connectConfig = parseConnectConfig(raw);
   if (!connectConfig.ok) return connectConfig;
+  const sqlConfig = parseSqlConfig(raw);
+  if (!sqlConfig.ok) return sqlConfig;
   const { rackPerBroker = false, json = false, ephemeral = false } = raw;
   if (ephemeral && raw.dataDir !== undefined)
     return refused(
@@ -139,6 +144,7 @@ export function parseUpOptions(raw: RawUpOptions, isSecured = (_dataDir: string)
       ...security.value,
       httpAccess: httpAccess.value,
       connectConfig: connectConfig.value,
+      sqlConfig: sqlConfig.value,
       json,
     },
   };

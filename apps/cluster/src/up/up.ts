@@ -182,7 +182,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
       entry: INSTALLATION.gatewayEntry,
       outputFile: join(directory.path, "logs", "gateway.out"),
       ticket,
-      stopConnect: () => services.stopConnect(),
+      stopWorkers: () => services.stopWorkers(),
       onAdminPassword(password) {
         prepared.setAdminPassword(password);
         if (!serves || stop.begun) return;

@@ -12,6 +12,7 @@ import {
   INSECURE,
   JSON_PROGRESS,
   PATH_PREFIX,
+  SQL_CONFIG,
 } from "./shared-options.ts";
 
 const PORT = "HTTP port; the Kafka and other ports shift by the same amount; 0 picks free ports";
@@ -38,6 +39,7 @@ export function defineClusterCommands(program: Command): void {
     .option("--topic <topic>", TOPIC, collect)
     .option("--init <file>", INIT)
     .option("--connect-config <file>", CONNECT_CONFIG)
+    .option("--sql-config <file>", SQL_CONFIG)
     .option("--ready-file <file>", "write addresses, process IDs and the token to this file once the cluster is ready")
     .option("--detach", "run in the background and return once the cluster is ready; `vitrine down` stops it")
     .option("--json", JSON_PROGRESS)
@@ -114,7 +116,7 @@ export function defineClusterCommands(program: Command): void {
     .argument(
       "<command...>",
       "the command to run; it receives KAFKA_BOOTSTRAP_SERVERS, VITRINE_URL, VITRINE_TOKEN, " +
-        "SCHEMA_REGISTRY_URL and CONNECT_URL",
+        "SCHEMA_REGISTRY_URL, CONNECT_URL and KSQL_URL",
     )
     .option("--brokers <n>", "number of brokers; 1 starts fastest, 3 allow replication", "1")
     .option("--port <p>", PORT, "0")

@@ -9,6 +9,7 @@ import {
   HOST,
   INSECURE,
   PATH_PREFIX,
+  SQL_CONFIG,
 } from "./shared-options.ts";
 
 export function defineComponentCommands(program: Command): void {
@@ -54,8 +55,12 @@ export function defineComponentCommands(program: Command): void {
     .command("gateway")
     .summary("run the HTTP gateway for a remote Vitrine cluster")
     .description("Serve the console, HTTP API and WebSocket API for a Vitrine cluster that runs elsewhere.")
-    .option("--config <file>", "a host's gateway.json from `vitrine bundle`; also starts Schema Registry and Connect")
+    .option(
+      "--config <file>",
+      "a host's gateway.json from `vitrine bundle`; also starts Schema Registry, Connect and SQL",
+    )
     .option("--connect-config <file>", CONNECT_CONFIG)
+    .option("--sql-config <file>", SQL_CONFIG)
     .option("--controllers <voters>", "controller quorum voters, as id@host:port,id@host:port")
     .option("--cluster-id <id>", "cluster ID, from cluster.json")
     .option("--secret-file <file>", "cluster.json, or a file that contains the cluster's secret")

@@ -12,6 +12,7 @@ import {
   JSON_PROGRESS,
   PATH_PREFIX,
   withClusterOptions,
+  SQL_CONFIG,
 } from "./shared-options.ts";
 
 export function defineOperationCommands(program: Command): void {
@@ -30,6 +31,7 @@ export function defineOperationCommands(program: Command): void {
     .option("--command-config <file>", COMMAND_CONFIG, collect)
     .option("--colour <name=colour>", COLOUR, collect)
     .option("--connect-config <file>", CONNECT_CONFIG)
+    .option("--sql-config <file>", SQL_CONFIG)
     .option("--ready-file <file>", "write the addresses to this file once the server is ready")
     .option("--json", JSON_PROGRESS)
     .optionsGroup("Security options:")

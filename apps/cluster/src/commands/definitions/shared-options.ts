@@ -9,6 +9,7 @@ export const COMMAND_CONFIG =
   "Kafka client properties file (security.protocol, sasl.*, ssl.*); use prod=FILE for one of several clusters";
 export const COLOUR = "colour that marks a cluster in the console, such as prod=red (default: chosen automatically)";
 export const CONNECT_CONFIG = "Kafka Connect worker properties file (plugin.path, group.id, key.converter, ...)";
+export const SQL_CONFIG = "SQL server properties file (ksql.service.id, ksql.streams.processing.guarantee, ...)";
 export const ADMIN_PASSWORD_FILE =
   "file with the administrator's password (default: $VITRINE_ADMIN_PASSWORD, or a random one)";
 export const HOST = "address to listen on";

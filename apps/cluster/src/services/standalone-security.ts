@@ -1,29 +1,42 @@
-/** HTTPS and authentication for the REST API of a standalone worker, from its properties. */
+/** HTTPS and authentication for the REST API of a standalone Connect worker or SQL server, from its properties. */
 import { isLoopback } from "@vitrine/core";
 import type { TlsSource } from "@vitrine/certificates";
 import { clientPropertiesOf } from "@vitrine/engine-kafka";
-import type { HttpSecurity } from "@vitrine/http-server";
 import { type Outcome, refused } from "../outcome.ts";
-import { logProblems } from "../services/service-access.ts";
+import { logProblems } from "./service-access.ts";
 
 /** Kafka Connect's prefix for the TLS settings of its REST API. */
 const HTTPS_PREFIX = "listeners.https.";
 const AUTHENTICATION_PREFIX = "vitrine.authentication.";
-export const KEYSTORE_SETTING = `${HTTPS_PREFIX}ssl.keystore.location`;
+const KEYSTORE_SETTING = `${HTTPS_PREFIX}ssl.keystore.location`;
 export const AUTHENTICATION_SETTING = `${AUTHENTICATION_PREFIX}url`;
 
 type Settings = ReadonlyMap<string, string>;
 
-export interface WorkerSecurity {
-  readonly tls: TlsSource | undefined;
-  readonly authenticate: HttpSecurity["authenticate"] | undefined;
+/** The cluster's HTTP API, which authenticates the callers. */
+export interface ClusterApi {
+  readonly apiUrls: readonly string[];
+  readonly fetch: typeof fetch;
+  /** The PEM certificates that `fetch` trusts; undefined for the system's. */
+  readonly ca: string | undefined;
 }
 
-export async function openWorkerSecurity(settings: Settings): Promise<Outcome<WorkerSecurity>> {
-  const authenticate = await openAuthentication(settings);
-  if (!authenticate.ok) return authenticate;
+/** Fails if other hosts could connect without encryption or authentication, unless `insecure` allows it. */
+export async function openStandaloneSecurity(
+  settings: Settings,
+  { host, insecure }: { readonly host: string; readonly insecure?: boolean },
+): Promise<Outcome<{ readonly tls: TlsSource | undefined; readonly api: ClusterApi | undefined }>> {
+  const api = await openClusterApi(settings);
+  if (!api.ok) return api;
   const tls = await openTls(below(settings, HTTPS_PREFIX));
-  return tls.ok ? { ok: true, value: { tls: tls.value, authenticate: authenticate.value } } : tls;
+  if (!tls.ok) return tls;
+  const lacking = [...(tls.value ? [] : ["encryption"]), ...(api.value ? [] : ["authentication"])];
+  if (!isLoopback(host) && lacking.length > 0 && insecure !== true)
+    return refused(
+      `--host ${host} would accept connections from other hosts without ${lacking.join(" or ")}; ` +
+        `pass --insecure to allow this, or set ${KEYSTORE_SETTING} and ${AUTHENTICATION_SETTING} in the --config file.`,
+    );
+  return { ok: true, value: { tls: tls.value, api: api.value } };
 }
 
 async function openTls(https: Settings): Promise<Outcome<TlsSource | undefined>> {
@@ -43,7 +56,7 @@ async function openTls(https: Settings): Promise<Outcome<TlsSource | undefined>>
   }
 }
 
-async function openAuthentication(settings: Settings): Promise<Outcome<WorkerSecurity["authenticate"]>> {
+async function openClusterApi(settings: Settings): Promise<Outcome<ClusterApi | undefined>> {
   const list = settings.get(AUTHENTICATION_SETTING);
   if (list === undefined) return { ok: true, value: undefined };
   const apiUrls = list.split(",").map((url) => url.trim().replace(/\/+$/, ""));
@@ -59,14 +72,11 @@ async function openAuthentication(settings: Settings): Promise<Outcome<WorkerSec
   const client = clientPropertiesOf(new Map([["security.protocol", "SSL"], ["ssl.truststore.type", "PEM"], ...trust]));
   if (!client.ok) return client;
   const { tlsFetch } = await import("@vitrine/authentication");
-  const { delegatedAuthentication } = await import("@vitrine/http-server/delegated");
   const fetchHttps = tlsFetch(client.value.tls ?? {});
   const fetchApi: typeof fetch = (url, init) =>
     (new Request(url).url.startsWith("https:") ? fetchHttps : fetch)(url, init);
-  return {
-    ok: true,
-    value: delegatedAuthentication({ service: "Kafka Connect", apiUrls, secret: null, fetch: fetchApi }),
-  };
+  const ca = client.value.tls?.ca;
+  return { ok: true, value: { apiUrls, fetch: fetchApi, ca: ca === undefined ? ca : [ca].flat().join("\n") } };
 }
 
 function isSafeForCredentials(text: string): boolean {

@@ -1,0 +1,13 @@
+import { readFileSync } from "node:fs";
+import { errorMessageOf, parseProperties } from "@vitrine/core";
+import { type Outcome, refused } from "./outcome.ts";
+
+/** Without a file, there are no properties. `contents` names them in the error message. */
+export function readPropertiesFile(file: string | null, contents: string): Outcome<ReadonlyMap<string, string>> {
+  if (file === null) return { ok: true, value: new Map() };
+  try {
+    return { ok: true, value: parseProperties(readFileSync(file, "utf8")) };
+  } catch (error) {
+    return refused(`Cannot read ${contents} in ${file}: ${errorMessageOf(error)}`);
+  }
+}

@@ -1,0 +1,60 @@
+/** Opens a SQL server and its REST API. The server reaches the cluster over the Kafka protocol. */
+import { mkdirSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { resolve } from "node:path";
+import { VERSION } from "@vitrine/core";
+import { type KafkaAddress, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
+import type { AccessOptions, HttpInstance } from "@vitrine/http-server";
+import { createSqlServer, openSqlService, type SqlServerOptions } from "@vitrine/sql";
+import { logProblems, type SecuredCluster } from "../services/service-access.ts";
+import { type OwnServices, sqlBackends } from "./sql-backends.ts";
+import { queryPropertiesIn, SERVICE_ID_SETTING, STATE_DIR_SETTING } from "./sql-properties.ts";
+import { anonymousPermissions, sqlSecurity } from "./sql-security.ts";
+
+export interface SqlStart {
+  readonly bootstrap: readonly KafkaAddress[];
+  readonly client: Pick<KafkaEngineOptions, "auth" | "tls">;
+  readonly readOnly?: boolean;
+  /** Under ksqlDB's names. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** Used unless the settings name a directory. */
+  readonly stateDir: string;
+  /** `stateDir` is deleted when the server closes. */
+  readonly isStateTemporary?: boolean;
+  readonly ownServices: OwnServices;
+  readonly access: AccessOptions;
+  readonly tls: SqlServerOptions["tls"];
+  /** Absent if callers are not authenticated. */
+  readonly cluster: SecuredCluster | undefined;
+  readonly onWork?: (hasWork: boolean) => void;
+}
+
+/** Rejects if the cluster is unreachable or a setting is invalid. Closing the returned server stops the queries. */
+export async function openSql(start: SqlStart): Promise<HttpInstance> {
+  const { bootstrap, client, readOnly = false, settings, access, tls, cluster, onWork } = start;
+  const stateDir = resolve(settings.get(STATE_DIR_SETTING)?.trim() ?? start.stateDir);
+  // It holds copies of topics.
+  mkdirSync(stateDir, { recursive: true, mode: 0o700 });
+  const software = { name: "vitrine-sql", version: VERSION };
+  const engine = await openKafkaEngine({ bootstrap, ...client, readOnly, software, logger: logProblems });
+  const { registry, connect } = sqlBackends(settings, start.ownServices, cluster);
+  const security = cluster && sqlSecurity(cluster);
+  const service = openSqlService({
+    engine,
+    registry,
+    serviceId: settings.get(SERVICE_ID_SETTING)?.trim(),
+    stateDir,
+    properties: queryPropertiesIn(settings),
+    permissionsOf: security?.permissionsOf ?? anonymousPermissions,
+    onWork,
+    log: logProblems,
+  });
+  const onError = (error: unknown) =>
+    logProblems("error", error instanceof Error ? (error.stack ?? error.message) : String(error));
+  const server = await createSqlServer({ service, engine, registry, connect, access, tls, security, onError });
+  return server.addHook("onClose", async () => {
+    await service.close();
+    engine.close();
+    if (start.isStateTemporary === true) await rm(start.stateDir, { recursive: true, force: true });
+  });
+}

@@ -1,0 +1,71 @@
+/** The two error formats: ksqlDB's, and the problem documents of Vitrine's own routes. */
+import { httpProblem, type Problem } from "@vitrine/api";
+import { errorMessageOf } from "@vitrine/core";
+import type { FastifyReply } from "fastify";
+import { ERROR_CODES, SqlError } from "../language/errors.ts";
+import type { Entity } from "./entities.ts";
+
+/** A statement of a script failed after the statements of `entities` had succeeded. */
+export class StatementError extends SqlError {
+  readonly statementText: string;
+  readonly entities: readonly Entity[];
+
+  constructor({ reason, at, code }: SqlError, statementText: string, entities: readonly Entity[]) {
+    super(reason, at, code);
+    this.statementText = statementText;
+    this.entities = entities;
+  }
+}
+
+const RETRIABLE: ReadonlySet<SqlError["code"]> = new Set([
+  "tooManyPushQueries",
+  "tooManyRequests",
+  "catchUpTimeout",
+  "notReady",
+  "shuttingDown",
+]);
+
+export function badRequest(reason: string): SqlError {
+  return new SqlError(reason, undefined, "badRequest");
+}
+
+/** Anything but a `SqlError` is a bug, and is passed to `onError`. */
+export function toSqlError(error: unknown, onError: (error: unknown) => void): SqlError {
+  if (error instanceof SqlError) return error;
+  onError(error);
+  return new SqlError(`internal error: ${errorMessageOf(error)}; see the SQL server's log`, undefined, "serverError");
+}
+
+export function statusOf({ code }: SqlError): number {
+  return Math.floor(ERROR_CODES[code] / 100);
+}
+
+export function ksqlError(error: SqlError) {
+  const common = { error_code: ERROR_CODES[error.code], message: error.message };
+  return error instanceof StatementError
+    ? { "@type": "statement_error", ...common, statementText: error.statementText, entities: error.entities }
+    : { "@type": "generic_error", ...common };
+}
+
+export function problemOf(error: SqlError): Problem {
+  const words = error.code.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  const status = statusOf(error);
+  const isStatement = error instanceof StatementError;
+  const hasChanged = isStatement && error.entities.some((entity) => CHANGES.has(entity["@type"]));
+  return httpProblem({
+    status,
+    slug: `sql-${words.replaceAll(" ", "-")}`,
+    title: words[0]!.toUpperCase() + words.slice(1),
+    detail: error.message,
+    retriable: RETRIABLE.has(error.code) && !hasChanged,
+    sideEffects: hasChanged || (isStatement && status >= 500) ? "possible" : "none",
+    extra: { ...error.at, error_code: ERROR_CODES[error.code], ...(isStatement && { results: error.entities }) },
+  });
+}
+
+const CHANGES: ReadonlySet<string> = new Set(["currentStatus", "inserted", "connector_info", "drop_connector"]);
+
+/** As bytes, because Fastify would add a charset to the type of a string. */
+export function sendJson(reply: FastifyReply, body: unknown, type = "application/json"): FastifyReply {
+  return reply.type(type).send(Buffer.from(`${JSON.stringify(body)}\n`));
+}

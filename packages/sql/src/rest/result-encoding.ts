@@ -1,0 +1,65 @@
+/** Sends the result of a query in some encoding. */
+import type { SqlError } from "../language/errors.ts";
+import type { Field } from "../language/types.ts";
+import type { Notice, QueryResult, ResultRow } from "../queries/query-result.ts";
+import { jsonWriterFor } from "../values/json-text.ts";
+import type { Row } from "../values/value.ts";
+import { toSqlError } from "./errors.ts";
+import type { ResponseStream } from "./response-stream.ts";
+
+/** Each string is one message. An encoding is used for one result. */
+export interface ResultEncoding {
+  readonly header: string;
+  rows(rows: readonly ResultRow[]): readonly string[];
+  notice?(notice: Notice, rowCount: number): string;
+  end(rowCount: number): string;
+  /** Absent if the encoding cannot express an error. The response is then broken off. */
+  error?(error: SqlError): string;
+}
+
+export type ResultSink = Pick<ResponseStream, "send" | "end" | "breakOff">;
+
+/** Limits the text that is held for a slow reader, whatever the size of the query's batches. */
+const ROWS_PER_SEND_MAX = 500;
+
+/** Never rejects, and always closes the result. */
+export async function sendResult(
+  result: QueryResult,
+  encoding: ResultEncoding,
+  sink: ResultSink,
+  { signal, onError }: { readonly signal: AbortSignal; readonly onError: (error: unknown) => void },
+): Promise<void> {
+  let rowCount = 0;
+  try {
+    await sink.send([encoding.header]);
+    for await (const event of result.events) {
+      if (event.type === "notice") await sink.send([encoding.notice?.(event.notice, rowCount) ?? ""]);
+      else
+        for (let at = 0; at < event.rows.length; at += ROWS_PER_SEND_MAX) {
+          signal.throwIfAborted();
+          const rows = event.rows.slice(at, at + ROWS_PER_SEND_MAX);
+          rowCount += rows.length;
+          await sink.send(encoding.rows(rows));
+        }
+    }
+    signal.throwIfAborted();
+    sink.end(encoding.end(rowCount));
+  } catch (error) {
+    const failure = toSqlError(signal.aborted ? signal.reason : error, onError);
+    if (encoding.error === undefined) sink.breakOff();
+    else sink.end(encoding.error(failure));
+  } finally {
+    result.close();
+  }
+}
+
+/** Writes the values of a row as JSON, separated by commas, each after its prefix. */
+export function rowWriterFor(columns: readonly Field[], prefixOf = (_column: Field) => ""): (row: Row) => string {
+  const writers = columns.map(({ type }) => jsonWriterFor(type));
+  const prefixes = columns.map((column, index) => (index === 0 ? "" : ",") + prefixOf(column));
+  return (row) => {
+    let text = "";
+    for (let index = 0; index < writers.length; index++) text += prefixes[index]! + writers[index]!(row[index] ?? null);
+    return text;
+  };
+}

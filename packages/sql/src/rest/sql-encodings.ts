@@ -1,0 +1,74 @@
+/** The encodings of query results on `POST /sql`. */
+import { csvTextCell } from "@vitrine/core";
+import { formatType, type SqlType } from "../language/types.ts";
+import type { ResultColumn } from "../planner/plan.ts";
+import type { QueryResult, ResultRow } from "../queries/query-result.ts";
+import { jsonWriterFor } from "../values/json-text.ts";
+import type { Value } from "../values/value.ts";
+import { problemOf } from "./errors.ts";
+import type { StreamOptions } from "./response-stream.ts";
+import { type ResultEncoding, rowWriterFor } from "./result-encoding.ts";
+
+export const SSE_STREAM: StreamOptions = { type: "text/event-stream", heartbeat: ":\n\n" };
+
+/** JSON never contains a line break, so `json` fits on one data line. */
+export function sseEvent(name: string, json: string): string {
+  return `event: ${name}\ndata: ${json}\n\n`;
+}
+
+export function sseEncoding({ id, kind, columns }: Pick<QueryResult, "id" | "kind" | "columns">): ResultEncoding {
+  const write = rowWriterFor(columns);
+  const rowsJson = (rows: readonly ResultRow[]) => {
+    const values = rows.map((row) => `[${write(row.values)}]`).join(",");
+    const keys = kind === "table" ? `,"keys":${JSON.stringify(rows.map(({ key }) => key))}` : "";
+    const deleted = rows.flatMap(({ isDeleted }, index) => (isDeleted ? [index] : []));
+    return `{"rows":[${values}]${keys}${deleted.length === 0 ? "" : `,"deleted":[${deleted.join(",")}]`}}`;
+  };
+  return {
+    header: sseEvent("columns", JSON.stringify({ query_id: id, kind, columns: columns.map(columnInfo) })),
+    rows: (rows) => [sseEvent("rows", rowsJson(rows))],
+    notice: (notice) => sseEvent("notice", JSON.stringify(notice)),
+    end: (rowCount) => sseEvent("end", `{"rows":${rowCount}}`),
+    error: (error) => sseEvent("error", JSON.stringify(problemOf(error))),
+  };
+}
+
+export function ndjsonEncoding({ columns }: QueryResult): ResultEncoding {
+  const write = rowWriterFor(columns, ({ name }) => `${JSON.stringify(name)}:`);
+  return {
+    header: "",
+    rows: (rows) => rows.map(({ values, isDeleted }) => `{${write(values)}${isDeleted ? ',"@deleted":true' : ""}}\n`),
+    notice: (notice, rowCount) => (rowCount === 0 ? `${JSON.stringify({ "@notice": notice })}\n` : ""),
+    end: () => "",
+    error: (error) => `${JSON.stringify({ "@error": problemOf(error) })}\n`,
+  };
+}
+
+/** For spreadsheets, like the export of records. The changes of a table have an extra column for tombstones. */
+export function csvEncoding({ kind, columns }: QueryResult): ResultEncoding {
+  const writers = columns.map(({ type }) => csvWriterFor(type));
+  const isTable = kind === "table";
+  const names = [...columns.map(({ name }) => csvTextCell(name)), ...(isTable ? ['"@deleted"'] : [])];
+  const line = ({ values, isDeleted }: ResultRow) => {
+    const cells = writers.map((write, index) => (values[index] === null ? "" : write(values[index]!)));
+    return `${cells.join(",")}${isTable ? `,${isDeleted}` : ""}\r\n`;
+  };
+  return { header: `\uFEFF${names.join(",")}\r\n`, rows: (rows) => rows.map(line), end: () => "" };
+}
+
+function columnInfo({ name, type, fromKey }: ResultColumn) {
+  return { name, type: formatType(type), is_key: fromKey !== null };
+}
+
+function csvWriterFor(type: SqlType): (value: Value) => string {
+  if (type.kind === "STRING") return (value) => csvTextCell(value as string);
+  const write = jsonWriterFor(type);
+  if (type.kind === "BYTES") return (value) => `"data:;base64,${write(value).slice(1)}`;
+  if (type.kind === "ARRAY" || type.kind === "MAP" || type.kind === "STRUCT")
+    return (value) => csvTextCell(write(value));
+  return (value) => {
+    const json = write(value);
+    // Times, and doubles that are not finite.
+    return json.startsWith('"') ? csvTextCell(json.slice(1, -1)) : json;
+  };
+}

@@ -1,0 +1,70 @@
+/** Starts the SELECT or PRINT statement of a request. */
+import { SqlError } from "../language/errors.ts";
+import { splitScript } from "../language/parse.ts";
+import type { StatementText } from "../language/statement.ts";
+import type { QueryEvent, QueryResult } from "../queries/query-result.ts";
+import type { Session } from "../server/caller.ts";
+import type { QueryOptions } from "../server/service.ts";
+import type { RestContext } from "./context.ts";
+import { badRequest, StatementError, toSqlError } from "./errors.ts";
+import { startPrint } from "./print.ts";
+import { awaitSequenceNumber, configureSession, type Fields, requiredText } from "./request-body.ts";
+
+export interface StartedQuery {
+  readonly result: QueryResult;
+  /** The result has one column, with a line of text for each record. */
+  readonly isPrint: boolean;
+  readonly limit: number | null;
+}
+
+export async function startQuery(
+  context: RestContext,
+  text: StatementText,
+  session: Session,
+  options?: QueryOptions,
+): Promise<StartedQuery> {
+  const { statement, text: sql } = await context.service.parse(text, session);
+  if (statement.kind === "print")
+    return { result: await startPrint(statement, sql, context, session), isPrint: true, limit: statement.limit };
+  if (statement.kind !== "select")
+    throw new SqlError("this endpoint runs only SELECT and PRINT; send other statements to /ksql", statement.at);
+  const started = await context.service.query({ statement, text: sql }, session, options);
+  const result = started.kind === "pull" ? await afterFirstEvent(started) : started;
+  return { result, isPrint: false, limit: statement.query.limit?.count ?? null };
+}
+
+/** For ksqlDB's query endpoints, whose requests have exactly one statement. */
+export async function startKsqlQuery(context: RestContext, fields: Fields, session: Session): Promise<StartedQuery> {
+  const script = requiredText(fields, "sql", "ksql");
+  configureSession(session, fields, context.service);
+  await awaitSequenceNumber(fields, session, context.service);
+  try {
+    const [text, second] = splitScript(script);
+    if (text === undefined) throw badRequest("the request has no statement");
+    if (second !== undefined)
+      throw new SqlError("this endpoint runs one query; send other statements to /ksql first", second.at);
+    return await startQuery(context, text, session);
+  } catch (error) {
+    throw new StatementError(toSqlError(error, context.onError), script, []);
+  }
+}
+
+/** A pull query that fails before its first row must get an error status, so its response waits for that row. */
+async function afterFirstEvent(result: QueryResult): Promise<QueryResult> {
+  const events = result.events[Symbol.asyncIterator]();
+  let first: IteratorResult<QueryEvent> | null = await events.next().catch((error: unknown) => {
+    result.close();
+    throw error;
+  });
+  const next = async () => {
+    const held = first;
+    first = null;
+    return held ?? events.next();
+  };
+  const close = () => {
+    result.close();
+    void events.return?.().catch(() => {});
+  };
+  const { id, kind, columns } = result;
+  return { id, kind, columns, close, events: { [Symbol.asyncIterator]: () => ({ next }) } };
+}
