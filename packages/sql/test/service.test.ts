@@ -53,6 +53,8 @@ test("XC10 XC11 XC13 a query starts at the end, resumes after a restart, and lea
     CREATE TABLE totals AS SELECT k, SUM(v) AS total FROM sales GROUP BY k`);
   expect(created).toMatchObject({ commandId: "table/TOTALS/create", queryId: "CTAS_TOTALS_1", sequenceNumber: 1 });
   expect(cluster.engine.topic("TOTALS")?.config.get("cleanup.policy")).toBe("compact");
+  const notices = await Array.fromAsync((await first.client.query("SELECT * FROM totals")).events);
+  expect(notices).toMatchObject([{ notice: { reason: "empty_input" } }, { notice: { reason: "started_at_latest" } }]);
   await first.service.close();
   await cluster.write("sales", [
     { key: "a", value: { v: 1 } },
@@ -85,10 +87,10 @@ test("XC10 XC11 XC13 a query starts at the end, resumes after a restart, and lea
 });
 
 test("XC1 XC2 two servers write concurrently, and lost responses apply nothing twice", async () => {
-  let produces = 0;
+  let losesResponses = false;
   const lossy = intercepted(cluster.engine, async (apiKey, send) => {
     const result = await send();
-    return apiKey === ApiKey.Produce && produces++ % 2 === 0 ? { ok: false, reason: "disconnected" } : result;
+    return apiKey === ApiKey.Produce && losesResponses ? { ok: false, reason: "disconnected" } : result;
   });
   const servers = [startService(cluster.engine, "pair"), startService(lossy, "pair")];
   const outcomes = await Promise.all(
@@ -100,6 +102,9 @@ test("XC1 XC2 two servers write concurrently, and lost responses apply nothing t
     expect.stringMatching(/SHARED already exists/),
   ]);
   const [one, two] = servers as [(typeof servers)[0], (typeof servers)[0]];
+  losesResponses = true;
+  expect(await two.client.run("CREATE TYPE lost AS INT")).toMatchObject({ commandId: "type/LOST/create" });
+  losesResponses = false;
   await one.client.run(`${stream("pair")} CREATE STREAM pair_copy AS SELECT k, CAST(NULL AS a1) AS list FROM pair`);
   await one.service.close();
   await two.client.run("INSERT INTO pair VALUES ('k', 1)");
@@ -141,8 +146,8 @@ test("XC12 a failing query shows its error, and affects no other", async () => {
   await client.run(`${stream("mixed")} CREATE STREAM lenient AS SELECT * FROM mixed;
     SET 'ksql.fail.on.deserialization.error' = 'true'; CREATE STREAM strict AS SELECT * FROM mixed`);
   await cluster.write("mixed", [{ value: "not json" }, { value: { v: 1 } }]);
-  await until(async () => expect((await client.queries()).map(({ state }) => state)).toEqual(["RUNNING", "ERROR"]));
-  expect((await client.queries())[1]?.error).toMatch(/topic mixed, partition 0, offset 0/);
+  const failed = { state: "ERROR", error: expect.stringContaining("topic mixed, partition 0, offset 0") as unknown };
+  await until(async () => expect(await client.queries()).toMatchObject([{ state: "RUNNING" }, failed]));
   await until(async () => expect(await client.rows("SELECT v FROM lenient")).toEqual([[1]]));
 });
 

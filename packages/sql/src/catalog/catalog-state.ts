@@ -141,8 +141,8 @@ export class CatalogState {
       case "query": {
         const { id, plan, createsSink } = change.query;
         const replaced = this.queries.get(id);
-        const { applicationId } = replaced?.definition ?? change.query;
-        const definition = { ...change.query, applicationId };
+        const { applicationId, latestTopics } = replaced?.definition ?? change.query;
+        const definition = { ...change.query, applicationId, latestTopics };
         this.queries.set(id, { definition, sql, creator, isPaused: replaced?.isPaused ?? false });
         if (createsSink) this.sources.set(plan.sink.name, { definition: plan.sink, sql, creator, isDerived: true });
         return [commandIdOf(plan.sink, createsSink ? "create" : "insert"), `Created query with ID ${id}`, id];

@@ -17,6 +17,8 @@ export interface QueryDefinition {
   readonly sources: readonly string[];
   /** False for INSERT INTO. */
   readonly createsSink: boolean;
+  /** The topics whose earlier records the query has skipped (XC11). */
+  readonly latestTopics: readonly string[];
   /** The session's overrides. */
   readonly properties: PropertyList;
 }
@@ -85,6 +87,7 @@ const isQuery = shape({
   plan: shape({ version: (version) => version === PLAN_VERSION, root: shape({ kind: isString }), sink: isSource }),
   sources: isStrings,
   createsSink: isBoolean,
+  latestTopics: isStrings,
   properties: listOf(isStrings),
 });
 const isControl = shape({ queries: isStrings, isAll: isBoolean });

@@ -86,15 +86,16 @@ export class CatalogWriter {
       throw new SqlError("the cluster is attached read-only, so only queries can run", undefined, "forbidden");
   }
 
-  async #write(command: Command, { newTopic, registered, latestTopics = [] }: Draft): Promise<CommandRecord | null> {
+  async #write(command: Command, { newTopic, registered }: Draft): Promise<CommandRecord | null> {
     if (registered !== undefined && subjectsOf(registered).length > 0) {
       if (newTopic !== undefined) await this.#admin.createTopic(newTopic, { validateOnly: true });
       await registerSchemas(this.#host.registry, registered, command.change.kind === "query");
     }
     // If another client was faster, its topic must be validated like any existing one.
     if (newTopic !== undefined && !(await this.#admin.createTopic(newTopic))) return null;
-    if (command.change.kind !== "query" || latestTopics.length === 0) return this.#commands.append(command);
-    const { applicationId } = command.change.query;
+    if (command.change.kind !== "query" || command.change.query.latestTopics.length === 0)
+      return this.#commands.append(command);
+    const { applicationId, latestTopics } = command.change.query;
     await this.#commitEndOffsets(applicationId, latestTopics);
     const record = await this.#commands.append(command);
     // If this fails, the unused offsets expire.

@@ -32,8 +32,8 @@ export class CommandLog {
   #settledEpoch: number | null = null;
   #hasLoaded = false;
   #readError: string | null = null;
-  /** The commands that this server is writing, by id, with their results once they are applied. */
-  readonly #pending = new Map<string, CommandRecord | null>();
+  /** The commands that this server is writing, by id. The listener is called if one is applied. */
+  readonly #pending = new Map<string, (record: CommandRecord) => void>();
   #lastRead: Promise<unknown> = Promise.resolve();
   #nextRead: Promise<void> | null = null;
 
@@ -101,20 +101,26 @@ export class CommandLog {
     let writtenOffset: number | null = null;
     let mayBeWritten = false;
     let reason = "the write is not readable yet";
-    this.#pending.set(command.id, null);
+    let applied = null as CommandRecord | null;
+    const seen = Promise.withResolvers<null>();
+    this.#pending.set(command.id, (record) => {
+      applied = record;
+      seen.resolve(null);
+    });
     try {
       do {
         if (writtenOffset === null) {
           // Each copy has its own key, so that compaction could never remove the applied one.
           const record = { key: Buffer.from(randomUUID()), value, headers: [], timestampMs: Date.now() };
-          const outcome = await this.#producer.send(delivery, [record]);
-          mayBeWritten ||= outcome.ok || outcome.failure.sideEffects !== "none";
-          if (outcome.ok) writtenOffset = outcome.firstOffset;
-          else if (mayBeWritten || outcome.failure.retriable) reason = outcome.failure.message;
-          else throw new KafkaError(outcome.failure);
+          // If the response is lost, following the topic finds the command before the write times out.
+          const outcome = await Promise.race([this.#producer.send(delivery, [record]), seen.promise]);
+          mayBeWritten ||= outcome?.ok !== false || outcome.failure.sideEffects !== "none";
+          if (outcome?.ok === true) writtenOffset = outcome.firstOffset;
+          else if (outcome !== null && !mayBeWritten && !outcome.failure.retriable)
+            throw new KafkaError(outcome.failure);
+          else reason = outcome?.failure.message ?? reason;
         }
         await this.sync().catch((error: unknown) => (reason = errorMessageOf(error)));
-        const applied = this.#pending.get(command.id) ?? null;
         const isPassed = writtenOffset !== null && this.nextOffset > writtenOffset;
         if (applied !== null || isPassed || this.#state.revision > command.revision) return applied;
       } while (await backoff.wait());
@@ -205,7 +211,7 @@ export class CommandLog {
     if (chunk.error !== "NONE") return { error: chunk.error };
     for (const { offset, value } of chunk.records) {
       const applied = this.#state.applyRecord(offset, value === null ? "" : Buffer.from(value).toString());
-      if (applied !== null && this.#pending.has(applied.id)) this.#pending.set(applied.id, applied.record);
+      if (applied !== null) this.#pending.get(applied.id)?.(applied.record);
     }
     const hasAdvanced = chunk.next.offset > this.nextOffset;
     this.#position = chunk.next;

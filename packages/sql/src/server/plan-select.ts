@@ -1,5 +1,5 @@
 /** Decides how a SELECT runs, and infers the columns of undeclared topics. */
-import { findTopic, type LogRecord, openRecordTail } from "@vitrine/kafka-client";
+import { findTopic, KafkaError, type LogRecord, openRecordTail } from "@vitrine/kafka-client";
 import type { Catalog, SourceDefinition, TopicLayout } from "../catalog/definitions.ts";
 import { inferLayout } from "../formats/infer-topic.ts";
 import { type Position, SqlError } from "../language/errors.ts";
@@ -66,11 +66,13 @@ async function sampleOf(topic: string, { admin: { engine }, session }: Statement
   try {
     const closing = AbortSignal.any([done.signal, session.signal]);
     const tail = await openRecordTail({ engine, closing }, { topic, start, isolation: "committed" });
-    for (let event = await tail.next(); event?.type === "records" || event?.type === "gap"; event = await tail.next())
+    for (let event = await tail.next(); event !== null && event.type !== "caught-up"; event = await tail.next()) {
+      if (event.type === "error") throw new KafkaError(event.failure);
       for (const record of event.type === "records" ? event.records : []) {
         bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
         if (sample.push(record) >= SAMPLE_RECORDS_MAX || bytes >= SAMPLE_BYTES_MAX) return sample;
       }
+    }
     return sample;
   } finally {
     clearTimeout(timer);

@@ -141,6 +141,8 @@ function draftQuery(
     );
   checkHasNoCycle(plan, at, context);
   const sources = sourcesOf(plan.root);
+  const startsAtEnd = replaced === undefined && properties.text("auto.offset.reset") === "latest";
+  const streams = sources.filter(({ kind }) => kind === "STREAM");
   // The suffix keeps a reused id from finding the offsets and state of an earlier query.
   const suffix = randomBytes(4).toString("hex");
   const query: QueryDefinition = {
@@ -149,15 +151,11 @@ function draftQuery(
     plan,
     sources: sources.map(({ name }) => name),
     createsSink,
+    latestTopics: startsAtEnd ? [...new Set(streams.map(({ topic }) => topic))] : [],
     properties: [...session.properties],
   };
   createApplication(host, query, properties, () => undefined);
-  const startsAtEnd = replaced === undefined && properties.text("auto.offset.reset") === "latest";
-  const streams = sources.filter(({ kind }) => kind === "STREAM");
-  return {
-    change: { kind: "query", query },
-    latestTopics: startsAtEnd ? [...new Set(streams.map(({ topic }) => topic))] : [],
-  };
+  return { change: { kind: "query", query } };
 }
 
 /** Records would circulate forever, and fill the disks. */

@@ -4,9 +4,10 @@ import { SqlError } from "../language/errors.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
 import { explainPlan } from "../planner/explain.ts";
 import type { ResultColumn } from "../planner/plan.ts";
+import type { Notice } from "../queries/query-result.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { planPull } from "../views/pull/plan-pull.ts";
-import { missingAccess, type Access } from "./authorization.ts";
+import { type Access, maySeeQuery, missingAccess } from "./authorization.ts";
 import type { OpenRead, OpenReads, ReadRequest } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
 import { requireQuery } from "./prepare-control.ts";
@@ -49,6 +50,28 @@ export function summarizePersistent(query: StoredQuery, context: QueryContext): 
     notices: (runner?.notices ?? []).map((notice) => (isOpen ? notice : { ...notice, message: HIDDEN })),
     metrics: runner?.metrics ?? null,
   };
+}
+
+/** Why the queries that write these sources may have produced nothing. */
+export function noticesOfWriters(sources: readonly string[], context: QueryContext): Notice[] {
+  const { state, session } = context;
+  const writers = sources.flatMap((name) => state.queriesThatWrite(name));
+  return writers
+    .filter((query) => maySeeQuery(session.caller, query, state))
+    .flatMap((query) => {
+      const { id, error, notices } = summarizePersistent(query, context);
+      const all = [...notices];
+      const { latestTopics } = query.definition;
+      if (latestTopics.length > 0) {
+        const message =
+          `It reads only the records that were added to ${latestTopics.join(" and ")} after it was created. ` +
+          "To include earlier ones, create it again after SET 'auto.offset.reset' = 'earliest'.";
+        all.unshift({ reason: "started_at_latest", message, count: null });
+      }
+      if (error !== null || query.isPaused)
+        all.push({ reason: "error", message: error ?? "It is paused; use RESUME.", count: null });
+      return all.map((notice) => ({ ...notice, message: `Query ${id}: ${notice.message}` }));
+    });
 }
 
 export function describePersistent(query: StoredQuery, context: QueryContext): QueryDescription {

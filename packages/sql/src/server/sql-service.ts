@@ -127,8 +127,9 @@ class Service implements SqlService {
     return this.#serve(statement.at, async () => {
       this.checkProperties(session.properties);
       // A lookup by key must not wait for the broker, so the followed catalog suffices if it has the names.
-      const { sources } = this.#commands.state;
-      if (relationsOf(statement.query).some(({ name }) => !sources.has(name))) await this.#refresh();
+      const { state, hasLoaded } = this.#commands;
+      if (!hasLoaded || relationsOf(statement.query).some(({ name }) => !state.sources.has(name)))
+        await this.#refresh();
       return this.#transient.start(statement.query, text, this.#contextOf(session), options);
     });
   }

@@ -34,8 +34,6 @@ export interface Draft {
   readonly newTopic?: TopicSpec | undefined;
   /** Its schemas are registered. */
   readonly registered?: TopicLayout | undefined;
-  /** The topics that a new query reads from their current end. */
-  readonly latestTopics?: readonly string[];
   /** Their topics and subjects are deleted. */
   readonly deleted?: readonly TopicLayout[];
 }

@@ -6,13 +6,13 @@ import type { RegistryAccess } from "../formats/registry-access.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Query } from "../language/statement.ts";
-import type { QueryEvent, QueryResult } from "../queries/query-result.ts";
+import type { Notice, QueryEvent, QueryResult } from "../queries/query-result.ts";
 import { runTransient } from "../transient/run.ts";
 import { TableViews } from "../views/table-views.ts";
 import type { OpenReads } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
+import { noticesOfWriters, type QueryContext } from "./query-descriptions.ts";
 import type { QueryOptions, ReadLease } from "./service.ts";
-import type { StatementContext } from "./statement-context.ts";
 import { toSqlError } from "./to-sql-error.ts";
 
 interface TransientHost {
@@ -33,13 +33,15 @@ export class TransientQueries {
     this.#reads = reads;
   }
 
-  async start(query: Query, sql: string, context: StatementContext, options: QueryOptions): Promise<QueryResult> {
+  async start(query: Query, sql: string, context: QueryContext, options: QueryOptions): Promise<QueryResult> {
     const { session, properties } = context;
     const { request, catalog } = await planSelect(query, sql, context);
     const lease = this.#reads.open(request, session, properties);
     const { id, signal } = lease;
+    const explainEmpty = () => noticesOfWriters(request.sources, context);
     try {
-      if (request.plan === null) return leased(await this.views.pull(query, catalog, { id, signal }), lease);
+      if (request.plan === null)
+        return leased(await this.views.pull(query, catalog, { id, signal }), lease, explainEmpty);
       const isPull = request.kind === "pull";
       const configured = properties.text("auto.offset.reset") === "earliest" ? "earliest" : "latest";
       const from = properties.isFromSession("auto.offset.reset") ? configured : (options.from ?? configured);
@@ -51,7 +53,7 @@ export class TransientQueries {
         cacheMaxBytes: properties.number("statestore.cache.max.bytes")!,
         idleTimeoutMs: properties.number("idle.timeout.ms"),
       });
-      return leased(isPull && result.kind === "stream" ? { ...result, kind: "pull" } : result, lease);
+      return leased(isPull && result.kind === "stream" ? { ...result, kind: "pull" } : result, lease, explainEmpty);
     } catch (error) {
       lease.release();
       throw error;
@@ -73,10 +75,18 @@ export class TransientQueries {
   }
 }
 
-function leased(result: QueryResult, { signal, release }: ReadLease): QueryResult {
+function leased(
+  result: QueryResult,
+  { signal, release }: ReadLease,
+  explainEmpty: () => readonly Notice[],
+): QueryResult {
   async function* events(): AsyncGenerator<QueryEvent> {
     try {
-      yield* result.events;
+      for await (const event of result.events) {
+        yield event;
+        if (event.type === "notice" && event.notice.reason === "empty_input")
+          for (const notice of explainEmpty()) yield { type: "notice", notice };
+      }
     } catch (error) {
       if (!signal.aborted) throw toSqlError(error);
     } finally {
