@@ -3,9 +3,9 @@ import { compileAggregate } from "../expressions/compile.ts";
 import type { Accumulator } from "../functions/definition.ts";
 import { arrayType, BIGINT, INTEGER, type SqlType } from "../language/types.ts";
 import type { FunctionCall } from "../planner/plan.ts";
-import type { Evaluator, Row, Value } from "../values/value.ts";
+import type { Row, Value } from "../values/value.ts";
 import { guarded, type OnProblem, reportError } from "./problems.ts";
-import { evaluateAll } from "./row-functions.ts";
+import { rowFunctionOf } from "./row-functions.ts";
 
 /** Stored in changelogs: the indexes of the failed calls or NULL, the row count, and then each call's state. */
 export type GroupState = Value[];
@@ -22,7 +22,7 @@ export class Aggregator {
   readonly stateTypes: readonly SqlType[];
   readonly #names: readonly string[];
   readonly #accumulators: readonly Accumulator[];
-  readonly #args: readonly (readonly Evaluator[])[];
+  readonly #args: readonly ((row: Row) => Row)[];
   readonly #onProblem: OnProblem;
 
   constructor(calls: readonly FunctionCall[], onProblem: OnProblem) {
@@ -30,7 +30,9 @@ export class Aggregator {
     this.#names = calls.map(({ name }) => name);
     this.#accumulators = compiled.map(({ accumulator }) => accumulator);
     this.#args = compiled.map(({ args }, call) =>
-      args.map((evaluate) => guarded(evaluate, onProblem, `an argument of ${this.#names[call]} was set to NULL`)),
+      rowFunctionOf(
+        args.map((evaluate) => guarded(evaluate, onProblem, `an argument of ${this.#names[call]} was set to NULL`)),
+      ),
     );
     this.#onProblem = onProblem;
     this.stateTypes = [arrayType(INTEGER), BIGINT, ...this.#accumulators.map(({ stateType }) => stateType)];
@@ -47,7 +49,7 @@ export class Aggregator {
     (state[ROW_COUNT] as number)++;
     for (let call = 0; call < accumulators.length; call++) {
       if (hasFailed(state, call)) continue;
-      const args = evaluateAll(this.#args[call]!, row);
+      const args = this.#args[call]!(row);
       try {
         state[STATES + call] = accumulators[call]!.add(state[STATES + call]!, args, offset);
       } catch (error) {
@@ -63,7 +65,7 @@ export class Aggregator {
     if (--(state[ROW_COUNT] as number) === 0) return null;
     for (let call = 0; call < accumulators.length; call++) {
       if (hasFailed(state, call)) continue;
-      const args = evaluateAll(this.#args[call]!, row);
+      const args = this.#args[call]!(row);
       try {
         state[STATES + call] = accumulators[call]!.subtract!(state[STATES + call]!, args);
       } catch (error) {

@@ -1,7 +1,7 @@
 /** What the operators of a query exchange, and what building them needs. */
 import type { KStream, KTable, Serde, StreamRecord, StreamsBuilder, Windowed } from "@vitrine/streams";
 import type { RegistryAccess } from "../formats/registry-access.ts";
-import type { Row } from "../values/value.ts";
+import type { Row, Value } from "../values/value.ts";
 import type { OnProblem } from "./problems.ts";
 
 /** The key columns, with the window if the key has one. */
@@ -43,4 +43,9 @@ export function isNullKey(columns: Row): boolean {
 
 export function recordWith<K, V>(record: StreamRecord<unknown, unknown>, key: K, value: V): StreamRecord<K, V> {
   return { key, value, timestampMs: record.timestampMs, headers: record.headers };
+}
+
+/** Copying it is the fastest way to start a row: an empty array would reserve 17 elements at its first `push`. */
+export function nullRow(width: number): readonly Value[] {
+  return Array.from({ length: width }, () => null);
 }

@@ -3,8 +3,8 @@ import { JoinWindows } from "@vitrine/streams";
 import { addOperator, joinEagerly } from "@vitrine/streams/embedding";
 import { compileExpression } from "../expressions/compile.ts";
 import type { Step, StepOf } from "../planner/plan.ts";
-import type { Row, Value } from "../values/value.ts";
-import type { BuildContext, RowKey, RowStream, RowTable } from "./flows.ts";
+import type { Row } from "../values/value.ts";
+import { type BuildContext, nullRow, type RowKey, type RowStream, type RowTable } from "./flows.ts";
 import { joinGraceMs } from "./grace.ts";
 import { guarded } from "./problems.ts";
 import { partitionKeySerde, storeSerdes } from "./store-serdes.ts";
@@ -15,11 +15,11 @@ type Joiner = (first: Row | null, second: Row | null) => Row;
 /** For a RIGHT join, which is a LEFT join of the swapped inputs, it takes the right row first. */
 function joinerOf({ type, left, right }: Join): Joiner {
   const [leftWidth, rightWidth] = [left.rowTypes.length, right.rowTypes.length];
+  const empty = nullRow(leftWidth + rightWidth + 1);
   const joiner: Joiner = (leftRow, rightRow) => {
-    const row: Value[] = [];
-    for (let at = 0; at < leftWidth; at++) row.push(leftRow === null ? null : leftRow[at]!);
-    for (let at = 0; at < rightWidth; at++) row.push(rightRow === null ? null : rightRow[at]!);
-    row.push(null);
+    const row = empty.slice();
+    if (leftRow !== null) for (let at = 0; at < leftWidth; at++) row[at] = leftRow[at]!;
+    if (rightRow !== null) for (let at = 0; at < rightWidth; at++) row[leftWidth + at] = rightRow[at]!;
     return row;
   };
   return type === "RIGHT" ? (rightRow, leftRow) => joiner(leftRow, rightRow) : joiner;

@@ -98,7 +98,7 @@ function stepNotice(step: Step, counters: Counters): Notice | null {
     return { reason: "filtered", message, count };
   }
   if (step.kind === "explode") {
-    const message = `${step.calls[0]!.name} has returned no rows for ${counted(count, "record")}: the arrays are empty or NULL.`;
+    const message = `${step.calls[0]!.name} has returned no rows for ${counted(count, "record")}; check its argument.`;
     return { reason: "filtered", message, count };
   }
   if (step.kind !== "aggregate" || !step.isFinal) return null;

@@ -4,12 +4,23 @@ import type { Expression } from "../language/expression.ts";
 import { formatName } from "../language/names.ts";
 import type { StepOf } from "../planner/plan.ts";
 import type { Evaluator, Row, Value } from "../values/value.ts";
+import { nullRow } from "./flows.ts";
 import { guarded, type OnProblem, reportError } from "./problems.ts";
 
 export function evaluateAll(evaluators: readonly Evaluator[], row: Row): Value[] {
   const values: Value[] = [];
   for (let at = 0; at < evaluators.length; at++) values.push(evaluators[at]!(row));
   return values;
+}
+
+/** As `evaluateAll`, but it allocates less. */
+export function rowFunctionOf(evaluators: readonly Evaluator[]): (row: Row) => Row {
+  const empty = nullRow(evaluators.length);
+  return (row) => {
+    const values = empty.slice();
+    for (let at = 0; at < evaluators.length; at++) values[at] = evaluators[at]!(row);
+    return values;
+  };
 }
 
 export function conditionOf(
@@ -32,7 +43,7 @@ export function projectionOf(
     const column = names[index] === undefined ? "a column" : `column ${formatName(names[index])}`;
     return guarded(evaluate, onProblem, `${column} was set to NULL`);
   });
-  return (row) => evaluateAll(evaluators, row);
+  return rowFunctionOf(evaluators);
 }
 
 export function explosionOf({ calls }: StepOf<"explode">, onProblem: OnProblem): (row: Row) => Row[] {
@@ -55,10 +66,10 @@ export function explosionOf({ calls }: StepOf<"explode">, onProblem: OnProblem):
 
 /** The function returns null if an expression fails. */
 export function keyFunctionOf(expressions: readonly Expression[], onProblem: OnProblem): (row: Row) => Row | null {
-  const evaluators = expressions.map((expression) => compileExpression(expression).evaluate);
+  const keyOf = rowFunctionOf(expressions.map((expression) => compileExpression(expression).evaluate));
   return (row) => {
     try {
-      return evaluateAll(evaluators, row);
+      return keyOf(row);
     } catch (error) {
       reportError(onProblem, "a record was skipped because its key could not be computed", error);
       return null;

@@ -5,7 +5,7 @@ import { createCodec } from "../formats/create-codec.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { PseudoColumn } from "../planner/plan.ts";
 import type { Row, Value } from "../values/value.ts";
-import { columnsOfKey, isNullKey, isWindowed, type RowKey } from "./flows.ts";
+import { columnsOfKey, isNullKey, isWindowed, nullRow, type RowKey } from "./flows.ts";
 import { type TimestampReader, timestampReader } from "./row-time.ts";
 import { topicKeySerde } from "./store-serdes.ts";
 
@@ -101,13 +101,14 @@ export function sourceRows(
     role === "value" ? selected.includes(index) || name === timestamp?.column : [],
   );
   const getters = selected.map((at) => (typeof at === "number" ? getterOf(columns[at]!, layout) : PSEUDO_COLUMNS[at]));
+  const empty = nullRow(getters.length);
   return {
     key: layoutKeySerde(layout, registry),
     value: layoutValueSerde(layout, registry, wanted),
     timestampOf: timestampReader(layout),
     rowOf(record, position) {
-      const row: Value[] = [];
-      for (let at = 0; at < getters.length; at++) row.push(getters[at]!(record, position));
+      const row = empty.slice();
+      for (let at = 0; at < getters.length; at++) row[at] = getters[at]!(record, position);
       return row;
     },
   };

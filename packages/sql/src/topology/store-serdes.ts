@@ -8,9 +8,21 @@ import type { KeyLayout, Step } from "../planner/plan.ts";
 import type { Row } from "../values/value.ts";
 import type { BuildContext, RowKey, RowSerdes } from "./flows.ts";
 
+/** The most common key has a shortcut. A store's key is never NULL. */
+function keyBytesSerde(types: readonly SqlType[]): Serde<Row> {
+  if (types.length !== 1 || types[0]!.kind !== "STRING") return internalSerde(types);
+  const text = serdes.string();
+  return {
+    serialize: (key, context) => text.serialize(key[0] as string, context),
+    deserialize: (bytes, context) => [text.deserialize(bytes, context)],
+    toBinaryString: (key) => text.toBinaryString!(key[0] as string),
+    fromBinaryString: (bytes) => [text.fromBinaryString!(bytes)],
+  };
+}
+
 /** An operator reads and then writes the same key, which is serialized only once. */
 export function storeKeySerde(types: readonly SqlType[]): Serde<Row> {
-  const inner = internalSerde(types);
+  const inner = keyBytesSerde(types);
   const normalize = normalizerFor(structType(types.map((type) => ({ name: "", type }))));
   const normalized = (key: Row) => (normalize === null ? key : (normalize(key) as Row));
   let lastKey: Row | null = null;
@@ -18,10 +30,10 @@ export function storeKeySerde(types: readonly SqlType[]): Serde<Row> {
   return {
     serialize: (key, context) => inner.serialize(normalized(key), context),
     deserialize: (bytes, context) => inner.deserialize(bytes, context),
-    fromBinaryString: (bytes) => inner.fromBinaryString(bytes),
+    fromBinaryString: (bytes) => inner.fromBinaryString!(bytes),
     toBinaryString(key) {
       if (key !== lastKey) {
-        lastBytes = inner.toBinaryString(normalized(key));
+        lastBytes = inner.toBinaryString!(normalized(key));
         lastKey = key;
       }
       return lastBytes;

@@ -11,13 +11,15 @@ const stream = (name: string, columns = "v STRING") =>
 const table = (name: string, columns = "v STRING") =>
   `CREATE TABLE ${name} (id STRING PRIMARY KEY, ${columns}) ${json(name)};`;
 
-const textOf = (row: Row | null) => (row === null ? "deleted" : row.map((value) => String(value ?? "_")).join(""));
+const listOf = (row: Row | null) => (row as readonly (string | number | null)[] | null)?.join();
+const textOf = (row: Row | null) =>
+  row === null ? "deleted" : listOf(row.map((value) => value ?? "_"))!.replaceAll(",", "");
 
 /** Each record of OUT as "key window: values". */
 function output(sql: SqlTestDriver): string[] {
   return sql.read("OUT").map(({ key, window, value }) => {
     const bounds = window === null ? "" : ` ${window.startMs}-${window.endMs}`;
-    return `${key?.join() ?? "null"}${bounds}: ${value === null ? "deleted" : JSON.stringify(value)}`;
+    return `${listOf(key) ?? "null"}${bounds}: ${value === null ? "deleted" : JSON.stringify(value)}`;
   });
 }
 
@@ -25,7 +27,7 @@ function counts(sql: SqlTestDriver): string[] {
   return sql.notices().map(({ reason, count }) => `${reason} ${count}`);
 }
 
-/** An event such as "3:A" is a second and a value: upper case for L, lower case for R, and "<" or ">" for their nulls. */
+/** An event such as "3:A" is a second and a value: upper case for L, lower case for R, "<" and ">" for their nulls. */
 function joinResults(script: string, events: string, options = {}): string {
   const sql = new SqlTestDriver(script, options);
   let seen = 0;
@@ -98,7 +100,7 @@ describe("joins", () => {
     ] as const)
       sql.write(name, { key: [key] });
     sql.write("L", { key: ["N"], value: [null, 5] });
-    const records = sql.read("OUT").map(({ key, value }) => `${key!.join()}:${value?.join() ?? "deleted"}`);
+    const records = sql.read("OUT").map(({ key, value }) => `${listOf(key)}:${listOf(value) ?? "deleted"}`);
     expect(records.filter((record, at) => record !== records[at - 1]).join(" ")).toBe(expected);
   });
 

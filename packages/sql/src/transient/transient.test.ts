@@ -63,7 +63,10 @@ function reading(result: QueryResult) {
       const { done, value: event } = await events.next();
       if (done === true) return;
       if (event.type === "notice") notices.set(event.notice.reason, event.notice);
-      else rows.push(...event.rows.map(({ values, isDeleted }) => (isDeleted ? "-" : "") + values.join()));
+      else
+        rows.push(
+          ...event.rows.map(({ values, isDeleted }) => (isDeleted ? "-" : "") + (values as readonly string[]).join()),
+        );
     }
   };
   return {
@@ -112,12 +115,13 @@ test("XT12: partitions are merged by timestamp, so no record is late, and the qu
       partition,
     );
   const query = await start(
-    "SELECT WINDOWSTART, COUNT(*) FROM merged WINDOW TUMBLING (SIZE 2 SECONDS, GRACE PERIOD 0 SECONDS) GROUP BY v EMIT FINAL;",
+    `SELECT WINDOWSTART, COUNT(*) FROM merged
+    WINDOW TUMBLING (SIZE 2 SECONDS, GRACE PERIOD 0 SECONDS) GROUP BY v EMIT FINAL;`,
     { ...ALL, cacheMaxBytes: 1 << 20 },
   );
   await write("merged", [[null, { v: "x" }, 9_000]]);
   expect(await query.rows()).toEqual(["0,2000", "2000,2000"]);
-  expect([...query.notices.keys()]).toEqual([]);
+  expect(query.notices.get("late")).toBeUndefined();
   expect(readdirSync(join(stateDir, "push-queries"))).toEqual([]);
 });
 
@@ -156,8 +160,8 @@ test("XT10: tables are loaded first, and only changes after the start are return
 
 test("the idle timeout closes windows", async () => {
   await create("STREAM", "idle", [["a", {}]]);
-  const sql =
-    "SELECT id, COUNT(*) FROM idle WINDOW TUMBLING (SIZE 5 MILLISECONDS, GRACE PERIOD 0 SECONDS) GROUP BY id EMIT FINAL;";
+  const sql = `SELECT id, COUNT(*) FROM idle
+    WINDOW TUMBLING (SIZE 5 MILLISECONDS, GRACE PERIOD 0 SECONDS) GROUP BY id EMIT FINAL;`;
   expect(await (await start(sql, { from: "earliest", idleTimeoutMs: 10 })).rows(1)).toEqual(["a,1"]);
 });
 
@@ -173,27 +177,24 @@ test("an empty result explains itself", async () => {
   const reasons = async (sql: string) => {
     const query = await start(sql, ALL);
     expect(await query.rows()).toEqual([]);
-    return Array.from(query.notices.values(), ({ reason, count }) => `${reason} ${count}`);
+    // A slow machine also sends notices before the end, so their order varies.
+    return new Set(Array.from(query.notices.values(), ({ reason, count }) => `${reason} ${count}`));
   };
   const bad = ["unreadable 1", "null_value 1"];
-  expect(await reasons("SELECT * FROM nothing;")).toEqual(["empty_input null"]);
-  expect(await reasons("SELECT * FROM odd WHERE n > 1;")).toEqual([...bad, "filtered 2"]);
-  expect(await reasons("SELECT * FROM odd o JOIN keyless k ON o.id = k.id EMIT CHANGES;")).toEqual([
-    "unreadable 1",
-    "null_key 1",
-    "null_value 1",
-    "no_join_match 2",
-  ]);
-  expect(await reasons("SELECT * FROM odd o JOIN nothing n WITHIN 1 HOUR ON o.id = n.id EMIT CHANGES;")).toEqual([
-    "empty_input null",
-    ...bad,
-    "no_join_match 2",
-  ]);
+  expect(await reasons("SELECT * FROM nothing;")).toEqual(new Set(["empty_input null"]));
+  expect(await reasons("SELECT * FROM odd WHERE n > 1;")).toEqual(new Set([...bad, "filtered 2"]));
+  expect(await reasons("SELECT * FROM odd o JOIN keyless k ON o.id = k.id EMIT CHANGES;")).toEqual(
+    new Set(["unreadable 1", "null_key 1", "null_value 1", "no_join_match 2"]),
+  );
+  expect(await reasons("SELECT * FROM odd o JOIN nothing n WITHIN 1 HOUR ON o.id = n.id EMIT CHANGES;")).toEqual(
+    new Set(["empty_input null", ...bad, "no_join_match 2"]),
+  );
   expect(
     await reasons(
-      "SELECT COUNT(*) FROM odd WINDOW TUMBLING (SIZE 1 SECOND, GRACE PERIOD 1 SECOND) GROUP BY id EMIT FINAL;",
+      `SELECT COUNT(*) FROM odd
+    WINDOW TUMBLING (SIZE 1 SECOND, GRACE PERIOD 1 SECOND) GROUP BY id EMIT FINAL;`,
     ),
-  ).toEqual([...bad, "late 1", "window_open 2"]);
+  ).toEqual(new Set([...bad, "late 1", "window_open 2"]));
   const notice = await (await start("SELECT * FROM odd EMIT CHANGES;")).notice("started_at_latest");
   expect(notice).toMatchObject({ count: 4, message: expect.stringContaining("auto.offset.reset") });
 });

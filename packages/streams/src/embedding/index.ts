@@ -1,4 +1,4 @@
-/** For Vitrine's SQL engine, which generates topologies and also runs them itself. It is not part of the published API. */
+/** For Vitrine's SQL engine, which generates topologies and also runs them itself. It is not published. */
 export type { InputQueue } from "../core/input-queue.ts";
 export type { InputRecord } from "../core/task-host.ts";
 export { addOperator, asTableChanges, joinEagerly } from "./operators.ts";
