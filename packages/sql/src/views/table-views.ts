@@ -45,11 +45,6 @@ export class TableViews {
     }
   }
 
-  /** The columns of a pull query. Throws if it is invalid, and opens no view. */
-  check(query: Query, catalog: Catalog): QueryResult["columns"] {
-    return planPull(query, catalog).columns;
-  }
-
   /** Runs a query without EMIT over tables, or without FROM. Resolves once the views are current. */
   async pull(query: Query, catalog: Catalog, options: { id: string; signal: AbortSignal }): Promise<QueryResult> {
     const { id, signal } = options;
