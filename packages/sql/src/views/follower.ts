@@ -9,7 +9,8 @@ import type { RegistryAccess } from "../formats/registry-access.ts";
 import { changeReader } from "./change-reader.ts";
 import { deleteViewFile, isCorruptFile, VIEW_FORMAT_VERSION, type ViewState, ViewStore } from "./view-store.ts";
 
-const POLL = { timeoutMs: 1_000, maxRecords: 1_000, maxBytes: 1024 ** 2 };
+/** The timeout only matters if a query discards a corrupt file. */
+const POLL = { timeoutMs: 2_000, maxRecords: 1_000, maxBytes: 1024 ** 2 };
 const FETCH_WAIT_MS = 5_000;
 const RETRY_MS = 500;
 const START_TIMEOUT_MS = 10_000;
@@ -90,7 +91,7 @@ export class Follower {
       } catch (error) {
         if (signal.aborted) return;
         this.#options.onError(error);
-        await sleep(RETRY_MS, signal);
+        await sleep(RETRY_MS, signal, this.#options.engine);
       }
     }
   }
@@ -108,6 +109,14 @@ export class Follower {
     signal.throwIfAborted();
     this.#tombstoneRetentionMs = retentionMs;
     const consumer = new Consumer(engine, { fetchMaxWaitMs: FETCH_WAIT_MS, prefetchBytes: 1, verifyTopicIds: true });
+    const ended = new AbortController();
+    const endIfChanged = () => {
+      const now = engine.topic(topic.name);
+      if (signal.aborted || now?.topicId !== topic.topicId || now.partitions.length !== partitions.length) ended.abort();
+    };
+    const stopMetadata = engine.onMetadata(endIfChanged);
+    signal.addEventListener("abort", endIfChanged);
+    endIfChanged();
     try {
       const store = this.#open(
         topic,
@@ -119,8 +128,8 @@ export class Follower {
         consumer.seek({ topic: topic.name, partition }, { ...position, topic: topic.topicId });
       this.#options.onChange();
       for (let readAtMs = Date.now(); ;) {
-        const batches = await consumer.poll({ ...POLL, signal });
-        if (this.store !== store || engine.topic(topic.name)?.partitions.length !== partitions.length) return;
+        const batches = await consumer.poll({ ...POLL, signal: ended.signal });
+        if (ended.signal.aborted || this.store !== store) return;
         const outageMs = Date.now() - Math.max(readAtMs, this.#completeAtMs);
         if (batches.some(({ reset }) => reset !== null)) return this.discard();
         const positions = [...store.state.positions];
@@ -137,9 +146,10 @@ export class Follower {
       }
     } catch (error) {
       if (!isCorruptFile(error)) throw error;
-      if (this.#store !== null) this.#options.onError(error);
       this.discard();
     } finally {
+      stopMetadata();
+      signal.removeEventListener("abort", endIfChanged);
       void consumer.close();
     }
   }

@@ -10,10 +10,9 @@ export const CATCH_UP_TIMEOUT_MS = 15_000;
 /** Per table. A cursor from before the oldest of them gets a new snapshot. */
 export const TOMBSTONES_MAX = 100_000;
 
-/** Pull queries other than key lookups. More of them wait for `SCAN_QUEUE_TIMEOUT_MS`. */
-export const SCANS_MAX = 8;
-export const SCANS_QUEUED_MAX = 1_000;
-export const SCAN_QUEUE_TIMEOUT_MS = 15_000;
+/** For pull queries that join, group or sort. The queries that wait for a slot count as concurrent pull queries. */
+export const SLOTS_MAX = 16;
+export const SLOT_TIMEOUT_MS = 15_000;
 /** Processing time of one pull query, without the time that it waits for other work or for its client. */
 export const PULL_BUSY_MAX_MS = 30_000;
 /** How long a client may stop reading the result of a pull query. */
@@ -21,6 +20,8 @@ export const PULL_UNREAD_MAX_MS = 60_000;
 /** Disk space of one pull query for sorting, grouping and joining. */
 export const SCRATCH_BYTES_MAX = 1024 ** 3;
 
+/** Of one server. They do not count as push queries. */
+export const SUBSCRIPTIONS_MAX = 10_000;
 /** A subscription reports that its view is stale after this time. */
 export const SUBSCRIPTION_STALENESS_MAX_MS = 10_000;
 /** The encoded changes that the subscriptions of one table share. */

@@ -58,7 +58,7 @@ export class TableViews {
     try {
       for (const source of plan.sources) views.push(this.#acquire(source));
       const inputs = await Promise.all(views.map(async (view) => ({ view, store: await view.current(signal) })));
-      if (plan.isScan) releaseSlot = await this.#scheduler.acquire(signal);
+      if (plan.isComplex) releaseSlot = await this.#scheduler.acquire(signal);
       return new PullResult({ id, plan, inputs, signal, scheduler: this.#scheduler, release });
     } catch (error) {
       release();

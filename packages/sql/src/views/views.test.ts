@@ -18,7 +18,7 @@ import { jsonWriterFor } from "../values/json-text.ts";
 import type { Value } from "../values/value.ts";
 import { formatCursor } from "./changes/state/cursor.ts";
 import { Subscription, type ViewStatus } from "./changes/state/subscription.ts";
-import { CATCH_UP_TIMEOUT_MS, SCANS_MAX } from "./limits.ts";
+import { CATCH_UP_TIMEOUT_MS, SLOTS_MAX } from "./limits.ts";
 import { planPull } from "./pull/plan-pull.ts";
 import { orderKeyFor, sortKeyFor } from "./sort-key.ts";
 import { TableViews } from "./table-views.ts";
@@ -233,7 +233,7 @@ describe("pull queries", () => {
     expect((await run(sql)).notices).toMatchObject([{ reason, message: expect.stringContaining(message) }]);
   });
 
-  test("XV7 XV8 results that span pages; scans wait for a slot, and lookups do not", async () => {
+  test("XV7 XV8 results that span pages; sorts wait for a slot, and scans do not", async () => {
     await create("many");
     await write(
       "many",
@@ -241,11 +241,11 @@ describe("pull queries", () => {
     );
     expect(await rowsOf("SELECT v FROM many ORDER BY v DESC LIMIT 2")).toBe("1199 1198");
     expect(await rowsOf("SELECT COUNT(*), MIN(b.k) FROM many a FULL JOIN many b ON a.v = b.v + 1")).toBe("1201,k0");
-    const scan = () => views.pull(queryOf("SELECT * FROM many"), catalog, { id: "q", signal });
-    const running = await Promise.all(Array.from({ length: SCANS_MAX }, scan));
+    const scan = () => views.pull(queryOf("SELECT * FROM many ORDER BY v"), catalog, { id: "q", signal });
+    const running = await Promise.all(Array.from({ length: SLOTS_MAX }, scan));
     const queued = vi.fn<(rows: string) => string>((rows) => rows);
     const waiting = rowsOf("SELECT COUNT(*) FROM many").then(queued);
-    expect(await rowsOf("SELECT v FROM many WHERE k = 'k7'")).toBe("7");
+    expect(await rowsOf("SELECT v FROM many WHERE v = 7")).toBe("7");
     expect(queued).not.toHaveBeenCalled();
     for (const result of running) result.close();
     expect(await waiting).toBe("1200");

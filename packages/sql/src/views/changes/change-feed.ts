@@ -48,6 +48,7 @@ export class ChangeFeed {
   #pagesOf: ViewStore | null = null;
   #sizeBytes = 0;
   #readers = 0;
+  #refresher: NodeJS.Timeout | undefined;
 
   constructor(view: TableView) {
     const { columns } = view.source;
@@ -75,12 +76,12 @@ export class ChangeFeed {
     if (first === null) throw view.closedBy ?? new SqlError(view.describeDelay(), undefined, "notReady");
     const subscription = new Subscription(first, cursor, Date.now() - view.follower.tombstoneRetentionMs);
     const reported = new Set<Notice>();
-    this.#readers++;
+    // Also while every subscriber is too slow to read, so that none of them then finds the view stale.
+    if (this.#readers++ === 0) this.#refresher = setInterval(() => view.refresh(performance.now()), REFRESH_MS).unref();
     try {
       yield { event: "columns", cursor: null, data: this.#columns };
       while (!signal.aborted) {
         if (view.closedBy !== null) throw view.closedBy;
-        view.refresh(performance.now() - REFRESH_MS);
         const status = this.#status();
         const action = subscription.next(status);
         switch (action.type) {
@@ -115,7 +116,10 @@ export class ChangeFeed {
       }
       if (signal.reason instanceof SqlError) throw signal.reason;
     } finally {
-      if (--this.#readers === 0) this.#clear(null);
+      if (--this.#readers === 0) {
+        clearInterval(this.#refresher);
+        this.#clear(null);
+      }
     }
   }
 

@@ -12,7 +12,7 @@ import { conditionOf, type Context, type Input, type Rows, scan, valueOf } from 
 const UNMATCHABLE = AFTER_ALL;
 
 export function join(left: Rows, right: Input, plan: JoinPlan, context: Context): Rows {
-  const { keyCount, types } = right.store.layout;
+  const { keyCount, types, windowStart } = right.store.layout;
   const byPrimaryKey = types
     .slice(0, keyCount)
     .flatMap(
@@ -22,7 +22,9 @@ export function join(left: Rows, right: Input, plan: JoinPlan, context: Context)
             key.right.kind === "slot" && key.right.index === plan.firstRightSlot + index && isSameType(key.type, type),
         ) ?? [],
     );
-  return byPrimaryKey.length === keyCount && (plan.type === "INNER" || plan.type === "LEFT")
+  // A lookup reads all windows of a key, so further equalities need the index.
+  const isSelective = windowStart === null || plan.keys.length === keyCount;
+  return byPrimaryKey.length === keyCount && isSelective && (plan.type === "INNER" || plan.type === "LEFT")
     ? lookupJoin(left, right, { ...plan, keys: byPrimaryKey }, context)
     : indexJoin(left, right, plan, context);
 }

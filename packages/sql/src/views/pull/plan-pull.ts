@@ -46,8 +46,10 @@ export interface PullPlan {
   readonly sources: readonly SourceDefinition[];
   /** Of the first table. */
   readonly ranges: readonly KeyRange[];
-  /** False if it only looks up keys, which needs no scan slot. */
-  readonly isScan: boolean;
+  /** Whether `ranges` name whole keys. */
+  readonly isLookup: boolean;
+  /** It joins, groups or sorts, for which it needs a slot. */
+  readonly isComplex: boolean;
   readonly joins: readonly JoinPlan[];
   readonly where: Expression | null;
   readonly group: GroupPlan | null;
@@ -117,8 +119,8 @@ export function planPull(query: Query, catalog: Catalog): PullPlan {
   };
   return {
     sources,
-    ranges: access.ranges,
-    isScan: !access.isLookup || isGrouped || joins.length > 0 || orderBy.length > 0,
+    ...access,
+    isComplex: isGrouped || joins.length > 0 || orderBy.length > 0,
     joins,
     where,
     group: isGrouped ? group : null,

@@ -22,7 +22,7 @@ interface PullOptions {
   readonly inputs: readonly Input[];
   readonly signal: AbortSignal;
   readonly scheduler: ScanScheduler;
-  /** Called once, when the query no longer needs its views and scan slot. */
+  /** Called once, when the query no longer needs its views and slot. */
   readonly release: () => void;
 }
 
@@ -75,7 +75,7 @@ export class PullResult implements QueryResult {
     try {
       const source = pipeline(plan, inputs, { scratch: this.#scratch, onProblem }, this.#counts)[Symbol.iterator]();
       for (let isDone = limit === 0; !isDone;) {
-        if (plan.isScan || busyMs > 0) await scheduler.nextTurn();
+        if (!plan.isLookup || plan.isComplex || busyMs > 0) await scheduler.nextTurn();
         if (this.#failure !== null) throw this.#failure;
         if (this.#isClosed) return;
         if (busyMs > PULL_BUSY_MAX_MS) throw tooSlow(plan);

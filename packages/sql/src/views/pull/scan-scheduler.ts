@@ -1,7 +1,7 @@
-/** Limits concurrent scans, and lets only one of them run in each turn of the event loop (XV8). */
+/** Limits the queries that need temporary space, and lets only one scan run per turn of the event loop (XV8). */
 import { setImmediate } from "node:timers/promises";
 import { SqlError } from "../../language/errors.ts";
-import { SCAN_QUEUE_TIMEOUT_MS, SCANS_MAX, SCANS_QUEUED_MAX } from "../limits.ts";
+import { SLOT_TIMEOUT_MS, SLOTS_MAX } from "../limits.ts";
 import { cancellationOf } from "../table-view.ts";
 
 export class ScanScheduler {
@@ -11,10 +11,10 @@ export class ScanScheduler {
 
   /** Resolves with a function that releases the slot. It must be called exactly once. */
   async acquire(signal: AbortSignal): Promise<() => void> {
-    if (this.#running < SCANS_MAX) this.#running++;
+    if (this.#running < SLOTS_MAX) this.#running++;
     else if (!(await this.#awaitSlot(signal))) {
       if (signal.aborted) throw cancellationOf(signal);
-      const message = `this server is running ${SCANS_MAX} table scans, which is its limit; retry, or look up keys`;
+      const message = `this server is running ${SLOTS_MAX} pull queries that join, group or sort, its limit; retry later`;
       throw new SqlError(message, undefined, "tooManyRequests");
     }
     return () => {
@@ -29,7 +29,7 @@ export class ScanScheduler {
   }
 
   async #awaitSlot(signal: AbortSignal): Promise<boolean> {
-    if (signal.aborted || this.#queue.size >= SCANS_QUEUED_MAX) return false;
+    if (signal.aborted) return false;
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const finish = (isGranted: boolean) => {
       clearTimeout(timer);
@@ -39,7 +39,7 @@ export class ScanScheduler {
     };
     const grant = () => finish(true);
     const deny = () => finish(false);
-    const timer = setTimeout(deny, SCAN_QUEUE_TIMEOUT_MS);
+    const timer = setTimeout(deny, SLOT_TIMEOUT_MS);
     signal.addEventListener("abort", deny);
     this.#queue.add(grant);
     return promise;

@@ -11,7 +11,7 @@ const PAGE_BYTES = 4096;
 const SETUP = `
   PRAGMA page_size = ${PAGE_BYTES};
   PRAGMA journal_mode = MEMORY;
-  PRAGMA cache_size = -16384;
+  PRAGMA cache_size = -8192;
   PRAGMA max_page_count = ${SCRATCH_BYTES_MAX / PAGE_BYTES};
   BEGIN;`;
 
