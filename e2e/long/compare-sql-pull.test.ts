@@ -1,0 +1,68 @@
+/** Seeded pull queries over tables with updates and tombstones return what DuckDB returns for the final rows. */
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { randomBelow, seededRandom } from "@vitrine/core";
+import { expect, test } from "vitest";
+import { DUCKDB, pythonWith } from "../clients/available.ts";
+import { COLUMNS, literalOf, randomQuery, TABLES } from "../comparisons/sql-pull/random-queries.ts";
+import { startCluster } from "../fixtures/cluster.ts";
+import { describeWith } from "../fixtures/prerequisite.ts";
+
+const SEED = Number(process.env["VITRINE_TEST_SEED"] ?? 31);
+const QUERIES = 500;
+
+/** Without trailing zeros or a negative zero, but with every digit. */
+const canonical = (digits: string) => ({
+  n: (/e/i.test(digits) ? String(Number(digits)) : digits).replace(/(\.\d*?)0+$/, "$1").replace(/\.$/, "").replace(/^-0$/, "0"),
+});
+
+describeWith(pythonWith([DUCKDB]), "pull queries compared with DuckDB", ({ program }) => {
+  test("XV6 XV7 filters, joins, groups and orders", { timeout: 180_000 }, async () => {
+    await using cluster = await startCluster({ args: ["--brokers", "1"] });
+    const post = async (path: string, body: string, headers = {}) => {
+      const response = await cluster.fetch(path, { method: "POST", body, headers });
+      const text = await response.text();
+      expect(response.ok, `${body.slice(0, 1_000)}\n${text}`).toBe(true);
+      return text;
+    };
+    const random = seededRandom(SEED);
+    const declared = COLUMNS.map(({ name, type }) => `${name} ${type}`).join(", ");
+    const setup: string[] = [];
+    for (const table of TABLES) {
+      const settings = `kafka_topic = '${table}', key_format = 'DELIMITED', value_format = 'JSON', partitions = 3`;
+      await post("/sql", `CREATE TABLE ${table} (id INT PRIMARY KEY, ${declared}) WITH (${settings})`);
+      const rows = new Map<number, string>();
+      const records = Array.from({ length: 70 }, () => {
+        const id = randomBelow(random, 30);
+        const cells = COLUMNS.map((column) => {
+          const value = randomBelow(random, 5) === 0 ? null : column.values[randomBelow(random, column.values.length)]!;
+          const json = column.kind === "string" ? JSON.stringify(value) : value;
+          return { json: `"${column.name}":${json}`, sql: value === null ? "NULL" : literalOf(column.kind, value) };
+        });
+        const isDeleted = randomBelow(random, 6) === 0;
+        if (isDeleted) rows.delete(id);
+        else rows.set(id, `(${id}, ${cells.map(({ sql }) => sql).join(", ")})`);
+        return `{"key":"${id}","value":${isDeleted ? "null" : `{${cells.map(({ json }) => json).join(",")}}`}}`;
+      });
+      await post(`/topics/${table}/records`, `[${records.join(",")}]`, { "content-type": "application/json" });
+      setup.push(`CREATE TABLE ${table} (id INT, ${declared})`, `INSERT INTO ${table} VALUES ${[...rows.values()].join(",")}`);
+    }
+
+    const queries = Array.from({ length: QUERIES }, () => randomQuery(random));
+    const input = JSON.stringify({ setup, queries: queries.map(({ duckdb }) => duckdb) });
+    const script = join(import.meta.dirname, "../comparisons/sql-pull/run-duckdb.py");
+    const output = execFileSync(program, [script], { input, encoding: "utf8", maxBuffer: 1 << 28 });
+    const expected = JSON.parse(output, (key, value) => (key === "n" ? canonical(value).n : value)) as unknown[][];
+    const exactly = (_key: string, value: unknown, context?: { source: string }) =>
+      typeof value === "number" ? canonical(context!.source) : value;
+    for (const [at, { ours, isOrdered }] of queries.entries()) {
+      const lines = (await post("/sql", ours)).split("\n").filter((line) => line !== "" && !line.startsWith('{"@notice"'));
+      const [actual, wanted] = [lines.map((line) => Object.values(JSON.parse(line, exactly))), expected[at]!].map((rows) => {
+        const texts = rows.map((row) => JSON.stringify(row));
+        return isOrdered ? texts : texts.toSorted();
+      });
+      expect(actual, ours).toEqual(wanted);
+    }
+    expect(expected.filter((rows) => rows.length > 1).length).toBeGreaterThan(QUERIES / 3);
+  });
+});
