@@ -13,7 +13,10 @@ const QUERIES = 500;
 
 /** Without trailing zeros or a negative zero, but with every digit. */
 const canonical = (digits: string) => ({
-  n: (/e/i.test(digits) ? String(Number(digits)) : digits).replace(/(\.\d*?)0+$/, "$1").replace(/\.$/, "").replace(/^-0$/, "0"),
+  n: (/e/i.test(digits) ? String(Number(digits)) : digits)
+    .replace(/(\.\d*?)0+$/, "$1")
+    .replace(/\.$/, "")
+    .replace(/^-0$/, "0"),
 });
 
 describeWith(pythonWith([DUCKDB]), "pull queries compared with DuckDB", ({ program }) => {
@@ -45,7 +48,10 @@ describeWith(pythonWith([DUCKDB]), "pull queries compared with DuckDB", ({ progr
         return `{"key":"${id}","value":${isDeleted ? "null" : `{${cells.map(({ json }) => json).join(",")}}`}}`;
       });
       await post(`/topics/${table}/records`, `[${records.join(",")}]`, { "content-type": "application/json" });
-      setup.push(`CREATE TABLE ${table} (id INT, ${declared})`, `INSERT INTO ${table} VALUES ${[...rows.values()].join(",")}`);
+      setup.push(
+        `CREATE TABLE ${table} (id INT, ${declared})`,
+        `INSERT INTO ${table} VALUES ${[...rows.values()].join(",")}`,
+      );
     }
 
     const queries = Array.from({ length: QUERIES }, () => randomQuery(random));
@@ -56,11 +62,15 @@ describeWith(pythonWith([DUCKDB]), "pull queries compared with DuckDB", ({ progr
     const exactly = (_key: string, value: unknown, context?: { source: string }) =>
       typeof value === "number" ? canonical(context!.source) : value;
     for (const [at, { ours, isOrdered }] of queries.entries()) {
-      const lines = (await post("/sql", ours)).split("\n").filter((line) => line !== "" && !line.startsWith('{"@notice"'));
-      const [actual, wanted] = [lines.map((line) => Object.values(JSON.parse(line, exactly))), expected[at]!].map((rows) => {
-        const texts = rows.map((row) => JSON.stringify(row));
-        return isOrdered ? texts : texts.toSorted();
-      });
+      const lines = (await post("/sql", ours))
+        .split("\n")
+        .filter((line) => line !== "" && !line.startsWith('{"@notice"'));
+      const [actual, wanted] = [lines.map((line) => Object.values(JSON.parse(line, exactly))), expected[at]!].map(
+        (rows) => {
+          const texts = rows.map((row) => JSON.stringify(row));
+          return isOrdered ? texts : texts.toSorted();
+        },
+      );
       expect(actual, ours).toEqual(wanted);
     }
     expect(expected.filter((rows) => rows.length > 1).length).toBeGreaterThan(QUERIES / 3);

@@ -20,7 +20,12 @@ export const TABLES = ["t0", "t1", "t2"];
  * differs from UTF-16 only between U+E000 and U+FFFF.
  */
 export const COLUMNS: readonly { name: string; kind: Kind; type: string; values: readonly string[] }[] = [
-  { name: "s", kind: "string", type: "VARCHAR", values: ["", " ", "a", "a ", "A", "ab", "b%", "it's", "~", "é", "😀", "\t"] },
+  {
+    name: "s",
+    kind: "string",
+    type: "VARCHAR",
+    values: ["", " ", "a", "a ", "A", "ab", "b%", "it's", "~", "é", "😀", "\t"],
+  },
   { name: "i", kind: "integer", type: "INTEGER", values: ["0", "1", "2", "3", "-1", "-10", "9", "10", "25"] },
   {
     name: "n",
@@ -32,7 +37,17 @@ export const COLUMNS: readonly { name: string; kind: Kind; type: string; values:
     name: "d",
     kind: "decimal",
     type: "DECIMAL(22, 2)",
-    values: ["0.00", "2.00", "0.10", "-0.01", "-1.00", "9.99", "10.00", "12345678901234567890.12", "12345678901234567890.13"],
+    values: [
+      "0.00",
+      "2.00",
+      "0.10",
+      "-0.01",
+      "-1.00",
+      "9.99",
+      "10.00",
+      "12345678901234567890.12",
+      "12345678901234567890.13",
+    ],
   },
   { name: "f", kind: "double", type: "DOUBLE", values: ["0.0", "-0.0", "0.25", "-0.5", "2.0", "10.0", "-100.75"] },
   { name: "b", kind: "boolean", type: "BOOLEAN", values: ["true", "false"] },
@@ -41,7 +56,8 @@ export const COLUMNS: readonly { name: string; kind: Kind; type: string; values:
 const EXACT: readonly Kind[] = ["integer", "bigint", "decimal"];
 const KINDS = COLUMNS.map(({ kind }) => kind);
 
-export const literalOf = (kind: Kind, value: string) => (kind === "string" ? `'${value.replaceAll("'", "''")}'` : value);
+export const literalOf = (kind: Kind, value: string) =>
+  kind === "string" ? `'${value.replaceAll("'", "''")}'` : value;
 
 const same = (text: string): Text => ({ ours: text, duckdb: text });
 
@@ -62,7 +78,8 @@ const orElse = ({ ours, duckdb }: Text, value: string): Text => ({ ours, duckdb:
 export function randomQuery(random: Random): RandomQuery {
   const below = (count: number) => randomBelow(random, count);
   const pick = <Item>(items: readonly Item[]) => items[below(items.length)]!;
-  const some = <Item>(min: number, max: number, make: () => Item) => Array.from({ length: min + below(max - min + 1) }, make);
+  const some = <Item>(min: number, max: number, make: () => Item) =>
+    Array.from({ length: min + below(max - min + 1) }, make);
   const aliases = ["x"];
   const columnOf = (kind: Kind) => COLUMNS.find((column) => column.kind === kind)!;
   const column = (kind: Kind, alias = pick(aliases)) =>

@@ -50,7 +50,13 @@ test("a watch waits for its table, resumes, never shows part of a snapshot, and 
   const exact = '{"__proto__":"b","W":9007199254740993}';
   const [c, d, none] = ["c", "d", ""].map((keys) => [keys, undefined]);
   expect(seen).toEqual([["ab", exact], true, c, false, d, true, false, none, 403]);
-  expect(requests.map((request) => request.replace(" Bearer", ""))).toEqual(
-    ["u t1", "u t1", "u t2", "u?cursor=c1 t2", "u?cursor=c1 t2", "u?cursor=c6 t2", "u t2"],
-  );
+  expect(requests.map((request) => request.replace(" Bearer", ""))).toEqual([
+    "u t1",
+    "u t1",
+    "u t2",
+    "u?cursor=c1 t2",
+    "u?cursor=c1 t2",
+    "u?cursor=c6 t2",
+    "u t2",
+  ]);
 });

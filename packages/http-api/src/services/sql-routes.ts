@@ -74,7 +74,17 @@ export function sqlRoutes(app: FastifyInstance, addresses: () => ServiceAddresse
     params: TopicParams,
     response: replies({ 200: Type.Object({ columns: Columns, create_statement: Text }) }, [400, 404, 503]),
   });
-  // ksqlDB's API and the subscriptions.
+  addRoute(app, "GET", "/sql/tables/:name/changes", {
+    ...common,
+    operationId: "watchSqlTable",
+    summary: "Stream a table's rows and then its changes, as server-sent events",
+    params: Type.Object({ name: Text }),
+    querystring: querySchema({
+      cursor: Type.String({ description: "the id of the last event received; Last-Event-ID takes precedence" }),
+    }),
+    response: replies({ 200: new InTypes({ "text/event-stream": Text }) }, [400, 403, 404, 429, 503]),
+  });
+  // ksqlDB's API.
   app.route({
     method: ["GET", "POST"],
     url: "/sql/*",

@@ -21,6 +21,7 @@ import { queryRoutes } from "./routes/queries.ts";
 import { scriptRoutes } from "./routes/script.ts";
 import { serverInfoRoutes } from "./routes/server-info.ts";
 import { statementRoutes } from "./routes/statements.ts";
+import { tableChangeRoutes } from "./routes/table-changes.ts";
 import { Sessions, type SessionSecurity } from "./sessions.ts";
 
 export interface SqlServerOptions extends Omit<RestContext, "sessions"> {
@@ -36,7 +37,7 @@ type Routes = (app: FastifyInstance, context: RestContext) => void;
 /** Served at the root, and under `/sql` for the gateway. Their errors have ksqlDB's format. */
 const KSQL_ROUTES: readonly Routes[] = [statementRoutes, queryRoutes, insertRoutes, serverInfoRoutes];
 /** Their errors are problem documents. */
-const OWN_ROUTES: readonly Routes[] = [scriptRoutes, catalogRoutes];
+const OWN_ROUTES: readonly Routes[] = [scriptRoutes, catalogRoutes, tableChangeRoutes];
 
 const PERMISSION = { checkedBy: "the service authorizes each topic and subject that a request uses" };
 const PROBLEM_TYPE = "application/problem+json";

@@ -93,7 +93,7 @@ export async function openInserts(
 }
 
 /** A name in a JSON document may be quoted as in SQL. Otherwise its case matters only if it matches exactly. */
-function normalName(written: string, exists: (name: string) => boolean): string {
+export function normalName(written: string, exists: (name: string) => boolean): string {
   return /^([`"])(.+)\1$/s.exec(written)?.[2] ?? (exists(written) ? written : written.toUpperCase());
 }
 

@@ -3,6 +3,7 @@ import { randomInt } from "node:crypto";
 import { isAdministrator } from "@vitrine/security";
 import { SqlError } from "../language/errors.ts";
 import type { TransientPlan } from "../planner/plan.ts";
+import { SUBSCRIPTIONS_MAX } from "../views/limits.ts";
 import { type Access, isCreator, missingAccess, requireAccess } from "./authorization.ts";
 import type { Caller, Session } from "./caller.ts";
 import type { Properties } from "./properties.ts";
@@ -12,7 +13,7 @@ import type { ReadLease } from "./service.ts";
 const RELEASED = new Error("the query was closed");
 
 export interface ReadRequest {
-  readonly kind: "push" | "pull";
+  readonly kind: "push" | "pull" | "subscription";
   readonly sql: string;
   readonly sources: readonly string[];
   readonly access: readonly Access[];
@@ -28,7 +29,7 @@ export interface OpenRead extends ReadRequest {
 
 export class OpenReads {
   readonly #reads = new Map<string, OpenRead>();
-  readonly #counts = { push: 0, pull: 0 };
+  readonly #counts = { push: 0, pull: 0, subscription: 0 };
   readonly #timer: NodeJS.Timeout;
 
   constructor(permissionCheckIntervalMs: number) {
@@ -39,7 +40,11 @@ export class OpenReads {
     requireAccess(session.caller, request.access);
     const { kind } = request;
     const name = kind === "push" ? "ksql.max.push.queries" : "ksql.query.pull.max.concurrent.requests";
-    const limit = properties.number(name)!;
+    if (kind === "subscription" && this.#counts[kind] >= SUBSCRIPTIONS_MAX) {
+      const reason = `this server has reached its limit of ${SUBSCRIPTIONS_MAX} table subscriptions; add a SQL server`;
+      throw new SqlError(reason, undefined, "tooManyRequests");
+    }
+    const limit = kind === "subscription" ? Infinity : properties.number(name)!;
     if (this.#counts[kind] >= limit)
       throw new SqlError(
         `this server has reached its limit of ${limit} concurrent ${kind} queries; close one, or raise ${name}`,

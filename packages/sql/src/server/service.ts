@@ -8,6 +8,7 @@ import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { SqlError } from "../language/errors.ts";
 import type { Statement, StatementOf, StatementText } from "../language/statement.ts";
 import type { QueryResult } from "../queries/query-result.ts";
+import type { ChangeEvent } from "../views/changes/change-feed.ts";
 import type { Caller, Session } from "./caller.ts";
 import type { CatalogOverview, CommandStatus, StatementResult } from "./results.ts";
 
@@ -53,6 +54,12 @@ export interface ReadLease {
   readonly release: () => void;
 }
 
+/** The caller must release it. */
+export interface TableSubscription extends ReadLease {
+  /** Throws a `SqlError` if the subscription cannot start or continue. */
+  readonly events: AsyncIterable<ChangeEvent>;
+}
+
 export interface ServiceHealth {
   readonly state: "STARTING" | "RUNNING" | "DEGRADED" | "TERMINATED";
   /** Why the command topic cannot be read or changed; null if it can. */
@@ -71,6 +78,8 @@ export interface SqlService {
   execute(parsed: ParsedStatement, session: Session): Promise<StatementResult>;
   /** Starts a push or pull query. It is closed when the session's signal is aborted. */
   query(parsed: ParsedStatement<StatementOf<"select">>, session: Session, options?: QueryOptions): Promise<QueryResult>;
+  /** A table's rows and then its changes, from the cursor if there is one. */
+  subscribe(table: string, cursor: string | null, session: Session): Promise<TableSubscription>;
   /** Authorizes a long read of a topic, such as PRINT, and applies the limit on push queries. */
   leaseTopic(topic: string, text: string, session: Session): ReadLease;
   /** Closes a push query of this server. */

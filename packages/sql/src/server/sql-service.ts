@@ -134,6 +134,13 @@ class Service implements SqlService {
     });
   }
 
+  subscribe(table: string, cursor: string | null, session: Session) {
+    return this.#serve(undefined, async () => {
+      await this.#refresh();
+      return this.#transient.subscribe(table, cursor, this.#contextOf(session));
+    });
+  }
+
   leaseTopic(topic: string, sql: string, session: Session) {
     const request = { kind: "push", sql, sources: [], access: [["READ", "TOPIC", topic]], plan: null } as const;
     return this.#reads.open(request, session, this.#defaults);

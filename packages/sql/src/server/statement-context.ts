@@ -40,6 +40,9 @@ export interface Draft {
 
 export type Prepared = Draft | { readonly unchanged: string };
 
+/** A name in a URL has no position. */
+type Named = Pick<Name, "name"> & Partial<Name>;
+
 export function visibleSources({ state, session }: Pick<StatementContext, "state" | "session">): StoredSource[] {
   return [...state.sources.values()]
     .filter(({ definition }) => mayDescribe(session.caller, definition.topic))
@@ -47,7 +50,7 @@ export function visibleSources({ state, session }: Pick<StatementContext, "state
 }
 
 /** Throws if it exists and is hidden from the caller, without revealing its topic or columns. */
-export function findSource({ state, session }: StatementContext, { name, at }: Name): StoredSource | undefined {
+export function findSource({ state, session }: StatementContext, { name, at }: Named): StoredSource | undefined {
   const source = state.sources.get(name);
   if (source === undefined || mayDescribe(session.caller, source.definition.topic)) return source;
   session.caller.permissions.authorize("DESCRIBE", "TOPIC", source.definition.topic);
@@ -62,7 +65,7 @@ export function requireSource(context: StatementContext, name: Name): StoredSour
   throw unknownName("stream or table", name, names, "SHOW STREAMS and SHOW TABLES list them");
 }
 
-export function unknownName(noun: string, { name, at }: Name, candidates: Iterable<string>, fix: string): SqlError {
+export function unknownName(noun: string, { name, at }: Named, candidates: Iterable<string>, fix: string): SqlError {
   const near = closest(name, candidates);
   const advice = near === undefined ? fix : `did you mean ${formatName(near)}?`;
   return new SqlError(`${noun} ${formatName(name)} does not exist; ${advice}`, at);

@@ -1,4 +1,5 @@
 /** Starts push and pull queries, and ends them with their lease. */
+import { isDeepStrictEqual } from "node:util";
 import type { Engine } from "@vitrine/engine";
 import type { CatalogState } from "../catalog/catalog-state.ts";
 import type { SourceDefinition } from "../catalog/definitions.ts";
@@ -9,10 +10,13 @@ import type { Query } from "../language/statement.ts";
 import type { Notice, QueryEvent, QueryResult } from "../queries/query-result.ts";
 import { runTransient } from "../transient/run.ts";
 import { TableViews } from "../views/table-views.ts";
+import { accessTo } from "./authorization.ts";
+import { normalName } from "./inserts.ts";
 import type { OpenReads } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
 import { noticesOfWriters, type QueryContext } from "./query-descriptions.ts";
-import type { QueryOptions, ReadLease } from "./service.ts";
+import type { QueryOptions, ReadLease, TableSubscription } from "./service.ts";
+import { findSource, unknownName, visibleSources } from "./statement-context.ts";
 import { toSqlError } from "./to-sql-error.ts";
 
 interface TransientHost {
@@ -60,12 +64,39 @@ export class TransientQueries {
     }
   }
 
-  /** Ends the queries on sources that were dropped, and deletes their copies. */
+  subscribe(written: string, cursor: string | null, context: QueryContext): TableSubscription {
+    const { state, session, properties } = context;
+    const name = normalName(written, (exact) => state.sources.has(exact));
+    const source = findSource(context, { name })?.definition;
+    if (source === undefined) {
+      const tables = visibleSources(context).flatMap(({ definition }) =>
+        definition.kind === "TABLE" ? definition.name : [],
+      );
+      throw new SqlError(
+        unknownName("table", { name }, tables, "SHOW TABLES lists them").reason,
+        undefined,
+        "notFound",
+      );
+    }
+    const request = {
+      kind: "subscription",
+      sql: "",
+      sources: [name],
+      access: accessTo(source, "READ"),
+      plan: null,
+    } as const;
+    const lease = this.#reads.open(request, session, properties);
+    return { ...lease, events: this.views.subscribe(source, cursor, lease.signal) };
+  }
+
+  /** Ends the queries on sources that were dropped, and deletes the copies of dropped and redefined tables. */
   reconcile({ sources }: CatalogState): void {
-    for (const { name, kind } of this.#sources) {
-      if (sources.has(name)) continue;
+    for (const before of this.#sources) {
+      const { name, kind } = before;
+      const now = sources.get(name)?.definition;
+      if (kind === "TABLE" && !isDeepStrictEqual(now, before)) this.views.drop(name);
+      if (now !== undefined) continue;
       this.#reads.endReadersOf(name, new SqlError(`${kind.toLowerCase()} ${formatName(name)} was dropped`));
-      if (kind === "TABLE") this.views.drop(name);
     }
     this.#sources = Array.from(sources.values(), ({ definition }) => definition);
   }

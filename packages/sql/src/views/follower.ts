@@ -112,7 +112,8 @@ export class Follower {
     const ended = new AbortController();
     const endIfChanged = () => {
       const now = engine.topic(topic.name);
-      if (signal.aborted || now?.topicId !== topic.topicId || now.partitions.length !== partitions.length) ended.abort();
+      if (signal.aborted || now?.topicId !== topic.topicId || now.partitions.length !== partitions.length)
+        ended.abort();
     };
     const stopMetadata = engine.onMetadata(endIfChanged);
     signal.addEventListener("abort", endIfChanged);
