@@ -39,6 +39,7 @@ test("what a page writes it reads again, with the digits that a number lost on t
   await until(() => seen.length >= 4);
   expect(seen[0]).toMatchObject({ key: "7", value: { id: 7 }, headers: [["from", "page"]], timestampMs: 1_000 });
   expect(seen.slice(1).map(({ value }) => value)).toEqual(["eight", null, 9007199254740992]);
+  expect(seen[2]!.text).toBeNull();
   expect(seen[3]!.text).toBe("9007199254740993");
   await until(() => subscription.cursor()?.startsWith("0:4@0") === true);
 });

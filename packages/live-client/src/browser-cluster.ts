@@ -141,6 +141,7 @@ function envelopeOf(given: unknown): object {
   return {
     ...record,
     ...(bytes instanceof Uint8Array ? { value_b64: base64Of(bytes) } : { value }),
+    ...(value === null && { tombstone: true }),
     ...(timestampMs === undefined ? {} : { timestamp: timestampMs }),
   };
 }
