@@ -20,7 +20,7 @@ const canonical = (digits: string) => ({
 });
 
 describeWith(pythonWith([DUCKDB]), "pull queries compared with DuckDB", ({ program }) => {
-  test("XV6 XV7 filters, joins, groups and orders", { timeout: 180_000 }, async () => {
+  test("XV6 XV7 filters, joins, groups and orders", async () => {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     const post = async (path: string, body: string, headers = {}) => {
       const response = await cluster.fetch(path, { method: "POST", body, headers });
@@ -45,7 +45,7 @@ describeWith(pythonWith([DUCKDB]), "pull queries compared with DuckDB", ({ progr
         const isDeleted = randomBelow(random, 6) === 0;
         if (isDeleted) rows.delete(id);
         else rows.set(id, `(${id}, ${cells.map(({ sql }) => sql).join(", ")})`);
-        return `{"key":"${id}","value":${isDeleted ? "null" : `{${cells.map(({ json }) => json).join(",")}}`}}`;
+        return `{"key":"${id}","value":${isDeleted ? 'null,"tombstone":true' : `{${cells.map(({ json }) => json).join(",")}}`}}`;
       });
       await post(`/topics/${table}/records`, `[${records.join(",")}]`, { "content-type": "application/json" });
       setup.push(

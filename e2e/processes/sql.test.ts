@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { type Json, jsonLines, post, postHttp2, runSql } from "../fixtures/sql-client.ts";
+import { SseReader } from "../fixtures/sse.ts";
 
 const EARLIEST = { "auto.offset.reset": "earliest" };
 const KSQL_JSON = "application/vnd.ksql.v1+json";
@@ -165,6 +166,29 @@ test("/inserts-stream acknowledges each row, and an invalid row fails alone", as
   ];
   expect(chunks.map((chunk) => JSON.parse(chunk) as unknown)).toMatchObject(acks);
   expect(await (await post(cluster, "/sql", "SELECT * FROM ins")).text()).toBe(`{"N":${LARGE}}\n{"N":3}\n`);
+});
+
+test("XV4 XV13 a script reads its own insert, and a subscription resumes and learns of a new definition", async () => {
+  const create = "CREATE TABLE stock (id STRING PRIMARY KEY, n BIGINT)";
+  await runSql(cluster, `${create} WITH (KAFKA_TOPIC = 'stock', VALUE_FORMAT = 'JSON', PARTITIONS = 2)`);
+  const url = `${cluster.url}/sql/tables/stock/changes`;
+  const next = (reader: SseReader, name: string) => reader.next(({ event }) => event === name, name);
+  const insert = (id: string) => runSql(cluster, `INSERT INTO stock VALUES ('${id}', ${LARGE}); SELECT id FROM stock`);
+  const first = await SseReader.open(url);
+  await next(first, "caught-up");
+  expect((await insert("a")).slice(1)).toEqual([{ ID: "a" }]);
+  const { id } = await next(first, "rows");
+  first.close();
+  await insert("b");
+  const second = await SseReader.open(`${url}?cursor=older`, { "last-event-id": id! });
+  expect((await next(second, "rows")).data).toBe(`{"rows":[["b",${LARGE}]],"keys":["[\\"b\\"]"]}`);
+  await runSql(cluster, "ALTER TABLE stock ADD COLUMN note STRING");
+  expect(JSON.parse((await next(second, "error")).data)).toMatchObject({ retriable: true });
+  const third = await SseReader.open(`${url}?cursor=${id!}`);
+  expect((await next(third, "reset")).data).toContain("table_changed");
+  third.close();
+  expect((await cluster.fetch("/sql/tables/stok/changes")).status).toBe(404);
+  expect((await cluster.fetch("/sql/tables/orders/changes")).status).toBe(400);
 });
 
 test("HTTP/2 requests pass the same guard and body limit", async () => {

@@ -129,12 +129,12 @@ beforeAll(async () => {
   await create("cities", "name STRING PRIMARY KEY, size INT");
   await create("pairs", "a INT PRIMARY KEY, b STRING PRIMARY KEY, v INT", ", key_format = 'JSON'");
   await write("users", [
-    ["a", '{"city":"Oslo","n":9007199254740993,"price":1.5}'],
+    ["a", '{"city":"Oslo","n":9007199254740993,"price":1.5}', 0],
     ["b", { city: "Rome", n: 2, price: -0.25 }],
-    ["c", { city: "Oslo", n: 9, price: 9 }],
+    ["c", { city: "Oslo", n: 9, price: 9 }, 0],
     ["d", { n: 0 }],
     ["e", { city: "gone" }],
-    ["c", { city: "Oslo", n: 1, price: 10 }],
+    ["c", { city: "Oslo", n: 1, price: 10 }, 0],
     ["e", null],
   ]);
   await write("cities", [
@@ -203,6 +203,8 @@ describe("pull queries", () => {
     ["SELECT id, n AS m FROM users WHERE n < 5 ORDER BY -m", "b,2 c,1 d,0"],
     ["SELECT city, SUM(n) FROM users GROUP BY city ORDER BY COUNT(*) DESC, 1", "Oslo,9007199254740994 Rome,2 null,0"],
     ["SELECT city, MAX(id), TOPK(price, 1) FROM users GROUP BY city HAVING COUNT(*) > 1", "Oslo,c,[10.00]"],
+    ["SELECT COUNT(*), SUM(9223372036854775807) FROM users", "4,null"],
+    ["SELECT LATEST_BY_OFFSET(id), EARLIEST_BY_OFFSET(id) FROM users WHERE city = 'Oslo'", "c,a"],
     ["SELECT COUNT(*), MAX(id) FROM users WHERE n < 0", "0,null"],
     ["SELECT id, size FROM users JOIN cities ON city = name", "a,1 c,1"],
     ["SELECT id, size FROM users LEFT JOIN cities ON name = city AND n = size", "a,null b,null c,1 d,null"],

@@ -16,7 +16,8 @@ const STATE_BYTES = 128;
 
 interface Group {
   readonly values: Row;
-  readonly states: Value[];
+  /** Undefined once a function has rejected a value, which makes its result NULL, as in a persistent query. */
+  readonly states: (Value | undefined)[];
 }
 
 export function* group(input: Rows, plan: GroupPlan, context: Context): Rows {
@@ -31,7 +32,7 @@ export function* group(input: Rows, plan: GroupPlan, context: Context): Rows {
       accumulator,
       args: args.map((argument) => guarded(argument, onProblem, `an argument of ${call.name} was set to NULL`)),
       result: guarded(([state]) => accumulator.result(state!), onProblem, `${call.name} was set to NULL`),
-      effect: `${call.name} ignored a row`,
+      effect: `${call.name} was set to NULL`,
     };
   });
   let added = 0;
@@ -40,16 +41,18 @@ export function* group(input: Rows, plan: GroupPlan, context: Context): Rows {
     added++;
     for (let at = 0; at < calls.length; at++) {
       const { accumulator, args, effect } = calls[at]!;
+      if (states[at] === undefined) continue;
       try {
         states[at] = accumulator.add(states[at]!, evaluateAll(args, row), added);
       } catch (error) {
+        states[at] = undefined;
         reportError(onProblem, effect, error);
       }
     }
   };
   const finish = ({ values, states }: Group): Row => [
     ...values,
-    ...calls.map(({ result }, at) => result([states[at]!])),
+    ...calls.map(({ result }, at) => (states[at] === undefined ? null : result([states[at]]))),
   ];
 
   // The functions that depend on the order of rows all have a state of variable size.
