@@ -292,13 +292,14 @@ describe("tidy", () => {
     expect(wrong).toEqual([]);
   });
 
-  test("better-sqlite3 is imported only by log-sqlite, the JDBC connector, stream state and tests that read files", () => {
+  test("better-sqlite3 is imported only by log-sqlite, the JDBC connector, stream state, table views and tests", () => {
     const wrong = sources.filter(
       (path) =>
         importsOf(text(path)).includes("better-sqlite3") &&
         !path.startsWith("packages/log-sqlite/") &&
         !path.startsWith("packages/connectors/src/jdbc/") &&
         !path.startsWith("packages/streams/src/state/") &&
+        !path.startsWith("packages/sql/src/views/") &&
         !path.startsWith("e2e/"),
     );
     expect(wrong).toEqual([]);

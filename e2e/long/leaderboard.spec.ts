@@ -42,7 +42,9 @@ test("pages wait for a table, follow it, and show it again after it was recreate
 
   const firstRows = await plain.evaluate(async (url) => {
     const source = new EventSource(`${url}/sql/tables/leaderboard/changes`);
-    const event = await new Promise<MessageEvent<string>>((resolve) => source.addEventListener("rows", resolve));
+    const event = await new Promise<MessageEvent>((resolve) =>
+      source.addEventListener("rows", (rows) => resolve(rows as MessageEvent)),
+    );
     source.close();
     return { ...(JSON.parse(event.data) as object), id: event.lastEventId };
   }, cluster.url);

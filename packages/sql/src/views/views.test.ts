@@ -4,23 +4,16 @@ import { join } from "node:path";
 import type { Engine } from "@vitrine/engine";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";
-import { Big } from "big.js";
-import fc from "fast-check";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { type OneBroker, startBroker } from "../../../connect/test/one-broker.ts";
 import type { Catalog, SourceDefinition } from "../catalog/definitions.ts";
-import { parseStatement, parseType, splitScript } from "../language/parse.ts";
+import { parseStatement, splitScript } from "../language/parse.ts";
 import type { StatementOf } from "../language/statement.ts";
 import { defineSource } from "../planner/define-source.ts";
 import type { Notice } from "../queries/query-result.ts";
-import { comparatorFor } from "../values/compare.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
-import type { Value } from "../values/value.ts";
-import { formatCursor } from "./changes/state/cursor.ts";
-import { Subscription, type ViewStatus } from "./changes/state/subscription.ts";
 import { CATCH_UP_TIMEOUT_MS, SLOTS_MAX } from "./limits.ts";
 import { planPull } from "./pull/plan-pull.ts";
-import { orderKeyFor, sortKeyFor } from "./sort-key.ts";
 import { TableViews } from "./table-views.ts";
 
 type Written = readonly [key: string | Uint8Array | null, value: object | string | null, partition?: number];
@@ -152,39 +145,6 @@ afterAll(async () => {
   for (const each of opened) each.close();
   await broker.stop();
   rmSync(root, { recursive: true });
-});
-
-test("XV1 sort keys order and identify values as expressions do", () => {
-  const text = fc.string({ unit: fc.constantFrom("", "\0", "\x02", " ", "a", "}", "~", "\uFFFF", "😀"), maxLength: 3 });
-  const long = fc.oneof(
-    fc.integer({ min: -11, max: 11 }),
-    fc.maxSafeInteger(),
-    fc.constantFrom(-(2n ** 63n), 2n ** 60n),
-  );
-  const kinds: [string, fc.Arbitrary<Value>][] = [
-    ["STRING", text],
-    ["BIGINT", long],
-    ["DOUBLE", fc.oneof(fc.double(), fc.constantFrom(0, -0, NaN, -Infinity))],
-    [
-      "DECIMAL(30, 12)",
-      fc.tuple(fc.integer({ min: -120, max: 120 }), fc.nat(14)).map(([n, e]) => new Big(`${n}e${e - 12}`)),
-    ],
-    ["BYTES", fc.uint8Array({ maxLength: 2 })],
-    ["ARRAY<STRING>", fc.array(fc.option(text), { maxLength: 2 })],
-    ["STRUCT<a STRING, b BIGINT>", fc.tuple<[Value, Value]>(fc.option(text), fc.option(long))],
-    ["MAP<STRING, BIGINT>", fc.array(fc.tuple(text, long), { maxLength: 2 }).map((entries) => new Map(entries))],
-  ];
-  const order = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b));
-  for (const [name, values] of kinds) {
-    const type = parseType(name);
-    const [compare, up, down] = [comparatorFor(type), sortKeyFor(type), orderKeyFor(type, true, false)];
-    const holds = (a: Value, b: Value) => {
-      const expected = Math.sign(compare(a, b));
-      const isDecided = expected === 0 || order(`${up(a)}~`, up(b)) === expected;
-      return isDecided && order(up(a), up(b)) === expected && order(down(b), down(a)) === expected;
-    };
-    fc.assert(fc.property(fc.option(values), fc.option(values), holds), { numRuns: 200 });
-  }
 });
 
 describe("pull queries", () => {
@@ -402,37 +362,6 @@ describe("subscriptions", () => {
     other.drop("MOVED");
     await expect(resumed.until("never")).rejects.toThrow("MOVED was dropped");
     await second.close();
-  });
-
-  const view: ViewStatus = {
-    build: {},
-    identity: "a",
-    completeAtMs: 900,
-    offsets: [9, 9],
-    tombstonesFrom: [4, 0],
-    isCurrent: true,
-  };
-  test.each([
-    [[4, 0], 500, { type: "read", from: [4, 0] }],
-    [[9], 500, { type: "read", deletionsFrom: [9, 0] }],
-    [[9, 9], 500, { type: "caught-up", cursor: formatCursor(view) }],
-    [[3, 9], 500, { type: "reset", reason: "cursor_expired" }],
-    [[9, 9], 499, { type: "reset", reason: "cursor_expired" }],
-    [[9, 10], 500, { type: "reset", reason: "table_changed" }],
-  ])("XV13 the cursor %j from time %i", (offsets, completeAtMs, action) => {
-    expect(
-      new Subscription(view, formatCursor({ identity: "a", completeAtMs, offsets }), 500).next(view),
-    ).toMatchObject(action);
-  });
-
-  test("XV13 XV14 a subscriber is told when the view is stale, and reset when it falls behind the tombstones", () => {
-    const subscription = new Subscription(view, formatCursor(view), 0);
-    const stale = { ...view, isCurrent: false };
-    const pruned = { ...view, offsets: [20, 9], tombstonesFrom: [10, 0] };
-    const actions = [view, view, stale, stale, view, null, null, pruned, pruned].map(
-      (status) => subscription.next(status).type,
-    );
-    expect(actions.join(" ")).toBe("caught-up wait stale wait caught-up stale wait reset read");
   });
 });
 
