@@ -5,6 +5,11 @@ catalog:
   "@aws-sdk/client-s3": 3.1194.0
   "@axe-core/playwright": 4.14.0
   "@bufbuild/protobuf": 2.17.0
+  "@codemirror/autocomplete": 6.20.4
+  "@codemirror/commands": 6.11.2
+  "@codemirror/lint": 6.9.8
+  "@codemirror/state": 6.7.6
+  "@codemirror/view": 6.44.3
   "@confluentinc/kafka-javascript": 1.10.1
   "@confluentinc/schemaregistry": 1.10.1
   "@dagrejs/dagre": 3.1.5

@@ -169,7 +169,13 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "protocol/types",
     "protocol/batch",
   ].map((name) => `@vitrine/${name}`),
-  "apps/console": ["@vitrine/core", "@vitrine/api", "@vitrine/security/acl", "@vitrine/live-client"],
+  "apps/console": [
+    "@vitrine/core",
+    "@vitrine/api",
+    "@vitrine/security/acl",
+    "@vitrine/live-client",
+    "@vitrine/sql/language",
+  ],
 };
 
 /**

@@ -21,6 +21,7 @@ const PAGES = [
   "/transactions",
   "/connectors",
   "/streams",
+  "/sql",
   "/schemas",
   "/schemas/seen-value",
   "/clients",

@@ -38,6 +38,8 @@ const PAGES: readonly (readonly [name: string, path: string])[] = [
   ["connector", "/connectors?connector=orders-to-file"],
   ["streams", "/streams"],
   ["streams-application", "/streams/sales-by-city"],
+  ["sql", "/sql"],
+  ["sql-queries", "/sql?tab=queries"],
   ["schemas", "/schemas"],
   ["schema", "/schemas/orders-value"],
   ["brokers", "/brokers"],

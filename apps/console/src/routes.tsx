@@ -25,6 +25,7 @@ const TransactionsPage = laterPage(() => import("./features/transactions/transac
 const ConnectorsPage = laterPage(() => import("./features/connect/connectors-page.tsx"), "ConnectorsPage");
 const StreamsPage = laterPage(() => import("./features/streams/streams-page.tsx"), "StreamsPage");
 const ApplicationPage = laterPage(() => import("./features/streams/application-page.tsx"), "ApplicationPage");
+const SqlPage = laterPage(() => import("./features/sql/sql-page.tsx"), "SqlPage");
 const ReassignPage = laterPage(() => import("./features/reassign/reassign-page.tsx"), "ReassignPage");
 const LabPage = laterPage(() => import("./features/lab/lab-page.tsx"), "LabPage");
 const ActionsPage = laterPage(() => import("./features/actions/actions-page.tsx"), "ActionsPage");
@@ -61,6 +62,7 @@ export const router = createRouter({
       page("/connectors", ConnectorsPage),
       page("/streams", StreamsPage),
       page("/streams/$application", ApplicationPage),
+      page("/sql", SqlPage),
       page("/schemas", SchemasPage),
       page("/schemas/$subject", SubjectPage),
       page("/clients", ClientsPage),

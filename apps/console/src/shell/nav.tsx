@@ -17,6 +17,7 @@ import {
   Settings,
   Shield,
   Shuffle,
+  SquareTerminal,
   UsersRound,
   Vote,
   Workflow,
@@ -34,6 +35,7 @@ interface Place {
     | "/c/$id/transactions"
     | "/c/$id/connectors"
     | "/c/$id/streams"
+    | "/c/$id/sql"
     | "/c/$id/schemas"
     | "/c/$id/brokers"
     | "/c/$id/quorum"
@@ -129,6 +131,14 @@ export const places: readonly { readonly group: string; readonly items: readonly
         keywords: "kafka streams, stream processing, applications, topology, state stores, dropped records",
         icon: Workflow,
         chord: "p",
+      },
+      {
+        to: "/c/$id/sql",
+        name: "sql",
+        label: "SQL",
+        keywords: "ksql, ksqldb, select, editor, persistent queries, materialized views",
+        icon: SquareTerminal,
+        chord: "k",
       },
       {
         to: "/c/$id/schemas",

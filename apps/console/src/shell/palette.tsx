@@ -12,6 +12,7 @@ import { useReadOnlyReason } from "../clusters/read-only.tsx";
 import { isHere, samePlace, useClusters } from "../clusters/use-clusters.ts";
 import { ProcessDialog, type ProcessAct } from "../features/brokers/process-dialog.tsx";
 import { actionButtons, actionsShown, whyNot } from "../features/brokers/process-actions.ts";
+import { topicQuerySearch } from "../features/sql/topic-query.ts";
 import { isBookkeeping } from "../features/topics/bookkeeping.ts";
 import { connection } from "../live/connection.ts";
 import { useClusterInfo, useRowKeys } from "../live/selectors.ts";
@@ -265,7 +266,7 @@ function usePlaces(): Command[] {
         group: "topic",
         run: () => void navigate({ to: "/c/$id/topics/$topic", params: { id, topic } }),
       });
-    for (const topic of topics.filter((name) => !isBookkeeping(name, isInternalTopic(name))))
+    for (const topic of topics.filter((name) => !isBookkeeping(name, isInternalTopic(name)))) {
       for (const { action, keywords, search, operation } of topicCommands)
         commands.push({
           id: `${action} ${topic}`,
@@ -275,6 +276,15 @@ function usePlaces(): Command[] {
           group: "topic",
           run: () => void navigate({ to: "/c/$id/topics/$topic", params: { id, topic }, search }),
         });
+      commands.push({
+        id: `sql-${topic}`,
+        label: `Query ${topic} with SQL`,
+        keywords: `sql ${topic}, select ${topic}`,
+        requires: onTopic("READ", topic),
+        group: "topic",
+        run: () => void navigate({ to: "/c/$id/sql", params: { id }, search: topicQuerySearch(topic) }),
+      });
+    }
     for (const topic of topics.filter((name) => name.endsWith("-streams-status"))) {
       const application = topic.replace(/-streams-status$/, "");
       commands.push({

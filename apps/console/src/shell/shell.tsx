@@ -28,6 +28,7 @@ const unkeptPages: ReadonlyMap<string, string> = new Map([
   ["transactions", "transactions"],
   ["connectors", "connectors"],
   ["streams", "streams applications"],
+  ["sql", "SQL queries"],
   ["schemas", "schemas"],
   ["clients", "clients"],
   ["quorum", "the controller quorum"],

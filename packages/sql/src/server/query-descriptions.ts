@@ -7,7 +7,7 @@ import type { ResultColumn } from "../planner/plan.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { planPull } from "../views/pull/plan-pull.ts";
-import { type Access, maySeeQuery, missingAccess } from "./authorization.ts";
+import { type Access, mayChange, maySeeQuery, missingAccess } from "./authorization.ts";
 import type { OpenRead, OpenReads, ReadRequest } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
 import { requireQuery } from "./prepare-control.ts";
@@ -47,6 +47,7 @@ export function summarizePersistent(query: StoredQuery, context: QueryContext): 
     sources,
     sink: { name: plan.sink.name, topic: plan.sink.topic },
     applicationId,
+    mayControl: mayChange(context.session.caller, query.creator, plan.sink.topic),
     notices: (runner?.notices ?? []).map((notice) => (isOpen ? notice : { ...notice, message: HIDDEN })),
     metrics: runner?.metrics ?? null,
   };
@@ -93,7 +94,7 @@ type Read = ReadRequest & Pick<OpenRead, "id" | "session">;
 
 export function summarizeRead({ id, sql, sources }: Read): QuerySummary {
   const none = { error: null, sink: null, applicationId: null, metrics: null };
-  return { id, sql, type: "PUSH", state: "RUNNING", sources, notices: [], ...none };
+  return { id, sql, type: "PUSH", state: "RUNNING", sources, mayControl: true, notices: [], ...none };
 }
 
 function columnsOfResult(columns: readonly ResultColumn[]): QueryDescription["columns"] {

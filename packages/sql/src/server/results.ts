@@ -31,6 +31,8 @@ export interface QuerySummary {
   readonly sink: { readonly name: string; readonly topic: string } | null;
   /** Also the consumer group. Null for a push query. */
   readonly applicationId: string | null;
+  /** Whether the caller may pause, resume or terminate it. */
+  readonly mayControl: boolean;
   /** Skipped records and failed expressions on this server. */
   readonly notices: readonly Notice[];
   readonly metrics: StreamsMetrics | null;

@@ -1,6 +1,6 @@
 import { topicColumns } from "@vitrine/api";
 import { Link, useNavigate, useParams } from "@tanstack/react-router";
-import { Boxes, Eraser, FileUp, Plus, Shuffle, Trash2 } from "lucide-react";
+import { Boxes, Eraser, FileUp, Plus, Shuffle, SquareTerminal, Trash2 } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
 import { ADMINISTRATOR, onTopic, onTopicOrCluster } from "../../access/permission.ts";
 import { Permitted } from "../../access/permitted.tsx";
@@ -21,6 +21,7 @@ import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { TopicLeadersAway } from "../reassign/leaders-away.tsx";
 import { NotKept } from "../past/not-kept.tsx";
+import { topicQuerySearch } from "../sql/topic-query.ts";
 import { IsrState } from "../topics/isr-state.tsx";
 import { AddPartitionsDialog } from "./partitions/add-partitions-dialog.tsx";
 import { CompactionFacts } from "./config/compaction-facts.tsx";
@@ -104,6 +105,15 @@ export function TopicPage() {
       }
       actions={
         <>
+          <Button
+            size="small"
+            icon={<SquareTerminal aria-hidden size={13} />}
+            onClick={() => void navigate({ to: "/c/$id/sql", params: { id }, search: topicQuerySearch(topic) })}
+            requires={onTopic("READ", topic)}
+            data-testid="query-with-sql"
+          >
+            <span className="max-sm:sr-only">Query with SQL</span>
+          </Button>
           <Button
             size="small"
             icon={<FileUp aria-hidden size={13} />}

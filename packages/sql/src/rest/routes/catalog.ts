@@ -19,17 +19,20 @@ export function catalogRoutes(app: FastifyInstance, { service, sessions }: RestC
       })),
       types: types.map(({ name, type }) => ({ name, type: formatType(type) })),
       functions,
-      queries: queries.map(({ id, sql, state, error, applicationId, sources: read, sink, notices, metrics }) => ({
-        id,
-        sql,
-        state,
-        error,
-        application_id: applicationId,
-        sources: read,
-        sink: sink?.name ?? null,
-        notices,
-        metrics,
-      })),
+      queries: queries.map(
+        ({ id, sql, state, error, applicationId, sources: read, sink, mayControl, notices, metrics }) => ({
+          id,
+          sql,
+          state,
+          error,
+          application_id: applicationId,
+          sources: read,
+          sink: sink?.name ?? null,
+          may_control: mayControl,
+          notices,
+          metrics,
+        }),
+      ),
     });
   });
 

@@ -1,0 +1,68 @@
+/** Requests to the SQL service. The first one starts it, so only the SQL page may import this file. */
+import { queryOptions, useQuery } from "@tanstack/react-query";
+import { ProblemError, problemOf, sseEvents } from "@vitrine/live-client";
+import { useEffect, useState } from "react";
+import { sessionFetch } from "../../access/session.ts";
+import { useFreshness } from "../../live/selectors.ts";
+import { liveHttp } from "../../rest/http.ts";
+import { root } from "../../url/root.ts";
+import type { ScriptError, SqlCatalog, TopicColumns } from "./catalog.ts";
+
+export const CATALOG_KEY = ["sql", "catalog"];
+const CHECK_DELAY_MS = 500;
+/** An error can go away without an edit, for example when a missing topic is created. */
+const RECHECK_MS = 3_000;
+const NO_ERRORS: readonly ScriptError[] = [];
+
+export type StartOffset = "latest" | "earliest";
+
+export function useCatalog(pollMs: number) {
+  const isPaused = useFreshness() === "paused";
+  return useQuery({
+    queryKey: CATALOG_KEY,
+    queryFn: ({ signal }) => liveHttp.json<SqlCatalog>("GET", "/sql/catalog", { signal }),
+    refetchInterval: isPaused ? false : pollMs,
+    gcTime: 0,
+  });
+}
+
+export function topicColumnsQuery(topic: string) {
+  return queryOptions({
+    queryKey: ["sql", "topic", topic],
+    queryFn: () => liveHttp.json<TopicColumns>("GET", `/sql/topics/${encodeURIComponent(topic)}/columns`),
+    retry: false,
+  });
+}
+
+/** The script's errors, checked once typing pauses. There are none while they are unknown. */
+export function useScriptErrors(script: string): readonly ScriptError[] {
+  const [sql, setSql] = useState(script);
+  useEffect(() => {
+    const timer = setTimeout(() => setSql(script), CHECK_DELAY_MS);
+    return () => clearTimeout(timer);
+  }, [script]);
+  const { data } = useQuery({
+    queryKey: ["sql", "check", sql],
+    queryFn: ({ signal }) => liveHttp.json<{ errors: ScriptError[] }>("POST", "/sql/check", { json: { sql }, signal }),
+    enabled: sql.trim() !== "",
+    refetchInterval: ({ state }) => (state.data?.errors.length === 0 ? false : RECHECK_MS),
+    gcTime: 0,
+    retry: false,
+  });
+  return sql === script ? (data?.errors ?? NO_ERRORS) : NO_ERRORS;
+}
+
+export function runStatement(sql: string): Promise<string> {
+  return liveHttp.text("POST", "/sql", { json: { sql }, accept: "application/x-ndjson" });
+}
+
+export async function scriptEvents(sql: string, from: StartOffset, signal: AbortSignal) {
+  const response = await sessionFetch(`${root}/v1/sql?format=sse&from=${from}`, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ sql }),
+    signal,
+  });
+  if (!response.ok || response.body === null) throw new ProblemError(problemOf(response.status, await response.text()));
+  return sseEvents(response.body);
+}
