@@ -24,8 +24,10 @@ export async function startQuery(
   options?: QueryOptions,
 ): Promise<StartedQuery> {
   const { statement, text: sql } = await context.service.parse(text, session);
-  if (statement.kind === "print")
-    return { result: await startPrint(statement, sql, context, session), isPrint: true, limit: statement.limit };
+  if (statement.kind === "print") {
+    const print = { ...statement, fromBeginning: statement.fromBeginning || options?.from === "earliest" };
+    return { result: await startPrint(print, sql, context, session), isPrint: true, limit: statement.limit };
+  }
   if (statement.kind !== "select")
     throw new SqlError("this endpoint runs only SELECT and PRINT; send other statements to /ksql", statement.at);
   const started = await context.service.query({ statement, text: sql }, session, options);
