@@ -52,6 +52,9 @@ test("a topic's link fills the editor, which completes names, marks errors and e
   await expect(cellsOf(page)).toHaveText(["9223372036854775807", "'null'", "2", "NULL"]);
   await expectAccessible(page);
 
+  await run(page, "PRINT `sql-payments`;");
+  await expect(page.getByTestId("sql-row").filter({ hasText: '"serial":2,' })).toBeVisible();
+
   // Only the selection runs, and its error has the editor's position.
   await editorOf(page).fill("SHOW TOPICS;\nDESCRIBE missing;");
   await page.keyboard.press("Shift+Home");

@@ -203,7 +203,10 @@ function ErrorList({ errors, onSelect }: { errors: readonly ScriptError[]; onSel
 function useTopics(): readonly string[] {
   const all = useRowKeys("topics");
   return useMemo(
-    () => all.filter((name) => !isBookkeeping(name, isInternalTopic(name) || name.startsWith("_vitrine-"))).toSorted(),
+    () =>
+      all
+        .filter((name) => !isBookkeeping(name, isInternalTopic(name) || name.startsWith("_vitrine-")))
+        .toSorted((a, b) => a.localeCompare(b)),
     [all],
   );
 }

@@ -10,10 +10,10 @@ const popup = {
 
 /** It uses only the console's design tokens, so it serves both themes. */
 export const editorTheme = EditorView.theme({
-  "&": { height: "100%", color: "var(--ink)", fontSize: "0.8125rem" },
+  "&": { maxHeight: "45dvh", color: "var(--ink)", fontSize: "0.8125rem" },
   "&.cm-focused": { outline: "2px solid var(--accent)", outlineOffset: "-2px", borderRadius: "7px 7px 0 0" },
   ".cm-scroller": { fontFamily: "var(--font-mono)", lineHeight: "1.25rem" },
-  ".cm-content": { padding: "10px 0", caretColor: "var(--ink)" },
+  ".cm-content": { minHeight: "7.5rem", padding: "10px 0", caretColor: "var(--ink)" },
   ".cm-gutters": { backgroundColor: "transparent", color: "var(--ink-3)", border: "none" },
   ".cm-lineNumbers .cm-gutterElement": { minWidth: "36px", padding: "0 8px" },
   ".cm-placeholder": { color: "var(--ink-3)" },

@@ -40,6 +40,10 @@ export class ResultRows {
     this.#kind = kind;
   }
 
+  get received(): number {
+    return this.#received;
+  }
+
   /** Whether further rows would be discarded. */
   get isFull(): boolean {
     return this.#kind === "pull" && this.#isTruncated;

@@ -1,5 +1,5 @@
 import { ArrowDown, KeyRound } from "lucide-react";
-import { type UIEvent, useLayoutEffect, useMemo, useRef, useState } from "react";
+import { type ReactNode, type UIEvent, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { plural } from "../../format/numbers.ts";
 import { formatDateTime, type TimeZoneChoice } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
@@ -22,6 +22,9 @@ const CELL_CHARS_MAX = 300;
 const SAMPLED_ROWS = 50;
 const SCROLLBAR_PX = 16;
 const AT_END_PX = 20;
+const INDENT_PX = 24;
+
+const isRightAligned = (column: SqlColumn) => isNumeric(column) && !isEpochColumn(column);
 
 /** A stream follows its newest row, and holds still while the user has scrolled up or opened a row. */
 export function ResultTable({ shape, data }: { shape: ResultShape; data: RowsSnapshot }) {
@@ -51,7 +54,7 @@ export function ResultTable({ shape, data }: { shape: ResultShape; data: RowsSna
             columns={columns}
             rows={shown.rows}
             rowTestId={() => "sql-row"}
-            height="max(16rem, 100dvh - 28rem)"
+            height="max(16rem, 100dvh - 28.5rem)"
             onActivate={(key) => setOpenRow(shown.rows.get(key) ?? null)}
             empty={null}
           />
@@ -91,15 +94,20 @@ function useColumns(columns: readonly SqlColumn[], rows: RowsSnapshot["rows"]): 
     setChars(chars.map((count, index) => Math.max(count, needed[index]!)));
   return useMemo(
     () =>
-      columns.map((column, index) => ({
-        id: String(index),
-        header: <ColumnName column={column} />,
-        hint: column.type,
-        min: Math.ceil(chars[index]! * CHAR_PX),
-        grow: 1,
-        ...(isNumeric(column) && { align: "end" as const }),
-        cell: (row) => <Cell column={column} json={row.cell(index)} zone={zone} />,
-      })),
+      columns.map((column, index) => {
+        // Text would otherwise touch the right-aligned number before it.
+        const isIndented = index > 0 && isRightAligned(columns[index - 1]!) && !isRightAligned(column);
+        const indented = (content: ReactNode) =>
+          isIndented ? <span style={{ marginLeft: INDENT_PX }}>{content}</span> : content;
+        return {
+          id: String(index),
+          header: indented(<ColumnName column={column} />),
+          hint: column.type,
+          min: Math.ceil(chars[index]! * CHAR_PX) + (isIndented ? INDENT_PX : 0),
+          ...(isRightAligned(column) ? { align: "end" as const, grow: 1 } : { grow: 2 }),
+          cell: (row) => indented(<Cell column={column} json={row.cell(index)} zone={zone} />),
+        };
+      }),
     [columns, chars, zone],
   );
 }

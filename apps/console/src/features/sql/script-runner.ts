@@ -10,6 +10,9 @@ import { CATALOG_KEY, scriptEvents, type StartOffset } from "./sql-http.ts";
 import type { Entity } from "./statement-blocks.ts";
 
 const PUBLISH_MS = 100;
+/** This many new rows replace everything on the screen, so they are published less often. */
+const FAST_ROWS = 200;
+const FAST_PUBLISH_MS = 450;
 /** Reading yields after this long, so that a fast query cannot delay input and painting. */
 const READ_SLICE_MS = 12;
 const RATE_WINDOW_MS = 2_000;
@@ -59,7 +62,7 @@ class Execution {
   readonly #timer = setInterval(() => this.#publish(), PUBLISH_MS);
   #run: ScriptRun;
   #rows: ResultRows | null = null;
-  #hasNewRows = false;
+  #snapshotAtMs = 0;
   #rateStart = { atMs: 0, received: 0 };
 
   constructor(id: number, sql: string, onChange: (run: ScriptRun) => void) {
@@ -100,7 +103,6 @@ class Execution {
     const { statements, statementCount, notices } = this.#run;
     if (type === "rows") {
       this.#rows?.add(data);
-      this.#hasNewRows = true;
       if (this.#rows?.isFull === true) this.end("stopped");
     } else if (type === "columns") {
       const shape = JSON.parse(data) as ResultShape;
@@ -123,9 +125,14 @@ class Execution {
   }
 
   #publish(): void {
-    if (this.#rows !== null && this.#hasNewRows) this.#update({ data: this.#rows.snapshot() });
-    this.#hasNewRows = false;
-    const now = { atMs: performance.now(), received: this.#run.data?.received ?? 0 };
+    const now = { atMs: performance.now(), received: this.#rows?.received ?? 0 };
+    const pending = now.received - (this.#run.data?.received ?? 0);
+    const isDue =
+      pending < FAST_ROWS || now.atMs - this.#snapshotAtMs >= FAST_PUBLISH_MS || this.#controller.signal.aborted;
+    if (this.#rows !== null && pending > 0 && isDue) {
+      this.#update({ data: this.#rows.snapshot() });
+      this.#snapshotAtMs = now.atMs;
+    }
     const elapsedMs = now.atMs - this.#rateStart.atMs;
     if (this.#rows !== null && elapsedMs >= RATE_WINDOW_MS) {
       this.#update({ rate: ((now.received - this.#rateStart.received) * 1_000) / elapsedMs });

@@ -12,7 +12,7 @@ export const CLAUSE_WORDS =
   LIMIT, WINDOW, JOIN, LEFT JOIN, RIGHT JOIN, FULL OUTER JOIN, WITHIN, ON, AS, AND, OR, NOT, IN, IS, NULL, LIKE, BETWEEN,
   CASE, WHEN, THEN, ELSE, END, CAST, DISTINCT, TRUE, FALSE, ASC, DESC, SIZE, ADVANCE BY, GRACE PERIOD, RETENTION, WITH,
   VALUES, KEY, PRIMARY KEY, HEADERS, STREAM, TABLE, IF EXISTS, IF NOT EXISTS, DELETE TOPIC, CASCADE, EXTENDED,
-  FROM BEGINNING`);
+  FUNCTION, FROM BEGINNING`);
 export const WINDOW_KINDS = words("TUMBLING, HOPPING, SESSION");
 export const TIME_UNITS = words("MILLISECONDS, SECONDS, MINUTES, HOURS, DAYS");
 
@@ -43,13 +43,14 @@ export function highlights(script: string): { from: number; to: number; style: S
   return ranges;
 }
 
-function styleOf({ kind, value, text }: Token, next: Token | undefined): Style | null {
+function styleOf(token: Token, next: Token | undefined): Style | null {
+  const { kind, value, text } = token;
   if (kind === "string" || kind === "number") return kind;
   if (kind === "invalid") return text.startsWith("'") ? "string" : text.startsWith("/*") ? "comment" : null;
   if (kind !== "word") return null;
   if (KEYWORDS.has(value)) return "keyword";
   if (TYPES.has(value)) return "type";
-  return next?.text === "(" ? "function" : null;
+  return next?.text === "(" && next.at.offset === endOf(token) ? "function" : null;
 }
 
 /** The end of the token that starts at `offset`, or `offset` if none does. */

@@ -46,7 +46,7 @@ export function SqlEditor(props: EditorProps) {
   }, []);
   useImperativeHandle(props.ref, () => handleOf(viewRef.current!), []);
   useEffect(() => showErrors(viewRef.current!, props.errors), [props.errors]);
-  return <div ref={parentRef} data-testid="sql-editor" className="h-44 min-h-24 resize-y overflow-hidden" />;
+  return <div ref={parentRef} data-testid="sql-editor" />;
 }
 
 function handleOf(view: EditorView): EditorHandle {

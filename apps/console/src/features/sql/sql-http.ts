@@ -34,14 +34,14 @@ export function topicColumnsQuery(topic: string) {
   });
 }
 
-/** The script's errors, checked once typing pauses. There are none while they are unknown. */
+/** The script's errors, checked once typing pauses. Until then the earlier ones remain, so the page stays still. */
 export function useScriptErrors(script: string): readonly ScriptError[] {
   const [sql, setSql] = useState(script);
   useEffect(() => {
     const timer = setTimeout(() => setSql(script), CHECK_DELAY_MS);
     return () => clearTimeout(timer);
   }, [script]);
-  const { data } = useQuery({
+  const { data, isLoading } = useQuery({
     queryKey: ["sql", "check", sql],
     queryFn: ({ signal }) => liveHttp.json<{ errors: ScriptError[] }>("POST", "/sql/check", { json: { sql }, signal }),
     enabled: sql.trim() !== "",
@@ -49,7 +49,10 @@ export function useScriptErrors(script: string): readonly ScriptError[] {
     gcTime: 0,
     retry: false,
   });
-  return sql === script ? (data?.errors ?? NO_ERRORS) : NO_ERRORS;
+  const [errors, setErrors] = useState(NO_ERRORS);
+  const checked = data?.errors ?? NO_ERRORS;
+  if (sql === script && !isLoading && checked !== errors) setErrors(checked);
+  return errors;
 }
 
 export function runStatement(sql: string): Promise<string> {

@@ -34,6 +34,11 @@ interface Field {
   readonly type?: string;
 }
 
+interface GroupOffsets {
+  readonly groupId: string;
+  readonly topicSummaries: readonly { readonly kafkaTopic: string; readonly offsets: readonly Fields[] }[];
+}
+
 interface Signature {
   readonly arguments: readonly { readonly name: string; readonly type: string; readonly isVariadic: boolean }[];
   readonly returnType: string;
@@ -103,6 +108,7 @@ function objectBlocks(fields: Fields): Block[] {
     if (OMITTED.has(name) || textOf(value) === "") continue;
     const title = labelOf(name);
     if (name === "fields") blocks.unshift(tableOf("Columns", (value as Field[]).map(columnOf)));
+    else if (name === "queryOffsetSummaries") blocks.push(...(value as GroupOffsets[]).map(offsetTable));
     else if (name.endsWith("Descriptions")) blocks.push(...(value as Fields[]).flatMap(objectBlocks));
     else if (name.endsWith("Description")) blocks.push(...objectBlocks(value as Fields));
     else if (Array.isArray(value) && typeof value[0] === "object") blocks.push(tableOf(title, value as Fields[]));
@@ -111,6 +117,13 @@ function objectBlocks(fields: Fields): Block[] {
     else facts.push([title, textOf(value)]);
   }
   return facts.length === 0 ? blocks : [{ kind: "facts", facts }, ...blocks];
+}
+
+function offsetTable({ groupId, topicSummaries }: GroupOffsets): Block {
+  const rows = topicSummaries.flatMap(({ kafkaTopic, offsets }) =>
+    offsets.map((one) => ({ topic: kafkaTopic, ...one })),
+  );
+  return tableOf(`Offsets of group ${groupId}`, rows);
 }
 
 function columnOf({ name, schema, type }: Field): Fields {

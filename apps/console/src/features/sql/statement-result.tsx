@@ -6,15 +6,18 @@ import { type Block, blocksOf, type Entity } from "./statement-blocks.ts";
 
 /** The result of a statement that is not a query. */
 export const StatementResult = memo(function StatementResult({ entity }: { entity: Entity }) {
+  const blocks = blocksOf(entity);
+  const message = blocks.length === 1 && blocks[0]?.kind === "message" ? blocks[0].text : null;
   return (
-    <div className="flex flex-col gap-2 border-b border-line px-4 py-3 last:border-b-0" data-testid="sql-statement">
-      <h3 className="flex items-center gap-1.5 text-xs text-ink-2">
-        <CircleCheck role="img" aria-label="Succeeded" size={14} className="shrink-0 text-good" />
-        <code className="truncate">{entity.statementText.slice(0, 300)}</code>
-      </h3>
-      {blocksOf(entity).map((block, index) => (
-        <BlockView key={index} block={block} />
-      ))}
+    <div className="flex flex-col gap-2 border-b border-line px-4 py-2 last:border-b-0" data-testid="sql-statement">
+      <div className="flex flex-wrap items-center gap-x-4">
+        <h3 className="flex min-w-48 flex-1 items-center gap-1.5 text-xs text-ink-2">
+          <CircleCheck role="img" aria-label="Succeeded" size={14} className="shrink-0 text-good" />
+          <code className="truncate">{entity.statementText.slice(0, 300)}</code>
+        </h3>
+        {message !== null && <p className="wrap-anywhere">{message}</p>}
+      </div>
+      {message === null && blocks.map((block, index) => <BlockView key={index} block={block} />)}
     </div>
   );
 });
@@ -34,7 +37,7 @@ function BlockView({ block }: { block: Block }) {
     );
   return (
     <figure className="min-w-0">
-      <figcaption className="mb-1 text-xs font-medium text-ink-3">
+      <figcaption className="mb-1 text-xs font-medium wrap-anywhere text-ink-3">
         {block.title}
         {block.kind === "table" && block.rows.length > ROWS_MAX && ` (the first ${formatInteger(ROWS_MAX)})`}
       </figcaption>
