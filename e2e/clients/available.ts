@@ -202,3 +202,6 @@ export async function findClients(): Promise<{ clients: readonly Client[]; missi
     missing: found.filter((item) => "reason" in item),
   };
 }
+
+/** ksqlDB clients. The first uses an option that httpx 0.28 removed, and a module that Python 3.13 removed. */
+export const KSQL_PACKAGES = ["ksql-python-ng==0.29.0.1", "ksqldb==1.0.1", "httpx<0.28", "standard-telnetlib"];

@@ -4,7 +4,7 @@
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { AVRO_PACKAGES, DUCKDB, findClients, javaProgram, pythonWith } from "../clients/available.ts";
+import { AVRO_PACKAGES, DUCKDB, findClients, javaProgram, KSQL_PACKAGES, pythonWith } from "../clients/available.ts";
 import { PROTOBUF_PACKAGES } from "../comparisons/protobuf/python.ts";
 import { JSON_SCHEMA_PACKAGES } from "../comparisons/json-schema/python-packages.ts";
 import { kafkaJars, OLDER_KAFKA_RELEASES, streamsJars } from "../fixtures/kafka-jars.ts";
@@ -19,6 +19,7 @@ pythonWith(JSON_SCHEMA_PACKAGES);
 pythonWith([DUCKDB]);
 pythonWith(AVRO_PACKAGES);
 pythonWith(PROTOBUF_PACKAGES);
+pythonWith(KSQL_PACKAGES);
 for (const source of readdirSync(join(ROOT, "e2e/clients"), { recursive: true, encoding: "utf8" }))
   if (source.endsWith(".java")) javaProgram(source);
 for (const release of OLDER_KAFKA_RELEASES) kafkaJars(release);

@@ -228,7 +228,7 @@ test("queries infer topics, end with their source, and are limited", async () =>
 
   const terminated = await client.query("SELECT * FROM live EMIT CHANGES");
   await client.run(`TERMINATE ${terminated.id}`);
-  await expect(rowsOf(terminated)).rejects.toThrow(/terminated/);
+  expect(await rowsOf(terminated)).toEqual([]);
   const orphan = await client.query("SELECT * FROM live EMIT CHANGES");
   await client.run("DROP STREAM live");
   await expect(rowsOf(orphan)).rejects.toThrow(/stream LIVE was dropped/);

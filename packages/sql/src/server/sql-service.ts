@@ -259,8 +259,8 @@ class Service implements SqlService {
 
   /** Push queries are local, so ending one needs no command. */
   #terminatePushQuery({ action, query }: StatementOf<"control">, caller: Caller): StatementOutcome | null {
-    const error = new SqlError("the query was terminated by a TERMINATE statement");
     if (query === null) {
+      const error = new SqlError("the query was terminated by a TERMINATE statement");
       if (action === "TERMINATE") for (const read of this.#reads.visibleTo(caller)) read.end(error);
       return null;
     }
@@ -268,7 +268,8 @@ class Service implements SqlService {
     if (read === undefined) return null;
     if (action !== "TERMINATE")
       throw new SqlError(`${action} applies only to persistent queries; use TERMINATE`, query.at);
-    read.end(error);
+    // Clients close their own queries this way, and some crash if the stream then ends with an error.
+    read.end();
     const status = { status: "SUCCESS", message: "Query terminated", queryId: null } as const;
     return { kind: "command", commandId: `terminate/${read.id}/execute`, sequenceNumber: -1, ...status };
   }

@@ -1,0 +1,176 @@
+/** The SQL service on a secured cluster, attached to one, and as a standalone server. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { attachTo } from "../fixtures/attached.ts";
+import { type RunningCluster, startCluster, type UserClient } from "../fixtures/cluster.ts";
+import { type Json, jsonLines, post, postHttp2, runSql } from "../fixtures/sql-client.ts";
+import { startSqlServer } from "../fixtures/sql-server.ts";
+
+const COMMANDS = "_vitrine-sql-default_-commands";
+const JSON_BODY = { headers: { "content-type": "application/json" } };
+const READ_SHOP = { resource_type: "TOPIC", resource_name: "shop", operation: "READ" } as const;
+const PUSH = "SELECT * FROM shop EMIT CHANGES";
+
+const dir = mkdtempSync(join(tmpdir(), "vitrine-sql-secure-"));
+let cluster: RunningCluster;
+let reader: UserClient;
+
+const createStream = (name: string, format = "JSON") =>
+  `CREATE STREAM ${name} (n INT) WITH (KAFKA_TOPIC = '${name}', VALUE_FORMAT = '${format}', PARTITIONS = 1);`;
+const errorOf = async (client: Pick<UserClient, "fetch">, script: string, url = "/sql") =>
+  (await post(client, url, script)).json() as Promise<Json>;
+
+beforeAll(async () => {
+  cluster = await startCluster({ secure: true, args: ["--brokers", "1"] });
+  reader = await cluster.createUser("reader", { acls: [READ_SHOP] });
+  // Avro makes the service call the secured Schema Registry.
+  await runSql(cluster, `${createStream("shop", "AVRO")} ${createStream("payroll")} INSERT INTO shop VALUES (1)`);
+});
+afterAll(async () => {
+  await cluster?.stop();
+  rmSync(dir, { recursive: true, force: true });
+});
+
+test("statements run with the caller's permissions, on the port and through the gateway", async () => {
+  const { ksql } = cluster.ready;
+  for (const url of ["/sql", `${ksql}/sql`]) {
+    expect(await runSql(reader, "SHOW STREAMS; SELECT * FROM shop", url)).toMatchObject([
+      { streams: [{ name: "SHOP" }] },
+      { N: 1 },
+    ]);
+    for (const script of ["PRINT payroll", "INSERT INTO shop VALUES (2)", "ASSERT TOPIC payroll", "SHOW CONNECTORS"])
+      expect(await errorOf(reader, script, url), script).toMatchObject({ status: 403 });
+  }
+  expect(await runSql(cluster, "SHOW CONNECTORS")).toMatchObject([{ connectors: [] }]);
+  const query = '{"sql":"SELECT * FROM shop;"}';
+  expect((await postHttp2(`${ksql}/query-stream`, query)).chunks.join("")).toContain('"error_code":40100');
+  expect((await postHttp2(`${ksql}/query-stream`, query, { authorization: reader.authorization })).chunks[1]).toBe(
+    "[1]\n",
+  );
+});
+
+test("the gateway accepts a page token within its scope, and a session cookie only from its own pages", async () => {
+  const { token } = (await (await post(cluster, "/page-tokens", { topics: ["shop"] }, JSON_BODY)).json()) as Json;
+  const send = (script: string, headers: Record<string, string>) =>
+    fetch(`${cluster.url}/sql`, { method: "POST", body: script, headers });
+  const bearer = { authorization: `Bearer ${String(token)}` };
+  expect(await (await send("SELECT * FROM shop", bearer)).json()).toEqual({ N: 1 });
+  expect((await send("PRINT payroll", bearer)).status).toBe(403);
+  const { username, password } = reader;
+  const signIn = await fetch(`${cluster.url}/session`, {
+    method: "POST",
+    body: JSON.stringify({ username, password }),
+    ...JSON_BODY,
+  });
+  const cookie = signIn.headers.getSetCookie()[0]!.split(";")[0]!;
+  const statusFrom = async (origin: string) => (await send("SELECT 1", { cookie, origin })).status;
+  expect([await statusFrom(cluster.url), await statusFrom("https://other.example")]).toEqual([200, 403]);
+});
+
+test("open streams end when a permission or the password is revoked", async () => {
+  const revocations = [
+    {
+      name: "ungranted",
+      status: 403,
+      revoke: () => cluster.fetch("/acls?principal=User:ungranted", { method: "DELETE" }),
+    },
+    {
+      name: "changed",
+      status: 401,
+      revoke: () => post(cluster, "/users/changed", { password: "another-password" }, { ...JSON_BODY, method: "PUT" }),
+    },
+  ];
+  await Promise.all(
+    revocations.map(async ({ name, status, revoke }) => {
+      const user = await cluster.createUser(name, { acls: [READ_SHOP] });
+      const streams = await Promise.all(
+        ["", cluster.ready.ksql].map(async (base) => jsonLines(await post(user, `${base}/sql?from=earliest`, PUSH))),
+      );
+      for (const lines of streams) expect((await lines.next()).value).toEqual({ N: 1 });
+      expect((await revoke()).ok).toBe(true);
+      for (const lines of streams) expect(await Array.fromAsync(lines)).toMatchObject([{ "@error": { status } }]);
+    }),
+  );
+});
+
+test("a persistent query stops when its creator is deleted, although every user may run it", async () => {
+  const everyone = {
+    principal: "User:*",
+    resource_type: "TOPIC",
+    resource_name: "open",
+    pattern_type: "PREFIXED",
+    operation: "ALL",
+  } as const;
+  const creator = await cluster.createUser("creator", { acls: [everyone] });
+  await runSql(
+    creator,
+    `${createStream("open")} CREATE STREAM copy WITH (KAFKA_TOPIC = 'open-copy') AS SELECT * FROM open`,
+  );
+  const queries = async () => (await cluster.json<{ queries: Json[] }>("/sql/catalog")).queries;
+  await runSql(creator, "INSERT INTO open VALUES (5)");
+  expect(await runSql(creator, "SELECT * FROM copy EMIT CHANGES LIMIT 1")).toEqual([{ N: 5 }]);
+  await cluster.fetch("/users/creator", { method: "DELETE" });
+  await expect.poll(queries).toMatchObject([{ state: "ERROR", error: expect.stringContaining("creator") }]);
+});
+
+test("wildcard ACLs do not reach the service's topics and groups", async () => {
+  const operator = await cluster.createUser("operator", { role: "operator" });
+  const responses = await Promise.all([
+    post(operator, `/topics/${COMMANDS}/values`, "{}"),
+    operator.fetch(`/topics/${COMMANDS}/records`),
+    operator.fetch("/topics/_vitrine-sql-other-commands", { method: "PUT" }),
+    operator.fetch("/groups/_vitrine-sql-any", { method: "DELETE" }),
+    post(operator, "/sql", `PRINT '${COMMANDS}'`),
+  ]);
+  expect(responses.map(({ status }) => status)).toEqual([403, 403, 403, 403, 403]);
+  expect((await cluster.fetch(`/topics/${COMMANDS}`)).status).toBe(200);
+});
+
+test("attach --read-only runs queries and rejects changes", async () => {
+  const args = ["--read-only", "--command-config", cluster.security.client_properties];
+  const attached = await attachTo(cluster.bootstrapServers, args);
+  try {
+    expect(await runSql(attached, `${PUSH} LIMIT 1`, `${attached.ksql}/sql?from=earliest`)).toEqual([{ N: 1 }]);
+    for (const script of ["INSERT INTO shop VALUES (2)", createStream("more"), "DROP STREAM payroll"])
+      expect(await errorOf(attached, script)).toMatchObject({
+        status: 403,
+        detail: expect.stringContaining("read-only"),
+      });
+  } finally {
+    await attached.stop();
+  }
+});
+
+test("attach --secure authorizes each user by the permissions that Kafka reports", async () => {
+  const args = ["--secure", "--tls-dir", join(dir, "tls"), "--command-config", cluster.security.client_properties];
+  const attached = await attachTo(cluster.bootstrapServers, args);
+  try {
+    const url = `${attached.url}/sql`;
+    expect(await runSql(reader, "SHOW STREAMS", url)).toMatchObject([
+      { streams: expect.not.arrayContaining([expect.objectContaining({ name: "PAYROLL" })]) },
+    ]);
+    for (const script of ["PRINT payroll", createStream("denied")])
+      expect(await errorOf(reader, script, url), script).toMatchObject({ status: 403 });
+    expect(await runSql(cluster, createStream("allowed"), url)).toMatchObject([{ "@type": "currentStatus" }]);
+  } finally {
+    await attached.stop();
+  }
+});
+
+test("a standalone server shares the catalog, and authenticates its callers with the cluster", async () => {
+  const config = join(dir, "sql.properties");
+  const settings = `vitrine.authentication.url=${cluster.url}\n`;
+  const args = ["--bootstrap-server", cluster.bootstrapServers, "--command-config", cluster.security.client_properties];
+  args.push("--config", config, "--state-dir", join(dir, "state"));
+  writeFileSync(config, settings);
+  await expect(startSqlServer(args)).rejects.toThrow("vitrine.authentication.secret.file");
+  writeFileSync(config, `${settings}vitrine.authentication.secret.file=${join(cluster.dataDir, "cluster.json")}\n`);
+  await using server = await startSqlServer(args);
+  const url = `${server.url}/sql`;
+  expect((await fetch(url, { method: "POST", body: "SHOW STREAMS" })).status).toBe(401);
+  expect(await runSql(reader, "SELECT * FROM shop", url)).toEqual([{ N: 1 }]);
+  expect(await errorOf(reader, "PRINT payroll", url)).toMatchObject({ status: 403 });
+  expect(JSON.stringify(await runSql(reader, "SHOW PROPERTIES", url))).not.toContain(cluster.security.password);
+});
