@@ -59,9 +59,9 @@ export function statementRoutes(app: FastifyInstance, context: RestContext): voi
     return sendKsqlJson(reply, commandStatusOf(status));
   });
 
-  app.get<{ Params: { name: string } }>("/is_valid_property/:name", ({ params }, reply) => {
+  app.get<{ Params: { property: string } }>("/is_valid_property/:property", ({ params }, reply) => {
     try {
-      service.checkProperties(new Map([[params.name, null]]));
+      service.checkProperties(new Map([[params.property, null]]));
     } catch (error) {
       throw error instanceof SqlError ? badRequest(error.reason) : error;
     }
