@@ -69,7 +69,7 @@ export function useGroups(cluster: Cluster): readonly GroupState[] {
   return groups;
 }
 
-/** Returns the rows of a SQL table, in no particular order, and updates as they change. Empty until they have loaded. */
+/** Returns the rows of a SQL table, in no particular order, as they change. Empty until they have loaded. */
 export function useTable<Row = Record<string, unknown>>(
   cluster: Cluster,
   name: string,

@@ -19,7 +19,7 @@ import { deleteViewFile } from "./view-store.ts";
 const IDLE_CHECK_MS = 60_000;
 const SUFFIX = ".sqlite";
 
-export interface TableViewsOptions {
+interface TableViewsOptions {
   readonly engine: Engine;
   readonly registry: RegistryAccess;
   /** The files go into its folder `views`, which no other server may use. */

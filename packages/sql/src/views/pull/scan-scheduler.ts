@@ -14,7 +14,7 @@ export class ScanScheduler {
     if (this.#running < SLOTS_MAX) this.#running++;
     else if (!(await this.#awaitSlot(signal))) {
       if (signal.aborted) throw cancellationOf(signal);
-      const message = `this server is running ${SLOTS_MAX} pull queries that join, group or sort, its limit; retry later`;
+      const message = `this server is at its limit of ${SLOTS_MAX} pull queries that join, group or sort; retry later`;
       throw new SqlError(message, undefined, "tooManyRequests");
     }
     return () => {

@@ -15,7 +15,7 @@ const SETUP = `
   PRAGMA max_page_count = ${SCRATCH_BYTES_MAX / PAGE_BYTES};
   BEGIN;`;
 
-export interface Entry {
+interface Entry {
   readonly key: string;
   /** Counts the added rows from 0. */
   readonly id: number;

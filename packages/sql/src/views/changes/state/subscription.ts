@@ -13,7 +13,7 @@ export interface ViewStatus extends Cursor {
 
 export type ResetReason = "invalid_cursor" | "table_changed" | "cursor_expired";
 
-export type Action =
+type Action =
   | { readonly type: "reset"; readonly reason: ResetReason; readonly cursor: string }
   /** The host reads a page of changes, and calls `advance` with its end. */
   | { readonly type: "read"; readonly from: readonly number[]; readonly deletionsFrom: readonly number[] }
