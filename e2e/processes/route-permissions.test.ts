@@ -123,6 +123,8 @@ function nameOf({ method, url }: Route): string {
 
 function pathOf({ url }: Route): string {
   if (url.includes("/services/")) return url.replace(":name/*", "connect/connectors");
+  // A hidden table is reported as unknown, with its name. A suggestion for this misspelling would reveal the stream.
+  if (url.includes("/sql/tables/")) return url.replace(":name", "plantet-stream");
   return url.replaceAll(/::|:(\w+)|\*/g, (match, name = "") => (match === "::" ? ":" : (PARAMETERS.get(name) ?? "0")));
 }
 
