@@ -72,6 +72,7 @@ test("the examples of cli.md run as printed", async () => {
     "Produced 3 records to orders-copy.",
     '\n{"cents":9007199254740993}\n',
     /^billing +Empty +classic +0 /m,
+    /^ID \| TOTAL\n-+\+-+\n +[13] \| +(?:250|120)$/m,
     "Stopped the cluster",
   ])
     expect(stdout).toMatch(expected);

@@ -21,7 +21,7 @@ export type {
 } from "./live-types.ts";
 export { openNodeLine } from "./node-line.ts";
 export type { NodeLineHandlers } from "./node-line.ts";
-export { ProblemError, problemOf } from "./problem-error.ts";
+export { noAnswer, ProblemError, problemOf } from "./problem-error.ts";
 export { sseEvents } from "./sse-events.ts";
 export { parseRecordsFrame } from "./tail-record.ts";
 export type { RecordBatch, TailRecord } from "./tail-record.ts";

@@ -1,7 +1,7 @@
 /** The cluster's HTTP API for commands and init files. Failed requests throw an `ApiError` worded for a terminal. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Problem } from "@vitrine/api";
-import { type CallOptions, HttpClient, ProblemError } from "@vitrine/live-client";
+import { type CallOptions, HttpClient, noAnswer, ProblemError, problemOf, sseEvents } from "@vitrine/live-client";
 import { errorMessageOf } from "@vitrine/core";
 import { errorCodeOf } from "../outcome.ts";
 import { CommandError, EXIT } from "./command-error.ts";
@@ -15,6 +15,7 @@ const RETRY_PAUSE_MS = 250;
 /** Long enough for a leader election or a restart of the gateway. */
 export const RETRY_FOR_MS = 60_000;
 
+const EVENT_STREAM = "text/event-stream";
 const CERTIFICATE_ERROR = /CERT|SELF_SIGNED|UNABLE_TO_VERIFY/;
 
 export class ApiError extends CommandError {
@@ -77,8 +78,7 @@ export class ClusterApi {
           this.unavailable = response.headers.get("vitrine-unavailable") ?? this.unavailable;
           return response;
         } catch (error) {
-          const inner = error instanceof Error ? (error.cause ?? error) : error;
-          cause = errorCodeOf(inner) || errorMessageOf(inner);
+          cause = causeOf(error);
           throw error;
         }
       },
@@ -87,17 +87,24 @@ export class ClusterApi {
       return await http.text(method, path, options);
     } catch (error) {
       if (!(error instanceof ProblemError)) throw error;
-      const { problem } = error;
-      if (problem.status === 401 && url.startsWith("https:"))
-        throw new ApiError(problem, `Authentication failed at ${url}; check --user and VITRINE_PASSWORD, or --token.`);
-      if (problem.status !== 0 && !isFromElsewhere(problem, path)) throw new ApiError(problem);
-      if (CERTIFICATE_ERROR.test(cause)) throw new CommandError(untrustedText(url, cause), EXIT.unreachable);
-      const failure =
-        problem.status === 0
-          ? `No response from ${url} (${cause})`
-          : `Unexpected response from ${url} (status ${problem.status})`;
-      const message = `${failure}. Check that the cluster is running and that this is its HTTP address.`;
-      throw new ApiError(problem, message, EXIT.unreachable);
+      throw this.#failure(error.problem, path, cause);
+    }
+  }
+
+  /** Posts JSON and reads the response as server-sent events. They end early if the connection is lost. */
+  async *events(path: string, json: unknown, signal: AbortSignal): ReturnType<typeof sseEvents> {
+    const headers = { accept: EVENT_STREAM, "content-type": "application/json" };
+    const request = { method: "POST", headers, body: JSON.stringify(json), signal };
+    const response = await this.#send(`${this.location.url}/v1${path}`, request).catch((error: unknown) => {
+      signal.throwIfAborted();
+      throw this.#failure(noAnswer("POST", path), path, causeOf(error));
+    });
+    if (response.body === null || response.headers.get("content-type")?.startsWith(EVENT_STREAM) !== true)
+      throw this.#failure(problemOf(response.status, await response.text().catch(() => "")), path, "");
+    try {
+      yield* sseEvents(response.body);
+    } catch {
+      signal.throwIfAborted();
     }
   }
 
@@ -131,6 +138,26 @@ export class ClusterApi {
     } while (cursor !== undefined);
     return rows;
   }
+
+  /** `cause` is why the connection failed, if it did. */
+  #failure(problem: Problem, path: string, cause: string): CommandError {
+    const { url } = this.location;
+    if (problem.status === 401 && url.startsWith("https:"))
+      return new ApiError(problem, `Authentication failed at ${url}; check --user and VITRINE_PASSWORD, or --token.`);
+    if (problem.status !== 0 && !isFromElsewhere(problem, path)) return new ApiError(problem);
+    if (CERTIFICATE_ERROR.test(cause)) return new CommandError(untrustedText(url, cause), EXIT.unreachable);
+    const failure =
+      problem.status === 0
+        ? `No response from ${url} (${cause})`
+        : `Unexpected response from ${url} (status ${problem.status})`;
+    const message = `${failure}. Check that the cluster is running and that this is its HTTP address.`;
+    return new ApiError(problem, message, EXIT.unreachable);
+  }
+}
+
+function causeOf(error: unknown): string {
+  const inner = error instanceof Error ? (error.cause ?? error) : error;
+  return errorCodeOf(inner) || errorMessageOf(inner);
 }
 
 export const topicPath = (topic: string): string => `/topics/${pathSegment(topic, "topic")}`;

@@ -15,10 +15,17 @@ export interface CommonOptions extends ClusterOptions {
 /** The reader of standard output has exited, as `head` does. This is not a failure. */
 class OutputClosed extends Error {}
 
-/** Resolves once the operating system has accepted the data, so a slow reader slows the caller down. */
-export function write(data: string | Uint8Array): Promise<void> {
+/**
+ * Resolves once the operating system has accepted the data, so a slow reader slows the caller down. Rejects when
+ * `signal` is aborted, even if the reader has stopped reading.
+ */
+export function write(data: string | Uint8Array, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
+    signal?.throwIfAborted();
+    const onAbort = () => reject(signal!.reason as Error);
+    signal?.addEventListener("abort", onAbort);
     process.stdout.write(data, (error) => {
+      signal?.removeEventListener("abort", onAbort);
       if (!error) resolve();
       else if (["EPIPE", "ECONNRESET"].includes(errorCodeOf(error))) reject(new OutputClosed());
       else reject(new CommandError(`Cannot write to standard output: ${error.message}`));

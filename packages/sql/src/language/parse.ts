@@ -69,9 +69,9 @@ const EXTENDABLE: readonly Listing[] = ["STREAMS", "TABLES", "TOPICS", "ALL TOPI
 const isSemicolon = ({ kind, value }: Token) => kind === "symbol" && value === ";";
 
 /** XL2: splits at semicolons outside quotes and comments. It throws only if the script is too long. */
-export function splitScript(script: string): StatementText[] {
-  if (script.length > SCRIPT_CHARS_MAX)
-    throw new SqlError(`the script has ${script.length} characters; send at most ${SCRIPT_CHARS_MAX} at a time`, START);
+export function splitScript(script: string, charsMax = SCRIPT_CHARS_MAX): StatementText[] {
+  if (script.length > charsMax)
+    throw new SqlError(`the script has ${script.length} characters; send at most ${charsMax} at a time`, START);
   const statements: StatementText[] = [];
   let at: Position | null = null;
   for (const token of tokenize(script)) {

@@ -61,22 +61,9 @@ export class RecordPrinter {
         bytes += line.length;
         this.#remaining--;
       }
-      if (lines.length > 0) await this.#write(Buffer.concat(lines));
+      if (lines.length > 0) await write(Buffer.concat(lines), this.#signal);
       for (const record of records.slice(from, at)) onHandled(record);
     }
-  }
-
-  /** Rejects on interruption, even if the reader has stopped reading. */
-  #write(bytes: Buffer): Promise<void> {
-    const signal = this.#signal;
-    signal.throwIfAborted();
-    return new Promise((resolve, reject) => {
-      const onAbort = () => reject(signal.reason as Error);
-      signal.addEventListener("abort", onAbort);
-      write(bytes)
-        .then(resolve, reject)
-        .finally(() => signal.removeEventListener("abort", onAbort));
-    });
   }
 
   #checkSchema({ partition, offset, value, schema_fault, key_schema_fault }: ConsumedRecord): void {

@@ -1,9 +1,36 @@
 /** Defines the SQL commands. Implementations are imported when a command runs. */
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
+import { dataCommand, run } from "./data-command.ts";
 import { ALLOW_ORIGIN, ALLOWED_HOST, collect, HOST, INSECURE, SQL_CONFIG } from "./shared-options.ts";
 
+const EXAMPLES = `
+Examples:
+  vitrine sql
+  vitrine sql "SELECT * FROM orders LIMIT 10"
+  vitrine sql --from earliest --json "SELECT * FROM orders EMIT CHANGES"
+  vitrine sql --file setup.sql --define region=EU`;
+
 export function defineSqlCommands(program: Command): void {
-  const sql = program.command("sql").summary("work with streaming SQL").description("Work with streaming SQL.");
+  const description =
+    "Run SQL statements from the argument, from files or from standard input, and stop at the first error. " +
+    "On a terminal without any of them, open a prompt.";
+  const sql = dataCommand(program, "sql", description, "print one JSON object per row or statement result")
+    .summary("run SQL statements and queries, or open a SQL prompt")
+    .argument("[statements]", "statements separated by semicolons")
+    .option("-f, --file <file>", "run this script; - is standard input; repeatable", collect)
+    .option("-d, --define <name=value>", "define a variable, used as ${name}; repeatable", collect)
+    .addOption(
+      new Option("--from <position>", "where queries start; sets auto.offset.reset").choices(["earliest", "latest"]),
+    )
+    .addHelpText("after", EXAMPLES)
+    .action((statements, options) =>
+      run(options, async (api) => (await import("../sql/sql.ts")).sql(api, statements, options)),
+    )
+    // Commander accepts a command's options after its subcommand too, where they would have no effect.
+    .hook("preSubcommand", (command, server) => {
+      const given = command.options.find((option) => command.getOptionValue(option.attributeName()) !== undefined);
+      if (given !== undefined) server.error(`error: sql server does not take ${given.long}`);
+    });
 
   sql
     .command("server")
