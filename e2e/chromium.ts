@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { chromium } from "@playwright/test";
+import { type Browser, chromium } from "@playwright/test";
 
 export interface ChromiumLaunch {
   readonly executablePath: string;
@@ -59,4 +59,9 @@ export async function findChromiumForTests(): Promise<ChromiumLaunch> {
   if (found.origin === PACKAGED || process.platform !== "linux" || process.arch !== "x64") return found;
   const { default: packaged } = await import("@sparticuz/chromium");
   return { executablePath: await packaged.executablePath(), args: ARGS, origin: PACKAGED };
+}
+
+export async function launchChromium(): Promise<Browser> {
+  const { executablePath, args } = await findChromium();
+  return chromium.launch({ executablePath, args: [...args] });
 }

@@ -1,6 +1,6 @@
 /** The console's cost in a browser: main-thread time, frame times, and the delay until a change is visible. */
-import { type Browser, type Page, chromium } from "@playwright/test";
-import { findChromium } from "../chromium.ts";
+import type { Page } from "@playwright/test";
+import { launchChromium } from "../chromium.ts";
 import { startCluster, type RunningCluster, waitFor } from "../fixtures/cluster.ts";
 import { firstLoadBytes, PageCost } from "../fixtures/page-cost.ts";
 import { createTopic, produce } from "../fixtures/topics.ts";
@@ -87,7 +87,7 @@ async function onStage(
   measure: (stage: Stage) => Promise<readonly BenchRow[]>,
 ): Promise<{ rows: readonly BenchRow[]; cpuSeconds: CpuSeconds }> {
   await using cluster = await startCluster();
-  const browser = await launch();
+  const browser = await launchChromium();
   try {
     const page = await browser.newPage({ locale: "en-US", viewport: { width: 1280, height: 800 } });
     // A checkout builds the console when its sources have changed.
@@ -107,11 +107,6 @@ async function onStage(
   } finally {
     await browser.close();
   }
-}
-
-async function launch(): Promise<Browser> {
-  const { executablePath, args } = await findChromium();
-  return chromium.launch({ executablePath, args: [...args] });
 }
 
 async function firstLoad({ cluster, page }: Stage): Promise<readonly BenchRow[]> {

@@ -2,7 +2,7 @@
  * `pnpm bench [name ...]` runs the named benchmarks, or all, and prints one JSON object for each. `--json` prints only
  * JSON, one line each. `--write` stores the results in results.ndjson and regenerates the tables of benchmarks.md and
  * the README. `--only` selects workloads, `--peer` alternates with Apache Kafka, and `--pairs` is an alias of
- * `--repeat`.
+ * `--repeat`. `--scale` multiplies the size of the `sql` benchmark.
  */
 import { parseArgs } from "node:util";
 import { append } from "./append.ts";
@@ -22,6 +22,7 @@ import { produceHttp } from "./produce-http.ts";
 import { type Bench, type BenchResult, PEERS } from "./result.ts";
 import { schemaRegistry } from "./schema-registry.ts";
 import { security } from "./security.ts";
+import { sql } from "./sql/sql.ts";
 import { startUp } from "./start-up.ts";
 import { storedData } from "./stored-data.ts";
 import { streams, streamsRecovery } from "./streams/streams.ts";
@@ -48,11 +49,12 @@ const BENCHES: readonly Bench[] = [
   connect,
   streams,
   streamsRecovery,
+  sql,
   consoleCost,
   consoleMemory,
 ];
 const SHAPES = [...new Set(BENCHES.flatMap((bench) => bench.shapes ?? []))];
-const USAGE = `pnpm bench [name ...] [--json] [--write] [--repeat N] [--only SHAPE,...] [--peer ${PEERS.join("|")}]
+const USAGE = `pnpm bench [name ...] [--json] [--write] [--repeat N] [--only SHAPE,...] [--scale F] [--peer ${PEERS.join("|")}]
 names: ${BENCHES.map((bench) => bench.name).join(", ")}
 shapes: ${SHAPES.join(", ")}`;
 
@@ -64,6 +66,7 @@ const { values, positionals } = parseArgs({
     repeat: { type: "string" },
     pairs: { type: "string" },
     only: { type: "string" },
+    scale: { type: "string" },
     peer: { type: "string" },
     help: { type: "boolean", short: "h" },
   },
@@ -72,6 +75,7 @@ const repeatText = values.repeat ?? values.pairs;
 const repeat = repeatText === undefined ? null : Number(repeatText);
 const only = values.only?.split(",") ?? null;
 const peer = PEERS.find((name) => name === values.peer) ?? null;
+const scale = Number(values.scale ?? 1);
 const wrong = usageError();
 if (values.help || wrong !== null) {
   console.error(wrong === null ? USAGE : `${wrong}\n${USAGE}`);
@@ -83,6 +87,9 @@ function usageError(): string | null {
   if (unknown.length > 0) return `unknown benchmark ${unknown.join(", ")}`;
   if (repeat !== null && !(Number.isSafeInteger(repeat) && repeat > 0))
     return `--repeat must be a positive integer, not ${repeatText}`;
+  if (!(scale > 0 && Number.isFinite(scale))) return `--scale must be a positive number, not ${values.scale}`;
+  if (scale !== 1 && (values.write || positionals.join() !== sql.name))
+    return `--scale works only with the benchmark ${sql.name}, and without --write`;
   const strange = only?.filter((name) => !SHAPES.includes(name)) ?? [];
   if (strange.length > 0) return `unknown shape ${strange.join(", ")}`;
   if (values.peer !== undefined && peer === null) return `unknown peer ${values.peer}; use ${PEERS.join(" or ")}`;
@@ -101,13 +108,20 @@ for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || pos
   const machine = thisMachine();
   const startedAt = new Date().toISOString();
   const startedAtMs = performance.now();
-  const measured = await bench.run({ repeat, only: bench.shapes ? only : null, peer: bench.shapes ? peer : null, say });
+  const measured = await bench.run({
+    repeat,
+    only: bench.shapes ? only : null,
+    peer: bench.shapes ? peer : null,
+    scale,
+    say,
+  });
   const tookSeconds = Math.round((performance.now() - startedAtMs) / 1000);
   const command = [
     `pnpm bench ${bench.name}`,
     ...(repeat === null ? [] : [`--repeat ${repeat}`]),
     ...(bench.shapes && only !== null ? [`--only ${only.join(",")}`] : []),
     ...(bench.shapes && peer !== null ? [`--peer ${peer}`] : []),
+    ...(scale === 1 ? [] : [`--scale ${scale}`]),
   ].join(" ");
   const result: BenchResult = { name: bench.name, command, startedAt, tookSeconds, machine, ...measured };
   results.push(result);

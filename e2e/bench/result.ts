@@ -34,6 +34,8 @@ export interface BenchOptions {
   readonly only: readonly string[] | null;
   /** What to run in alternation with ours; null: nothing. */
   readonly peer: Peer | null;
+  /** Multiplies the size of the `sql` benchmark. */
+  readonly scale: number;
   /** Progress for people; standard error, so that standard output stays JSON. */
   say(line: string): void;
 }

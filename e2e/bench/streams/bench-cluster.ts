@@ -46,13 +46,22 @@ export class BenchCluster {
     await producer.close();
   }
 
-  /** Resolves with the time at which the group's offsets covered `inputs` records and all repartitioned ones. */
-  async untilCommitted(instance: Instance, group: string, inputs: number): Promise<number> {
+  /**
+   * Resolves with the time at which the group's offsets covered `inputs` records and all repartitioned ones.
+   * `onProgress` receives the committed input records after each poll.
+   */
+  async untilCommitted(
+    instance: Pick<Instance, "checkAlive">,
+    group: string,
+    inputs: number,
+    onProgress?: (consumed: number) => void,
+  ): Promise<number> {
     const isDone = async () => {
       instance.checkAlive();
       const offsets = await this.#admin.fetchOffsets(group);
       const internal = offsets.filter(({ topic }) => topic.endsWith("-repartition"));
       const consumed = offsets.reduce((sum, row) => sum + (internal.includes(row) ? 0 : row.offset), 0);
+      onProgress?.(consumed);
       return consumed >= inputs && (await this.#isRepartitioned(internal));
     };
     await waitFor(isDone, { what: `${group} to finish`, everyMs: PROGRESS_INTERVAL_MS, timeoutMs: RUN_TIMEOUT_MS });

@@ -1,59 +1,21 @@
 /** `vitrine/streams` beside Java's Kafka Streams, on one broker and the same inputs; and recovery with large state. */
 import { execFileSync } from "node:child_process";
-import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
-import { stripTypeScriptTypes } from "node:module";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { buildStreams } from "@vitrine/app-vitrine/build-streams";
-import { startCluster } from "../../fixtures/cluster.ts";
 import { KAFKA_VERSION, streamsJars } from "../../fixtures/kafka-jars.ts";
-import { ROOT } from "../../run-command.ts";
 import { median } from "../percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, type Measured, rounded } from "../result.ts";
-import { BenchCluster, PARTITIONS } from "./bench-cluster.ts";
+import { PARTITIONS } from "./bench-cluster.ts";
 import { Instance } from "./instance.ts";
+import { COMMIT_INTERVAL_MS, neighbour, NO_CPU, setUp } from "./set-up.ts";
 import { DOCUMENT_BYTES, documentRecord, type Workload, WORKLOADS } from "./workloads.ts";
 
 const ROUNDS = 3;
-const COMMIT_INTERVAL_MS = { exactly_once_v2: 100, at_least_once: 1_000 };
 const RECOVERY = "streams-recovery";
 const STATE_SIZES_MB = [100, 1_000];
 /** Of each restart: enough that the process is killed while it works. */
 const RECOVERY_RECORDS = 50_000;
-/** Inside the checkout, where the built library finds its native modules. */
-const LIBRARY_DIR = join(ROOT, ".cache/streams-library");
-const neighbour = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 
 export const streams: Bench = { name: "streams", title: "Streams", shapes: WORKLOADS.map(({ name }) => name), run };
 export const streamsRecovery: Bench = { name: RECOVERY, title: "Streams recovery", run: runRecovery };
-
-const NO_CPU = { brokers: null, gateway: null, client: null, reason: "the rows have the applications' CPU time" };
-
-/** A broker and a directory for one workload. */
-async function setUp(running: AsyncDisposableStack) {
-  const dir = running.use(mkdtempDisposableSync(join(tmpdir(), "vitrine-bench-"))).path;
-  const env = { VITRINE_SET_GROUP_INITIAL_REBALANCE_DELAY_MS: "0" };
-  const cluster = await BenchCluster.connect(running.use(await startCluster({ args: ["--brokers", "1"], env })));
-  running.defer(() => cluster.close());
-  await buildStreams(LIBRARY_DIR);
-  // Compiled beforehand like the Java program, because Node's type stripper stays in memory.
-  const program = join(dir, "application.mjs");
-  writeFileSync(program, stripTypeScriptTypes(readFileSync(neighbour("application.ts"), "utf8")));
-  const argsOf = (stateDir: string, { topology, guarantee }: Pick<Workload, "topology" | "guarantee">) => [
-    topology,
-    cluster.bootstrapServers,
-    join(dir, stateDir),
-    guarantee,
-    String(COMMIT_INTERVAL_MS[guarantee]),
-  ];
-  return {
-    dir,
-    cluster,
-    argsOf,
-    node: [process.execPath, program, join(LIBRARY_DIR, "streams.js")],
-  };
-}
 
 async function run(options: BenchOptions): Promise<Measured> {
   const jars = streamsJars();

@@ -1,0 +1,51 @@
+/** Starts the broker of a benchmark, and builds application.ts and the library that it loads. */
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { buildStreams } from "@vitrine/app-vitrine/build-streams";
+import { startCluster } from "../../fixtures/cluster.ts";
+import { ROOT } from "../../run-command.ts";
+import { BenchCluster } from "./bench-cluster.ts";
+import type { Workload } from "./workloads.ts";
+
+export const COMMIT_INTERVAL_MS = { exactly_once_v2: 100, at_least_once: 1_000 };
+export const NO_CPU = {
+  brokers: null,
+  gateway: null,
+  client: null,
+  reason: "the rows have the applications' CPU time",
+};
+/** Inside the checkout, where the built library finds its native modules. */
+const LIBRARY_DIR = join(ROOT, ".cache/streams-library");
+export const neighbour = (name: string) => fileURLToPath(new URL(name, import.meta.url));
+
+/** A broker and a directory for one workload. */
+export async function setUp(running: AsyncDisposableStack) {
+  const dir = running.use(mkdtempDisposableSync(join(tmpdir(), "vitrine-bench-"))).path;
+  const env = { VITRINE_SET_GROUP_INITIAL_REBALANCE_DELAY_MS: "0" };
+  const server = running.use(await startCluster({ args: ["--brokers", "1"], env }));
+  const cluster = await BenchCluster.connect(server);
+  running.defer(() => cluster.close());
+  await buildStreams(LIBRARY_DIR);
+  // Compiled beforehand like the Java program, because Node's type stripper stays in memory.
+  const program = join(dir, "application.mjs");
+  writeFileSync(program, stripTypeScriptTypes(readFileSync(neighbour("application.ts"), "utf8")));
+  const argsOf = (stateDir: string, { topology, guarantee }: Pick<Workload, "topology" | "guarantee">) => [
+    topology,
+    cluster.bootstrapServers,
+    join(dir, stateDir),
+    guarantee,
+    String(COMMIT_INTERVAL_MS[guarantee]),
+  ];
+  return {
+    dir,
+    server,
+    cluster,
+    argsOf,
+    node: [process.execPath, program, join(LIBRARY_DIR, "streams.js")],
+  };
+}
+
+export type Stage = Awaited<ReturnType<typeof setUp>>;
