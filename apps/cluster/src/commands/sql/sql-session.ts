@@ -64,7 +64,9 @@ export class SqlSession {
   async #runScript(source: ScriptSource, signal: AbortSignal, depth: number): Promise<"done" | "exit"> {
     let at = { line: 1, column: 1 };
     try {
-      for (const statement of splitScript(source.text, SCRIPT_BYTES_MAX)) {
+      const statements = splitScript(source.text, SCRIPT_BYTES_MAX);
+      if (statements.length === 0 && source.name !== null) warn(`${source.name} has no statements.`);
+      for (const statement of statements) {
         signal.throwIfAborted();
         at = statement.at;
         const command = CLIENT_COMMAND.exec(statement.text)?.[1]!.toLowerCase();
