@@ -2,14 +2,12 @@
 import { UNIT_MS } from "../language/expression.ts";
 import type { JoinWindow, WindowClause } from "../language/statement.ts";
 
-function defaultGraceMs(sizeMs: number): number {
-  return Math.max(0, UNIT_MS.DAYS - sizeMs);
+const DEFAULT_GRACE_MS = UNIT_MS.DAYS;
+
+export function windowGraceMs({ graceMs }: WindowClause, isFinal: boolean): number {
+  return graceMs ?? (isFinal ? 0 : DEFAULT_GRACE_MS);
 }
 
-export function windowGraceMs({ sizeMs, graceMs }: WindowClause, isFinal: boolean): number {
-  return graceMs ?? (isFinal ? 0 : defaultGraceMs(sizeMs));
-}
-
-export function joinGraceMs({ beforeMs, afterMs, graceMs }: JoinWindow): number {
-  return graceMs ?? defaultGraceMs(beforeMs + afterMs);
+export function joinGraceMs({ graceMs }: JoinWindow): number {
+  return graceMs ?? DEFAULT_GRACE_MS;
 }
