@@ -26,21 +26,20 @@ describeWith(pythonWith([DUCKDB]), "persistent queries and DuckDB", ({ program }
   beforeAll(async () => {
     batches = runInDuckDb(program, [{ inputs, cases }])[0]!;
     // The records are from 2023.
-    cluster = await startCluster({ args: ["--brokers", "1", "--set", "log.retention.ms=-1"] });
+    cluster = await startCluster({ args: ["--brokers", "1"], env: { VITRINE_SET_LOG_RETENTION_MS: "-1" } });
     const kafka = new Kafka({ brokers: cluster.bootstrapServers.split(","), logLevel: logLevel.NOTHING });
     const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
     await producer.connect();
     for (const [index, { name, declaration, records }] of inputs.entries()) {
-      await runSql(
-        cluster,
-        `${declaration} WITH (KAFKA_TOPIC = '${name}', FORMAT = 'JSON', PARTITIONS = ${3 - (index % 2)})`,
-      );
+      // SQL would create a table's topic compacted, which rejects the records without a key.
+      await cluster.json(`/topics/${name}`, { method: "PUT", body: JSON.stringify({ partitions: 3 - (index % 2) }) });
+      await runSql(cluster, `${declaration} WITH (KAFKA_TOPIC = '${name}', FORMAT = 'JSON')`);
       const messages = records.map(({ key, value, timestampMs }) => ({ key, value, timestamp: String(timestampMs) }));
       await producer.send({ topic: name, messages });
     }
     await producer.disconnect();
     for (const [index, { kind, ours }] of cases.entries())
-      await runSql(cluster, `CREATE ${kind} RESULT_${index} WITH (RETENTION_MS = -1) AS ${ours}`);
+      await runSql(cluster, `CREATE ${kind} RESULT_${index} AS ${ours}`);
     consumer = kafka.consumer({ groupId: "results", maxWaitTimeInMs: 200 });
     await consumer.subscribe({ topics: [...outputs.keys()], fromBeginning: true });
     await consumer.run({ eachBatch: async ({ batch }) => void outputs.get(batch.topic)!.push(...batch.messages) });

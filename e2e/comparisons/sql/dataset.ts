@@ -143,7 +143,7 @@ export function randomInputs(random: Random): Input[] {
     const records: InputRecord[] = [];
     const rows: string[] = [];
     for (let index = 0; index < size; index++) {
-      const arrivalMs = Math.floor((index * 80_000) / size);
+      const arrivalMs = Math.floor((index * 80_000) / (size - 1));
       const seq = arrivalMs * SOURCES.length + sourceIndex;
       const isLast = !isTable && index === size - 1;
       const elapsedMs = arrivalMs + (isTable ? 0 : randomBelow(random, DISORDER_MS));

@@ -1,6 +1,6 @@
 /** The operators of JOIN (XT8, XT9). ROWTIME is left NULL in their rows. */
 import { JoinWindows } from "@vitrine/streams";
-import { addOperator, joinEagerly } from "@vitrine/streams/embedding";
+import { addOperator, joinOuter } from "@vitrine/streams/embedding";
 import { compileExpression } from "../expressions/compile.ts";
 import type { Step, StepOf } from "../planner/plan.ts";
 import type { Row } from "../values/value.ts";
@@ -47,11 +47,8 @@ export function joinStreams(step: Join, left: RowStream, right: RowStream): RowS
   const joiner = joinerOf(step);
   if (type === "INNER") return left.join(right, joiner, windows, options);
   const [first, second] = ordered(step, withoutNullKeys(left, `${id}-left`), withoutNullKeys(right, `${id}-right`));
-  if (within.graceMs === null)
-    return joinEagerly(type === "FULL" ? "outerJoin" : "leftJoin", first, second, joiner, windows, options);
-  return type === "FULL"
-    ? first.outerJoin(second, joiner, windows, options)
-    : first.leftJoin(second, joiner, windows, options);
+  const timing = within.graceMs === null ? "eager" : "afterGrace";
+  return joinOuter(type === "FULL" ? "outerJoin" : "leftJoin", first, second, joiner, windows, options, timing);
 }
 
 export function joinStreamWithTable(step: Join, left: RowStream, right: RowTable): RowStream {

@@ -5,7 +5,7 @@ import type { JoinWindows } from "../api/windows.ts";
 import type { BuiltInProcessor } from "../core/operator.ts";
 import type { UserFunction } from "../dsl/arguments.ts";
 import { STREAMS } from "../dsl/context.ts";
-import { joinStreams } from "../dsl/joins/stream-joins.ts";
+import { joinStreams, type UnmatchedTiming } from "../dsl/joins/stream-joins.ts";
 
 /** A stateless operator. It may change the key, and the caller then decides whether to repartition. */
 export function addOperator<K, V, KR = K, VR = V>(
@@ -27,16 +27,17 @@ export function asTableChanges<K, V>(input: KStream<K, V>): KStream<K, V> {
   return input;
 }
 
-/** A left or outer join that does not wait for the window to close (SJ19). */
-export function joinEagerly<K, V, VR>(
+/** A left or outer join with its own timing for records without a partner (SJ19). */
+export function joinOuter<K, V, VR>(
   method: "leftJoin" | "outerJoin",
   left: KStream<K, V>,
   right: KStream<K, V>,
   joiner: (value: V | null, otherValue: V | null) => VR,
   windows: JoinWindows,
   options: StreamJoined<unknown, unknown, unknown>,
+  timing: UnmatchedTiming,
 ): KStream<K, VR> {
   const [first, second] = [STREAMS.get(left), STREAMS.get(right)];
-  const joined = joinStreams(first, second, method, joiner as UserFunction, windows, options, { isEager: true });
+  const joined = joinStreams(first, second, method, joiner as UserFunction, windows, options, timing);
   return first.context.facades.stream(joined);
 }

@@ -57,7 +57,9 @@ export function joinStream(stream: Stream, method: JoinMethod, [other, ...args]:
   return { ...stream, node: name, value: null };
 }
 
-/** `isEager`: SJ19. */
+/** When an outer join emits a record without a partner: as Java does (SJ3), or as SJ19 describes. */
+export type UnmatchedTiming = "java" | "eager" | "afterGrace";
+
 export function joinStreams(
   left: Stream,
   right: Stream,
@@ -65,7 +67,7 @@ export function joinStreams(
   joiner: UserFunction,
   windows: JoinWindows,
   options: StreamJoined<unknown, unknown, unknown>,
-  { isEager = false } = {},
+  timing: UnmatchedTiming = "java",
 ): Stream {
   const { context } = left;
   const { name, store, logging } = options;
@@ -124,9 +126,10 @@ export function joinStreams(
     left: addSide(leftWriter, inputs[0], leftName(store), leftValue, isLeftOuter),
     right: addSide(rightWriter, inputs[1], rightName(store), rightValue, isRightOuter),
     unmatched:
-      isLeftOuter && !isEager
+      isLeftOuter && timing !== "eager"
         ? byteStore(bufferName, logging, (host) => new UnmatchedBuffer(bufferName, host, windows))
         : null,
+    bufferedLateMs: timing === "afterGrace" ? windows.graceMs : 0,
     key,
     windows,
     joiner,

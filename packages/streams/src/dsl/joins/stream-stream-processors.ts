@@ -26,6 +26,8 @@ export interface StreamStreamJoin {
   readonly joiner: UserFunction;
   /** Null for an inner join, and for an eager one (SJ19). */
   readonly unmatched: StoreBuilder<UnmatchedBuffer> | null;
+  /** How long after the end of its window a record without a partner is still buffered. */
+  readonly bufferedLateMs: number;
 }
 
 /** Stores a record for the other side to find, after it has been joined. */
@@ -111,7 +113,7 @@ export class SideJoiner implements BuiltInProcessor<unknown, unknown, unknown, u
     if (isMatched) return;
     if (!isOuter) {
       if (this.#ownStore.isExpired(timestampMs)) operator.drop("late");
-    } else if (unmatched === null || toMs < unmatched.buffer.streamTimeMs) {
+    } else if (unmatched === null || toMs + this.#join.bufferedLateMs < unmatched.buffer.streamTimeMs) {
       this.#emit(record, null, timestampMs, operator);
     } else {
       const bytes = (this.#isLeft ? unmatched.left : unmatched.right).encode(value);
