@@ -4,7 +4,6 @@ import { splitScript } from "../language/parse.ts";
 import type { StatementText } from "../language/statement.ts";
 import type { QueryEvent, QueryResult } from "../queries/query-result.ts";
 import type { Session } from "../server/caller.ts";
-import type { QueryOptions } from "../server/service.ts";
 import type { RestContext } from "./context.ts";
 import { badRequest, StatementError, toSqlError } from "./errors.ts";
 import { startPrint } from "./print.ts";
@@ -21,16 +20,16 @@ export async function startQuery(
   context: RestContext,
   text: StatementText,
   session: Session,
-  options?: QueryOptions,
+  { printsFromBeginning = false } = {},
 ): Promise<StartedQuery> {
   const { statement, text: sql } = await context.service.parse(text, session);
   if (statement.kind === "print") {
-    const print = { ...statement, fromBeginning: statement.fromBeginning || options?.from === "earliest" };
+    const print = { ...statement, fromBeginning: statement.fromBeginning || printsFromBeginning };
     return { result: await startPrint(print, sql, context, session), isPrint: true, limit: statement.limit };
   }
   if (statement.kind !== "select")
     throw new SqlError("this endpoint runs only SELECT and PRINT; send other statements to /ksql", statement.at);
-  const started = await context.service.query({ statement, text: sql }, session, options);
+  const started = await context.service.query({ statement, text: sql }, session);
   const result = started.kind === "pull" ? await afterFirstEvent(started) : started;
   return { result, isPrint: false, limit: statement.query.limit?.count ?? null };
 }

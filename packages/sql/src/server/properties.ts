@@ -157,10 +157,6 @@ export class Properties {
     return this.text(name) === "true";
   }
 
-  isFromSession(name: PropertyName): boolean {
-    return this.#values.get(name)?.origin === "session";
-  }
-
   list(): PropertySummary[] {
     return Array.from(PROPERTIES, ([name, [, value]]) => ({
       name: name.startsWith("ksql.") ? name : `ksql.streams.${name}`,

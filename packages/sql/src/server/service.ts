@@ -41,11 +41,6 @@ export type ExternalStatement =
   | StatementOf<"createConnector" | "dropConnector" | "describeConnector">
   | StatementOf<"assertTopic" | "assertSchema">;
 
-export interface QueryOptions {
-  /** Where a push query starts, unless the session sets `auto.offset.reset`. Default: the server's setting. */
-  readonly from?: "earliest" | "latest" | undefined;
-}
-
 /** Counts as a push query until it is released. */
 export interface ReadLease {
   readonly id: string;
@@ -77,7 +72,7 @@ export interface SqlService {
    */
   execute(parsed: ParsedStatement, session: Session): Promise<StatementResult>;
   /** Starts a push or pull query. It is closed when the session's signal is aborted. */
-  query(parsed: ParsedStatement<StatementOf<"select">>, session: Session, options?: QueryOptions): Promise<QueryResult>;
+  query(parsed: ParsedStatement<StatementOf<"select">>, session: Session): Promise<QueryResult>;
   /** A table's rows and then its changes, from the cursor if there is one. */
   subscribe(table: string, cursor: string | null, session: Session): Promise<TableSubscription>;
   /** Authorizes a long read of a topic, such as PRINT, and applies the limit on push queries. */

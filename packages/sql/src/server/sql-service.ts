@@ -23,7 +23,7 @@ import { checkProperty, Properties } from "./properties.ts";
 import type { ApplicationHost } from "./query-application.ts";
 import { explainQuery, explainStatement, type QueryContext } from "./query-descriptions.ts";
 import type { CommandStatus, StatementOutcome, StatementResult } from "./results.ts";
-import type { ParsedStatement, QueryOptions, ServiceHealth, SqlService, SqlServiceOptions } from "./service.ts";
+import type { ParsedStatement, ServiceHealth, SqlService, SqlServiceOptions } from "./service.ts";
 import { changeSession, isSessionStatement } from "./session-statements.ts";
 import { requireSource, visibleSources } from "./statement-context.ts";
 import { Supervisor } from "./supervisor.ts";
@@ -123,14 +123,14 @@ class Service implements SqlService {
     });
   }
 
-  query({ statement, text }: ParsedStatement<StatementOf<"select">>, session: Session, options: QueryOptions = {}) {
+  query({ statement, text }: ParsedStatement<StatementOf<"select">>, session: Session) {
     return this.#serve(statement.at, async () => {
       this.checkProperties(session.properties);
       // A lookup by key must not wait for the broker, so the followed catalog suffices if it has the names.
       const { state, hasLoaded } = this.#commands;
       if (!hasLoaded || relationsOf(statement.query).some(({ name }) => !state.sources.has(name)))
         await this.#refresh();
-      return this.#transient.start(statement.query, text, this.#contextOf(session), options);
+      return this.#transient.start(statement.query, text, this.#contextOf(session));
     });
   }
 

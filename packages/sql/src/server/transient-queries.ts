@@ -15,7 +15,7 @@ import { normalName } from "./inserts.ts";
 import type { OpenReads } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
 import { noticesOfWriters, type QueryContext } from "./query-descriptions.ts";
-import type { QueryOptions, ReadLease, TableSubscription } from "./service.ts";
+import type { ReadLease, TableSubscription } from "./service.ts";
 import { findSource, unknownName, visibleSources } from "./statement-context.ts";
 import { toSqlError } from "./to-sql-error.ts";
 
@@ -37,7 +37,7 @@ export class TransientQueries {
     this.#reads = reads;
   }
 
-  async start(query: Query, sql: string, context: QueryContext, options: QueryOptions): Promise<QueryResult> {
+  async start(query: Query, sql: string, context: QueryContext): Promise<QueryResult> {
     const { session, properties } = context;
     const { request, catalog } = await planSelect(query, sql, context);
     const lease = this.#reads.open(request, session, properties);
@@ -47,8 +47,7 @@ export class TransientQueries {
       if (request.plan === null)
         return leased(await this.views.pull(query, catalog, { id, signal }), lease, explainEmpty);
       const isPull = request.kind === "pull";
-      const configured = properties.text("auto.offset.reset") === "earliest" ? "earliest" : "latest";
-      const from = properties.isFromSession("auto.offset.reset") ? configured : (options.from ?? configured);
+      const from = properties.text("auto.offset.reset") === "earliest" ? "earliest" : "latest";
       const result = await runTransient(request.plan, {
         ...this.#host,
         id,

@@ -5,7 +5,6 @@ import { SqlError } from "../../language/errors.ts";
 import { splitScript } from "../../language/parse.ts";
 import type { StatementText } from "../../language/statement.ts";
 import type { Session } from "../../server/caller.ts";
-import type { QueryOptions } from "../../server/service.ts";
 import type { RestContext } from "../context.ts";
 import { badRequest, problemOf, sendJson, toSqlError } from "../errors.ts";
 import { negotiate } from "../media-types.ts";
@@ -37,6 +36,7 @@ export function scriptRoutes(app: FastifyInstance, context: RestContext): void {
     const format = parameter(request, "format", ["ndjson", "sse", "csv"]) ?? negotiateFormat(request);
     const from = parameter(request, "from", ["earliest", "latest"]);
     const session = context.sessions.open(request, reply.raw);
+    if (from !== undefined) session.properties.set("auto.offset.reset", from);
     const statements = splitScript(await readScript(request, session, context));
     checkOrder(statements, format);
     await runScript(reply, context, { session, statements, format, from });
@@ -51,7 +51,8 @@ export function scriptRoutes(app: FastifyInstance, context: RestContext): void {
   });
 }
 
-interface Script extends QueryOptions {
+interface Script {
+  readonly from: "earliest" | "latest" | undefined;
   readonly session: Session;
   readonly statements: readonly StatementText[];
   readonly format: Format;
@@ -73,7 +74,8 @@ async function runScript(reply: FastifyReply, context: RestContext, script: Scri
       if (entity !== null && format === "sse") await open().send([sseEvent("result", JSON.stringify(entity))]);
     }
     if (!isQuery(last)) return open().end(format === "sse" ? sseEvent("end", '{"rows":0}') : resultLines().join(""));
-    const { result } = await startQuery(context, last, session, { from }).catch((error: unknown) => {
+    const options = { printsFromBeginning: from === "earliest" };
+    const { result } = await startQuery(context, last, session, options).catch((error: unknown) => {
       throw run.failure(error, last);
     });
     const encoding = encode(result);
