@@ -1,13 +1,18 @@
 import { buildBatch } from "@vitrine/protocol";
-import { ApiKey, newCreateTopicsRequest, newProduceRequest } from "@vitrine/protocol/types";
+import {
+  ApiKey,
+  newCreateTopicsRequest,
+  newIncrementalAlterConfigsRequest,
+  newProduceRequest,
+} from "@vitrine/protocol/types";
 import { ZERO_UUID } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { SmallCluster } from "./small-cluster.ts";
 
 const BORN_MS = 1_700_000_000_000;
 
-function clusterWith(configs: Record<string, string>) {
-  const cluster = new SmallCluster({ "log.retention.check.interval.ms": "500" });
+function clusterWith(configs: Record<string, string>, checkIntervalMs = 500) {
+  const cluster = new SmallCluster({ "log.retention.check.interval.ms": `${checkIntervalMs}` });
   const topic = {
     name: "t",
     numPartitions: 1,
@@ -46,6 +51,20 @@ test("B16 records older than retention.ms are let go, exactly, on every replica;
   expect(starts()).toEqual([3, 3, 3]);
   cluster.pass(70_000);
   expect(starts()).toEqual([4, 4, 4]);
+});
+
+test("B24 a topic's retention setting starts a check of that topic only", () => {
+  const { cluster, write, starts } = clusterWith({ "retention.ms": "60000" }, 300_000);
+  write(BORN_MS - 90_000);
+  const configs = [{ name: "retention.ms", value: "70000", configOperation: 0 }];
+  const topics = [{ name: "other", numPartitions: 1, replicationFactor: -1, assignments: [], configs }];
+  cluster.call(1, ApiKey.CreateTopics, newCreateTopicsRequest({ topics, timeoutMs: 5_000 }), 7);
+  cluster.pass(2_000);
+  expect(starts()).toEqual([0, 0, 0]);
+  const resources = [{ resourceType: 2, resourceName: "t", configs }];
+  cluster.call(1, ApiKey.IncrementalAlterConfigs, newIncrementalAlterConfigsRequest({ resources }), 1);
+  cluster.pass(2_000);
+  expect(starts()).toEqual([1, 1, 1]);
 });
 
 test("B16 what is over retention.bytes is let go, never more", () => {

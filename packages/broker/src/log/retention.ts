@@ -20,6 +20,8 @@ export class Retention {
   #nextMs: number;
   /** Partitions that this look has still to come to; null: none is under way. */
   #left: Iterator<Partition> | null = null;
+  /** Topics whose retention settings have changed since their last check. */
+  #changedTopics = new Set<string>();
   /** Questions without an answer. */
   #asked = 0;
 
@@ -30,18 +32,31 @@ export class Retention {
   }
 
   nextDeadlineMs(): number {
-    return this.#left ? Infinity : this.#nextMs;
+    if (this.#left) return Infinity;
+    return this.#changedTopics.size > 0 ? this.#runtime.nowMs : this.#nextMs;
   }
 
-  /** A setting that lets records go has changed: the next look is now. */
+  /**
+   * A changed retention setting is checked immediately, but only where it applies (B24). Stream processors create
+   * topics with such settings all the time, which must not delete records with old timestamps from their inputs early.
+   */
   applyDelta({ configs }: MetadataDelta): void {
-    if (configs.some(({ name }) => name.includes("retention."))) this.#nextMs = this.#runtime.nowMs;
+    for (const { resourceType, resourceName, name } of configs) {
+      if (!name.includes("retention.")) continue;
+      if (resourceType === "topic") this.#changedTopics.add(resourceName);
+      else this.#nextMs = this.#runtime.nowMs;
+    }
   }
 
   tick(): void {
     const { nowMs, settings } = this.#runtime;
     this.#goOn();
-    if (this.#left || nowMs < this.#nextMs) return;
+    if (this.#left) return;
+    if (nowMs < this.#nextMs) {
+      if (this.#changedTopics.size > 0) this.#checkChangedTopics();
+      return;
+    }
+    this.#changedTopics.clear();
     this.#nextMs = nowMs + settings.retentionCheckIntervalMs;
     const wallMs = this.#runtime.clock.wallMs();
     const producerExpirationMs =
@@ -49,6 +64,13 @@ export class Retention {
     // Every replica forgets idle producers by its own clock, leader or not.
     for (const { log } of this.#partitions.all()) log.producers.expire(wallMs, producerExpirationMs);
     this.#left = this.#partitions.all()[Symbol.iterator]();
+    this.#goOn();
+  }
+
+  #checkChangedTopics(): void {
+    const changed = this.#changedTopics;
+    this.#changedTopics = new Set();
+    this.#left = Iterator.from(this.#partitions.all()).filter(({ topicName }) => changed.has(topicName));
     this.#goOn();
   }
 
