@@ -214,6 +214,11 @@ test("queries infer topics, end with their source, and are limited", async () =>
   const { client, service } = startService(cluster.engine, "reads");
   await cluster.write("raw.events", [{ value: { page: "home", ms: 3 } }]);
   expect(await client.rows("SELECT page, ms FROM `raw.events`")).toEqual([["home", 3]]);
+  for (const sql of ["DESCRIBE raw.events", "CREATE STREAM copied AS SELECT * FROM raw.events"])
+    expect(await client.failure(sql)).toContain("CREATE STREAM ... WITH (KAFKA_TOPIC = 'raw.events'");
+  expect(await client.failure("SELECT * FROM raw.event")).toContain("did you mean the topic `raw.events`?");
+  await client.run(`${stream("blank")} DROP STREAM blank`);
+  expect(await client.failure("SELECT page FROM blank")).toContain("Topic blank has no records or schema");
   await client.run(`${stream("live")} ALTER SYSTEM 'ksql.max.push.queries' = '1'`);
   const limited = await client.query("SELECT * FROM live EMIT CHANGES LIMIT 2");
   expect(await client.failure("SELECT * FROM live EMIT CHANGES")).toMatch(/^tooManyPushQueries/);

@@ -96,7 +96,8 @@ export class Cursor {
       const isAdjacent = token.at.offset + token.text.length === next.at.offset;
       return isAdjacent && isPart(token) && isPart(next) && next.kind !== "string" && next.kind !== "quoted";
     };
-    if (this.peek().kind === "quoted" || this.peek().kind === "string" || !continues(0)) return this.name(what);
+    if (this.peek().kind === "string") this.fail(what, "put a name in backticks, not in single quotes");
+    if (this.peek().kind === "quoted" || !continues(0)) return this.name(what);
     let written = "";
     while (continues(0)) written += this.next().text;
     written += this.next().text;
@@ -141,9 +142,10 @@ export class Cursor {
       return keywords.includes(word.value) ? undefined : closest(word.value, keywords);
     };
     const keyword = misspelled(token, this.#tried);
-    // `SELECT a FORM s` fails at `s`, because FORM was read as an alias.
+    // `SELECT a FORM s` fails at `s`, because FORM was read as an alias. After AS, it was meant as one.
     const meant =
       what === undefined &&
+      this.#tokens[this.#index - 2]?.value !== "AS" &&
       keyword === undefined &&
       triedBefore &&
       misspelled(before, [...triedBefore, ...this.#tried]);

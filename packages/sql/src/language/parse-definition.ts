@@ -52,11 +52,12 @@ export function readAlter(cursor: Cursor, at: Position): Statement {
   const sourceKind = cursor.expectOneOf("STREAM", "TABLE", "SYSTEM");
   if (sourceKind === "SYSTEM") return { kind: "alterSystem", ...readSetting(cursor), at };
   const name = cursor.name(SOURCE_NAME);
-  const added = cursor.list(() => {
+  const added = [];
+  do {
     cursor.expect("ADD");
     cursor.accept("COLUMN");
-    return readColumn(cursor);
-  });
+    added.push(readColumn(cursor));
+  } while (cursor.is("ADD") || cursor.accept(","));
   rejectDuplicates(added, "column");
   return { kind: "alter", sourceKind, name, added, at };
 }

@@ -92,7 +92,12 @@ class ExpressionParser {
       return { kind: "binary", operator: binary[0], left, right: this.read(binary[1]), at };
     }
     if (value === "::") cursor.unsupported("::", "write CAST(value AS type)");
-    if (value === "AT" && cursor.is("TIME", 1)) cursor.unsupported("AT TIME ZONE", "use CONVERT_TZ");
+    if (value === "AT" && cursor.is("TIME", 1)) {
+      // A TIMESTAMP has no zone, so the result is the local time of a UTC timestamp.
+      cursor.expect("AT", "TIME", "ZONE");
+      const args: Expression[] = [left, { kind: "string", value: "UTC", at }, this.#measured(this.#primary())];
+      return { kind: "call", name: "CONVERT_TZ", args, at };
+    }
     return level < LEVEL.predicate ? this.#predicate(left, at) : null;
   }
 

@@ -52,6 +52,21 @@ const STATEMENTS: readonly (readonly [string, object])[] = [
       },
     },
   ],
+  ["ALTER TABLE t ADD a INT ADD COLUMN b INT, ADD c INT", { added: [{ name: "A" }, { name: "B" }, { name: "C" }] }],
+  [
+    "SELECT a < b AT TIME ZONE 'Asia/Tokyo' FROM s",
+    {
+      query: {
+        items: [
+          {
+            expression: {
+              right: { name: "CONVERT_TZ", args: [{ name: "B" }, { value: "UTC" }, { value: "Asia/Tokyo" }] },
+            },
+          },
+        ],
+      },
+    },
+  ],
   [
     "SELECT x FROM page-views.v1 ORDER BY 1 DESC NULLS FIRST, y",
     {
@@ -138,6 +153,8 @@ describe("the parser", () => {
 
   test.each([
     ["SELECT 1;\n  SELECT a FORM s", "line 2:12: unexpected FORM; did you mean FROM?"],
+    ["SELECT a AS orders b FROM s", 'line 1:20: expected ",", FROM'],
+    ["SELECT * FROM 'a-b'", "line 1:15: expected a stream, table or topic, but found 'a-b'; put a name in backticks"],
     ["SELECT a, FROM s", "line 1:11: expected an expression or *, but found FROM; add one, or remove the comma"],
     ["SELECT * FROM s EMIT CHANGE", "line 1:22: expected CHANGES or FINAL, but found CHANGE; did you mean CHANGES?"],
     ["SELECT * FROM s WHERE a WINDOW SESSION (1 DAY)", "line 1:25: WINDOW is misplaced"],

@@ -27,6 +27,20 @@ const DEFAULT_RETENTION_MS = UNIT_MS.DAYS;
 /** Each record updates this many hopping windows at most. */
 const WINDOWS_PER_RECORD_MAX = 100_000;
 
+/** `example` is an aggregate function that the query could use. */
+export function notGrouped(
+  column: Expression,
+  scope: Scope,
+  groupBy: readonly Expression[],
+  example: string,
+): SqlError {
+  const name = formatExpression(scope.unresolve(column));
+  const fix = groupBy.some(({ kind }) => kind === "number")
+    ? `a number in GROUP BY is a constant, not a position, so write GROUP BY ${name}`
+    : `add it to GROUP BY, or write ${example}(${name})`;
+  return new SqlError(`column ${name} is neither grouped nor aggregated; ${fix}`, column.at);
+}
+
 /** `groupBy` and `selected` are resolved. The returned `selected` refer to the columns of the returned stage. */
 export function planAggregation(
   query: Query,
@@ -56,11 +70,7 @@ export function planAggregation(
       const isTimeOfOneSide = column.origin === "ROWTIME" && scope.isJoin && column.relation !== null;
       const time = isTimeOfOneSide ? -1 : timeColumns.findIndex((name) => name === column.origin);
       if (time >= 0) return slotOf({ index: firstTimeId + time, type: BIGINT }, node.at);
-      const name = formatExpression(scope.unresolve(node));
-      throw new SqlError(
-        `column ${name} is neither grouped nor aggregated; add it to GROUP BY, or write LATEST_BY_OFFSET(${name})`,
-        node.at,
-      );
+      throw notGrouped(node, scope, query.groupBy, "LATEST_BY_OFFSET");
     });
   };
   const results = selected.map((expression) => afterGrouping(expression));

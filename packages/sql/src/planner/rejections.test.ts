@@ -20,6 +20,8 @@ function run(sql: string): unknown {
 test.each([
   ["XP1", "SELECT * FROM ^userz", "did you mean USERS?"],
   ["XP1", "SELECT ^tagz FROM s", "did you mean TAGS?"],
+  ["XP1", 'SELECT * FROM s WHERE id = ^"paris"', "put a string in single quotes, as in 'paris'"],
+  ["XP1", "SELECT ^id, COUNT(*) FROM s GROUP BY 1", "a constant, not a position, so write GROUP BY ID"],
   ["XP1", "SELECT ^a.b FROM nested", "A->field"],
   ["XP1", "SELECT ^id FROM s JOIN cities ON n = cities.id", "write S.ID or CITIES.ID"],
   ["XP1", "SELECT * FROM s JOIN ^s WITHIN 1 HOUR ON s.id = s.id", "its own alias"],

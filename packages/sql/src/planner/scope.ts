@@ -152,7 +152,11 @@ export class Scope {
     const visible = this.columns.filter((column) => relation === null || column.relation === relation);
     const declared = new Set(visible.filter(({ origin }) => typeof origin === "number").map((column) => column.name));
     const otherwise = declared.size === 0 ? "add a FROM clause" : `the columns are ${listNames([...declared])}`;
-    return suggestion(name, new Set(visible.map((column) => column.name)), otherwise);
+    const names = new Set(visible.map((column) => column.name));
+    const isQuoted = name !== name.toUpperCase();
+    const mayBeString = isQuoted && relation === null && !names.has(name.toUpperCase());
+    const fix = suggestion(name, names, otherwise);
+    return mayBeString ? `put a string in single quotes, as in ${formatString(name)}; otherwise, ${fix}` : fix;
   }
 
   /** ROWTIME and the window bounds are BIGINTs, but can be compared with ISO 8601 strings (XP3). */

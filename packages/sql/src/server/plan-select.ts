@@ -3,15 +3,17 @@ import { findTopic, KafkaError, type LogRecord, openRecordTail } from "@vitrine/
 import type { Catalog, SourceDefinition, TopicLayout } from "../catalog/definitions.ts";
 import { inferLayout } from "../formats/infer-topic.ts";
 import { type Position, SqlError } from "../language/errors.ts";
-import type { Query, Relation } from "../language/statement.ts";
+import type { Query } from "../language/statement.ts";
+import type { TransientPlan } from "../planner/plan.ts";
 import { planTransient } from "../planner/plan-query.ts";
 import { relationsOf, requireSource } from "../planner/sources.ts";
-import { accessTo, mayDescribe, requireAccess } from "./authorization.ts";
+import { accessTo, requireAccess } from "./authorization.ts";
 import { CATALOG_TIMEOUT_MS, SAMPLE_BYTES_MAX, SAMPLE_RECORDS_MAX } from "./limits.ts";
 import type { ReadRequest } from "./open-reads.ts";
 import { planningCatalog } from "./planning-catalog.ts";
 import type { StatementContext } from "./statement-context.ts";
 import { lookUpTopic } from "./topics.ts";
+import { rejectMisspelledTopic, topicNamed } from "./undeclared-topics.ts";
 
 /** The request has no plan if the query is a pull query over tables. */
 export async function planSelect(
@@ -21,11 +23,18 @@ export async function planSelect(
 ): Promise<{ request: ReadRequest; catalog: Catalog }> {
   const relations = relationsOf(query);
   const inferred = new Map<string, SourceDefinition>();
+  let blankTopic: string | null = null;
   for (const relation of relations) {
     const { name, at } = relation;
-    const topic = context.state.sources.has(name) || inferred.has(name) ? null : await topicNamed(relation, context);
-    if (topic !== null)
-      inferred.set(name, { ...(await inferTopic(topic, context, at)), name, kind: "STREAM", isReadOnly: true });
+    if (context.state.sources.has(name) || inferred.has(name)) continue;
+    const topic = await topicNamed(relation, context);
+    if (topic === null) {
+      await rejectMisspelledTopic(relation, context);
+      continue;
+    }
+    const { layout, isBlank } = await sampleLayout(topic, context, at);
+    inferred.set(name, { ...layout, name, kind: "STREAM", isReadOnly: true });
+    if (isBlank) blankTopic = topic;
   }
   const catalog = await planningCatalog(context, { read: relations, inferred });
   const sources = relations.map((relation) => requireSource(relation, catalog));
@@ -35,25 +44,38 @@ export async function planSelect(
     sql,
     sources: sources.map(({ name }) => name),
     access: sources.flatMap((source) => accessTo(source, "READ")),
-    plan: isOverTables ? null : planTransient(query, catalog),
+    plan: isOverTables ? null : planOverTopics(query, catalog, blankTopic),
   };
   return { request, catalog };
 }
 
-async function topicNamed({ name, written }: Relation, context: StatementContext): Promise<string | null> {
-  const isQuoted = name !== written.toUpperCase();
-  for (const topic of new Set(isQuoted ? [written] : [written, name, written.toLowerCase()]))
-    if (mayDescribe(context.session.caller, topic) && (await lookUpTopic(context, topic)) !== null) return topic;
-  return null;
+function planOverTopics(query: Query, catalog: Catalog, blankTopic: string | null): TransientPlan {
+  try {
+    return planTransient(query, catalog);
+  } catch (error) {
+    if (blankTopic === null || !(error instanceof SqlError)) throw error;
+    const cause = `Topic ${blankTopic} has no records or schema to infer columns from`;
+    throw new SqlError(`${error.reason}. ${cause}; produce a record, or use CREATE STREAM`, error.at);
+  }
 }
 
-export async function inferTopic(topic: string, context: StatementContext, at?: Position): Promise<TopicLayout> {
+export async function inferTopic(topic: string, context: StatementContext): Promise<TopicLayout> {
+  return (await sampleLayout(topic, context)).layout;
+}
+
+/** With `isBlank`, the topic has neither records nor a value schema, so its columns are placeholders. */
+async function sampleLayout(
+  topic: string,
+  context: StatementContext,
+  at?: Position,
+): Promise<{ layout: TopicLayout; isBlank: boolean }> {
   const { caller } = context.session;
   requireAccess(caller, [["READ", "TOPIC", topic]], at);
   if ((await lookUpTopic(context, topic)) === null) throw new SqlError(`topic ${topic} does not exist`, at, "notFound");
-  const layout = await inferLayout(topic, await sampleOf(topic, context), context.host.registry);
+  const sample = await sampleOf(topic, context);
+  const layout = await inferLayout(topic, sample, context.host.registry);
   requireAccess(caller, accessTo(layout, "READ"), at);
-  return layout;
+  return { layout, isBlank: sample.length === 0 && layout.valueFormat.name === "KAFKA" };
 }
 
 async function sampleOf(topic: string, { admin: { engine }, session }: StatementContext): Promise<LogRecord[]> {

@@ -5,6 +5,7 @@ import type { Name } from "../language/statement.ts";
 import { accessTo, requireAccess } from "./authorization.ts";
 import { findSource, type StatementContext, visibleSources } from "./statement-context.ts";
 import { shapeOfTopic } from "./topics.ts";
+import { rejectUndeclaredTopic } from "./undeclared-topics.ts";
 
 export interface StatementNames {
   readonly read?: readonly Name[];
@@ -19,7 +20,7 @@ export async function planningCatalog(context: StatementContext, names: Statemen
   const partitionCounts = new Map<string, number>();
   const add = async (name: Name, operation: "READ" | "WRITE") => {
     const source = names.inferred?.get(name.name) ?? findSource(context, name)?.definition;
-    if (source === undefined) return;
+    if (source === undefined) return rejectUndeclaredTopic(name, context);
     requireAccess(context.session.caller, accessTo(source, operation), name.at);
     const shape = await shapeOfTopic(context, source.topic);
     if (shape === null)

@@ -29,6 +29,7 @@ import { requireSource, visibleSources } from "./statement-context.ts";
 import { Supervisor } from "./supervisor.ts";
 import { toSqlError } from "./to-sql-error.ts";
 import { TransientQueries } from "./transient-queries.ts";
+import { rejectUndeclaredTopic } from "./undeclared-topics.ts";
 
 const DEFAULT_SERVICE_ID = "default_";
 const NO_PLANNED_TOPICS = new Map<string, null>();
@@ -281,6 +282,7 @@ class Service implements SqlService {
     if (kind === "show") return show(statement, context);
     if (kind === "describe") {
       const { name, isExtended } = statement;
+      await rejectUndeclaredTopic(name, context);
       const description = await describeSource(requireSource(context, name), isExtended, context);
       return { kind: "sourceDescription", description, isExtended };
     }

@@ -15,8 +15,12 @@ export function inputNotices(
   if (empty.length > 0) {
     const names = empty.map(([topic]) => topic).join(", ");
     const subject = empty.length === 1 ? `Topic ${names} has` : `Topics ${names} have`;
-    const message = `${subject} no committed records. Produce some, for example with INSERT INTO ... VALUES.`;
-    notices.push({ reason: "empty_input", message, count: null });
+    const hadRecords = empty.some(([, partitions]) => partitions.some(({ firstOffset }) => firstOffset > 0));
+    const advice = hadRecords
+      ? "Earlier records were deleted. Retention uses record timestamps, so old events expire within minutes " +
+        "unless retention.ms is raised."
+      : "Produce some, or use INSERT INTO ... VALUES with a declared stream or table.";
+    notices.push({ reason: "empty_input", message: `${subject} no committed records. ${advice}`, count: null });
   }
   const skipped = inputs.filter(
     ({ topic, firstOffset, endOffset }) => skippedTopics.has(topic) && endOffset > firstOffset,

@@ -5,7 +5,6 @@
 import type { Catalog, SourceDefinition } from "../../catalog/definitions.ts";
 import { SqlError } from "../../language/errors.ts";
 import { type Expression, type ExpressionOf, rewrite } from "../../language/expression.ts";
-import { formatExpression } from "../../language/format.ts";
 import { formatName } from "../../language/names.ts";
 import type { JoinType, OrderItem, Query } from "../../language/statement.ts";
 import { BIGINT, formatType, type SqlType } from "../../language/types.ts";
@@ -17,6 +16,7 @@ import {
   requireScalar,
   typeOf,
 } from "../../planner/expression-checks.ts";
+import { notGrouped } from "../../planner/aggregation.ts";
 import type { ResultColumn } from "../../planner/plan.ts";
 import { Scope, slotOf, WINDOW_BOUNDS } from "../../planner/scope.ts";
 import { expandSelectList, type SelectedColumn } from "../../planner/select-list.ts";
@@ -207,11 +207,7 @@ function afterGrouping(root: Expression, scope: Scope, groupBy: readonly Express
     if (index >= 0 && (node.kind === "call" || slotsIn(node).length > 0))
       return slotOf({ index, type: typeOf(node) }, node.at);
     if (node.kind !== "slot") return undefined;
-    const name = formatExpression(scope.unresolve(node));
-    throw new SqlError(
-      `column ${name} is neither grouped nor aggregated; add it to GROUP BY, or use a function such as MAX(${name})`,
-      node.at,
-    );
+    throw notGrouped(node, scope, groupBy, "MAX");
   });
 }
 
