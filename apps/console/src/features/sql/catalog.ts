@@ -24,6 +24,8 @@ export interface SqlFunction {
 export interface SqlNotice {
   readonly reason: string;
   readonly message: string;
+  /** For `started_at_latest`, it is null if a persistent query skipped the records, so a rerun cannot read them. */
+  readonly count: number | null;
 }
 
 export interface QueryMetrics {

@@ -30,6 +30,8 @@ const VIEWS = [
 ] as const;
 /** These explain only why there are no rows yet. */
 const WAITING_REASONS: ReadonlySet<string> = new Set(["started_at_latest", "empty_input", "filtered", "window_open"]);
+/** The button replaces it, because a SET that runs alone has no effect here. */
+const EARLIEST_HINT = / To read from the beginning, .*/;
 
 interface ResultsProps {
   run: ScriptRun;
@@ -96,7 +98,7 @@ export function ResultsPanel({ run, onReadFromBeginning }: ResultsProps) {
               {run.error}
             </Notice>
           )}
-          {notices.map(({ reason, message }) => (
+          {notices.map(({ reason, message, count }) => (
             <div
               key={reason}
               // Counts change every second, which a screen reader must not announce while rows arrive.
@@ -104,8 +106,10 @@ export function ResultsPanel({ run, onReadFromBeginning }: ResultsProps) {
               data-testid={`sql-notice-${reason}`}
               className={`flex flex-wrap items-center gap-2 rounded-md px-3 py-2 ${WAITING_REASONS.has(reason) ? "bg-hover" : "bg-warn-soft"}`}
             >
-              <span className="min-w-48 flex-1 wrap-anywhere first-letter:uppercase">{message}</span>
-              {reason === "started_at_latest" && (
+              <span className="min-w-48 flex-1 wrap-anywhere first-letter:uppercase">
+                {message.replace(EARLIEST_HINT, "")}
+              </span>
+              {reason === "started_at_latest" && count !== null && (
                 <Button
                   size="small"
                   icon={<History aria-hidden size={13} />}

@@ -5,7 +5,7 @@ import { Button } from "../../ui/button.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 
-export interface Starter {
+interface Starter {
   readonly title: string;
   readonly description: string;
   readonly sql: string;
