@@ -8,6 +8,7 @@ import { COLUMNS_MAX } from "../language/limits.ts";
 import { formatName } from "../language/names.ts";
 import { BIGINT, BOOLEAN, formatType, type SqlType, STRING } from "../language/types.ts";
 import type { Evaluator, Row, Value } from "../values/value.ts";
+import { timeLimited } from "../values/work.ts";
 import { compileArithmetic, compileConcatenation, compileSign } from "./arithmetic.ts";
 import { cast, coerce } from "./coercion.ts";
 import { compileComparison, compileIn } from "./comparison.ts";
@@ -25,6 +26,7 @@ import { type Budget, lambdaOf, type Variable } from "./lambda.ts";
 import { compileLike } from "./like.ts";
 import { compileNumber, literalOf } from "./literals.ts";
 import { compileCase, compileLogical, compileNot } from "./logic.ts";
+import { lengthChecked, metered } from "./metering.ts";
 import { type Argument, type LambdaArgument, resolveCall } from "./overloads.ts";
 import { scalarEvaluator } from "./scalar-call.ts";
 
@@ -45,10 +47,15 @@ export function compileExpression(node: Expression, target?: SqlType): { type: S
   const compiled = compile(node, ROOT);
   if (target !== undefined) {
     checkFieldsExist(node, target);
-    return coerce(compiled, target, "the expression", node.at);
+    return withTimeLimit(node, coerce(compiled, target, "the expression", node.at));
   }
   if (compiled.type.kind !== "NULL") checkTypeIsKnown(compiled.type, node.at);
-  return compiled;
+  return withTimeLimit(node, compiled);
+}
+
+function withTimeLimit(node: Expression, compiled: Compiled): Compiled {
+  if (node.kind === "slot" || compiled.constant !== undefined) return compiled;
+  return { type: compiled.type, evaluate: timeLimited(compiled.evaluate) };
 }
 
 export function compileAggregate(call: ExpressionOf<"call">): {
@@ -60,7 +67,7 @@ export function compileAggregate(call: ExpressionOf<"call">): {
   if (definition.kind !== "aggregate") throw new SqlError(`${call.name} is not an aggregate function`, call.at);
   const { type, args, implementation } = resolveCall(definition, argumentsOf(call, ROOT), call.at);
   checkTypeIsKnown(type, call.at);
-  return { type, args: args.map((argument) => argument.evaluate), accumulator: implementation };
+  return { type, args: args.map(({ evaluate }) => timeLimited(evaluate)), accumulator: implementation };
 }
 
 export function compileTableFunction(call: ExpressionOf<"call">): {
@@ -72,7 +79,7 @@ export function compileTableFunction(call: ExpressionOf<"call">): {
   const { type, args, implementation } = resolveCall(definition, argumentsOf(call, ROOT), call.at);
   checkTypeIsKnown(type, call.at);
   const evaluators = args.map((argument) => argument.evaluate);
-  return { type, evaluate: (row) => implementation(...(evaluateAll(evaluators, row) as never[])) };
+  return { type, evaluate: timeLimited((row) => implementation(...(evaluateAll(evaluators, row) as never[]))) };
 }
 
 function hasUnknownPart(type: SqlType): boolean {
@@ -98,9 +105,18 @@ function checkFieldsExist(node: Expression, target: SqlType): void {
   }
 }
 
+/** Whether the node's work on an operand of this type is worth measuring. Comparing or joining strings once is not. */
+function isCostly({ kind }: Expression, operand: SqlType, scope: Scope): boolean {
+  if (kind === "field" || kind === "subscript" || kind === "isNull") return false;
+  return operand.kind !== "STRING" || scope.lambdaDepth > 0 || kind === "like" || kind === "cast";
+}
+
 function compile(node: Expression, scope: Scope): Compiled {
   const { at } = node;
-  const child = (operand: Expression): Compiled => compile(operand, scope);
+  const child = (operand: Expression): Compiled => {
+    const compiled = compile(operand, scope);
+    return isCostly(node, compiled.type, scope) ? metered(compiled) : compiled;
+  };
   const negateIf = (isNegated: boolean, test: Compiled): Compiled => (isNegated ? compileNot(test, at) : test);
   switch (node.kind) {
     case "null":
@@ -148,7 +164,7 @@ function compile(node: Expression, scope: Scope): Compiled {
     case "case":
       return compileBranches(node, child);
     case "cast":
-      return cast(child(node.operand), node.type, at);
+      return lengthChecked(cast(child(node.operand), node.type, at));
     case "call":
       return compileCall(node, scope);
     case "field":
@@ -227,8 +243,12 @@ function compileCall(call: ExpressionOf<"call">, scope: Scope): Compiled {
     throw new SqlError(`${reason}; use it in ${places}, outside other ${definition.kind} functions`, call.at);
   }
   const resolved = resolveCall(definition, argumentsOf(call, scope), call.at);
-  const evaluate = scalarEvaluator(resolved);
-  return definition.isVolatile ? { type: resolved.type, evaluate } : derive(resolved.type, resolved.args, evaluate);
+  const { type } = resolved;
+  const args = resolved.args.map((argument, index) =>
+    call.args[index]?.kind === "lambda" ? argument : metered(argument),
+  );
+  const evaluate = scalarEvaluator({ ...resolved, args });
+  return lengthChecked(definition.isVolatile ? { type, evaluate } : derive(type, args, evaluate));
 }
 
 function argumentsOf({ name, args, at }: ExpressionOf<"call">, scope: Scope): Argument[] {

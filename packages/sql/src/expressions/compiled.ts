@@ -2,6 +2,7 @@
 import { ValueError } from "../language/errors.ts";
 import { NULL, type SqlType } from "../language/types.ts";
 import type { Evaluator, Value } from "../values/value.ts";
+import { fold } from "../values/work.ts";
 
 export interface Compiled {
   readonly type: SqlType;
@@ -18,11 +19,11 @@ export function constantOf(type: SqlType, value: Value): Compiled {
 
 export const NULL_LITERAL = constantOf(NULL, null);
 
-/** An operation that depends only on its inputs. It is computed now if they are all constant. */
+/** An operation that depends only on its inputs. It is computed now if they are all constant and it is cheap. */
 export function derive(type: SqlType, inputs: readonly Compiled[], evaluate: Evaluator): Compiled {
   if (inputs.some((input) => input.constant === undefined)) return { type, evaluate };
   // A failure is left to run time, because a CASE or AND may never reach it.
-  const value = attempt(() => evaluate([]));
+  const value = attempt(() => fold(() => evaluate([])));
   return value === undefined ? { type, evaluate } : constantOf(type, value);
 }
 

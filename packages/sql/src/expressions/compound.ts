@@ -4,6 +4,7 @@ import { type Position, SqlError, ValueError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import { arrayType, BIGINT, formatType, mapType, type SqlType, structType, type TypeOf } from "../language/types.ts";
 import { isPrimitive } from "../values/compare.ts";
+import { SIZE_MAX, sizeOf, tooLarge } from "../values/size.ts";
 import type { Evaluator, Row, Value } from "../values/value.ts";
 import { coerce, tryCoerce, unify } from "./coercion.ts";
 import { type Compiled, derive, deriveBinary, deriveUnary, NULL_LITERAL } from "./compiled.ts";
@@ -12,7 +13,13 @@ const FIELD_NAMES_SHOWN_MAX = 20;
 
 export function evaluateAll(evaluators: readonly Evaluator[], row: Row): Value[] {
   const values: Value[] = [];
-  for (const evaluate of evaluators) values.push(evaluate(row));
+  let size = 0;
+  for (const evaluate of evaluators) {
+    const value = evaluate(row);
+    size += sizeOf(value);
+    if (size > SIZE_MAX) throw tooLarge("a list of elements or arguments");
+    values.push(value);
+  }
   return values;
 }
 
@@ -43,10 +50,14 @@ function mapOf(type: SqlType, keys: readonly Compiled[], values: readonly Compil
   const entries = keys.map((key, index) => ({ readKey: key.evaluate, readValue: values[index]?.evaluate }));
   return derive(type, [...keys, ...values], (row) => {
     const map = new Map<Value, Value>();
+    let size = 0;
     for (const { readKey, readValue } of entries) {
       const key = readKey(row);
       if (key === null) throw new ValueError("a map key is NULL; replace it with COALESCE");
-      map.set(key, readValue?.(row) ?? null);
+      const value = readValue?.(row) ?? null;
+      size += sizeOf(key) + sizeOf(value);
+      if (size > SIZE_MAX) throw tooLarge("the map");
+      map.set(key, value);
     }
     return map;
   });

@@ -3,12 +3,16 @@ import { ValueError } from "../language/errors.ts";
 import type { SqlType } from "../language/types.ts";
 import { isCompound } from "../values/compare.ts";
 import { LENGTH_MAX } from "../values/limits.ts";
+import { sizeOf } from "../values/size.ts";
 import type { Row, Value } from "../values/value.ts";
+import { spend } from "../values/work.ts";
 import type { Compiled } from "./compiled.ts";
 
-/** One unit per character, byte or element that lambdas produce, and `CALL_COST` per call. */
+/** The size of what lambdas produce, and `CALL_COST` per call. */
 const WORK_MAX = 2 * LENGTH_MAX;
 const CALL_COST = 8;
+/** The clock is read about every 1,000 calls, and sooner if their operands are large. */
+const CALL_UNITS = 64;
 
 /** Shared by a lambda and those inside it, whose work multiplies. */
 export interface Budget {
@@ -19,18 +23,6 @@ export interface Budget {
 export interface Variable {
   readonly type: SqlType;
   value: Value;
-}
-
-/** Stops counting above the limit, because shared elements can make a small value count as huge. */
-function sizeOf(value: Value, limit: number): number {
-  if (typeof value === "string" || value instanceof Uint8Array) return value.length;
-  if (!Array.isArray(value) && !(value instanceof Map)) return 0;
-  let size = 0;
-  for (const item of value as Iterable<Value>) {
-    size += 1 + sizeOf(item, limit - size);
-    if (size > limit) break;
-  }
-  return size;
 }
 
 /** The evaluator returns a function instead of a value. Only a function's implementation receives it. */
@@ -51,9 +43,11 @@ export function lambdaOf(
     const result = evaluate(currentRow);
     budget.remaining -= CALL_COST;
     // Only growth counts, because REDUCE passes each result on as the next first argument.
-    if (hasSize && result !== a) budget.remaining -= Math.max(0, sizeOf(result, 2 * WORK_MAX) - sizeOf(a, WORK_MAX));
+    const size = hasSize && result !== a ? sizeOf(result, 2 * WORK_MAX) : 0;
+    if (size > 0) budget.remaining -= Math.max(0, size - sizeOf(a, WORK_MAX));
+    spend(CALL_UNITS + size);
     if (budget.remaining >= 0) return result;
-    const limits = `${WORK_MAX / CALL_COST} calls or ${WORK_MAX} characters and elements`;
+    const limits = `${WORK_MAX / CALL_COST} calls or ${WORK_MAX / 1e6} MB of results`;
     throw new ValueError(`a lambda exceeded the limit of ${limits} for one row; use smaller collections`);
   };
   const prepare = (row: Row): Value => {

@@ -2,6 +2,7 @@
 import { RE2JS } from "re2js";
 import { type Position, ValueError } from "../language/errors.ts";
 import { BOOLEAN, STRING } from "../language/types.ts";
+import { checkSearch } from "../values/limits.ts";
 import { coerce } from "./coercion.ts";
 import { type Compiled, derive } from "./compiled.ts";
 
@@ -63,6 +64,7 @@ function searchFor(segment: Segment): Search {
       RE2JS.DOTALL,
     );
     return (text, start) => {
+      checkSearch(regex.programSize(), text.length);
       const matcher = regex.matcher(text);
       return matcher.find(start) ? matcher.end() : -1;
     };

@@ -6,7 +6,9 @@
  * scope's columns, or a higher number for a computed column. In steps it is a position in the input row.
  */
 import type { Catalog } from "../catalog/definitions.ts";
+import { SqlError } from "../language/errors.ts";
 import { type Expression, findNodes, jsonWithoutPositions, rewrite } from "../language/expression.ts";
+import { COLUMNS_MAX } from "../language/limits.ts";
 import type { SourceKind } from "../language/statement.ts";
 import type { SqlType } from "../language/types.ts";
 import { typeOf } from "./expression-checks.ts";
@@ -193,6 +195,8 @@ export class CallColumns {
     const json = jsonWithoutPositions(call);
     const known = this.#slots.get(json);
     if (known !== undefined) return known;
+    if (this.calls.length === COLUMNS_MAX)
+      throw new SqlError(`the query has more than ${COLUMNS_MAX} aggregate or table functions; split it`, call.at);
     const column = { index: this.#firstId + this.calls.length, type: typeOf(call) };
     this.calls.push(call);
     this.types.push(column.type);

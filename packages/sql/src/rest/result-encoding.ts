@@ -3,6 +3,7 @@ import type { SqlError } from "../language/errors.ts";
 import type { Field } from "../language/types.ts";
 import type { Notice, QueryResult, ResultRow } from "../queries/query-result.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
+import { sizeOf } from "../values/size.ts";
 import type { Row } from "../values/value.ts";
 import { toSqlError } from "./errors.ts";
 import type { ResponseStream } from "./response-stream.ts";
@@ -21,6 +22,14 @@ export type ResultSink = Pick<ResponseStream, "send" | "end" | "breakOff">;
 
 /** Limits the text that is held for a slow reader, whatever the size of the query's batches. */
 const ROWS_PER_SEND_MAX = 500;
+const SIZE_PER_SEND_MAX = 1_000_000;
+
+function endOfSend(rows: readonly ResultRow[], start: number): number {
+  const last = Math.min(rows.length, start + ROWS_PER_SEND_MAX);
+  let end = start;
+  for (let size = 0; end < last && size < SIZE_PER_SEND_MAX; end++) size += sizeOf(rows[end]!.values);
+  return end;
+}
 
 /** Never rejects, and always closes the result. */
 export async function sendResult(
@@ -35,9 +44,10 @@ export async function sendResult(
     for await (const event of result.events) {
       if (event.type === "notice") await sink.send([encoding.notice?.(event.notice, rowCount) ?? ""]);
       else
-        for (let at = 0; at < event.rows.length; at += ROWS_PER_SEND_MAX) {
+        for (let at = 0; at < event.rows.length;) {
           signal.throwIfAborted();
-          const rows = event.rows.slice(at, at + ROWS_PER_SEND_MAX);
+          const rows = event.rows.slice(at, endOfSend(event.rows, at));
+          at += rows.length;
           rowCount += rows.length;
           await sink.send(encoding.rows(rows));
         }

@@ -3,8 +3,11 @@ import { compileExpression, compileTableFunction } from "../expressions/compile.
 import type { Expression } from "../language/expression.ts";
 import { formatName } from "../language/names.ts";
 import type { StepOf } from "../planner/plan.ts";
+import { ELEMENT_SIZE, SIZE_MAX, sizeOf, tooLarge } from "../values/size.ts";
 import type { Evaluator, Row, Value } from "../values/value.ts";
+import { timeLimited } from "../values/work.ts";
 import { nullRow } from "./flows.ts";
+import { countOutputRow, ExplosionLimit } from "./output-limits.ts";
 import { guarded, type OnProblem, reportError } from "./problems.ts";
 
 export function evaluateAll(evaluators: readonly Evaluator[], row: Row): Value[] {
@@ -37,30 +40,68 @@ export function projectionOf(
   onProblem: OnProblem,
   names: readonly string[],
 ): (row: Row) => Row {
+  const effects = step.expressions.map(
+    (_, index) => `${names[index] === undefined ? "a column" : `column ${formatName(names[index])}`} was set to NULL`,
+  );
   const evaluators = step.expressions.map((expression, index) => {
     const { evaluate } = compileExpression(expression, step.rowTypes[index]);
     if (expression.kind === "slot" && expression.type.kind === step.rowTypes[index]!.kind) return evaluate;
-    const column = names[index] === undefined ? "a column" : `column ${formatName(names[index])}`;
-    return guarded(evaluate, onProblem, `${column} was set to NULL`);
+    return guarded(evaluate, onProblem, effects[index]!);
   });
-  return rowFunctionOf(evaluators);
+  // A table's other projections also run for lookups, which produce no output.
+  const isOutput = step.produces === "STREAM" || names.length > 0;
+  const onTooLarge = (index: number) => reportError(onProblem, effects[index]!, tooLarge("the row"));
+  return limitedRowFunctionOf(evaluators, onTooLarge, isOutput ? countOutputRow : null);
 }
 
-export function explosionOf({ calls }: StepOf<"explode">, onProblem: OnProblem): (row: Row) => Row[] {
+/** The columns share the time and size of one row (XE26, XE27). One that does not fit is NULL. */
+export function limitedRowFunctionOf(
+  evaluators: readonly Evaluator[],
+  onTooLarge: (index: number) => void,
+  onRow: ((size: number) => void) | null = null,
+): (row: Row) => Row {
+  const empty = nullRow(evaluators.length);
+  return timeLimited((row) => {
+    const values = empty.slice();
+    let size = 0;
+    for (let at = 0; at < evaluators.length; at++) {
+      const value = evaluators[at]!(row);
+      const total = size + ELEMENT_SIZE + sizeOf(value);
+      if (total > SIZE_MAX) onTooLarge(at);
+      else {
+        values[at] = value;
+        size = total;
+      }
+    }
+    onRow?.(size);
+    return values;
+  });
+}
+
+/** The rows are built one at a time, as the later steps consume them. With `isResult`, no projection follows. */
+export function explosionOf(
+  { calls }: StepOf<"explode">,
+  onProblem: OnProblem,
+  isResult: boolean,
+): (row: Row) => Iterable<Row> {
   const functions = calls.map((call) =>
     guarded(compileTableFunction({ kind: "call", ...call }).evaluate, onProblem, `${call.name} returned no rows`),
   );
-  return (row) => {
-    const lists = evaluateAll(functions, row) as (Row | null)[];
+  const listsOf = timeLimited(rowFunctionOf(functions));
+  return function* (row) {
+    const lists = listsOf(row) as readonly (Row | null)[];
     let count = 0;
     for (const list of lists) count = Math.max(count, list?.length ?? 0);
-    const rows: Row[] = [];
+    const limit = new ExplosionLimit();
     for (let at = 0; at < count; at++) {
+      const excess = at === 0 ? null : limit.excess();
+      if (excess !== null)
+        return reportError(onProblem, `the last ${count - at} of ${count} rows were skipped`, excess);
       const exploded = row.slice();
       for (const list of lists) exploded.push(list?.[at] ?? null);
-      rows.push(exploded);
+      if (isResult) countOutputRow(sizeOf(exploded));
+      yield exploded;
     }
-    return rows;
   };
 }
 

@@ -104,7 +104,7 @@ function streamOf(context: BuildContext, step: Step, demand: Demand): RowStream 
     case "project":
       return input.mapValues(projectionOf(step, onProblem, demand.names), named);
     case "explode":
-      return input.flatMapValues(explosionOf(step, onProblem), named);
+      return input.flatMapValues(explosionOf(step, onProblem, demand.names.length > 0), named);
     case "rekey": {
       const rows = selectKey(context, step, input);
       return isRepartitioned(context, step) ? (repartition(context, step, rows as Changes) as RowStream) : rows;

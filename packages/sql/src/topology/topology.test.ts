@@ -1,5 +1,7 @@
 import { readFileSync } from "node:fs";
-import { describe, expect, test } from "vitest";
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { compileExpression } from "../expressions/compile.ts";
+import { parseExpression } from "../language/parse.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { SqlTestDriver } from "../testing/index.ts";
 import type { Row } from "../values/value.ts";
@@ -277,4 +279,97 @@ test("stored plans of version 1 build the same topologies", () => {
     const built = buildPersistent(plan, { registry: null, onProblem: () => undefined });
     expect(built.describe().split("\n"), sql).toEqual(topology);
   }
+});
+
+describe("limits", () => {
+  const LARGE = "a".repeat(1_000_000);
+  const times = (count: number, text: (index: number) => string) =>
+    Array.from({ length: count }, (_, index) => text(index)).join();
+
+  function run(select: string, v = LARGE) {
+    const sql = new SqlTestDriver(stream("s", "v STRING"));
+    const { rows } = sql.query(`${select} EMIT CHANGES;`);
+    sql.write("S", { key: ["k"], value: [v], timestampMs: 1_000_000 });
+    return { sql, rows, notice: sql.notices()[0]?.message };
+  }
+
+  afterEach(() => void vi.restoreAllMocks());
+
+  test.each([
+    [`ARRAY[${times(65, () => "v")}]`, "larger than 64 MB"],
+    [`MAP(${times(65, (index) => `${index} := v`)})`, "larger than 64 MB"],
+    [`TO_JSON_STRING(ARRAY[${times(17, () => "v")}])`, "the limit is 16000000"],
+    [`CAST(ARRAY[${times(17, () => "v")}] AS STRING)`, "the limit is 16000000"],
+    ["REGEXP_EXTRACT('(a?){200}b', v)", "the pattern is too complex"],
+    [`v LIKE '%${"a_".repeat(200)}b%'`, "the pattern is too complex"],
+  ])("XE27: a value beyond a limit is NULL (%#)", (expression, message) => {
+    const { rows, notice } = run(`SELECT ${expression} AS r, LEN(v) AS n FROM s`);
+    expect(rows[0]!.values).toEqual([null, LARGE.length]);
+    expect(notice).toContain(message);
+  });
+
+  test("XE27: the columns that do not fit a row are NULL", () => {
+    const { rows, notice } = run(`SELECT ${times(65, (index) => `v AS c${index}`)}, id FROM s`);
+    expect(rows[0]!.values.slice(62).map((value) => (value as string | null)?.length)).toEqual([
+      1e6,
+      undefined,
+      undefined,
+      1,
+    ]);
+    expect(notice).toContain("was set to NULL: the row would be larger than 64 MB");
+  });
+
+  /** Each reading of either clock takes 100 ms. */
+  function accelerateClocks(): void {
+    let [nowMs, usedUs] = [0, 0];
+    vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 100));
+    vi.spyOn(process, "cpuUsage").mockImplementation((since) => ({
+      user: (usedUs += 100_000) - (since?.user ?? 0),
+      system: 0,
+    }));
+  }
+
+  test.each([
+    "REDUCE(GENERATE_SERIES(1, 100000), 0, (sum, x) => sum + INSTR(v, 'b'))",
+    "ARRAY_LENGTH(FILTER(GENERATE_SERIES(1, 100000), x => v LIKE '%b%'))",
+    "LEN(REGEXP_REPLACE(SUBSTRING(v, 1, 10000), 'a*b|a', ''))",
+  ])("XE26: only the row that takes too long is affected: %s", (expression) => {
+    accelerateClocks();
+    const { sql, rows, notice } = run(`SELECT id, ${expression} AS r FROM s`);
+    vi.restoreAllMocks();
+    sql.write("S", { key: ["next"], value: [""] });
+    expect(rows.map(({ values }) => values)).toEqual([
+      ["k", null],
+      ["next", 0],
+    ]);
+    expect(notice).toContain("exceeded 1000 ms of processor time");
+  });
+
+  test("XE26: a costly constant is computed for each row instead of being stored", () => {
+    const { evaluate } = compileExpression(parseExpression("GENERATE_SERIES(1, 5000)"));
+    expect(evaluate([])).toHaveLength(5_000);
+    expect(evaluate([])).not.toBe(evaluate([]));
+  });
+
+  test("XT14: a table function stops at the size or time limit", () => {
+    const select = "SELECT v, EXPLODE(GENERATE_SERIES(1, 1000)) AS n FROM s";
+    const { rows, notice } = run(select);
+    expect(rows).toHaveLength(128);
+    expect(notice).toContain("the last 872 of 1000 rows were skipped: the rows of one record exceed 128 MB");
+    expect(run("SELECT EXPLODE(GENERATE_SERIES(1, 1000)) AS n, v FROM s").rows).toHaveLength(128);
+    accelerateClocks();
+    expect(run(select, "").notice).toContain("exceeded 5000 ms of processor time");
+  });
+
+  test("XT15: a query fails before its unsent rows exhaust the memory", () => {
+    const sql = new SqlTestDriver(stream("l") + stream("r"));
+    sql.query("SELECT l.v, r.v FROM l JOIN r WITHIN 1 HOUR ON l.id = r.id EMIT CHANGES;");
+    for (let count = 0; count < 520; count++) sql.write("R", { key: ["hot"], value: [""] });
+    expect(() => sql.write("L", { key: ["hot"], value: [LARGE] })).toThrow("more than 512 MB of rows at once");
+  });
+
+  test("the number of aggregate functions is limited", () => {
+    const sums = times(2_001, (index) => `SUM(${index})`);
+    expect(() => run(`SELECT id, ARRAY[${sums}] FROM s GROUP BY id`)).toThrow("more than 2000 aggregate");
+  });
 });

@@ -1,5 +1,5 @@
 /** Runs a push query, or a pull query over a stream, in this process: without a group, and without internal topics. */
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import type { Engine } from "@vitrine/engine";
 import { StreamsError } from "@vitrine/streams";
 import { SingleTask } from "@vitrine/streams/embedding";
@@ -22,7 +22,9 @@ import { TopicReader } from "./topic-reader.ts";
 /** How long the query runs before the event loop gets a turn. */
 const SLICE_MS = 5;
 /** The clock is read after at most this many records, and after fewer if they are slow. */
-const CHUNK_RECORDS_MAX = 64;
+const CHUNK_RECORDS_MAX = 8;
+/** After a slice this long, the query pauses for as long again, so that the other queries catch up. */
+const SLOW_SLICE_MS = 250;
 const ROWS_PER_EVENT_MAX = 1_000;
 /** While input keeps arriving, the caches are flushed this often. */
 const FLUSH_INTERVAL_MS = 250;
@@ -128,7 +130,9 @@ class TransientQuery {
     const reader = this.#reader;
     try {
       while (!reader.isClosed && this.#remainingRows > 0) {
+        const startMs = performance.now();
         const hasWork = this.#runSlice();
+        const sliceMs = performance.now() - startMs;
         const isAtEnd = !hasWork && this.#feed.isExhausted && !this.#feed.isLoading;
         const notices = this.#dueNotices(isAtEnd);
         const rows = this.#rows;
@@ -138,7 +142,7 @@ class TransientQuery {
         for (const notice of notices) if (!reader.isClosed) yield { type: "notice", notice };
         if (isAtEnd || reader.isClosed || this.#remainingRows === 0) return;
         // A poll that finds prefetched records does not reach the event loop.
-        await setImmediate();
+        await (sliceMs > SLOW_SLICE_MS ? setTimeout(sliceMs, undefined, { ref: false }) : setImmediate());
         if (!hasWork && !reader.isClosed) await this.#readInput();
       }
     } catch (error) {

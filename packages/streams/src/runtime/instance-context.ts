@@ -11,6 +11,8 @@ import type { StateDirectory } from "../state/state-directory.ts";
 /** What `KafkaStreams` provides. It outlives an instance that is replaced after an error. */
 export interface Application {
   readonly engine: Engine;
+  /** Other applications in this process use the engine, and need their share of the thread. */
+  readonly isEngineShared: boolean;
   readonly plan: TopologyPlan;
   readonly settings: Settings;
   readonly log: Log;

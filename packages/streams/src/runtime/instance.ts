@@ -159,7 +159,8 @@ export class Instance {
       if (isLast) return true;
       committer.throwIfFailed();
     }
-    const mayProcess = cycle.phase === "processing" && !this.#context.isPaused() && !this.#isClosing;
+    const mayProcess =
+      cycle.phase === "processing" && !this.#context.isPaused() && !this.#isClosing && !this.#runner.isResting;
     const hasProcessed = mayProcess && this.#runner.runSlice();
     await committer.send();
     this.#context.collector.followMetadata();

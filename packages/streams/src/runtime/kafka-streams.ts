@@ -60,6 +60,7 @@ export class KafkaStreams implements AsyncDisposable {
   /** Resolves when everything is released, with whether all work was committed. */
   #lifetime: Promise<boolean> | null = null;
   #lastError: unknown = null;
+  readonly #isEngineShared: boolean;
   #hasRun = false;
   #isPaused = false;
   #leaveGroup = true;
@@ -69,6 +70,7 @@ export class KafkaStreams implements AsyncDisposable {
     const settings = settingsOf(config);
     const connection = connectionOf(settings);
     const engine = sharedEngineOf(config);
+    this.#isEngineShared = engine !== undefined;
     this.#settings = settings;
     this.#plan = graphOf(topology).plan(settings.applicationId);
     this.#log = new Log(settings);
@@ -281,6 +283,7 @@ export class KafkaStreams implements AsyncDisposable {
       engine,
       directory,
       endpoint,
+      isEngineShared: this.#isEngineShared,
       plan: this.#plan,
       settings: this.#settings,
       log: this.#log,

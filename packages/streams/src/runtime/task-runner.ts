@@ -14,6 +14,9 @@ import type { TaskSet } from "./task-set.ts";
 const SLICE_MS = 5;
 /** The clock is read after at most this many records, and after fewer if they are slow. */
 const CHUNK_RECORDS_MAX = 64;
+const SHARED_CHUNK_RECORDS_MAX = 8;
+/** After a slice this long, an application on a shared engine pauses for as long again. */
+const SLOW_SLICE_MS = 250;
 /** Also the most that an input queue holds. */
 const POLL_LIMITS = { maxRecords: 2_000, maxBytes: 1 << 20 };
 
@@ -29,14 +32,28 @@ export class TaskRunner {
   readonly #parts: Parts;
   /** The task that runs next, so that a slow one does not starve the others. */
   #turn = 0;
+  #restsUntilMs = 0;
 
   constructor(context: InstanceContext, parts: Parts) {
     this.#context = context;
     this.#parts = parts;
   }
 
+  get isResting(): boolean {
+    return performance.now() < this.#restsUntilMs;
+  }
+
   /** Runs the due punctuators, and then records for one slice. Returns whether it processed any. */
   runSlice(): boolean {
+    const startMs = performance.now();
+    const hasProcessed = this.#runTasks();
+    const nowMs = performance.now();
+    if (this.#context.isEngineShared && nowMs - startMs > SLOW_SLICE_MS) this.#restsUntilMs = 2 * nowMs - startMs;
+    return hasProcessed;
+  }
+
+  #runTasks(): boolean {
+    const chunkRecordsMax = this.#context.isEngineShared ? SHARED_CHUNK_RECORDS_MAX : CHUNK_RECORDS_MAX;
     const { tasks, committer, cycle, group } = this.#parts;
     const { running } = tasks;
     if (committer.roomBytes <= 0) return false;
@@ -55,7 +72,7 @@ export class TaskRunner {
           hasProcessed = local.isDirty = true;
           cycle.onProcessed(count);
           const nowMs = performance.now();
-          local.chunkRecords = nowMs - startMs > SLICE_MS ? 1 : Math.min(2 * local.chunkRecords, CHUNK_RECORDS_MAX);
+          local.chunkRecords = nowMs - startMs > SLICE_MS ? 1 : Math.min(2 * local.chunkRecords, chunkRecordsMax);
           startMs = nowMs;
           if (nowMs >= endMs || cycle.allowance <= 0 || committer.roomBytes <= 0) return true;
           if (local.isCommitRequested) return true;

@@ -8,7 +8,7 @@ import {
   RESPONSE_BYTES_MAX,
   type SchemaBody,
 } from "@vitrine/schema-registry/client-protocol";
-import { RegistryClient, Rejection } from "@vitrine/streams/shared-serdes";
+import { RegistryClient, Rejection, StreamsError } from "@vitrine/streams/shared-serdes";
 import { SqlError, ValueError } from "../../language/errors.ts";
 
 export interface RegistryAddress {
@@ -39,8 +39,26 @@ function* single(request: RegistryRequest): Exchange<SchemaBody> {
   return yield request;
 }
 
-function sendBlocking({ url, authorization, tls }: RegistryAddress, request: RegistryRequest): SchemaBody {
-  return new RegistryClient({ url, authorization, ...(tls && { tls }) }).run(single(request));
+/** After a request has blocked the process in vain, none is sent for this many times as long. */
+const OUTAGE_PAUSE_FACTOR = 4;
+/** A quicker failure, such as a refused connection, does not hold up other queries. */
+const BLOCKED_MIN_MS = 1_000;
+
+const outages = new WeakMap<RegistryAddress, { readonly error: StreamsError; readonly untilMs: number }>();
+
+function sendBlocking(registry: RegistryAddress, request: RegistryRequest): SchemaBody {
+  const { url, authorization, tls } = registry;
+  const startMs = performance.now();
+  const outage = outages.get(registry);
+  if (outage !== undefined && startMs < outage.untilMs) throw outage.error;
+  try {
+    return new RegistryClient({ url, authorization, ...(tls && { tls }) }).run(single(request));
+  } catch (error) {
+    const nowMs = performance.now();
+    if (error instanceof StreamsError && nowMs - startMs > BLOCKED_MIN_MS)
+      outages.set(registry, { error, untilMs: nowMs + OUTAGE_PAUSE_FACTOR * (nowMs - startMs) });
+    throw error;
+  }
 }
 
 /** A failed request throws inside the exchange: a `Rejection`, or a `StreamsError` if the registry is unavailable. */

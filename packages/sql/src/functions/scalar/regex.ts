@@ -5,7 +5,7 @@ import { ValueError } from "../../language/errors.ts";
 import { abbreviate } from "../../values/invalid-value.ts";
 import { boundedCache } from "../bounded-cache.ts";
 import { checkingLiteral, declare, fixed, withOptional } from "./declare.ts";
-import { checkItemCount, checkLength } from "../../values/limits.ts";
+import { checkItemCount, checkLength, checkSearch } from "../../values/limits.ts";
 
 const PATTERN_CHARS_MAX = 10_000;
 
@@ -24,11 +24,23 @@ const compile = boundedCache((pattern) => {
   }
 });
 
+/** A search may read all the remaining text, so finding every match can take quadratic time. */
+function searchIn(text: string, pattern: string): { matcher: Matcher; find: () => boolean } {
+  const regex = compile(pattern);
+  const programSize = regex.programSize();
+  const matcher = regex.matcher(text);
+  const find = () => {
+    checkSearch(programSize, text.length);
+    return matcher.find();
+  };
+  return { matcher, find };
+}
+
 function extract(pattern: string, text: string, group: number, countMax: number): (string | null)[] | null {
-  const matcher = compile(pattern).matcher(text);
+  const { matcher, find } = searchIn(text, pattern);
   if (group < 0 || group > matcher.groupCount()) return null;
   const found = [];
-  while (found.length < countMax && matcher.find()) checkItemCount(found.push(matcher.group(group)));
+  while (found.length < countMax && find()) checkItemCount(found.push(matcher.group(group)));
   return found;
 }
 
@@ -54,9 +66,9 @@ function expand(replacement: string, matcher: Matcher): string {
 }
 
 function replace(text: string, pattern: string, replacement: string): string {
-  const matcher = compile(pattern).matcher(text);
+  const { matcher, find } = searchIn(text, pattern);
   let [result, copied] = ["", 0];
-  while (matcher.find()) {
+  while (find()) {
     result += text.slice(copied, matcher.start()) + expand(replacement, matcher);
     copied = matcher.end();
     checkLength(result.length);
@@ -65,10 +77,10 @@ function replace(text: string, pattern: string, replacement: string): string {
 }
 
 function split(text: string, pattern: string): string[] {
-  const matcher = compile(pattern).matcher(text);
+  const { matcher, find } = searchIn(text, pattern);
   const parts = [];
   let copied = 0;
-  while (matcher.find()) {
+  while (find()) {
     // An empty match splits only between two characters.
     if (matcher.end() === matcher.start() && (matcher.end() === copied || matcher.end() === text.length)) continue;
     checkItemCount(parts.push(text.slice(copied, matcher.start())));

@@ -2,7 +2,9 @@
 import { formatName } from "../../language/names.ts";
 import { typeOf } from "../../planner/expression-checks.ts";
 import { isSameExpression } from "../../planner/stage.ts";
-import { evaluateAll } from "../../topology/row-functions.ts";
+import { reportError } from "../../topology/problems.ts";
+import { limitedRowFunctionOf } from "../../topology/row-functions.ts";
+import { tooLarge } from "../../values/size.ts";
 import type { Row } from "../../values/value.ts";
 import { orderKeyFor } from "../sort-key.ts";
 import { group } from "./group.ts";
@@ -37,10 +39,11 @@ export function pipeline(plan: PullPlan, inputs: readonly Input[], context: Cont
     const matches = conditionOf(plan.having, context);
     rows = map(rows, (row) => (++counts.grouped && matches(row) ? row : null));
   }
-  const evaluators = plan.selected.map((expression, index) =>
-    valueOf(expression, context, `column ${formatName(plan.columns[index]!.name)} was set to NULL`),
+  const effects = plan.columns.map(({ name }) => `column ${formatName(name)} was set to NULL`);
+  const project = limitedRowFunctionOf(
+    plan.selected.map((expression, index) => valueOf(expression, context, effects[index]!)),
+    (index) => reportError(context.onProblem, effects[index]!, tooLarge("the row")),
   );
-  const project = (row: Row) => evaluateAll(evaluators, row);
   return plan.orderBy.length === 0 ? map(rows, project) : sort(rows, project, plan, context);
 }
 

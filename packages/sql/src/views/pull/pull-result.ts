@@ -3,6 +3,7 @@ import { SqlError } from "../../language/errors.ts";
 import type { Notice, QueryEvent, QueryResult, ResultRow } from "../../queries/query-result.ts";
 import { counted, problemNotice } from "../../topology/notices.ts";
 import type { Problem } from "../../topology/problems.ts";
+import { sizeOf } from "../../values/size.ts";
 import type { Row } from "../../values/value.ts";
 import { PULL_BUSY_MAX_MS, PULL_UNREAD_MAX_MS } from "../limits.ts";
 import { type Counts, pipeline } from "./pipeline.ts";
@@ -130,7 +131,7 @@ function fill(rows: ResultRow[], source: Iterator<Row | null>, rowsMax: number, 
     if (next.done === true) return true;
     if (next.value === null) continue;
     rows.push({ values: next.value, key: null, isDeleted: false });
-    for (const value of next.value) if (typeof value === "string" || value instanceof Uint8Array) chars += value.length;
+    chars += sizeOf(next.value);
   } while (rows.length < rowsMax && chars < EVENT_CHARS_MAX && performance.now() < untilMs);
   return false;
 }
