@@ -44,9 +44,9 @@ export class Client {
   readonly session: Session;
   readonly #service: SqlService;
 
-  constructor(service: SqlService, caller: Caller) {
+  constructor(service: SqlService, caller: Caller, signal = new AbortController().signal) {
     this.#service = service;
-    this.session = { caller, properties: new Map(), variables: new Map(), signal: new AbortController().signal };
+    this.session = { caller, properties: new Map(), variables: new Map(), signal };
   }
 
   /** Returns the result of the last statement. */

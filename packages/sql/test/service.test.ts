@@ -309,3 +309,37 @@ test("XC14 XC15 XC16 statements and queries have their user's permissions", asyn
   directory = "without alice";
   await errorIs(expect.stringMatching(/User:alice, no longer exists/));
 });
+
+test("XT16 a timestamp that the broker would reject skips one record, and persistent queries are limited", async () => {
+  const { client } = startService(cluster.engine, "future");
+  await client.run(`CREATE STREAM timed (k STRING KEY, t BIGINT)
+      WITH (KAFKA_TOPIC='timed', VALUE_FORMAT='JSON', PARTITIONS=1, TIMESTAMP='t');
+    ALTER SYSTEM 'ksql.query.persistent.active.limit' = '1';
+    SET 'auto.offset.reset' = 'earliest';
+    CREATE TABLE hourly AS SELECT k, COUNT(*) AS n FROM timed WINDOW TUMBLING (SIZE 1 HOUR) GROUP BY k`);
+  const nowMs = Date.now();
+  await cluster.write(
+    "timed",
+    [nowMs, nowMs * 1_000, nowMs].map((t) => ({ key: "a", value: { t } })),
+  );
+  await until(async () => expect(await client.rows("SELECT n FROM hourly")).toEqual([[2]]));
+  expect(await client.queries()).toMatchObject([{ notices: [{ reason: "invalid_timestamp" }] }]);
+  expect(await client.failure("CREATE STREAM second AS SELECT * FROM timed")).toMatch(/limit of 1 persistent queries/);
+});
+
+test("an unread query holds its slot until it is closed or its client disconnects", async () => {
+  const { client, service } = startService(cluster.engine, "slots");
+  await client.run(`${stream("held")} INSERT INTO held VALUES ('a', 1);
+    ALTER SYSTEM 'ksql.query.pull.max.concurrent.requests' = '1'`);
+  const select = "SELECT v FROM held";
+  const unread = await client.query(select);
+  expect(await client.failure(select)).toMatch(/^tooManyRequests: .*limit of 1 concurrent pull queries/);
+  unread.close();
+
+  const connection = new AbortController();
+  await new Client(service, ANYONE, connection.signal).query(select);
+  expect(await client.failure(select)).toMatch(/^tooManyRequests/);
+  connection.abort();
+  expect(await client.rows(select)).toEqual([[1]]);
+  expect(await client.rows(select)).toEqual([[1]]);
+});

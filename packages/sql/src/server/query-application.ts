@@ -1,9 +1,11 @@
 /** The Streams application of a persistent query. */
 import type { Engine } from "@vitrine/engine";
+import { Admin } from "@vitrine/kafka-client";
 import { KafkaStreams, type LogLevel } from "@vitrine/streams";
 import { configOnEngine } from "@vitrine/streams/shared-engine";
 import type { QueryDefinition } from "../catalog/command.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
+import { stepsOf } from "../planner/sources.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { exceptionHandlers, type OnProblem } from "../topology/problems.ts";
 import { type Properties, streamsSettingsOf } from "./properties.ts";
@@ -17,12 +19,27 @@ export interface ApplicationHost {
   readonly log: (level: LogLevel, message: string) => void;
 }
 
+/** Undefined if the query keeps the timestamps of its input, or if the limit cannot be read now (XT16). */
+export async function futureMaxMsOf(
+  { engine }: ApplicationHost,
+  { plan }: QueryDefinition,
+): Promise<number | undefined> {
+  const layouts = [plan.sink, ...stepsOf(plan.root).flatMap((step) => (step.kind === "source" ? step.source : []))];
+  if (layouts.every(({ timestamp }) => timestamp === null)) return undefined;
+  const [config] = await new Admin(engine)
+    .describeConfigs({ type: "topic", name: plan.sink.topic }, { names: ["message.timestamp.after.max.ms"] })
+    .catch(() => []);
+  const value = config?.value ?? null;
+  return value === null ? undefined : Number(value);
+}
+
 /** It throws if the plan or a setting is invalid, and has no side effects until it is started. */
 export function createApplication(
   { engine, registry, stateDir, log }: ApplicationHost,
   { id, applicationId, plan }: QueryDefinition,
   properties: Properties,
   onProblem: OnProblem,
+  futureMaxMs?: number,
 ): KafkaStreams {
   const config = configOnEngine(engine, {
     ...streamsSettingsOf(properties),
@@ -35,5 +52,5 @@ export function createApplication(
     autoOffsetReset: "earliest",
     logger: (level, message) => log(level === "info" ? "debug" : level, `query ${id}: ${message}`),
   });
-  return new KafkaStreams(buildPersistent(plan, { registry, onProblem }), config);
+  return new KafkaStreams(buildPersistent(plan, { registry, onProblem, futureMaxMs }), config);
 }

@@ -7,7 +7,7 @@ import type { Notice } from "../queries/query-result.ts";
 import { QueryNotices } from "../topology/notices.ts";
 import { accessOfPlan, missingAccess } from "./authorization.ts";
 import type { Properties } from "./properties.ts";
-import { createApplication, type ApplicationHost } from "./query-application.ts";
+import { createApplication, type ApplicationHost, futureMaxMsOf } from "./query-application.ts";
 import type { QueryError } from "./results.ts";
 import type { SqlServiceOptions } from "./service.ts";
 
@@ -97,7 +97,9 @@ export class QueryRunner {
   async #run(): Promise<void> {
     const { definition } = this.#query;
     this.#notices ??= new QueryNotices(definition.plan.root);
-    const streams = createApplication(this.#host, definition, this.#properties, this.#notices.onProblem);
+    const futureMaxMs = await futureMaxMsOf(this.#host, definition);
+    if (this.#stopping.signal.aborted) return;
+    const streams = createApplication(this.#host, definition, this.#properties, this.#notices.onProblem, futureMaxMs);
     const failed = new AbortController();
     const signal = AbortSignal.any([failed.signal, this.#stopping.signal]);
     streams.setUncaughtExceptionHandler((error) => {

@@ -4,10 +4,11 @@ import { type Header, StreamsBuilder, type Topology } from "@vitrine/streams";
 import { addOperator } from "@vitrine/streams/embedding";
 import { usesRegistry } from "../formats/check-format.ts";
 import type { PersistentPlan, TransientPlan } from "../planner/plan.ts";
+import { stepsOf } from "../planner/sources.ts";
 import type { Row } from "../values/value.ts";
 import type { BuildOptions, Changes, RowKey } from "./flows.ts";
 import type { OnProblem } from "./problems.ts";
-import { type TimestampReader, timestampReader } from "./row-time.ts";
+import { notBeyond, type TimestampReader, timestampReader } from "./row-time.ts";
 import { layoutKeySerde, layoutValueSerde } from "./source-rows.ts";
 import { addSteps } from "./steps.ts";
 
@@ -35,14 +36,19 @@ function withoutSchemaIds(changes: Changes): Changes {
 }
 
 /** Run it with the settings of `exceptionHandlers(onProblem)`. `QueryNotices` provides an `onProblem`. */
-export function buildPersistent({ root, sink }: PersistentPlan, { registry, onProblem }: BuildOptions): Topology {
+export function buildPersistent({ root, sink }: PersistentPlan, options: BuildOptions): Topology {
+  const { registry, onProblem, futureMaxMs } = options;
   const builder = new StreamsBuilder();
   const names = sink.columns.filter(({ role }) => role === "value").map(({ name }) => name);
-  const results = addSteps({ builder, registry, onProblem, isSingleTask: false }, root, names);
+  const writesInputTime =
+    sink.timestamp === null || stepsOf(root).some(({ kind }) => kind === "join" || kind === "aggregate");
+  const context = { builder, registry, onProblem, isSingleTask: false, ...(writesInputTime && { futureMaxMs }) };
+  const results = addSteps(context, root, names);
   const changes = usesRegistry(sink.keyFormat) || usesRegistry(sink.valueFormat) ? withoutSchemaIds(results) : results;
   const read = timestampReader(sink);
   const serdes = { key: layoutKeySerde(sink, registry), value: layoutValueSerde(sink, registry) };
-  (read === null ? changes : withTimestamps(changes, read, onProblem)).to(sink.topic, { name: "result", ...serdes });
+  const timed = read === null ? changes : withTimestamps(changes, notBeyond(futureMaxMs, read), onProblem);
+  timed.to(sink.topic, { name: "result", ...serdes });
   return builder.build();
 }
 

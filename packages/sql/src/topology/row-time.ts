@@ -37,6 +37,21 @@ export function timestampReader({ columns, timestamp }: TopicLayout): TimestampR
   };
 }
 
+/** A broker rejects a whole batch for such a timestamp, so the query would fail on the same record forever (XT16). */
+export function notBeyond(futureMaxMs: number | undefined, read: TimestampReader): TimestampReader {
+  if (futureMaxMs === undefined) return read;
+  let latestMs = 0;
+  return (key, value, recordTimestampMs) => {
+    const timeMs = read(key, value, recordTimestampMs);
+    if (timeMs > latestMs) latestMs = Date.now() + futureMaxMs;
+    if (timeMs <= latestMs) return timeMs;
+    throw new ValueError(
+      `the timestamp ${timeMs} is more than ${futureMaxMs} ms in the future, which is the ` +
+        "message.timestamp.after.max.ms of the query's topic; timestamps must be in milliseconds",
+    );
+  };
+}
+
 /** Sets a column to the record's timestamp. The rows must be new, because they are modified. */
 export function withRowTime(rows: Changes, stepId: string, slot: number): Changes {
   return addOperator<RowKey | null, Row | null>(rows, `${stepId}-rowtime`, "ROWTIME", (record, operator) => {

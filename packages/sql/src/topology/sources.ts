@@ -6,7 +6,7 @@ import type { StepOf } from "../planner/plan.ts";
 import type { Row } from "../values/value.ts";
 import { type BuildContext, type Changes, recordWith, type RowKey } from "./flows.ts";
 import type { OnProblem } from "./problems.ts";
-import type { TimestampReader } from "./row-time.ts";
+import { notBeyond, type TimestampReader } from "./row-time.ts";
 import { type DecodedRecord, sourceRows } from "./source-rows.ts";
 
 function extractorOf(read: TimestampReader, onProblem: OnProblem): TimestampExtractor<RowKey | null, Row> {
@@ -28,7 +28,9 @@ export function readSource(context: BuildContext, step: StepOf<"source">, readsA
     name: step.id,
     key,
     value,
-    ...(timestampOf && { timestampExtractor: extractorOf(timestampOf, context.onProblem) }),
+    ...(timestampOf && {
+      timestampExtractor: extractorOf(notBeyond(context.futureMaxMs, timestampOf), context.onProblem),
+    }),
     ...(readsAll && { offsetReset: "earliest" as const }),
   });
   const isTable = step.produces === "TABLE";

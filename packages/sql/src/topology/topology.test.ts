@@ -1,6 +1,9 @@
 import { readFileSync } from "node:fs";
+import { RetriableError } from "@vitrine/streams";
+import { RegistryClient } from "@vitrine/streams/shared-serdes";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { compileExpression } from "../expressions/compile.ts";
+import { lookUpSchema } from "../formats/registry/registry-codec.ts";
 import { parseExpression } from "../language/parse.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { SqlTestDriver } from "../testing/index.ts";
@@ -366,6 +369,22 @@ describe("limits", () => {
     sql.query("SELECT l.v, r.v FROM l JOIN r WITHIN 1 HOUR ON l.id = r.id EMIT CHANGES;");
     for (let count = 0; count < 520; count++) sql.write("R", { key: ["hot"], value: [""] });
     expect(() => sql.write("L", { key: ["hot"], value: [LARGE] })).toThrow("more than 512 MB of rows at once");
+  });
+
+  test("a registry that does not respond is not tried again at once, because each attempt blocks all queries", () => {
+    let nowMs = 0;
+    vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+    const request = vi.spyOn(RegistryClient.prototype, "run").mockImplementation(() => {
+      nowMs += 5_000;
+      throw new RetriableError("timed out");
+    });
+    const registry = { url: "mock://unresponsive" };
+    const attemptsAt = (timeMs: number) => {
+      nowMs = timeMs;
+      expect(() => lookUpSchema(registry, timeMs)).toThrow(RetriableError);
+      return request.mock.calls.length;
+    };
+    expect([0, 6_000, 24_000, 26_000].map(attemptsAt)).toEqual([1, 1, 1, 2]);
   });
 
   test("the number of aggregate functions is limited", () => {
