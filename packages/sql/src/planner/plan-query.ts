@@ -48,6 +48,11 @@ export function planTransient(query: Query, catalog: Catalog): TransientPlan {
     root: buildResult(stage, columns),
     columns: columns.map((column) => ({ name: column.name, type: column.type, fromKey: fromKey(column) })),
     limit: query.limit?.count ?? null,
+    isTotal:
+      query.groupBy.length === 0 &&
+      query.window === null &&
+      query.having === null &&
+      columns.some(({ expression }) => callsIn("aggregate", [expression]).length > 0),
   };
 }
 

@@ -15,7 +15,7 @@ import { InputFeed } from "./input-feed.ts";
 import { inputNotices } from "./input-notices.ts";
 import { PENDING_ROWS_MAX, STATE_BYTES_MAX } from "./limits.ts";
 import { queryError } from "./query-error.ts";
-import { resultRowsOf } from "./result-rows.ts";
+import { emptyTotalOf, resultRowsOf } from "./result-rows.ts";
 import { newStatePath } from "./state-files.ts";
 import { TopicReader } from "./topic-reader.ts";
 
@@ -75,6 +75,7 @@ export async function runTransient(plan: TransientPlan, options: TransientOption
 }
 
 class TransientQuery {
+  readonly #plan: TransientPlan;
   readonly #options: TransientOptions;
   readonly #reader: TopicReader;
   readonly #feed: InputFeed;
@@ -96,6 +97,7 @@ class TransientQuery {
 
   constructor(plan: TransientPlan, options: TransientOptions, reader: TopicReader, loadsTables: boolean) {
     const { registry, from, until, cacheMaxBytes, idleTimeoutMs = null, stateDir } = options;
+    this.#plan = plan;
     this.#options = options;
     this.#reader = reader;
     this.#feed = new InputFeed(reader, { stopsAtEnd: until === "end", loadsTables });
@@ -140,6 +142,10 @@ class TransientQuery {
         for (let at = 0; at < rows.length && !reader.isClosed; at += ROWS_PER_EVENT_MAX)
           yield { type: "rows", rows: rows.slice(at, at + ROWS_PER_EVENT_MAX) };
         for (const notice of notices) if (!reader.isClosed) yield { type: "notice", notice };
+        if (isAtEnd && !this.#hasRows && this.#plan.isTotal && !reader.isClosed) {
+          const values = emptyTotalOf(this.#plan.root, this.#notices.onProblem);
+          yield { type: "rows", rows: [{ values, key: "[1]", isDeleted: false }] };
+        }
         if (isAtEnd || reader.isClosed || this.#remainingRows === 0) return;
         // A poll that finds prefetched records does not reach the event loop.
         await (sliceMs > SLOW_SLICE_MS ? setTimeout(sliceMs, undefined, { ref: false }) : setImmediate());

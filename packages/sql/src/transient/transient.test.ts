@@ -9,6 +9,7 @@ import type { StatementOf } from "../language/statement.ts";
 import { planTransient } from "../planner/plan-query.ts";
 import type { Notice, QueryResult } from "../queries/query-result.ts";
 import { SqlTestDriver } from "../testing/index.ts";
+import { inputNotices } from "./input-notices.ts";
 import { runPrint } from "./print.ts";
 import { runTransient, type TransientOptions } from "./run.ts";
 
@@ -195,6 +196,11 @@ test("an empty result explains itself", async () => {
     WINDOW TUMBLING (SIZE 1 SECOND, GRACE PERIOD 1 SECOND) GROUP BY id EMIT FINAL;`,
     ),
   ).toEqual(new Set([...bad, "late 1", "window_open 2"]));
+  const total = await start("SELECT COUNT(*) + 1, COUNT(n) FROM odd WHERE n > 1;", ALL);
+  expect(await total.rows()).toEqual(["1,0"]);
+  expect(await reasons("SELECT COUNT(*) FROM nothing GROUP BY 1;")).toEqual(new Set(["empty_input null"]));
+  const expired = { topic: "t", partition: 0, firstOffset: 3, endOffset: 3, position: 3, logEnd: 3, isPaused: false };
+  expect(inputNotices([expired], new Set(), "")[0]!.message).toContain("Retention uses record timestamps");
   const notice = await (await start("SELECT * FROM odd EMIT CHANGES;")).notice("started_at_latest");
   expect(notice).toMatchObject({ count: 4, message: expect.stringContaining("auto.offset.reset") });
 });
