@@ -322,13 +322,13 @@ describe("a copy made by version 0.1", () => {
   });
 });
 
-test("Kafka Connect's topics are copied only by name", async () => {
+test.each(["connect-configs", "_vitrine-sql-default_-commands"])("%s is copied only by name", async (topic) => {
   const { source, target, move } = await scene();
-  await source.createTopic("connect-configs", 1, COMPACTED);
-  expect(await move()).toMatchObject({ matches: true, output: expect.stringContaining("Not copied: connect-configs") });
-  expect(await target.describe("connect-configs")).toBeNull();
-  await move({ topics: ["connect-configs"] });
-  await expectSame(source, target, "connect-configs");
+  await source.createTopic(topic, 1, COMPACTED);
+  expect(await move()).toMatchObject({ matches: true, output: expect.stringContaining(`Not copied: ${topic}`) });
+  expect(await target.describe(topic)).toBeNull();
+  await move({ topics: [topic] });
+  await expectSame(source, target, topic);
 });
 
 test("keys are compared in several passes when there are too many for one", async () => {

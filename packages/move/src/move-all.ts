@@ -9,6 +9,8 @@ import { foreignRecords } from "./resume.ts";
 
 /** A target that has these starts the source's connectors, which then run twice. */
 const CONNECT_TOPICS: ReadonlySet<string> = new Set(["connect-configs", "connect-offsets", "connect-status"]);
+/** A target that has one runs the source's persistent queries, which write to the topics that are being copied. */
+const SQL_COMMAND_TOPIC = /^_vitrine-sql-.+-commands$/;
 
 export interface MoveOptions {
   /** Empty: all topics. */
@@ -74,13 +76,14 @@ export async function moveAll(source: Cluster, target: Cluster, options: MoveOpt
   return { topics: names.length, differences, behind };
 }
 
-const isDefault = (topic: string) => !topic.startsWith("__") && !CONNECT_TOPICS.has(topic);
+const startsWork = (topic: string) => CONNECT_TOPICS.has(topic) || SQL_COMMAND_TOPIC.test(topic);
+const isDefault = (topic: string) => !topic.startsWith("__") && !startsWork(topic);
 
 async function chooseTopics(source: Cluster, { topics, report }: MoveOptions): Promise<readonly string[]> {
   if (topics.length === 0) {
     const existing = (await source.topicNames()).toSorted();
-    const skipped = existing.filter((name) => CONNECT_TOPICS.has(name));
-    const text = `Not copied: ${skipped.join(", ")}. To move the connectors, stop them and name these with --topic.`;
+    const skipped = existing.filter(startsWork);
+    const text = `Not copied: ${skipped.join(", ")}. To move the connectors or SQL queries, stop them and name these with --topic.`;
     if (skipped.length > 0) report("skipped", text, { topics: skipped });
     return existing.filter(isDefault);
   }
