@@ -264,6 +264,9 @@ test.each([
   expect([may(acls, "READ", "t"), may(acls, "WRITE", "t"), may(acls, "READ", "connect-configs"), isAdmin]).toEqual(
     expected,
   );
+  expect(may(acls, "READ", "_vitrine-sql-default_-commands")).toBe(isAdmin);
+  const ofEarlierRelease = acls.filter(({ patternType }) => patternType === "LITERAL");
+  expect(roleOf(ofEarlierRelease, "User:alice")).toBe(role);
   expect([roleOf(acls, "User:alice"), roleOf(acls.slice(1), "User:alice"), roleOf(acls, "User:bob")]).toEqual([
     role,
     null,

@@ -17,6 +17,9 @@ const CONNECT_RESOURCES: readonly (readonly [AclResourceType, string])[] = [
   ["GROUP", "vitrine-connect"],
 ];
 
+/** A SQL command names the user as whom its query runs, so writing one leads to every user's permissions. */
+const SQL_TOPICS = { resourceType: "TOPIC", resourceName: "_vitrine-sql-", patternType: "PREFIXED" } as const;
+
 const INSPECT: readonly AclOperation[] = ["DESCRIBE", "DESCRIBE_CONFIGS"];
 const ALL: readonly AclOperation[] = ["ALL"];
 
@@ -45,15 +48,21 @@ export function aclsOfRole(role: Role, principal: string): Acl[] {
       permission: "ALLOW",
     }));
   });
-  if (role !== "admin")
-    for (const [resourceType, resourceName] of CONNECT_RESOURCES)
-      acls.push({ ...common, resourceType, resourceName, operation: "ALL", permission: "DENY" });
-  return acls;
+  if (role === "admin") return acls;
+  const denied = [
+    ...CONNECT_RESOURCES.map(([resourceType, resourceName]) => ({ resourceType, resourceName })),
+    SQL_TOPICS,
+  ];
+  return [
+    ...acls,
+    ...denied.map((resource): Acl => ({ ...common, ...resource, operation: "ALL", permission: "DENY" })),
+  ];
 }
 
 export function hasRole(acls: readonly Acl[], principal: string, role: Role): boolean {
   const keys = new Set(acls.filter((acl) => acl.principal === principal).map(aclKey));
-  return aclsOfRole(role, principal).every((acl) => acl.resourceType === "SUBJECT" || keys.has(aclKey(acl)));
+  const isOptional = (acl: Acl) => acl.resourceType === "SUBJECT" || acl.resourceName === SQL_TOPICS.resourceName;
+  return aclsOfRole(role, principal).every((acl) => isOptional(acl) || keys.has(aclKey(acl)));
 }
 
 /** The highest role that the principal has, or null. */
