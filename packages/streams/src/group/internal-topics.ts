@@ -22,6 +22,8 @@ const REPARTITION_CONFIGS = {
 export interface TopicSettings extends ProcessingConfig {
   /** Default: -1, the broker's default. */
   readonly replicationFactor?: number | undefined;
+  /** Whether the broker may create missing source and sink topics. Default: true. */
+  readonly allowsAutoCreation?: boolean;
   readonly warn?: (message: string) => void;
 }
 
@@ -58,7 +60,7 @@ async function prepare(admin: Admin, plan: TopologyPlan, settings: TopicSettings
   const external = [...new Set([...externalSourcesOf(plan), ...sinks])];
   await engine.loadTopics?.([...external, ...internal.keys()]);
   const missing = external.filter((topic) => engine.topic(topic) === undefined);
-  await requireTopics(admin, missing);
+  await requireTopics(admin, missing, settings.allowsAutoCreation ?? true);
   // With auto-creation, a misspelled source topic would otherwise look like one without input.
   for (const topic of externalSourcesOf(plan))
     if (missing.includes(topic)) settings.warn?.(`source topic ${topic} did not exist, so the broker created it`);
@@ -86,16 +88,17 @@ function mayDeadLetter(config: ProcessingConfig): boolean {
 }
 
 /** SG5. A broker's response does not say whether it has started to create a topic, so its config is consulted. */
-async function requireTopics(admin: Admin, topics: readonly string[]): Promise<void> {
+async function requireTopics(admin: Admin, topics: readonly string[], allowAutoCreation: boolean): Promise<void> {
   if (topics.length === 0) return;
   const { engine } = admin;
-  const errors = await Promise.all(topics.map((topic) => admin.topicError(topic, { allowAutoCreation: true })));
+  const errors = await Promise.all(topics.map((topic) => admin.topicError(topic, { allowAutoCreation })));
   const denied = topics.filter((_, index) => errors[index] === "TOPIC_AUTHORIZATION_FAILED");
   if (denied.length > 0)
     throw new StreamsError(
       `this user is not authorized to describe or create these topics: ${denied.join(", ")}; create them, and grant access to them`,
     );
-  const isDisabled = (await admin.brokerConfigs([AUTO_CREATE])).get(AUTO_CREATE)?.value === "false";
+  const isDisabled =
+    !allowAutoCreation || (await admin.brokerConfigs([AUTO_CREATE])).get(AUTO_CREATE)?.value === "false";
   const absent = isDisabled ? topics.filter((_, index) => errors[index] === "UNKNOWN_TOPIC_OR_PARTITION") : [];
   const missing = () => topics.filter((topic) => engine.topic(topic) === undefined);
   const deadlineMs = performance.now() + AUTO_CREATION_TIMEOUT_MS;

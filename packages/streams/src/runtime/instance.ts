@@ -54,7 +54,7 @@ export class Instance {
     for (const name of layout.partitionCounts.keys()) stateTopics.set(name, engine.topic(name)!);
     const context: InstanceContext = {
       ...application,
-      collector: new RecordCollector(engine),
+      collector: new RecordCollector(engine, !application.isEngineShared),
       cacheBudget: { maxBytes: settings.statestoreCacheMaxBytes, usedBytes: 0, cacheCount: 0 },
       stopped: this.#stop.signal,
       wake: this.#wake.wake,

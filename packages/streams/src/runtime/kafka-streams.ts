@@ -237,7 +237,11 @@ export class KafkaStreams implements AsyncDisposable {
   async #runInstances(application: Application, publisher: StatusPublisher) {
     const { engine, plan, settings, log } = application;
     const { signal } = this.#closing;
-    const topics = { ...settings, warn: (message: string) => log.write("warn", message) };
+    const topics = {
+      ...settings,
+      allowsAutoCreation: !this.#isEngineShared,
+      warn: (message: string) => log.write("warn", message),
+    };
     for (let isFirst = true; ; isFirst = false) {
       let instance: Instance | undefined;
       try {

@@ -35,6 +35,7 @@ export class RecordCollector {
   /** Of the collected records. */
   bytes = 0;
   readonly #engine: Engine;
+  readonly #allowsAutoCreation: boolean;
   readonly #routes = new Map<string, Route>();
   #filled: PartitionBuffer[] = [];
   /** Records for topics that have to be looked up first. */
@@ -42,8 +43,9 @@ export class RecordCollector {
   /** Why a lookup failed, by topic. */
   readonly #unavailable = new Map<string, string>();
 
-  constructor(engine: Engine) {
+  constructor(engine: Engine, allowsAutoCreation: boolean) {
     this.#engine = engine;
+    this.#allowsAutoCreation = allowsAutoCreation;
   }
 
   get needsLookup(): boolean {
@@ -152,7 +154,10 @@ export class RecordCollector {
     const isKnown = () => (engine.topic(name)?.partitions.length ?? 0) > 0;
     await engine.loadTopics?.([name]);
     if (isKnown()) return;
-    let error = await admin.topicError(name, { allowAutoCreation: true });
+    let error = await admin.topicError(name, { allowAutoCreation: this.#allowsAutoCreation });
+    // The production handler might skip every record.
+    if (error === "UNKNOWN_TOPIC_OR_PARTITION" && !this.#allowsAutoCreation)
+      throw new StreamsError(`sink topic ${name} no longer exists; create it again`);
     if (error !== "TOPIC_AUTHORIZATION_FAILED") {
       if (await untilMetadata(engine, isKnown, performance.now() + NEW_TOPIC_TIMEOUT_MS, [name])) return;
       error = await admin.topicError(name);
