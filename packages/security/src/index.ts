@@ -5,5 +5,6 @@ export * from "./acl/denial-log.ts";
 export * from "./acl/patterns.ts";
 export * from "./acl/permissions.ts";
 export * from "./acl/roles.ts";
+export * from "./caller-shares.ts";
 export * from "./login-limiter.ts";
 export * from "./sasl/index.ts";

@@ -1,7 +1,7 @@
 /** The SQL service on a real broker. Each test has its own service id and topics. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Acl, AclOperation } from "@vitrine/core";
+import type { Acl, AclOperation, Principal } from "@vitrine/core";
 import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
 import { Admin } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";
@@ -151,6 +151,35 @@ test("XC12 a failing query shows its error, and affects no other", async () => {
   await until(async () => expect(await client.rows("SELECT v FROM lenient")).toEqual([[1]]));
 });
 
+test("XC19 a query waits for its deleted topics, without creating them or skipping results", async () => {
+  // The first query notices the deletion when it writes, and the second when it is checked.
+  const rare = startService(cluster.engine, "writing", { permissionCheckIntervalMs: 600_000 }).client;
+  const frequent = startService(cluster.engine, "checked", { permissionCheckIntervalMs: 10 }).client;
+  const recreate = (name: string) => admin.createTopic({ name, partitions: 1, replicationFactor: 1, configs: {} });
+  const expectMissing = async (client: Client, name: string) => {
+    const error = expect.stringContaining(`topic ${name} no longer exists`) as unknown;
+    await until(async () => expect(await client.queries()).toMatchObject([{ state: "ERROR", error, metrics: null }]));
+    expect(await admin.topicError(name)).toBe("UNKNOWN_TOPIC_OR_PARTITION");
+  };
+  await rare.run(`${stream("w_in")} CREATE STREAM w_out AS SELECT * FROM w_in; INSERT INTO w_in VALUES ('k', 1)`);
+  await frequent.run(`${stream("c_in")} CREATE STREAM c_out AS SELECT * FROM c_in`);
+  await until(async () => expect(await rare.rows("SELECT v FROM w_out")).toEqual([[1]]));
+  await admin.deleteTopic("W_OUT");
+  await rare.run("INSERT INTO w_in VALUES ('k', 2)");
+  await expectMissing(rare, "W_OUT");
+
+  for (const [name, value] of [
+    ["C_OUT", 1],
+    ["c_in", 2],
+  ] as const) {
+    await admin.deleteTopic(name);
+    await expectMissing(frequent, name);
+    await recreate(name);
+    await frequent.run(`INSERT INTO c_in VALUES ('k', ${value})`);
+    await until(async () => expect(await frequent.rows("SELECT v FROM c_out")).toContainEqual([value]));
+  }
+});
+
 test("statements are rejected with a reason and a fix", async () => {
   const { client } = startService(cluster.engine, "rejects");
   await client.run(`${stream("r_in")} ${stream("r_out")} INSERT INTO r_out WITH (QUERY_ID='copy') SELECT * FROM r_in;
@@ -240,18 +269,65 @@ test("queries infer topics, end with their source, and are limited", async () =>
   await expect(insert("{}")).rejects.toThrow(/dropped/);
 });
 
-test("XC14 XC15 XC16 statements and queries have their user's permissions", async () => {
-  const allow = (user: string, operation: AclOperation, resourceName: string): Acl => ({
-    principal: `User:${user}`,
-    host: "*",
-    permission: "ALLOW",
-    resourceType: "TOPIC",
-    patternType: "LITERAL",
-    operation,
-    resourceName,
+const allow = (user: string, operation: AclOperation, resourceName: string): Acl => ({
+  principal: `User:${user}`,
+  host: "*",
+  permission: "ALLOW",
+  resourceType: "TOPIC",
+  patternType: "LITERAL",
+  operation,
+  resourceName,
+});
+const authorizerOf = (acls: Acl[]) => new Authorizer(acls, { superUsers: new Set(), allowIfNoAcl: false });
+
+test("XC14 XC18 readers and page tokens change nothing, and learn nothing about others", async () => {
+  const { service, client: root } = startService(cluster.engine, "visit");
+  const authorizer = authorizerOf([allow("shop", "ALL", "*"), allow("vera", "READ", "P_OUT")]);
+  const clientOf = (name: string, more: Partial<Principal> = {}) => {
+    const principal = { type: "User", name, ...more };
+    return new Client(service, { principal, permissions: permissionsOf(principal, () => authorizer) });
+  };
+  const tokenOf = (host: string, ...operations: AclOperation[]) => {
+    const all = { resourceType: "TOPIC", resourceName: "*", patternType: "LITERAL" } as const;
+    return clientOf("shop", { host, scope: operations.map((operation) => ({ ...all, operation })) });
+  };
+  const [vera, deploy] = [clientOf("vera"), tokenOf("10.0.0.3", "READ", "WRITE", "CREATE")];
+  const [page, otherPage] = [tokenOf("10.0.0.1", "READ", "WRITE"), tokenOf("10.0.0.2", "READ", "WRITE")];
+  await root.run(`${stream("p_in")} ALTER SYSTEM 'ksql.max.push.queries' = '4'`);
+  await deploy.run("CREATE STREAM p_out AS SELECT * FROM p_in WHERE v <> 4711; PAUSE ALL");
+  const declare = (more = "") => `CREATE STREAM p_new (v INT) WITH (KAFKA_TOPIC='P_OUT', FORMAT='JSON'${more})`;
+  for (const [client, sql, expected] of [
+    [page, "INSERT INTO p_in VALUES ('k', 1)", /^no error/],
+    [page, "INSERT INTO p_out SELECT * FROM p_in", /^forbidden: a page token/],
+    [page, declare(), /^forbidden: a page token/],
+    [page, "CREATE TYPE p_type AS INT", /^forbidden: a page token/],
+    [vera, declare(), /^forbidden: User:vera may not WRITE any topic/],
+    [vera, "CREATE TYPE p_type AS INT", /^forbidden: User:vera may not WRITE any topic/],
+    [deploy, declare(", RETENTION_MS=5"), /not authorized to DESCRIBE_CONFIGS topic P_OUT/],
+  ] as const)
+    expect(await client.failure(sql), sql).toMatch(expected);
+  expect(await vera.run("TERMINATE ALL")).toMatchObject({ status: "SUCCESS", sequenceNumber: -1 });
+  expect(await deploy.run(stream("p_in").replace("STREAM", "STREAM IF NOT EXISTS"))).toMatchObject({
+    message: "stream P_IN already exists; another user created it on topic p_in",
   });
+
+  const push = "SELECT * FROM p_in EMIT CHANGES";
+  const { id } = await page.query(push);
+  expect(await page.failure(push)).toMatch(/^tooManyPushQueries: the client 10.0.0.1 .* share of 1 /);
+  expect(await otherPage.queries()).toMatchObject([{ type: "PERSISTENT", creator: null }]);
+  expect(await otherPage.failure("TERMINATE ALL")).toMatch(/^forbidden/);
+  expect(await root.queries()).toMatchObject([{ creator: "User:shop" }, { id, creator: "User:shop" }]);
+  await otherPage.query(push);
+  service.closeQuery(id, page.session.caller);
+  await page.query(push);
+
+  await deploy.run("TERMINATE ALL");
+  expect(await vera.run("DESCRIBE p_out")).toMatchObject({ description: { sql: "" } });
+  expect(JSON.stringify(await root.run("DESCRIBE p_out"))).toContain("4711");
+});
+
+test("XC14 XC15 XC16 statements and queries have their user's permissions", async () => {
   const others = [allow("alice", "ALL", "A_OUT"), allow("bob", "DESCRIBE", "a_in"), allow("bob", "READ", "A_OUT")];
-  const authorizerOf = (acls: Acl[]) => new Authorizer(acls, { superUsers: new Set(), allowIfNoAcl: false });
   const granted = authorizerOf([...others, allow("alice", "READ", "a_in")]);
   let authorizer = granted;
   let directory: "up" | "down" | "without alice" = "up";

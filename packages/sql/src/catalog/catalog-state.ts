@@ -1,6 +1,7 @@
 /** Applies the command topic's records (XC1 to XC7). */
 import type { Principal } from "@vitrine/core";
 import type { SqlType } from "../language/types.ts";
+import type { PersistentPlan } from "../planner/plan.ts";
 import { type Command, parseCommand, type QueryDefinition } from "./command.ts";
 import type { SourceDefinition } from "./definitions.ts";
 
@@ -11,8 +12,8 @@ interface Origin {
 
 export interface StoredSource extends Origin {
   readonly definition: SourceDefinition;
-  /** It was created by a query, which may have ended since. */
-  readonly isDerived: boolean;
+  /** The plan of the query that created it, which may have ended since; null if it was declared. */
+  readonly plan: PersistentPlan | null;
 }
 
 export interface StoredQuery extends Origin {
@@ -134,7 +135,7 @@ export class CatalogState {
       case "alter": {
         const { source: definition } = change;
         const altered = change.kind === "alter" ? this.sources.get(definition.name) : undefined;
-        this.sources.set(definition.name, { sql, creator, isDerived: false, ...altered, definition });
+        this.sources.set(definition.name, { sql, creator, plan: null, ...altered, definition });
         const noun = definition.kind === "STREAM" ? "Stream" : "Table";
         return [commandIdOf(definition, change.kind), `${noun} ${change.kind === "alter" ? "altered" : "created"}`];
       }
@@ -144,7 +145,7 @@ export class CatalogState {
         const { applicationId, latestTopics } = replaced?.definition ?? change.query;
         const definition = { ...change.query, applicationId, latestTopics };
         this.queries.set(id, { definition, sql, creator, isPaused: replaced?.isPaused ?? false });
-        if (createsSink) this.sources.set(plan.sink.name, { definition: plan.sink, sql, creator, isDerived: true });
+        if (createsSink) this.sources.set(plan.sink.name, { definition: plan.sink, sql, creator, plan });
         return [commandIdOf(plan.sink, createsSink ? "create" : "insert"), `Created query with ID ${id}`, id];
       }
       case "drop": {

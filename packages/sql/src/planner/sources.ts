@@ -3,7 +3,7 @@ import type { Catalog, Column, SourceDefinition, TopicLayout } from "../catalog/
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Name, Query, Relation } from "../language/statement.ts";
-import type { Step } from "./plan.ts";
+import type { PersistentPlan, Step } from "./plan.ts";
 
 /** The names after FROM and JOIN, from left to right. */
 export function relationsOf(query: Query): Relation[] {
@@ -57,4 +57,9 @@ export function requireWritableSource(name: Name, catalog: Catalog): SourceDefin
       "drop it and create it without SOURCE",
     name.at,
   );
+}
+
+/** The topics that a persistent query reads, and then the one that it writes. */
+export function topicsOfPlan({ root, sink }: PersistentPlan): string[] {
+  return [...sourcesOf(root), sink].map(({ topic }) => topic);
 }

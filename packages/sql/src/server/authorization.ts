@@ -1,12 +1,12 @@
 /** What statements and queries need, and who may change or see them (XC14, XC15). */
-import { type AclOperation, type Principal, principalText } from "@vitrine/core";
-import { isAdministrator } from "@vitrine/security";
-import type { CatalogState, StoredQuery } from "../catalog/catalog-state.ts";
+import { type AclOperation, CLUSTER_RESOURCE, type Principal, principalText } from "@vitrine/core";
+import { authorizerOfRules, isAdministrator } from "@vitrine/security";
+import type { StoredQuery } from "../catalog/catalog-state.ts";
 import type { TopicLayout } from "../catalog/definitions.ts";
 import { usesRegistry } from "../formats/check-format.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
-import { sourcesOf } from "../planner/sources.ts";
+import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import type { Caller } from "./caller.ts";
 
 export type Access = readonly [operation: AclOperation, type: "TOPIC" | "SUBJECT" | "CLUSTER", name: string];
@@ -56,11 +56,47 @@ export function mayDescribe({ permissions }: Caller, topic: string): boolean {
   return permissions.allows("DESCRIBE", "TOPIC", topic);
 }
 
+/** A token that is limited to records, as every page token is. Strangers may share it (XC18). */
+function isVisitor({ principal: { scope } }: Caller): boolean {
+  return scope?.every(({ operation }) => ["READ", "WRITE", "DESCRIBE"].includes(operation)) === true;
+}
+
+/** What a statement adds to the catalog would outlive a visitor's token. */
+export function rejectVisitor(caller: Caller, at: Position): void {
+  if (!isVisitor(caller)) return;
+  throw new SqlError(
+    "a page token, or an API token that is limited to READ and WRITE, can only query and insert rows; " +
+      "use a password, or an API token that includes CREATE",
+    at,
+    "forbidden",
+  );
+}
+
+/** Names are shared by all users, so a user who may only read cannot take one (XC18). */
+export function requireWriter({ principal, permissions }: Caller, at: Position): void {
+  if (authorizerOfRules(principal, permissions.rules()).allowsAny(principal, "WRITE", "TOPIC")) return;
+  throw new SqlError(
+    `${principalText(principal)} may not WRITE any topic, so it cannot create streams, tables or types; ` +
+      "SELECT can read a topic without a declaration",
+    at,
+    "forbidden",
+  );
+}
+
+export function isCreator(caller: Caller, creator: Principal): boolean {
+  return !isVisitor(caller) && hasIdentity(caller, creator);
+}
+
 /** A limited token does not stand for its user, except for what it created itself. */
-export function isCreator({ principal }: Caller, creator: Principal): boolean {
+export function hasIdentity({ principal }: Caller, creator: Principal): boolean {
   const hasSameScope =
     principal.scope === undefined || JSON.stringify(principal.scope) === JSON.stringify(creator.scope);
   return principal.type === creator.type && principal.name === creator.name && hasSameScope;
+}
+
+export function shownCreator(caller: Caller, creator: Principal): string | null {
+  const isShown = isCreator(caller, creator) || caller.permissions.allows("DESCRIBE", "CLUSTER", CLUSTER_RESOURCE);
+  return isShown ? principalText(creator) : null;
 }
 
 export function mayChange(caller: Caller, creator: Principal, topic: string | null): boolean {
@@ -81,9 +117,10 @@ export function requireOwnership(
   throw new SqlError(reason, at, "forbidden");
 }
 
-export function maySeeQuery(caller: Caller, { definition, creator }: StoredQuery, state: CatalogState): boolean {
-  const topics = definition.sources.map((name) => state.sources.get(name)?.definition.topic ?? "");
-  return (
-    isCreator(caller, creator) || [definition.plan.sink.topic, ...topics].every((topic) => mayDescribe(caller, topic))
-  );
+export function maySeeQuery(caller: Caller, { definition, creator }: StoredQuery): boolean {
+  return maySeePlan(caller, definition.plan, creator);
+}
+
+export function maySeePlan(caller: Caller, plan: PersistentPlan, creator: Principal): boolean {
+  return isCreator(caller, creator) || topicsOfPlan(plan).every((topic) => mayDescribe(caller, topic));
 }

@@ -8,7 +8,7 @@ import { deleteSubjects, registerSchemas } from "../formats/registry-access.ts";
 import { SqlError } from "../language/errors.ts";
 import { subjectsOf } from "./authorization.ts";
 import type { Cleanup } from "./cleanup.ts";
-import type { CommandLog } from "./command-log.ts";
+import { type CommandLog, encodeCommand } from "./command-log.ts";
 import { CATALOG_TIMEOUT_MS, WAITING_CHANGES_MAX } from "./limits.ts";
 import type { ApplicationHost } from "./query-application.ts";
 import type { StatementResult } from "./results.ts";
@@ -70,7 +70,10 @@ export class CatalogWriter {
       const context = { ...current, state: current.state.copy() };
       const draft = await prepare(context);
       if ("unchanged" in draft) return { kind: "unchanged", message: draft.unchanged, warnings: [] };
-      const record = await this.#write(commandOf(draft.change, sql, context), draft);
+      const command = commandOf(draft.change, sql, context);
+      // The topic is never shortened, and any user may send TERMINATE ALL.
+      const isEmpty = "isAll" in draft.change && draft.change.queries.length === 0;
+      const record = isEmpty ? context.state.apply(-1, command) : await this.#write(command, draft);
       if (record === null) continue;
       const { commandId, offset: sequenceNumber, message, queryId } = record;
       const warnings = await this.#finish(draft);
@@ -79,7 +82,9 @@ export class CatalogWriter {
     throw new SqlError("other servers keep changing the catalog; retry later", undefined, "notReady");
   }
 
-  #checkWritable({ state }: StatementContext): void {
+  #checkWritable({ state, session: { signal } }: StatementContext): void {
+    // The statement may have waited behind others.
+    if (signal.reason instanceof SqlError && signal.reason.code === "unauthorized") throw signal.reason;
     if (state.problem !== null) throw new SqlError(this.#commands.problem!, undefined, "serverError");
     if (state.isTerminated) throw new SqlError("the SQL cluster is being terminated", undefined, "shuttingDown");
     if (this.#host.engine.isReadOnly === true)
@@ -87,6 +92,7 @@ export class CatalogWriter {
   }
 
   async #write(command: Command, { newTopic, registered }: Draft): Promise<CommandRecord | null> {
+    const value = encodeCommand(command);
     if (registered !== undefined && subjectsOf(registered).length > 0) {
       if (newTopic !== undefined) await this.#admin.createTopic(newTopic, { validateOnly: true });
       await registerSchemas(this.#host.registry, registered, command.change.kind === "query");
@@ -94,10 +100,10 @@ export class CatalogWriter {
     // If another client was faster, its topic must be validated like any existing one.
     if (newTopic !== undefined && !(await this.#admin.createTopic(newTopic))) return null;
     if (command.change.kind !== "query" || command.change.query.latestTopics.length === 0)
-      return this.#commands.append(command);
+      return this.#commands.append(command, value);
     const { applicationId, latestTopics } = command.change.query;
     await this.#commitEndOffsets(applicationId, latestTopics);
-    const record = await this.#commands.append(command);
+    const record = await this.#commands.append(command, value);
     // If this fails, the unused offsets expire.
     if (record === null) await this.#admin.deleteGroup(applicationId).catch(() => undefined);
     return record;

@@ -4,7 +4,7 @@ import { errorMessageOf, type Position, type Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin, Backoff, fetchFromLeader, KafkaError, LATEST, Producer, sleep } from "@vitrine/kafka-client";
 import { CatalogState, type CommandRecord } from "../catalog/catalog-state.ts";
-import { type Command, formatCommand } from "../catalog/command.ts";
+import { type Command, formatCommand, parseCommand } from "../catalog/command.ts";
 import { SqlError } from "../language/errors.ts";
 import { CATALOG_TIMEOUT_MS, COMMAND_BYTES_MAX } from "./limits.ts";
 
@@ -17,6 +17,16 @@ const CONFIGS = { "cleanup.policy": "delete", "retention.ms": "-1", "retention.b
 const START: Position = { offset: 0, epoch: -1 };
 
 type Progress = "end" | "more" | { readonly error: string };
+
+export function encodeCommand(command: Command): Buffer {
+  const text = formatCommand(command);
+  const value = Buffer.from(text);
+  if (value.length > COMMAND_BYTES_MAX)
+    throw new SqlError(`the statement and its plan have ${value.length} bytes; the limit is ${COMMAND_BYTES_MAX}`);
+  // It would halt every server permanently (XC3).
+  if (typeof parseCommand(text) === "string") throw new TypeError("the statement's command would be unreadable");
+  return value;
+}
 
 export class CommandLog {
   readonly topic: string;
@@ -90,11 +100,8 @@ export class CommandLog {
     }
   }
 
-  /** Returns null if another command was applied first. */
-  async append(command: Command): Promise<CommandRecord | null> {
-    const value = Buffer.from(formatCommand(command));
-    if (value.length > COMMAND_BYTES_MAX)
-      throw new SqlError(`the statement and its plan have ${value.length} bytes; the limit is ${COMMAND_BYTES_MAX}`);
+  /** `value` comes from `encodeCommand`. Returns null if another command was applied first. */
+  async append(command: Command, value: Buffer): Promise<CommandRecord | null> {
     const topic = await this.#writableTopic();
     const delivery = { topic, partition: 0, acks: "all", timeoutMs: REQUEST_TIMEOUT_MS } as const;
     const backoff = new Backoff({ timeoutMs: CATALOG_TIMEOUT_MS, backoffMs: 20, signal: this.#closing });

@@ -4,7 +4,7 @@ import type { StoredQuery, StoredSource } from "../catalog/catalog-state.ts";
 import { allFunctions } from "../functions/registry.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
 import type { Field } from "../language/types.ts";
-import { mayDescribe, maySeeQuery } from "./authorization.ts";
+import { mayDescribe, maySeePlan, maySeeQuery } from "./authorization.ts";
 import { CATALOG_TIMEOUT_MS } from "./limits.ts";
 import {
   describePersistent,
@@ -70,7 +70,7 @@ function byName(first: { readonly name: string }, second: { readonly name: strin
 }
 
 function visibleQueries(context: StatementContext, queries: Iterable<StoredQuery> = context.state.queries.values()) {
-  return [...queries].filter((query) => maySeeQuery(context.session.caller, query, context.state));
+  return [...queries].filter((query) => maySeeQuery(context.session.caller, query));
 }
 
 export function listQueries(context: QueryContext): QuerySummary[] {
@@ -106,7 +106,7 @@ export function describeFunction(name: Name): FunctionSummary {
 }
 
 export async function describeSource(
-  { definition: source, sql }: StoredSource,
+  { definition: source, sql, creator, plan }: StoredSource,
   isExtended: boolean,
   context: QueryContext,
 ): Promise<SourceDescription> {
@@ -114,9 +114,8 @@ export async function describeSource(
   const readers = visibleQueries(context, state.queriesThatRead(source.name));
   const writers = visibleQueries(context, state.queriesThatWrite(source.name));
   const shape = (await shapeOfTopic(context, source.topic)) ?? { partitions: 0, replicationFactor: 0 };
-  const creator = state.queryThatCreated(source.name);
   // The statement of a derived source names its inputs.
-  const isSqlVisible = creator === undefined || maySeeQuery(session.caller, creator, state);
+  const isSqlVisible = plan === null || maySeePlan(session.caller, plan, creator);
   return {
     source,
     sql: isSqlVisible ? sql : "",

@@ -1,10 +1,11 @@
 /** The push queries, pull queries and other long reads that are open on this server. */
 import { randomInt } from "node:crypto";
-import { isAdministrator } from "@vitrine/security";
+import type { Principal } from "@vitrine/core";
+import { CallerShares, isAdministrator } from "@vitrine/security";
 import { SqlError } from "../language/errors.ts";
 import type { TransientPlan } from "../planner/plan.ts";
 import { SUBSCRIPTIONS_MAX } from "../views/limits.ts";
-import { type Access, isCreator, missingAccess, requireAccess } from "./authorization.ts";
+import { type Access, hasIdentity, isCreator, missingAccess, requireAccess } from "./authorization.ts";
 import type { Caller, Session } from "./caller.ts";
 import type { Properties } from "./properties.ts";
 import type { ReadLease } from "./service.ts";
@@ -29,7 +30,7 @@ export interface OpenRead extends ReadRequest {
 
 export class OpenReads {
   readonly #reads = new Map<string, OpenRead>();
-  readonly #counts = { push: 0, pull: 0, subscription: 0 };
+  readonly #shares = { push: new CallerShares(), pull: new CallerShares(), subscription: new CallerShares() };
   readonly #timer: NodeJS.Timeout;
 
   constructor(permissionCheckIntervalMs: number) {
@@ -39,29 +40,19 @@ export class OpenReads {
   open(request: ReadRequest, session: Session, properties: Properties): ReadLease {
     requireAccess(session.caller, request.access);
     const { kind } = request;
-    const name = kind === "push" ? "ksql.max.push.queries" : "ksql.query.pull.max.concurrent.requests";
-    if (kind === "subscription" && this.#counts[kind] >= SUBSCRIPTIONS_MAX) {
-      const reason = `this server has reached its limit of ${SUBSCRIPTIONS_MAX} table subscriptions; add a SQL server`;
-      throw new SqlError(reason, undefined, "tooManyRequests");
-    }
-    const limit = kind === "subscription" ? Infinity : properties.number(name)!;
-    if (this.#counts[kind] >= limit)
-      throw new SqlError(
-        `this server has reached its limit of ${limit} concurrent ${kind} queries; close one, or raise ${name}`,
-        undefined,
-        kind === "push" ? "tooManyPushQueries" : "tooManyRequests",
-      );
+    const { principal } = session.caller;
+    checkLimit(kind, this.#shares[kind], principal, properties);
     const source = (request.sources[0] ?? "").replaceAll(/\W/g, "_").slice(0, 100);
     const id = `${kind === "push" ? `transient_${source}` : "query"}_${randomInt(2 ** 47)}`;
+    const releaseShare = this.#shares[kind].add(principal);
     const ended = new AbortController();
     const end = (error?: SqlError) => {
       if (!this.#reads.delete(id.toUpperCase())) return;
-      this.#counts[kind]--;
+      releaseShare();
       session.signal.removeEventListener("abort", release);
       ended.abort(error ?? RELEASED);
     };
     const release = () => end();
-    this.#counts[kind]++;
     this.#reads.set(id.toUpperCase(), { ...request, id, session, end });
     session.signal.addEventListener("abort", release);
     if (session.signal.aborted) release();
@@ -79,7 +70,8 @@ export class OpenReads {
   find(id: string, caller: Caller): OpenRead | undefined {
     const read = this.#reads.get(id.toUpperCase());
     if (read === undefined) return undefined;
-    return isCreator(caller, read.session.caller.principal) || isAdministrator(caller.permissions) ? read : undefined;
+    // A page's visitor knows only the id of its own query.
+    return hasIdentity(caller, read.session.caller.principal) || isAdministrator(caller.permissions) ? read : undefined;
   }
 
   endReadersOf(source: string, error: SqlError): void {
@@ -101,4 +93,18 @@ export class OpenReads {
       if (missing !== null) read.end(new SqlError(missing, undefined, "forbiddenKafkaAccess"));
     }
   }
+}
+
+function checkLimit(kind: ReadRequest["kind"], shares: CallerShares, principal: Principal, properties: Properties) {
+  const name = kind === "push" ? "ksql.max.push.queries" : "ksql.query.pull.max.concurrent.requests";
+  const [limit, noun, fix] =
+    kind === "subscription"
+      ? [SUBSCRIPTIONS_MAX, "table subscriptions", "add a SQL server"]
+      : [properties.number(name)!, `concurrent ${kind} queries`, `close one, or raise ${name}`];
+  const code = kind === "push" ? "tooManyPushQueries" : "tooManyRequests";
+  if (shares.open >= limit)
+    throw new SqlError(`this server has reached its limit of ${limit} ${noun}; ${fix}`, undefined, code);
+  const share = shares.exhaustedShare(principal, limit);
+  if (share !== undefined)
+    throw new SqlError(`${share.holder} has reached its share of ${share.max} ${noun}; ${fix}`, undefined, code);
 }

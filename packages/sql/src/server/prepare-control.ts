@@ -15,6 +15,7 @@ import {
   requireAccess,
   requireAdministrator,
   requireOwnership,
+  requireWriter,
 } from "./authorization.ts";
 import { TYPES_MAX } from "./limits.ts";
 import { checkProperty } from "./properties.ts";
@@ -50,8 +51,11 @@ export async function prepareDrop(statement: StatementOf<"drop">, context: State
   for (const query of dependents)
     requireOwnership(session.caller, `terminate ${visibleId(query, context)}`, { ...ownerOf(query), at });
   const dropped = cascade.sources.map((source) => state.sources.get(source)!);
-  for (const { definition, creator } of dropped)
-    requireOwnership(session.caller, `drop ${formatName(definition.name)}`, { creator, topic: definition.topic, at });
+  for (const { definition, creator } of dropped) {
+    const { topic } = definition;
+    const described = mayDescribe(session.caller, topic) ? formatName(definition.name) : "a source of another user";
+    requireOwnership(session.caller, `drop ${described}`, { creator, topic, at });
+  }
   const deleted = statement.deleteTopic ? dropped.map(({ definition }) => definition) : [];
   for (const source of deleted) checkDeletable(source, cascade.sources, name, context);
   const queries = cascade.queries.map(({ definition }) => definition.id);
@@ -82,8 +86,8 @@ async function topicIdsOf(sources: readonly SourceDefinition[], { admin: { engin
   });
 }
 
-function visibleId(query: StoredQuery, { session, state }: StatementContext): string {
-  return maySeeQuery(session.caller, query, state) ? query.definition.id : "a query of another user";
+function visibleId(query: StoredQuery, { session }: StatementContext): string {
+  return maySeeQuery(session.caller, query) ? query.definition.id : "a query of another user";
 }
 
 function ownerOf({ creator, definition }: StoredQuery) {
@@ -92,7 +96,7 @@ function ownerOf({ creator, definition }: StoredQuery) {
 
 /** Query ids are case-insensitive. */
 export function requireQuery({ state, session }: StatementContext, name: Name): StoredQuery {
-  const isVisible = (query: StoredQuery) => maySeeQuery(session.caller, query, state);
+  const isVisible = (query: StoredQuery) => maySeeQuery(session.caller, query);
   const query = state.queries.get(name.name.toUpperCase());
   if (query !== undefined && isVisible(query)) return query;
   const ids = [...state.queries.values()].filter(isVisible).map(({ definition }) => definition.id);
@@ -114,8 +118,12 @@ export function prepareControl({ action, query: name }: StatementOf<"control">, 
   return { change: { kind, queries: [query.definition.id], isAll: false } };
 }
 
-export function prepareCreateType(statement: StatementOf<"createType">, { state }: StatementContext): Prepared {
+export function prepareCreateType(
+  statement: StatementOf<"createType">,
+  { state, session }: StatementContext,
+): Prepared {
   const { name, at } = statement.name;
+  requireWriter(session.caller, at);
   if (state.types.has(name)) {
     const message = `type ${formatName(name)} already exists`;
     if (statement.ifNotExists) return { unchanged: message };
@@ -155,7 +163,7 @@ export async function prepareTermination(patterns: readonly string[], context: S
     }
   });
   const deleted = [...context.state.sources.values()]
-    .filter(({ isDerived, definition }) => isDerived && mayDescribe(caller, definition.topic))
+    .filter(({ plan, definition }) => plan !== null && mayDescribe(caller, definition.topic))
     .map(({ definition }) => definition)
     .filter(({ topic }) => matchers.some((matcher) => matcher.matches(topic)));
   for (const source of deleted) requireAccess(caller, accessTo(source, "DELETE"));

@@ -10,7 +10,7 @@ import { planCreateAs, planInsertSelect, schemasToCheck } from "../planner/plan-
 import type { PersistentPlan } from "../planner/plan.ts";
 import { relationsOf, sourcesOf } from "../planner/sources.ts";
 import { checkReplacement, checkUpgrade } from "../planner/upgrade.ts";
-import { accessTo, requireAccess, requireOwnership, subjectsOf } from "./authorization.ts";
+import { accessTo, isCreator, requireAccess, requireOwnership, requireWriter, subjectsOf } from "./authorization.ts";
 import { SOURCES_MAX } from "./limits.ts";
 import { planningCatalog } from "./planning-catalog.ts";
 import { planSettingsOf } from "./properties.ts";
@@ -34,7 +34,11 @@ function checkName(statement: Creation, context: StatementContext): StoredSource
   }
   const { kind, topic } = existing.definition;
   const described = `${kind.toLowerCase()} ${formatName(name)}`;
-  if (statement.ifNotExists) return { unchanged: `${described} already exists` };
+  // The statements that follow would use another user's topic.
+  const origin = isCreator(context.session.caller, existing.creator)
+    ? ""
+    : `; another user created it on topic ${topic}`;
+  if (statement.ifNotExists) return { unchanged: `${described} already exists${origin}` };
   if (!statement.orReplace)
     throw new SqlError(`${described} already exists; drop it, or use CREATE OR REPLACE or IF NOT EXISTS`, at);
   if (!context.properties.isOn("ksql.create.or.replace.enabled"))
@@ -50,6 +54,7 @@ export async function prepareCreate(statement: StatementOf<"create">, context: S
   if (existing !== undefined && "unchanged" in existing) return existing;
   if (context.state.queryThatCreated(statement.name.name) !== undefined)
     throw new SqlError(`a query writes ${formatName(statement.name.name)}; use CREATE OR REPLACE ... AS SELECT`, at);
+  requireWriter(caller, at);
   const settings = planSettingsOf(context.properties);
   const inferred = await readSchemas(columnsToInfer(statement, settings), context, at);
   const { source, topicSettings } = defineSource(statement, inferred, settings);
@@ -67,9 +72,9 @@ export async function prepareCreate(statement: StatementOf<"create">, context: S
 
 export async function prepareAlter(statement: StatementOf<"alter">, context: StatementContext): Promise<Draft> {
   const { name, at } = statement.name;
-  const { definition, creator, isDerived } = requireSource(context, statement.name);
+  const { definition, creator, plan } = requireSource(context, statement.name);
   requireOwnership(context.session.caller, `alter ${formatName(name)}`, { creator, topic: definition.topic, at });
-  if (isDerived)
+  if (plan !== null)
     throw new SqlError(`${formatName(name)} was created by a query; use CREATE OR REPLACE ... AS SELECT`, at);
   const catalog = await planningCatalog(context, {});
   return { change: { kind: "alter", source: alterSource(statement, { ...catalog, source: () => definition }) } };

@@ -1,4 +1,5 @@
 import type { Statement } from "../language/statement.ts";
+import { rejectVisitor } from "./authorization.ts";
 import {
   prepareAlterSystem,
   prepareControl,
@@ -29,6 +30,7 @@ export function isChange(statement: Statement): statement is ChangeStatement {
 
 /** Validates a statement that changes the catalog. It has no side effects. */
 export function prepare(statement: ChangeStatement, context: StatementContext): Prepared | Promise<Prepared> {
+  rejectVisitor(context.session.caller, statement.at);
   switch (statement.kind) {
     case "create":
       return prepareCreate(statement, context);

@@ -1,4 +1,5 @@
 /** The data of SHOW QUERIES and EXPLAIN. */
+import { principalText } from "@vitrine/core";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
 import { SqlError } from "../language/errors.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
@@ -7,7 +8,7 @@ import type { ResultColumn } from "../planner/plan.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { planPull } from "../views/pull/plan-pull.ts";
-import { type Access, mayChange, maySeeQuery, missingAccess } from "./authorization.ts";
+import { type Access, mayChange, maySeeQuery, missingAccess, shownCreator } from "./authorization.ts";
 import type { OpenRead, OpenReads, ReadRequest } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
 import { requireQuery } from "./prepare-control.ts";
@@ -42,6 +43,7 @@ export function summarizePersistent(query: StoredQuery, context: QueryContext): 
     id,
     sql: query.sql,
     type: "PERSISTENT",
+    creator: shownCreator(context.session.caller, query.creator),
     state: failure !== null ? "ERROR" : query.isPaused ? "PAUSED" : "RUNNING",
     error: failure === null ? null : isOpen || failure.type === "USER" ? failure.message : HIDDEN,
     sources,
@@ -58,7 +60,7 @@ export function noticesOfWriters(sources: readonly string[], context: QueryConte
   const { state, session } = context;
   const writers = sources.flatMap((name) => state.queriesThatWrite(name));
   return writers
-    .filter((query) => maySeeQuery(session.caller, query, state))
+    .filter((query) => maySeeQuery(session.caller, query))
     .flatMap((query) => {
       const { id, error, notices } = summarizePersistent(query, context);
       const all = [...notices];
@@ -92,9 +94,10 @@ export function describePersistent(query: StoredQuery, context: QueryContext): Q
 
 type Read = ReadRequest & Pick<OpenRead, "id" | "session">;
 
-export function summarizeRead({ id, sql, sources }: Read): QuerySummary {
+export function summarizeRead({ id, sql, sources, session }: Read): QuerySummary {
   const none = { error: null, sink: null, applicationId: null, metrics: null };
-  return { id, sql, type: "PUSH", state: "RUNNING", sources, mayControl: true, notices: [], ...none };
+  const creator = principalText(session.caller.principal);
+  return { id, sql, type: "PUSH", creator, state: "RUNNING", sources, mayControl: true, notices: [], ...none };
 }
 
 function columnsOfResult(columns: readonly ResultColumn[]): QueryDescription["columns"] {

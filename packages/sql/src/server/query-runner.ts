@@ -1,8 +1,9 @@
-/** Keeps one persistent query running on this server (XC12, XC16). */
+/** Keeps one persistent query running on this server (XC12, XC16, XC19). */
 import { errorMessageOf, principalText } from "@vitrine/core";
-import { sleep } from "@vitrine/kafka-client";
+import { Admin, sleep } from "@vitrine/kafka-client";
 import type { KafkaStreams, StreamsMetrics } from "@vitrine/streams";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
+import { topicsOfPlan } from "../planner/sources.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { QueryNotices } from "../topology/notices.ts";
 import { accessOfPlan, missingAccess } from "./authorization.ts";
@@ -78,7 +79,7 @@ export class QueryRunner {
     while (!signal.aborted) {
       const startMs = performance.now();
       try {
-        const grant = await this.#authorize();
+        const grant = await this.#check();
         if (signal.aborted) return;
         if (grant === "granted") await this.#run();
         else this.#report(grant.message, grant.isDenied ? "USER" : "SYSTEM");
@@ -93,7 +94,7 @@ export class QueryRunner {
     }
   }
 
-  /** Returns when the query is stopped or loses a permission, and throws when it fails. */
+  /** Returns when the query is stopped or loses a permission or a topic, and throws when it fails. */
   async #run(): Promise<void> {
     const { definition } = this.#query;
     this.#notices ??= new QueryNotices(definition.plan.root);
@@ -117,7 +118,7 @@ export class QueryRunner {
         await sleep(this.#host.permissionCheckIntervalMs, signal);
         failed.signal.throwIfAborted();
         if (signal.aborted) return;
-        const grant = await this.#authorize();
+        const grant = await this.#check();
         if (grant !== "granted" && grant.isDenied) return this.#report(grant.message, "USER");
       }
     } finally {
@@ -125,6 +126,23 @@ export class QueryRunner {
       await streams.close({ timeoutMs: CLOSE_TIMEOUT_MS });
       this.#streams = null;
     }
+  }
+
+  async #check(): Promise<Grant> {
+    const grant = await this.#authorize();
+    const topic = grant === "granted" ? await this.#deletedTopic() : undefined;
+    if (topic === undefined) return grant;
+    return { message: `topic ${topic} no longer exists; the query resumes when it is created again`, isDenied: true };
+  }
+
+  /** XC19. A broker must confirm it, because the cached metadata may lack a new topic. */
+  async #deletedTopic(): Promise<string | undefined> {
+    const { engine } = this.#host;
+    for (const name of topicsOfPlan(this.#query.definition.plan)) {
+      if (engine.topic(name) !== undefined || this.#stopping.signal.aborted) continue;
+      if ((await new Admin(engine).topicError(name).catch(() => null)) === "UNKNOWN_TOPIC_OR_PARTITION") return name;
+    }
+    return undefined;
   }
 
   async #authorize(): Promise<Grant> {

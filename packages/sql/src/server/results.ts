@@ -22,6 +22,8 @@ export interface QuerySummary {
   readonly id: string;
   readonly sql: string;
   readonly type: "PERSISTENT" | "PUSH";
+  /** The user as whom it runs, such as `User:alice`. Null unless the caller is that user or may list the users. */
+  readonly creator: string | null;
   /** On this server. A query that is starting or rebalancing is "RUNNING". */
   readonly state: "RUNNING" | "PAUSED" | "ERROR";
   /** Why the state is "ERROR"; otherwise null. */

@@ -307,6 +307,13 @@ class Service implements SqlService {
     if (this.#closing.signal.aborted) return;
     const { state, problem } = this.#commands;
     if (problem !== null) this.#host.log("error", problem);
+    const lost = this.#supervisor.applicationIdsMissingFrom(state);
+    if (lost.length > 0)
+      this.#host.log(
+        "warn",
+        `topic ${this.#commands.topic} was deleted or truncated, so these queries have stopped; their groups and ` +
+          `internal topics remain until you delete them: ${lost.join(", ")}`,
+      );
     this.#defaults = this.#serverProperties.with("system", state.systemProperties);
     this.#supervisor.reconcile(state, this.#defaults);
     this.#transient.reconcile(state);

@@ -29,6 +29,12 @@ export class Supervisor {
     return this.#running.has(applicationId) || this.#stopping.has(applicationId);
   }
 
+  /** The running applications that no command has ended, although the catalog lacks them. */
+  applicationIdsMissingFrom({ queries, retiredApplicationIds }: CatalogState): string[] {
+    const wanted = new Set(queries.values().map(({ definition }) => definition.applicationId));
+    return [...this.#running.keys()].filter((id) => !wanted.has(id) && !retiredApplicationIds.has(id));
+  }
+
   reconcile(state: CatalogState, defaults: Properties): void {
     const wanted = new Map(state.queries.values().map((query) => [query.definition.applicationId, query]));
     for (const applicationId of this.#running.keys()) if (!wanted.has(applicationId)) this.#stop(applicationId);

@@ -98,7 +98,9 @@ async function checkExisting(
   compare("PARTITIONS", partitions, existing.partitions);
   if (topic === undefined) return;
   compare("REPLICAS", replicas, existing.replicationFactor);
-  if (retentionMs !== null) compare("RETENTION_MS", retentionMs, await retentionOf(context, name));
+  if (retentionMs === null) return;
+  requireAccess(context.session.caller, [["DESCRIBE_CONFIGS", "TOPIC", name]], at);
+  compare("RETENTION_MS", retentionMs, await retentionOf(context, name));
 }
 
 /** Undefined if the topic is only planned, or the service's user may not read its configs. */

@@ -7,6 +7,7 @@ import type { RegistryAccess } from "../formats/registry-access.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Query } from "../language/statement.ts";
+import { relationsOf } from "../planner/sources.ts";
 import type { Notice, QueryEvent, QueryResult } from "../queries/query-result.ts";
 import { runTransient } from "../transient/run.ts";
 import { TableViews } from "../views/table-views.ts";
@@ -38,8 +39,11 @@ export class TransientQueries {
   }
 
   async start(query: Query, sql: string, context: QueryContext): Promise<QueryResult> {
-    const { session, properties } = context;
+    const { state, session, properties } = context;
+    const declared = relationsOf(query).flatMap(({ name }) => state.sources.get(name)?.definition ?? []);
     const { request, catalog } = await planSelect(query, sql, context);
+    // `reconcile` ends only the queries that have a lease.
+    for (const source of declared) if (wasDropped(source, state)) throw droppedError(source);
     const lease = this.#reads.open(request, session, properties);
     const { id, signal } = lease;
     const explainEmpty = () => noticesOfWriters(request.sources, context);
@@ -89,13 +93,13 @@ export class TransientQueries {
   }
 
   /** Ends the queries on sources that were dropped, and deletes the copies of dropped and redefined tables. */
-  reconcile({ sources }: CatalogState): void {
+  reconcile(state: CatalogState): void {
+    const { sources } = state;
     for (const before of this.#sources) {
       const { name, kind } = before;
       const now = sources.get(name)?.definition;
       if (kind === "TABLE" && !isDeepStrictEqual(now, before)) this.views.drop(name);
-      if (now !== undefined) continue;
-      this.#reads.endReadersOf(name, new SqlError(`${kind.toLowerCase()} ${formatName(name)} was dropped`));
+      if (wasDropped(before, state)) this.#reads.endReadersOf(name, droppedError(before));
     }
     this.#sources = Array.from(sources.values(), ({ definition }) => definition);
   }
@@ -103,6 +107,16 @@ export class TransientQueries {
   close(): void {
     this.views.close();
   }
+}
+
+/** A server may apply DROP and the next CREATE at once. CREATE OR REPLACE cannot change the kind or the topic. */
+function wasDropped({ name, kind, topic }: SourceDefinition, { sources }: CatalogState): boolean {
+  const now = sources.get(name)?.definition;
+  return now?.kind !== kind || now.topic !== topic;
+}
+
+function droppedError({ name, kind }: SourceDefinition): SqlError {
+  return new SqlError(`${kind.toLowerCase()} ${formatName(name)} was dropped`);
 }
 
 function leased(

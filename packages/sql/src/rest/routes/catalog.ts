@@ -20,9 +20,10 @@ export function catalogRoutes(app: FastifyInstance, { service, sessions }: RestC
       types: types.map(({ name, type }) => ({ name, type: formatType(type) })),
       functions,
       queries: queries.map(
-        ({ id, sql, state, error, applicationId, sources: read, sink, mayControl, notices, metrics }) => ({
+        ({ id, sql, creator, state, error, applicationId, sources: read, sink, mayControl, notices, metrics }) => ({
           id,
           sql,
+          creator,
           state,
           error,
           application_id: applicationId,
