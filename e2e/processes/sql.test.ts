@@ -214,3 +214,11 @@ test("an editor gets errors, the catalog and a CREATE statement for a topic", as
   const lines = await runSql(cluster, `${inferred.create_statement} SELECT * FROM _7_up_v1`);
   expect(Object.values(lines.at(-1)!)).toEqual(["k", 1.5]);
 });
+
+test("NDJSON reports skipped records also when there are rows", async () => {
+  for (const body of ['{"n":1}', "not JSON"]) await cluster.fetch("/topics/mixed/values", { method: "POST", body });
+  await runSql(cluster, "CREATE STREAM mixed (n INT) WITH (KAFKA_TOPIC = 'mixed', VALUE_FORMAT = 'JSON')");
+  const lines = (await (await post(cluster, "/sql", "SELECT n FROM mixed")).text()).trimEnd().split("\n");
+  expect(lines).toContain('{"N":1}');
+  expect(JSON.parse(lines.at(-1)!)).toMatchObject({ "@notice": { reason: "unreadable", count: 1 } });
+});

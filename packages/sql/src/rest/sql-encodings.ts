@@ -33,12 +33,18 @@ export function sseEncoding({ id, kind, columns }: Pick<QueryResult, "id" | "kin
   };
 }
 
-export function ndjsonEncoding({ columns }: QueryResult): ResultEncoding {
+export function ndjsonEncoding({ kind, columns }: QueryResult): ResultEncoding {
+  const reported = new Set<string>();
   const write = rowWriterFor(columns, ({ name }) => `${JSON.stringify(name)}:`);
   return {
     header: "",
     rows: (rows) => rows.map(({ values, isDeleted }) => `{${write(values)}${isDeleted ? ',"@deleted":true' : ""}}\n`),
-    notice: (notice, rowCount) => (rowCount === 0 ? `${JSON.stringify({ "@notice": notice })}\n` : ""),
+    notice(notice, rowCount) {
+      // Skipped records are never silent, but a push query does not interrupt its rows for each new count.
+      if (kind !== "pull" && rowCount > 0 && reported.has(notice.reason)) return "";
+      reported.add(notice.reason);
+      return `${JSON.stringify({ "@notice": notice })}\n`;
+    },
     end: () => "",
     error: (error) => `${JSON.stringify({ "@error": problemOf(error) })}\n`,
   };
