@@ -18,7 +18,7 @@ export function aggregateTimeSlot({ groupBy, calls }: Aggregate): number {
 }
 
 function partsOf(context: BuildContext, step: Aggregate) {
-  const aggregator = new Aggregator(step.calls, context.onProblem);
+  const aggregator = new Aggregator(step.calls, context.onProblem, step.window?.type === "HOPPING");
   const key = storeKeySerde(step.rowTypes.slice(0, step.groupBy.length));
   const state = internalSerde(aggregator.stateTypes) as Serde<GroupState>;
   return {

@@ -18,6 +18,18 @@ function hasFailed(state: GroupState, call: number): boolean {
   return state[FAILED] !== null && (state[FAILED] as number[]).includes(call);
 }
 
+function rememberingLast(argsOf: (row: Row) => Row): (row: Row) => Row {
+  let lastRow: Row | null = null;
+  let args: Row = [];
+  return (row) => {
+    if (row !== lastRow) {
+      args = argsOf(row);
+      lastRow = row;
+    }
+    return args;
+  };
+}
+
 export class Aggregator {
   readonly stateTypes: readonly SqlType[];
   readonly #names: readonly string[];
@@ -25,15 +37,17 @@ export class Aggregator {
   readonly #args: readonly ((row: Row) => Row)[];
   readonly #onProblem: OnProblem;
 
-  constructor(calls: readonly FunctionCall[], onProblem: OnProblem) {
+  /** With `isHopping`, a row is added to many windows in turn, and its arguments are computed only once. */
+  constructor(calls: readonly FunctionCall[], onProblem: OnProblem, isHopping: boolean) {
     const compiled = calls.map((call) => compileAggregate({ kind: "call", ...call }));
     this.#names = calls.map(({ name }) => name);
     this.#accumulators = compiled.map(({ accumulator }) => accumulator);
-    this.#args = compiled.map(({ args }, call) =>
+    const argsOfCalls = compiled.map(({ args }, call) =>
       rowFunctionOf(
         args.map((evaluate) => guarded(evaluate, onProblem, `an argument of ${this.#names[call]} was set to NULL`)),
       ),
     );
+    this.#args = isHopping ? argsOfCalls.map(rememberingLast) : argsOfCalls;
     this.#onProblem = onProblem;
     this.stateTypes = [arrayType(INTEGER), BIGINT, ...this.#accumulators.map(({ stateType }) => stateType)];
   }

@@ -387,6 +387,14 @@ describe("limits", () => {
     expect([0, 6_000, 24_000, 26_000].map(attemptsAt)).toEqual([1, 1, 1, 2]);
   });
 
+  test("a row's arguments are computed once for all its hopping windows", () => {
+    const window = "WINDOW HOPPING (SIZE 5 SECONDS, ADVANCE BY 1 SECOND)";
+    const { sql, rows, notice } = run(`SELECT id, SUM(CAST(v AS INT)) FROM s ${window} GROUP BY id`, "x");
+    sql.write("S", { key: ["k"], value: ["2"], timestampMs: 1_000_000 });
+    expect(rows.map(({ values }) => values[1])).toEqual([0, 0, 0, 0, 0, 2, 2, 2, 2, 2]);
+    expect(notice).toContain("after 1 error.");
+  });
+
   test("the number of aggregate functions is limited", () => {
     const sums = times(2_001, (index) => `SUM(${index})`);
     expect(() => run(`SELECT id, ARRAY[${sums}] FROM s GROUP BY id`)).toThrow("more than 2000 aggregate");
