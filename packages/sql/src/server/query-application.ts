@@ -52,5 +52,6 @@ export function createApplication(
     autoOffsetReset: "earliest",
     logger: (level, message) => log(level === "info" ? "debug" : level, `query ${id}: ${message}`),
   });
-  return new KafkaStreams(buildPersistent(plan, { registry, onProblem, futureMaxMs }), config);
+  const latestTimeMs = futureMaxMs === undefined ? undefined : () => Date.now() + futureMaxMs;
+  return new KafkaStreams(buildPersistent(plan, { registry, onProblem, latestTimeMs }), config);
 }

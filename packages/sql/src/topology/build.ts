@@ -37,17 +37,17 @@ function withoutSchemaIds(changes: Changes): Changes {
 
 /** Run it with the settings of `exceptionHandlers(onProblem)`. `QueryNotices` provides an `onProblem`. */
 export function buildPersistent({ root, sink }: PersistentPlan, options: BuildOptions): Topology {
-  const { registry, onProblem, futureMaxMs } = options;
+  const { registry, onProblem, latestTimeMs } = options;
   const builder = new StreamsBuilder();
   const names = sink.columns.filter(({ role }) => role === "value").map(({ name }) => name);
   const writesInputTime =
     sink.timestamp === null || stepsOf(root).some(({ kind }) => kind === "join" || kind === "aggregate");
-  const context = { builder, registry, onProblem, isSingleTask: false, ...(writesInputTime && { futureMaxMs }) };
+  const context = { builder, registry, onProblem, isSingleTask: false, ...(writesInputTime && { latestTimeMs }) };
   const results = addSteps(context, root, names);
   const changes = usesRegistry(sink.keyFormat) || usesRegistry(sink.valueFormat) ? withoutSchemaIds(results) : results;
   const read = timestampReader(sink);
   const serdes = { key: layoutKeySerde(sink, registry), value: layoutValueSerde(sink, registry) };
-  const timed = read === null ? changes : withTimestamps(changes, notBeyond(futureMaxMs, read), onProblem);
+  const timed = read === null ? changes : withTimestamps(changes, notBeyond(latestTimeMs, read), onProblem);
   timed.to(sink.topic, { name: "result", ...serdes });
   return builder.build();
 }

@@ -15,8 +15,8 @@ export type Changes = KStream<RowKey | null, Row | null>;
 export interface BuildOptions {
   readonly registry: RegistryAccess;
   readonly onProblem: OnProblem;
-  /** How far in the future a broker accepts the timestamps of the query's records (XT16). Default: any. */
-  readonly futureMaxMs?: number | undefined;
+  /** Returns the latest timestamp that a broker now accepts for the query's records (XT16). Default: any. */
+  readonly latestTimeMs?: (() => number) | undefined;
 }
 
 export interface BuildContext extends BuildOptions {

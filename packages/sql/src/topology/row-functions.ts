@@ -3,11 +3,11 @@ import { compileExpression, compileTableFunction } from "../expressions/compile.
 import type { Expression } from "../language/expression.ts";
 import { formatName } from "../language/names.ts";
 import type { StepOf } from "../planner/plan.ts";
+import { countOutputRow, ExplosionLimit } from "../queries/output-limits.ts";
 import { ELEMENT_SIZE, SIZE_MAX, sizeOf, tooLarge } from "../values/size.ts";
 import type { Evaluator, Row, Value } from "../values/value.ts";
 import { timeLimited } from "../values/work.ts";
 import { nullRow } from "./flows.ts";
-import { countOutputRow, ExplosionLimit } from "./output-limits.ts";
 import { guarded, type OnProblem, reportError } from "./problems.ts";
 
 export function evaluateAll(evaluators: readonly Evaluator[], row: Row): Value[] {

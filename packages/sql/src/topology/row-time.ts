@@ -38,16 +38,16 @@ export function timestampReader({ columns, timestamp }: TopicLayout): TimestampR
 }
 
 /** A broker rejects a whole batch for such a timestamp, so the query would fail on the same record forever (XT16). */
-export function notBeyond(futureMaxMs: number | undefined, read: TimestampReader): TimestampReader {
-  if (futureMaxMs === undefined) return read;
+export function notBeyond(latestTimeMs: (() => number) | undefined, read: TimestampReader): TimestampReader {
+  if (latestTimeMs === undefined) return read;
   let latestMs = 0;
   return (key, value, recordTimestampMs) => {
     const timeMs = read(key, value, recordTimestampMs);
-    if (timeMs > latestMs) latestMs = Date.now() + futureMaxMs;
+    if (timeMs > latestMs) latestMs = latestTimeMs();
     if (timeMs <= latestMs) return timeMs;
     throw new ValueError(
-      `the timestamp ${timeMs} is more than ${futureMaxMs} ms in the future, which is the ` +
-        "message.timestamp.after.max.ms of the query's topic; timestamps must be in milliseconds",
+      `the timestamp ${timeMs} is further in the future than the message.timestamp.after.max.ms of the ` +
+        "query's topic allows; timestamps must be in milliseconds",
     );
   };
 }

@@ -29,7 +29,7 @@ export function readSource(context: BuildContext, step: StepOf<"source">, readsA
     key,
     value,
     ...(timestampOf && {
-      timestampExtractor: extractorOf(notBeyond(context.futureMaxMs, timestampOf), context.onProblem),
+      timestampExtractor: extractorOf(notBeyond(context.latestTimeMs, timestampOf), context.onProblem),
     }),
     ...(readsAll && { offsetReset: "earliest" as const }),
   });
