@@ -38,7 +38,7 @@ export class Aggregator {
   readonly #onProblem: OnProblem;
 
   /** With `isHopping`, a row is added to many windows in turn, and its arguments are computed only once. */
-  constructor(calls: readonly FunctionCall[], onProblem: OnProblem, isHopping: boolean) {
+  constructor(calls: readonly FunctionCall[], onProblem: OnProblem, isHopping = false) {
     const compiled = calls.map((call) => compileAggregate({ kind: "call", ...call }));
     this.#names = calls.map(({ name }) => name);
     this.#accumulators = compiled.map(({ accumulator }) => accumulator);
