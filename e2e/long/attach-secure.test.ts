@@ -268,6 +268,26 @@ describeWith(kafkaJars(), "attach --secure", ({ classPath }) => {
       expect(await statusOf(connect, red, "GET /connectors")).toBe(403);
     });
 
+    test("SQL runs with the user's permissions, and an operator cannot write its commands", async () => {
+      const stream = (name: string, topic: string) =>
+        `CREATE STREAM ${name} (v STRING) WITH (KAFKA_TOPIC = '${topic}', VALUE_FORMAT = 'KAFKA');`;
+      const copyTo = (topic: string) => `CREATE STREAM copy WITH (KAFKA_TOPIC = '${topic}') AS SELECT * FROM orders;`;
+      await asAdmin("PUT /topics/red-copy");
+      await asAdmin("POST /sql", stream("payroll", "payroll"));
+      await untilStatus(200, shared.url, red, "POST /sql", "ASSERT TOPIC `red-copy`");
+      const run = (script: string) => send(shared.url, red, "POST /sql?from=earliest", script);
+      expect(await run(stream("orders", "red-orders"))).toMatchObject({ status: 200 });
+      for (const script of ["SELECT * FROM payroll", "PRINT listed", copyTo("listed"), copyTo("new-topic")])
+        expect(await run(script), script).toMatchObject({ status: 403 });
+      const copied = await run(`${copyTo("red-copy")} SELECT * FROM copy EMIT CHANGES LIMIT 1`);
+      expect(copied.text).toContain('{"V":"red-orders"}');
+      await asAdmin("POST /sql", "TERMINATE ALL");
+
+      await asAdmin("PUT /users/olga", { password: passwordOf("olga"), role: "operator" });
+      await untilStatus(200, shared.url, basic("olga"), "GET /topics/payroll");
+      await untilStatus(403, shared.url, basic("olga"), "GET /topics/_vitrine-sql-default_-commands");
+    });
+
     test("removing an ACL or changing a password ends streams and sessions", async () => {
       await allow("leaver", "READ", "TOPIC", "payroll");
       await addUser("leaver");

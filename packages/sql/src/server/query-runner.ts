@@ -155,8 +155,10 @@ export class QueryRunner {
     };
     try {
       const permissions = await Promise.race([this.#host.permissionsOf(principal), giveUp()]);
-      if (permissions === null)
-        return { message: `the query's creator, ${principalText(principal)}, no longer exists`, isDenied: true };
+      if (permissions === null) {
+        const reason = "no longer exists or, with attach --secure, must sign in again";
+        return { message: `the query's creator, ${principalText(principal)}, ${reason}`, isDenied: true };
+      }
       const missing = missingAccess({ principal, permissions }, needed);
       if (missing === null) return "granted";
       return { message: `${missing}; the query resumes when its creator has this permission again`, isDenied: true };

@@ -1,5 +1,5 @@
 /** HTTP authentication by an attached cluster: binds each caller to the login with the caller's own credentials. */
-import { ownValue } from "@vitrine/core";
+import { ownValue, type Principal } from "@vitrine/core";
 import type { ApiSecurity } from "@vitrine/http-api";
 import { andThen, type ApiSecurityOptions, createApiSecurity, rejections } from "@vitrine/http-api/security";
 import { type Authentication, challengeFor, credentialsIn, type Identity } from "@vitrine/http-server";
@@ -59,15 +59,26 @@ export function kafkaAuthentication({ logins, ...options }: KafkaAuthenticationO
     });
   };
 
+  /**
+   * A service names the login of a request that this server forwarded to it. For work that outlasts the request, such
+   * as a SQL query, it names only the user, whose permissions Kafka reports only to that user's own connections.
+   */
+  const assertedLogin = (principal: Principal) => {
+    const { type, name, loginId } = principal;
+    const isUserOnly = type === "User" && loginId === undefined;
+    if (isUserOnly && accounts.fingerprintOf(name) !== null) return accounts.loginOf(name);
+    const login = isUserOnly ? logins.latestOf(name) : logins.of(principal);
+    return login && admitted(login);
+  };
+
   const identify = async (request: Request): Promise<Authentication> => {
     const credentials = credentialsIn(request.headers);
     if (credentials?.kind === "bearer") return authenticateToken(credentials.token, request);
     const result = await base.authenticate(request);
     if ("problem" in result) return result;
     if (result.method === "node") {
-      // A service is checking a request that this server forwarded to it.
-      const login = logins.of(result.principal);
-      return login ? bind(request, result, await admitted(login), rejections.INVALID_TOKEN) : rejections.INVALID_TOKEN;
+      const login = await assertedLogin(result.principal);
+      return login ? bind(request, result, login, rejections.INVALID_TOKEN) : rejections.INVALID_TOKEN;
     }
     const rejection = result.method === "session" ? rejections.SESSION_ENDED : rejections.WRONG_PASSWORD;
     // Nothing may be awaited between this check and `loginOf`: another password for the name could replace the caller's.

@@ -48,6 +48,10 @@ export class KafkaLogins {
     return this.#byLastUse().at(-1);
   }
 
+  latestOf(user: string): KafkaLogin | undefined {
+    return this.#byLastUse().findLast(({ credentials }) => credentials.user === user);
+  }
+
   /** Logs in unless a login with these credentials is open. Needs no promise for a recently verified one. */
   admit(credentials: UserCredentials): Result | Promise<Result> {
     const { fingerprint } = credentials;
