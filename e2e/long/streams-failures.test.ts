@@ -1,22 +1,14 @@
 /** Three instances of vitrine/streams, while instances and brokers are killed and frozen. `pnpm streams-failures` runs longer. */
-import { spawnSync } from "node:child_process";
 import { afterAll, beforeAll, expect, onTestFailed, test } from "vitest";
 import { startTarget, type Target } from "../clients/target.ts";
+import { installed } from "../fixtures/installed.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
+import { KAFKA_SETTINGS } from "../streams/failures/brokers.ts";
 import { FAULTS, type RunOptions, runWithFaults } from "../streams/failures/run.ts";
 
 const TIMEOUT_MS = 400_000;
-/** By default, a broker waits 30 s for a frozen peer, for example to write a transaction marker. */
-const KAFKA_SETTINGS = {
-  "request.timeout.ms": "5000",
-  "controller.socket.timeout.ms": "5000",
-  "offsets.topic.num.partitions": "3",
-  "transaction.state.log.num.partitions": "3",
-};
-const kcat = spawnSync("kcat", ["-V"]).error
-  ? ({ ok: false, reason: "kcat is not installed" } as const)
-  : ({ ok: true } as const);
+const kcat = installed("kcat");
 
 function clusterOf(name: Target["name"]) {
   let target: Target;

@@ -1,24 +1,23 @@
 /** Runs three instances under continuous input, injects faults, and checks the results with librdkafka's kcat. */
-import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { seededRandom } from "@vitrine/core";
-import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
-import { Admin, Producer, sleep } from "@vitrine/kafka-client";
+import type { KafkaEngine } from "@vitrine/engine-kafka";
+import { Admin, sleep } from "@vitrine/kafka-client";
 import { untilInSync } from "../../clients/log-questions.ts";
 import type { Target } from "../../clients/target.ts";
 import { waitFor } from "../../fixtures/cluster.ts";
+import { readCommitted } from "../../fixtures/kcat.ts";
+import { openEngine, serversOf } from "./brokers.ts";
 import { Instance, type InstanceOptions, SESSION_TIMEOUT_MS, TRANSACTION_TIMEOUT_MS } from "./instance.ts";
-import { eventOf, OUTPUTS, PARTITIONS, problemsOf, receiptOf, type Result, type Results } from "./workload.ts";
+import { Load } from "./load.ts";
+import { OUTPUTS, PARTITIONS, problemsOf, type Result, type Results } from "./workload.ts";
 
 export const FAULTS = ["kill instance", "freeze instance", "delete state", "kill broker", "freeze broker"] as const;
 export type Fault = (typeof FAULTS)[number];
 
 const TASK_COUNT = 2 * PARTITIONS;
-const BATCH_EVENTS = 12;
-const BATCH_INTERVAL_MS = 25;
 const WAIT_MS = 90_000;
 const FREEZE_MS = Math.max(SESSION_TIMEOUT_MS, TRANSACTION_TIMEOUT_MS) + 500;
 
@@ -36,11 +35,7 @@ export interface RunResult {
 }
 
 export async function runWithFaults(options: RunOptions): Promise<RunResult> {
-  const { target } = options;
-  const addresses = target.brokerIds.map((id) => new URL(`kafka://${target.addressOf(id)}`));
-  const engine = await openKafkaEngine({
-    bootstrap: addresses.map(({ hostname, port }) => ({ host: hostname, port: Number(port) })),
-  });
+  const engine = await openEngine(options.target);
   const run = new Run(options, engine);
   try {
     return await run.run();
@@ -53,19 +48,16 @@ export async function runWithFaults(options: RunOptions): Promise<RunResult> {
 class Run {
   readonly #options: RunOptions;
   readonly #admin: Admin;
-  readonly #producer: Producer;
+  readonly #load: Load;
   readonly #servers: string;
   readonly #directory = mkdtempSync(join(tmpdir(), "streams-failures-"));
   readonly #instances: Instance[] = [];
-  readonly #startMs = Date.now();
-  #eventCount = 0;
-  #isProducing = true;
 
   constructor(options: RunOptions, engine: KafkaEngine) {
     this.#options = options;
     this.#admin = new Admin(engine);
-    this.#producer = new Producer(engine, { deliveryTimeoutMs: WAIT_MS });
-    this.#servers = options.target.brokerIds.map((id) => options.target.addressOf(id)).join();
+    this.#load = new Load(engine, options.applicationId);
+    this.#servers = serversOf(options.target);
   }
 
   async run(): Promise<RunResult> {
@@ -80,32 +72,30 @@ class Run {
         new Instance({ applicationId, processingGuarantee, bootstrapServers: this.#servers, stateDir }),
       );
     }
-    const producing = this.#produce();
-    const injecting = (async () => {
+    await this.#load.during(async () => {
       const random = seededRandom(seed);
       await this.#untilHealthy();
       for (const fault of faults) {
-        log?.(`${fault}, after ${this.#eventCount} events`);
+        log?.(`${fault}, after ${this.#load.eventCount} events`);
         await this.#inject(fault, random.nextUint32());
         await this.#untilHealthy();
       }
-    })();
-    await Promise.all([producing, injecting.finally(() => (this.#isProducing = false))]);
+    });
+    const { eventCount, startMs } = this.#load;
     log?.("checking the results");
     const isExactlyOnce = processingGuarantee === "exactly_once_v2";
-    const check = async () => problemsOf(await this.#readResults(), this.#eventCount, this.#startMs, isExactlyOnce);
+    const check = async () => problemsOf(await this.#readResults(), eventCount, startMs, isExactlyOnce);
     await this.#untilCommitted();
     // The last events may still be in the repartition topic. If results stay wrong, the check below reports them.
     await this.#until("correct results", async () => (await check()).length === 0).catch(() => {});
     await Promise.all(this.#instances.map((instance) => instance.end("SIGTERM")));
     const crashes = this.#instances.filter(({ failure }) => failure !== null).map(({ description }) => description);
-    return { events: this.#eventCount, problems: [...crashes, ...(await check())].slice(0, 20) };
+    return { events: eventCount, problems: [...crashes, ...(await check())].slice(0, 20) };
   }
 
   async cleanUp(): Promise<void> {
-    this.#isProducing = false;
+    this.#load.close();
     await Promise.all(this.#instances.map((instance) => instance.end("SIGKILL")));
-    void this.#producer.close();
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
@@ -159,7 +149,7 @@ class Run {
   /** Waits until every task has committed input that it had not processed at the time of the call. */
   async #untilCommitted(): Promise<void> {
     const { applicationId } = this.#options;
-    const rounds = this.#eventCount / PARTITIONS + (this.#isProducing ? 1 : 0);
+    const rounds = this.#load.eventCount / PARTITIONS + (this.#load.isProducing ? 1 : 0);
     let first: Map<number, number> | undefined;
     await this.#until("commits by all tasks", async () => {
       const committed = await this.#admin.fetchOffsets(applicationId);
@@ -170,7 +160,7 @@ class Run {
       return (
         committed.length === 3 * PARTITIONS &&
         inputs.every(({ offset }) => offset >= rounds) &&
-        (hasAdvanced || !this.#isProducing)
+        (hasAdvanced || !this.#load.isProducing)
       );
     });
   }
@@ -183,42 +173,10 @@ class Run {
     });
   }
 
-  async #produce(): Promise<void> {
-    while (this.#isProducing) {
-      const records = Array.from({ length: BATCH_EVENTS }, (_, at) => this.#eventCount + at).flatMap((id) => {
-        const shared = { key: String(id), partition: id % PARTITIONS, timestampMs: this.#startMs + id };
-        return [
-          { ...shared, topic: this.#topic("events"), value: JSON.stringify(eventOf(id)) },
-          { ...shared, topic: this.#topic("receipts"), value: JSON.stringify(receiptOf(id)) },
-        ];
-      });
-      this.#eventCount += BATCH_EVENTS;
-      await Promise.all([sleep(BATCH_INTERVAL_MS), ...records.map((record) => this.#producer.produce(record))]);
-    }
-  }
-
   async #readResults(): Promise<Results> {
     const read = async (name: string): Promise<Result[]> => {
-      const settings = ["isolation.level=read_committed", "fetch.wait.max.ms=10"].flatMap((setting) => ["-X", setting]);
-      const args = [
-        "-C",
-        "-b",
-        this.#servers,
-        "-t",
-        this.#topic(name),
-        "-o",
-        "beginning",
-        "-e",
-        "-q",
-        "-K",
-        "\t",
-        ...settings,
-      ];
-      const { stdout } = await promisify(execFile)("kcat", args, { maxBuffer: 1 << 28, timeout: WAIT_MS });
-      return Array.from(stdout.matchAll(/^(.*)\t(.*)$/gm), ([, key, value]) => ({
-        key: key!,
-        value: JSON.parse(value!),
-      }));
+      const lines = await readCommitted(this.#servers, this.#topic(name), "%k\t%s");
+      return lines.map((line) => line.split("\t")).map(([key, value]) => ({ key: key!, value: JSON.parse(value!) }));
     };
     const [totals, windows, joined] = await Promise.all([read("totals"), read("windows"), read("joined")]);
     return { totals, windows, joined };
