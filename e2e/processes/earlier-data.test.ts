@@ -3,38 +3,12 @@
  * the same content: one after a clean shutdown and one after `kill -9`. 2026-11-26 is commit fb089a0; 2026-12-25 is
  * commit 4804077c.
  */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
+import { type RunningCluster, waitFor } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";
-import { unpackDirectory } from "../fixtures/packed-directory.ts";
+import { withStoredCluster } from "../fixtures/stored-cluster.ts";
 
 const ENDINGS = ["stopped", "killed"];
-
-/**
- * Starts a cluster on a stored directory with its clock set to shortly after the directory was written. On the real
- * date, retention, compaction and transaction timeouts would rightly remove the data.
- */
-async function withStoredCluster(name: string, time: string, check: (cluster: RunningCluster) => Promise<void>) {
-  const dataDir = mkdtempSync(join(tmpdir(), "vitrine-earlier-"));
-  try {
-    unpackDirectory(join(import.meta.dirname, `../fixtures/earlier-data/${name}.br`), dataDir);
-    const shiftClock = `const now = Date.now; Date.now = () => now() + ${Date.parse(time) - Date.now()};`;
-    const env = {
-      NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(shiftClock)}`,
-      // These run at once, so that a dependence on the date fails every time.
-      VITRINE_SET_LOG_RETENTION_CHECK_INTERVAL_MS: "100",
-      VITRINE_SET_OFFSETS_RETENTION_CHECK_INTERVAL_MS: "100",
-      VITRINE_SET_LOG_CLEANER_BACKOFF_MS: "100",
-    };
-    await using cluster = await startCluster({ dataDir, env });
-    await check(cluster);
-  } finally {
-    rmSync(dataDir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
-  }
-}
 
 interface Records {
   readonly records: readonly { offset: number; key: string | null; value: string | null; headers: unknown }[];
