@@ -23,7 +23,7 @@ function rowOf(definition: RegisteredFunction): string[] {
   const [sql, result] = definition.example;
   const cells = [
     signaturesOf(definition).map(code).join(", "),
-    definition.description.replaceAll(/[*<\\]/g, "\\$&"),
+    definition.description.replaceAll(/`[^`]*`|[*<]/g, (text) => (text.length === 1 ? `\\${text}` : text)),
     `${code(sql)} is ${code(result)}`,
   ];
   return cells.map((cell) => cell.replaceAll("|", "\\|"));

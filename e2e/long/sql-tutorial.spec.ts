@@ -1,4 +1,4 @@
-/** Runs the commands and the page of the manual's SQL tutorial as printed. */
+/** Runs the commands and the page of the manual's SQL tutorial as printed, and checks the reference's examples. */
 import { execFile, spawn } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "@playwright/test";
@@ -10,9 +10,10 @@ const [start, ...blocks] = codeBlocks("sql.md");
 const PRINTED_URL = "http://127.0.0.1:8080";
 const WAIT = { timeout: 60_000, intervals: [100] };
 
-/** The rows of an output, without notices and with timestamps masked. */
+/** The rows of an output, without a byte order mark and notices, and with timestamps masked. */
 const rowsOf = (output: string) =>
   output
+    .trim()
     .replaceAll(/\b\d{13}\b/g, "TIME")
     .split(/\r?\n/)
     .filter((line) => line !== "" && !line.startsWith('{"@notice"'));
@@ -50,4 +51,8 @@ test("the SQL tutorial runs as printed", async ({ page }) => {
     if (code.includes("piano"))
       await expect(page.getByRole("listitem")).toHaveText(["ada: 4235", "linus: 899.9", "grace: 250"], WAIT);
   }
+
+  const examples = ["sql-reference.md", "sql-operations.md"].flatMap(codeBlocks).filter((b) => b.language === "sql");
+  const checked = await cluster.fetch("/sql/check", { method: "POST", body: examples.map((b) => b.code).join("") });
+  expect(await checked.json()).toEqual({ errors: [] });
 });

@@ -7,6 +7,7 @@ import { PAGE_FILE as BENCHMARKS, README_FILE, readResults, renderPage, renderRe
 import { FINDINGS } from "../conformance/findings.ts";
 import { conformancePage, PAGE_FILE as CONFORMANCE, recorded, unexplained } from "../conformance/page.ts";
 import { compatibilityPage, PAGE_FILE as COMPATIBILITY } from "../docs/compatibility.ts";
+import { PAGE_FILE as SQL_FUNCTIONS, sqlFunctionsPage } from "../docs/sql-functions.ts";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { createTopic, produce } from "../fixtures/topics.ts";
 import { ROOT } from "../run-command.ts";
@@ -18,6 +19,11 @@ const pageText = (name: string) => readFileSync(join(DOCS, name), "utf8");
 test("the tables of compatibility.md are those of the code (node e2e/docs/compatibility.ts writes them)", () => {
   const page = readFileSync(COMPATIBILITY, "utf8");
   expect(page).toBe(compatibilityPage(page));
+});
+
+test("sql-functions.md lists the functions of the code (node e2e/docs/sql-functions.ts writes it)", () => {
+  const page = readFileSync(SQL_FUNCTIONS, "utf8");
+  expect(page).toBe(sqlFunctionsPage(page));
 });
 
 test("the figures of benchmarks.md are those of e2e/bench/results.ndjson (pnpm bench --write writes both)", () => {
@@ -42,6 +48,7 @@ test.each([
   ".github/CONTRIBUTING.md",
   "packages/README.md",
   "packages/core/README.md",
+  "packages/sql/README.md",
   "e2e/README.md",
 ])("links and pictures of %s lead to files that exist", (path) => {
   const text = readFileSync(join(ROOT, path), "utf8").replaceAll(/```[\s\S]*?```/g, "");
