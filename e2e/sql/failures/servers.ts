@@ -88,7 +88,12 @@ export class Servers {
       const catalogs = await Promise.all(Array.from(this.#running.values(), ({ url }) => queriesAt(url)));
       this.#lastState = catalogs
         .flat()
-        .map((query) => `${query.id}: ${activeTasks(query).map(({ id }) => id)} ${JSON.stringify(query.error)}`)
+        .map(
+          (query) =>
+            `${query.id}: ${activeTasks(query)
+              .map(({ id }) => id)
+              .join()} ${JSON.stringify(query.error)}`,
+        )
         .join("\n");
       const byId = [...Map.groupBy(catalogs.flat(), ({ id }) => id).values()];
       const isKnown = catalogs.every(({ length }) => length === queryCount);
