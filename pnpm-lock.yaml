@@ -1446,9 +1446,6 @@ importers:
       '@types/big.js':
         specifier: 'catalog:'
         version: 7.0.0
-      '@types/ws':
-        specifier: 'catalog:'
-        version: 8.18.2
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2

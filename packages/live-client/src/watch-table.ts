@@ -1,4 +1,5 @@
 /** Follows a SQL table through `GET /sql/tables/{name}/changes`, and resumes from its cursor after a disconnect. */
+import { ownValue } from "@vitrine/core";
 import { Backoff } from "./backoff.ts";
 import type { OnTable, Problem, WatchTableOptions } from "./browser-types.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
@@ -69,7 +70,7 @@ export async function watchTable(listener: OnTable<TableRow>, watch: Watch): Pro
       else rows.set(keys[at]!, [JSON.parse(text) as TableRow, text]);
     }
     if (typeof expiredBefore === "number")
-      for (const [key, [row]] of rows) if ((row[expires_by!] as number) < expiredBefore) rows.delete(key);
+      for (const [key, [row]] of rows) if ((ownValue(row, expires_by!) as number) < expiredBefore) rows.delete(key);
     isChanged = true;
   };
 

@@ -1,4 +1,5 @@
 /** Turns the results of statements, which have the shapes of ksqlDB's REST API, into things to display. */
+import { ownValue } from "@vitrine/core";
 import { plural } from "../../format/numbers.ts";
 
 export interface Entity {
@@ -138,7 +139,7 @@ function tableOf(title: string, items: readonly Fields[]): Block {
     kind: "table",
     title,
     headers: names.map(labelOf),
-    rows: items.map((item) => names.map((name) => textOf(item[name]))),
+    rows: items.map((item) => names.map((name) => textOf(ownValue(item, name)))),
   };
 }
 
