@@ -3,23 +3,27 @@ import { rmSync } from "node:fs";
 import type { Position } from "@vitrine/core";
 import Database from "better-sqlite3";
 import type { SourceDefinition } from "../catalog/definitions.ts";
+import { internalSerde } from "../formats/internal.ts";
 import type { Notice } from "../queries/query-result.ts";
 import type { Row } from "../values/value.ts";
 import { TOMBSTONES_MAX } from "./limits.ts";
-import { type RowBytes, rowBytes } from "./row-bytes.ts";
 import { type RowLayout, rowLayoutOf } from "./row-layout.ts";
 import { AFTER_ALL, rowKeyFor } from "./sort-key.ts";
 
 /** Part of a view's identity, so a file of another version is rebuilt. */
-export const VIEW_FORMAT_VERSION = 1;
+export const VIEW_FORMAT_VERSION = 2;
 
 const PAGE_ROWS = 500;
 const PAGE_BYTES = 256 * 1024;
 /** Reads skip expired windows, so deleting them can be spread over many commits. */
 const EXPIRED_PER_COMMIT = 2_000;
 
-/** `tombstone` numbers the deletions, and is NULL for a live row. `window_ms` is NULL without retention. */
+/**
+ * `tombstone` numbers the deletions, and is NULL for a live row. `window_ms` is NULL without retention. `row` is a
+ * binary string, because a BLOB costs a native buffer per read. The exclusive lock saves system calls per statement.
+ */
 const SCHEMA = `
+  PRAGMA locking_mode = EXCLUSIVE;
   PRAGMA journal_mode = WAL;
   PRAGMA synchronous = NORMAL;
   PRAGMA cache_size = -4096;
@@ -27,7 +31,7 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS state (id INTEGER PRIMARY KEY, json TEXT NOT NULL);
   CREATE TABLE IF NOT EXISTS rows (
     key TEXT PRIMARY KEY, part INTEGER NOT NULL, offs INTEGER NOT NULL, timestamp_ms INTEGER NOT NULL,
-    window_ms INTEGER, tombstone INTEGER, row BLOB NOT NULL
+    window_ms INTEGER, tombstone INTEGER, row TEXT NOT NULL
   ) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS by_offset ON rows (part, offs);
   CREATE INDEX IF NOT EXISTS by_window ON rows (window_ms) WHERE window_ms IS NOT NULL;
@@ -76,7 +80,7 @@ export class ViewStore {
   readonly layout: RowLayout;
   readonly #database: Database.Database;
   readonly #statements: ReturnType<typeof prepareStatements>;
-  readonly #serde: RowBytes;
+  readonly #serde: ReturnType<typeof internalSerde>;
   readonly #keyOf: (row: Row) => string;
   readonly #retentionMs: number | null;
   #state: ViewState;
@@ -84,7 +88,7 @@ export class ViewStore {
   /** `initial` applies if the file is new. */
   constructor(path: string, source: SourceDefinition, initial: ViewState) {
     this.layout = rowLayoutOf(source);
-    this.#serde = rowBytes(this.layout.types);
+    this.#serde = internalSerde(this.layout.types);
     this.#keyOf = rowKeyFor(this.layout.types, this.layout.identity);
     this.#retentionMs = source.window?.retentionMs ?? null;
     this.#database = new Database(path, { timeout: 0 });
@@ -119,7 +123,7 @@ export class ViewStore {
         if (windowMs !== null && !isDeleted)
           expiredBeforeMs = Math.max(expiredBeforeMs ?? -Infinity, windowMs - this.#retentionMs! + 1);
         const tombstone = isDeleted ? ++tombstoneCount : null;
-        put.run(this.#keyOf(row), partition, offset, timestampMs, windowMs, tombstone, this.#serde.encode(row));
+        put.run(this.#keyOf(row), partition, offset, timestampMs, windowMs, tombstone, this.#serde.toBinaryString(row));
       }
       if (expiredBeforeMs !== null) expire.run(expiredBeforeMs, EXPIRED_PER_COMMIT + changes.length);
       if (tombstoneCount > state.tombstoneCount)
@@ -136,13 +140,19 @@ export class ViewStore {
     const rows: Row[] = [];
     let bytes = 0;
     for (const stored of this.#statements.range.iterate(from, to, this.#state.expiredBeforeMs)) {
-      const row = this.#serde.decode(stored);
+      const row = this.#serde.fromBinaryString(stored);
       rows.push(row);
       bytes += stored.length;
       if (rows.length === PAGE_ROWS || bytes >= PAGE_BYTES)
         return { rows, rest: { from: this.#keyOf(row) + AFTER_ALL, to } };
     }
     return { rows, rest: null };
+  }
+
+  /** Faster than `readRows` for a table without windows. */
+  readRow(key: string): Row | null {
+    const stored = this.#statements.get.get(key);
+    return stored === undefined ? null : this.#serde.fromBinaryString(stored);
   }
 
   hasRows(): boolean {
@@ -168,7 +178,7 @@ export class ViewStore {
         if (tombstone !== null && offset < (deletionsFrom[partition] ?? 0)) continue;
         if (windowMs !== null && windowMs < (expiredBeforeMs ?? -Infinity)) continue;
         bytes += row.length;
-        changes.push({ row: this.#serde.decode(row), isDeleted: tombstone !== null });
+        changes.push({ row: this.#serde.fromBinaryString(row), isDeleted: tombstone !== null });
       }
       next[partition] = end;
     }
@@ -182,7 +192,7 @@ export class ViewStore {
 
 /** The file must be closed. */
 export function deleteViewFile(path: string): void {
-  for (const suffix of ["", "-wal", "-shm"]) rmSync(path + suffix, { force: true });
+  for (const suffix of ["", "-wal"]) rmSync(path + suffix, { force: true });
 }
 
 export function isCorruptFile(error: unknown): boolean {
@@ -194,7 +204,7 @@ function prepareStatements(database: Database.Database) {
     loadState: database.prepare<[], string>("SELECT json FROM state").pluck(),
     saveState: database.prepare<[string]>("INSERT OR REPLACE INTO state VALUES (1, ?)"),
     // Partitions are read in any order, so a key that moved to another partition is decided by its timestamps.
-    put: database.prepare<[string, number, number, number, number | null, number | null, Uint8Array]>(
+    put: database.prepare<[string, number, number, number, number | null, number | null, string]>(
       `INSERT INTO rows VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (key) DO UPDATE
        SET part = excluded.part, offs = excluded.offs, timestamp_ms = excluded.timestamp_ms,
          tombstone = excluded.tombstone, row = excluded.row
@@ -206,14 +216,15 @@ function prepareStatements(database: Database.Database) {
     pruneTombstones: database
       .prepare<[number], [number, number]>("DELETE FROM rows WHERE tombstone <= ? RETURNING part, offs")
       .raw(),
+    get: database.prepare<[string], string>("SELECT row FROM rows WHERE key = ? AND tombstone IS NULL").pluck(),
     range: database
-      .prepare<[string, string, number | null], Uint8Array>(
+      .prepare<[string, string, number | null], string>(
         `SELECT row FROM rows WHERE key >= ? AND key < ? AND tombstone IS NULL AND (window_ms < ?) IS NOT TRUE
          ORDER BY key`,
       )
       .pluck(),
     changed: database
-      .prepare<[number, number], [number, number | null, number | null, Uint8Array]>(
+      .prepare<[number, number], [number, number | null, number | null, string]>(
         "SELECT offs, window_ms, tombstone, row FROM rows WHERE part = ? AND offs >= ? ORDER BY offs",
       )
       .raw(),

@@ -32,12 +32,17 @@ export function join(left: Rows, right: Input, plan: JoinPlan, context: Context)
 function* lookupJoin(left: Rows, right: Input, plan: JoinPlan, context: Context): Rows {
   const matches = conditionOf(plan.condition, context);
   const keyOf = keyFunction(plan.keys, "left", context);
-  const noRight = right.store.layout.types.map(() => null);
+  const { view, store } = right;
+  const noRight = store.layout.types.map(() => null);
+  const candidatesOf = (key: string): Rows =>
+    store.layout.windowStart === null
+      ? [view.read(store, () => store.readRow(key))]
+      : scan(right, [{ from: key, to: key + AFTER_ALL }]);
   for (const row of left) {
     let isMatched = false;
     const key = row && keyOf(row);
     if (key !== null)
-      for (const candidate of scan(right, [{ from: key, to: key + AFTER_ALL }])) {
+      for (const candidate of candidatesOf(key)) {
         const joined = candidate && [...row!, ...candidate];
         const isMatch = joined !== null && matches(joined);
         isMatched ||= isMatch;

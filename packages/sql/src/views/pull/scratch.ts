@@ -1,10 +1,10 @@
 /** A pull query's temporary SQLite database, in which it sorts, groups and joins without holding the rows in memory. */
 import Database from "better-sqlite3";
+import { internalSerde } from "../../formats/internal.ts";
 import { SqlError } from "../../language/errors.ts";
 import type { SqlType } from "../../language/types.ts";
 import type { Row } from "../../values/value.ts";
 import { SCRATCH_BYTES_MAX } from "../limits.ts";
-import { rowBytes } from "../row-bytes.ts";
 
 const PAGE_BYTES = 4096;
 /** Nothing is ever rolled back, and the file is deleted when it is closed. */
@@ -33,7 +33,7 @@ export interface SortedRows {
   entries(key?: string): Iterable<Entry>;
 }
 
-type Stored = [key: string, id: number, row: Uint8Array];
+type Stored = [key: string, id: number, row: string];
 
 const READ_ROWS = 200;
 const READ_BYTES = 256 * 1024;
@@ -45,21 +45,29 @@ export class Scratch {
   createTable(types: readonly SqlType[]): SortedRows {
     const database = (this.#database ??= new Database("").exec(SETUP));
     const name = `t${this.#tables++}`;
-    database.exec(`CREATE TABLE ${name} (key TEXT, id INTEGER, row BLOB, PRIMARY KEY (key, id)) WITHOUT ROWID`);
-    const serde = rowBytes(types);
+    database.exec(`CREATE TABLE ${name} (key TEXT, id INTEGER, row TEXT, PRIMARY KEY (key, id)) WITHOUT ROWID`);
+    const serde = internalSerde(types);
     const insert = database.prepare<Stored>(`INSERT INTO ${name} VALUES (?, ?, ?)`);
     const keyAt = database.prepare<[number], string>(`SELECT key FROM ${name} ORDER BY key LIMIT 1 OFFSET ?`).pluck();
     const deleteAfter = database.prepare<[string]>(`DELETE FROM ${name} WHERE key > ?`);
+    // SQLite would compile the statement again for each value of a plain LIMIT parameter.
     const select = (where: string) =>
-      database.prepare<[string, number], Stored>(`SELECT * FROM ${name} WHERE ${where} ORDER BY key, id`).raw();
+      database
+        .prepare<[string, number, number], Stored>(`SELECT * FROM ${name} WHERE ${where} ORDER BY key, id LIMIT ? + 0`)
+        .raw();
     const after = select("(key, id) > (?, ?)");
     const equal = select("key = ? AND id > ?");
     let size = 0;
+    let largestBytes = 1;
     return {
       get size() {
         return size;
       },
-      add: (key, row) => void insert.run(key, size++, serde.encode(row)),
+      add(key, row) {
+        const stored = serde.toBinaryString(row);
+        largestBytes = Math.max(largestBytes, key.length + stored.length);
+        insert.run(key, size++, stored);
+      },
       keepFirst(count) {
         const last = keyAt.get(count - 1)!;
         deleteAfter.run(last);
@@ -68,19 +76,14 @@ export class Scratch {
       // An open statement would block writes to the other tables, so each page is read to its end.
       *entries(only) {
         let [key, id] = [only ?? "", -1];
-        for (let isFull = true; isFull;) {
-          const page: Stored[] = [];
-          let bytes = 0;
-          isFull = false;
-          for (const stored of (only === undefined ? after : equal).iterate(key, id)) {
-            bytes += stored[0].length + stored[2].length;
-            isFull = page.push(stored) === READ_ROWS || bytes >= READ_BYTES;
-            if (isFull) break;
-          }
+        const count = Math.min(READ_ROWS, Math.ceil(READ_BYTES / largestBytes));
+        for (;;) {
+          const page = (only === undefined ? after : equal).all(key, id, count);
           for (const stored of page) {
             [key, id] = stored;
-            yield { key, id, row: serde.decode(stored[2]) };
+            yield { key, id, row: serde.fromBinaryString(stored[2]) };
           }
+          if (page.length < count) return;
         }
       },
     };
