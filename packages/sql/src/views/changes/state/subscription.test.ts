@@ -32,3 +32,13 @@ test("XV13 XV14 a subscriber is told when the view is stale, and reset when it f
   );
   expect(actions.join(" ")).toBe("caught-up wait stale wait caught-up stale wait reset read");
 });
+
+test.each([
+  [true, "caught-up read"],
+  [false, "read read"],
+])("XV12 the table grows while its last page is sent (view is current: %s)", (isCurrent, expected) => {
+  const subscription = new Subscription(view, null, 0);
+  subscription.advance(view.offsets, { ...view, isCurrent });
+  const grown = { ...view, offsets: [10, 9] };
+  expect([grown, grown].map((status) => subscription.next(status).type).join(" ")).toBe(expected);
+});

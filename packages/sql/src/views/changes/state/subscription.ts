@@ -27,6 +27,8 @@ export class Subscription {
   #snapshotAt: readonly number[] = [];
   #pendingReset: ResetReason | null = null;
   #reported: "nothing" | "caught-up" | "stale" = "nothing";
+  /** The last page ended where a current view ended. A busy table has grown again before a slow reader is ready. */
+  #wasAtEnd = false;
 
   /** Before `tombstonesSinceMs`, compaction may have removed tombstones that the view never saw. */
   constructor(view: ViewStatus, cursorText: string | null, tombstonesSinceMs: number) {
@@ -53,15 +55,19 @@ export class Subscription {
       return { type: "reset", reason, cursor: formatCursor(this.#cursor) };
     }
     if (!view.isCurrent && this.#reported !== "stale") return this.#reportStale();
-    if (isAhead(view.offsets, offsets)) return { type: "read", from: offsets, deletionsFrom };
-    if (!view.isCurrent || this.#reported === "caught-up") return { type: "wait" };
-    this.#reported = "caught-up";
-    return { type: "caught-up", cursor: this.advance(offsets, view) };
+    const isBehind = isAhead(view.offsets, offsets);
+    if (view.isCurrent && this.#reported !== "caught-up" && (this.#wasAtEnd || !isBehind)) {
+      this.#reported = "caught-up";
+      return { type: "caught-up", cursor: this.advance(offsets, view) };
+    }
+    return isBehind ? { type: "read", from: offsets, deletionsFrom } : { type: "wait" };
   }
 
   /** Returns the cursor after the page. */
   advance(offsets: readonly number[], view: ViewStatus): string {
-    const { completeAtMs } = isAhead(view.offsets, offsets) ? this.#cursor : view;
+    const isBehind = isAhead(view.offsets, offsets);
+    const { completeAtMs } = isBehind ? this.#cursor : view;
+    this.#wasAtEnd = view.isCurrent && !isBehind;
     this.#cursor = { identity: view.identity, completeAtMs, offsets };
     return formatCursor(this.#cursor);
   }
@@ -71,12 +77,14 @@ export class Subscription {
     this.#cursor = { identity, completeAtMs, offsets: offsets.map(() => 0) };
     this.#snapshotAt = offsets;
     this.#pendingReset = null;
+    this.#wasAtEnd = false;
     this.#reported = "nothing";
   }
 
   #reportStale(): Action {
     if (this.#reported === "stale") return { type: "wait" };
     this.#reported = "stale";
+    this.#wasAtEnd = false;
     return { type: "stale" };
   }
 }
