@@ -81,13 +81,18 @@ export function useTable<Row = Record<string, unknown>>(
     latest.current = options;
   });
   useEffect(() => {
+    let wasCurrent = false;
     const stop = cluster.watchTable<Row>(name, (current) => setRows(current), {
-      onCurrent: (isCurrent) => latest.current.onCurrent?.(isCurrent),
+      onCurrent(isCurrent) {
+        wasCurrent = isCurrent;
+        latest.current.onCurrent?.(isCurrent);
+      },
       ...(latest.current.onError && { onError: (problem) => latest.current.onError?.(problem) }),
     });
     return () => {
       stop();
       setRows([]);
+      if (wasCurrent) latest.current.onCurrent?.(false);
     };
   }, [cluster, name]);
   return rows;

@@ -15,6 +15,14 @@ export async function* sseEvents(
   body: NonNullable<Response["body"]>,
   lengthMax = EVENT_LENGTH_MAX,
 ): AsyncGenerator<SseEvent> {
+  for await (const events of sseBatches(body, lengthMax)) yield* events;
+}
+
+/** The events that each chunk completes, which may be none. */
+export async function* sseBatches(
+  body: NonNullable<Response["body"]>,
+  lengthMax = EVENT_LENGTH_MAX,
+): AsyncGenerator<readonly SseEvent[]> {
   const events: SseEvent[] = [];
   let lastId: string | null = null;
   const parser = createParser({
@@ -30,7 +38,7 @@ export async function* sseEvents(
   try {
     for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
       parser.feed(chunk.value);
-      yield* events.splice(0);
+      yield events.splice(0);
     }
   } finally {
     reader.cancel().catch(() => {});

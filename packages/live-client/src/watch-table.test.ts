@@ -21,6 +21,7 @@ test("a watch waits for its table, resumes, never shows part of a snapshot, and 
     problem(503, { retriable: true }),
     stream(
       event("caught-up", "{}", "c2"),
+      event("rows", '{"rows":[["c",4]],"keys":["c"]}', "merged with the next"),
       event("rows", '{"rows":[["b",null],["c",5]],"keys":["b","c"],"deleted":[0],"expired_before":2}', "c3"),
       event("stale"),
       event("reset", "{}", "c4"),

@@ -4,7 +4,7 @@ import { Backoff } from "./backoff.ts";
 import type { OnTable, Problem, WatchTableOptions } from "./browser-types.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
 import { handlerFailed, ProblemError, problemOf } from "./problem-error.ts";
-import { sseEvents } from "./sse-events.ts";
+import { sseBatches } from "./sse-events.ts";
 import type { TokenSource } from "./token-source.ts";
 
 /** Three of the server's heartbeats. A connection can be lost without being closed. */
@@ -41,6 +41,8 @@ export async function watchTable(listener: OnTable<TableRow>, watch: Watch): Pro
   let isComplete = false;
   let isChanged = true;
   let isCurrent = false;
+  /** An event has no rows that its own `expired_before` removes, so only a new value needs a pass over all rows. */
+  let sweptBefore: number | null = null;
 
   const report = (isNowCurrent: boolean) => {
     if (signal.aborted) return;
@@ -69,8 +71,10 @@ export async function watchTable(listener: OnTable<TableRow>, watch: Watch): Pro
       if (deleted.has(at)) rows.delete(keys[at]!);
       else rows.set(keys[at]!, [JSON.parse(text) as TableRow, text]);
     }
-    if (typeof expiredBefore === "number")
+    if (typeof expiredBefore === "number" && expiredBefore !== sweptBefore) {
+      sweptBefore = expiredBefore;
       for (const [key, [row]] of rows) if ((ownValue(row, expires_by!) as number) < expiredBefore) rows.delete(key);
+    }
     isChanged = true;
   };
 
@@ -91,26 +95,27 @@ export async function watchTable(listener: OnTable<TableRow>, watch: Watch): Pro
       isChanged = true;
       return;
     }
-    const watched = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
-      transform(chunk, output) {
-        onBytes();
-        output.enqueue(chunk);
-      },
-    });
     let columns: Columns = { columns: [] };
-    for await (const { type, data, id } of sseEvents(response.body!.pipeThrough(watched))) {
-      if (type === "columns") columns = JSON.parse(data) as Columns;
-      if (type === "rows") apply(columns, data);
-      if (type === "reset") {
-        rows.clear();
-        [isComplete, isChanged] = [false, true];
+    for await (const events of sseBatches(response.body!)) {
+      onBytes();
+      for (const { type, data, id } of events) {
+        cursor = id ?? cursor;
+        if (type === "columns") columns = JSON.parse(data) as Columns;
+        if (type === "rows") apply(columns, data);
+        if (type === "stale") report(false);
+        if (type === "reset") {
+          rows.clear();
+          [isComplete, isChanged] = [false, true];
+          report(false);
+        }
+        if (type === "caught-up") {
+          isComplete = true;
+          backoff.reset();
+          report(true);
+        }
       }
-      if (type === "caught-up") {
-        isComplete = true;
-        backoff.reset();
-      }
-      cursor = id ?? cursor;
-      report(type === "caught-up" || (isCurrent && type !== "stale" && isComplete));
+      // Once for all changes that have arrived, so that a slow listener does not fall ever further behind.
+      report(isCurrent);
     }
   };
 
