@@ -12,9 +12,11 @@ import type { StatementOf } from "../language/statement.ts";
 import { defineSource } from "../planner/define-source.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
-import { CATCH_UP_TIMEOUT_MS, SLOTS_MAX } from "./limits.ts";
+import { formatCursor, parseCursor } from "./changes/state/cursor.ts";
+import { CATCH_UP_TIMEOUT_MS, PULL_BUSY_MAX_MS, PULL_UNREAD_MAX_MS, SLOTS_MAX } from "./limits.ts";
 import { planPull } from "./pull/plan-pull.ts";
 import { TableViews } from "./table-views.ts";
+import { ViewStore } from "./view-store.ts";
 
 type Written = readonly [key: string | Uint8Array | null, value: object | string | null, partition?: number];
 
@@ -212,6 +214,40 @@ describe("pull queries", () => {
     for (const result of running) result.close();
     expect(await waiting).toBe("1200");
   });
+
+  test("XV8 a scan returns each lasting key once while all rows change", async () => {
+    await create("moving");
+    await write("moving", numbered(1_200, 0));
+    const { events } = await views.pull(queryOf("SELECT k, v FROM moving"), catalog, { id: "q", signal });
+    const rows: (readonly unknown[])[] = [];
+    for await (const event of events) {
+      if (event.type !== "rows") continue;
+      if (rows.length === 0) {
+        await write("moving", [...numbered(1_200, 1), ["a", { v: 1 }], ["k0", null]]);
+        expect(await rowsOf("SELECT SUM(v) FROM moving")).toBe("1200");
+      }
+      rows.push(...event.rows.map(({ values }) => values));
+    }
+    expect(rows.map(([key]) => key)).toEqual(Array.from({ length: 1_200 }, (_, index) => `k${index}`).toSorted());
+  });
+
+  test("a query ends when it takes too long, or is not read", async () => {
+    const start = (sql: string) => views.pull(queryOf(sql), catalog, { id: "q", signal });
+    const timers = vi.spyOn(globalThis, "setTimeout");
+    const unread = await start("SELECT * FROM users");
+    timers.mock.calls.find(([, delayMs]) => delayMs === PULL_UNREAD_MAX_MS)![0]();
+    await expect(Array.fromAsync(unread.events)).rejects.toThrow("was not read for 60 seconds");
+
+    const slow = await start("SELECT COUNT(*) FROM users a JOIN users b ON a.n < b.n");
+    // The clock jumps within one slice and then returns, so that the broker does not notice.
+    const now = performance.now.bind(performance);
+    vi.spyOn(ViewStore.prototype, "readRows").mockImplementationOnce(() => {
+      const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + PULL_BUSY_MAX_MS + 1);
+      queueMicrotask(() => clock.mockRestore());
+      return { rows: [], rest: null };
+    });
+    await expect(Array.fromAsync(slow.events)).rejects.toThrow("30 seconds; join on an equality");
+  });
 });
 
 describe("the copy", () => {
@@ -297,6 +333,7 @@ describe("the copy", () => {
     const last = restart();
     expect(await select(last)).toBe("c,7");
     await admin.deleteTopic("kept");
+    await expect.poll(() => broker.engine.topic("kept")).toBeFalsy();
     await expect(select(last)).rejects.toThrow("cannot read table KEPT: topic kept does not exist");
     await create("kept", "k STRING PRIMARY KEY, w INT");
     await write("kept", [["d", { w: 8 }]]);
@@ -362,6 +399,25 @@ describe("subscriptions", () => {
     other.drop("MOVED");
     await expect(resumed.until("never")).rejects.toThrow("MOVED was dropped");
     await second.close();
+  });
+
+  test("XV13 a cursor expires when compaction may have removed a later tombstone", async () => {
+    const configs = { "cleanup.policy": "compact", "delete.retention.ms": "3600000" };
+    await admin.ensureTopic({ name: "compacted", partitions: 2, replicationFactor: 1, configs });
+    await create("compacted");
+    const first = reader("COMPACTED");
+    await first.until("caught-up");
+    const cursor = parseCursor(first.cursor!)!;
+    for (const [ageMs, expected] of [
+      [60_000, "columns caught-up"],
+      [3_600_001, "columns reset caught-up"],
+    ] as const) {
+      const client = reader("COMPACTED", views, formatCursor({ ...cursor, completeAtMs: Date.now() - ageMs }));
+      await client.until("caught-up");
+      expect(client.events.join(" ")).toBe(expected);
+      await client.close();
+    }
+    await first.close();
   });
 });
 
