@@ -1,6 +1,7 @@
 /** Seeded pull queries over tables with updates and tombstones return what DuckDB returns for the final rows. */
-import { execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { DUCKDB, pythonWith } from "../clients/available.ts";
@@ -10,6 +11,7 @@ import { describeWith } from "../fixtures/prerequisite.ts";
 
 const SEED = Number(process.env["VITRINE_TEST_SEED"] ?? 31);
 const QUERIES = 500;
+const CONCURRENT_QUERIES = 20;
 
 /** Without trailing zeros or a negative zero, but with every digit. */
 const canonical = (digits: string) => ({
@@ -57,14 +59,22 @@ describeWith(pythonWith([DUCKDB]), "pull queries compared with DuckDB", ({ progr
     const queries = Array.from({ length: QUERIES }, () => randomQuery(random));
     const input = JSON.stringify({ setup, queries: queries.map(({ duckdb }) => duckdb) });
     const script = join(import.meta.dirname, "../comparisons/sql-pull/run-duckdb.py");
-    const output = execFileSync(program, [script], { input, encoding: "utf8", maxBuffer: 1 << 28 });
+    const duckdb = promisify(execFile)(program, [script], { maxBuffer: 1 << 28 });
+    duckdb.child.stdin!.end(input);
+    const runOurs = async () => {
+      const texts: string[] = [];
+      for (let at = 0; at < QUERIES; at += CONCURRENT_QUERIES) {
+        const batch = queries.slice(at, at + CONCURRENT_QUERIES);
+        texts.push(...(await Promise.all(batch.map(({ ours }) => post("/sql", ours)))));
+      }
+      return texts;
+    };
+    const [{ stdout: output }, responses] = await Promise.all([duckdb, runOurs()]);
     const expected = JSON.parse(output, (key, value) => (key === "n" ? canonical(value).n : value)) as unknown[][];
     const exactly = (_key: string, value: unknown, context?: { source: string }) =>
       typeof value === "number" ? canonical(context!.source) : value;
     for (const [at, { ours, isOrdered }] of queries.entries()) {
-      const lines = (await post("/sql", ours))
-        .split("\n")
-        .filter((line) => line !== "" && !line.startsWith('{"@notice"'));
+      const lines = responses[at]!.split("\n").filter((line) => line !== "" && !line.startsWith('{"@notice"'));
       const [actual, wanted] = [lines.map((line) => Object.values(JSON.parse(line, exactly))), expected[at]!].map(
         (rows) => {
           const texts = rows.map((row) => JSON.stringify(row));
