@@ -229,8 +229,8 @@ export interface Cluster {
   /** Like `watchTopics`, for consumer groups. */
   watchGroups(listener: (groups: readonly GroupState[]) => void): () => void;
   /**
-   * Calls the listener with the rows of a SQL table once they have loaded, and after each change. If the table does not
-   * exist yet, waits for it. Each watch uses an HTTP connection. Returns a function that stops watching.
+   * Calls the listener with the rows of a SQL table once they have loaded, and after each batch of changes. Waits for a
+   * table that does not exist yet. Each watch uses an HTTP connection. Returns a function that stops watching.
    */
   watchTable<Row = Record<string, unknown>>(
     name: string,

@@ -187,7 +187,7 @@ function read(): Value {
 }
 
 /** Values carry their own tags. A stored row with fewer columns than `types` is padded with NULL. */
-export function internalSerde(types: readonly SqlType[]): Serde<Row> & {
+export function internalSerde(types: readonly SqlType[]): Pick<Serde<Row>, "serialize" | "deserialize"> & {
   toBinaryString(row: Row): string;
   fromBinaryString(bytes: string): Row;
 } {
