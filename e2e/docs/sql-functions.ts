@@ -41,7 +41,7 @@ function signaturesOf({ name, overloads }: RegisteredFunction): string[] {
       last.parameters = parameters;
     } else merged.push({ parameters, shown: parameters, returns });
   }
-  return merged.map(({ shown, returns }) => `${name}(${shown.trim()}) → ${returns}`);
+  return merged.map(({ shown, returns }) => `${name}(${shown.trim()}): ${returns}`);
 }
 
 function code(text: string): string {
