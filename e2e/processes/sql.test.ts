@@ -222,3 +222,10 @@ test("NDJSON reports skipped records also when there are rows", async () => {
   expect(lines).toContain('{"N":1}');
   expect(JSON.parse(lines.at(-1)!)).toMatchObject({ "@notice": { reason: "unreadable", count: 1 } });
 });
+
+test("a persistent query creates only the internal topics that it uses", async () => {
+  await expect.poll(() => runSql(cluster, "SELECT id FROM totals")).not.toEqual([]);
+  const topics = (await statements("SHOW ALL TOPICS;"))[0]!["topics"] as { name: string }[];
+  const suffixes = topics.filter(({ name }) => name.includes("CTAS_TOTALS")).map(({ name }) => name.split("-").at(-1));
+  expect(suffixes.filter((suffix) => suffix !== "status")).toEqual(["changelog"]);
+});

@@ -2,6 +2,7 @@
 import { errorMessageOf, principalText } from "@vitrine/core";
 import { Admin, sleep } from "@vitrine/kafka-client";
 import type { KafkaStreams, StreamsMetrics } from "@vitrine/streams";
+import { resetAdvice } from "@vitrine/streams/embedding";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
 import { topicsOfPlan } from "../planner/sources.ts";
 import type { Notice } from "../queries/query-result.ts";
@@ -86,7 +87,8 @@ export class QueryRunner {
         await sleep(this.#host.permissionCheckIntervalMs, signal);
       } catch (error) {
         if (signal.aborted) return;
-        this.#report(errorMessageOf(error), "SYSTEM");
+        const advice = resetAdvice(this.#query.definition.applicationId);
+        this.#report(errorMessageOf(error).replace(advice, "terminate the query and create it again"), "SYSTEM");
         if (performance.now() - startMs > STABLE_MS) delayMs = RESTART_DELAY_MS;
         await sleep(delayMs, signal);
         delayMs = Math.min(2 * delayMs, RESTART_DELAY_MAX_MS);

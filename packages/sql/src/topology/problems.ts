@@ -1,6 +1,7 @@
 /** Bad records and values, which a query reports and then skips (XT3). */
 import { errorMessageOf } from "@vitrine/core";
-import { type ExceptionHandler, type ProcessingConfig, type RecordMetadata, StreamsError } from "@vitrine/streams";
+import { type ProcessingConfig, type RecordMetadata, StreamsError } from "@vitrine/streams";
+import { withoutDeadLetters } from "@vitrine/streams/embedding";
 import type { Evaluator } from "../values/value.ts";
 
 export interface Problem {
@@ -33,7 +34,7 @@ export function guarded(evaluate: Evaluator, onProblem: OnProblem, effect: strin
 
 /** The settings with which a query's topology must run: a record that cannot be read or written is skipped. */
 export function exceptionHandlers(onProblem: OnProblem): ProcessingConfig {
-  const handler: ExceptionHandler = ({ stage, topic, partition, offset, cause }) => {
+  const handler = withoutDeadLetters(({ stage, topic, partition, offset, cause }) => {
     const at = topic === null ? null : { topic, partition: partition!, offset: offset! };
     const message = errorMessageOf(cause);
     if (stage === "deserialization") onProblem({ reason: "unreadable", message, at });
@@ -42,7 +43,7 @@ export function exceptionHandlers(onProblem: OnProblem): ProcessingConfig {
       onProblem({ reason: "error", message: `${effect}: ${message}`, at });
     }
     return "skip";
-  };
+  });
   return {
     deserializationExceptionHandler: handler,
     processingExceptionHandler: handler,

@@ -1,7 +1,13 @@
 /** Creates and validates the topics of an application (SG5 to SG8). Several instances may do so at the same time. */
 import type { Engine } from "@vitrine/engine";
 import { Admin, isRetriable, KafkaError, retry, type TopicSpec, untilMetadata } from "@vitrine/kafka-client";
-import { type ProcessingConfig, StreamsError, TopologyError } from "../api/errors.ts";
+import {
+  type ExceptionHandler,
+  type RecordError,
+  type ProcessingConfig,
+  StreamsError,
+  TopologyError,
+} from "../api/errors.ts";
 import { deadLetterTopic } from "../core/dead-letters.ts";
 import type { TopologyPlan } from "../core/plan.ts";
 import { changelogsOf, externalSourcesOf, layoutOf, sinkTopicsOf, type TaskLayout } from "./assignment/task-layout.ts";
@@ -79,12 +85,22 @@ async function prepare(admin: Admin, plan: TopologyPlan, settings: TopicSettings
   return layout;
 }
 
+const handlersWithoutDeadLetters = new WeakSet<object>();
+
+/** Declares that the function never returns "dead-letter", so that no dead-letter topic is created for it. */
+export function withoutDeadLetters(handler: (error: RecordError) => "skip" | "fail"): ExceptionHandler {
+  handlersWithoutDeadLetters.add(handler);
+  return handler;
+}
+
 function mayDeadLetter(config: ProcessingConfig): boolean {
   return [
     config.deserializationExceptionHandler,
     config.processingExceptionHandler,
     config.productionExceptionHandler,
-  ].some((handler) => handler === "dead-letter" || typeof handler === "function");
+  ].some((handler) =>
+    typeof handler === "function" ? !handlersWithoutDeadLetters.has(handler) : handler === "dead-letter",
+  );
 }
 
 /** SG5. A broker's response does not say whether it has started to create a topic, so its config is consulted. */
