@@ -13,6 +13,8 @@ export const TOMBSTONES_MAX = 100_000;
 /** For pull queries that join, group or sort. The queries that wait for a slot count as concurrent pull queries. */
 export const SLOTS_MAX = 16;
 export const SLOT_TIMEOUT_MS = 15_000;
+/** A query that has waited this long for a slot ends one that has waited this long, in total, for its client. */
+export const SLOT_TAKEOVER_MS = 7_000;
 /** Processing time of one pull query, without the time that it waits for other work or for its client. */
 export const PULL_BUSY_MAX_MS = 30_000;
 /** How long a client may stop reading the result of a pull query. */

@@ -13,8 +13,9 @@ import { defineSource } from "../planner/define-source.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
 import { formatCursor, parseCursor } from "./changes/state/cursor.ts";
-import { CATCH_UP_TIMEOUT_MS, PULL_BUSY_MAX_MS, PULL_UNREAD_MAX_MS, SLOTS_MAX } from "./limits.ts";
+import { CATCH_UP_TIMEOUT_MS, PULL_BUSY_MAX_MS, PULL_UNREAD_MAX_MS, SLOT_TAKEOVER_MS, SLOTS_MAX } from "./limits.ts";
 import { planPull } from "./pull/plan-pull.ts";
+import { PullResult } from "./pull/pull-result.ts";
 import { TableViews } from "./table-views.ts";
 import { ViewStore } from "./view-store.ts";
 
@@ -207,6 +208,8 @@ describe("pull queries", () => {
     expect(await rowsOf("SELECT COUNT(*), MIN(b.k) FROM many a FULL JOIN many b ON a.v = b.v + 1")).toBe("1201,k0");
     const scan = () => views.pull(queryOf("SELECT * FROM many ORDER BY v"), catalog, { id: "q", signal });
     const running = await Promise.all(Array.from({ length: SLOTS_MAX }, scan));
+    // On a loaded host, the waiting query could otherwise take a slot over.
+    vi.spyOn(PullResult.prototype, "unreadMs").mockReturnValue(0);
     const queued = vi.fn<(rows: string) => string>((rows) => rows);
     const waiting = rowsOf("SELECT COUNT(*) FROM many").then(queued);
     expect(await rowsOf("SELECT v FROM many WHERE v = 7")).toBe("7");
@@ -229,6 +232,23 @@ describe("pull queries", () => {
       rows.push(...event.rows.map(({ values }) => values));
     }
     expect(rows.map(([key]) => key)).toEqual(Array.from({ length: 1_200 }, (_, index) => `k${index}`).toSorted());
+  });
+
+  test("XV9 a query that waits for a slot takes that of the slowest reader", async () => {
+    const sql = "SELECT id FROM users ORDER BY n";
+    const unread = [];
+    while (unread.length < SLOTS_MAX) unread.push(await views.pull(queryOf(sql), catalog, { id: "q", signal }));
+    const timers = vi.spyOn(globalThis, "setInterval");
+    const takeover = () => timers.mock.calls.find(([, delayMs]) => delayMs === SLOT_TAKEOVER_MS)?.[0];
+    const waiting = rowsOf(sql);
+    await expect.poll(takeover, { interval: 1 }).toBeDefined();
+    const laterMs = performance.now() + SLOT_TAKEOVER_MS;
+    const clock = vi.spyOn(performance, "now").mockReturnValue(laterMs);
+    takeover()!();
+    clock.mockRestore();
+    expect(await waiting).toBe("d c b a");
+    await expect(Array.fromAsync(unread[0]!.events)).rejects.toThrow("read slowly while other queries waited");
+    for (const { events } of unread.slice(1)) await Array.fromAsync(events);
   });
 
   test("a query ends when it takes too long, or is not read", async () => {

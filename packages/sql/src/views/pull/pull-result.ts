@@ -9,7 +9,7 @@ import { PULL_BUSY_MAX_MS, PULL_UNREAD_MAX_MS } from "../limits.ts";
 import { type Counts, pipeline } from "./pipeline.ts";
 import type { PullPlan } from "./plan-pull.ts";
 import type { Input } from "./rows.ts";
-import type { ScanScheduler } from "./scan-scheduler.ts";
+import type { ScanScheduler, SlotHolder } from "./scan-scheduler.ts";
 import { Scratch, scratchError } from "./scratch.ts";
 
 const SLICE_MS = 4;
@@ -27,7 +27,7 @@ interface PullOptions {
   readonly release: () => void;
 }
 
-export class PullResult implements QueryResult {
+export class PullResult implements QueryResult, SlotHolder {
   readonly id: string;
   readonly kind = "pull";
   readonly columns: QueryResult["columns"];
@@ -37,6 +37,9 @@ export class PullResult implements QueryResult {
   readonly #counts: Counts = { joined: 0, grouped: 0 };
   readonly #unread: NodeJS.Timeout;
   #problem: { readonly last: Problem; readonly count: number } | null = null;
+  #unreadMs = 0;
+  /** Null while the query is running. */
+  #unreadSinceMs: number | null = performance.now();
   #isClosed = false;
   #failure: SqlError | null = null;
 
@@ -46,11 +49,20 @@ export class PullResult implements QueryResult {
     this.#options = options;
     this.#unread = setTimeout(() => {
       const seconds = PULL_UNREAD_MAX_MS / 1_000;
-      this.#failure = new SqlError(`the result was not read for ${seconds} seconds; read it faster, or add a LIMIT`);
-      this.close();
+      this.fail(new SqlError(`the result was not read for ${seconds} seconds; read it faster, or add a LIMIT`));
     }, PULL_UNREAD_MAX_MS).unref();
+    if (options.plan.isComplex) options.scheduler.holders.add(this);
     options.signal.addEventListener("abort", this.#onAbort);
     if (options.signal.aborted) this.#onAbort();
+  }
+
+  unreadMs(): number {
+    return this.#unreadSinceMs === null ? 0 : this.#unreadMs + performance.now() - this.#unreadSinceMs;
+  }
+
+  fail(error: SqlError): void {
+    this.#failure = error;
+    this.close();
   }
 
   readonly close = (): void => {
@@ -58,6 +70,7 @@ export class PullResult implements QueryResult {
     this.#isClosed = true;
     clearTimeout(this.#unread);
     this.#options.signal.removeEventListener("abort", this.#onAbort);
+    this.#options.scheduler.holders.delete(this);
     this.#scratch.close();
     this.#options.release();
   };
@@ -76,6 +89,7 @@ export class PullResult implements QueryResult {
     try {
       const source = pipeline(plan, inputs, { scratch: this.#scratch, onProblem }, this.#counts)[Symbol.iterator]();
       for (let isDone = limit === 0; !isDone;) {
+        [this.#unreadMs, this.#unreadSinceMs] = [this.unreadMs(), null];
         if (!plan.isLookup || plan.isComplex || busyMs > 0) await scheduler.nextTurn();
         if (this.#failure !== null) throw this.#failure;
         if (this.#isClosed) return;
@@ -87,6 +101,7 @@ export class PullResult implements QueryResult {
         count += rows.length;
         isDone = isLast || count === limit;
         this.#unread.refresh();
+        this.#unreadSinceMs = performance.now();
         if (rows.length > 0) yield { type: "rows", rows };
       }
       for (const notice of this.#notices(count === 0 && limit > 0)) yield { type: "notice", notice };
