@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { Big } from "big.js";
 import { describe, expect, test } from "vitest";
 import type { Format, FormatName, TopicLayout } from "../catalog/definitions.ts";
@@ -10,7 +13,7 @@ import { inferLayout } from "./infer-topic.ts";
 import { internalSerde } from "./internal.ts";
 import { keySerde, windowedKeySerde } from "./keys.ts";
 import { RecordPrinter } from "./print.ts";
-import { inferColumns, registerSchemas, schemaExists } from "./registry-access.ts";
+import { awaitRegistryStart, inferColumns, registerSchemas, schemaExists } from "./registry-access.ts";
 import { runBlocking } from "./registry/connection.ts";
 
 const registry = { url: "mock://sql-formats" };
@@ -290,6 +293,17 @@ describe("Schema Registry", () => {
     expect([read(framed(older, hex("0e"))), read(framed(newer, hex("00 0238")))].flat()).toEqual([7, null, 8, null]);
     expect(codec.decode(hex("0e"), [{ key: "__value_schema_id", value: framed(older, hex("")) }])).toEqual([7, null]);
     expect(() => read(framed(99_999, hex("0e")))).toThrow(/no schema with the id 99999/);
+  });
+
+  test("queries that need the registry wait for its first response, even if that is an error", async () => {
+    let responses = 0;
+    await using server = createServer((_, response) => response.writeHead(503).end(String(++responses)));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const starting = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+    const responsesAfter = (name: FormatName) =>
+      awaitRegistryStart(starting, [layoutOf("t", "n INT", formatOf(name))]).then(() => responses);
+    expect(await responsesAfter("JSON")).toBe(0);
+    expect(await Promise.all([responsesAfter("AVRO"), responsesAfter("PROTOBUF")])).toEqual([1, 1]);
   });
 
   test("XF13: writes with the subject's schema or the declared one, and a declaration adds no version", async () => {

@@ -4,7 +4,14 @@ import type { TopicLayout } from "../catalog/definitions.ts";
 import { ValueError } from "../language/errors.ts";
 import type { Field } from "../language/types.ts";
 import { usesRegistry } from "./check-format.ts";
-import { type RegistryAccess, requireRegistry, run, send, unexpected } from "./registry/connection.ts";
+import {
+  type RegistryAccess,
+  type RegistryAddress,
+  requireRegistry,
+  run,
+  send,
+  unexpected,
+} from "./registry/connection.ts";
 import { columnsOfSchema } from "./registry/infer-columns.ts";
 import { subjectOf, type TopicPart } from "./registry/schema-format.ts";
 import { optional, registerSchema, schemaWithId } from "./registry/schemas.ts";
@@ -33,6 +40,19 @@ function registryPartsOf({ topic, columns, keyFormat, valueFormat }: TopicLayout
     { topic, isKey: true, format: keyFormat, columns: columns.filter((column) => column.role === "key") },
     { topic, isKey: false, format: valueFormat, columns: columns.filter((column) => column.role === "value") },
   ].filter((part) => usesRegistry(part.format) && (part.columns.length > 0 || !part.isKey));
+}
+
+const firstResponses = new WeakMap<RegistryAddress, Promise<unknown>>();
+
+/**
+ * The cluster's registry starts at its first request, which can take longer than a record's blocking lookup may wait.
+ * This sends that request, once, if a layout needs the registry. It never rejects: the lookup reports an outage.
+ */
+export async function awaitRegistryStart(registry: RegistryAccess, layouts: readonly TopicLayout[]): Promise<void> {
+  if (registry === null || layouts.every((layout) => registryPartsOf(layout).length === 0)) return;
+  const response = firstResponses.get(registry) ?? run(registry, fetchSchema(1)).catch(() => null);
+  firstResponses.set(registry, response);
+  await response;
 }
 
 /**

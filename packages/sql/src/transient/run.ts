@@ -3,7 +3,7 @@ import { setImmediate, setTimeout } from "node:timers/promises";
 import type { Engine } from "@vitrine/engine";
 import { StreamsError } from "@vitrine/streams";
 import { SingleTask } from "@vitrine/streams/embedding";
-import type { RegistryAccess } from "../formats/registry-access.ts";
+import { awaitRegistryStart, type RegistryAccess } from "../formats/registry-access.ts";
 import { SqlError } from "../language/errors.ts";
 import type { TransientPlan } from "../planner/plan.ts";
 import { sourcesOf, stepsOf } from "../planner/sources.ts";
@@ -62,6 +62,7 @@ export async function runTransient(plan: TransientPlan, options: TransientOption
     // XT10.
     from: kind === "TABLE" && isStateful && options.until === "never" ? "earliest" : options.from,
   }));
+  await awaitRegistryStart(options.registry, sources);
   const reader = await TopicReader.open(options.engine, requests);
   try {
     const loadsTables = requests.some(({ from }) => from !== options.from);
