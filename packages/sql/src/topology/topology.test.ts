@@ -326,10 +326,7 @@ describe("limits", () => {
   function accelerateClocks(): void {
     let [nowMs, usedUs] = [0, 0];
     vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 100));
-    vi.spyOn(process, "cpuUsage").mockImplementation((since) => ({
-      user: (usedUs += 100_000) - (since?.user ?? 0),
-      system: 0,
-    }));
+    vi.spyOn(process, "threadCpuUsage").mockImplementation(() => ({ user: (usedUs += 100_000), system: 0 }));
   }
 
   test.each([

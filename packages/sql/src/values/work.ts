@@ -12,18 +12,22 @@ const FOLDING_UNITS_MAX = 16_384;
 /** Reading the processor time is a system call, so it starts only after this long. */
 const UNMEASURED_MS = 20;
 
-/** Measures processor time, so that an overloaded or suspended host does not change results. */
+/** Before Node 22.19, only the whole process can be measured. */
+function threadCpuMs(): number {
+  const { user, system } = typeof process.threadCpuUsage === "function" ? process.threadCpuUsage() : process.cpuUsage();
+  return (user + system) / 1_000;
+}
+
+/** Measures this thread's processor time, so that an overloaded or suspended host does not change results. */
 export class CpuTimer {
   readonly #startMs = performance.now();
-  #startUsage: NodeJS.CpuUsage | null = null;
+  #startCpuMs: number | null = null;
 
   exceeds(limitMs: number): boolean {
     const elapsedMs = performance.now() - this.#startMs;
     if (elapsedMs < UNMEASURED_MS) return false;
-    this.#startUsage ??= process.cpuUsage();
-    if (elapsedMs < limitMs) return false;
-    const { user, system } = process.cpuUsage(this.#startUsage);
-    return (user + system) / 1_000 > limitMs;
+    this.#startCpuMs ??= threadCpuMs();
+    return elapsedMs >= limitMs && threadCpuMs() - this.#startCpuMs > limitMs;
   }
 }
 
