@@ -410,6 +410,8 @@ describe("subscriptions", () => {
     await admin.deleteTopic("moved");
     await create("moved");
     await write("moved", [["new", { v: 1 }]]);
+    // An open subscription may otherwise catch up with the new topic before the copy has the record.
+    expect(await rowsOf("SELECT * FROM moved")).toBe("new,1");
     for (const client of [first, reader("MOVED", other, cursor), reader("MOVED", other, "nonsense")]) {
       await client.until("reset");
       await client.until("caught-up");
