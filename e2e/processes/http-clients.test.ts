@@ -5,6 +5,7 @@ import { Description, type OpenApi } from "../../packages/http-api/test/descript
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { callJson } from "../fixtures/json-call.ts";
 import { createTopic } from "../fixtures/topics.ts";
+import { runSql } from "../fixtures/sql-client.ts";
 
 let cluster: RunningCluster;
 
@@ -53,6 +54,10 @@ test("whoever makes a client from /openapi.json gets what it says, from every pa
   await cluster.fetch("/topics/described/records", { method: "POST", headers, body: JSON.stringify(record) });
   const offsets = JSON.stringify({ described: { 0: 1 } });
   await cluster.fetch("/groups/described/offsets", { method: "PUT", headers, body: offsets });
+  await runSql(
+    cluster,
+    "CREATE TABLE described (k STRING PRIMARY KEY, id INT) WITH (KAFKA_TOPIC = 'described', VALUE_FORMAT = 'JSON')",
+  );
   const queries = new Map([
     ["/v1/live", "?view=cluster&view=topics"],
     ["/v1/topics/{topic}/search", "?filter=k"],
@@ -65,8 +70,8 @@ test("whoever makes a client from /openapi.json gets what it says, from every pa
     const place = path.replaceAll(/\{(\w+)\}/g, (_, name: string) => names.get(name) ?? "described");
     const url = place + (queries.get(path) ?? "");
     const response = await cluster.fetch(url);
-    const text = await response.text();
     const contentType = response.headers.get("content-type") ?? "";
+    const text = contentType.startsWith("text/event-stream") ? await firstEventOf(response) : await response.text();
     const fault = description.fault({ method: "GET", url, status: response.status, contentType, text });
     // access-commands.test.ts checks the successful responses of the routes that need a secured cluster.
     const mayFail = path.includes("{member}") || /^\/v1\/(?:tokens|users\/|acls|denials)/.test(path);
@@ -75,6 +80,16 @@ test("whoever makes a client from /openapi.json gets what it says, from every pa
   expect(faults).toEqual([]);
   expect(paths.length).toBeGreaterThan(25);
 });
+
+/** A subscription never ends. */
+async function firstEventOf({ body }: Response): Promise<string> {
+  let text = "";
+  for await (const chunk of body!.pipeThrough(new TextDecoderStream())) {
+    text += chunk;
+    if (/^data:.*\n\n/m.test(text)) break;
+  }
+  return text;
+}
 
 interface Produced {
   readonly offsets: readonly { readonly partition: number; readonly first_offset: number }[];
