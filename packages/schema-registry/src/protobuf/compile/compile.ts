@@ -1,5 +1,5 @@
 /** Compiles a schema and its references into linked descriptors, as protoc does. */
-import { create, createFileRegistry, type DescFile, type FileRegistry, fromBinary } from "@bufbuild/protobuf";
+import { create, createFileRegistry, type DescFile, type FileRegistry, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import type { ResolvedReference } from "../../types.ts";
 import { allMessages, isMapEntry } from "../descriptors.ts";
@@ -33,6 +33,10 @@ const CONFLUENT_META = "confluent/meta.proto";
 
 const ignore: Report = () => {};
 const NO_EXTENSIONS: OptionNames = { extension: () => undefined, message: () => undefined };
+
+// The library caches a message's reader and writer before it has added their fields. If a time limit interrupted that,
+// they would drop fields for the life of the process. This builds them for all descriptor types, without a timer.
+fromBinary(FileDescriptorProtoSchema, toBinary(FileDescriptorProtoSchema, create(FileDescriptorProtoSchema)));
 
 /** No .proto file is a single word. */
 export function isDescriptor(text: string): boolean {
