@@ -69,7 +69,7 @@ beforeAll(async () => {
   const outcomes = await Promise.all(sending);
   for (const [at, { client, topic, group, member }] of started.entries())
     stories.set(client.name, { topic, group, member, outcome: outcomes[at]! });
-}, 240_000);
+});
 afterAll(async () => {
   await party?.stop();
 });
@@ -134,4 +134,4 @@ for (const client of CLIENTS.filter(({ name }) => name === KEEPS_DEAD_COORDINATO
   test(`${client.name}'s member commits at the new coordinator, at the latest when the dead broker is back`, async () => {
     await party.target.restartBroker(victim);
     await untilCommitted(client);
-  }, 100_000);
+  });

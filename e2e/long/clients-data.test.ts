@@ -15,7 +15,7 @@ reportMissingClients();
 let party: Party;
 beforeAll(async () => {
   party = await Party.start("clients-data.test.ts");
-}, 180_000);
+});
 afterAll(async () => {
   await party?.stop();
 });

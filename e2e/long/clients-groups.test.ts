@@ -18,7 +18,7 @@ reportMissingClients();
 let party: Party;
 beforeAll(async () => {
   party = await Party.start("clients-groups.test.ts");
-}, 180_000);
+});
 afterAll(async () => {
   await party?.stop();
 });

@@ -27,7 +27,7 @@ let cluster: RunningCluster;
 beforeAll(async () => {
   cluster = await startCluster({ secure: true, env: { VITRINE_SET_GROUP_INITIAL_REBALANCE_DELAY_MS: "0" } });
   await createTopic(cluster, "forbidden");
-}, 180_000);
+});
 afterAll(async () => {
   await cluster?.stop();
 });
@@ -112,7 +112,7 @@ describeWith(javaProgram("KafkaTools.java"), "Kafka's tools with the generated c
       { tools: new KafkaTools(classPath, cluster.bootstrapServers), config: cluster.security.client_properties },
       { tools: new KafkaTools(classPath, kafka.secure!.servers), config: kafka.secure!.clientProperties },
     ];
-  }, 180_000);
+  });
   afterAll(async () => {
     for (const { tools } of sides) tools.stop();
     await kafka?.stop();

@@ -29,5 +29,5 @@ describeWith(pythonWith(AVRO_PACKAGES), "Avro", ({ program }) => {
     expect(failures).toEqual([]);
     const same = Object.entries(outcomes).filter(([name]) => name === "same bytes" || OTHER_SPELLINGS.includes(name));
     expect(same.reduce((sum, [, count]) => sum + count, 0)).toBe(SCHEMAS * VALUES_PER_SCHEMA);
-  }, 120_000);
+  });
 });

@@ -118,7 +118,7 @@ describeWith(pythonWith([...AVRO_PACKAGES, ...PROTOBUF_PACKAGES, ...JSON_SCHEMA_
       });
     });
     expect(await exchange(copies)).toEqual([]);
-  }, 180_000);
+  });
 });
 
 test("a serde uses a secured registry, and a wrong password cannot be skipped", async () => {
@@ -132,4 +132,4 @@ test("a serde uses a secured registry, and a wrong password cannot be skipped", 
     serdes.avro({ ...options, basicAuth: { username, password: given } }).deserialize(bytes, context);
   expect(read(password)).toEqual(VALUES.get("avro"));
   expect(() => read("wrong")).toThrow(StreamsError);
-}, 180_000);
+});

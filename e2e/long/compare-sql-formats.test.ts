@@ -65,7 +65,7 @@ describeWith(streamsJars(), "Kafka's serializers", ({ classPath }) => {
         expect(outer.deserialize(bytesOf(hex), context)).toEqual({ key: [key], window });
       }
     }
-  }, 180_000);
+  });
 });
 
 const FLAT = "a BOOLEAN, b INT, c BIGINT, d DOUBLE, e DECIMAL(12, 2), f STRING, g BYTES, h DATE, i TIME, j TIMESTAMP";
@@ -188,5 +188,5 @@ describeWith(pythonWith([...AVRO_PACKAGES, ...PROTOBUF_PACKAGES, ...JSON_SCHEMA_
     await cluster.stop();
     expect(() => codecOf(changed, { ...registry }).decode(bytesOf(records[0]!.hex), [])).toThrow(RetriableError);
     await expect(schemaExists(registry, { id })).rejects.toThrow(/is unavailable/);
-  }, 180_000);
+  });
 });

@@ -11,7 +11,7 @@ let target: Target;
 beforeAll(async () => {
   party = await Party.start("exactly-once.test.ts");
   ({ target } = party);
-}, 180_000);
+});
 afterAll(() => party?.stop());
 
 test("clients copy records in transactions while workers and brokers die: every record exactly once", async () => {
@@ -30,4 +30,4 @@ test("clients copy records in transactions while workers and brokers die: every 
     expect(records, client).toBeGreaterThan(0);
     expect(abortedSeen, `the test aborts nothing with ${client}`).toBeGreaterThan(0);
   }
-}, 240_000);
+});

@@ -169,7 +169,7 @@ test("four members share three partitions, one is killed, two leave, the coordin
   await waitFor(async () => (await admin.describeCluster()).brokers.length === 3, {
     what: "the killed broker to be back",
   });
-}, 180_000);
+});
 
 async function findCoordinator(groupId: string): Promise<number> {
   // kafkajs keeps its coordinator to itself; a client of its own asks anew.

@@ -18,7 +18,7 @@ beforeAll(async () => {
   if (!program.ok) return;
   session = await ToolsSession.start("kafka-tools-cluster.test.ts", program.classPath);
   ({ tools } = session);
-}, 180_000);
+});
 afterAll(() => session?.stop());
 
 describeWith(program, "configuration", () => {

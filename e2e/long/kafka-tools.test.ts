@@ -18,7 +18,7 @@ beforeAll(async () => {
   if (!program.ok) return;
   session = await ToolsSession.start("kafka-tools.test.ts", program.classPath);
   ({ tools } = session);
-}, 180_000);
+});
 afterAll(() => session?.stop());
 
 async function offsetsOf(topic: string, time: string): Promise<Record<number, number>> {

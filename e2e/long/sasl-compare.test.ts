@@ -241,7 +241,7 @@ describeWith(javaProgram("SecureProducers.java"), "TLS and SASL, compared with A
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk: Buffer) => (log += chunk.toString()));
     const exited = once(child, "exit");
     stopVitrine = async () => void (child.kill("SIGTERM"), await exited);
-  }, 240_000);
+  });
 
   afterAll(async () => {
     vi.unstubAllEnvs();
@@ -282,7 +282,7 @@ describeWith(javaProgram("SecureProducers.java"), "TLS and SASL, compared with A
       [...output.matchAll(/^= (.*)$/gm)].map(([, line]) => line),
       output.slice(-3_000),
     ).toEqual([worked, "SslAuthenticationException", worked, "SaslAuthenticationException", worked]);
-  }, 150_000);
+  });
 
   test("a dynamic key store and a rewritten file take effect, and show in the metric", async () => {
     const own = readFileSync(file("client.pem"));

@@ -53,7 +53,7 @@ test("SR60 SR61 a value that never finishes is over budget, not invalid, and oth
   expect(others).toBe(10);
   expect((await write("slow", "aaa")).status).toBe(201);
   expect((await write("slow", "ab")).text).toContain("schema-mismatch");
-}, 120_000);
+});
 
 test("SR63 a compatibility check that never finishes does not hold up other registrations", async () => {
   const closed = { type: "object", additionalProperties: false };
@@ -65,7 +65,7 @@ test("SR63 a compatibility check that never finishes does not hold up other regi
   );
   expect(reply).toEqual({ status: 422, text: expect.stringContaining("exceeded its budget") as string });
   expect(others).toBe(10);
-}, 120_000);
+});
 
 test("SR64 a converter fails the record that never finishes, and converts the next", async () => {
   await register("converted-value", { pattern: BACKTRACKING });
@@ -83,4 +83,4 @@ test("SR64 a converter fails the record that never finishes, and converts the ne
   };
   expect((await unlessBusy(() => convert(ENDLESS))).text).toContain("exceeded its budget");
   expect(await convert("aaa")).toEqual({ text: '"aaa"' });
-}, 120_000);
+});

@@ -13,7 +13,7 @@ import { waitFor } from "../fixtures/cluster.ts";
 let target: Target;
 beforeAll(async () => {
   target = await startTarget();
-}, 180_000);
+});
 afterAll(() => target?.stop());
 
 const PARTITIONS = [0, 1, 2];
@@ -244,4 +244,4 @@ test("a coordinator dies before, while and after it commits: every transaction i
     });
   await target.restartBroker(victim);
   await untilInSync(target);
-}, 180_000);
+});
