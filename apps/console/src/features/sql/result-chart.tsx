@@ -9,6 +9,7 @@ import type { SqlColumn } from "./catalog.ts";
 import { isNumeric } from "./cells.ts";
 import { type Axes, type ChartData, chartData, defaultAxes, keyColumns, SERIES_MAX } from "./chart-data.ts";
 import type { RowsSnapshot } from "./result-rows.ts";
+import { TOOLTIP_STYLE } from "../../ui/charts/tooltip-style.ts";
 
 const REDRAW_MS = 500;
 const DOTS_MAX = 40;
@@ -172,16 +173,7 @@ const Plot = memo(function Plot({ data: { isOverTime, series, points } }: { data
             formatter={(_, name, { payload }) =>
               (payload as (typeof drawn)[number]).texts[series.indexOf(String(name))]
             }
-            contentStyle={{
-              background: "var(--surface)",
-              border: "1px solid var(--line-strong)",
-              borderRadius: 6,
-              fontSize: 12,
-              padding: "6px 10px",
-            }}
-            labelStyle={{ color: "var(--ink-3)" }}
-            itemStyle={{ color: "var(--ink)", padding: 0 }}
-            cursor={{ stroke: "var(--line-strong)" }}
+            {...TOOLTIP_STYLE}
           />
           {series.map((name, index) => {
             const common = { name, dataKey: `values.${index}`, isAnimationActive: false };

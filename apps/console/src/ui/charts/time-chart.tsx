@@ -17,6 +17,7 @@ import { usePreference } from "../../prefs/preferences.ts";
 import { Button } from "../button.tsx";
 import { secondTicks, secondTickText } from "./second-ticks.ts";
 import { summary } from "./series-summary.ts";
+import { TOOLTIP_STYLE } from "./tooltip-style.ts";
 
 /** One look at what a chart draws; null: not known then, so the line has a hole. */
 export type Sample<Name extends string> = { readonly ts: number } & { readonly [N in Name]: number | null };
@@ -160,16 +161,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
                     chart.format(Number(value)),
                     chart.series.find((series) => series.name === name)?.label ?? String(name),
                   ]}
-                  contentStyle={{
-                    background: "var(--surface)",
-                    border: "1px solid var(--line-strong)",
-                    borderRadius: 6,
-                    fontSize: 12,
-                    padding: "6px 10px",
-                  }}
-                  labelStyle={{ color: "var(--ink-3)" }}
-                  itemStyle={{ color: "var(--ink)", padding: 0 }}
-                  cursor={{ stroke: "var(--line-strong)" }}
+                  {...TOOLTIP_STYLE}
                 />
                 {marks.map((mark) => (
                   <ReferenceLine
