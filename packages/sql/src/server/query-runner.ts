@@ -150,9 +150,9 @@ export class QueryRunner {
   async #authorize(): Promise<Grant> {
     const { creator: principal, definition } = this.#query;
     const needed = accessOfPlan(definition.plan);
-    const answered = new AbortController();
+    const responded = new AbortController();
     const giveUp = async (): Promise<never> => {
-      await sleep(AUTHORIZER_TIMEOUT_MS, AbortSignal.any([answered.signal, this.#stopping.signal]));
+      await sleep(AUTHORIZER_TIMEOUT_MS, AbortSignal.any([responded.signal, this.#stopping.signal]));
       throw new Error("the authorizer does not respond");
     };
     try {
@@ -170,7 +170,7 @@ export class QueryRunner {
         isDenied: false,
       };
     } finally {
-      answered.abort();
+      responded.abort();
     }
   }
 

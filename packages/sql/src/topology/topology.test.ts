@@ -368,7 +368,7 @@ describe("limits", () => {
     expect(() => sql.write("L", { key: ["hot"], value: [LARGE] })).toThrow("more than 512 MB of rows at once");
   });
 
-  test("a registry that does not respond is not tried again at once, because each attempt blocks all queries", () => {
+  test("a registry that does not respond is not retried immediately, because each attempt blocks all queries", () => {
     let nowMs = 0;
     vi.spyOn(performance, "now").mockImplementation(() => nowMs);
     const request = vi.spyOn(RegistryClient.prototype, "run").mockImplementation(() => {
