@@ -2,7 +2,7 @@ import { defineConfig } from "@playwright/test";
 import { findChromiumForTests } from "./chromium.ts";
 
 const browser = await findChromiumForTests();
-console.log(`browser tests use ${browser.origin} Chromium`);
+if (process.env["TEST_WORKER_INDEX"] === undefined) console.log(`browser tests use ${browser.origin} Chromium`);
 
 /** Only these get one retry, which the summary reports. A test that can notice a lost or duplicated record gets none. */
 const WITHOUT_RECORD_CHECKS = /\/(?:accessibility|clients|clusters|gateway|limits|past|silence|traffic)\.spec\.ts$/;
@@ -18,7 +18,7 @@ export default defineConfig({
     { name: "pages", testMatch: WITHOUT_RECORD_CHECKS, retries: 1 },
   ],
   expect: { timeout: 30_000 },
-  reporter: [["list"], ["./runner/playwright-reporter.ts"]],
+  reporter: "list",
   outputDir: "../.cache/playwright",
   use: {
     locale: "en-US",

@@ -1,15 +1,24 @@
 /** `pnpm test`: runs test suites. The last line of its output is `N passed, N failed, N skipped`. */
 import { parseArgs } from "node:util";
 import { SUITES } from "./runner/suites.ts";
-import { applySkipPolicy, countResults, formatCounts, formatSummary, type TestResult } from "./runner/test-result.ts";
+import {
+  applySkipPolicy,
+  countResults,
+  formatCounts,
+  formatFileTimes,
+  formatSummary,
+  type TestResult,
+} from "./runner/test-result.ts";
 
+const SLOWEST_FILES = 10;
 const DEFAULT_SUITES = [...SUITES].filter(([, suite]) => suite.isDefault).map(([name]) => name);
 
-const USAGE = `pnpm test [SUITE ...] [--no-skips] [--json]
+const USAGE = `pnpm test [SUITE ...] [--no-skips] [--times] [--json]
 
 ${[...SUITES].map(([name, { description }]) => `  ${name.padEnd(12)}${description}`).join("\n")}
 
   --no-skips  fail when a test is skipped because a prerequisite is missing
+  --times     list the time of every file, not only of the slowest ${SLOWEST_FILES}
   --json      print only one JSON object with the counts and every result
 
 Default suites: ${DEFAULT_SUITES.join(", ")}. Exit code: 0 passed, 1 failed, 2 invalid arguments.`;
@@ -17,7 +26,10 @@ Default suites: ${DEFAULT_SUITES.join(", ")}. Exit code: 0 passed, 1 failed, 2 i
 function readArguments() {
   try {
     const flag = { type: "boolean", default: false } as const;
-    const parsed = parseArgs({ allowPositionals: true, options: { "no-skips": flag, json: flag, help: flag } });
+    const parsed = parseArgs({
+      allowPositionals: true,
+      options: { "no-skips": flag, times: flag, json: flag, help: flag },
+    });
     const unknown = parsed.positionals.find((name) => !SUITES.has(name));
     if (unknown !== undefined) throw new Error(`Unknown suite '${unknown}'`);
     return parsed;
@@ -49,6 +61,7 @@ const { parallel = [], serial = [] } = Object.groupBy(positionals.length > 0 ? p
 );
 const results = (await Promise.all(parallel.map(runSuite))).flat();
 for (const name of serial) results.push(...(await runSuite(name)));
+print(formatFileTimes(results, flags.times ? Infinity : SLOWEST_FILES));
 const counts = countResults(results);
 console.log(flags.json ? JSON.stringify({ ...counts, results }) : formatSummary(results));
 process.exitCode = counts.failed === 0 ? 0 : 1;

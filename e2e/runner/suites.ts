@@ -19,13 +19,24 @@ const LAST_QUICK_SEED = 56;
 const LAST_LONG_SEED = 196;
 
 const vitest = (args: readonly string[], echo: boolean) =>
-  runWithResults("vitest", ["run", "--reporter=default", "--reporter=./e2e/runner/vitest-reporter.ts", ...args], echo);
+  runWithResults("vitest", ["run", "--allowOnly=false", "--reporter=./e2e/runner/vitest-reporter.ts", ...args], echo);
 
 const processTests = (args: readonly string[], echo: boolean) =>
   vitest(["--config", "e2e/vitest.processes.config.ts", ...args], echo);
 
 const browserTests = (directory: string, echo: boolean) =>
-  runWithResults("playwright", ["test", "--config", "e2e/playwright.config.ts", directory], echo);
+  runWithResults(
+    "playwright",
+    [
+      "test",
+      "--config",
+      "e2e/playwright.config.ts",
+      "--forbid-only",
+      "--reporter=./e2e/runner/playwright-reporter.ts",
+      directory,
+    ],
+    echo,
+  );
 
 /** Spends six minutes waiting for outages to end, so it runs beside the other files without taking a worker. */
 const MOSTLY_IDLE_FILE = "e2e/long/connect-outages.test.ts";

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import {
   applySkipPolicy,
   formatError,
+  formatFileTimes,
   formatSummary,
   NOT_RUN,
   type TestResult,
@@ -60,4 +61,10 @@ test("an error is reported with its causes, also when they form a cycle", () => 
   expect(formatError(error)).toBe("TypeError: fetch failed\nCaused by: Connect Timeout Error");
   Object.assign(error.cause, { cause: error });
   expect(formatError(error).split("\n")).toHaveLength(6);
+});
+
+test("file times list each file once, the slowest first, up to the limit", () => {
+  const of = (path: string, seconds: number): TestResult => ({ ...passed, file: { path, seconds } });
+  const text = formatFileTimes([of("a", 1), of("b", 30), of("b", 30), passed, of("c", 4)], 2);
+  expect(text.split("\n").slice(2)).toEqual(["   30.0 s  b", "    4.0 s  c"]);
 });

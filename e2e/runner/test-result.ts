@@ -4,6 +4,8 @@ export interface TestResult {
   readonly status: "passed" | "failed" | "skipped";
   /** Why it failed or was skipped. For a passed test: the error of its first attempt, if it was retried. */
   readonly detail?: string;
+  /** The test's file, and the time that the whole file took. */
+  readonly file?: { readonly path: string; readonly seconds: number };
 }
 
 /** The detail of a test whose hook failed. The hook's failure is a result of its own. */
@@ -47,6 +49,15 @@ export function withExitStatus(
   if (run.exitCode === 0 && results.length > 0) return results;
   const detail = `exit code ${run.exitCode} after ${results.length} tests\n${run.output.slice(-4000)}`;
   return [...results, { name: program, status: "failed", detail }];
+}
+
+/** The slowest files first. Files run side by side, so their times add up to more than the run's. */
+export function formatFileTimes(results: readonly TestResult[], filesMax: number): string {
+  const secondsByPath = new Map(results.flatMap(({ file }) => (file === undefined ? [] : [[file.path, file.seconds]])));
+  if (secondsByPath.size === 0) return "";
+  const slowest = [...secondsByPath].toSorted(([, a], [, b]) => b - a).slice(0, filesMax);
+  const lines = slowest.map(([path, seconds]) => `${seconds.toFixed(1).padStart(7)} s  ${path}`);
+  return `\n== slowest files ==\n${lines.join("\n")}`;
 }
 
 /** Repeats what needs attention at the end, because CI systems often keep only the end of a long log. */

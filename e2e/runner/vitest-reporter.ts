@@ -1,12 +1,39 @@
 import type { Reporter, TestCase, TestModule } from "vitest/node";
+import { Progress } from "./progress.ts";
 import { writeResults } from "./results-file.ts";
 import { formatError, NOT_RUN, type TestResult } from "./test-result.ts";
 
-type Errors = readonly { readonly message: string; readonly stack?: string }[];
+type Errors = readonly { readonly message: string; readonly stack?: string; readonly diff?: string }[];
+
+const LOG_CHARS_MAX = 8_000;
 
 /** Used instead of vitest's JSON reporter, which omits skip reasons and errors thrown outside tests. */
 export default class ResultsReporter implements Reporter {
+  #progress: Progress | undefined;
+  /** The end of what each test, suite and file has logged. It is printed only if the file fails. */
+  readonly #logs = new Map<string | undefined, string>();
+
+  onTestRunStart(files: readonly unknown[]): void {
+    this.#progress = new Progress(files.length, "files");
+  }
+
+  onTestModuleStart(module: TestModule): void {
+    this.#progress?.started(module.relativeModuleId);
+  }
+
+  onUserConsoleLog({ taskId, content }: { readonly taskId?: string; readonly content: string }): void {
+    this.#logs.set(taskId, ((this.#logs.get(taskId) ?? "") + content).slice(-LOG_CHARS_MAX));
+  }
+
+  onTestModuleEnd(module: TestModule): void {
+    this.#progress?.finished(module.relativeModuleId, resultsOf(module));
+    if (module.ok()) return;
+    for (const { id } of [module, ...module.children.allSuites(), ...module.children.allTests("failed")])
+      process.stdout.write(this.#logs.get(id) ?? "");
+  }
+
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: Errors): void {
+    this.#progress?.stop();
     writeResults([...modules.flatMap(resultsOf), ...failureOf("unhandled errors", unhandledErrors)]);
   }
 }
@@ -14,11 +41,13 @@ export default class ResultsReporter implements Reporter {
 function resultsOf(module: TestModule): TestResult[] {
   const file = module.relativeModuleId;
   const suites = [...module.children.allSuites()];
+  const { collectDuration, duration } = module.diagnostic();
+  const seconds = (collectDuration + duration) / 1000;
   return [
     ...failureOf(file, module.errors()),
     ...suites.flatMap((suite) => failureOf(`${file}: ${suite.fullName}`, suite.errors())),
     ...[...module.children.allTests()].map((test) => resultOf(`${file}: ${test.fullName}`, test)),
-  ];
+  ].map((result) => ({ ...result, file: { path: file, seconds } }));
 }
 
 function resultOf(name: string, test: TestCase): TestResult {
@@ -42,5 +71,7 @@ function failureOf(name: string, errors: Errors): TestResult[] {
 }
 
 function formatErrors(errors: Errors): string {
-  return errors.map((error) => formatError(error)).join("\n");
+  return errors
+    .flatMap((error) => [formatError(error), ...(error.diff ? [error.diff.slice(0, LOG_CHARS_MAX)] : [])])
+    .join("\n");
 }
