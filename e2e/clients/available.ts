@@ -1,15 +1,17 @@
 /**
  * Lists the clients that can run on this machine, and why the others cannot. Dependencies are downloaded from package
- * registries into `.cache/`.
+ * registries into the user cache.
  */
-import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { execFileSync, spawnSync } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { nodeBinding } from "../native/node-binding.ts";
-import { debeziumJars, kafkaJars, KAFKA_VERSION, SHORT_LIVED_JVM_FLAGS } from "../fixtures/kafka-jars.ts";
+import { debeziumJars, javaVersion, kafkaJars, KAFKA_VERSION, SHORT_LIVED_JVM_FLAGS } from "../fixtures/kafka-jars.ts";
 import { ROOT } from "../run-command.ts";
 import { AgentProcess, type ClientAgent, type Codec, CODECS } from "./agent.ts";
 import { Kcat } from "./kcat.ts";
+import { findPython } from "./python.ts";
+import { cachedDirectory } from "../runner/user-cache.ts";
 
 export type ClientName = "kafkajs" | "platformatic" | "kafka-javascript" | "librdkafka" | "java" | "kcat" | "franz-go";
 
@@ -62,59 +64,16 @@ async function kafkaJavascript(): Promise<Found> {
 }
 
 /** librdkafka comes inside the wheel of the Python package confluent-kafka, so that nothing has to be compiled. */
-const CONFLUENT_KAFKA_VERSION = "2.16.1";
-const PYTHON_ENV = join(ROOT, ".cache", `confluent-kafka-${CONFLUENT_KAFKA_VERSION}`);
-
-/** Reads what the S3 sink writes. */
-export const DUCKDB = "duckdb==2.0.1";
-/** The reference of the Avro comparison. */
-export const AVRO_PACKAGES = ["confluent-kafka[schemaregistry,avro]", "fastavro==1.14.0"];
-
-/** A Python with these packages, confluent-kafka among them, or why there is none. */
-export function pythonWith(packages: readonly string[]): { ok: true; program: string } | { ok: false; reason: string } {
-  const found = librdkafka();
-  if ("reason" in found) return { ok: false, reason: found.reason };
-  const program = join(PYTHON_ENV, "bin", "python3");
-  const installed = spawnSync(program, ["-m", "pip", "install", "--quiet", "--no-compile", ...packages], {
-    encoding: "utf8",
-    timeout: 120_000,
-  });
-  if (installed.status === 0) return { ok: true, program };
-  return {
-    ok: false,
-    reason: `${packages.join(", ")} cannot be installed: ${installed.stderr.trim().split("\n").at(-1)}`,
-  };
-}
-
 function librdkafka(): Found {
   const name = "librdkafka";
-  const python = join(PYTHON_ENV, "bin", "python3");
-  const version = () => {
-    if (!existsSync(python)) return null;
-    const asked = spawnSync(python, ["-c", "import confluent_kafka; print(confluent_kafka.libversion()[0])"], {
-      encoding: "utf8",
-    });
-    return asked.status === 0 ? asked.stdout.trim() : null;
-  };
-  if (version() === null) {
-    if (spawnSync("python3", ["--version"]).status !== 0)
-      return { name, reason: "python3 is not installed; it is needed to load librdkafka" };
-    mkdirSync(join(ROOT, ".cache"), { recursive: true });
-    const made = spawnSync("python3", ["-m", "venv", PYTHON_ENV], { encoding: "utf8", timeout: 60_000 });
-    if (made.status !== 0)
-      return { name, reason: `python3 cannot make a virtual environment: ${made.stderr.trim().split("\n").at(-1)}` };
-    const wanted = `confluent-kafka==${CONFLUENT_KAFKA_VERSION}`;
-    const installed = spawnSync(python, ["-m", "pip", "install", "--quiet", "--only-binary", ":all:", wanted], {
-      encoding: "utf8",
-      timeout: 120_000,
-    });
-    if (version() === null)
-      return { name, reason: `${wanted} cannot be installed: ${installed.stderr.trim().split("\n").at(-1)}` };
-  }
+  const found = findPython();
+  if (!found.ok) return { name, reason: found.reason };
+  const python = found.program;
+  const printVersion = ["-c", "import confluent_kafka; print(confluent_kafka.libversion()[0])"];
   return {
     name,
     label: "librdkafka",
-    version: version()!,
+    version: execFileSync(python, printVersion, { encoding: "utf8" }).trim(),
     codecs: CODECS,
     isNamed: (client) => client.startsWith("confluent-kafka-python "),
     start: (servers) => new AgentProcess("librdkafka", python, [join(HERE, "librdkafka_agent.py"), servers]),
@@ -137,24 +96,20 @@ export const JAVA_FLAGS: readonly string[] = [
 export function javaProgram(source: string): { ok: true; classPath: string } | { ok: false; reason: string } {
   const jars = dirname(source) === "debezium" ? debeziumJars() : kafkaJars();
   if (!jars.ok) return jars;
-  const file = join(HERE, source);
-  const classes = join(jars.classPath, "..", "..", "classes");
-  const compiled = join(classes, `${basename(source, ".java")}.class`);
-  const classPath = `${classes}:${jars.classPath}`;
-  if (!existsSync(compiled) || statSync(compiled).mtimeMs < statSync(file).mtimeMs) {
-    mkdirSync(classes, { recursive: true });
-    const jvmFlags = SHORT_LIVED_JVM_FLAGS.map((flag) => `-J${flag}`);
-    const built = spawnSync(
-      "javac",
-      [...jvmFlags, "-nowarn", "-proc:none", "-cp", jars.classPath, "-d", classes, file],
-      {
-        encoding: "utf8",
-      },
-    );
-    if (built.error) return { ok: false, reason: "a Java runtime is installed, but the Java compiler (javac) is not" };
-    if (built.status !== 0) throw new Error(`${source} does not compile:\n${built.stderr}`);
-  }
-  return { ok: true, classPath };
+  // Starting the compiler costs more than compiling, so all programs of a directory are compiled together.
+  const directory = dirname(join(HERE, source));
+  const files = readdirSync(directory)
+    .filter((name) => name.endsWith(".java"))
+    .map((name) => join(directory, name));
+  const inputs = [javaVersion(), jars.classPath, ...files.map((file) => readFileSync(file, "utf8"))];
+  const classes = cachedDirectory("java-classes", inputs, (dir) => {
+    const flags = [...SHORT_LIVED_JVM_FLAGS.map((flag) => `-J${flag}`), "-nowarn", "-proc:none", "-encoding", "UTF-8"];
+    const built = spawnSync("javac", [...flags, "-cp", jars.classPath, "-d", dir, ...files], { encoding: "utf8" });
+    if (built.error) return "a Java runtime is installed, but the Java compiler (javac) is not";
+    if (built.status !== 0) throw new Error(`the Java programs in ${directory} do not compile:\n${built.stderr}`);
+    return null;
+  });
+  return classes.ok ? { ok: true, classPath: `${jars.classPath}:${classes.dir}` } : classes;
 }
 
 export function javaClient(): Found {
@@ -191,12 +146,16 @@ function kcat(): Found {
 export function franzGo(): Found {
   const name = "franz-go";
   const cwd = join(HERE, name);
-  const program = join(ROOT, ".cache", "franz-go-agent");
-  const fetched = spawnSync("go", ["mod", "download"], { cwd, encoding: "utf8" });
-  if (fetched.error) return { name, reason: "Go is not installed" };
-  if (fetched.status !== 0) return { name, reason: `franz-go cannot be fetched: ${fetched.stderr.trim()}` };
-  const built = spawnSync("go", ["build", "-buildvcs=false", "-o", program], { cwd, encoding: "utf8" });
-  if (built.status !== 0) throw new Error(`the franz-go agent does not compile:\n${built.stderr}`);
+  const sources = readdirSync(cwd).map((file) => readFileSync(join(cwd, file), "utf8"));
+  const agent = cachedDirectory(name, sources, (dir) => {
+    const fetched = spawnSync("go", ["mod", "download"], { cwd, encoding: "utf8" });
+    if (fetched.error) return "Go is not installed";
+    if (fetched.status !== 0) return `franz-go cannot be fetched: ${fetched.stderr.trim()}`;
+    execFileSync("go", ["build", "-buildvcs=false", "-o", join(dir, "agent")], { cwd });
+    return null;
+  });
+  if (!agent.ok) return { name, reason: agent.reason };
+  const program = join(agent.dir, "agent");
   return {
     name,
     label: name,
@@ -222,6 +181,3 @@ export async function findClients(): Promise<{ clients: readonly Client[]; missi
     missing: found.filter((item) => "reason" in item),
   };
 }
-
-/** ksqlDB clients. The first uses an option that httpx 0.28 removed, and a module that Python 3.13 removed. */
-export const KSQL_PACKAGES = ["ksql-python-ng==0.29.0.1", "ksqldb==1.0.1", "httpx<0.28", "standard-telnetlib"];

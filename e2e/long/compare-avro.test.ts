@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { AVRO_PACKAGES, pythonWith } from "../clients/available.ts";
+import { findPython } from "../clients/python.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 import { ROOT } from "../run-command.ts";
@@ -17,7 +17,7 @@ const VALUES_PER_SCHEMA = 12;
  */
 const OTHER_SPELLINGS = ["map order", "decimal padding"];
 
-describeWith(pythonWith(AVRO_PACKAGES), "Avro", ({ program }) => {
+describeWith(findPython(), "Avro", ({ program }) => {
   test("keys and values that are read and written again over HTTP keep their values and union branches", async () => {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     const script = join(ROOT, "e2e/comparisons/avro/round_trip.py");

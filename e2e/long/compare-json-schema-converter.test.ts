@@ -7,8 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import converters from "../../packages/connectors/src/registry-converters/index.ts";
 import { sampleRecords } from "../../packages/connectors/test/any-record.ts";
 import { type RegistryServer, serveRegistry } from "../../packages/connectors/test/registry-server.ts";
-import { pythonWith } from "../clients/available.ts";
-import { JSON_SCHEMA_PACKAGES } from "../comparisons/json-schema/python-packages.ts";
+import { findPython } from "../clients/python.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 import { ROOT } from "../run-command.ts";
 
@@ -37,7 +36,7 @@ const FOREIGN: readonly (readonly [schema: object, ...jsons: string[]])[] = [
   [{ title: "T", type: "array", items: { oneOf: [{ type: "null" }, number] } }, "[null,0.1,3]"],
 ];
 
-describeWith(pythonWith(JSON_SCHEMA_PACKAGES), "the JSON Schema converter with Python", ({ program }) => {
+describeWith(findPython(), "the JSON Schema converter with Python", ({ program }) => {
   let server: RegistryServer;
   beforeAll(async () => void (server = await serveRegistry()));
   afterAll(() => server[Symbol.asyncDispose]());

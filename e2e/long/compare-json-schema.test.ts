@@ -3,16 +3,15 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseSchemaText, ValueFault } from "../../packages/schema-registry/src/formats.ts";
-import { pythonWith } from "../clients/available.ts";
+import { findPython } from "../clients/python.ts";
 import { DRAFT_URIS, generatedCases } from "../comparisons/json-schema/generated-cases.ts";
-import { JSON_SCHEMA_PACKAGES } from "../comparisons/json-schema/python-packages.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 import { ROOT } from "../run-command.ts";
 
 const SEED = Number(process.env["VITRINE_TEST_SEED"] ?? 1);
 const SCHEMAS_PER_DRAFT = 600;
 
-describeWith(pythonWith(JSON_SCHEMA_PACKAGES), "JSON Schema against Python's jsonschema", ({ program }) => {
+describeWith(findPython(), "JSON Schema against Python's jsonschema", ({ program }) => {
   test.each([...DRAFT_URIS.keys()])("SR43 draft %d accepts and rejects the same values", (draft) => {
     const cases = generatedCases(draft, SEED, SCHEMAS_PER_DRAFT);
     const { stdout, stderr, status } = spawnSync(program, [join(ROOT, "e2e/comparisons/json-schema/validate.py")], {

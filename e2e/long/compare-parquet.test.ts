@@ -8,7 +8,7 @@ import { type ConnectValue, parseJson } from "@vitrine/connect/plugin";
 import { startSink, type TestedSink } from "@vitrine/connect/testing";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { DUCKDB, pythonWith } from "../clients/available.ts";
+import { findPython } from "../clients/python.ts";
 import { anyKind, type Kind, LEAVES, pick, type Shown, structOf } from "../comparisons/parquet-values.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { sink, withProgram } from "../fixtures/connector-servers.ts";
@@ -27,7 +27,7 @@ const Bucket = "lake";
 const CODECS = ["snappy", "gzip", "zstd", "brotli", "none"];
 
 withProgram("weed", (weed) =>
-  describeWith(pythonWith([DUCKDB]), "Parquet read by DuckDB", ({ program }) => {
+  describeWith(findPython(), "Parquet read by DuckDB", ({ program }) => {
     const directory = mkdtempSync(join(tmpdir(), "vitrine-parquet-"));
     let server: OtherServer;
     let client: S3Client;

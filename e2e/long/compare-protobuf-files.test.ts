@@ -1,9 +1,8 @@
 /** The registry's Protobuf compiler against protoc: the same files are accepted, with the same descriptors (SR50, SR53). */
 import { expect, test } from "vitest";
-import { pythonWith } from "../clients/available.ts";
+import { findPython } from "../clients/python.ts";
 import { compareFiles } from "../comparisons/protobuf/compare-files.ts";
 import { generatedFiles } from "../comparisons/protobuf/generated-files.ts";
-import { PROTOBUF_PACKAGES } from "../comparisons/protobuf/python.ts";
 import { WRITTEN_FILES } from "../comparisons/protobuf/written-files.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 
@@ -34,7 +33,7 @@ const DIFFERENCES = [
   },
 ];
 
-describeWith(pythonWith(PROTOBUF_PACKAGES), "Protobuf files against protoc", ({ program }) => {
+describeWith(findPython(), "Protobuf files against protoc", ({ program }) => {
   test.each([
     ["written", WRITTEN_FILES],
     ["generated and mutated", generatedFiles(SEED, 1_200)],

@@ -2,8 +2,8 @@
 import { type ConnectValue, DATE, DECIMAL, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import converters from "../../packages/connectors/src/registry-converters/index.ts";
-import { pythonWith } from "../clients/available.ts";
-import { PROTOBUF_PACKAGES, runPython } from "../comparisons/protobuf/python.ts";
+import { findPython } from "../clients/python.ts";
+import { runPython } from "../comparisons/protobuf/python.ts";
 import { VALUE_SCHEMAS } from "../comparisons/protobuf/value-schemas.ts";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
@@ -68,7 +68,7 @@ function parseVerbatim(text: string): unknown {
   return JSON.parse(text, revive);
 }
 
-describeWith(pythonWith(PROTOBUF_PACKAGES), "Protobuf values with Confluent's Python client", ({ program }) => {
+describeWith(findPython(), "Protobuf values with Confluent's Python client", ({ program }) => {
   let cluster: RunningCluster;
   let records: readonly string[];
   let expected: readonly Described[];

@@ -5,9 +5,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { type Serde, serdes, StreamsError } from "@vitrine/streams";
 import { expect, onTestFinished, test } from "vitest";
-import { AVRO_PACKAGES, pythonWith } from "../clients/available.ts";
-import { JSON_SCHEMA_PACKAGES } from "../comparisons/json-schema/python-packages.ts";
-import { PROTOBUF_PACKAGES } from "../comparisons/protobuf/python.ts";
+import { findPython } from "../clients/python.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 import { ROOT } from "../run-command.ts";
@@ -87,7 +85,7 @@ function serdesFor(url: string): ReadonlyMap<string, readonly Serde<object>[]> {
   ]);
 }
 
-describeWith(pythonWith([...AVRO_PACKAGES, ...PROTOBUF_PACKAGES, ...JSON_SCHEMA_PACKAGES]), "serdes", ({ program }) => {
+describeWith(findPython(), "serdes", ({ program }) => {
   test("each side reads the values that the other writes", async () => {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     const url = cluster.ready.schema_registry;

@@ -14,9 +14,7 @@ import { parseType } from "../../packages/sql/src/language/parse.ts";
 import type { Field, TypeOf } from "../../packages/sql/src/language/types.ts";
 import { parseDecimal } from "../../packages/sql/src/values/decimal.ts";
 import type { Row } from "../../packages/sql/src/values/value.ts";
-import { AVRO_PACKAGES, pythonWith } from "../clients/available.ts";
-import { JSON_SCHEMA_PACKAGES } from "../comparisons/json-schema/python-packages.ts";
-import { PROTOBUF_PACKAGES } from "../comparisons/protobuf/python.ts";
+import { findPython } from "../clients/python.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { SHORT_LIVED_JVM_FLAGS, streamsJars } from "../fixtures/kafka-jars.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
@@ -132,7 +130,7 @@ function layoutOf(topic: string, name: FormatName, columns: readonly Field[]): T
   };
 }
 
-describeWith(pythonWith([...AVRO_PACKAGES, ...PROTOBUF_PACKAGES, ...JSON_SCHEMA_PACKAGES]), "Python", ({ program }) => {
+describeWith(findPython(), "Python", ({ program }) => {
   test("XF2, XF6, XF12 to XF15: each side reads what the other writes, through a secured registry", async () => {
     await using cluster = await startCluster({ secure: true, args: ["--brokers", "1"] });
     const { username, password, ca_file: caFile } = cluster.security;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test } from "vitest";
-import { DUCKDB, pythonWith } from "../clients/available.ts";
+import { findPython } from "../clients/python.ts";
 import { COLUMNS, literalOf, randomQuery, TABLES } from "../comparisons/sql-pull/random-queries.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
@@ -21,7 +21,7 @@ const canonical = (digits: string) => ({
     .replace(/^-0$/, "0"),
 });
 
-describeWith(pythonWith([DUCKDB]), "pull queries compared with DuckDB", ({ program }) => {
+describeWith(findPython(), "pull queries compared with DuckDB", ({ program }) => {
   test("XV6 XV7 filters, joins, groups and orders", async () => {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     const post = async (path: string, body: string, headers = {}) => {

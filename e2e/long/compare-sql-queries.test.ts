@@ -2,7 +2,7 @@
 import { seededRandom } from "@vitrine/core";
 import { beforeAll, expect, test } from "vitest";
 import { SqlTestDriver } from "../../packages/sql/src/testing/index.ts";
-import { DUCKDB, pythonWith } from "../clients/available.ts";
+import { findPython } from "../clients/python.ts";
 import { randomInputs } from "../comparisons/sql/dataset.ts";
 import { ORDERED_SHAPES, SHAPES } from "../comparisons/sql/queries.ts";
 import { type BatchRows, comparable, runInDuckDb } from "../comparisons/sql/results.ts";
@@ -12,7 +12,7 @@ const FIRST_SEED = Number(process.env["VITRINE_TEST_SEED"] ?? 1);
 const SEEDS = 30;
 const ALL_SHAPES = Object.entries({ ...SHAPES, ...ORDERED_SHAPES });
 
-describeWith(pythonWith([DUCKDB]), "streaming SQL and DuckDB", ({ program }) => {
+describeWith(findPython(), "streaming SQL and DuckDB", ({ program }) => {
   const jobs = Array.from({ length: SEEDS }, (_, index) => {
     const random = seededRandom(FIRST_SEED * SEEDS + index);
     return { inputs: randomInputs(random), cases: ALL_SHAPES.map(([, generate]) => generate(random)) };

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { ApiKey, newMetadataRequest } from "@vitrine/protocol";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ask, untilKnown } from "../clients/ask.ts";
-import { JAVA_FLAGS, javaProgram, pythonWith } from "../clients/available.ts";
+import { JAVA_FLAGS, javaProgram } from "../clients/available.ts";
+import { findPython } from "../clients/python.ts";
 import { DefaultClient } from "../clients/default-client.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { reportSkipped } from "../fixtures/prerequisite.ts";
@@ -15,7 +16,7 @@ const PROGRESS_MS = 100_000;
 const TEST_MS = 300_000;
 
 const commands = new Map([["kafkajs", [process.execPath, join(CLIENTS_DIR, "kafkajs-default-agent.ts")]]]);
-const python = pythonWith(["confluent-kafka"]);
+const python = findPython();
 if (python.ok) commands.set("librdkafka", [python.program, join(CLIENTS_DIR, "default_client.py")]);
 else reportSkipped("librdkafka through restarts", python.reason);
 const java = javaProgram("DefaultClient.java");

@@ -5,11 +5,11 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { pythonWith } from "../clients/available.ts";
+import { findPython } from "../clients/python.ts";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { ROOT } from "../run-command.ts";
 
-const python = pythonWith(["confluent-kafka[schemaregistry,avro,json,protobuf]"]);
+const python = findPython();
 
 /** For a user who has only the script's topics. */
 async function ownerSettings(cluster: RunningCluster) {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type KsqldbClient from "ksqldb-client";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { KSQL_PACKAGES, pythonWith } from "../clients/available.ts";
+import { findPython } from "../clients/python.ts";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { type Json, post, runSql } from "../fixtures/sql-client.ts";
 import { ROOT } from "../run-command.ts";
@@ -27,7 +27,7 @@ interface KsqldbJs {
 }
 
 const require = createRequire(import.meta.url);
-const python = pythonWith(KSQL_PACKAGES);
+const python = findPython();
 
 let cluster: RunningCluster;
 const openKsqldbJs = () =>

@@ -2,7 +2,7 @@
 import { seededRandom } from "@vitrine/core";
 import kafkajs from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { DUCKDB, pythonWith } from "../clients/available.ts";
+import { findPython } from "../clients/python.ts";
 import { randomInputs } from "../comparisons/sql/dataset.ts";
 import { SHAPES } from "../comparisons/sql/queries.ts";
 import { type BatchRows, comparable, runInDuckDb, type SinkRecord } from "../comparisons/sql/results.ts";
@@ -12,7 +12,7 @@ import { runSql } from "../fixtures/sql-client.ts";
 
 const { Kafka, logLevel, Partitioners } = kafkajs;
 
-describeWith(pythonWith([DUCKDB]), "persistent queries and DuckDB", ({ program }) => {
+describeWith(findPython(), "persistent queries and DuckDB", ({ program }) => {
   const random = seededRandom(Number(process.env["VITRINE_TEST_SEED"] ?? 1));
   const inputs = randomInputs(random);
   const cases = [1, 2].flatMap(() =>

@@ -1,14 +1,15 @@
 /** The examples of "Kafka in your tests" for other languages, as printed, each with its own toolchain and a cluster of its own. */
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { JAVA_FLAGS, pythonWith } from "../clients/available.ts";
-import { kafkaJars } from "../fixtures/kafka-jars.ts";
+import { JAVA_FLAGS } from "../clients/available.ts";
+import { findPython } from "../clients/python.ts";
+import { kafkaJars, mavenJars } from "../fixtures/kafka-jars.ts";
 import { printedCommands } from "../fixtures/manual-blocks.ts";
 import { writeExample } from "../fixtures/testing-example.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
-import { ROOT, runCommand } from "../run-command.ts";
+import { runCommand } from "../run-command.ts";
 
 /** The first run downloads the clients and compiles Go's standard library, while other test files use the CPU. */
 const TIMEOUT_MS = 600_000;
@@ -36,7 +37,7 @@ const succeeds = async (program: string, args: readonly string[], cwd = dir) => 
 };
 
 test("pytest", { timeout: TIMEOUT_MS }, async ({ skip }) => {
-  const python = pythonWith(["confluent-kafka", "pytest"]);
+  const python = findPython();
   if (!python.ok) return skip(python.reason);
   expect(await withVitrine(project("test_orders.py"), [python.program, "-m", "pytest", "-q"])).toContain("1 passed");
 });
@@ -53,16 +54,10 @@ test("go test", { timeout: TIMEOUT_MS }, async ({ skip }) => {
 test("JUnit", { timeout: TIMEOUT_MS }, async ({ skip }) => {
   const kafka = kafkaJars();
   if (!kafka.ok) return skip(kafka.reason);
-  const jars = join(ROOT, ".cache/junit");
-  const junit = join(jars, `junit-platform-console-standalone-${JUNIT_VERSION}.jar`);
-  const artifact = `-Dartifact=org.junit.platform:junit-platform-console-standalone:${JUNIT_VERSION}`;
-  if (
-    !existsSync(junit) &&
-    !(await succeeds("mvn", ["-q", "-B", "dependency:copy", artifact, `-DoutputDirectory=${jars}`]))
-  )
-    return skip("JUnit cannot be fetched");
+  const junit = mavenJars("junit", "JUnit", [`org.junit.platform:junit-platform-console-standalone:${JUNIT_VERSION}`]);
+  if (!junit.ok) return skip(junit.reason);
   const classes = project("OrdersTest.java");
-  const classPath = `${classes}:${junit}:${kafka.classPath}`;
+  const classPath = `${kafka.classPath}:${junit.classPath}:${classes}`;
   expect(await succeeds("javac", ["-cp", classPath, "-d", classes, join(classes, "OrdersTest.java")])).toBe(true);
   const launcher = ["-cp", classPath, "org.junit.platform.console.ConsoleLauncher", "execute"];
   const args = [...JAVA_FLAGS, ...launcher, "--scan-class-path", classes, "--disable-banner"];

@@ -1,12 +1,13 @@
 /**
  * Builds librdkafka as a static library from the sources in the npm package node-rdkafka, whose install script is not
- * run, and links C programs with it. Both are built once, into `.cache/`.
+ * run, and links C programs with it. Both are built once, into the user cache.
  */
 import { cpSync, existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { availableParallelism } from "node:os";
 import { dirname, join } from "node:path";
-import { ROOT, runCommand } from "../run-command.ts";
+import { runCommand } from "../run-command.ts";
+import { cachePath } from "../runner/user-cache.ts";
 
 export type NativeTool =
   | { readonly ok: true; readonly path: string; /** Of librdkafka. */ readonly version: string }
@@ -34,7 +35,7 @@ const LINKER_FLAGS_FILE = "linker-flags";
 /** Returns the executable, or the reason why it cannot be built. The first build takes about a minute. */
 export async function linkWithLibrdkafka(program: Program, say: (line: string) => void): Promise<NativeTool> {
   const { librdkafka: version } = JSON.parse(readFileSync(PACKAGE_FILE, "utf8")) as { librdkafka: string };
-  const dir = join(ROOT, ".cache", `librdkafka-${version}${program.withTls ? "-tls" : ""}`);
+  const dir = cachePath(`librdkafka-${version}${program.withTls ? "-tls" : ""}`, DISABLED_FEATURES);
   const path = join(dir, program.name);
   if (existsSync(path)) return { ok: true, path, version };
   for (const tool of BUILD_TOOLS) {

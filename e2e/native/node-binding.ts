@@ -1,7 +1,7 @@
 /**
  * Compiles librdkafka's Node binding from the sources in the npm package @confluentinc/kafka-javascript, against the
  * conformance runner's librdkafka. The package's install script, which would download a binary, is not run. The binding
- * is built once into `.cache/`.
+ * is built once into the user cache.
  */
 import { spawnSync } from "node:child_process";
 import {
@@ -17,7 +17,7 @@ import {
 } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, relative } from "node:path";
-import { buildRunner } from "../conformance/runner.ts";
+import { buildRunner, runnerDirectory } from "../conformance/runner.ts";
 import { ROOT, runCommand } from "../run-command.ts";
 
 const PACKAGE = "@confluentinc/kafka-javascript";
@@ -44,7 +44,8 @@ export async function nodeBinding(): Promise<NodeBinding> {
     encoding: "utf8",
   });
   const [node, platform, arch] = asked.stdout.trim().split(",") as [string, string, string];
-  const compiled = join(ROOT, ".cache", `kafka-javascript-${version}`);
+  // Inside the cache entry of the libraries that it links to, so that the two are deleted together.
+  const compiled = join(runnerDirectory(), `kafka-javascript-${version}`);
   // Where the package `bindings` looks, below the directory it is told of.
   const place = join(compiled, node, platform, arch);
   const file = join(place, "confluent-kafka-javascript.node");

@@ -3,9 +3,6 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-/** grpcio-tools contains protoc 35.1. */
-export const PROTOBUF_PACKAGES = ["confluent-kafka[schemaregistry,protobuf]", "grpcio-tools==1.86.0"];
-
 /** The script reads and prints JSON. */
 export async function runPython<Output>(program: string, script: string, input: unknown): Promise<Output> {
   const running = promisify(execFile)(program, [join(import.meta.dirname, script)], { maxBuffer: 2 ** 28 });

@@ -14,19 +14,22 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { KAFKA_VERSION, SHORT_LIVED_JVM_FLAGS } from "../../fixtures/kafka-jars.ts";
-import { ROOT } from "../../run-command.ts";
+import { javaVersion, KAFKA_VERSION, SHORT_LIVED_JVM_FLAGS } from "../../fixtures/kafka-jars.ts";
 import type { Program, Result } from "./case.ts";
+import { cachePath } from "../../runner/user-cache.ts";
 
-const CACHE = join(ROOT, ".cache", "streams-reference");
 const JAVA_TIMEOUT_MS = 15 * 60_000;
 const SOURCES = readdirSync(import.meta.dirname)
   .filter((name) => name.endsWith(".java"))
   .toSorted()
   .map((name) => join(import.meta.dirname, name));
-const VERSION = [KAFKA_VERSION, ...SOURCES.map((path) => readFileSync(path, "utf8"))].join("\n");
+const CACHE = cachePath("streams-reference", [
+  KAFKA_VERSION,
+  javaVersion(),
+  ...SOURCES.map((path) => readFileSync(path, "utf8")),
+]);
 
-const hashOf = (program: Program) => createHash("sha256").update(VERSION).update(JSON.stringify(program)).digest("hex");
+const hashOf = (program: Program) => createHash("sha256").update(JSON.stringify(program)).digest("hex");
 
 function run(command: string, args: readonly string[]): void {
   const { status, error, stderr } = spawnSync(command, args, { encoding: "utf8", timeout: JAVA_TIMEOUT_MS });
