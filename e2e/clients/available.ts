@@ -6,7 +6,14 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { nodeBinding } from "../native/node-binding.ts";
-import { debeziumJars, javaVersion, kafkaJars, KAFKA_VERSION, SHORT_LIVED_JVM_FLAGS } from "../fixtures/kafka-jars.ts";
+import {
+  classPathFlags,
+  debeziumJars,
+  javaVersion,
+  kafkaJars,
+  KAFKA_VERSION,
+  SHORT_LIVED_JVM_FLAGS,
+} from "../fixtures/kafka-jars.ts";
 import { ROOT } from "../run-command.ts";
 import { AgentProcess, type ClientAgent, type Codec, CODECS } from "./agent.ts";
 import { Kcat } from "./kcat.ts";
@@ -116,7 +123,7 @@ export function javaClient(): Found {
   const program = javaProgram("KafkaAgent.java");
   const worker = javaProgram("TransformWorker.java");
   if (!program.ok) return { name: "java", reason: program.reason };
-  const args = [...JAVA_FLAGS, "-cp", program.classPath, "KafkaAgent"];
+  const args = [...JAVA_FLAGS, ...classPathFlags(program.classPath), "KafkaAgent"];
   return {
     name: "java",
     label: "Java client",
@@ -124,7 +131,7 @@ export function javaClient(): Found {
     codecs: CODECS,
     isNamed: (client) => client === `apache-kafka-java ${KAFKA_VERSION}`,
     start: (servers) => new AgentProcess("the Java client", "java", [...args, servers]),
-    ...(worker.ok && { worker: ["java", ...JAVA_FLAGS, "-cp", worker.classPath, "TransformWorker"] }),
+    ...(worker.ok && { worker: ["java", ...JAVA_FLAGS, ...classPathFlags(worker.classPath), "TransformWorker"] }),
   };
 }
 

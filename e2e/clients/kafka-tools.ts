@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { JAVA_FLAGS } from "./available.ts";
+import { classPathFlags } from "../fixtures/kafka-jars.ts";
 
 const TOOLS = {
   "kafka-topics": "org.apache.kafka.tools.TopicCommand",
@@ -59,7 +60,9 @@ export class KafkaTools {
   constructor(classPath: string, bootstrapServers: string) {
     this.#classPath = classPath;
     this.#bootstrapServers = bootstrapServers;
-    this.#child = spawn("java", [...JAVA_FLAGS, "-cp", classPath, "KafkaTools"], { stdio: ["pipe", "pipe", "pipe"] });
+    this.#child = spawn("java", [...JAVA_FLAGS, ...classPathFlags(classPath), "KafkaTools"], {
+      stdio: ["pipe", "pipe", "pipe"],
+    });
     this.#child.stderr!.on("data", (chunk: Buffer) => (this.#complaints += chunk.toString()));
     this.#child.stdin!.on("error", () => {});
     createInterface({ input: this.#child.stdout! }).on("line", (line) => {
@@ -107,7 +110,7 @@ export class KafkaTools {
 }
 
 async function runAlone(classPath: string, tool: ToolName, args: readonly string[]): Promise<Outcome> {
-  const child = spawn("java", [...JAVA_FLAGS, "-cp", classPath, TOOLS[tool], ...args], {
+  const child = spawn("java", [...JAVA_FLAGS, ...classPathFlags(classPath), TOOLS[tool], ...args], {
     stdio: ["ignore", "pipe", "pipe"],
   });
   let [output, errors] = ["", ""];
@@ -139,7 +142,7 @@ export class VerifiableConsumer {
   readonly #child: ChildProcess;
 
   constructor(classPath: string, bootstrapServers: string, args: readonly string[]) {
-    const flags = [...JAVA_FLAGS, "-cp", classPath, TOOLS["kafka-verifiable-consumer"]];
+    const flags = [...JAVA_FLAGS, ...classPathFlags(classPath), TOOLS["kafka-verifiable-consumer"]];
     this.#child = spawn("java", [...flags, "--bootstrap-server", bootstrapServers, ...args], {
       stdio: ["ignore", "pipe", "ignore"],
     });

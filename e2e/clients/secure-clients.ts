@@ -8,6 +8,7 @@ import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { nodeBinding } from "../native/node-binding.ts";
 import { type Client, JAVA_FLAGS, javaProgram } from "./available.ts";
+import { classPathFlags } from "../fixtures/kafka-jars.ts";
 
 export interface SecureAttempt {
   readonly mechanism: "SCRAM-SHA-256" | "SCRAM-SHA-512";
@@ -57,7 +58,7 @@ function commandOf({ name, worker }: Client): readonly string[] {
   if (name !== "java") return [process.execPath, join(HERE, "secure-node-agent.ts"), name];
   const program = javaProgram("SecureClient.java");
   if (!program.ok) throw new Error(program.reason);
-  return ["java", ...JAVA_FLAGS, "-cp", program.classPath, "SecureClient"];
+  return ["java", ...JAVA_FLAGS, ...classPathFlags(program.classPath), "SecureClient"];
 }
 
 async function runKcat({ servers, caFile, username }: SecureRun, attempt: SecureAttempt): Promise<string> {

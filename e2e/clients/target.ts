@@ -29,6 +29,8 @@ export interface Target {
 /** Kafka's defaults, but for what makes tests wait. */
 const SETTINGS: Readonly<Record<string, string>> = {
   "group.initial.rebalance.delay.ms": "0",
+  // The default, which `startKafka` would lower. Tests compute the partition of a group.
+  "offsets.topic.num.partitions": "50",
   "group.min.session.timeout.ms": "1000",
   "group.consumer.min.heartbeat.interval.ms": "500",
   "group.consumer.heartbeat.interval.ms": "500",

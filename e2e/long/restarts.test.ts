@@ -9,6 +9,7 @@ import { DefaultClient } from "../clients/default-client.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { reportSkipped } from "../fixtures/prerequisite.ts";
 import { childrenOf } from "../fixtures/process-memory.ts";
+import { classPathFlags } from "../fixtures/kafka-jars.ts";
 
 const CLIENTS_DIR = join(import.meta.dirname, "../clients");
 /** Longer than the longest default session timeout (45 s), which a consumer may have to wait out. */
@@ -20,7 +21,7 @@ const python = findPython();
 if (python.ok) commands.set("librdkafka", [python.program, join(CLIENTS_DIR, "default_client.py")]);
 else reportSkipped("librdkafka through restarts", python.reason);
 const java = javaProgram("DefaultClient.java");
-if (java.ok) commands.set("java", ["java", ...JAVA_FLAGS, "-cp", java.classPath, "DefaultClient"]);
+if (java.ok) commands.set("java", ["java", ...JAVA_FLAGS, ...classPathFlags(java.classPath), "DefaultClient"]);
 else reportSkipped("the Java client through restarts", java.reason);
 
 class Run {

@@ -10,6 +10,7 @@ import { callJson } from "../fixtures/json-call.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
 import { QueueHistory } from "./history.ts";
 import { Worker } from "./worker.ts";
+import { classPathFlags } from "../fixtures/kafka-jars.ts";
 
 /** What a fault kills with SIGKILL. */
 export const VICTIMS = ["HTTP worker", "partition leader", "share consumer", "coordinator", "all brokers"] as const;
@@ -79,7 +80,10 @@ class Round {
     this.#httpWorkers = [cluster.url, brokers.map(({ http }) => http).join()].map((urls) =>
       start([process.execPath, join(import.meta.dirname, "http-worker.ts")], urls),
     );
-    this.#consumer = start(["java", ...JAVA_FLAGS, "-cp", classPath, "QueueWorker"], cluster.bootstrapServers);
+    this.#consumer = start(
+      ["java", ...JAVA_FLAGS, ...classPathFlags(classPath), "QueueWorker"],
+      cluster.bootstrapServers,
+    );
   }
 
   async run({ victims, log }: RoundOptions): Promise<RoundResult> {

@@ -7,6 +7,7 @@ import { kafkaJars, OLDER_KAFKA_RELEASES, streamsJars } from "../fixtures/kafka-
 import { findProgram, SERVER_PACKAGES } from "../fixtures/other-servers.ts";
 import { MAY_COMPILE } from "../native/node-binding.ts";
 import { USER_CACHE } from "./user-cache.ts";
+import { buildClassArchive } from "../fixtures/kafka-class-archive.ts";
 
 process.env[MAY_COMPILE] = "yes";
 console.log(
@@ -15,6 +16,8 @@ console.log(
 await findClients();
 franzGo();
 javaProgram("debezium/CaptureChanges.java");
+const kafka = kafkaJars();
+if (kafka.ok) await buildClassArchive(kafka.classPath);
 for (const release of OLDER_KAFKA_RELEASES) kafkaJars(release);
 streamsJars();
 for (const server of SERVER_PACKAGES.keys()) findProgram(server);
