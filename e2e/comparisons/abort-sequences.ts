@@ -4,18 +4,15 @@
  */
 import { errorFromCode } from "@vitrine/core";
 import { ApiKey, newAddPartitionsToTxnRequest, newEndTxnRequest, newInitProducerIdRequest } from "@vitrine/protocol";
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import { ask, coordinatorOf, createAssignedTopic, untilKnown } from "../clients/ask.ts";
-import { startCluster, waitFor } from "../fixtures/cluster.ts";
-import { kafkaJars } from "../fixtures/kafka-jars.ts";
-import { startKafka } from "../fixtures/kafka-peer.ts";
-import { describeWith } from "../fixtures/prerequisite.ts";
+import { waitFor } from "../fixtures/cluster.ts";
 
-const TOPIC = "orders";
+const TOPIC = "abort-sequences";
 const RETRIABLE = /^(CONCURRENT_TRANSACTIONS|COORDINATOR_LOAD_IN_PROGRESS|COORDINATOR_NOT_AVAILABLE|NOT_COORDINATOR)$/;
 
 /** Steps, and the result of the last one. An `add` that never reached the coordinator is simply absent. */
-const EXPECTED = {
+export const ABORT_RESULTS = {
   abort: "INVALID_TXN_STATE",
   "add abort": "NONE",
   "add commit abort": "INVALID_TXN_STATE",
@@ -70,24 +67,9 @@ async function play(address: string, steps: string): Promise<string> {
   return result;
 }
 
-async function playAll(address: string): Promise<Record<string, string>> {
+export async function playAbortSequences(address: string): Promise<Record<string, string>> {
   await createAssignedTopic(address, TOPIC, [[1]]);
   await untilKnown([address], TOPIC, 1);
-  const results = Object.keys(EXPECTED).map(async (steps) => [steps, await play(address, steps)] as const);
+  const results = Object.keys(ABORT_RESULTS).map(async (steps) => [steps, await play(address, steps)] as const);
   return Object.fromEntries(await Promise.all(results));
 }
-
-test("Vitrine rejects an abort without a partition, unless the last transaction was aborted too", async () => {
-  await using cluster = await startCluster({ args: ["--brokers", "1"] });
-  expect(await playAll(cluster.bootstrapServers)).toEqual(EXPECTED);
-});
-
-describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
-  test("responds to the same sequences in the same way", { timeout: 240_000 }, async () => {
-    await using kafka = await startKafka(classPath, {
-      brokers: 1,
-      settings: { "transaction.state.log.num.partitions": "1" },
-    });
-    expect(await playAll(kafka.bootstrapServers)).toEqual(EXPECTED);
-  });
-});
