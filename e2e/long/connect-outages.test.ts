@@ -1,4 +1,4 @@
-/** Connectors lose no records when a worker, brokers or the database are down for a minute. Duplicates are counted. */
+/** Connectors lose no records when a worker, brokers or the database are down. Duplicates are counted. */
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +13,11 @@ import { freePorts } from "../fixtures/free-ports.ts";
 import { type OtherServer, startPostgres } from "../fixtures/other-servers.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
 
-const OUTAGE_MS = 60_000;
+/** Twice the session timeout of workers and sink consumers. The connectors' longest backoff is scaled to match. */
+const OUTAGE_MS = 20_000;
+const BACKOFF = { "errors.retry.delay.max.ms": String(OUTAGE_MS) };
+/** Twice the worker's timeout for writes to its topics, which is not a setting. */
+const CLUSTER_OUTAGE_MS = 60_000;
 const BACK_MS = 120_000;
 const EVERY_MS = 20;
 /** Offsets are kept once a second, and committed once a second: so much may be under way at a crash, on a slow machine. */
@@ -95,12 +99,13 @@ withProgram("postgres", (program) => {
     workers = ports.map((port) => new ConnectWorkerProcess(cluster.bootstrapServers, port));
     await Promise.all(workers.map((worker) => worker.start()));
     const { client } = workers[0]!;
-    const text = { "value.converter": "String" };
+    const text = { ...BACKOFF, "value.converter": "String" };
     await client.create("lines", { ...text, "connector.class": "FileStreamSource", file: inFile, topic: "lines" });
     await client.create("file", { ...text, "connector.class": "FileStreamSink", file: outFile, topics: "lines" });
     await client.create("changes", {
       ...documented("PostgresConnector"),
       ...KEYS,
+      ...BACKOFF,
       "database.port": String(server.port),
       "database.user": "vitrine",
       "database.dbname": "postgres",
@@ -109,6 +114,7 @@ withProgram("postgres", (program) => {
     await client.create("copies", {
       ...documented("JdbcSink"),
       ...KEYS,
+      ...BACKOFF,
       topics: CHANGES,
       "connection.url": address(),
       "table.name.format": "copies",
@@ -154,14 +160,13 @@ withProgram("postgres", (program) => {
     return doubled;
   }
 
-  /** What came twice for that it was away. */
-  async function aMinuteWithout(begin: () => Promise<unknown>, end: () => Promise<unknown>) {
+  async function duplicatesOfOutage(begin: () => Promise<unknown>, end: () => Promise<unknown>, outageMs = OUTAGE_MS) {
     const before = await settle();
     const { lines: written, rows } = numbers;
     // Under way, so that there is something to lose.
     await waitFor(() => numbers.lines > written + 100 && numbers.rows > rows + 100, { what: "numbers on their way" });
     await begin();
-    await pause(OUTAGE_MS);
+    await pause(outageMs);
     await end();
     const after = await settle();
     const doubled = {
@@ -187,7 +192,7 @@ withProgram("postgres", (program) => {
   }
 
   test("without the database nothing is lost, and nothing comes twice", { timeout: 300_000 }, async () => {
-    const doubled = await aMinuteWithout(
+    const doubled = await duplicatesOfOutage(
       () => server.end("SIGKILL"),
       () => server.start(),
     );
@@ -198,7 +203,7 @@ withProgram("postgres", (program) => {
     const { body } = await workers[0]!.client.ask("GET", "/connectors/lines/status");
     const { worker_id: owner } = (body as { tasks: { worker_id: string }[] }).tasks[0]!;
     const victim = workers.find((worker) => worker.isCalled(owner))!;
-    const doubled = await aMinuteWithout(
+    const doubled = await duplicatesOfOutage(
       () => victim.end("SIGKILL"),
       () => victim.start(),
     );
@@ -207,7 +212,7 @@ withProgram("postgres", (program) => {
 
   test("without one of the brokers, each in its turn, nothing comes twice", { timeout: 300_000 }, async () => {
     const ids = cluster.ready.brokers.map(({ id }) => id);
-    const doubled = await aMinuteWithout(
+    const doubled = await duplicatesOfOutage(
       () => kill(ids[0]!),
       async () => {
         await restart(ids[0]!);
@@ -226,9 +231,10 @@ withProgram("postgres", (program) => {
     { timeout: 300_000 },
     async () => {
       const ids = cluster.ready.brokers.map(({ id }) => id);
-      const doubled = await aMinuteWithout(
+      const doubled = await duplicatesOfOutage(
         () => Promise.all(ids.map((id) => kill(id))),
         () => Promise.all(ids.map((id) => restart(id))),
+        CLUSTER_OUTAGE_MS,
       );
       for (const count of Object.values(doubled)) expect(count).toBeLessThanOrEqual(UNDER_WAY_MAX);
     },
