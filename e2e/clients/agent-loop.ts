@@ -1,4 +1,5 @@
 /** The agent side of the line protocol in agent.ts, for Node clients. */
+import { flushCompileCache } from "node:module";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AgentEvent } from "./agent.ts";
@@ -11,6 +12,8 @@ export function tell(event: AgentEvent): void {
 
 /** Answers each line with what its handler gives, as they come, until the input ends. */
 export function serve(handlers: Handlers): void {
+  // Node writes the cache at exit, which a killed agent never reaches.
+  flushCompileCache();
   createInterface({ input: process.stdin })
     .on("line", (line) => void answer(handlers, line))
     .on("close", () => process.exit(0));
