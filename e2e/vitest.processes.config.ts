@@ -10,7 +10,11 @@ export default defineConfig({
     root: new URL("..", import.meta.url).pathname,
     include: ["e2e/{processes,long,native}/**/*.test.ts"],
     globalSetup: ["e2e/runner/build-console.ts"],
-    setupFiles: ["e2e/runner/property-seed.ts", "e2e/runner/fetch-connect-timeout.ts"],
+    setupFiles: [
+      "e2e/runner/property-seed.ts",
+      "e2e/runner/fetch-connect-timeout.ts",
+      "e2e/runner/end-child-processes.ts",
+    ],
     maxWorkers: 4,
     // Loading the same clients anew for each file took a second of processor time; what a file keeps is its own.
     isolate: false,

@@ -2,7 +2,7 @@ import { expect } from "@playwright/test";
 import { expectDenied, test, watchRequests } from "../fixtures/secure-console.ts";
 import { createTopic, produce } from "../fixtures/topics.ts";
 
-test.use({ clusterOptions: { args: ["--brokers", "1"] } });
+test.use({ clusterArgs: ["--brokers", "1"] });
 
 test("a viewer signs in at a deep link and can only read; an operator can write, but not manage users", async ({
   ui,

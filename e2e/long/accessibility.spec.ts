@@ -56,13 +56,6 @@ test.beforeAll(async ({ cluster }) => {
   await (await openTransaction(cluster, { id: "seen-open", topic: "held" })).leave();
 });
 
-// Other tests on this cluster ask for the worst group, and for open transactions.
-test.afterAll(async ({ cluster }) => {
-  await cluster.fetch("/transactions/seen-open/abort", { method: "POST" });
-  await cluster.fetch("/groups/seen-by", { method: "DELETE" });
-  await cluster.fetch(`/topics/${LONG}`, { method: "DELETE" });
-});
-
 /** Each page is looked at three times; all rules a fourth time would find what one of these finds. */
 const LOOKS = [
   { size: WIDE, colorScheme: "light", look: axe },

@@ -4,7 +4,6 @@ import { childrenOf } from "../fixtures/process-memory.ts";
 import { startReverseProxy } from "../fixtures/reverse-proxy.ts";
 import { createTopic } from "../fixtures/topics.ts";
 
-// A cluster of its own: the sessions of the other files would die with the gateway.
 test.use({
   clusterArgs: ["--rack-per-broker", "--allowed-host", "kafka.localhost", "--path-prefix", "/ops/kafka"],
 });

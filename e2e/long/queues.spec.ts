@@ -11,9 +11,6 @@ import { writeNumbered } from "../fixtures/json-call.ts";
 import { scrapeQueue } from "../fixtures/queue-metrics.ts";
 import { createTopic, json, produce, valuesOf } from "../fixtures/topics.ts";
 
-// A cluster of its own, because the first test needs one without queues and the last one kills a broker.
-test.use({ clusterArgs: ["--brokers", "3"] });
-
 const MARKUP = `<img src=x onerror="throw 1"></td>`;
 const HOUR_MS = 3_600_000;
 const UNKNOWN = "\u2013";

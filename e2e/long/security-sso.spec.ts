@@ -1,5 +1,4 @@
 import { expect } from "@playwright/test";
-import { startCluster } from "../fixtures/cluster.ts";
 import { type OidcProvider, startOidcProvider } from "../fixtures/oidc-provider.ts";
 import { expectDenied, test as base } from "../fixtures/secure-console.ts";
 import { createTopic, json } from "../fixtures/topics.ts";
@@ -13,13 +12,7 @@ const test = base.extend<object, { provider: OidcProvider }>({
     },
     { scope: "worker" },
   ],
-  cluster: [
-    async ({ provider }, use) => {
-      await using cluster = await startCluster({ secure: true, args: ["--brokers", "1"], env: provider.env });
-      await use(cluster);
-    },
-    { scope: "worker", timeout: 120_000 },
-  ],
+  clusterOptions: ({ provider }, use) => use({ secure: true, args: ["--brokers", "1"], env: provider.env }),
 });
 
 test("SSO returns to the deep link, and the user's ACLs apply", async ({ ui }) => {

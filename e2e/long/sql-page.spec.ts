@@ -3,7 +3,6 @@ import type { Page } from "@playwright/test";
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { createTopic, produce } from "../fixtures/topics.ts";
 
-// A cluster of its own, so that other files' pages do not list its topics and consumer groups.
 test.use({ clusterArgs: ["--brokers", "1"] });
 
 const editorOf = (page: Page) => page.getByRole("textbox", { name: "SQL editor" });
