@@ -1,6 +1,8 @@
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { json } from "../fixtures/topics.ts";
 
+test.use({ clusterArgs: ["--brokers", "1"] });
+
 const order = (...names: readonly string[]) =>
   JSON.stringify({ type: "record", name: "Order", fields: names.map((name) => ({ name, type: "string" })) });
 

@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";
 
+test.use({ clusterArgs: ["--brokers", "1"] });
+
 const files = mkdtempSync(join(tmpdir(), "vitrine-connectors-"));
 test.afterAll(() => rmSync(files, { recursive: true, force: true }));
 

@@ -2,6 +2,8 @@ import type { ReadRecord } from "@vitrine/api";
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { createTopic, json } from "../fixtures/topics.ts";
 
+test.use({ clusterArgs: ["--brokers", "1"] });
+
 const record = (name: string, field: string, type: unknown) => ({
   type: "record",
   name,
