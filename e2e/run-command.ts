@@ -1,5 +1,7 @@
 import { spawn } from "node:child_process";
+import { delimiter, dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { isTool, toolScript } from "../apps/vitrine/src/tool-script.ts";
 
 /** The repository's root directory. */
 export const ROOT = fileURLToPath(new URL("..", import.meta.url));
@@ -22,23 +24,28 @@ export interface CommandOptions {
   readonly niceness?: number;
 }
 
-/** Runs a program of this workspace (its `node_modules/.bin` is on the PATH) to its end. Never rejects. */
+function commandLine(program: string, niceness?: number): [executable: string, ...args: string[]] {
+  if (niceness !== undefined && process.platform !== "win32")
+    return ["nice", "-n", String(niceness), ...commandLine(program)];
+  if (isTool(program)) return [process.execPath, toolScript(program)];
+  return [program === "node" ? process.execPath : program];
+}
+
+/** Runs `node`, a tool of this workspace or a program on the PATH to its end. Never rejects. */
 export function runCommand(
   program: string,
   args: readonly string[],
   options: CommandOptions = {},
 ): Promise<CommandResult> {
-  const { niceness, ...otherOptions } = options;
-  if (niceness !== undefined && process.platform !== "win32")
-    return runCommand("nice", ["-n", String(niceness), program, ...args], otherOptions);
+  const [executable, ...leadingArgs] = commandLine(program, options.niceness);
   const started = performance.now();
   return new Promise((resolve) => {
-    const child = spawn(program, args, {
+    const child = spawn(executable, [...leadingArgs, ...args], {
       cwd: options.cwd ?? ROOT,
       env: {
         ...process.env,
         ...options.env,
-        PATH: `${ROOT}node_modules/.bin:${ROOT}e2e/node_modules/.bin:${process.env["PATH"]}`,
+        PATH: [dirname(process.execPath), process.env["PATH"]].join(delimiter),
       },
       stdio: ["ignore", "pipe", "pipe"],
     });

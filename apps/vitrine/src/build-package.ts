@@ -1,8 +1,7 @@
 /** Builds the `dist` directory of the package `vitrine`: programs, library entries, types, console, manual, examples. */
 import { execFileSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { build } from "./build.ts";
 import { buildForRequire } from "./build-for-require.ts";
 import { buildStreams, STREAMS_ENTRY } from "./build-streams.ts";
@@ -10,6 +9,7 @@ import { emitDeclarations } from "./declarations.ts";
 import { ROOT } from "./root.ts";
 import { stripSpaces } from "./strip-spaces.ts";
 import { thirdPartyNotices } from "./third-party.ts";
+import { toolScript } from "./tool-script.ts";
 
 /** The source of each library entry, by the name of its built file. The root `package.json` exports them. */
 const LIBRARY_ENTRIES = {
@@ -35,10 +35,9 @@ export async function buildPackage(outDir: string): Promise<void> {
 }
 
 function buildConsole(outDir: string): void {
-  const home = join(ROOT, "apps/console");
-  const vite = join(dirname(createRequire(join(home, "package.json")).resolve("vite/package.json")), "bin/vite.js");
+  const vite = toolScript("vite");
   execFileSync(process.execPath, [vite, "build", "--outDir", outDir, "--emptyOutDir", "--logLevel", "error"], {
-    cwd: home,
+    cwd: join(ROOT, "apps/console"),
     // Vite would otherwise bundle React's development build under a test runner's NODE_ENV.
     env: { ...process.env, NODE_ENV: "production" },
     stdio: ["ignore", "pipe", "inherit"],

@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ROOT } from "./root.ts";
+import { toolScript } from "./tool-script.ts";
 
 const FLAGS =
   "--ignoreConfig --declaration --emitDeclarationOnly --target esnext --module nodenext --types node " +
@@ -17,7 +18,7 @@ const IMPORTED = /(["'])(\.{1,2}\/[^"']+)\.ts\1/g;
 export function emitDeclarations(sources: readonly string[], outDir: string): void {
   const emitted = `${outDir}-all`;
   const args = [...FLAGS.split(" "), "--rootDir", ROOT, "--outDir", emitted, ...sources];
-  execFileSync(join(ROOT, "node_modules/.bin/tsc"), args, { cwd: ROOT, stdio: "inherit" });
+  execFileSync(process.execPath, [toolScript("tsc"), ...args], { cwd: ROOT, stdio: "inherit" });
   const taken = new Set<string>();
   const take = (source: string) => {
     if (taken.has(source)) return;

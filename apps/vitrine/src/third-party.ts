@@ -1,6 +1,6 @@
 /** Collects the licenses of the bundled packages, which must be distributed with them. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 
 interface Manifest {
   readonly name?: string;
@@ -32,8 +32,8 @@ export function thirdPartyNotices(files: readonly string[]): string {
 
 /** The directory of the installed package that contains the file; null for Vitrine's own files. */
 function packageOf(file: string): string | null {
-  if (!file.includes("/node_modules/")) return null;
-  for (let dir = dirname(file); !dir.endsWith("/node_modules"); dir = dirname(dir))
+  if (!/[\\/]node_modules[\\/]/.test(file)) return null;
+  for (let dir = dirname(file); basename(dir) !== "node_modules"; dir = dirname(dir))
     if (existsSync(join(dir, "package.json")) && readManifest(dir).name !== undefined) return dir;
   return null;
 }
