@@ -4,6 +4,7 @@
  */
 import { join } from "node:path";
 import { rolldown } from "rolldown";
+import { BUILD_TARGET } from "./build-target.ts";
 import { ROOT } from "./root.ts";
 
 const ENTRIES = {
@@ -17,7 +18,7 @@ const ENTRIES = {
 export async function buildForPages(outDir: string): Promise<readonly string[]> {
   const files: string[] = [];
   for (const [name, source] of Object.entries(ENTRIES)) {
-    const bundle = await rolldown({ input: join(ROOT, source), platform: "browser", external: ["react"] });
+    const bundle = await rolldown({ input: join(ROOT, source), platform: "browser", external: ["react"], transform: { target: BUILD_TARGET } });
     const { output } = await bundle.write({ file: join(outDir, `${name}.js`), format: "esm", minify: true });
     files.push(...output[0].moduleIds);
     await bundle.close();

@@ -6,6 +6,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { type Plugin, rolldown } from "rolldown";
 import { buildForPages } from "./build-for-pages.ts";
+import { BUILD_TARGET } from "./build-target.ts";
 import { ROOT } from "./root.ts";
 
 /** The programs and threads that are started by file name. */
@@ -134,6 +135,7 @@ export async function build(outDir: string, checkout: string | null): Promise<re
     external: EXTERNAL,
     plugins: [adjacentFiles, stubUnusedModules, builtinsByRequire],
     transform: {
+      target: BUILD_TARGET,
       define: { "process.env.VITRINE_CHECKOUT": checkout === null ? "undefined" : JSON.stringify(checkout) },
     },
   });

@@ -1,5 +1,6 @@
-/** Imported first: on Node 20, the library would otherwise fail later with an unrelated error. */
-const NODE_MAJOR_MIN = 22;
-
-if (Number.parseInt(process.versions.node, 10) < NODE_MAJOR_MIN)
-  throw new Error(`vitrine/streams needs Node ${NODE_MAJOR_MIN} or newer; this is Node ${process.versions.node}`);
+/**
+ * Imported first: an older Node would fail later with an unrelated error, or crash while loading SQLite. zstd is the
+ * newest feature that the library needs.
+ */
+if (process.versions["zstd"] === undefined)
+  throw new Error(`vitrine/streams needs Node 22.15+ or 24+; this is Node ${process.versions.node}`);

@@ -2,7 +2,13 @@ import { expect, test } from "vitest";
 import { chooseNode, nodePackageFor } from "./choose-node.ts";
 
 test.each([
-  ["22.0.0", undefined, { kind: "current" }],
+  ["22.2.0", undefined, { kind: "download" }],
+  ["22.18.0", undefined, { kind: "download" }],
+  ["22.19.0", undefined, { kind: "current" }],
+  ["23.11.1", undefined, { kind: "download" }],
+  ["24.4.1", undefined, { kind: "download" }],
+  ["24.5.0", undefined, { kind: "current" }],
+  ["25.0.0", undefined, { kind: "current" }],
   ["100.1.0", "off", { kind: "current" }],
   ["24.21.0", "/opt/node/bin/node", { kind: "current" }],
   ["20.20.2", undefined, { kind: "download" }],

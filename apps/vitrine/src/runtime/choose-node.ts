@@ -1,6 +1,10 @@
 /** Decides which Node runs the cluster. Free of I/O. Every file in this folder must load on Node 20. */
 
-export const NODE_MAJOR_MIN = 22;
+/**
+ * The first releases with every API that the cluster uses; the latest addition is `tls.setDefaultCACertificates`. Before
+ * 22.14, loading SQLite crashes the process. `@types/node` and `lib` in tsconfig.json match the first entry.
+ */
+export const OLDEST_NODES = ["22.19.0", "24.5.0"] as const;
 
 export type NodeChoice =
   | { readonly kind: "current" }
@@ -8,7 +12,13 @@ export type NodeChoice =
   | { readonly kind: "download" }
   | { readonly kind: "off" };
 
-export const isSupportedNode = (version: string): boolean => Number.parseInt(version, 10) >= NODE_MAJOR_MIN;
+export function isSupportedNode(version: string): boolean {
+  const [major = 0, minor = 0] = version.split(".").map(Number);
+  return OLDEST_NODES.some((oldest) => {
+    const [oldestMajor = 0, oldestMinor = 0] = oldest.split(".").map(Number);
+    return major === oldestMajor ? minor >= oldestMinor : major > oldestMajor && oldest === OLDEST_NODES.at(-1);
+  });
+}
 
 /** `setting` is the value of `VITRINE_NODE`. It applies only when the current Node is too old. */
 export function chooseNode(version: string, setting: string | undefined): NodeChoice {

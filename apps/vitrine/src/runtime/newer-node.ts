@@ -2,11 +2,11 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { errorMessageOf } from "../../../../packages/core/src/error-message.ts";
-import { chooseNode, isSupportedNode, NODE_MAJOR_MIN } from "./choose-node.ts";
+import { chooseNode, isSupportedNode, OLDEST_NODES } from "./choose-node.ts";
 import { cachedNodePath, DOWNLOADED_VERSION, downloadNode, versionOfNode } from "./download-node.ts";
 
 const TOO_OLD = `Node ${process.versions.node} is too old`;
-const HOW_TO_FIX = `Install Node ${NODE_MAJOR_MIN} or newer (https://nodejs.org), or set VITRINE_NODE to the path of one.`;
+const HOW_TO_FIX = `Install Node ${OLDEST_NODES.map((version) => `${version}+`).join(" or ")} (https://nodejs.org), ` + "or set VITRINE_NODE to the path of one.";
 
 /** Resolves with the path of a supported Node. If that is not the current one, prints one line on standard error. */
 export async function findSupportedNode(): Promise<string> {

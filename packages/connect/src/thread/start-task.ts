@@ -36,7 +36,7 @@ export function startTask<Task extends SinkTask | SourceTask>(
     } catch (error) {
       abandon();
       // A half-started task may hold connections. It may also be unable to stop, which says less than the first error.
-      await Promise.try(() => task.stop?.()).catch(() => undefined);
+      await (async () => task.stop?.())().catch(() => undefined);
       throw error;
     } finally {
       stopping.removeEventListener("abort", abandon);
