@@ -44,10 +44,10 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
     send({ type: "ready" });
   } catch (error) {
     const code = errorCodeOf(error);
-    const sentence =
-      code === ""
-        ? `The gateway cannot start: ${String(error)}`
-        : portSentence({ name: "gateway", port: start.spec.port }, start.spec.host, code);
+    // Node's own codes, such as ERR_MODULE_NOT_FOUND, are not about the port.
+    const sentence = !/^E(?!RR_)/.test(code)
+      ? `The gateway cannot start: ${String(error)}`
+      : portSentence({ name: "gateway", port: start.spec.port }, start.spec.host, code);
     process.stderr.write(`${error instanceof Error ? error.stack : sentence}\n`);
     process.send?.({ type: "failed", sentence }, () => process.exit(1));
   }

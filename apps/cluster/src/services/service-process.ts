@@ -1,11 +1,12 @@
 /** One run of a service's process. Connections are queued while it starts, and their sockets are then passed to it. */
 import { type ChildProcess, fork } from "node:child_process";
-import { closeSync, mkdirSync, openSync } from "node:fs";
+import { closeSync, fstatSync, mkdirSync, openSync } from "node:fs";
 import type { Socket } from "node:net";
 import { dirname } from "node:path";
 import type { SecureContextOptions } from "node:tls";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
 import type { HttpSecurity } from "@vitrine/http-server";
+import { exitReason } from "../supervisor/exit-reason.ts";
 import { heapFlags } from "../supervisor/heap-flags.ts";
 import type { FromService, ServiceStart, ToService } from "./service-messages.ts";
 
@@ -34,6 +35,7 @@ export class ServiceProcess {
   constructor(plan: ServicePlan, port: number) {
     this.#plan = plan;
     const output = openOutput(plan.outputFile);
+    const log = output === null ? null : { file: plan.outputFile!, startByte: fstatSync(output).size };
     const child = fork(plan.entry, [], {
       // What it says on its standard output belongs to no protocol of ours.
       stdio: output === null ? ["ignore", "ignore", "inherit", "ipc"] : ["ignore", output, output, "ipc"],
@@ -49,8 +51,12 @@ export class ServiceProcess {
       gone.resolve();
     };
     child.on("message", (message: FromService) => this.#hear(message));
-    child.once("disconnect", () => this.#end());
-    child.once("exit", end);
+    // Waiting connections are rejected at the exit, when the reason is known.
+    child.once("disconnect", () => (this.#ended = true));
+    child.once("exit", (code, signal) => {
+      this.#failure ??= exitReason(log, code, signal) + (log === null ? "" : `; see ${log.file}`);
+      end();
+    });
     child.once("error", (error) => {
       this.#failure = error.message;
       if (child.pid === undefined) end();
@@ -132,13 +138,11 @@ export class ServiceProcess {
   }
 
   #end(): void {
-    if (this.#ended) return;
     this.#ended = true;
     clearTimeout(this.#timer);
-    const log = this.#plan.outputFile === null ? "" : `; see ${this.#plan.outputFile}`;
     // The caller is not authenticated, and the reason may name files and settings.
     const isSecured = this.#plan.start.security !== undefined;
-    const reason = isSecured ? "see its log" : (this.#failure ?? `the process exited${log}`);
+    const reason = isSecured ? "see its log" : this.#failure;
     for (const socket of this.#waiting ?? []) void this.#refuse(socket, `failed to start: ${reason}`);
     this.#waiting = [];
   }

@@ -1,10 +1,11 @@
 /** Supervises the gateway process: restarts it when it exits, and receives the console's process commands from it. */
 import { type ChildProcess, fork } from "node:child_process";
-import { closeSync, openSync } from "node:fs";
+import { closeSync, fstatSync, openSync } from "node:fs";
 import { randomBytes } from "node:crypto";
 import type { ProcessRow } from "@vitrine/api";
 import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
 import { type GatewayStart, readFromChild, type ToGateway } from "./control-messages.ts";
+import { exitReason } from "./exit-reason.ts";
 import { heapFlags } from "./heap-flags.ts";
 
 export interface GatewayPlan {
@@ -52,6 +53,7 @@ export class GatewayProcess {
 
   start(ticket: string = this.#plan.ticket): void {
     const output = openSync(this.#plan.outputFile, "a", 0o600);
+    const log = { file: this.#plan.outputFile, startByte: fstatSync(output).size };
     const child = fork(this.#plan.entry, [], {
       stdio: ["ignore", output, output, "ipc"],
       env: this.#env,
@@ -61,7 +63,7 @@ export class GatewayProcess {
     this.#child = child;
     this.#ready = false;
     child.on("message", (message) => this.#onMessage(child, message));
-    child.on("exit", () => this.#onExit(child));
+    child.on("exit", (code, signal) => this.#onExit(child, exitReason(log, code, signal)));
     child.on("error", () => {});
     const start = { ...this.#plan.start, ticket, rows: this.#hooks.rows() };
     this.send({ type: "start", start, awaitQuorum: ticket === this.#plan.ticket });
@@ -128,7 +130,7 @@ export class GatewayProcess {
     }
   }
 
-  #onExit(child: ChildProcess): void {
+  #onExit(child: ChildProcess, reason: string): void {
     if (child !== this.#child) return;
     this.#child = null;
     this.#hooks.onExit();
@@ -136,7 +138,7 @@ export class GatewayProcess {
     this.#ready = false;
     if (this.#stopping) return;
     if (!wasReady) {
-      this.#failure ??= `the gateway exited during start-up; see ${this.#plan.outputFile}`;
+      this.#failure ??= `the gateway exited during start-up: ${reason}; see ${this.#plan.outputFile}`;
       this.#started.resolve();
       return;
     }

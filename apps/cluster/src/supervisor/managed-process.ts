@@ -8,10 +8,11 @@
  *                 `-> stopping -> exited          (kill, crash: any -> exited)
  */
 import { type ChildProcess, fork } from "node:child_process";
-import { closeSync, mkdirSync, openSync, readSync, statSync, writeFileSync } from "node:fs";
+import { closeSync, fstatSync, mkdirSync, openSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { ProcessRow, ProcessState } from "@vitrine/api";
 import { readFromChild, type ToGateway, type ToNode } from "./control-messages.ts";
+import { exitReason } from "./exit-reason.ts";
 import { heapFlags } from "./heap-flags.ts";
 import type { NodeSpec } from "../layout/layout.ts";
 import { unsupportedOn, actionsAllowedIn } from "./process-actions.ts";
@@ -42,6 +43,7 @@ export class ManagedProcess {
   #sinceMs = Date.now();
   #exit: ProcessRow["exit"] = null;
   #reason: ExitReason = null;
+  #outputStartByte = 0;
   #failure: string | null = null;
   #startedAtMs = 0;
   /** Where it goes on when it wakes. */
@@ -93,6 +95,7 @@ export class ManagedProcess {
     const config = join(spec.dir, "broker.json");
     writeFileSync(config, `${JSON.stringify(spec.properties, null, 2)}\n`, { mode: 0o600 });
     const output = openSync(this.#outputFile, "a", 0o600);
+    this.#outputStartByte = fstatSync(output).size;
     this.#startedAtMs = performance.now();
     this.#exit = null;
     this.#reason = null;
@@ -193,10 +196,11 @@ export class ManagedProcess {
   #onExit(child: ChildProcess, code: number | null, signal: NodeJS.Signals | null): void {
     if (child !== this.#child) return;
     this.#child = null;
+    const output = { file: this.#outputFile, startByte: this.#outputStartByte };
     this.#exit = {
       code,
       signal,
-      reason: this.#reason ?? `crashed: ${this.#failure ?? this.#lastOutput() ?? "its log is empty"}`,
+      reason: this.#reason ?? `crashed: ${this.#failure ?? exitReason(output, code, signal)}`,
     };
     this.#enter("exited");
     this.#hooks.onExit(this);
@@ -207,26 +211,6 @@ export class ManagedProcess {
     if (child.pid !== undefined) return;
     this.#failure = `${this.name} could not be started: ${error.message}`;
     this.#onExit(child, null, null);
-  }
-
-  /** The last line that the process wrote outside its log: the message of an uncaught error, as a rule. */
-  #lastOutput(): string | null {
-    try {
-      const { size } = statSync(this.#outputFile);
-      const length = Math.min(size, 4096);
-      const file = openSync(this.#outputFile, "r");
-      const bytes = Buffer.alloc(length);
-      readSync(file, bytes, 0, length, size - length);
-      closeSync(file);
-      const lines = bytes
-        .toString("utf8")
-        .split("\n")
-        .map((line) => line.trim());
-      const said = lines.filter((line) => line !== "" && !line.startsWith("at ") && !line.startsWith("Node.js v"));
-      return said.findLast((line) => /^[A-Za-z]*(Error|InvariantViolation)\b/.test(line)) ?? said.at(-1) ?? null;
-    } catch {
-      return null;
-    }
   }
 
   #enter(state: ProcessState): void {

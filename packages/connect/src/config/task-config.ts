@@ -26,6 +26,7 @@ export function readFramework(
   settings: Settings,
   defaults: Settings,
   find: FindPlugin,
+  loadFailures = "",
 ): FrameworkConfig {
   const common = parseSettings(COMMON, settings);
   const source = parseSettings(SOURCE, type === "source" ? settings : new Map());
@@ -42,7 +43,7 @@ export function readFramework(
     const plugin = find(name, kind);
     if (plugin === null && name !== "") {
       const isHalf = find(`${name}$Value`, kind) !== null;
-      const hint = isHalf ? `; specify the part to transform: ${name}$Value or ${name}$Key` : "";
+      const hint = isHalf ? `; specify the part to transform: ${name}$Value or ${name}$Key` : loadFailures;
       faults.push({ setting, message: `${kind} ${name} not found${hint}` });
     }
     const within = setting.replace(/\.type$/, "");

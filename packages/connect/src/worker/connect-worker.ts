@@ -234,11 +234,16 @@ export class ConnectWorker {
     const own = row?.tasks[task];
     if (row === undefined || own === undefined) throw new Error("the task configuration no longer exists");
     const plugin = this.catalog.find(row.config.get("connector.class") ?? "", "source", "sink");
-    if (plugin === null) throw new Error(`connector class ${row.config.get("connector.class")} not found`);
+    if (plugin === null)
+      throw new Error(`connector class ${row.config.get("connector.class")} not found${this.catalog.loadFailures}`);
     const type = plugin.type === "sink" ? "sink" : "source";
     const settings = this.#resolved(connector, row.config);
-    const framework = readFramework(type, settings, defaultsFor(plugin, this.converters), (name, kind) =>
-      this.catalog.ref(name, kind),
+    const framework = readFramework(
+      type,
+      settings,
+      defaultsFor(plugin, this.converters),
+      (name, kind) => this.catalog.ref(name, kind),
+      this.catalog.loadFailures,
     );
     const [fault] = framework.faults;
     if (fault !== undefined) throw new Error(fault.message);

@@ -84,7 +84,8 @@ export class ConnectorRun implements UnitRun {
       const plugin = catalog.ref(className, "source", "sink");
       if (plugin === null)
         throw new Error(
-          `connector class ${className} not found; GET /connector-plugins lists the installed connectors`,
+          `connector class ${className} not found; GET /connector-plugins lists the installed connectors` +
+            catalog.loadFailures,
         );
       const settings = resolve(row.config);
       const tasksMax = Number(settings.get("tasks.max") ?? 1);

@@ -179,7 +179,7 @@ export class Connectors {
     await this.#worker.catalog.look();
     const types = ["source", "sink", "converter", "transformation", "predicate"] as const;
     const plugin = this.#worker.catalog.find(name, ...types);
-    if (plugin === null) return refusal("unknown", `plugin ${name} not found`);
+    if (plugin === null) return refusal("unknown", `plugin ${name} not found${this.#worker.catalog.loadFailures}`);
     const { type, settings } = plugin;
     const isConnector = type === "source" || type === "sink";
     return { ok: true, value: listedSettings(isConnector ? settingsOf(type, settings) : settings) };
@@ -192,7 +192,10 @@ export class Connectors {
     if (plugin === null) {
       const known = catalog.plugins.filter(({ type }) => type === "source" || type === "sink").map(({ name }) => name);
       const list = known.length === 0 ? "no connectors are installed" : `available connectors: ${known.join(", ")}`;
-      return refusal("invalid", `connector class ${JSON.stringify(className)} not found; ${list}`);
+      return refusal(
+        "invalid",
+        `connector class ${JSON.stringify(className)} not found; ${list}${catalog.loadFailures}`,
+      );
     }
     const type = plugin.type === "sink" ? "sink" : "source";
     const { settings: given, faults: masked } = secrets.restore(
@@ -201,8 +204,12 @@ export class Connectors {
     );
     const { settings, faults: unread } = resolveSettings(given, config["config.providers"]);
     let missing = [...masked, ...unread];
-    const framework = readFramework(type, settings, defaultsFor(plugin, converters), (name, kind) =>
-      catalog.ref(name, kind),
+    const framework = readFramework(
+      type,
+      settings,
+      defaultsFor(plugin, converters),
+      (name, kind) => catalog.ref(name, kind),
+      catalog.loadFailures,
     );
     const unsupported = overrideFaults(settings, engine.brokers());
     const faults = [

@@ -30,6 +30,8 @@ export interface CatalogOptions {
 export class PluginCatalog {
   readonly #options: CatalogOptions;
   readonly #described = new Map<string, readonly KnownPlugin[]>();
+  /** The load error of each current module that has one. */
+  readonly #failures = new Map<string, string>();
   readonly #told = new Set<string>();
   #plugins: readonly KnownPlugin[] = OWN;
   #looking: Promise<void> | null = null;
@@ -41,6 +43,11 @@ export class PluginCatalog {
   /** As of the last look. */
   get plugins(): readonly KnownPlugin[] {
     return this.#plugins;
+  }
+
+  /** Appended to "not found" errors, because the plugin may be in a module that failed to load. Empty if none did. */
+  get loadFailures(): string {
+    return Array.from(this.#failures.values(), (failure) => `; ${failure}`).join("");
   }
 
   find(name: string, ...types: readonly PluginDescription["type"][]): KnownPlugin | null {
@@ -63,7 +70,11 @@ export class PluginCatalog {
     const found = modulesOfPath(pluginPath);
     for (const fault of found.faults) this.#tellOnce(fault);
     const all = [...modules, ...found.modules];
-    for (const known of this.#described.keys()) if (!all.includes(known)) this.#described.delete(known);
+    for (const known of this.#described.keys()) {
+      if (all.includes(known)) continue;
+      this.#described.delete(known);
+      this.#failures.delete(known);
+    }
     for (const module of all)
       if (!this.#described.has(module)) this.#described.set(module, await this.#describe(module));
     this.#plugins = [...this.#described.values(), OWN].flat();
@@ -73,7 +84,9 @@ export class PluginCatalog {
     try {
       return (await this.#options.desk.ask("describe", [module])).map((plugin) => ({ ...plugin, module }));
     } catch (error) {
-      this.#tellOnce(`the plugin ${module} cannot be used: ${(error as Error).message}`);
+      const failure = `the plugin ${module} cannot be used: ${(error as Error).message}`;
+      this.#failures.set(module, failure);
+      this.#tellOnce(failure);
       return [];
     }
   }
