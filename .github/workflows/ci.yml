@@ -30,8 +30,56 @@ jobs:
         with:
           micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
           init-shell: none
+      # Entries are named by their inputs, so an older cache is safe to start from.
+      - uses: actions/cache@v4
+        with:
+          path: ${{ runner.temp }}/vitrine-tests
+          key: tests-ubuntu-24.04-${{ hashFiles('pnpm-lock.yaml', 'e2e/**', '!e2e/node_modules/**') }}
+          restore-keys: tests-ubuntu-24.04-
       # .ci/run needs root to install Debian packages and to mount the file system of the full-disk test.
       - name: Run all tests
         run: |
           sudo git config --system --add safe.directory '*'
-          sudo env "PATH=$RUNNER_TEMP/bin:$PATH" CI=true .ci/run
+          sudo env "PATH=$RUNNER_TEMP/bin:$PATH" "VITRINE_TEST_CACHE=$RUNNER_TEMP/vitrine-tests" CI=true .ci/run
+      - name: Make the test cache readable for saving
+        run: sudo chown -R "$USER" "$RUNNER_TEMP/vitrine-tests"
+
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-15, windows-2025]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npx -y pnpm@12 check
+      - name: Start and stop a cluster in the checkout
+        run: |
+          npx -y pnpm@12 start --port 0 --detach
+          npx -y pnpm@12 vitrine down
+      - name: Install from the tarball and from the git URL, and run the smoke test
+        run: |
+          npx -y pnpm@12 package
+          tarball=$(node -p 'path.resolve(fs.globSync("dist/*.tgz")[0])')
+          url="git+$(node -p 'url.pathToFileURL(".").href')#$GITHUB_SHA"
+          for source in "$tarball" "$url"; do
+            project=$(mktemp -d)
+            (cd "$project" && echo '{}' > package.json && npm install --allow-git=root "$source")
+            node e2e/platforms/main.ts "$project"
+          done
+      # Many of these tests use POSIX signals, file modes and shells.
+      - name: Run the default suites
+        if: runner.os != 'Windows'
+        run: |
+          npx -y pnpm@12 --dir e2e exec playwright install chromium
+          npx -y pnpm@12 test
