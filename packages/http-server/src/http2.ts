@@ -3,7 +3,13 @@
  * A client chooses it with ALPN, or by sending HTTP/2's connection preface ("prior knowledge").
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { Http2ServerRequest, Http2ServerResponse, performServerHandshake } from "node:http2";
+import {
+  Http2ServerRequest,
+  Http2ServerResponse,
+  type IncomingHttpHeaders,
+  performServerHandshake,
+  type ServerHttp2Stream,
+} from "node:http2";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { FastifyInstance } from "fastify";
@@ -72,17 +78,20 @@ function serveHttp2(app: FastifyInstance, socket: Socket): void {
   let openStreams = 0;
   const idle = setTimeout(() => openStreams === 0 && session.destroy(), KEEP_ALIVE_MS).unref();
   session.on("error", () => socket.destroy()).once("close", () => clearTimeout(idle));
-  session.on("stream", (stream, headers, _flags, rawHeaders) => {
-    openStreams++;
-    stream.once("close", () => {
-      if (--openStreams === 0) idle.refresh();
-    });
-    // The guard checks the Host header, which HTTP/2 replaces with `:authority`.
-    headers.host = headers[":authority"] ?? headers.host;
-    const request = new Http2ServerRequest(stream, headers, {}, rawHeaders);
-    const response = new Http2ServerResponse(stream);
-    // CONNECT has no path to route.
-    if (headers[":path"] === undefined) response.writeHead(405).end();
-    else app.routing(request as unknown as IncomingMessage, response as unknown as ServerResponse);
-  });
+  session.on(
+    "stream",
+    (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _flags: number, rawHeaders: string[]) => {
+      openStreams++;
+      stream.once("close", () => {
+        if (--openStreams === 0) idle.refresh();
+      });
+      // The guard checks the Host header, which HTTP/2 replaces with `:authority`.
+      headers.host = headers[":authority"] ?? headers.host;
+      const request = new Http2ServerRequest(stream, headers, {}, rawHeaders);
+      const response = new Http2ServerResponse(stream);
+      // CONNECT has no path to route.
+      if (headers[":path"] === undefined) response.writeHead(405).end();
+      else app.routing(request as unknown as IncomingMessage, response as unknown as ServerResponse);
+    },
+  );
 }

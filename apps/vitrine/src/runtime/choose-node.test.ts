@@ -3,11 +3,11 @@ import { chooseNode, nodePackageFor } from "./choose-node.ts";
 
 test.each([
   ["22.2.0", undefined, { kind: "download" }],
-  ["22.18.0", undefined, { kind: "download" }],
-  ["22.19.0", undefined, { kind: "current" }],
+  ["22.20.0", undefined, { kind: "download" }],
+  ["22.21.0", undefined, { kind: "current" }],
   ["23.11.1", undefined, { kind: "download" }],
-  ["24.4.1", undefined, { kind: "download" }],
-  ["24.5.0", undefined, { kind: "current" }],
+  ["24.8.0", undefined, { kind: "download" }],
+  ["24.9.0", undefined, { kind: "current" }],
   ["25.0.0", undefined, { kind: "current" }],
   ["100.1.0", "off", { kind: "current" }],
   ["24.21.0", "/opt/node/bin/node", { kind: "current" }],

@@ -1,10 +1,10 @@
 /** Decides which Node runs the cluster. Free of I/O. Every file in this folder must load on Node 20. */
 
 /**
- * The first releases with every API that the cluster uses; the latest addition is `tls.setDefaultCACertificates`. Before
- * 22.14, loading SQLite crashes the process. `@types/node` and `lib` in tsconfig.json match the first entry.
+ * The first releases with every API that the cluster uses; the latest is the HTTP server's `shouldUpgradeCallback`.
+ * Before 22.14, loading SQLite crashes the process. `@types/node` and `lib` in tsconfig.json must not be newer.
  */
-export const OLDEST_NODES = ["22.19.0", "24.5.0"] as const;
+export const OLDEST_NODES = ["22.21.0", "24.9.0"] as const;
 
 export type NodeChoice =
   | { readonly kind: "current" }

@@ -3,8 +3,9 @@ import { expect, expectTypeOf, test } from "vitest";
 import manifest from "../../../../package.json" with { type: "json" };
 import { OLDEST_NODES } from "./choose-node.ts";
 
-test("the types describe the oldest Node that runs the cluster", () => {
-  expect(manifest.devDependencies["@types/node"].split(".", 2)).toEqual(OLDEST_NODES[0].split(".", 2));
+test("the types are no newer than the oldest Node that runs the cluster", () => {
+  const described = manifest.devDependencies["@types/node"].replace(/\d+$/, "0");
+  expect(described.localeCompare(OLDEST_NODES[0], "en", { numeric: true })).toBeLessThanOrEqual(0);
   // These fail in `pnpm check` if a dependency's declarations reference newer libraries.
   expectTypeOf(Promise).not.toHaveProperty("try");
   expectTypeOf(RegExp).not.toHaveProperty("escape");
