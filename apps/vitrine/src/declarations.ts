@@ -8,10 +8,11 @@ import { dirname, join } from "node:path";
 import { ROOT } from "./root.ts";
 import { toolScript } from "./tool-script.ts";
 
+/** `pnpm check` checks the types; doing so again would slow down every installation from git. */
 const FLAGS =
   "--ignoreConfig --declaration --emitDeclarationOnly --target esnext --module nodenext --types node " +
   "--strict --exactOptionalPropertyTypes --noUncheckedIndexedAccess --skipLibCheck " +
-  "--rewriteRelativeImportExtensions";
+  "--rewriteRelativeImportExtensions --noCheck";
 const IMPORTED = /(["'])(\.{1,2}\/[^"']+)\.ts\1/g;
 
 /** `sources` are paths relative to the checkout. Each is written to `outDir/PATH.d.ts` and `outDir/PATH.d.cts`. */
