@@ -1,5 +1,6 @@
 /** The package `vitrine` as users install it, in empty folders outside the checkout, following the manual. */
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -12,21 +13,26 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { writePackage } from "@vitrine/app-vitrine/write-package";
 import kafkajs from "kafkajs";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { waitFor } from "../fixtures/cluster.ts";
 import { followPage } from "../fixtures/follow-page.ts";
 import { codeBlocks, printedCommands } from "../fixtures/manual-blocks.ts";
 import { writeExample } from "../fixtures/testing-example.ts";
-import { NODE_20_VERSION, node20WithNpm10, snapshotRepository, UserProject } from "../fixtures/user-project.ts";
+import { snapshotRepository, UserProject } from "../fixtures/user-project.ts";
+import { nodeDirectory } from "../platforms/downloads.ts";
+import { testPlatforms } from "../platforms/package-tests.ts";
 import { ROOT, runCommand } from "../run-command.ts";
 import { testStreamsPackage } from "../streams-package/package-tests.ts";
 
 const { Kafka, logLevel } = kafkajs;
 /** Excluding better-sqlite3, which contains SQLite for every platform. */
 const INSTALLED_BYTES_MAX = 25e6;
-/** A cold npm cache downloads the build tools. */
+/** A cold npm cache downloads the build tools and Node. */
 const INSTALL_TIMEOUT_MS = 900_000;
+const NODE_20_VERSION = "20.20.2";
+const NPM_10_VERSION = "10.9.11";
 const PRINTED_URL = "git+file:///path/to/vitrine";
 const TARBALL = "the tarball, on the current Node";
 const GIT_URL = "the git URL, on Node 20 with npm 10";
@@ -50,8 +56,8 @@ let firstRunOnNode20: string;
 
 beforeAll(async () => {
   dir = mkdtempSync(join(tmpdir(), "vitrine-package-"));
-  const results = await Promise.allSettled([installFromGitUrl(), installBuiltPackages()]);
-  for (const result of results) if (result.status === "rejected") throw result.reason;
+  await installFromGitUrl();
+  await installBuiltPackages();
 }, INSTALL_TIMEOUT_MS);
 afterEach(async () => {
   for (const project of projects.values()) {
@@ -72,17 +78,22 @@ async function install(source: string, nodeDir: string, script: string): Promise
 async function installFromGitUrl(): Promise<void> {
   const script = printedCommands("getting-started.md", PRINTED_URL);
   const url = snapshotRepository(join(dir, "repository.git"));
-  const project = await install(GIT_URL, await node20WithNpm10(), script.replace(PRINTED_URL, url));
+  const nodeDir = await nodeDirectory(NODE_20_VERSION, { npm: NPM_10_VERSION });
+  // The default of Git for Windows.
+  const crlf = "export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=core.autocrlf GIT_CONFIG_VALUE_0=true";
+  const project = await install(GIT_URL, nodeDir, `${crlf}\n${script.replace(PRINTED_URL, url)}`);
   firstRunOnNode20 = (await project.run("npx vitrine --version")).stderr;
 }
 
+/** Packs the build of the git installation, as `pnpm package` packs its own, because building is the slowest step. */
 async function installBuiltPackages(): Promise<void> {
-  const packed = await runCommand("node", ["apps/vitrine/src/package.ts"]);
-  expect(packed.exitCode, packed.output).toBe(0);
+  const stage = join(dir, "stage");
+  cpSync(join(projects.get(GIT_URL)!.dir, "node_modules/vitrine/dist"), join(stage, "dist"), { recursive: true });
+  const { tarball, gitUrl } = writePackage(stage);
   const nodeDir = dirname(process.execPath);
-  const fromTarball = printedCommands("install.md", ".tgz").replace(/\S+\.tgz/, /^\S+\.tgz/m.exec(packed.output)![0]);
+  const fromTarball = printedCommands("install.md", ".tgz").replace(/\S+\.tgz/, tarball);
   await install(TARBALL, nodeDir, `npm init -y\n${fromTarball}`);
-  await install(PNPM, nodeDir, `npm init -y\nnpx -y pnpm@12 add ${/^git\+file:\S+/m.exec(packed.output)![0]}`);
+  await install(PNPM, nodeDir, `npm init -y\nnpx -y pnpm@12 add ${gitUrl}`);
 }
 
 function bytesOf(path: string): number {
@@ -246,6 +257,17 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
     const run = await user().run("node --no-experimental-require-module old.cjs");
     expect(run.stdout).toContain("function function 200");
   });
+});
+
+test("the build has LF line endings although git is set to convert them, and lists the bundled packages", () => {
+  const read = (file: string) =>
+    readFileSync(join(projects.get(GIT_URL)!.dir, "node_modules/vitrine/dist", file), "utf8");
+  expect(read("examples/pub-sub.sh")).not.toContain("\r");
+  expect(read("THIRD-PARTY-NOTICES.txt")).toMatch(/^fastify \d/m);
+});
+
+describe("platforms", { timeout: INSTALL_TIMEOUT_MS }, () => {
+  testPlatforms({ current: () => projects.get(TARBALL)!, node20: () => projects.get(GIT_URL)! });
 });
 
 describe("vitrine/streams", () => {

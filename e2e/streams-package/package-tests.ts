@@ -7,10 +7,12 @@ import { followPage } from "../fixtures/follow-page.ts";
 import { freePorts } from "../fixtures/free-ports.ts";
 import { codeBlocks } from "../fixtures/manual-blocks.ts";
 import type { UserProject } from "../fixtures/user-project.ts";
+import { nodeDirectory } from "../platforms/downloads.ts";
 import { ROOT, runCommand } from "../run-command.ts";
 
 const SERVER_PACKAGE =
   /^(?:broker|engine-embedded|kafka-listener|log|log-sqlite|raft|metadata|replication|[a-z]+-coordinator|http-[a-z]+)$/;
+const OLDEST_NODE = "22.15.0";
 const TSC_FLAGS = "--ignoreConfig --noEmit --strict --module nodenext --target es2022 --lib esnext --types node";
 
 interface Installations {
@@ -37,10 +39,11 @@ export function testStreamsPackage({ current, node20 }: Installations): void {
     expect(page.outputOf("node --test")).toMatch(/pass 1\n/);
   });
 
-  test("the examples of the streams operators pass their assertions", async () => {
+  test("the examples of the streams operators pass their assertions, also on the oldest Node", async () => {
     expect(examplesOf("streams-operators.md").length).toBeGreaterThan(10);
     current().write("operators.mts", programOf("streams-operators.md"));
     await current().run("node operators.mts");
+    await current().run(`"${await nodeDirectory(OLDEST_NODE)}/node" --experimental-strip-types operators.mts`);
   });
 
   test("all streams examples have valid types, and so does a CommonJS program", async () => {
@@ -77,7 +80,7 @@ export function testStreamsPackage({ current, node20 }: Installations): void {
 
   test.each(["import", "require"])("on Node 20, %s of streams names the required version", async (load) => {
     const { stderr } = await node20().run(`node -e '${load}("vitrine/streams")'`, 1);
-    expect(stderr).toMatch(/^Error: vitrine\/streams needs Node 22 or newer; this is Node 20\./m);
+    expect(stderr).toMatch(/^Error: vitrine\/streams needs Node 22\.15\+ or 24\+; this is Node 20\./m);
   });
 
   test("the streams bundle has no broker or HTTP server code", async () => {
