@@ -202,7 +202,7 @@ test("kill and restart with the keyboard alone; what happens is announced polite
   await tabTo("process-confirm");
   await page.keyboard.press("Enter");
   await expect(page.getByTestId("broker-2-state")).toHaveText("down");
-  await expect(page.getByTestId("announcer")).toContainText("Node 2 is down", { timeout: 12_000 });
+  await expect(page.getByTestId("announcer")).toContainText("Node 2 is down");
   // Another test killed a node before this page was opened: that is no news.
   const said = ((await page.evaluate("said")) as string[]).join(" ");
   expect(said.match(/node \d is down/gi)).toEqual(["Node 2 is down"]);

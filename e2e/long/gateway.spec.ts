@@ -28,7 +28,7 @@ test("the gateway's process is killed: the page keeps what it knows, lives again
   );
   await expect(page.getByTestId("topic-before")).toBeVisible();
   await createTopic(cluster, "after");
-  await expect(page.getByTestId("topic-after")).toBeVisible({ timeout: 10_000 });
+  await expect(page.getByTestId("topic-after")).toBeVisible();
   await ui.live();
   await expect(page.getByTestId("connection-banner")).toBeHidden();
 

@@ -93,7 +93,7 @@ test("a group of two: who owns what, lag that grows and shrinks, a member that i
     const generation = numberIn(await page.getByTestId("group-generation").textContent());
     await second.kill();
     await send(ui, "lagging", 60);
-    await expect(page.getByTestId("group-member-count")).toHaveText("1 member", { timeout: 25_000 });
+    await expect(page.getByTestId("group-member-count")).toHaveText("1 member");
     await expect(page.getByTestId("group-state")).toHaveText("Stable");
     await expect
       .poll(async () => numberIn(await page.getByTestId("group-generation").textContent()))
