@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
+import { SlowFilesFirst } from "./runner/slow-files-first.ts";
 
 // Clients run as programs of their own, many times.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "../node_modules/.cache/test-compile");
@@ -7,7 +8,7 @@ process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "../node_modules
 /** Real processes, real sockets, real clients: four files at a time, each with a cluster of its own, because tests wait more than they compute. */
 export default defineConfig({
   test: {
-    root: new URL("..", import.meta.url).pathname,
+    root: join(import.meta.dirname, ".."),
     include: ["e2e/{processes,long,native}/**/*.test.ts"],
     globalSetup: ["e2e/runner/build-console.ts"],
     setupFiles: [
@@ -16,6 +17,7 @@ export default defineConfig({
       "e2e/runner/end-child-processes.ts",
     ],
     maxWorkers: 4,
+    sequence: { sequencer: SlowFilesFirst },
     // Loading the same clients anew for each file took a second of processor time; what a file keeps is its own.
     isolate: false,
     // Otherwise the start of one concurrent test erases the calls that another has recorded.

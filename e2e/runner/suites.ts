@@ -14,9 +14,8 @@ export interface Suite {
   run(echo: boolean): Promise<readonly TestResult[]>;
 }
 
-/** Four seeds for each of the simulator's 14 profiles, and ten more in the long suite. */
-const LAST_QUICK_SEED = 56;
-const LAST_LONG_SEED = 196;
+/** The simulator spreads the seeds over its profiles. The scheduled workflow runs the seeds after these. */
+const LAST_SEED = 56;
 
 const vitest = (args: readonly string[], echo: boolean) =>
   runWithResults("vitest", ["run", "--allowOnly=false", "--reporter=./e2e/runner/vitest-reporter.ts", ...args], echo);
@@ -38,27 +37,20 @@ const browserTests = (directory: string, echo: boolean) =>
     echo,
   );
 
-/** Spends six minutes waiting for outages to end, so it runs beside the other files without taking a worker. */
-const MOSTLY_IDLE_FILE = "e2e/long/connect-outages.test.ts";
-
 /** Downloads and compiles the long tests' prerequisites at a low CPU priority. Returns the failure, if any. */
 async function prepareLongTests(echo: boolean): Promise<readonly TestResult[]> {
-  const { exitCode, output } = await runCommand("node", ["e2e/runner/prepare-long.ts"], { echo, niceness: 5 });
+  const { exitCode, output } = await runCommand("node", ["e2e/runner/prepare-long.ts"], {
+    echo,
+    niceness: 5,
+    timeoutMs: 30 * 60_000,
+  });
   return exitCode === 0 ? [] : [{ name: "preparing the long tests", status: "failed", detail: output }];
 }
 
 async function longTests(echo: boolean): Promise<readonly TestResult[]> {
-  const simulated = simulate(LAST_QUICK_SEED + 1, LAST_LONG_SEED);
   // The browser tests need none of the prerequisites.
   const [ofBrowser, failures] = await Promise.all([browserTests("e2e/long/", echo), prepareLongTests(echo)]);
-  if (failures.length > 0) return [...failures, ...ofBrowser, ...(await simulated)];
-  const ofOthers = await Promise.all([
-    // Several of these files run three JVMs each; a fourth busy file starves them on two cores.
-    processTests(["--maxWorkers=3", `--exclude=${MOSTLY_IDLE_FILE}`, "e2e/long/", "e2e/native/"], echo),
-    processTests([MOSTLY_IDLE_FILE], echo),
-    simulated,
-  ]);
-  return [...ofBrowser, ...ofOthers.flat()];
+  return [...ofBrowser, ...(failures.length > 0 ? failures : await processTests(["e2e/long/", "e2e/native/"], echo))];
 }
 
 async function nativeTests(echo: boolean): Promise<readonly TestResult[]> {
@@ -79,7 +71,7 @@ export const SUITES: ReadonlyMap<string, Suite> = new Map(
       description: "simulated clusters under faults",
       isDefault: true,
       runsInParallel: true,
-      run: () => simulate(1, LAST_QUICK_SEED),
+      run: () => simulate(1, LAST_SEED),
     },
     processes: {
       description: "real clusters with JavaScript clients",
