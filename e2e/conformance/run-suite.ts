@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../run-command.ts";
 import { javaPrograms } from "./java-programs.ts";
+import { withoutLocalPaths } from "./local-paths.ts";
 import { type Runner, SCHEMA } from "./runner.ts";
 import { type Scenario, SCENARIOS, type SuiteRun, upstreamScenario } from "./suite.ts";
 import type { Target, TargetCluster } from "./targets.ts";
@@ -230,7 +231,7 @@ function runOnce(options: SuiteOptions, cluster: TargetCluster, run: SuiteRun, w
       clearTimeout(timer);
       process.off("exit", kill);
       rmSync(directory, { recursive: true, force: true });
-      output = output.replaceAll(work, "$KAFKA_PATH");
+      output = withoutLocalPaths(output, work);
       resolve({ output, exitCode, timedOut, seconds: (performance.now() - startedAtMs) / 1000 });
     });
   });
