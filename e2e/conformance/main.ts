@@ -5,6 +5,7 @@
  */
 import { parseArgs } from "node:util";
 import { join } from "node:path";
+import buildConsole from "../runner/build-console.ts";
 import { CACHE, record, type RecordedResult, recordedResults, RunState } from "./records.ts";
 import { writePage } from "./page.ts";
 import { runSuite, type SuiteResult, VARIANTS } from "./run-suite.ts";
@@ -84,6 +85,8 @@ if (plan.length === 0) {
   say(`no test is named ${only.join(" or ")}`);
   process.exit(2);
 }
+// Otherwise the cluster builds it while the first tests run.
+if (target.name === "vitrine") await buildConsole();
 const results: RecordedResult[] = [];
 for (const variant of variants) {
   const state = new RunState(target.name, variant);
