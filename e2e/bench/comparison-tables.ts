@@ -1,6 +1,6 @@
 /** The tables that put Vitrine and Apache Kafka side by side. */
 import { markdownTable } from "../docs/marked-section.ts";
-import type { BenchResult, BenchRow } from "./result.ts";
+import type { BenchRow } from "./result.ts";
 
 type Figures = BenchRow["figures"];
 
@@ -54,46 +54,4 @@ export function comparisonTable(workloads: readonly Workload[]): string {
     ...columns.map(([, valueOf]) => valueOf(workload)),
   ]);
   return markdownTable(["", ...columns.map(([name]) => name)], rows, 1);
-}
-
-const UNITS = {
-  "first record median ms": (ms: number) => `${(ms / 1000).toFixed(1)} s`,
-  "memory MiB": (mebibytes: number) => `${cell(mebibytes)} MiB`,
-  "records/s": (rate: number) => `${cell(Number(rate.toPrecision(2)))} records/s`,
-  "p50 ms": (ms: number) => `${ms.toFixed(1)} ms`,
-  "p99 ms": (ms: number) => `${ms.toFixed(1)} ms`,
-};
-
-/** The headline figures; the better of each pair is bold. Throws if a result lacks one of them. */
-export function summaryTable(results: readonly BenchResult[]): string {
-  const rows = results.flatMap((result) => result.rows);
-  const figuresOf = (shape: string) => {
-    const found = rows.find((row) => row.shape.startsWith(shape));
-    if (found === undefined)
-      throw new Error(`the summary needs the row "${shape}"; run its benchmark with Apache Kafka`);
-    return found.figures;
-  };
-  const line = (label: string, figure: keyof typeof UNITS, shapes: readonly [string, string]) => {
-    const values = shapes.map((shape) => Number(figuresOf(shape)[figure]));
-    const best = figure === "records/s" ? Math.max(...values) : Math.min(...values);
-    const texts = values.map(UNITS[figure]);
-    return [label, ...texts.map((text, at) => (values[at] === best && texts[0] !== texts[1] ? `**${text}**` : text))];
-  };
-  const workload = (title: string) => [`${title}: Vitrine`, `${title}: Apache Kafka`] as const;
-  const oneBroker = ["1 broker, ephemeral", "Apache Kafka, 1 broker"] as const;
-  const threeBrokers = ["3 brokers, new cluster", "Apache Kafka, 3 brokers"] as const;
-  const replicated = (batches: string) => workload(`produce acks=all, RF 3, 6 partitions, ${batches}`);
-  const paced = workload("produce RF 1, 6 partitions, open loop at 100,000 records/s, linger 1 ms");
-  const lines = [
-    line("Start to first record, 1 broker (ephemeral)", "first record median ms", oneBroker),
-    line("Start to first record, 3 brokers", "first record median ms", threeBrokers),
-    line("Memory after start, 1 broker (ephemeral)", "memory MiB", oneBroker),
-    line("Memory after start, 3 brokers", "memory MiB", threeBrokers),
-    line("Produce, `acks=all`, 3 replicas, 16 KB batches", "records/s", replicated("batch.size=16384")),
-    line("Produce, `acks=all`, 3 replicas, 1 MB batches", "records/s", replicated("1 MB batches")),
-    line("Consume, 1 broker", "records/s", workload("consume from the beginning")),
-    line("Produce latency at 100,000 records/s, 1 broker, p50", "p50 ms", paced),
-    line("Produce latency at 100,000 records/s, 1 broker, p99", "p99 ms", paced),
-  ];
-  return markdownTable(["", "Vitrine", "Apache Kafka"], lines, 1);
 }

@@ -1,4 +1,4 @@
-/** The workloads of `pnpm bench kafka`, `kafka-packed` and `kafka-transactions`. */
+/** The workloads of `pnpm bench kafka`, `kafka-replicated`, `kafka-packed` and `kafka-transactions`. */
 
 export interface Shape {
   /** For `--only`. */
@@ -53,7 +53,59 @@ const TRANSACTIONS_READ: readonly Shape[] = ["read_uncommitted", "read_committed
   acks: -1,
 }));
 
-/** What people choose a broker by. */
+export const REPLICATED_BENCH = "kafka-replicated";
+
+/** The default configuration. The workloads with the longest rounds come last, and get the unused warm-up time. */
+export const REPLICATED: readonly Shape[] = [
+  {
+    name: "consume-rf3",
+    title: "consume one partition from the beginning, RF 3",
+    kind: "consume",
+    brokers: 3,
+    partitions: 1,
+    replication: 3,
+    records: 4_000_000,
+    properties: {},
+    acks: -1,
+  },
+  {
+    name: "latency-rf3-100k",
+    title: "produce acks=all, RF 3, 6 partitions, open loop at 100,000 records/s, linger 1 ms",
+    kind: "latency",
+    brokers: 3,
+    partitions: 6,
+    replication: 3,
+    records: 400_000,
+    rate: 100_000,
+    // The same producer as in `pnpm bench latency`.
+    properties: { "linger.ms": "1", "enable.idempotence": "true", "socket.nagle.disable": "true" },
+    acks: -1,
+  },
+  {
+    name: "produce-rf3",
+    title: "produce acks=all, RF 3, 6 partitions, batch.size=16384",
+    kind: "produce",
+    brokers: 3,
+    partitions: 6,
+    replication: 3,
+    records: 2_000_000,
+    properties: BATCH_16_KB,
+    acks: -1,
+  },
+  {
+    name: "produce-rf3-1m",
+    title: "produce acks=all, RF 3, 6 partitions, 1 MB batches",
+    kind: "produce",
+    brokers: 3,
+    partitions: 6,
+    replication: 3,
+    records: 4_000_000,
+    properties: LINGER_5_MS,
+    acks: -1,
+  },
+];
+
+/** One broker, unless `--only` names a replicated workload. */
 export const PLAIN: readonly Shape[] = [
   {
     name: "produce",
@@ -111,28 +163,7 @@ export const PLAIN: readonly Shape[] = [
     properties: { "linger.ms": "1" },
     acks: 1,
   },
-  {
-    name: "produce-rf3",
-    title: "produce acks=all, RF 3, 6 partitions, batch.size=16384",
-    kind: "produce",
-    brokers: 3,
-    partitions: 6,
-    replication: 3,
-    records: 2_000_000,
-    properties: BATCH_16_KB,
-    acks: -1,
-  },
-  {
-    name: "produce-rf3-1m",
-    title: "produce acks=all, RF 3, 6 partitions, 1 MB batches",
-    kind: "produce",
-    brokers: 3,
-    partitions: 6,
-    replication: 3,
-    records: 4_000_000,
-    properties: LINGER_5_MS,
-    acks: -1,
-  },
+  ...REPLICATED.map((shape): Shape => ({ ...shape, isOptional: true })),
   {
     name: "latency-rf3",
     title: "produce acks=all, RF 3, 6 partitions, open loop at 20,000 records/s, linger 1 ms",

@@ -5,13 +5,23 @@
  */
 import { shareOfMemoryBytes } from "../fixtures/process-memory.ts";
 import { performanceTool } from "../native/performance-tool.ts";
+import { cell } from "./comparison-tables.ts";
 import { type CpuSeconds, CpuMeter, untilIdle } from "./cpu-seconds.ts";
 import { type ClientRun, consume, type Load, produce, produceToMock } from "./kafka-client.ts";
-import { IN_TRANSACTIONS, COMPRESSED, PLAIN, RECORD_BYTES, type Shape } from "./kafka-shapes.ts";
+import {
+  IN_TRANSACTIONS,
+  COMPRESSED,
+  PLAIN,
+  RECORD_BYTES,
+  REPLICATED,
+  REPLICATED_BENCH,
+  type Shape,
+} from "./kafka-shapes.ts";
 import { createTopic, deleteTopic, startTargets, type Target, withFsync } from "./kafka-targets.ts";
 import { findPacedClient, type PacedClient, PacedProducer, RATE_SHARE_MIN } from "./paced-producer.ts";
 import { median } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, type Measured, rounded, skipped } from "./result.ts";
+import { settle } from "./settle.ts";
 import {
   addThreads,
   readThreads,
@@ -21,18 +31,23 @@ import {
   type ThreadSeconds,
 } from "./thread-cpu.ts";
 import { produceInTransactions, whyNoTransactions } from "./transaction-client.ts";
+import { WarmUps } from "./warm-up.ts";
 import { addStages, type StageCounts, stageRows, STAGES_TITLE } from "./write-stages.ts";
 
 const ROUNDS = 3;
-/** Uncounted rounds before each workload. The JVM needs longer than V8 to compile a new code path. */
-const WARM_UP_ROUNDS = 1;
-const PEER_WARM_UP_ROUNDS = 2;
 const IDLE_WAIT_MAX_MS = 3_000;
 
 interface Clients {
   /** The path of `rdkafka_performance`. */
   readonly tool: string;
   readonly paced: PacedClient;
+}
+
+/** What the workloads of one benchmark share. */
+interface Context {
+  readonly clients: Clients;
+  readonly options: BenchOptions;
+  readonly warmUps: WarmUps;
 }
 
 interface Round extends ClientRun {
@@ -53,11 +68,18 @@ interface Spent {
 }
 
 export const kafka = benchOf("kafka", "Kafka protocol", PLAIN);
+export const kafkaReplicated = benchOf(REPLICATED_BENCH, "Kafka protocol, three brokers", REPLICATED);
 export const kafkaCompressed = benchOf("kafka-packed", "Kafka protocol, compressed batches", COMPRESSED);
 export const kafkaTransactions = benchOf("kafka-transactions", "Kafka protocol, transactions", IN_TRANSACTIONS);
 
 function benchOf(name: string, title: string, shapes: readonly Shape[]): Bench {
-  return { name, title, shapes: shapes.map((shape) => shape.name), run: (options) => run(shapes, options) };
+  return {
+    name,
+    title,
+    shapes: shapes.map((shape) => shape.name),
+    isScalable: true,
+    run: (options) => run(shapes, options),
+  };
 }
 
 async function run(all: readonly Shape[], options: BenchOptions): Promise<Measured> {
@@ -66,7 +88,10 @@ async function run(all: readonly Shape[], options: BenchOptions): Promise<Measur
   const paced = await findPacedClient("librdkafka", (line) => options.say(line));
   if (!paced.ok) return skipped(paced.reason, options);
   const clients = { tool: tool.path, paced };
-  const chosen = all.filter(({ name, isOptional }) => options.only?.includes(name) ?? !isOptional);
+  const chosen = all
+    .filter(({ name, isOptional }) => options.only?.includes(name) ?? !isOptional)
+    .map((shape) => scaled(shape, options.scale));
+  const context = { clients, options, warmUps: new WarmUps(options.warmUpSeconds, chosen.length) };
   const noTransactions = chosen.some(isInTransactions) ? whyNoTransactions() : null;
   if (noTransactions !== null) options.say(`  without transactions: ${noTransactions}`);
   const rows: BenchRow[] = [];
@@ -77,7 +102,7 @@ async function run(all: readonly Shape[], options: BenchOptions): Promise<Measur
     );
     if (shapes.length === 0) continue;
     await using targets = await startTargets(brokers, options);
-    for (const shape of shapes) rows.push(...(await measure(clients, shape, targets.all, options, spent)));
+    for (const shape of shapes) rows.push(...(await measure(context, shape, targets.all, spent)));
     const decoded = await targets.all[0]!.decodedRecords();
     if (decoded !== null) spent.decoded = (spent.decoded ?? 0) + decoded;
   }
@@ -90,11 +115,17 @@ async function run(all: readonly Shape[], options: BenchOptions): Promise<Measur
       reason: "brokers: Vitrine's, all counted rounds together",
     },
     rows,
+    warmUps: context.warmUps.results,
     details: [
       { title: STAGES_TITLE, rows: stageRows(spent.stages) },
       { title: THREADS_TITLE, rows: threadRows(spent.threads) },
     ],
   };
+}
+
+function scaled(shape: Shape, scale: number): Shape {
+  const unit = shape.recordsPerTransaction ?? 1;
+  return { ...shape, records: Math.ceil((shape.records * scale) / unit) * unit };
 }
 
 const NOTHING: CpuSeconds = { brokers: null, gateway: null, client: null };
@@ -106,17 +137,12 @@ function method(version: string, options: BenchOptions): string {
   return `${load} Apache Kafka ${options.peer === "kafka" ? "does not fsync" : "fsyncs every batch"}.`;
 }
 
-async function measure(
-  clients: Clients,
-  shape: Shape,
-  targets: readonly Target[],
-  options: BenchOptions,
-  spent: Spent,
-): Promise<BenchRow[]> {
+async function measure(context: Context, shape: Shape, targets: readonly Target[], spent: Spent): Promise<BenchRow[]> {
+  const { clients, options } = context;
   const alone = shape.kind === "produce" ? await produceToMock(clients.tool, shape) : null;
   const peer = targets[1];
   const variants = peer && options.peer === "kafka" && shape.kind === "latency" ? [withFsync(peer)] : [];
-  const rounds = await runRounds(clients, shape, [...targets, ...variants], options);
+  const rounds = await runRounds(context, shape, targets, variants);
   const threadLoad: ThreadLoad = { records: 0, seconds: new Map() };
   spent.threads.set(shape.name, threadLoad);
   for (const { cpuSeconds, stages, threads, records } of rounds.get(targets[0]!)!) {
@@ -131,9 +157,10 @@ async function measure(
   return [...rows, ...variants.map((target) => rowOf(shape, target, rounds.get(target)!, alone))];
 }
 
-/** Alternates between the targets, of which the second is the peer, and returns the counted rounds of each. */
-async function runRounds(clients: Clients, shape: Shape, targets: readonly Target[], options: BenchOptions) {
-  const rounds = new Map<Target, Round[]>(targets.map((target) => [target, []]));
+/** Alternates between the targets and their variants, and returns the counted rounds of each. */
+async function runRounds(context: Context, shape: Shape, targets: readonly Target[], variants: readonly Target[]) {
+  const { clients, options, warmUps } = context;
+  const rounds = new Map<Target, Round[]>([...targets, ...variants].map((target) => [target, []]));
   // Every round of a consumer reads the same topic; every round of a producer gets a new one.
   const filled = new Map<Target, Load>();
   for (const target of shape.kind === "consume" ? targets : []) {
@@ -143,18 +170,24 @@ async function runRounds(clients: Clients, shape: Shape, targets: readonly Targe
     await untilIdle(target.pids, IDLE_WAIT_MAX_MS);
     filled.set(target, load);
   }
-  for (let i = -PEER_WARM_UP_ROUNDS; i < (options.repeat ?? ROUNDS); i++) {
-    for (const target of targets) {
-      if (i < -WARM_UP_ROUNDS && target !== targets[1]) continue;
-      const load = filled.get(target) ?? (await newLoad(shape, target));
-      const round = await measureOnce(clients, load, target);
-      if (!filled.has(target)) await deleteTopic(target, load.topic);
-      const rates = `${Math.round(round.recordsPerSecond).toLocaleString("en-US")} records/s, ${perCpu(round)?.toLocaleString("en-US") ?? "?"} per CPU-s`;
-      const tail = round.latencyUs ? `, p99 ${ms(round, 99)} ms` : "";
-      options.say(`  ${shape.name}, ${target.name}${i < 0 ? " (warm-up)" : ""}: ${rates}${tail}`);
-      if (i >= 0) rounds.get(target)!.push(round);
-    }
-  }
+  const runRound = async (target: Target, label: string) => {
+    const load = filled.get(target) ?? (await newLoad(shape, target));
+    await settle(targets);
+    const round = await measureOnce(clients, load, target);
+    if (!filled.has(target)) await deleteTopic(target, load.topic);
+    const rates = `${cell(Math.round(round.recordsPerSecond))} records/s, ${cell(perCpu(round) ?? "?")} per CPU-s`;
+    const tail = round.latencyUs ? `, p50 ${ms(round, 50)} ms, p99 ${ms(round, 99)} ms` : "";
+    options.say(`  ${shape.name}, ${target.name} (${label}): ${rates}${tail}`);
+    return round;
+  };
+  await warmUps.run(shape.title, targets, async (target) => {
+    const round = await runRound(target, "warm-up");
+    return rounded(shape.kind === "latency" ? 1_000 / ms(round, 50) : round.recordsPerSecond);
+  });
+  // A variant runs in its target's processes, which are warm by now.
+  for (const variant of variants) await runRound(variant, "warm-up");
+  for (let i = 1; i <= (options.repeat ?? ROUNDS); i++)
+    for (const [target, counted] of rounds) counted.push(await runRound(target, `round ${i}`));
   for (const [target, { topic }] of filled) await deleteTopic(target, topic);
   return rounds;
 }
@@ -192,17 +225,25 @@ async function measureOnce(clients: Clients, load: Load, target: Target): Promis
 
 function rowOf(shape: Shape, target: Target, rounds: readonly Round[], alone: ClientRun | null): BenchRow {
   const of = (value: (round: Round) => number) => rounded(median(rounds.map(value)));
+  const withRange = (name: string, value: (round: Round) => number) => ({
+    [name]: of(value),
+    [`min ${name}`]: rounded(Math.min(...rounds.map(value))),
+    [`max ${name}`]: rounded(Math.max(...rounds.map(value))),
+  });
   const isVoid = shape.rate !== undefined && of((round) => round.recordsPerSecond) < shape.rate * RATE_SHARE_MIN;
   const figures: Record<string, number | string | null> = {
-    "records/s": of((round) => round.recordsPerSecond),
+    ...withRange("records/s", (round) => round.recordsPerSecond),
     "records per broker CPU-s": rounds.some((round) => perCpu(round) === null)
       ? null
       : of((round) => perCpu(round) ?? 0),
     "client alone records/s": alone && rounded(alone.recordsPerSecond),
   };
   if (hasTail(shape)) {
-    figures["p50 ms"] = of((round) => ms(round, 50));
-    figures["p99 ms"] = of((round) => ms(round, 99));
+    for (const at of [50, 99])
+      Object.assign(
+        figures,
+        withRange(`p${at} ms`, (round) => ms(round, at)),
+      );
     figures["p99.9 ms"] = of((round) => ms(round, 99.9));
     figures["max ms"] = rounded(Math.max(...rounds.map((round) => ms(round, 100))));
   }

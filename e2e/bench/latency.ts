@@ -1,5 +1,4 @@
 /** Produce latency against load, for Vitrine and for Apache Kafka with and without fsync, with two clients. */
-import { runCommand } from "../run-command.ts";
 import { untilIdle } from "./cpu-seconds.ts";
 import { RECORD_BYTES } from "./kafka-shapes.ts";
 import { createTopic, startTargets, type Target, withFsync } from "./kafka-targets.ts";
@@ -15,6 +14,8 @@ import {
   RATE_SHARE_MIN,
 } from "./paced-producer.ts";
 import { type Bench, type BenchOptions, type Measured, rounded, skipped } from "./result.ts";
+import { settle } from "./settle.ts";
+import { WarmUps } from "./warm-up.ts";
 import { countWrites, describeJit } from "./write-counters.ts";
 
 const RATES = [100, 1_000, 10_000, 100_000, 300_000];
@@ -25,13 +26,10 @@ const BROKERS = 3;
 const PARTITIONS = 6;
 const ROUNDS = 2;
 const ROUND_SECONDS = 2.5;
-/** For each client and system. Both Kafka systems share their JVMs, which therefore get twice Vitrine's warm-up. */
-const WARM_UP = [
-  { rate: 100_000, seconds: 2 },
-  { rate: 5_000, seconds: 8 },
-];
+/** Many small requests and large batches take different code paths. */
+const WARM_UP_RATES = [5_000, 100_000];
+const WARM_UP_ROUND_SECONDS = 4;
 const COMPILE_WAIT_MAX_MS = 10_000;
-const IDLE_WAIT_MAX_MS = 500;
 
 interface System extends PacedTopic {
   readonly name: string;
@@ -58,13 +56,16 @@ async function run(options: BenchOptions): Promise<Measured> {
   const systems = await createSystems(targets.all);
   const pids = targets.all.flatMap((target) => target.pids);
 
-  // Vitrine last, so that the JVMs can finish compiling before the first round.
-  for (const system of systems.toReversed()) {
-    for (const client of clients) {
-      options.say(`  warming up ${system.name} with ${client.title}`);
-      await client.connect(system);
-      for (const { rate, seconds } of WARM_UP) await client.run(system, { rate, seconds: seconds * options.scale });
-    }
+  const warmUps = new WarmUps(options.warmUpSeconds, clients.length * WARM_UP_RATES.length);
+  for (const client of clients) {
+    options.say(`  warming up with ${client.title}`);
+    for (const system of systems) await client.connect(system);
+    for (const rate of WARM_UP_RATES)
+      await warmUps.run(`${client.title}, ${rate} records/s`, systems, async (system) => {
+        await settle(targets.all);
+        const measured = await client.run(system, { rate, seconds: WARM_UP_ROUND_SECONDS * options.scale });
+        return rounded(1_000 / pointOf(client, system, rate, measured).p50Ms);
+      });
   }
   await untilIdle(pids, COMPILE_WAIT_MAX_MS * options.scale);
 
@@ -74,9 +75,7 @@ async function run(options: BenchOptions): Promise<Measured> {
   );
   for (let i = 0; i < (options.repeat ?? ROUNDS); i++) {
     for (const { rate, client, system, runs } of series) {
-      // Otherwise the kernel writes back Kafka's dirty pages during another system's fsyncs.
-      await runCommand("sync", []);
-      await untilIdle(pids, IDLE_WAIT_MAX_MS * options.scale);
+      await settle(targets.all);
       runs.push(await client.run(system, { rate, seconds: ROUND_SECONDS * options.scale }));
       const { shape, figures } = rowOfPoint(pointOf(client, system, rate, runs.at(-1)!));
       options.say(`  ${shape}: p50 ${figures["p50 ms"]} ms, p99 ${figures["p99 ms"]} ms`);
@@ -91,6 +90,7 @@ async function run(options: BenchOptions): Promise<Measured> {
       `records to ${PARTITIONS} partitions. Percentiles cover ${options.repeat ?? ROUNDS} alternating rounds of ` +
       `${rounded(ROUND_SECONDS * options.scale)} s. Kafka with fsync has flush.messages=1.${describeJit(kafka)}`,
     cpuSeconds: { brokers: vitrine ? rounded(vitrine.cpuSeconds) : null, gateway: null, client: null },
+    warmUps: warmUps.results,
     rows: series.map(({ rate, client, system, runs }) => rowOfPoint(pointOf(client, system, rate, mergeRuns(runs)))),
   };
 }

@@ -2,9 +2,11 @@
  * `pnpm bench [name ...]` runs the named benchmarks, or all, and prints one JSON object for each. `--json` prints only
  * JSON, one line each. `--write` stores the results in results.ndjson and regenerates the tables and the plot of
  * benchmarks.md and the README. `--only` selects workloads, `--peer` alternates with Apache Kafka, and `--pairs` is an
- * alias of `--repeat`. `--scale` multiplies the size or duration of `sql`, `write-cost`, `latency` and `share`.
+ * alias of `--repeat`. `--scale` multiplies the size or duration of the benchmarks that support it, and `--warm-up`
+ * limits how long a benchmark waits for its rates to level off.
  */
 import { parseArgs } from "node:util";
+import buildConsole from "../runner/build-console.ts";
 import { append } from "./append.ts";
 import { attach } from "./attach.ts";
 import { connect } from "./connect.ts";
@@ -13,7 +15,7 @@ import { consoleCost, consoleMemory } from "./console.ts";
 import { failover } from "./failover.ts";
 import { groups } from "./groups.ts";
 import { growingGroup } from "./growing-group.ts";
-import { kafka, kafkaCompressed, kafkaTransactions } from "./kafka.ts";
+import { kafka, kafkaCompressed, kafkaReplicated, kafkaTransactions } from "./kafka.ts";
 import { latency } from "./latency.ts";
 import { thisMachine } from "./machine.ts";
 import { nodeClients } from "./node-clients.ts";
@@ -33,6 +35,7 @@ import { writeCost } from "./write-cost.ts";
 
 const BENCHES: readonly Bench[] = [
   produceHttp,
+  kafkaReplicated,
   kafka,
   latency,
   writeCost,
@@ -59,8 +62,10 @@ const BENCHES: readonly Bench[] = [
   consoleCost,
   consoleMemory,
 ];
+const WARM_UP_SECONDS = 900;
 const SHAPES = [...new Set(BENCHES.flatMap((bench) => bench.shapes ?? []))];
-const USAGE = `pnpm bench [name ...] [--json] [--write] [--repeat N] [--only SHAPE,...] [--scale F] [--peer ${PEERS.join("|")}]
+const USAGE = `pnpm bench [name ...] [--json] [--write] [--repeat N] [--only SHAPE,...] [--scale F]
+           [--warm-up SECONDS] [--peer ${PEERS.join("|")}]
 names: ${BENCHES.map((bench) => bench.name).join(", ")}
 shapes: ${SHAPES.join(", ")}`;
 
@@ -73,6 +78,7 @@ const { values, positionals } = parseArgs({
     pairs: { type: "string" },
     only: { type: "string" },
     scale: { type: "string" },
+    "warm-up": { type: "string" },
     peer: { type: "string" },
     help: { type: "boolean", short: "h" },
   },
@@ -82,6 +88,7 @@ const repeat = repeatText === undefined ? null : Number(repeatText);
 const only = values.only?.split(",") ?? null;
 const peer = PEERS.find((name) => name === values.peer) ?? null;
 const scale = Number(values.scale ?? 1);
+const warmUpSeconds = Number(values["warm-up"] ?? WARM_UP_SECONDS * scale);
 const wrong = usageError();
 if (values.help || wrong !== null) {
   console.error(wrong === null ? USAGE : `${wrong}\n${USAGE}`);
@@ -94,6 +101,8 @@ function usageError(): string | null {
   if (repeat !== null && !(Number.isSafeInteger(repeat) && repeat > 0))
     return `--repeat must be a positive integer, not ${repeatText}`;
   if (!(scale > 0 && Number.isFinite(scale))) return `--scale must be a positive number, not ${values.scale}`;
+  if (!(warmUpSeconds > 0 && Number.isFinite(warmUpSeconds)))
+    return `--warm-up must be a positive number of seconds, not ${values["warm-up"]}`;
   const scalable = BENCHES.filter((bench) => bench.isScalable).map((bench) => bench.name);
   const isScalable = positionals.length > 0 && positionals.every((name) => scalable.includes(name));
   if (scale !== 1 && !isScalable) return `--scale works only with the benchmarks ${scalable.join(", ")}`;
@@ -101,12 +110,14 @@ function usageError(): string | null {
   const strange = only?.filter((name) => !SHAPES.includes(name)) ?? [];
   if (strange.length > 0) return `unknown shape ${strange.join(", ")}`;
   if (values.peer !== undefined && peer === null) return `unknown peer ${values.peer}; use ${PEERS.join(" or ")}`;
-  const writesSummary = values.write && (positionals.length === 0 || positionals.includes(kafka.name));
+  const writesSummary = values.write && (positionals.length === 0 || positionals.includes(kafkaReplicated.name));
   if (writesSummary && (peer !== "kafka" || only !== null))
-    return "--write of the kafka benchmark needs --peer kafka and no --only, because the summary compares its workloads";
+    return `--write of ${kafkaReplicated.name} needs --peer kafka and no --only, because the summary uses all its rows`;
   return null;
 }
 
+// Otherwise each cluster starts the build, whose CPU time and memory would be measured too.
+await buildConsole();
 const results: BenchResult[] = [];
 for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || positionals.includes(name))) {
   const say = (line: string) => {
@@ -121,6 +132,7 @@ for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || pos
     only: bench.shapes ? only : null,
     peer: bench.shapes ? peer : null,
     scale,
+    warmUpSeconds,
     say,
   });
   const tookSeconds = Math.round((performance.now() - startedAtMs) / 1000);
@@ -130,10 +142,11 @@ for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || pos
     ...(bench.shapes && only !== null ? [`--only ${only.join(",")}`] : []),
     ...(bench.shapes && peer !== null ? [`--peer ${peer}`] : []),
     ...(scale === 1 ? [] : [`--scale ${scale}`]),
+    ...(measured.warmUps && values["warm-up"] ? [`--warm-up ${warmUpSeconds}`] : []),
   ].join(" ");
   const result: BenchResult = { name: bench.name, command, startedAt, tookSeconds, machine, ...measured };
   results.push(result);
   console.log(values.json ? JSON.stringify(result) : JSON.stringify(result, null, 2));
+  if (values.write) keepResults([result]);
 }
-if (values.write) keepResults(results);
 process.exit(results.some((result) => result.rows.some((row) => Number(row.figures["wrong"] ?? 0) > 0)) ? 1 : 0);

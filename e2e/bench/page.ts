@@ -3,10 +3,12 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { markdownTable, replaceSection } from "../docs/marked-section.ts";
 import { ROOT } from "../run-command.ts";
-import { cell, comparedWorkloads, comparisonTable, summaryTable } from "./comparison-tables.ts";
+import { cell, comparedWorkloads, comparisonTable } from "./comparison-tables.ts";
 import { latencyPlot, PLOT_DESCRIPTION } from "./latency-plot.ts";
 import { latencyTable, pointOfRow } from "./latency-points.ts";
 import type { BenchResult, BenchRow } from "./result.ts";
+import { summaryTable } from "./summary-table.ts";
+import { describeWarmUps } from "./warm-up.ts";
 
 export const RESULTS_FILE = join(ROOT, "e2e/bench/results.ndjson");
 export const PAGE_FILE = join(ROOT, "apps/docs/benchmarks.md");
@@ -14,15 +16,29 @@ export const PLOT_FILE = join(ROOT, "apps/docs/latency.svg");
 export const README_FILE = join(ROOT, "README.md");
 
 const PLOTTED_BENCH = "latency";
+/** The benchmarks that compare Vitrine with a JVM under sustained load. */
+const WARM_UP_SENSITIVE = /^(?:kafka.*|latency|security|share|streams|write-cost)$/;
 
 /** Replaces each generated section of the page. Throws if the page has no section for a result. */
 export function renderPage(page: string, results: readonly BenchResult[]): string {
   const common = replaceSection(replaceSection(page, "summary", summaryTable(results)), "runs", runsTable(results));
   return results.reduce(
-    (text, result) => replaceSection(text, result.name, `${result.method}\n\n${figuresOf(result)}`),
+    (text, result) =>
+      replaceSection(text, result.name, [result.method, ...warmUpNotes(result), figuresOf(result)].join("\n\n")),
     common,
   );
 }
+
+function warmUpNotes({ name, warmUps, startedAt }: BenchResult): string[] {
+  if (warmUps !== undefined) return [describeWarmUps(warmUps)];
+  if (!WARM_UP_SENSITIVE.test(name)) return [];
+  return [
+    `**Fixed warm-up** (run of ${dateOf(startedAt)}): the JVM may not have reached its full speed, so these figures ` +
+      "do not establish a lead for Vitrine.",
+  ];
+}
+
+const dateOf = (timestamp: string) => timestamp.slice(0, "yyyy-mm-dd".length);
 
 function figuresOf({ name, rows }: BenchResult): string {
   if (name === PLOTTED_BENCH)
@@ -40,10 +56,14 @@ export function renderReadme(readme: string, results: readonly BenchResult[]): s
 }
 
 function runsTable(results: readonly BenchResult[]): string {
+  for (const { name, command } of results) {
+    if (!`${command} `.startsWith(`pnpm bench ${name} `))
+      throw new Error(`the command of ${name}, "${command}", runs another benchmark; record ${name} with --write`);
+  }
   const rows = results.map(({ name, command, startedAt, machine }) => [
     name,
     `\`${command}\``,
-    startedAt.slice(0, "yyyy-mm-dd".length),
+    dateOf(startedAt),
     `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGib} GiB, Node ${machine.node}`,
     String(machine.loadBefore),
   ]);

@@ -1,5 +1,6 @@
 import type { CpuSeconds } from "./cpu-seconds.ts";
 import type { Machine } from "./machine.ts";
+import type { WarmUp } from "./warm-up.ts";
 
 /** One measured shape: figures by name, the unit last in the name. null = could not be measured here. */
 export interface BenchRow {
@@ -19,6 +20,8 @@ export interface BenchResult {
   readonly method: string;
   readonly cpuSeconds: CpuSeconds;
   readonly rows: readonly BenchRow[];
+  /** Absent if the warm-up had a fixed length. */
+  readonly warmUps?: readonly WarmUp[];
   /** Further tables beneath the first, and what they say. */
   readonly details?: readonly { readonly title: string; readonly rows: readonly BenchRow[] }[];
 }
@@ -36,6 +39,8 @@ export interface BenchOptions {
   readonly peer: Peer | null;
   /** Multiplies the size or duration of a scalable benchmark. */
   readonly scale: number;
+  /** The time limit for all warm-ups of a benchmark that waits for its rates to level off. */
+  readonly warmUpSeconds: number;
   /** Progress for people; standard error, so that standard output stays JSON. */
   say(line: string): void;
 }
@@ -51,7 +56,7 @@ export interface Bench {
 }
 
 /** What a benchmark itself knows; `main.ts` adds the rest. */
-export type Measured = Pick<BenchResult, "method" | "cpuSeconds" | "rows" | "details">;
+export type Measured = Pick<BenchResult, "method" | "cpuSeconds" | "rows" | "warmUps" | "details">;
 
 /** The result of a benchmark that cannot run on this machine. */
 export function skipped(reason: string, options: BenchOptions): Measured {

@@ -15,6 +15,7 @@ import { PLAIN, RECORD_BYTES, type Shape } from "./kafka-shapes.ts";
 import { createTopic, deleteTopic } from "./kafka-targets.ts";
 import { median } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, type Measured, rounded } from "./result.ts";
+import { settle } from "./settle.ts";
 
 const ROUNDS = 5;
 const WARM_UP_ROUNDS = 1;
@@ -168,6 +169,7 @@ async function measure(
       const properties = clientProperties(shape, setup.caFile);
       const load = { shape: { ...shape, properties }, topic, bootstrapServers: setup.bootstrapServers };
       if (shape.kind === "consume") await produce(tool, load);
+      await settle(setups);
       const cpu = new CpuMeter();
       for (const pid of setup.pids) cpu.watch(pid);
       const { recordsPerSecond, records, failed } = await (shape === JAVA

@@ -3,6 +3,7 @@ import { createTopic, startTargets, type Target } from "./kafka-targets.ts";
 import { RECORD_BYTES } from "./kafka-shapes.ts";
 import { findPacedClient, mergeRuns, PacedProducer, type PacedRun, RATE_SHARE_MIN } from "./paced-producer.ts";
 import { type Bench, type BenchOptions, type BenchRow, type Measured, rounded, skipped } from "./result.ts";
+import { settle } from "./settle.ts";
 import { countWrites, describeJit, sumCounters, type WriteCounters } from "./write-counters.ts";
 
 interface Workload {
@@ -101,6 +102,7 @@ async function measure(
       const pace = { rate: workload.rate, isRoundRobin: true };
       const produce = (seconds: number) =>
         producer.run(topicOf(target, workload), { ...pace, seconds: seconds * options.scale });
+      await settle(targets);
       await produce(i === 0 ? FIRST_LEAD_IN_SECONDS : LEAD_IN_SECONDS);
       const readCounters = countWrites(target.pids);
       const round = { run: await produce(ROUND_SECONDS), counters: readCounters() };

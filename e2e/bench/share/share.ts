@@ -11,6 +11,7 @@ import { RECORD_BYTES } from "../kafka-shapes.ts";
 import { createTopic, startTargets } from "../kafka-targets.ts";
 import { median } from "../percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, type Measured, rounded, skipped } from "../result.ts";
+import { settle } from "../settle.ts";
 import { countWrites, describeJit, sumCounters, type WriteCounters } from "../write-counters.ts";
 import { drainOverHttp, type HttpLoad } from "./http-workers.ts";
 import { type Drained, JavaShareClient } from "./java-share-client.ts";
@@ -150,6 +151,7 @@ async function measureWorkers(cluster: RunningCluster, load: HttpLoad, roundCoun
 }
 
 async function addRound(series: Series, pids: readonly number[], options: BenchOptions, drain: () => Promise<Drained>) {
+  await settle([{ pids }]);
   const readCounters = countWrites(pids);
   const round = { ...(await drain()), counters: readCounters() };
   series.rounds.push(round);

@@ -1,0 +1,38 @@
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { REPLICATED, REPLICATED_BENCH } from "./kafka-shapes.ts";
+import { PAGE_FILE, readResults, renderPage } from "./page.ts";
+import type { BenchResult } from "./result.ts";
+import { summaryTable } from "./summary-table.ts";
+
+const page = readFileSync(PAGE_FILE, "utf8");
+const { title } = REPLICATED.find(({ name }) => name === "produce-rf3-1m")!;
+
+function resultWith(kafkaMax: number, isKafkaLevel: boolean): BenchResult {
+  return {
+    ...readResults()[0]!,
+    name: REPLICATED_BENCH,
+    command: `pnpm bench ${REPLICATED_BENCH} --peer kafka`,
+    rows: [
+      { shape: `${title}: Vitrine`, figures: { "records/s": 80, "min records/s": 75, "max records/s": 85 } },
+      { shape: `${title}: Kafka`, figures: { "records/s": 70, "min records/s": 50, "max records/s": kafkaMax } },
+      { shape: `${title}: ratio`, figures: {} },
+    ],
+    warmUps: [
+      { workload: title, system: "Vitrine", rates: [], isLevel: true },
+      { workload: title, system: "Kafka", rates: [], isLevel: isKafkaLevel },
+    ],
+  };
+}
+
+test("the summary shows a lead only if both rates levelled off and their rounds do not overlap", () => {
+  expect(summaryTable([resultWith(72, true)])).toContain("| **80 records/s** | 70 records/s |");
+  expect(summaryTable([resultWith(120, true)])).toContain("| 80 records/s | 70 records/s |");
+  expect(summaryTable([resultWith(72, false)])).toContain("| 80 records/s | 70 records/s (not levelled off) |");
+  expect(summaryTable([])).toContain("| Produce, 1 MB batches | not measured | not measured |");
+});
+
+test("a result whose command runs another benchmark is rejected", () => {
+  const result = { ...resultWith(72, true), command: "pnpm bench kafka --peer kafka" };
+  expect(() => renderPage(page, [result])).toThrow("runs another benchmark");
+});
