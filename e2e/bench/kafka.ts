@@ -182,7 +182,9 @@ async function runRounds(context: Context, shape: Shape, targets: readonly Targe
   };
   await warmUps.run(shape.title, targets, async (target) => {
     const round = await runRound(target, "warm-up");
-    return rounded(shape.kind === "latency" ? 1_000 / ms(round, 50) : round.recordsPerSecond);
+    if (shape.rate === undefined) return rounded(round.recordsPerSecond);
+    // A steady backlog must not count as levelled off.
+    return round.recordsPerSecond < shape.rate * RATE_SHARE_MIN ? 0 : rounded(1_000 / ms(round, 50));
   });
   // A variant runs in its target's processes, which are warm by now.
   for (const variant of variants) await runRound(variant, "warm-up");
