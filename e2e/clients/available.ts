@@ -44,7 +44,7 @@ interface MissingClient {
 type Found = Client | MissingClient;
 
 const HERE = import.meta.dirname;
-const NODE = join(ROOT, "node_modules/.bin/node");
+const NODE = process.execPath;
 
 function npmClient(name: ClientName, packageName: string, env: NodeJS.ProcessEnv = {}): Client {
   const manifest = JSON.parse(readFileSync(join(ROOT, "e2e/node_modules", packageName, "package.json"), "utf8")) as {

@@ -74,7 +74,7 @@ async function produce(topic: string, from: number, count: number): Promise<void
 
 /** A member in a process of its own, which can be killed. */
 function memberProcess(groupId: string, topic: string): { assigned: number[] | null; kill(): void } {
-  const node = join(ROOT, "node_modules/.bin/node");
+  const node = process.execPath;
   const script = join(ROOT, "e2e/fixtures/group-member.ts");
   const child = spawn(node, [script, cluster.bootstrapServers, groupId, topic], {
     stdio: ["ignore", "pipe", "inherit"],

@@ -13,7 +13,7 @@ import { fetchWhole } from "../clients/log-questions.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { describeTopic } from "../fixtures/topics.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
-import { ROOT, runCommand } from "../run-command.ts";
+import { runCommand } from "../run-command.ts";
 
 let cluster: RunningCluster;
 let entry: string;
@@ -141,11 +141,9 @@ test("rebalance-storm: the consumer protocol takes fewer partitions away, and th
 });
 
 test("LB5 Ctrl-C in the middle: the cluster is whole, and nothing of the lab is left", async () => {
-  const child = spawn(
-    join(ROOT, "node_modules/.bin/node"),
-    [entry, "lab", "split", "--json", "--data-dir", cluster.dataDir],
-    { stdio: ["ignore", "pipe", "inherit"] },
-  );
+  const child = spawn(process.execPath, [entry, "lab", "split", "--json", "--data-dir", cluster.dataDir], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
   const exited = once(child, "exit");
   let end: LabLine | null = null;
   for await (const text of createInterface({ input: child.stdout })) {

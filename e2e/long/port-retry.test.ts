@@ -5,7 +5,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
-import { ROOT } from "../run-command.ts";
 
 const ENTRY = await vitrineEntry();
 
@@ -18,7 +17,7 @@ test.each([
   const NODE_OPTIONS = `--import ${new URL("../fixtures/port-taker.ts", import.meta.url).href}`;
   const env = { ...process.env, NODE_OPTIONS, TAKE_PORT_OF: listener, TAKE_PORT_MARKER: join(dir, "taken") };
   const command = [ENTRY, "exec", ...args, "--", process.execPath, "--version"];
-  const run = spawnSync(join(ROOT, "node_modules/.bin/node"), command, { encoding: "utf8", timeout: 100_000, env });
+  const run = spawnSync(process.execPath, command, { encoding: "utf8", timeout: 100_000, env });
   const markers = readdirSync(dir);
   rmSync(dir, { recursive: true, force: true });
   expect([markers, run.status], run.stderr).toEqual([["taken"], 0]);

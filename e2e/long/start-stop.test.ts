@@ -8,7 +8,6 @@ import { expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { unlessInstalled } from "../fixtures/installed.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
-import { ROOT } from "../run-command.ts";
 
 const ENTRY = await vitrineEntry();
 
@@ -34,7 +33,7 @@ function vitrine(...args: readonly string[]): { status: number | null; output: s
 }
 
 function vitrineIn(env: NodeJS.ProcessEnv, args: readonly string[]): { status: number | null; output: string } {
-  const node = join(ROOT, "node_modules/.bin/node");
+  const node = process.execPath;
   const run = spawnSync(node, [ENTRY, ...args], { encoding: "utf8", timeout: 30_000, env });
   return { status: run.status, output: run.stdout + run.stderr };
 }

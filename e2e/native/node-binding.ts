@@ -3,7 +3,6 @@
  * conformance runner's librdkafka. The package's install script, which would download a binary, is not run. The binding
  * is built once into the user cache.
  */
-import { spawnSync } from "node:child_process";
 import {
   existsSync,
   mkdirSync,
@@ -18,10 +17,9 @@ import {
 import { createRequire } from "node:module";
 import { dirname, join, relative } from "node:path";
 import { buildRunner, runnerDirectory } from "../conformance/runner.ts";
-import { ROOT, runCommand } from "../run-command.ts";
+import { runCommand } from "../run-command.ts";
 
 const PACKAGE = "@confluentinc/kafka-javascript";
-const NODE = join(ROOT, "node_modules/.bin/node");
 const BUILD_TIMEOUT_MS = 5 * 60_000;
 
 export type NodeBinding =
@@ -40,10 +38,8 @@ export async function nodeBinding(): Promise<NodeBinding> {
   const require = createRequire(import.meta.url);
   const packageDir = realpathSync(dirname(require.resolve(`${PACKAGE}/package.json`)));
   const { version } = JSON.parse(readFileSync(join(packageDir, "package.json"), "utf8")) as { version: string };
-  const asked = spawnSync(NODE, ["-p", "[process.versions.node, process.platform, process.arch].join()"], {
-    encoding: "utf8",
-  });
-  const [node, platform, arch] = asked.stdout.trim().split(",") as [string, string, string];
+  const { platform, arch } = process;
+  const { node } = process.versions;
   // Inside the cache entry of the libraries that it links to, so that the two are deleted together.
   const compiled = join(runnerDirectory(), `kafka-javascript-${version}`);
   // Where the package `bindings` looks, below the directory it is told of.
@@ -92,7 +88,7 @@ export async function nodeBinding(): Promise<NodeBinding> {
 /** Beside the Node of this workspace, or in the npm package that it came out of; null where neither can be had. */
 async function nodeHeaders(node: string, platform: string, arch: string, cache: string): Promise<string | null> {
   const name = `node-${platform}-${arch}`;
-  const bin = dirname(realpathSync(NODE));
+  const bin = dirname(realpathSync(process.execPath));
   const fetched = join(cache, `node-${node}-include`);
   const places = [join(bin, "../include/node"), join(bin, "../node_modules", name, "include/node"), fetched];
   const found = () => places.find((dir) => existsSync(join(dir, "node.h"))) ?? null;

@@ -2,14 +2,12 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { ReceiveReply } from "@vitrine/api";
 import kafkajs from "kafkajs";
 import { expect, test } from "vitest";
 import { waitFor } from "../fixtures/cluster.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
-import { ROOT } from "../run-command.ts";
 
 interface Ephemeral {
   readonly child: ChildProcess;
@@ -19,11 +17,9 @@ interface Ephemeral {
 }
 
 async function startEphemeral(...args: readonly string[]): Promise<Ephemeral> {
-  const child = spawn(
-    join(ROOT, "node_modules/.bin/node"),
-    [await vitrineEntry(), "up", "--ephemeral", "--port", "0", "--json", ...args],
-    { stdio: ["ignore", "pipe", "inherit", "ipc"] },
-  );
+  const child = spawn(process.execPath, [await vitrineEntry(), "up", "--ephemeral", "--port", "0", "--json", ...args], {
+    stdio: ["ignore", "pipe", "inherit", "ipc"],
+  });
   for await (const line of createInterface({ input: child.stdout! })) {
     const event = JSON.parse(line) as {
       event: string;

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { type ReadyFile, waitFor } from "../fixtures/cluster.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
-import { ROOT } from "../run-command.ts";
 
 const ENTRY = await vitrineEntry();
 const dataDir = mkdtempSync(join(tmpdir(), "vitrine-lifecycle-"));
@@ -18,7 +17,7 @@ afterAll(() => {
 });
 
 function vitrine(...args: readonly string[]): { status: number | null; stdout: string; stderr: string } {
-  return spawnSync(join(ROOT, "node_modules/.bin/node"), [ENTRY, ...args], { encoding: "utf8", timeout: 40_000 });
+  return spawnSync(process.execPath, [ENTRY, ...args], { encoding: "utf8", timeout: 40_000 });
 }
 
 test("up --detach returns when the cluster serves; status finds it; down returns when it is gone", async () => {
@@ -68,7 +67,7 @@ test.each([
   ["SIGTERM", 143],
 ] as const)("exec that gets %s while the cluster starts ends with %d, without a word", async (signal, status) => {
   const TMPDIR = mkdtempSync(join(tmpdir(), "vitrine-exec-"));
-  const run = spawn(join(ROOT, "node_modules/.bin/node"), [ENTRY, "exec", "--", "no-such-program"], {
+  const run = spawn(process.execPath, [ENTRY, "exec", "--", "no-such-program"], {
     env: { ...process.env, TMPDIR },
     stdio: ["ignore", "pipe", "pipe"],
   });
@@ -86,7 +85,7 @@ test.each([
 test("a cluster ends with the package manager that started it, even when that is killed", async () => {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-npm-"));
   const readyFile = join(dir, "ready.json");
-  const start = `"${join(ROOT, "node_modules/.bin/node")}" "${ENTRY}" up --ephemeral --brokers 1 --port 0 --ready-file ready.json`;
+  const start = `"${process.execPath}" "${ENTRY}" up --ephemeral --brokers 1 --port 0 --ready-file ready.json`;
   writeFileSync(join(dir, "package.json"), JSON.stringify({ scripts: { start } }));
   const npm = spawn("npm", ["start"], { cwd: dir, stdio: "ignore" });
   await waitFor(() => existsSync(readyFile), { what: "the cluster to be ready" });
