@@ -12,11 +12,14 @@ const CHECKS: readonly (readonly [name: string, program: string, args: readonly 
   ["dead code", "knip", ["--no-config-hints"]],
 ];
 
+/** `pnpm test` runs the checks in the CPU time that the tests leave idle. */
+const OPTIONS = { niceness: 19, timeoutMs: 60 * 60_000 };
+
 /** Runs every check, one after the other. `echo`: print each outcome, and the output of a failed check. */
 export async function runChecks(echo: boolean): Promise<readonly TestResult[]> {
   const results: TestResult[] = [];
   for (const [name, program, args] of CHECKS) {
-    const { exitCode, output, seconds } = await runCommand(program, args);
+    const { exitCode, output, seconds } = await runCommand(program, args, OPTIONS);
     const isOk = exitCode === 0;
     if (echo) console.log(`${isOk ? "ok  " : "FAIL"} ${name} (${seconds.toFixed(1)} s)`);
     if (echo && !isOk) console.log(output.trimEnd());

@@ -56,11 +56,13 @@ async function runSuite(name: string): Promise<readonly TestResult[]> {
   return ofSuite;
 }
 
-const { parallel = [], serial = [] } = Object.groupBy(positionals.length > 0 ? positionals : DEFAULT_SUITES, (name) =>
-  SUITES.get(name)!.runsInParallel ? "parallel" : "serial",
+const { background = [], serial = [] } = Object.groupBy(positionals.length > 0 ? positionals : DEFAULT_SUITES, (name) =>
+  SUITES.get(name)!.runsInBackground ? "background" : "serial",
 );
-const results = (await Promise.all(parallel.map(runSuite))).flat();
+const inBackground = Promise.all(background.map(runSuite));
+const results: TestResult[] = [];
 for (const name of serial) results.push(...(await runSuite(name)));
+results.push(...(await inBackground).flat());
 print(formatFileTimes(results, flags.times ? Infinity : SLOWEST_FILES));
 const counts = countResults(results);
 console.log(flags.json ? JSON.stringify({ ...counts, results }) : formatSummary(results));

@@ -8,8 +8,8 @@ export interface Suite {
   readonly description: string;
   /** Whether plain `pnpm test` runs it. */
   readonly isDefault: boolean;
-  /** Whether it starts no cluster, and so can share the CPU with other such suites without missing a deadline. */
-  readonly runsInParallel?: true;
+  /** Whether it has no deadlines to miss, and so runs at the lowest CPU priority beside the other suites. */
+  readonly runsInBackground?: true;
   /** `echo`: print the progress of the tests. */
   run(echo: boolean): Promise<readonly TestResult[]>;
 }
@@ -60,17 +60,16 @@ async function nativeTests(echo: boolean): Promise<readonly TestResult[]> {
 
 export const SUITES: ReadonlyMap<string, Suite> = new Map(
   Object.entries<Suite>({
-    check: { description: "types, lint, format, dead code", isDefault: true, runsInParallel: true, run: runChecks },
+    check: { description: "types, lint, format, dead code", isDefault: true, runsInBackground: true, run: runChecks },
     unit: {
       description: "unit and property tests",
       isDefault: true,
-      runsInParallel: true,
       run: (echo) => vitest([], echo),
     },
     sim: {
       description: "simulated clusters under faults",
       isDefault: true,
-      runsInParallel: true,
+      runsInBackground: true,
       run: () => simulate(1, LAST_SEED),
     },
     processes: {
