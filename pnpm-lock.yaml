@@ -1215,9 +1215,6 @@ importers:
 
   packages/log-sqlite:
     dependencies:
-      '@node-rs/crc32':
-        specifier: 'catalog:'
-        version: 1.10.8
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core

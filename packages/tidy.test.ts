@@ -19,7 +19,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/log": ["@vitrine/core"],
   "packages/protocol": ["@vitrine/core"],
   // Its cleaner thread looks into records.
-  "packages/log-sqlite": ["@vitrine/core", "@vitrine/log", "@vitrine/protocol", "@vitrine/protocol/copy-into"],
+  "packages/log-sqlite": ["core", "log", "protocol", "protocol/copy-into", "protocol/crc32c"].map(
+    (name) => `@vitrine/${name}`,
+  ),
   "packages/raft": ["@vitrine/core", "@vitrine/log", "@vitrine/protocol/types", "@vitrine/protocol/batch"],
   "packages/metadata": ["@vitrine/core", "@vitrine/security", "@vitrine/protocol/types"],
   "packages/replication": ["@vitrine/core", "@vitrine/log", "@vitrine/protocol/types", "@vitrine/protocol/batch"],

@@ -6,6 +6,7 @@ import { embeddedEngine } from "@vitrine/engine-embedded";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { listen, type Listener } from "@vitrine/kafka-listener";
 import { openSqliteLogStore } from "@vitrine/log-sqlite";
+import { addonWarnings } from "@vitrine/protocol";
 import { CheckThreads } from "./batch-checks/check-threads.ts";
 import { schemaRefusal } from "./batch-checks/registered-schemas.ts";
 import { type SchemaValues, schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
@@ -54,6 +55,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const logger = openLogger({ file: config.logFile, level: config.logLevel, node: config.nodeId });
   for (const name of config.unknown)
     logger.write("warn", `unknown setting ${name} is ignored; GET /brokers/N/config lists the known settings`);
+  for (const warning of addonWarnings()) logger.write("warn", warning);
   const adminFile = config.properties.get("vitrine.admin.file");
   const admin = adminFile ? await loadFirstAdmin(adminFile) : null;
   if (admin?.ok === false) return admin;

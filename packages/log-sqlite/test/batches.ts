@@ -1,5 +1,5 @@
 /** Record batches with a valid header and checksum and a meaningless payload. */
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@vitrine/protocol/crc32c";
 import type { Batch } from "@vitrine/log";
 import { batchOf } from "../src/writing/batch-header.ts";
 

@@ -3,8 +3,11 @@
  * It equals Kafka's (`Utils.computeTopicHash`, `computeGroupHash`), so that either implementation's coordinator can
  * take over without a rebalance.
  */
+import { createHash } from "node:crypto";
 import { compareText, uuidToBytes, type Uuid } from "@vitrine/core";
-import { xxh3 } from "@node-rs/xxhash";
+import { loadAddon } from "./addons/load-addon.ts";
+
+const xxhash = loadAddon("@node-rs/xxhash", "a group may rebalance once when its coordinator moves");
 
 /** Kafka's version of the layout. */
 const LAYOUT = 0;
@@ -43,7 +46,7 @@ export function topicHash(topic: {
       text(rack);
     }
   }
-  return signed(xxh3.xxh64(bytes));
+  return hash64(bytes);
 }
 
 /** Hashes all topics that a group subscribes to, by name; 0 if there are none. */
@@ -52,9 +55,11 @@ export function groupMetadataHash(topicHashes: ReadonlyMap<string, bigint>): big
   const view = new DataView(new ArrayBuffer(8 * topicHashes.size));
   const sorted = [...topicHashes].toSorted(([a], [b]) => compareText(a, b));
   for (const [index, [, hash]] of sorted.entries()) view.setBigInt64(8 * index, hash, true);
-  return signed(xxh3.xxh64(new Uint8Array(view.buffer)));
+  return hash64(new Uint8Array(view.buffer));
 }
 
-function signed(hash: bigint): bigint {
-  return BigInt.asIntN(64, hash);
+function hash64(bytes: Uint8Array): bigint {
+  // Any hash detects changes. A coordinator that uses a different one only recomputes the assignment.
+  if (xxhash === null) return createHash("sha256").update(bytes).digest().readBigInt64LE();
+  return BigInt.asIntN(64, xxhash.xxh3.xxh64(bytes));
 }

@@ -18,6 +18,7 @@ export * from "./records/build.ts";
 export * from "./records/compression.ts";
 export * from "./records/control.ts";
 export * from "./records/crc32c.ts";
+export { addonWarnings } from "./addons/load-addon.ts";
 export * from "./records/dead-letter-batch.ts";
 export { recordFormat } from "./records/filter.ts";
 export * from "./records/find-time.ts";

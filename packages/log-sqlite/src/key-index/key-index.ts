@@ -8,7 +8,7 @@
  * run's first row (23 bits).
  */
 import { closeSync, existsSync, openSync, readSync, renameSync, rmSync, writeSync } from "node:fs";
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@vitrine/protocol/crc32c";
 import { invariant } from "@vitrine/core";
 import { keyIndexPath, unfinishedKeyIndexPath } from "../files/file-names.ts";
 

@@ -1,4 +1,4 @@
-import { crc32c } from "@node-rs/crc32";
+import { crc32c } from "@vitrine/protocol/crc32c";
 
 /** Header of a record batch, format v2. */
 const HEADER_BYTES = 61;

@@ -1,6 +1,7 @@
 import zlib from "node:zlib";
-import { compressFrameSync, decompressFrameSync } from "lz4-napi";
-import { compressSync as snappyCompress, uncompressSync as snappyUncompress } from "snappy";
+import { mayLackArmAtomics } from "../addons/arm-atomics.ts";
+import { loadAddon } from "../addons/load-addon.ts";
+import { compressSnappyBlock, decompressSnappyBlock } from "../addons/portable-snappy.ts";
 import { ProtocolError } from "../protocol-error.ts";
 import { isLz4Within } from "./lz4-frame.ts";
 import { hasXerialHeader, snappyBlockSize, splitXerial, wrapXerial } from "./xerial.ts";
@@ -20,6 +21,23 @@ export const MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024;
 const ROOM_BYTES_MIN = 1024;
 const ROOM_BYTES_MAX = 8 * 1024 * 1024;
 
+// On ARMv8.0, loading snappy's binary ends the process with an illegal instruction, which cannot be caught.
+const snappy = mayLackArmAtomics() ? null : loadAddon("snappy", "snappy runs in JavaScript, which is slower");
+const snappyCompress = snappy?.compressSync ?? compressSnappyBlock;
+const snappyDecompress = snappy
+  ? (block: Buffer) => snappy.uncompressSync(block, { asBuffer: true }) as Buffer
+  : decompressSnappyBlock;
+const lz4 = loadAddon("lz4-napi", "lz4 batches are rejected");
+
+function requireLz4(): NonNullable<typeof lz4> {
+  if (lz4 !== null) return lz4;
+  throw new ProtocolError(
+    "lz4 is unavailable because the native module lz4-napi cannot be loaded; reinstall Vitrine with its optional " +
+      "dependencies, or use another compression.type",
+    "UNSUPPORTED_COMPRESSION_TYPE",
+  );
+}
+
 /** The name of the codec in a batch's attributes; null for an unassigned number. */
 export function compressionOf(attributes: number): Compression | null {
   return COMPRESSIONS[attributes & 0x07] ?? null;
@@ -38,7 +56,7 @@ export function compress(compression: Compression, bytes: Uint8Array, level?: nu
     case "snappy":
       return wrapXerial(bytes, (block) => snappyCompress(asBuffer(block)));
     case "lz4":
-      return compressFrameSync(asBuffer(bytes));
+      return requireLz4().compressFrameSync(asBuffer(bytes));
     case "zstd":
       return zlib.zstdCompressSync(
         bytes,
@@ -64,7 +82,7 @@ export function decompress(compression: Compression, bytes: Uint8Array, maxBytes
         return unsnappy(bytes, maxBytes);
       case "lz4":
         if (!isLz4Within(bytes, maxBytes)) throw tooLarge(null, maxBytes);
-        return decompressFrameSync(asBuffer(bytes));
+        return requireLz4().decompressFrameSync(asBuffer(bytes));
     }
   } catch (error) {
     if (error instanceof ProtocolError) throw error;
@@ -85,7 +103,7 @@ function unsnappy(bytes: Uint8Array, maxBytes: number): Uint8Array {
   let size = 0;
   for (const block of blocks) size += snappyBlockSize(block);
   if (size > maxBytes) throw tooLarge(size, maxBytes);
-  const parts = blocks.map((block) => snappyUncompress(asBuffer(block), { asBuffer: true }) as Buffer);
+  const parts = blocks.map((block) => snappyDecompress(asBuffer(block)));
   return parts.length === 1 ? parts[0]! : Buffer.concat(parts);
 }
 
