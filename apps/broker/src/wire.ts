@@ -5,13 +5,14 @@ import type { SharedEngine } from "@vitrine/engine";
 import { embeddedEngine } from "@vitrine/engine-embedded";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { listen, type Listener } from "@vitrine/kafka-listener";
-import { openSqliteLogStore } from "@vitrine/log-sqlite";
+import { LOG_FILE_GLOBS, openSqliteLogStore } from "@vitrine/log-sqlite";
 import { addonWarnings } from "@vitrine/protocol";
 import { CheckThreads } from "./batch-checks/check-threads.ts";
 import { schemaRefusal } from "./batch-checks/registered-schemas.ts";
 import { type SchemaValues, schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type ClientListener, listenOnceRegistered } from "./client-listener.ts";
 import type { NodeConfig } from "./config.ts";
+import { ignoreInGit } from "./git-ignore.ts";
 import type { EmbeddedGateway, HttpListenerParts } from "./http-listener.ts";
 import { type NodeLogger, openLogger } from "./logger.ts";
 import { realClock, realRandom, realScheduler, uniqueUuid } from "./real-time.ts";
@@ -177,15 +178,15 @@ async function openStore(
   logger: NodeLogger,
 ): Promise<{ ok: true; store: LogStore } | { ok: false; sentence: string }> {
   try {
-    return {
-      ok: true,
-      store: await openSqliteLogStore({
-        dir: config.dataDir,
-        durability: config.durability,
-        ephemeral: config.ephemeral,
-        logger: logger.write,
-      }),
-    };
+    const store = await openSqliteLogStore({
+      dir: config.dataDir,
+      durability: config.durability,
+      ephemeral: config.ephemeral,
+      logger: logger.write,
+    });
+    const patterns = LOG_FILE_GLOBS.map((glob) => `/${glob}`);
+    ignoreInGit(config.dataDir, patterns, (message) => logger.write("warn", message));
+    return { ok: true, store };
   } catch (error) {
     logger.write("error", "the log directory cannot be opened", { error: String(error) });
     logger.flush();

@@ -6,10 +6,13 @@ import { chmodSync, mkdirSync, readdirSync, rmSync, statfsSync, statSync, writeF
 import { dirname, join } from "node:path";
 import { FREE_BYTES_MIN } from "@vitrine/log";
 import { syncDirectory } from "@vitrine/log-sqlite/backup";
+import { GIT_IGNORE_FILE, ignoreInGit } from "@vitrine/app-broker/git-ignore";
 import { type ClusterFile, INCOMPLETE_BACKUP, storedClusterFile } from "../data-directory/cluster-file.ts";
 import { makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { createWhole, writeWhole } from "../data-directory/whole-file.ts";
+import { ignoreClusterFiles } from "../data-directory/own-files.ts";
+import { SECURITY_DIRECTORY } from "../secure/security-files.ts";
 
 /** For people who list the directory. */
 const NOTICE_FILE = "BACKUP-INCOMPLETE";
@@ -43,6 +46,9 @@ export class BackupTarget {
       throw new Error(`cannot write to ${path} (${reason}); choose another directory`, { cause: error });
     }
     if (!isClaimed) throw new Error(`${path} is not empty; choose a new or empty directory`);
+    ignoreClusterFiles(path);
+    // The backup also copies any keys that the user stored there.
+    ignoreInGit(path, [`/${SECURITY_DIRECTORY}/`]);
     syncDirectory(path);
   }
 
@@ -78,7 +84,7 @@ export class BackupTarget {
 
   /** Removes what this backup wrote, the placeholder last. */
   discard(): void {
-    const files = ["charts.ndjson", NOTICE_FILE, "cluster.json"].map((name) => join(this.#path, name));
+    const files = ["charts.ndjson", NOTICE_FILE, GIT_IGNORE_FILE, "cluster.json"].map((name) => join(this.#path, name));
     try {
       for (const path of [...this.#nodes, ...files]) rmSync(path, { recursive: true, force: true });
       removeEmpty(this.#path, this.#created);

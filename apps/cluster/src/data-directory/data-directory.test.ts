@@ -66,7 +66,7 @@ test("discarding a failed start removes only what that start created", () => {
   };
   const [parent, empty, used, existing] = [fresh(), fresh(), fresh(), fresh()];
   expect([failedStart(join(parent, "below")), existsSync(parent)]).toEqual([null, false]);
-  expect(failedStart(fresh(), true)).toEqual(["logs", join("logs", "broker-1.log")]);
+  expect(failedStart(fresh(), true)).toEqual([".gitignore", "logs", join("logs", "broker-1.log")]);
   mkdirSync(empty);
   expect(failedStart(empty)).toEqual([]);
   // Data whose cluster.json was lost.

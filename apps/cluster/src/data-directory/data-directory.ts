@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { randomUuid } from "@vitrine/core";
+import { GIT_IGNORE_FILE } from "@vitrine/app-broker/git-ignore";
 import {
   type ClusterFile,
   fitClusterFile,
@@ -15,6 +16,7 @@ import { type Lock, takeLock } from "./cluster-lock.ts";
 import { errorCodeOf, type Outcome, refused } from "../outcome.ts";
 import type { ReadyReport } from "../up/ready-file.ts";
 import { writeWhole } from "./whole-file.ts";
+import { CLUSTER_ENTRY, ignoreClusterFiles, LOG_ENTRY, sharingWarning } from "./own-files.ts";
 
 export interface DataDirectory {
   /** Absolute. */
@@ -24,11 +26,13 @@ export interface DataDirectory {
   readonly isNew: boolean;
   /** Whether the cluster was secured before this start. */
   readonly wasSecured: boolean;
+  /** Set if a new cluster is about to share the directory with other files. */
+  readonly warning: string | null;
   /** Children of a recently killed supervisor that may still hold files and ports. */
   readonly leftovers: readonly number[];
   /** Records this run's processes, for the next start's `leftovers`, and the cluster's addresses once it is ready. */
   noteProcesses(pids: readonly number[], ready: ReadyReport | null): void;
-  /** Writes `cluster.json` if the cluster is new or has changed. Until then, a failed start changes nothing. */
+  /** Creates or updates `.gitignore` and `cluster.json`. Until then, a failed start changes nothing. */
   keep(): Outcome<void>;
   /** Removes the files of a new cluster that never served. Whatever was there before this start stays. */
   discard(options: { readonly keepLogs: boolean }): void;
@@ -88,7 +92,10 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
     return opened;
   }
   const { cluster, isNew, wasSecured, isChanged } = opened.value;
-  const keep = () => (isChanged ? attempt(path, () => writeWhole(file, storedClusterFile(cluster))) : DONE);
+  const keep = () => {
+    ignoreClusterFiles(path);
+    return isChanged ? attempt(path, () => writeWhole(file, storedClusterFile(cluster))) : DONE;
+  };
   const { leftovers, note: noteProcesses } = lock.value;
   const before = attempt(path, () => new Set([...entriesOf(path), ...entriesOf(logs)]));
   const discard: DataDirectory["discard"] = ({ keepLogs }) => {
@@ -96,10 +103,15 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
     // The reason for the failed start is what the user needs, not an error from cleaning up.
     attempt(path, () => {
       const own = [...entriesOf(path, CLUSTER_ENTRY), ...(keepLogs ? [] : entriesOf(logs, LOG_ENTRY))];
+      if (!keepLogs) own.push(join(path, GIT_IGNORE_FILE));
       for (const entry of own) if (!before.value.has(entry)) rmSync(entry, { recursive: true, force: true });
     });
   };
-  return { ok: true, value: { path, cluster, isNew, wasSecured, leftovers, noteProcesses, keep, discard, release } };
+  const warning = isNew && before.ok ? sharingWarning(path, readdirSync(path)) : null;
+  return {
+    ok: true,
+    value: { path, cluster, isNew, wasSecured, warning, leftovers, noteProcesses, keep, discard, release },
+  };
 }
 
 /** Reads without the lock. False if the directory has no readable cluster. */
@@ -108,10 +120,6 @@ export function isSecuredDirectory(path: string): boolean {
   const read = attempt(path, () => parseClusterFile(readFileSync(file, "utf8"), file));
   return read.ok && read.value.ok && read.value.value.isSecured === true;
 }
-
-/** What a cluster creates. The directory may be one in which other programs write too. */
-const CLUSTER_ENTRY = /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|security|sql-state)$/;
-const LOG_ENTRY = /^(?:(?:broker|controller)-\d+|gateway|schema-registry|connect|ksql)\.(?:log|out)$/;
 
 /** The directories of a cluster's brokers and controllers. */
 export function nodeDirectories(path: string): string[] {

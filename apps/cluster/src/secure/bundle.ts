@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { readAdminFile } from "@vitrine/app-broker/admin-file";
 import { errorMessageOf } from "@vitrine/core";
+import { ignoreInGit } from "@vitrine/app-broker/git-ignore";
 import { newClusterFile } from "../data-directory/cluster-file.ts";
 import { randomIdentity } from "../data-directory/data-directory.ts";
 import { hostPort } from "../layout/layout.ts";
@@ -48,6 +49,7 @@ async function writeBundle(raw: RawBundleOptions): Promise<string> {
 
   mkdirSync(raw.out, { recursive: true });
   makePrivateDirectory(files.directory);
+  ignoreInGit(operator, ["*"]);
   writePrivate(bundleFile, jsonOf(plan));
   const authority = await openAuthority(files, plan.clusterId);
   if (!existsSync(files.admin)) writeAdminFile(files.admin, newAdmin(password));
@@ -59,6 +61,7 @@ async function writeBundle(raw: RawBundleOptions): Promise<string> {
     const directory = join(raw.out, directoryOf(host));
     const own = securityFiles(directory);
     makePrivateDirectory(own.directory);
+    ignoreInGit(directory, ["*"]);
     for (const file of ["authority", "trust", "admin"] as const)
       writePrivate(own[file], readFileSync(files[file], "utf8"));
     for (const name of [`node-${index + 1}`, GATEWAY_NAME])

@@ -19,6 +19,7 @@ import { fileSettings, type SecurePlan, securitySettingsIn, type Settings } from
 import {
   GATEWAY_NAME,
   makePrivateDirectory,
+  makeSecurityDirectory,
   readIfExists,
   type SecurityFiles,
   securityFiles,
@@ -67,7 +68,7 @@ async function open(request: SecurityRequest): Promise<ClusterSecurity> {
   const own = ownPaths && loadOwnCertificate(ownPaths, advertised);
   const password = chosenPassword(options.adminPasswordFile);
 
-  makePrivateDirectory(files.directory);
+  makeSecurityDirectory(files);
   // The logs name users, their addresses, and topics.
   makePrivateDirectory(join(directory.path, "logs"));
   const authority = await openAuthority(files, cluster.clusterId);

@@ -1,6 +1,7 @@
 /** The files in a secured cluster's `security` directory. */
 import { chmodSync, chownSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
+import { ignoreInGit } from "@vitrine/app-broker/git-ignore";
 import { replaceFile } from "../data-directory/whole-file.ts";
 import { errorCodeOf } from "../outcome.ts";
 
@@ -31,6 +32,18 @@ export function securityFiles(dataDir: string) {
     /** Key and certificate of `node-<id>` or `gateway`. */
     keyStoreOf: (commonName: string) => at(`${commonName}.pem`),
   };
+}
+
+/** `.gitignore` patterns for these files and their drafts. A project may have a `security` directory of its own. */
+export function securityPatterns(): string[] {
+  const { directory: _directory, keyStoreOf, ...files } = securityFiles("");
+  const paths = [...Object.values(files), keyStoreOf("node-[0-9]*"), keyStoreOf(GATEWAY_NAME)];
+  return paths.map((path) => `/${SECURITY_DIRECTORY}/${basename(path)}*`);
+}
+
+export function makeSecurityDirectory({ directory }: SecurityFiles): void {
+  makePrivateDirectory(directory);
+  ignoreInGit(dirname(directory), securityPatterns());
 }
 
 export function makePrivateDirectory(path: string): void {

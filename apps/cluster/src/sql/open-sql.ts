@@ -6,6 +6,7 @@ import { VERSION } from "@vitrine/core";
 import { type KafkaAddress, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
 import type { AccessOptions, HttpInstance } from "@vitrine/http-server";
 import { createSqlServer, openSqlService, type SqlServerOptions } from "@vitrine/sql";
+import { ignoreInGit } from "@vitrine/app-broker/git-ignore";
 import { logProblems, type SecuredCluster } from "../services/service-access.ts";
 import { type OwnServices, sqlBackends } from "./sql-backends.ts";
 import { queryPropertiesIn, SERVICE_ID_SETTING, STATE_DIR_SETTING } from "./sql-properties.ts";
@@ -49,6 +50,7 @@ export async function openSql(start: SqlStart): Promise<HttpInstance> {
     onWork,
     log: logProblems,
   });
+  ignoreInGit(stateDir, [`/service-${service.serviceId}/`], (message) => logProblems("warn", message));
   const onError = (error: unknown) =>
     logProblems("error", error instanceof Error ? (error.stack ?? error.message) : String(error));
   const server = await createSqlServer({ service, engine, registry, connect, access, tls, security, onError });

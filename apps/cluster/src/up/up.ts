@@ -58,6 +58,7 @@ export async function up(raw: RawUpOptions, identity: ClusterIdentity = {}): Pro
   const choose = () => portsFor(options.value, directory.value, inOneProcess, network.value);
   const ports = await choose();
   if (!ports.ok) return refuseAndRelease(ports.sentence);
+  if (directory.value.warning !== null) progress.warn(directory.value.warning);
   const security = await network.value.openSecurity();
   if (!security.ok) return refuseAndRelease(security.sentence);
   const kept = directory.value.keep();

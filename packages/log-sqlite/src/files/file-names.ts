@@ -15,6 +15,20 @@ export const MARKER_FILE = "durable-marker";
 export const CLEAN_SHUTDOWN_FILE = "clean-shutdown.json";
 export const BALLAST_FILE = "ballast";
 
+/** Globs for every file in a log directory, including journals, indexes and temporary files. */
+export const LOG_FILE_GLOBS = [
+  METADATA_FILE,
+  STAGING_FILE,
+  LOCK_FILE,
+  DIRECTORY_FILE,
+  MARKER_FILE,
+  CLEAN_SHUTDOWN_FILE,
+  BALLAST_FILE,
+  "data-*-[0-9]*.db",
+  "backup-request",
+  "backup-reply",
+].map((name) => `${name}*`);
+
 /** On-disk format that this version writes. Format 2 adds staging.db and `meta.staged_sequence`. */
 export const FORMAT_VERSION = 2;
 

@@ -34,6 +34,7 @@ export class StateDirectory {
       slot = lockSlot(parent);
       this.path = slot.path;
       this.#lock = slot.lock;
+      ignoreInGit(slot.path);
       this.processId = processIdIn(slot.path);
     } catch (cause) {
       slot?.lock.close();
@@ -122,6 +123,12 @@ function lockSlot(parent: string): { readonly path: string; readonly lock: Datab
     }
   }
   throw new Error(`all ${SLOTS_MAX} slots are locked`);
+}
+
+/** Only the slot is ignored, because `stateDir` may hold the user's files too. */
+function ignoreInGit(slot: string): void {
+  const path = join(slot, ".gitignore");
+  if (!existsSync(path)) writeFileSync(path, "*\n");
 }
 
 function processIdIn(directory: string): string {

@@ -8,7 +8,7 @@ import { hostNamesOf, watchOwnCertificate } from "../../secure/cluster-security.
 import { isValidFor, openAuthority, renewKeyStore } from "../../secure/node-certificates.ts";
 import { loadOwnCertificate } from "../../secure/own-certificate.ts";
 import { fileSettings, type Settings } from "../../secure/secure-settings.ts";
-import { GATEWAY_NAME, makePrivateDirectory, securityFiles, writePrivate } from "../../secure/security-files.ts";
+import { GATEWAY_NAME, makeSecurityDirectory, securityFiles, writePrivate } from "../../secure/security-files.ts";
 import type { AttachOptions, AttachSecurity } from "../attach-options.ts";
 
 export interface GatewayTls {
@@ -44,7 +44,7 @@ async function prepare(
 ): Promise<GatewayTls> {
   const files = securityFiles(directory);
   const own = ownPaths && loadOwnCertificate(ownPaths, []);
-  makePrivateDirectory(files.directory);
+  makeSecurityDirectory(files);
   // The services verify the gateway with this CA, even if users are shown another certificate.
   const authority = await openAuthority(files, `attach ${randomBytes(6).toString("hex")}`);
   const hosts = [...hostNamesOf([host]), ...allowedHosts];

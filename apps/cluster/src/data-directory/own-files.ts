@@ -1,0 +1,37 @@
+/** Distinguishes a cluster's files from the user's, because a project may already have a `./data`. */
+import { ignoreInGit } from "@vitrine/app-broker/git-ignore";
+import { securityPatterns } from "../secure/security-files.ts";
+
+const NODES = ["broker-[0-9]*", "controller-[0-9]*"];
+const PROCESSES = [...NODES, "gateway", "schema-registry", "connect", "ksql", "up"];
+/** Each may have a suffix, as drafts and journals do. */
+const FILES = ["cluster.json", "cluster.lock", "directory.lock", "charts.ndjson", "BACKUP-INCOMPLETE"];
+
+/** What a failed first start removes. */
+export const CLUSTER_ENTRY = /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|security|sql-state)$/;
+export const LOG_ENTRY = /^(?:(?:broker|controller)-\d+|gateway|schema-registry|connect|ksql)\.(?:log|out)$/;
+const UNREMARKABLE_ENTRIES = new Set(["logs", "lost+found", ".gitignore", ".gitkeep", ".DS_Store"]);
+
+/** Makes git ignore the cluster's files in a data directory or backup, and no others. */
+export function ignoreClusterFiles(directory: string): void {
+  ignoreInGit(directory, [
+    ...securityPatterns(),
+    ...FILES.map((name) => `/${name}*`),
+    ...[...NODES, "sql-state"].map((name) => `/${name}/`),
+    ...PROCESSES.flatMap((name) => [`/logs/${name}.log*`, `/logs/${name}.out*`]),
+    "/seeding-[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*.json*",
+  ]);
+}
+
+/** The warning for a new cluster in a directory with these entries; null if none of them is the user's. */
+export function sharingWarning(directory: string, names: readonly string[]): string | null {
+  const other = names.find(
+    (name) =>
+      !CLUSTER_ENTRY.test(name) && !UNREMARKABLE_ENTRIES.has(name) && !FILES.some((file) => name.startsWith(file)),
+  );
+  if (other === undefined) return null;
+  return (
+    `The data directory ${directory} already contains other files, such as ${JSON.stringify(other)}. The cluster ` +
+    "adds its own files beside them and lists those in .gitignore; use --data-dir to give it a separate directory."
+  );
+}
