@@ -255,6 +255,9 @@ catalogs:
     sonner:
       specifier: 2.0.8
       version: 2.0.8
+    strip-json-comments:
+      specifier: 5.0.3
+      version: 5.0.3
     tailwindcss:
       specifier: 4.3.5
       version: 4.3.5
@@ -494,6 +497,9 @@ importers:
       cross-spawn:
         specifier: 'catalog:'
         version: 8.0.0
+      strip-json-comments:
+        specifier: 'catalog:'
+        version: 5.0.3
       yaml:
         specifier: 'catalog:'
         version: 2.9.1

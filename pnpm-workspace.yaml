@@ -84,6 +84,7 @@ catalog:
   reflect-metadata: 0.2.2
   rolldown: 1.2.19
   snappy: 7.4.3
+  strip-json-comments: 5.0.3
   sonner: 2.0.8
   tailwindcss: 4.3.5
   typebox: 1.4.3

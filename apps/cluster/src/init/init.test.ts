@@ -28,6 +28,26 @@ test("IN1 numbers keep their digits, and anchors and merge keys are applied", ()
 });
 
 test.each([
+  '{"id": 1, // in cents\n "url": "http://a/*b*/"}',
+  '{"id": 1 // it\'s "one": 1\r\n, "url": "http://a/*b*/"}',
+  '{/* a,\n b */"id":/**/1, "url": "http://a/*b*/", // last\n}',
+])("IN1 comments in JSON are skipped: %j", (value) => {
+  const { topics, errors } = parse(`// fees\n{"topics": [{"name": "a", "records": [{"value": ${value}}]}]} // end`);
+  expect(errors).toEqual([]);
+  expect(topics).toMatchObject([{ records: [{ value: { base64: btoa('{"id":1,"url":"http://a/*b*/"}') } }] }]);
+});
+
+test("IN1 unquoted URLs and paths in YAML are not comments", () => {
+  const { topics, errors } = parse("{topics: [{name: a, records: [{value: [http://a/b, /*.csv, //host/in]}]}]}");
+  expect(errors).toEqual([]);
+  expect(topics).toMatchObject([{ records: [{ value: { base64: btoa('["http://a/b","/*.csv","//host/in"]') } }] }]);
+});
+
+test.each([
+  ['/* a\n b */ {"topic": []}', "f:2:8: topic is not a known field"],
+  ['topics: [{name: a, records: [{value: {"id": 1, // cents\n  "total": 5}}]}]', "f:1:48: // and /* start a comment"],
+  ['topics: [{name: a, records: [{value: {"id": 1/* cents */}}]}]', "f:1:45: // and /* start a comment"],
+  ["topics:\n- name: a\n  records:\n  - value:\n      // unit: cents", "f:5:7: // and /* start a comment"],
   ["topic: []", "f:1:1: topic is not a known field"],
   ["topics: [a]", "f:1:10: topics[0] must be a mapping"],
   ["topics:\n  - name: a\n    name: b", "f:3:5: Map keys must be unique"],

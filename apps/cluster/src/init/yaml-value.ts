@@ -3,12 +3,15 @@
  * and yields a placeholder, so that one pass finds every error. Scalars are read from their source text. Pure.
  */
 import { type Alias, isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit } from "yaml";
+import { blankJsonComments, containsComment } from "./json-comments.ts";
 
 /** Aliases can make a small file expand without bound. */
 const EXPANDED_SIZE_MAX = 64 * 1024 * 1024;
 const VALUE_SIZE = 32;
 const DEPTH_MAX = 200;
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?$/;
+const COMMENT_IN_YAML =
+  "// and /* start a comment only if the whole file is JSON; use # for a comment, or quote the text if it is data";
 
 export class ExpansionError extends Error {}
 
@@ -22,7 +25,7 @@ interface Source {
 /** `name` null: the text was generated, so positions in it would not help. Returns null after a syntax error. */
 export function parseYaml(text: string, name: string | null, errors: string[]): YamlValue | null {
   const lineCounter = new LineCounter();
-  const document = parseDocument(text, { lineCounter, prettyErrors: false });
+  const document = parseDocument(blankJsonComments(text), { lineCounter, prettyErrors: false });
   const position = (offset: number) => {
     const { line, col } = lineCounter.linePos(offset);
     return name === null ? "init" : `${name}:${line}:${col}`;
@@ -35,7 +38,9 @@ export function parseYaml(text: string, name: string | null, errors: string[]): 
   const anchors = new Map<string, Node>();
   const aliases = new Map<Alias, Node | undefined>();
   visit(document, {
-    Node(_key, node) {
+    Node(key, node, ancestors) {
+      if (isScalar(node) && containsComment(node, key === "key", ancestors))
+        errors.push(`${position(node.range![0])}: ${COMMENT_IN_YAML}`);
       if (isAlias(node)) aliases.set(node, anchors.get(node.source));
       else if (node.anchor !== undefined) anchors.set(node.anchor, node);
     },
