@@ -94,7 +94,8 @@ export function batchesOf(
   const spec = { from: first, upTo: Offset(upTo), maxBytes: 1 << 30 };
   const memoryFrom = memoryStart(log, first, upTo);
   // What a truncation that is under way will take away is still on the disk: above memory's start, memory alone knows.
-  const onDisk = (node.disk.logs.get(key)?.batches ?? []).filter(
+  const stored = memoryFrom > first ? node.disk.logs.get(key)?.batches : undefined;
+  const onDisk = (stored ?? []).filter(
     ({ facts }) => facts.lastOffset >= first && facts.lastOffset < Math.min(memoryFrom, upTo),
   );
   const read = memoryFrom < upTo ? log.readTail({ ...spec, from: Offset(memoryFrom) }) : null;
