@@ -1,7 +1,7 @@
 /** `pnpm sim`: runs seeds, replays one, or checks that planted bugs are caught. Exits with 1 if anything failed. */
 import { availableParallelism } from "node:os";
 import { readArguments, USAGE, type Arguments } from "./arguments.ts";
-import { PLANTED_BUGS } from "./faults/planted-bugs.ts";
+import { PLANTED_BUGS, seedsFor } from "./faults/planted-bugs.ts";
 import { runJobs } from "./pool.ts";
 import type { Profile } from "./faults/profiles.ts";
 import { runSeed, type RunReport } from "./run.ts";
@@ -81,12 +81,11 @@ function replayCommand(seed: number, profile: Profile): string {
 
 async function checkPlanted(args: Arguments): Promise<number> {
   let missed = 0;
-  for (const { bug, is, profile, seeds } of PLANTED_BUGS) {
-    const jobs = Array.from({ length: seeds }, (_, at): Job => ({ seed: at + 1, profile, bug }));
-    let tried = 0;
+  for (const planted of PLANTED_BUGS) {
+    const { bug, is, profile, seeds } = planted;
+    const jobs = seedsFor(planted).map((seed): Job => ({ seed, profile, bug }));
     let caught: RunReport | null = null;
     await runJobs(jobs, args.threads, (report) => {
-      tried += 1;
       if (report.failure === null) return "go on";
       caught ??= report;
       return "stop";
@@ -95,7 +94,7 @@ async function checkPlanted(args: Arguments): Promise<number> {
     if (!found) missed += 1;
     console.log(
       found
-        ? `caught  ${bug} in ${tried} seeds: ${found.failure?.split("\n")[0]}`
+        ? `caught  ${bug} by seed ${found.seed}: ${found.failure?.split("\n")[0]}`
         : `MISSED  ${bug} (${is}) in ${seeds} seeds`,
     );
   }

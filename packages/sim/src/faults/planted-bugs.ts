@@ -18,7 +18,19 @@ import {
   transactionOverrides,
 } from "./planted-transaction-bugs.ts";
 
-/** What each is, the profile that shows it best, and how many of its seeds may pass before it is caught. */
+interface PlantedBugSpec {
+  readonly bug: string;
+  readonly is: string;
+  /** The profile that shows the bug best. */
+  readonly profile: string;
+  /** One of the seeds from 1 to this number must catch the bug. */
+  readonly seeds: number;
+  /** A seed that caught it, as `pnpm sim --planted` prints. Default: 1. An outdated value only costs time. */
+  readonly firstSeed?: number;
+  /** The invariant that must report the bug. Default: any. */
+  readonly rule?: string;
+}
+
 export const PLANTED_BUGS = [
   { bug: "vote-not-persisted", is: "epoch and vote never reach the disk", profile: "leader", seeds: 40 },
   {
@@ -33,23 +45,26 @@ export const PLANTED_BUGS = [
     is: "logs are considered equal regardless of their epochs (KIP-101)",
     profile: "leader",
     seeds: 40,
+    firstSeed: 3,
   },
   {
     bug: "restart-truncates-to-high-watermark",
     is: "a starting replica truncates its log to its high watermark (before KIP-101)",
     profile: "crash",
     seeds: 10,
+    firstSeed: 3,
   },
-  { bug: "no-duplicate-check", is: "a retried batch is appended twice", profile: "network", seeds: 20 },
+  { bug: "no-duplicate-check", is: "a retried batch is appended twice", profile: "network", seeds: 20, firstSeed: 3 },
   { bug: "high-watermark-is-log-end", is: "appended records are treated as committed", profile: "crash", seeds: 10 },
   { bug: "loses-batches", is: "one append in thirty is dropped", profile: "no-fault", seeds: 10 },
   { bug: "skips-on-read", is: "one read in twenty begins one batch late", profile: "no-fault", seeds: 10 },
-  { bug: "acknowledges-early", is: "acks=all is treated as acks=1", profile: "crash", seeds: 10 },
+  { bug: "acknowledges-early", is: "acks=all is treated as acks=1", profile: "crash", seeds: 10, firstSeed: 2 },
   {
     bug: "fetch-position-counts-as-durable",
     is: "a follower's unflushed fetch offset advances the high watermark",
     profile: "disk",
     seeds: 20,
+    firstSeed: 2,
   },
   { bug: "reads-above-high-watermark", is: "a consumer receives uncommitted records", profile: "crash", seeds: 60 },
   {
@@ -58,7 +73,13 @@ export const PLANTED_BUGS = [
     profile: "compact",
     seeds: 10,
   },
-  { bug: "timeouts-by-wall-clock", is: "a wall clock change shifts every timeout", profile: "clocks", seeds: 20 },
+  {
+    bug: "timeouts-by-wall-clock",
+    is: "a wall clock change shifts every timeout",
+    profile: "clocks",
+    seeds: 20,
+    firstSeed: 2,
+  },
   {
     bug: "packed-are-overtaken",
     is: "later batches overtake a batch that is being validated",
@@ -68,11 +89,16 @@ export const PLANTED_BUGS = [
   ...PLANTED_TRANSACTION_BUGS,
   ...PLANTED_GROUP_BUGS,
   ...PLANTED_SHARE_BUGS,
-] as const satisfies readonly { bug: string; is: string; profile: string; seeds: number }[];
+] as const satisfies readonly PlantedBugSpec[];
 
 export type PlantedBug = (typeof PLANTED_BUGS)[number]["bug"];
 
 export type Bugs = ReadonlySet<PlantedBug>;
+
+/** All seeds of the bug's budget, starting with the one that is known to catch it. */
+export function seedsFor({ seeds, firstSeed = 1 }: PlantedBugSpec): number[] {
+  return Array.from({ length: seeds }, (_, at) => ((firstSeed - 1 + at) % seeds) + 1);
+}
 
 /** An object that answers for another, but for what is overridden. */
 function overlay<T extends object>(target: T, overrides: Partial<Record<keyof T, unknown>>): T {

@@ -4,9 +4,15 @@ import type { Batch, PartitionLog } from "@vitrine/log";
 import { ApiKey, type ConsumerGroupHeartbeatRequest, type OffsetCommitRequest } from "@vitrine/protocol";
 
 export const PLANTED_GROUP_BUGS = [
-  { bug: "commits-count-for-others", is: "an offset commit is accepted from any sender", profile: "groups", seeds: 20 },
+  {
+    bug: "commits-count-for-others",
+    is: "an offset commit is accepted from any sender",
+    profile: "groups",
+    seeds: 20,
+    firstSeed: 2,
+  },
   { bug: "groups-forget", is: "one __consumer_offsets record in ten is dropped", profile: "groups", seeds: 10 },
-] as const satisfies readonly { bug: string; is: string; profile: string; seeds: number }[];
+] as const;
 
 type Bugs = ReadonlySet<string>;
 

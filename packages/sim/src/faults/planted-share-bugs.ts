@@ -2,13 +2,13 @@
 import type { ApiRequest } from "@vitrine/broker";
 import { ApiKey, STORED_STATE, type WriteShareGroupStateRequest } from "@vitrine/protocol";
 
-/** `rule` is the invariant that must report the bug. */
 export const PLANTED_SHARE_BUGS = [
   {
     bug: "releases-stored-as-complete",
     is: "a released job is stored as complete, so the next leader skips it",
     profile: "shares",
     seeds: 20,
+    firstSeed: 3,
     rule: "S70",
   },
   {
@@ -16,6 +16,7 @@ export const PLANTED_SHARE_BUGS = [
     is: "accepts above the start offset are confirmed but not stored",
     profile: "shares",
     seeds: 20,
+    firstSeed: 3,
     rule: "S71",
   },
 ] as const;

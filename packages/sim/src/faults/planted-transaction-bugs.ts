@@ -36,6 +36,7 @@ export const PLANTED_TRANSACTION_BUGS = [
     is: "markers sent to another broker swap commit and abort",
     profile: "transactions",
     seeds: 10,
+    firstSeed: 2,
   },
   {
     bug: "one-partition-gets-no-marker",
@@ -54,26 +55,30 @@ export const PLANTED_TRANSACTION_BUGS = [
     is: "one __transaction_state record in five is dropped",
     profile: "transactions",
     seeds: 20,
+    firstSeed: 2,
   },
   {
     bug: "offsets-count-at-once",
     is: "a transaction's offsets are committed before the transaction",
     profile: "transactions",
     seeds: 20,
+    firstSeed: 4,
   },
   {
     bug: "producer-ids-come-twice",
     is: "all brokers hand out the same producer ids",
     profile: "transactions",
     seeds: 40,
+    firstSeed: 2,
   },
   {
     bug: "fences-nobody",
     is: "a fenced producer can still write",
     profile: "transactions",
     seeds: 40,
+    firstSeed: 2,
   },
-] as const satisfies readonly { bug: string; is: string; profile: string; seeds: number }[];
+] as const;
 
 type Bugs = ReadonlySet<string>;
 
