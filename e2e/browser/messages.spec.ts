@@ -110,17 +110,23 @@ test("what records hold is shown as it is: 64-bit digits, tombstone, headers, ho
   expect(await page.evaluate("globalThis.hacked")).toBeUndefined();
 });
 
-test("a large body in the tail does not block the page", async ({ ui }) => {
+test("the tail receives and renders only a preview of a large value", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "large");
+  const frameSizes: number[] = [];
+  page.on("websocket", (socket) =>
+    socket.on("framereceived", ({ payload }) => {
+      if (payload.includes("x".repeat(100))) frameSizes.push(payload.length);
+    }),
+  );
   await ui.open("/topics/large?tab=messages&from=latest");
   await expect(page.getByTestId("tail-status")).toHaveText("live");
-  await page.evaluate(
-    "globalThis.long = []; new PerformanceObserver((list) => long.push(...list.getEntries().map((e) => e.duration))).observe({ type: 'longtask' })",
-  );
   for (let i = 0; i < 3; i++) await produce(cluster, "large", JSON.stringify({ large: "x".repeat(900_000) }));
   await expect(page.getByTestId("tail-row")).toHaveCount(3);
-  expect(Math.max(0, ...((await page.evaluate("long")) as number[]))).toBeLessThan(200);
+  // Parsing and laying out whole values is what would block the page.
+  await expect.poll(() => frameSizes.length).toBeGreaterThan(0);
+  expect(Math.max(...frameSizes)).toBeLessThan(10_000);
+  for (const text of await page.getByTestId("tail-row").allTextContents()) expect(text.length).toBeLessThan(1_000);
 });
 
 test("where to begin: earliest, an offset, a partition; the URL says it and a filter narrows what is held", async ({
