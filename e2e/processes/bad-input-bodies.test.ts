@@ -4,7 +4,7 @@ import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startCluster, type RunningCluster } from "../fixtures/cluster.ts";
 import { unlessInstalled } from "../fixtures/installed.ts";
-import { gatewayPid, residentBytes } from "../fixtures/process-memory.ts";
+import { watchMemoryGrowth } from "../fixtures/memory-growth.ts";
 import { expectProblem, expectProblemBody, type Expected, type ProblemBody } from "../fixtures/problems.ts";
 import { createTopic, json, topicNames, valuesOf } from "../fixtures/topics.ts";
 
@@ -114,12 +114,11 @@ test("a record over max.message.bytes is 413 with Kafka's code, and its neighbou
 test("a compressed bomb and compressed garbage end in words, and the gateway stays small", async () => {
   const bomb = gzipSync(Buffer.alloc(300 << 20, "[1,"), { level: 1 });
   const headers = { "content-type": "application/json", "content-encoding": "gzip" };
-  const gateway = gatewayPid(cluster);
-  const before = residentBytes(gateway);
+  const growth = await watchMemoryGrowth(cluster.url);
   await expectProblem(await cluster.fetch("/topics/bomb/records", { method: "POST", headers, body: bomb }), {
     status: 413,
   });
-  expect(residentBytes(gateway) - before).toBeLessThan(150 << 20);
+  expect(await growth()).toBeLessThan(150 << 20);
   await expectProblem(
     await cluster.fetch("/topics/bomb/records", { method: "POST", headers, body: "not gzip at all" }),
     { status: 400, detail: /gzip/ },

@@ -15,13 +15,13 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, type RunningCluster } from "../fixtures/cluster.ts";
 import { containedErrors } from "../fixtures/contained-errors.ts";
 import { fetchV4, int16, int32, KafkaSocket, KEY, produceErrorOf, produceV3, string } from "../fixtures/kafka-wire.ts";
-import { gatewayPid, residentBytes } from "../fixtures/process-memory.ts";
+import { watchMemoryGrowth } from "../fixtures/memory-growth.ts";
 import { RawSocket } from "../fixtures/raw-http.ts";
 import { createTopic, describeTopic, json, valuesOf } from "../fixtures/topics.ts";
 
 let cluster: RunningCluster;
 /** Kafka address of the leader of `victim-0`, and its peer address. */
-let leader: { readonly kafka: string; readonly controller: string; readonly pid: number };
+let leader: { readonly kafka: string; readonly controller: string; readonly http: string };
 
 beforeAll(async () => {
   cluster = await startCluster();
@@ -84,7 +84,7 @@ describe("frames", () => {
   });
 
   test("a large frame that was only announced costs no memory", async () => {
-    const before = residentBytes(leader.pid);
+    const growth = await watchMemoryGrowth(leader.http);
     const sockets: RawSocket[] = [];
     for (let i = 0; i < 50; i++) {
       const socket = await RawSocket.open(leader.kafka);
@@ -96,7 +96,7 @@ describe("frames", () => {
     probe.send(KEY.apiVersions, 0, Buffer.alloc(0));
     await probe.answer("ApiVersions beside fifty stalled frames");
     probe.destroy();
-    expect(residentBytes(leader.pid) - before).toBeLessThan(64 << 20);
+    expect(await growth()).toBeLessThan(64 << 20);
     for (const socket of sockets) socket.destroy();
   });
 
@@ -136,9 +136,9 @@ describe("requests", () => {
     ["a negative string", Buffer.concat([int32(1), int16(-5)])],
     ["an array of minus seven", Buffer.concat([int32(-7)])],
   ])("Metadata with %s closes the connection and allocates no memory", async (_what, body) => {
-    const before = residentBytes(leader.pid);
+    const growth = await watchMemoryGrowth(leader.http);
     await expectRejected(leader.kafka, KEY.metadata, 1, body);
-    expect(residentBytes(leader.pid) - before).toBeLessThan(64 << 20);
+    expect(await growth()).toBeLessThan(64 << 20);
   });
 
   test("a topic name that is no UTF-8 is answered as one that is not legal", async () => {
@@ -268,8 +268,7 @@ describe("bombs", () => {
       await createTopic(cluster, topic, { config: { "max.message.bytes": "20000000" } });
       const { leader: id } = (await describeTopic(cluster, topic)).partitions[0]!;
       const broker = cluster.ready.brokers.find((each) => each.id === id)!;
-      const gateway = gatewayPid(cluster);
-      const before = [residentBytes(broker.pid), residentBytes(gateway)];
+      const growths = await Promise.all([broker.http, cluster.url].map(watchMemoryGrowth));
       const bomb = buildBatch([{ key: null, value: Buffer.alloc(256 << 20), timestampMs: Date.now() }], {
         compression,
       });
@@ -281,9 +280,7 @@ describe("bombs", () => {
       ).toBe(201);
       const neighbour = await cluster.fetch(`/topics/${topic}/partitions/0/records/0/value`);
       expect(await neighbour.text()).toBe("neighbour");
-      expect(residentBytes(broker.pid) - before[0]!).toBeLessThan(200 << 20);
-      expect(residentBytes(gateway) - before[1]!).toBeLessThan(200 << 20);
-      expect(gatewayPid(cluster)).toBe(gateway);
+      for (const growth of growths) expect(await growth()).toBeLessThan(200 << 20);
     },
   );
 });

@@ -2,12 +2,12 @@
  * Security of the HTTP, WebSocket and SSE endpoint: access checks, authorization of process control, and rejected
  * bodies, paths and names.
  */
-import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, type RunningCluster } from "../fixtures/cluster.ts";
+import { listeningSockets } from "../fixtures/listening-sockets.ts";
 import { upgradeStatus } from "../fixtures/live-client.ts";
 import { expectProblem, headerOf } from "../fixtures/problems.ts";
 import { call, RawSocket, type RawCall } from "../fixtures/raw-http.ts";
@@ -346,7 +346,6 @@ describe("slow and idle connections", () => {
   });
 
   test("nothing listens beyond loopback", () => {
-    const listening = spawnSync("sh", ["-c", "cat /proc/net/tcp /proc/net/tcp6"], { encoding: "utf8" }).stdout;
     const ports = [
       cluster.url,
       ...cluster.ready.brokers.flatMap((broker) => [
@@ -355,12 +354,9 @@ describe("slow and idle connections", () => {
         `tcp://${broker.controller}`,
       ]),
     ].map((url) => Number(new URL(url).port));
-    const open = listening.split("\n").flatMap((line) => {
-      const [, address = "", port = "", state] = /^\s*\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ (\S\S)/.exec(line) ?? [];
-      return state === "0A" && ports.includes(Number.parseInt(port, 16)) ? [address] : [];
-    });
-    expect(open.length).toBeGreaterThanOrEqual(ports.length);
-    for (const address of open) expect(["0100007F", "00000000000000000000000001000000"]).toContain(address);
+    const open = listeningSockets().filter(({ port }) => ports.includes(port));
+    expect(new Set(open.map(({ port }) => port))).toEqual(new Set(ports));
+    expect(open.filter(({ isLoopback }) => !isLoopback)).toEqual([]);
   });
 });
 

@@ -155,6 +155,11 @@ function processMetrics(
     "Memory held by JavaScript objects outside the heap, including buffers",
     () => process.memoryUsage().external,
   );
+  gauge(
+    "nodejs_array_buffers_bytes",
+    "Memory allocated for buffers, including the shared buffers that external memory omits",
+    () => process.memoryUsage().arrayBuffers,
+  );
   new Gauge({
     name: "nodejs_active_resources",
     help: "Sockets, timers and other resources that keep the event loop alive",
