@@ -1,21 +1,18 @@
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { defineConfig } from "vitest/config";
 import { checkoutBuild } from "./apps/vitrine/src/checkout-build.ts";
 
-// Tests open hundreds of stores, each with threads of its own that load the same sources: compiling them each time was half of the work.
+// Shared by the test workers and by the threads and processes that tests start, which all load the same sources.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.cache/test-compile");
-
-const built = pathToFileURL(await checkoutBuild()).href;
-
-const startsThreads = (id: string) => /\/packages\/(?:log-sqlite|connect)\/src\//.test(id);
 
 const TEST_FILES = [
   "packages/**/*.test.ts",
   "apps/**/*.test.ts",
   "e2e/{bench,conformance,exactly-once,queue-failures,runner,soak}/*.test.ts",
 ];
-/** In a shared thread, `vi.getTimerCount()` also counts the timers that an earlier file's clients still set. */
+/** Only Vite's module runner supports JSX and `vi.mock`. */
+const TRANSFORMED_FILES = ["apps/console/**/*.test.ts", "packages/log-sqlite/src/recovery/open-directory.test.ts"];
+/** In a shared thread, `vi.getTimerCount()` also counts a timer that is set when an earlier file's socket closes. */
 const TIMER_COUNTING_FILES = [
   "packages/kafka-client/src/retry.test.ts",
   "packages/kafka-connections/test/call-timeouts.test.ts",
@@ -23,35 +20,25 @@ const TIMER_COUNTING_FILES = [
   "packages/streams/src/async/async-mapper.test.ts",
 ];
 
-/** Unit and property tests: everything beside the code that needs no other process. `pnpm test` adds the slower rings. */
+/** Node loads the sources itself. Vite's runner turns each use of an import into getter calls, which slows hot code. */
+const experimental = { viteModuleRunner: false, nodeLoader: false };
+
+/** Unit and property tests, which need no cluster process. `pnpm test` adds the slower suites. */
 export default defineConfig({
-  plugins: [
-    {
-      // One file loads sooner than the two hundred that it is made of, and each store begins with four threads, each task of a connector with one.
-      name: "threads as they are built",
-      enforce: "pre",
-      // What is kept from an earlier run would load the threads of an earlier build.
-      configureVitest: ({ defineCacheKeyGenerator }) =>
-        defineCacheKeyGenerator(({ id }) => (startsThreads(id) ? built : null)),
-      transform: (code, id) =>
-        startsThreads(id)
-          ? code.replaceAll(/new URL\("\.\/([a-z]+-thread)\.ts", import\.meta\.url\)/g, `new URL("${built}/$1.js")`)
-          : null,
-    },
-  ],
   test: {
     projects: [
-      { extends: true, test: { name: "shared", include: TEST_FILES, exclude: TIMER_COUNTING_FILES } },
-      { extends: true, test: { name: "isolated", include: TIMER_COUNTING_FILES, isolate: true } },
-    ],
+      { name: "shared", include: TEST_FILES, exclude: [...TRANSFORMED_FILES, ...TIMER_COUNTING_FILES], experimental },
+      { name: "isolated", include: TIMER_COUNTING_FILES, isolate: true, experimental },
+      { name: "transformed", include: TRANSFORMED_FILES },
+    ].map((test) => ({ extends: true, test })),
     exclude: ["**/node_modules/**", "**/dist/**"],
-    setupFiles: ["e2e/runner/property-seed.ts"],
+    setupFiles: ["e2e/runner/property-seed.ts", "e2e/runner/unit-setup.ts"],
+    provide: { buildDir: await checkoutBuild() },
     pool: "threads",
-    // Loading the modules anew for each of 200 files took longer than the tests; a file that watches modules resets them itself.
+    // Reloading the modules for each file takes longer than the tests. `unit-setup.ts` cleans up between files.
     isolate: false,
-    // Many wait for a moment: more files than processors.
-    maxWorkers: "200%",
-    // For what hangs, not for what is slow: the real disk of a machine that is busy with other things takes its time.
+    maxWorkers: "100%",
+    // These limits detect hangs, and leave room for a busy machine.
     testTimeout: 60_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
