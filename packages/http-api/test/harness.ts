@@ -1,7 +1,7 @@
 /** A server on the memory engine. Finite requests are injected; streams use a real socket. */
 import { sharedCluster } from "@vitrine/engine";
 import type { FastifyInstance, InjectOptions } from "fastify";
-import { afterAll } from "vitest";
+import { afterFile } from "../../../e2e/runner/file-cleanup.ts";
 import { createHttpServer } from "../src/index.ts";
 import type { HttpApiOptions } from "../src/index.ts";
 import { Description, type OpenApi } from "./description.ts";
@@ -31,6 +31,9 @@ export interface Answer {
   readonly json: Record<string, never> & { [name: string]: unknown };
 }
 
+/** Servers with default options have the same document. Generating and compiling it costs more than most tests. */
+let defaultDescription: Promise<Description> | undefined;
+
 export async function serve({
   engine = new MemoryEngine(),
   ...options
@@ -41,7 +44,10 @@ export async function serve({
     guard: { clusterId: engine.clusterId, token: TOKEN, tickets: ["printed"] },
     ...options,
   });
-  apps.push(app);
+  afterFile(() => {
+    app.server.closeAllConnections();
+    return app.close();
+  });
   let base: Promise<string> | null = null;
   let description: Description | null = null;
   const ask: Harness["ask"] = async (method, url, body, headers = {}) => {
@@ -50,7 +56,9 @@ export async function serve({
     const all = { ...(isObject ? { "content-type": "application/json" } : {}), ...headers };
     if (!/ndjson|json-seq|csv/.test(headers["content-type"] ?? "") && !url.includes("split=")) {
       const given = payload === undefined ? {} : { payload };
-      description ??= new Description(JSON.parse((await app.inject(OPENAPI)).payload) as OpenApi);
+      description ??= await (Object.keys(options).length === 0
+        ? (defaultDescription ??= descriptionOf(app))
+        : descriptionOf(app));
       const response = await app.inject({
         method: method as "GET",
         url,
@@ -83,8 +91,9 @@ function answer(status: number, headers: Record<string, unknown>, text: string):
   }
 }
 
-const apps: FastifyInstance[] = [];
-afterAll(() => Promise.all(apps.map((app) => app.close())));
+async function descriptionOf(app: FastifyInstance): Promise<Description> {
+  return new Description(JSON.parse((await app.inject(OPENAPI)).payload) as OpenApi);
+}
 
 /** Values of a partition as text, read back through the API. */
 export async function valuesOf({ ask }: Harness, topic: string): Promise<string[]> {
