@@ -1,7 +1,14 @@
 /** Writes that a degraded cluster rejects or delays, each reported with its reason. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { serve, valuesOf } from "./harness.ts";
 import { MemoryEngine } from "./memory-engine.ts";
+
+// The clock advances by at most one step per event loop iteration, so a stall cannot use up a request's timeout.
+vi.useFakeTimers({
+  toFake: ["setTimeout", "clearTimeout", "performance"],
+  shouldAdvanceTime: true,
+  advanceTimeDelta: 2,
+});
 
 const FAULTS: readonly [string, (engine: MemoryEngine) => void, number, object][] = [
   [
