@@ -15,6 +15,8 @@ export interface BatchSpec {
 }
 
 const HEADER_BYTES = 61;
+/** The payload generator repeats after this many bytes, so the rest is copied. */
+const PERIOD_BYTES = 65_536;
 
 export function makeBatch(spec: BatchSpec): Batch {
   const {
@@ -26,10 +28,12 @@ export function makeBatch(spec: BatchSpec): Batch {
     producerId = -1,
   } = spec;
   const bytes = Buffer.alloc(Math.max(sizeBytes, HEADER_BYTES));
-  for (let i = HEADER_BYTES, x = baseOffset + 1; i < bytes.length; i++) {
+  const periodEnd = Math.min(bytes.length, HEADER_BYTES + PERIOD_BYTES);
+  for (let i = HEADER_BYTES, x = baseOffset + 1; i < periodEnd; i++) {
     x = (x * 75 + 74) % 65537;
     bytes[i] = x ^ (baseOffset * 37);
   }
+  if (periodEnd < bytes.length) bytes.fill(bytes.subarray(HEADER_BYTES, periodEnd), periodEnd);
   bytes.writeBigInt64BE(BigInt(baseOffset), 0);
   bytes.writeInt32BE(bytes.length - 12, 8);
   bytes.writeInt32BE(epoch, 12);
