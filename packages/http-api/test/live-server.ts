@@ -23,7 +23,8 @@ export async function liveServer(
   cluster?: LiveCluster,
 ): Promise<LiveServer> {
   const live = cluster ?? new LiveCluster({ engine, version: "1.2.3", run: `run${++runs}` });
-  live.start();
+  // Periodic work, such as the lag check, adds requests and frames. A test that needs it passes its own cluster.
+  live.start({ ticks: cluster !== undefined });
   const app = await createHttpServer({
     cluster: sharedCluster(engine),
     role: engine.selfId === null ? "gateway" : "broker",

@@ -71,7 +71,7 @@ live.setFeed(
     groups: broker.groups,
   }),
 );
-live.start();
+live.start({ ticks: false });
 
 const getRoutes: string[] = [];
 const collectRoutes = (message: unknown) =>
@@ -130,10 +130,7 @@ const { member } = JSON.parse(
   await ok("alice", "POST", "/groups/billing/members", { topics: ["orders", "secret-topic"] }),
 ) as { member: string };
 
-test("the broker sees the caller's principal on every request", async ({ onTestFinished }) => {
-  // The periodic lag check reads Bob's topic too, but as the server, because it serves no caller.
-  const tick = vi.spyOn(live, "second").mockReturnValue();
-  onTestFinished(() => tick.mockRestore());
+test("the broker sees the caller's principal on every request", async () => {
   const from = requests.length;
   await ok("bob", "PUT", "/topics/bobs");
   await ok("bob", "PATCH", "/topics/bobs/config", { "retention.ms": "100000" });

@@ -21,7 +21,7 @@ const node = await startBroker();
 const { engine } = node;
 for (const topic of ["orders", "other"]) await node.write(topic, [{ value: 1 }]);
 const live = new LiveCluster({ engine, version: "1", run: "r" });
-live.start();
+live.start({ ticks: false });
 const app = await createHttpServer({
   cluster: sharedCluster(engine),
   security: users.security,

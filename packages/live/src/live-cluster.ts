@@ -198,12 +198,11 @@ export class LiveCluster implements LiveSource {
     this.#feed = feed;
   }
 
-  /** Follows the engine and the clock until `stop`. */
-  start(): void {
+  /** Follows the engine and the clock until `stop`. With `ticks: false`, the caller runs `second` itself. */
+  start({ ticks = true } = {}): void {
     if (this.#stop !== null) return;
     const stopEngine = this.#engine.onMetadata(() => this.#applySoon());
-    const timer = setInterval(() => this.second(), 1_000);
-    timer.unref();
+    const timer = ticks ? setInterval(() => this.second(), 1_000).unref() : undefined;
     this.#stop = () => {
       stopEngine();
       clearInterval(timer);

@@ -45,7 +45,7 @@ const whenFiles = async (done: () => boolean) => {
 };
 
 test("survivors leave files that are not written any more, which are unlinked when nothing lives there", async () => {
-  const store = await open({ segmentBytes: 160_000, copyForwardBelow: 0 });
+  const store = await open({ segmentBytes: 160_000, copyForwardBelow: 0, maintenanceIntervalMs: 500 });
   for (let at = 0; at < 60; at++) await store.append(COMPACT, put(at, `k${at % 3}`));
   const before = dataFiles();
   expect(before.length).toBeGreaterThan(3);
@@ -62,7 +62,7 @@ test("survivors leave files that are not written any more, which are unlinked wh
 });
 
 test("a reader that was given places before they changed gets the records of before or of after", async () => {
-  const store = await open({ segmentBytes: 160_000, copyForwardBelow: 0 });
+  const store = await open({ segmentBytes: 160_000, copyForwardBelow: 0, maintenanceIntervalMs: 500 });
   for (let at = 0; at < 40; at++) await store.append(COMPACT, put(at, `k${at % 2}`));
   const log = store.store.logs.get(COMPACT.key)!;
   const spec = { from: Offset(0), upTo: Offset(40), maxBytes: 1e9 };

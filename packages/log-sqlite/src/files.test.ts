@@ -15,7 +15,7 @@ const open = openInFreshDir((fresh) => (dir = fresh));
 
 const SIZE = 10_000;
 /** About eight batches per file. */
-const SMALL: TestOptions = { segmentBytes: 160_000 };
+const SMALL: TestOptions = { segmentBytes: 160_000, maintenanceIntervalMs: 500 };
 
 const batches = (from: number, until: number) =>
   Array.from({ length: until - from }, (_, i) => makeBatch({ baseOffset: from + i, sizeBytes: SIZE }));

@@ -54,6 +54,8 @@ export interface SqliteDiskOptions {
   readonly leftoverMs?: number;
   /** Interval of file maintenance: rotation by age, unlinking and copying forward. Default 500 ms. */
   readonly maintenanceIntervalMs?: number;
+  /** After this long without a commit, the WAL is checkpointed and maintenance runs. Default 200 ms. */
+  readonly idleMs?: number;
   /** Interval between major garbage collections in the storage thread. Default 30 s. */
   readonly collectionIntervalMs?: number;
   /** Interval between free space checks. Default 1 s. */
@@ -92,6 +94,7 @@ export function settleOptions(options: SqliteDiskOptions): SettledOptions {
     copyForwardBelow: options.copyForwardBelow ?? 0.25,
     leftoverMs: options.leftoverMs ?? 600_000,
     maintenanceIntervalMs: options.maintenanceIntervalMs ?? 500,
+    idleMs: options.idleMs ?? 200,
     collectionIntervalMs: options.collectionIntervalMs ?? COLLECTION_INTERVAL_MS,
     freeSpacePollMs: options.freeSpacePollMs ?? 1000,
     pagesMax: options.pagesMax ?? 0,

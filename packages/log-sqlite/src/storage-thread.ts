@@ -17,8 +17,6 @@ import { hasOldTimes } from "./recovery/timestamp-repair.ts";
 import { describeDirectory, DirectoryRefused, openDirectory, type OpenStorage } from "./recovery/open-directory.ts";
 import { collectPeriodically } from "./transfer/shared-garbage.ts";
 
-/** Quiet for so long: the WAL is moved into the files. */
-const IDLE_MS = 200;
 /** The durable marker is synced at every so manieth look at the files. */
 const MARKER_SYNC_INTERVAL_PASSES = 10;
 
@@ -81,7 +79,7 @@ if (open) {
     if (queue.length > 0) schedule();
     else if (closing !== null) stop(closing);
     else {
-      idleTimer ??= setTimeout(whenIdle, IDLE_MS);
+      idleTimer ??= setTimeout(whenIdle, options.idleMs);
       idleTimer.refresh();
     }
   };
@@ -95,7 +93,7 @@ if (open) {
     idleTimer = null;
     if (queue.length > 0) return;
     if (ring.unindexedBytes === 0) storage.idle();
-    if (storage.maintain()) idleTimer = setTimeout(whenIdle, IDLE_MS / 10);
+    if (storage.maintain()) idleTimer = setTimeout(whenIdle, options.idleMs / 10);
   };
   const stop = (brokerEpoch: number) => {
     clearInterval(maintenanceTimer);

@@ -40,6 +40,12 @@ export function removeDir(dir: string): void {
   rmSync(dir, { recursive: true, force: true });
 }
 
+/**
+ * Maintenance, key indexing and idle checkpoints change the files at unpredictable times. A test enables them by setting
+ * `maintenanceIntervalMs`.
+ */
+const NO_TIMED_WORK = { maintenanceIntervalMs: 3_600_000, idleMs: 3_600_000 };
+
 export class TestStore {
   readonly store: QueuedStore;
   readonly disk: SqliteDisk;
@@ -71,6 +77,7 @@ export class TestStore {
       idleShare: () => 1,
       // With "auto", the files' contents would depend on how fast the commit thread starts.
       staging: "never",
+      ...(options.maintenanceIntervalMs === undefined && NO_TIMED_WORK),
       ...options,
       logger: (_level, message) => logger.push(message),
     });

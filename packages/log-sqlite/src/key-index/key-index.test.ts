@@ -182,7 +182,7 @@ test("L81 files of a version without an index get one, and a damaged one is thro
   await whenIndexed();
   await indexing.close();
   // Without maintenance, no file is rotated, deleted or indexed while the test damages the indexes.
-  const after = await open({ ...FILE_PER_COMMIT, maintenanceIntervalMs: 600_000 });
+  const after = await open(FILE_PER_COMMIT);
   const { spans, indexed } = await findAll(after, "7", "newest");
   expect(spans).toHaveLength(100);
   expect(indexed).toBe(300);

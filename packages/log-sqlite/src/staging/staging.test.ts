@@ -159,7 +159,7 @@ test("L90 a load is sustained until it pauses, and bulk while its rate is high",
 });
 
 test("L90 an occasional write is staged if the commit thread runs, and indexed at once", async () => {
-  const store = await open({ ...STAGED, staging: "auto" });
+  const store = await open({ ...STAGED, staging: "auto", maintenanceIntervalMs: 500 });
   await store.disk.startStaging();
   await fill(store, 3);
   await expect.poll(indexedBatches).toBe(3);
@@ -182,7 +182,7 @@ test("L90 an occasional write that a running indexing pass missed gets a pass of
 });
 
 test("L90 under a sustained load, the first commits are direct, later ones are staged, and all reach the data file", async () => {
-  const store = await open({ staging: "auto" });
+  const store = await open({ staging: "auto", maintenanceIntervalMs: 500 });
   await fill(store, 3);
   expect([indexedBatches(), existsSync(join(dir, "staging.db"))]).toEqual([3, false]);
   while (!/staged 0*[1-9]/.test(readFileSync(join(dir, "durable-marker"), "latin1"))) await fill(store, 10);
