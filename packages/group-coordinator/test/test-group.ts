@@ -36,6 +36,7 @@ import { GroupCoordinator, type GroupCoordinatorOptions } from "../src/coordinat
 import type { CoordinatedGroup } from "../src/group-view.ts";
 import type { GroupLogEntry } from "../src/log-entry.ts";
 import { DEFAULT_GROUP_SETTINGS, type GroupCoordinatorSettings } from "../src/settings.ts";
+import { LogReplay } from "./log-replay.ts";
 
 export const WALL_MS = 1_700_000_000_000;
 export const bytes = (text: string) => new TextEncoder().encode(text);
@@ -62,6 +63,7 @@ export class TestGroup {
   writeError: ErrorName | null = null;
   /** Whether the high watermark follows the log at once. */
   commitsAtOnce = true;
+  readonly #replay = new LogReplay();
   #highWatermark = 0;
   #lastToken = 0;
   /** Tokens given out and not answered. */
@@ -334,24 +336,6 @@ export class TestGroup {
       this.answers.push(answer);
     }
     if (mayCommit && this.commitsAtOnce) this.commitAll();
-    invariant(
-      sameRecords(this.coordinator.records(), replayed(this.log)),
-      "replay gives another state than living through it",
-    );
+    invariant(this.#replay.matches(this.log, this.coordinator), "replay gives another state than living through it");
   }
-}
-
-function* replayed(log: readonly GroupLogEntry[]): Iterable<GroupLogEntry> {
-  const follower = new GroupCoordinator({ settings: DEFAULT_GROUP_SETTINGS, random: seededRandom(1) });
-  for (const record of log) follower.replay(record);
-  yield* follower.records();
-}
-
-function sameRecords(a: Iterable<GroupLogEntry>, b: Iterable<GroupLogEntry>): boolean {
-  const sorted = (records: Iterable<GroupLogEntry>) =>
-    [...records]
-      .map((record) => JSON.stringify(record, (_key, value) => (typeof value === "bigint" ? String(value) : value)))
-      .toSorted()
-      .join("\n");
-  return sorted(a) === sorted(b);
 }
