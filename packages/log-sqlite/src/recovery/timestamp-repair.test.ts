@@ -8,6 +8,7 @@ import Database from "better-sqlite3";
 import { expect, test } from "vitest";
 import { descriptor, openInFreshDir, type TestStore } from "../../test/open-store.ts";
 import { batchOf } from "../writing/batch-header.ts";
+import { TIMES_VERSION, timesVersionOf } from "./times-version.ts";
 
 let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));
@@ -29,6 +30,15 @@ function makeOld(): void {
     const db = new Database(join(dir, name));
     db.exec("UPDATE batches SET max_timestamp_ms = 1000 WHERE max_timestamp_ms < 0");
     db.pragma("user_version=0");
+    db.close();
+  }
+}
+
+function isRepaired(): boolean {
+  const db = new Database(join(dir, "metadata.db"), { readonly: true });
+  try {
+    return timesVersionOf(db) === TIMES_VERSION;
+  } finally {
     db.close();
   }
 }
@@ -72,9 +82,11 @@ test.each([
     makeOld();
     expect(timesOf()).toEqual([1_000, 1_000, 1_000, 1_000]);
 
-    const after = await open({ ...options, copyForwardBelow: 0 });
+    const after = await open({ ...options, copyForwardBelow: 0, maintenanceIntervalMs: 20 });
+    // The repair at start-up has a time budget. On a busy machine, maintenance finishes it.
+    await expect.poll(isRepaired).toBe(true);
     const log = after.store.logs.get(descriptor().key)!;
-    expect(log.maxTimestampMs).toBe(6_000);
+    await expect.poll(() => log.maxTimestampMs).toBe(6_000);
     expect([await found(after, log, 1_001), await found(after, log, 5_001), await found(after, log, 6_001)]).toEqual([
       1,
       2,
