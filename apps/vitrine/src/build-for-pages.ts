@@ -18,7 +18,12 @@ const ENTRIES = {
 export async function buildForPages(outDir: string): Promise<readonly string[]> {
   const files: string[] = [];
   for (const [name, source] of Object.entries(ENTRIES)) {
-    const bundle = await rolldown({ input: join(ROOT, source), platform: "browser", external: ["react"], transform: { target: BUILD_TARGET } });
+    const bundle = await rolldown({
+      input: join(ROOT, source),
+      platform: "browser",
+      external: ["react"],
+      transform: { target: BUILD_TARGET },
+    });
     const { output } = await bundle.write({ file: join(outDir, `${name}.js`), format: "esm", minify: true });
     files.push(...output[0].moduleIds);
     await bundle.close();

@@ -9,7 +9,12 @@ import { ROOT } from "./root.ts";
 
 /** Adds `NAME.cjs` to `outDir` as a single file. */
 export async function buildForRequire(outDir: string, name: string, source: string): Promise<void> {
-  const bundle = await rolldown({ input: join(ROOT, source), platform: "node", external: ["react"], transform: { target: BUILD_TARGET } });
+  const bundle = await rolldown({
+    input: join(ROOT, source),
+    platform: "node",
+    external: ["react"],
+    transform: { target: BUILD_TARGET },
+  });
   await bundle.write({ file: join(outDir, `${name}.cjs`), format: "cjs", comments: false });
   await bundle.close();
 }

@@ -18,7 +18,12 @@ const LIBRARY = "streams-library.cjs";
  * and Node before 22.12 cannot `require` an ES module. Resolves with the paths of the bundled source files.
  */
 export async function buildStreams(outDir: string): Promise<readonly string[]> {
-  const bundle = await rolldown({ input: join(ROOT, STREAMS_ENTRY), platform: "node", external: EXTERNAL, transform: { target: BUILD_TARGET } });
+  const bundle = await rolldown({
+    input: join(ROOT, STREAMS_ENTRY),
+    platform: "node",
+    external: EXTERNAL,
+    transform: { target: BUILD_TARGET },
+  });
   const file = join(outDir, LIBRARY);
   const { output } = await bundle.write({ ...COMPACT_OUTPUT, codeSplitting: false, file, format: "cjs", strict: true });
   await bundle.close();

@@ -6,7 +6,9 @@ import { chooseNode, isSupportedNode, OLDEST_NODES } from "./choose-node.ts";
 import { cachedNodePath, DOWNLOADED_VERSION, downloadNode, versionOfNode } from "./download-node.ts";
 
 const TOO_OLD = `Node ${process.versions.node} is too old`;
-const HOW_TO_FIX = `Install Node ${OLDEST_NODES.map((version) => `${version}+`).join(" or ")} (https://nodejs.org), ` + "or set VITRINE_NODE to the path of one.";
+const HOW_TO_FIX =
+  `Install Node ${OLDEST_NODES.map((version) => `${version}+`).join(" or ")} (https://nodejs.org), ` +
+  "or set VITRINE_NODE to the path of one.";
 
 /** Resolves with the path of a supported Node. If that is not the current one, prints one line on standard error. */
 export async function findSupportedNode(): Promise<string> {

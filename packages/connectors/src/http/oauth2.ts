@@ -75,7 +75,9 @@ export class AccessTokens {
     if (response.status >= 300) throw new Error(`oauth2.access.token.url ${outcome(response)}`);
     const property = config["oauth2.response.token.property"];
     // A parser's message would quote the response, which may hold the token.
-    const body = await Promise.resolve(response.text).then(parseJson).catch(() => null);
+    const body = await Promise.resolve(response.text)
+      .then(parseJson)
+      .catch(() => null);
     const token = isMembers(body) ? ownValue(body, property) : null;
     if (typeof token !== "string")
       throw new Error(`the response of oauth2.access.token.url has no ${property}; see oauth2.response.token.property`);
