@@ -301,6 +301,16 @@ describe("the command on Node 20", () => {
     expect((await user().run(script, exitCode)).stderr).toMatch(message);
   });
 
+  test.each([
+    ["offline", 'npm_config_offline=true npm_config_cache="$PWD/.cache/empty" "$OLD"'],
+    ["named by VITRINE_NODE", 'VITRINE_NODE="$OLD"'],
+  ])("a Node that only lacks HTTP upgrade handling runs the cluster with one warning: %s", async (_title, prefix) => {
+    const variables = `OLD='${await nodeDirectory("22.15.0")}/node'; XDG_CACHE_HOME=$PWD/.cache/other`;
+    const { stdout, stderr } = await user().run(`${variables} ${prefix} ${VITRINE} exec -- echo started`);
+    expect(stdout).toBe("started\n");
+    expect(stderr.match(/continuing on Node 22\.15\.0/g)).toHaveLength(1);
+  });
+
   test("exec passes on standard input and the exit code, and its command keeps Node 20", async () => {
     const { stdout, stderr } = await user().run(`echo piped | ${VITRINE} exec -- sh -c 'cat; node -v; exit 7'`, 7);
     expect(stdout).toBe(`piped\nv${NODE_20_VERSION}\n`);

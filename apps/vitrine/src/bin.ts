@@ -3,16 +3,24 @@
 import { isSupportedNode } from "./runtime/choose-node.ts";
 import { followLauncher } from "./runtime/follow-launcher.ts";
 
-if (isSupportedNode(process.versions.node)) {
+async function findOtherNode(): Promise<string> {
+  const { findNodeForCluster } = await import("./runtime/newer-node.ts");
+  return findNodeForCluster().catch((error: unknown) => {
+    process.stderr.write(`vitrine: ${error instanceof Error ? error.message : String(error)}\n`);
+    process.exit(1);
+  });
+}
+
+/** `up --detach` and `exec` run this file again, and must not repeat a download that has failed. */
+const CHOSEN_VARIABLE = "VITRINE_CHOSEN_NODE";
+const isChosen = isSupportedNode(process.versions.node) || process.env[CHOSEN_VARIABLE] === process.execPath;
+const node = isChosen ? process.execPath : await findOtherNode();
+
+if (node === process.execPath) {
+  if (!isChosen) process.env[CHOSEN_VARIABLE] = node;
   followLauncher();
   await import("../../cluster/src/main.ts");
 } else {
-  const { findSupportedNode } = await import("./runtime/newer-node.ts");
   const { relaunch } = await import("./runtime/relaunch.ts");
-  try {
-    relaunch(await findSupportedNode(), process.argv[1]!);
-  } catch (error) {
-    process.stderr.write(`vitrine: ${error instanceof Error ? error.message : String(error)}\n`);
-    process.exitCode = 1;
-  }
+  relaunch(node, process.argv[1]!);
 }

@@ -8,7 +8,7 @@ import { type Outcome, refused } from "../../cluster/src/outcome.ts";
 import { type ReadyEvent, untilReady } from "../../cluster/src/up/up-events.ts";
 import { adminRequest } from "./admin-request.ts";
 import type { InitAcl, InitUser, VitrineInit } from "./init-types.ts";
-import { findSupportedNode } from "./runtime/newer-node.ts";
+import { findNodeForCluster } from "./runtime/newer-node.ts";
 
 export type { VitrineInit };
 
@@ -83,7 +83,7 @@ export function startVitrine(options: VitrineOptions & { readonly secure: true }
  */
 export function startVitrine(options?: VitrineOptions): Promise<RunningVitrine>;
 export async function startVitrine(options: VitrineOptions = {}): Promise<RunningVitrine> {
-  const node = await (supportedNode ??= findSupportedNode()).catch((error: unknown) => {
+  const node = await (supportedNode ??= findNodeForCluster()).catch((error: unknown) => {
     supportedNode = undefined;
     throw new Error(`Vitrine did not start: ${errorMessageOf(error)}`);
   });

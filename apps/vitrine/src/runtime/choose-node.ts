@@ -20,6 +20,12 @@ export function isSupportedNode(version: string): boolean {
   });
 }
 
+/** Whether the cluster works, if not with every HTTP client. zlib has zstd since Node 22.15 and 23.8. */
+export function canRunCluster(version: string): boolean {
+  const [major = 0, minor = 0] = version.split(".").map(Number);
+  return major > 23 || (major === 23 && minor >= 8) || (major === 22 && minor >= 15);
+}
+
 /** `setting` is the value of `VITRINE_NODE`. It applies only when the current Node is too old. */
 export function chooseNode(version: string, setting: string | undefined): NodeChoice {
   if (isSupportedNode(version)) return { kind: "current" };

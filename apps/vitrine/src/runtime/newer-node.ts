@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { errorMessageOf } from "../../../../packages/core/src/error-message.ts";
-import { chooseNode, isSupportedNode, OLDEST_NODES } from "./choose-node.ts";
+import { canRunCluster, chooseNode, OLDEST_NODES } from "./choose-node.ts";
 import { cachedNodePath, DOWNLOADED_VERSION, downloadNode, versionOfNode } from "./download-node.ts";
 
 const TOO_OLD = `Node ${process.versions.node} is too old`;
@@ -10,8 +10,22 @@ const HOW_TO_FIX =
   `Install Node ${OLDEST_NODES.map((version) => `${version}+`).join(" or ")} (https://nodejs.org), ` +
   "or set VITRINE_NODE to the path of one.";
 
-/** Resolves with the path of a supported Node. If that is not the current one, prints one line on standard error. */
-export async function findSupportedNode(): Promise<string> {
+/** Resolves with the path of the Node to use. Unless the current one is supported, reports why on standard error. */
+export async function findNodeForCluster(): Promise<string> {
+  try {
+    return await findSupportedNode();
+  } catch (error) {
+    // Vitrine 0.1.0 ran on these versions without a download, so they must still start offline.
+    if (!canRunCluster(process.versions.node)) throw error;
+    process.stderr.write(
+      `vitrine: ${errorMessageOf(error)}\nvitrine: continuing on Node ${process.versions.node}, where HTTP requests ` +
+        "that offer an h2c upgrade (Java's HttpClient) fail.\n",
+    );
+    return process.execPath;
+  }
+}
+
+async function findSupportedNode(): Promise<string> {
   const choice = chooseNode(process.versions.node, process.env["VITRINE_NODE"]);
   switch (choice.kind) {
     case "current":
@@ -29,7 +43,9 @@ async function configuredNode(path: string): Promise<string> {
   const version = await versionOfNode(path).catch((error: unknown) => {
     throw new Error(`VITRINE_NODE=${path} cannot be run: ${errorMessageOf(error).trim()}. ${HOW_TO_FIX}`);
   });
-  if (!isSupportedNode(version)) throw new Error(`VITRINE_NODE=${path} reports version ${version}. ${HOW_TO_FIX}`);
+  if (!canRunCluster(version)) throw new Error(`VITRINE_NODE=${path} reports version ${version}. ${HOW_TO_FIX}`);
+  // The relaunched command gets here again if the configured Node is also old.
+  if (version === process.versions.node) throw new Error(`${TOO_OLD}. ${HOW_TO_FIX}`);
   process.stderr.write(`vitrine: ${TOO_OLD}; using Node ${version} from VITRINE_NODE.\n`);
   return path;
 }
