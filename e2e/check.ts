@@ -4,7 +4,8 @@ import { runCommand } from "./run-command.ts";
 import type { TestResult } from "./runner/test-result.ts";
 
 const CHECKS: readonly (readonly [name: string, program: string, args: readonly string[]])[] = [
-  ["types: Node", "tsc", ["-p", "tsconfig.json"]],
+  // Each additional checker repeats most of the work on shared types.
+  ["types: Node", "tsc", ["-p", "tsconfig.json", "--checkers", "1"]],
   ["types: state machines, without Node", "tsc", ["-p", "tsconfig.pure.json"]],
   ["types: console", "tsc", ["--noEmit", "-p", "apps/console/tsconfig.json"]],
   ["lint", "oxlint", ["--type-aware", "--quiet", "."]],
