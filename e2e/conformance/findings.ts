@@ -50,7 +50,21 @@ export const FINDINGS: readonly Finding[] = [
   },
   {
     tests: SHARE_GROUPS,
-    reason: "Share groups need Kafka 4.2. These results are from a run in which the suite was told 4.1.",
+    reason: "Share groups need Kafka 4.2. The skips are from runs in which the suite was told 4.1.",
+  },
+  {
+    tests: ["0173_share_consumer_commit_async", "0174_share_consumer_concurrency"],
+    reason: "The failed attempts timed out on an overloaded machine, while producing or creating a topic.",
+  },
+  {
+    tests: ["0041_fetch_max_bytes"],
+    reason:
+      "In one attempt on an overloaded machine, Vitrine stored two batches of a non-idempotent producer out of order. No record was lost or duplicated. The cause is unknown.",
+  },
+  {
+    tests: ["0113_cooperative_rebalance"],
+    reason:
+      "With the consumer protocol, two attempts against Vitrine stalled on an overloaded machine: one after a heartbeat timed out, and one while closing a consumer. The cause is unknown.",
   },
   {
     tests: ["0081_admin/CreateAcls", "0081_admin/DescribeAcls", "0081_admin/DeleteAcls"],

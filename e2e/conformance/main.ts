@@ -7,7 +7,7 @@ import { parseArgs } from "node:util";
 import { join } from "node:path";
 import buildConsole from "../runner/build-console.ts";
 import { CACHE, record, type RecordedResult, recordedResults, RunState } from "./records.ts";
-import { writePage } from "./page.ts";
+import { passedOnlyOnKafka, writePage } from "./page.ts";
 import { runSuite, type SuiteResult, VARIANTS } from "./run-suite.ts";
 import { buildRunner, suiteOf } from "./runner.ts";
 import { planRuns } from "./suite.ts";
@@ -120,20 +120,12 @@ if (values.write || only.length === 0) {
   record(target.name, results, only.length === 0);
   writePage();
 }
-const passesOnKafka = new Set(
-  recordedResults("kafka")
-    .filter(({ verdict }) => verdict === "pass")
-    .map((result) => `${result.test} ${result.variant}`),
-);
 const behind =
-  target.name === "vitrine"
-    ? results.filter((result) => result.verdict !== "pass" && passesOnKafka.has(`${result.test} ${result.variant}`))
-    : [];
+  target.name === "vitrine" ? passedOnlyOnKafka({ vitrine: results, kafka: recordedResults("kafka") }) : [];
 const count = (verdict: string) => results.filter((result) => result.verdict === verdict).length;
 const others = results.length - count("pass") - count("skip");
 say(`${count("pass")} passed, ${others} failed, ${count("skip")} skipped`);
-if (behind.length > 0)
-  say(`passed only against Apache Kafka: ${behind.map((result) => `${result.test} (${result.variant})`).join(", ")}`);
+if (behind.length > 0) say(`passed only against Apache Kafka: ${behind.join(", ")}`);
 process.exit(behind.length > 0 ? 1 : 0);
 
 function lineOf(result: SuiteResult): string {

@@ -54,7 +54,21 @@ function summary({ vitrine, kafka }: Recorded): string {
   );
   const head = ["Target", "Variant", "Pass", "Fail", "Broker lost", "Skipped by the suite", "Dates"];
   const against = [...new Set([...vitrine, ...kafka].map((result) => result.against))].toSorted().join(" and ");
-  return `${markdownTable(head, rows)}\n\nTested against ${against}.`;
+  return `${markdownTable(head, rows)}\n\nTested against ${against}. ${comparison({ vitrine, kafka })}`;
+}
+
+/** Names the tests, with their variants, that Vitrine ran without passing and Apache Kafka passed. */
+export function passedOnlyOnKafka({ vitrine, kafka }: Recorded): string[] {
+  const nameOf = ({ test, variant }: RecordedResult) => `${test} (${variant})`;
+  const passed = new Set(kafka.filter(({ verdict }) => verdict === "pass").map(nameOf));
+  return vitrine.filter((result) => result.verdict !== "pass" && passed.has(nameOf(result))).map(nameOf);
+}
+
+function comparison(results: Recorded): string {
+  const tests = passedOnlyOnKafka(results);
+  return tests.length === 0
+    ? "Every test that passed against Apache Kafka also passed against Vitrine."
+    : `Passed only against Apache Kafka: ${tests.join(", ")}.`;
 }
 
 function dates(results: readonly RecordedResult[]): string {
