@@ -1,6 +1,5 @@
 /** The package `vitrine` as users install it, in empty folders outside the checkout, following the manual. */
 import {
-  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -13,7 +12,6 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { writePackage } from "@vitrine/app-vitrine/write-package";
 import kafkajs from "kafkajs";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { waitFor } from "../fixtures/cluster.ts";
@@ -85,11 +83,11 @@ async function installFromGitUrl(): Promise<void> {
   firstRunOnNode20 = (await project.run("npx vitrine --version")).stderr;
 }
 
-/** Packs the build of the git installation, as `pnpm package` packs its own, because building is the slowest step. */
 async function installBuiltPackages(): Promise<void> {
-  const stage = join(dir, "stage");
-  cpSync(join(projects.get(GIT_URL)!.dir, "node_modules/vitrine/dist"), join(stage, "dist"), { recursive: true });
-  const { tarball, gitUrl } = writePackage(stage);
+  const packed = await runCommand("node", ["apps/vitrine/src/package.ts"]);
+  expect(packed.exitCode, packed.output).toBe(0);
+  const tarball = /^(.+\.tgz) \(/m.exec(packed.output)![1]!;
+  const gitUrl = /^git\+.+/m.exec(packed.output)![0];
   const nodeDir = dirname(process.execPath);
   const fromTarball = printedCommands("install.md", ".tgz").replace(/\S+\.tgz/, tarball);
   await install(TARBALL, nodeDir, `npm init -y\n${fromTarball}`);
