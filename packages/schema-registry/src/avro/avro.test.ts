@@ -1,4 +1,4 @@
-import { Type } from "avsc";
+import avsc from "avsc";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { formatExact } from "../value-json.ts";
@@ -134,7 +134,7 @@ test("SR33 what is written is what another implementation of Avro reads, and bac
   fc.assert(
     fc.property(typed, fc.gen(), ({ schema, value }, draw) => {
       const ours = parse(schema);
-      const theirs = Type.forSchema(schema as never);
+      const theirs = avsc.Type.forSchema(schema as never);
       const said = draw(() => value);
       const bytes = ours.encode(said) as Uint8Array;
       const read: unknown = theirs.fromBuffer(Buffer.from(bytes));

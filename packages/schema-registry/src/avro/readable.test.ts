@@ -1,7 +1,7 @@
 /**
  * Checks the compatibility rules against an independent Avro library: it must read compatible data and reject the rest.
  */
-import { Type } from "avsc";
+import avsc from "avsc";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type AvroSchema, parseAvroSchema } from "./avro-schema.ts";
@@ -111,8 +111,8 @@ test("SR32 what counts as readable is read by another implementation, and nothin
   let readable = 0;
   fc.assert(
     fc.property(recordAt("", 2), recordAt("", 2), fc.gen(), (reader, writer, draw) => {
-      const theirs = Type.forSchema(reader.schema as never);
-      const resolverOf = () => theirs.createResolver(Type.forSchema(writer.schema as never));
+      const theirs = avsc.Type.forSchema(reader.schema as never);
+      const resolverOf = () => theirs.createResolver(avsc.Type.forSchema(writer.schema as never));
       if (!isReadable(reader.schema, writer.schema)) {
         // oxlint-disable-next-line vitest/require-to-throw-message -- avsc rejects some pairs with a TypeError
         expect(resolverOf).toThrow();
