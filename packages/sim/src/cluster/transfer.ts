@@ -41,8 +41,5 @@ function copy(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   if (value instanceof Uint8Array) return value.slice();
   if (Array.isArray(value)) return value.map((item) => copy(item));
-  // Spreading keeps the object's shape, which is much cheaper than rebuilding it from entries.
-  const copied: Record<string, unknown> = { ...value };
-  for (const key in copied) if (typeof copied[key] === "object") copied[key] = copy(copied[key]);
-  return copied;
+  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, copy(member)]));
 }
