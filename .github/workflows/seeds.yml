@@ -20,8 +20,8 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 24
-      # `pnpm test` runs the seeds up to 56.
-      - run: npx -y pnpm@12 sim --seeds 57..999
+      # CI runs the seeds up to 196.
+      - run: npx -y pnpm@12 sim --seeds 197..999
       - run: npx -y pnpm@12 sim --seeds ${{ github.run_number }}000..${{ github.run_number }}999
 
   # Property tests and comparisons with other implementations are spread over all suites.

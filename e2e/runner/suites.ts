@@ -15,7 +15,8 @@ export interface Suite {
 }
 
 /** The simulator spreads the seeds over its profiles. The scheduled workflow runs the seeds after these. */
-const LAST_SEED = 56;
+const LAST_QUICK_SEED = 56;
+const LAST_LONG_SEED = 196;
 
 const vitest = (args: readonly string[], echo: boolean) =>
   runWithResults("vitest", ["run", "--allowOnly=false", "--reporter=./e2e/runner/vitest-reporter.ts", ...args], echo);
@@ -48,9 +49,11 @@ async function prepareLongTests(echo: boolean): Promise<readonly TestResult[]> {
 }
 
 async function longTests(echo: boolean): Promise<readonly TestResult[]> {
+  const simulated = simulate(LAST_QUICK_SEED + 1, LAST_LONG_SEED);
   // The browser tests need none of the prerequisites.
   const [ofBrowser, failures] = await Promise.all([browserTests("e2e/long/", echo), prepareLongTests(echo)]);
-  return [...ofBrowser, ...(failures.length > 0 ? failures : await processTests(["e2e/long/", "e2e/native/"], echo))];
+  const ofProcesses = failures.length > 0 ? failures : await processTests(["e2e/long/", "e2e/native/"], echo);
+  return [...ofBrowser, ...ofProcesses, ...(await simulated)];
 }
 
 async function nativeTests(echo: boolean): Promise<readonly TestResult[]> {
@@ -70,7 +73,7 @@ export const SUITES: ReadonlyMap<string, Suite> = new Map(
       description: "simulated clusters under faults",
       isDefault: true,
       runsInBackground: true,
-      run: () => simulate(1, LAST_SEED),
+      run: () => simulate(1, LAST_QUICK_SEED),
     },
     processes: {
       description: "real clusters with JavaScript clients",
