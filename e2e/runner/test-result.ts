@@ -12,11 +12,12 @@ export interface TestResult {
 export const NOT_RUN = "did not run";
 
 const CAUSES_MAX = 5;
+const RUNNER_FRAME = /\n +at .*\/node_modules\/@?vitest\/.*/g;
 
 /** Includes the causes: `fetch`, for example, reports every network error as "fetch failed". */
 export function formatError(error: unknown, causesLeft = CAUSES_MAX): string {
   const { stack, message, cause } = Object(error) as Partial<Error>;
-  const text = stack ?? message ?? JSON.stringify(error);
+  const text = stack?.replaceAll(RUNNER_FRAME, "") ?? message ?? JSON.stringify(error);
   return cause === undefined || causesLeft === 0 ? text : `${text}\nCaused by: ${formatError(cause, causesLeft - 1)}`;
 }
 
