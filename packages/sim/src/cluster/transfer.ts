@@ -41,5 +41,5 @@ function copy(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   if (value instanceof Uint8Array) return value.slice();
   if (Array.isArray(value)) return value.map((item) => copy(item));
-  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, copy(member)]));
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, copy(item)]));
 }
