@@ -1,7 +1,7 @@
 /** Suites that need only a plain Apache Kafka broker share this one. Each uses topics and groups of its own. */
 import { openKafkaEngine, parseServers } from "@vitrine/engine-kafka";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { ABORT_RESULTS, playAbortSequences } from "../comparisons/abort-sequences.ts";
+import { ABORT_RESULTS, playAbortSequences } from "../fixtures/abort-sequences.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { type FaultyGateway, startFaultyGateway } from "../fixtures/faulty-gateway.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
