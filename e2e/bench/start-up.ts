@@ -93,7 +93,7 @@ function kafkaShapes(classPath: string): Shape[] {
 async function startVitrine(args: readonly string[], topic: string): Promise<Start> {
   const entry = await vitrineEntry();
   const startedAtMs = performance.now();
-  const child = spawn(join(ROOT, "node_modules/.bin/node"), [entry, "up", "--port", "0", "--json", ...args], {
+  const child = spawn(process.execPath, [entry, "up", "--port", "0", "--json", ...args], {
     cwd: ROOT,
     // The cluster ends with this process, however that ends.
     stdio: ["ignore", "pipe", "inherit", "ipc"],

@@ -241,7 +241,7 @@ function runOnce(options: SuiteOptions, cluster: TargetCluster, run: SuiteRun, w
 function writeScripts(work: string): void {
   mkdirSync(join(work, "bin"));
   const script = join(work, "bin/kafka-topics.sh");
-  const node = join(ROOT, "node_modules/.bin/node");
+  const node = process.execPath;
   writeFileSync(script, `#!/bin/sh\nexec "${node}" "${join(ROOT, "e2e/conformance/kafka-topics.ts")}" "$@"\n`);
   chmodSync(script, 0o755);
 }
