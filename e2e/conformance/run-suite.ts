@@ -110,7 +110,8 @@ async function runPool(
   const lost: SuiteRun[] = [];
   let isLost = false;
   const worker = async (): Promise<void> => {
-    for (let run = waiting.shift(); run !== undefined && !isLost; run = waiting.shift()) {
+    while (waiting.length > 0 && !isLost) {
+      const run = waiting.shift()!;
       const outcome = await attempt(options, cluster, run, work);
       if (outcome.problems.length === 0 && !isLost) {
         for (const result of outcome.results) options.onResult(result);
