@@ -68,6 +68,7 @@ async function measure(count: number, options: BenchOptions): Promise<{ row: Ben
       await waitFor(() => produce(cluster, PROBE, "after the restart", "acks=all&timeout=60s").then(() => true), {
         what: "a write to be acknowledged after the restart",
         timeoutMs: START_TIMEOUT_MS,
+        everyMs: 25,
       });
       const restartMs = performance.now() - startedAtMs;
       say("ms to restart", restartMs);
@@ -154,6 +155,7 @@ async function kill(cluster: RunningCluster): Promise<number> {
   await waitFor(() => write().then(() => true), {
     what: "a write to a partition of the killed leader",
     timeoutMs: WRITTEN_AGAIN_WITHIN_MS,
+    everyMs: 25,
   });
   return performance.now() - startedAtMs;
 }
