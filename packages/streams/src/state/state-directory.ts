@@ -128,7 +128,8 @@ function lockSlot(parent: string): { readonly path: string; readonly lock: Datab
 /** Only the slot is ignored, because `stateDir` may hold the user's files too. */
 function ignoreInGit(slot: string): void {
   const path = join(slot, ".gitignore");
-  if (!existsSync(path)) writeFileSync(path, "*\n");
+  // A write to a full disk leaves an empty file.
+  if (!existsSync(path) || readFileSync(path).length === 0) writeFileSync(path, "*\n");
 }
 
 function processIdIn(directory: string): string {
