@@ -67,7 +67,7 @@ export function passedOnlyOnKafka({ vitrine, kafka }: Recorded): string[] {
 function comparison(results: Recorded): string {
   const tests = passedOnlyOnKafka(results);
   return tests.length === 0
-    ? "Every test that passed against Apache Kafka also passed against Vitrine."
+    ? "Every test that passed against Apache Kafka also passed against Vitrine, counting retries."
     : `Passed only against Apache Kafka: ${tests.join(", ")}.`;
 }
 
