@@ -29,6 +29,8 @@ export function scenarioSettings(scenario: Scenario): Record<string, string> {
     "auto.create.topics.enable": String(scenario !== "noautocreate"),
     "num.partitions": "4",
     "default.replication.factor": "3",
+    // Test 0052 writes timestamps of 1970, so a retention check could delete its records before it reads them.
+    "log.retention.ms": "-1",
     "group.share.min.record.lock.duration.ms": "1000",
     ...(scenario === "patient" ? {} : { "group.initial.rebalance.delay.ms": "0" }),
   };
