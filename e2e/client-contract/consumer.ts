@@ -160,7 +160,7 @@ export function testConsumer(target: () => Target): void {
   });
 
   test.concurrent("keys, values, headers and timestamps of every codec are preserved", async () => {
-    await using t = await setUp(target());
+    await using t = await setUp(target(), { configs: { "retention.ms": "-1" } });
     const binary = Buffer.from([0, 255, 128, 10]);
     const messages = [
       { key: null, value: binary, timestamp: "1", headers: { twice: ["a", "b"], é: "" } },
