@@ -124,7 +124,8 @@ describeWith(javaProgram("KafkaTools.java"), "Kafka's tools with the generated c
     Promise.all(
       sides.map(async ({ tools, config }) => {
         const output = await tools.run(tool, ["--command-config", config, ...args.split(" ")]);
-        return output.split("\n").toSorted();
+        // The tool prints a space before whichever entry is first in its hash set.
+        return output.replaceAll("\n \t", "\n\t").split("\n").toSorted();
       }),
     );
   const change = async (tool: Tool, args: string) => {
