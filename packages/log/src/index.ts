@@ -14,6 +14,7 @@ export { KEY_SLOT_BYTES } from "./compaction/key-offsets.ts";
 export * from "./store/key-search.ts";
 export * from "./store/log-disk.ts";
 export * from "./store/log-op.ts";
+export * from "./store/offset-ranges.ts";
 export * from "./memory/memory-cleaner.ts";
 export * from "./memory/memory-disk.ts";
 export * from "./memory/memory-log.ts";

@@ -12,7 +12,7 @@ import type { EpochCache } from "./store/epoch-cache.ts";
 import type { KeyPlaces, KeySearch } from "./store/key-search.ts";
 import type { ProducerState } from "./producers/producer-state.ts";
 import type { Survey, SurveySpec } from "./compaction/virtual-segments.ts";
-import type { AbortedTransaction, Batch } from "./types.ts";
+import type { AbortedTransaction, Batch, OffsetRange } from "./types.ts";
 
 /** The sequence number of a hand-over to the storage thread; 0 = nothing has been handed over yet. */
 export type Ticket = Brand<number, "Ticket">;
@@ -97,9 +97,11 @@ export interface PartitionLog {
   /** The number of compactions that changed this log. After a change, rereading a range may give a different result. */
   readonly cleanings: number;
   /**
-   * Increases with every truncation of the end. A result computed before a truncation must not be installed after it.
+   * Increases with every repair and truncation of the end. A result computed before one must not be installed after it.
    */
   readonly cuts: number;
+  /** The ranges that the disk is known to have lost, in offset order and within the log (L110). */
+  readonly damaged: readonly OffsetRange[];
 
   /**
    * Appends a batch whose offsets and leader epoch are already patched. Throws InvariantViolation unless
@@ -173,6 +175,11 @@ export interface PartitionLog {
    * start are omitted.
    */
   replace(from: Offset, upTo: Offset, batches: readonly Batch[]): void;
+  /**
+   * Like `replace`, with another replica's batches and the aborted transactions whose markers are among them. The
+   * range may be unreadable and above the high watermark. It no longer counts as damaged (L111).
+   */
+  repair(range: OffsetRange, batches: readonly Batch[], aborted: readonly AbortedTransaction[]): void;
   /** Records how far the log is compacted. `changed`: the compaction removed something. */
   setCleanedTo(offset: Offset, changed: boolean): void;
 }
@@ -225,6 +232,11 @@ export type LogEvent =
       readonly error: "CORRUPT_MESSAGE" | "OFFSET_OUT_OF_RANGE" | "KAFKA_STORAGE_ERROR";
       readonly reason: string;
     }
+  /**
+   * The batches whose last offset is in the range cannot be read (L110). If a query found this, the event precedes the
+   * query's failure.
+   */
+  | { readonly type: "damaged"; readonly key: LogKey; readonly range: OffsetRange; readonly reason: string }
   | { readonly type: "found"; readonly id: number; readonly batch: Batch | null }
   /** Base offset of that batch; null = everything is needed. */
   | { readonly type: "kept"; readonly id: number; readonly offset: Offset | null }

@@ -1,5 +1,5 @@
 import type { Offset } from "@vitrine/core";
-import type { AbortedTransaction, Batch } from "../types.ts";
+import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import type { EpochEntry } from "./epoch-cache.ts";
 import type { LogDescriptor, LogKey, QuorumStateRecord, SnapshotFile, Ticket } from "../partition-log.ts";
 import type { ProducerEntry } from "../producers/producer-state.ts";
@@ -17,13 +17,15 @@ export type LogOp =
   /** Drops everything; start and end become offset. */
   | { readonly type: "restart"; readonly key: LogKey; readonly offset: Offset }
   | { readonly type: "log-start"; readonly key: LogKey; readonly offset: Offset }
-  /** Compaction: these batches replace those whose last offset is in [from, upTo). */
+  /** Compaction and repair: these batches replace those whose last offset is in [from, upTo). */
   | {
       readonly type: "replace";
       readonly key: LogKey;
       readonly from: Offset;
       readonly upTo: Offset;
       readonly batches: readonly Batch[];
+      /** Present in a repair, where they replace the range's aborted transactions. The old data may be unreadable. */
+      readonly aborted?: readonly AbortedTransaction[];
     }
   | { readonly type: "cleaned-to"; readonly key: LogKey; readonly offset: Offset; readonly cleanings: number }
   | { readonly type: "high-watermark"; readonly key: LogKey; readonly offset: Offset }
@@ -77,4 +79,6 @@ export interface LoadedLog {
   readonly cleanings: number;
   readonly epochs: readonly EpochEntry[];
   readonly producers: readonly ProducerEntry[];
+  /** The ranges that are known to be lost without reading them, such as those of a missing file. */
+  readonly damaged?: readonly OffsetRange[];
 }

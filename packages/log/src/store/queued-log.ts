@@ -17,6 +17,7 @@ import { ProducerState } from "../producers/producer-state.ts";
 import { RecentBatches } from "./recent-batches.ts";
 import { transactionMarkerIn } from "../producers/transaction-marker.ts";
 import type { SurveySpec } from "../compaction/virtual-segments.ts";
+import { rangesWithin, withoutRange, withRange } from "./offset-ranges.ts";
 
 /** What a log needs of its store. */
 export interface LogQueue {
@@ -47,6 +48,8 @@ interface Mark {
   readonly appendedBytes: number;
 }
 
+const NO_RANGES: readonly OffsetRange[] = [];
+
 export class QueuedLog implements PartitionLog {
   readonly epochs: EpochCache;
   readonly producers: ProducerState;
@@ -67,6 +70,7 @@ export class QueuedLog implements PartitionLog {
   #cleanedTo: Offset;
   #cleanings: number;
   #cuts = 0;
+  #damaged = NO_RANGES;
   readonly #queue: LogQueue;
 
   constructor(queue: LogQueue, loaded: LoadedLog) {
@@ -87,6 +91,7 @@ export class QueuedLog implements PartitionLog {
     });
     const { highWatermark } = loaded;
     this.producers = new ProducerState(loaded.producers, () => queue.markSide(this), { highWatermark });
+    for (const range of loaded.damaged ?? []) this.markDamaged(range);
   }
 
   get descriptor(): LogDescriptor {
@@ -135,6 +140,14 @@ export class QueuedLog implements PartitionLog {
 
   get cuts(): number {
     return this.#cuts;
+  }
+
+  get damaged(): readonly OffsetRange[] {
+    return this.#damaged;
+  }
+
+  markDamaged(range: OffsetRange): void {
+    this.#damaged = rangesWithin(withRange(this.#damaged, range), this.#logStart, this.durableEndOffset);
   }
 
   describe(descriptor: LogDescriptor): void {
@@ -228,6 +241,7 @@ export class QueuedLog implements PartitionLog {
 
   #cutAt(end: Offset): void {
     this.#cuts++;
+    this.#damaged = rangesWithin(this.#damaged, this.#logStart, end);
     if (this.#cleanedTo > end) this.#cleanedTo = end;
   }
 
@@ -258,6 +272,7 @@ export class QueuedLog implements PartitionLog {
     this.#logStart = offset;
     this.#sizeBytes -= this.tail.dropBelow(offset);
     this.epochs.truncateFromStart(offset);
+    this.#damaged = rangesWithin(this.#damaged, offset, Infinity);
     this.#queue.push(this, { type: "log-start", key, offset });
   }
 
@@ -319,10 +334,32 @@ export class QueuedLog implements PartitionLog {
       upTo <= settled,
       `cannot compact ${key} up to ${upTo}: only offsets below ${settled} are committed and durable`,
     );
+    this.#replace({ from, upTo }, batches, {});
+  }
+
+  repair(range: OffsetRange, batches: readonly Batch[], aborted: readonly AbortedTransaction[]): void {
+    invariant(
+      range.upTo <= this.durableEndOffset,
+      `cannot repair ${this.#descriptor.key} up to ${range.upTo}: its durable end is ${this.durableEndOffset}`,
+    );
+    const timed = batches.map(({ facts, bytes }) => ({ facts: this.#withTime(facts, bytes), bytes }));
+    for (const { facts } of timed) this.#maxTimestampMs = Math.max(this.#maxTimestampMs, facts.maxTimestampMs);
+    this.#replace(range, timed, { aborted });
+    this.#damaged = withoutRange(this.#damaged, range);
+    // A compaction that is in progress has read the old batches.
+    this.#cuts++;
+  }
+
+  #replace(
+    { from, upTo }: OffsetRange,
+    batches: readonly Batch[],
+    repair: { readonly aborted?: readonly AbortedTransaction[] },
+  ): void {
+    const { key } = this.#descriptor;
     let before = from - 1;
     for (const { facts } of batches) {
       const isInside = facts.lastOffset >= from && facts.lastOffset < upTo && facts.lastOffset >= facts.baseOffset;
-      invariant(isInside && facts.lastOffset > before, `compaction of [${from}, ${upTo}) of ${key} is out of order`);
+      invariant(isInside && facts.lastOffset > before, `replacement of [${from}, ${upTo}) of ${key} is out of order`);
       before = facts.lastOffset;
     }
     if (upTo <= this.#logStart) return;
@@ -333,7 +370,7 @@ export class QueuedLog implements PartitionLog {
     // Memory holds what was there before: from now on the disk is asked, which has the one or the other.
     this.tail.dropBelow(upTo);
     this.#aborted.dropBelow(upTo);
-    this.#queue.push(this, { type: "replace", key, from: start, upTo, batches: kept });
+    this.#queue.push(this, { type: "replace", key, from: start, upTo, batches: kept, ...repair });
   }
 
   setCleanedTo(offset: Offset, changed: boolean): void {

@@ -260,6 +260,7 @@ export class QueuedStore implements LogStore {
     this.#ops.push(op);
     this.#touched.add(log);
     if (op.type === "replace") for (const { bytes } of op.batches) this.#noteQueued(bytes);
+    if (op.type === "replace" && op.aborted) this.#hasTimeless = true;
     if (op.type !== "append") return;
     if (op.batch.facts.maxTimestampMs < 0) this.#hasTimeless = true;
     const { bytes } = op.batch;
@@ -314,6 +315,10 @@ export class QueuedStore implements LogStore {
         // Searches fail so as well.
         this.#coldReads.delete(report.id);
         this.#finds.delete(report.id);
+        this.#listener(report);
+        return;
+      case "damaged":
+        this.#logs.get(report.key)?.markDamaged(report.range);
         this.#listener(report);
         return;
       case "found":
@@ -394,7 +399,10 @@ function joined(onDisk: readonly AbortedTransaction[], inMemory: readonly Aborte
 
 /** A batch in which no record has a time is filed under that of its append. */
 function withTime(op: LogOp, wallMs: number): LogOp {
-  if (op.type !== "append" || op.batch.facts.maxTimestampMs >= 0) return op;
-  const { facts, bytes } = op.batch;
-  return { ...op, batch: { bytes, facts: { ...facts, maxTimestampMs: filedAtAppend(wallMs) } } };
+  const timed = (batch: Batch): Batch =>
+    batch.facts.maxTimestampMs >= 0
+      ? batch
+      : { bytes: batch.bytes, facts: { ...batch.facts, maxTimestampMs: filedAtAppend(wallMs) } };
+  if (op.type === "append") return { ...op, batch: timed(op.batch) };
+  return op.type === "replace" && op.aborted ? { ...op, batches: op.batches.map(timed) } : op;
 }
