@@ -31,6 +31,7 @@ import { alterUserScramCredentials } from "./control/scram-credentials.ts";
 import { createPartitions, deleteTopics } from "./control/topics.ts";
 import type { At, Command, CommandType, ControllerSettings, Decision, ReplyOf } from "./controller-types.ts";
 import type { MetadataImage } from "./image/image.ts";
+import { LogEnds } from "./control/log-ends.ts";
 
 export interface ControllerOptions {
   readonly settings: ControllerSettings;
@@ -50,7 +51,12 @@ export class Controller {
   #rebalanceAtMs: number | null = null;
 
   constructor(options: ControllerOptions) {
-    this.#control = { settings: options.settings, random: options.random, sessions: new BrokerSessions() };
+    this.#control = {
+      settings: options.settings,
+      random: options.random,
+      sessions: new BrokerSessions(),
+      logEnds: new LogEnds(),
+    };
     this.#image = options.image;
     this.#epoch = options.epoch;
   }

@@ -24,3 +24,4 @@ export * from "./image/snapshot.ts";
 export * from "./configs/topic-configs.ts";
 export { repeated } from "./repeated.ts";
 export { isAdminFileApplied } from "./first-admin.ts";
+export { needsLogEnds } from "./control/log-ends.ts";

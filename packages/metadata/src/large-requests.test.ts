@@ -7,6 +7,7 @@ import { Draft } from "./control/draft.ts";
 import { topicRecord } from "./image/records.ts";
 import { repeated } from "./repeated.ts";
 import { TestCluster } from "../test/test-cluster.ts";
+import { LogEnds } from "./control/log-ends.ts";
 
 test("what stands more than once is told once", () => {
   expect([...repeated(["a", "b", "a", "c", "a", "b"])]).toEqual(["a", "b"]);
@@ -33,7 +34,7 @@ function createCounting(count: number) {
       return `t_${at}`;
     },
   }));
-  const control = { settings, random, sessions: new BrokerSessions() };
+  const control = { settings, random, sessions: new BrokerSessions(), logEnds: new LogEnds() };
   const reply = createTopics(control, draft, { type: "createTopics", request: newCreateTopicsRequest({ topics }) });
   expect(reply.topics).toHaveLength(count);
   const errorCodes = [...new Set(reply.topics.map((topic) => topic.errorCode))];

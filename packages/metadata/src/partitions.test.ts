@@ -66,23 +66,78 @@ test("M31 more replicas than there are cannot be asked for", () => {
   expect(cluster.line(T)).toBe("1@0 isr 1,2 elr - last -");
 });
 
-test("M32 with ISR and ELR empty the last leader is waited for, and leads as one that may have lost data", () => {
+/** Broker 1 led last and has returned without vouching for its disk. Broker 3 is still down. */
+function withoutEligibleReplica() {
   const cluster = three(1);
-  cluster.kill(2);
-  cluster.kill(3);
-  cluster.kill(1);
-  cluster.register(1); // does not vouch
-  expect(cluster.line(T)).toBe("-1@1 isr - elr - last 1");
+  for (const id of [2, 3, 1]) cluster.kill(id);
+  cluster.register(1);
+  cluster.heartbeat(1);
   restart(cluster, 2);
+  return cluster;
+}
+
+const end = (latestEpoch: number, logEndOffset: number, highWatermark = 0) => ({
+  latestEpoch,
+  logEndOffset,
+  highWatermark,
+});
+
+test.each([
+  { wins: "the last leader, if it lost nothing", ends: [end(0, 9), end(0, 5), end(0, 7)], leader: 1 },
+  { wins: "the longest log", ends: [end(-1, 0), end(0, 5), end(0, 7)], leader: 3 },
+  { wins: "the newest epoch", ends: [end(-1, 0), end(2, 5), end(1, 7)], leader: 2 },
+  { wins: "a log with all committed records", ends: [end(-1, 0), end(2, 5), end(1, 7, 7)], leader: 3 },
+])("M32 with ISR and ELR empty, the controller waits for all replicas and elects $wins", ({ ends, leader }) => {
+  const cluster = withoutEligibleReplica();
+  cluster.report(1, T, ends[0]!);
+  cluster.report(2, T, ends[1]!);
+  restart(cluster, 3);
   expect(cluster.line(T)).toBe("-1@1 isr - elr - last 1");
-  const { events } = cluster.heartbeat(1);
-  expect(cluster.line(T)).toBe("1@2 isr 1 elr - last -");
+  const { events } = cluster.report(3, T, ends[2]!);
+  expect(cluster.line(T)).toBe(`${leader}@2 isr ${leader} elr - last -`);
   expect(cluster.partition(T).leaderRecoveryState).toBe("RECOVERING");
   expect(events).toContainEqual(
-    expect.objectContaining({ type: "unclean-election", topicName: T, partition: 0, leader: 1 }),
+    expect.objectContaining({ type: "unclean-election", topicName: T, partition: 0, leader }),
   );
-  cluster.alterPartition(T, [1]);
+  cluster.alterPartition(T, [leader]);
   expect(cluster.partition(T).leaderRecoveryState).toBe("RECOVERED");
+});
+
+test("M32 a report does not outlive its broker's process", () => {
+  const cluster = withoutEligibleReplica();
+  cluster.report(2, T, end(0, 9));
+  cluster.kill(2);
+  for (const id of [2, 3]) restart(cluster, id);
+  for (const id of [1, 3]) cluster.report(id, T, end(0, id));
+  expect(cluster.partition(T).leader).toBe(-1);
+  cluster.report(2, T, end(-1, 0));
+  expect(cluster.partition(T).leader).toBe(3);
+});
+
+test("M32 a requested unclean election chooses the longest log that is available", () => {
+  const cluster = withoutEligibleReplica();
+  cluster.report(1, T, end(-1, 0));
+  cluster.report(2, T, end(0, 5));
+  cluster.run({ type: "electLeaders", request: { electionType: 1, topicPartitions: null, timeoutMs: 1 } });
+  expect(cluster.partition(T).leader).toBe(2);
+});
+
+test("M120 damaged replicas leave the ISR without becoming eligible, except the last one", () => {
+  const cluster = three(2);
+  cluster.report(3, T, "damaged");
+  expect(cluster.line(T)).toBe("1@1 isr 1,2 elr - last -");
+  expect(cluster.report(3, T, "damaged").records).toEqual([]);
+  expect(cluster.report(1, T, "damaged", 0).records).toEqual([]);
+  cluster.report(1, T, "damaged");
+  expect(cluster.line(T)).toBe("2@2 isr 2 elr - last -");
+  expect(cluster.report(2, T, "damaged").records).toEqual([]);
+});
+
+test("M120 a damaged replica leaves the ELR", () => {
+  const cluster = three(2);
+  cluster.alterPartition(T, [1]);
+  cluster.report(2, T, "damaged");
+  expect(cluster.line(T)).toBe("1@1 isr 1 elr 3 last -");
 });
 
 test("M33 somebody outside ISR and ELR leads only where the topic says so, flagged as recovering", () => {

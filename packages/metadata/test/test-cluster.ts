@@ -9,6 +9,10 @@ import {
   newCreateTopicsRequest,
   newCreateTopicsRequestCreatableTopic,
   newIncrementalAlterConfigsRequest,
+  jsonTag,
+  type LogEndReport,
+  REPLICA_REPORTS_TAG,
+  type ReplicaReport,
 } from "@vitrine/protocol/types";
 import { applyRecords } from "../src/image/apply.ts";
 import type {
@@ -113,6 +117,15 @@ export class TestCluster {
         logDirs: options.logDirs ?? [],
       }),
     });
+  }
+
+  /** A replica's report on partition 0 of a topic: its log end, or damage. */
+  report(id: NodeId, topic: string, state: LogEndReport | "damaged", leaderEpoch = this.partition(topic).leaderEpoch) {
+    const at = { topicId: this.image.topicsByName.get(topic)!.id, partition: 0, leaderEpoch };
+    const report: ReplicaReport = state === "damaged" ? { ...at, type: state } : { ...at, type: "log-end", ...state };
+    const broker = { brokerId: id, brokerEpoch: this.image.brokers.get(id)!.epoch };
+    const request = { ...broker, topics: [], unknownTags: [jsonTag(REPLICA_REPORTS_TAG, [report])] };
+    return this.run({ type: "alterPartition", request });
   }
 
   /** A heartbeat of a broker that has applied everything and wants to serve. */

@@ -40,6 +40,7 @@ export type Lane =
   | "vote"
   | "raft"
   | "replication"
+  | "repair"
   | "data"
   | "transactions"
   | "shares"

@@ -12,6 +12,7 @@ export * from "./metadata-record.ts";
 export * from "./murmur2.ts";
 export type * from "./peer-network.ts";
 export * from "./queue-tags.ts";
+export * from "./repair-tags.ts";
 export type * from "./share-group-record.ts";
 export * from "./share-state.ts";
 export * from "./share-state-messages.ts";

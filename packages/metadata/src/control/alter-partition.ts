@@ -14,6 +14,7 @@ import type {
 import type { Control, Draft } from "./draft.ts";
 import { checkBrokerEpoch, uncleanElectionOf } from "./draft.ts";
 import { proposeChange } from "./partition-updates.ts";
+import { applyReplicaReports } from "./replica-reports.ts";
 
 export function alterPartition(
   control: Control,
@@ -22,6 +23,7 @@ export function alterPartition(
 ): ReplyOf<"alterPartition"> {
   const stale = checkBrokerEpoch(draft.image, request.brokerId, request.brokerEpoch);
   if (stale) return { throttleTimeMs: 0, errorCode: errorCode(stale.error), topics: [] };
+  applyReplicaReports(control, draft, request);
   return {
     throttleTimeMs: 0,
     errorCode: 0,

@@ -8,12 +8,14 @@ import type { MetadataImage } from "../image/image.ts";
 import { ImageDraft } from "../image/image-draft.ts";
 import type { MetadataRecord } from "../image/records.ts";
 import type { BrokerSessions } from "./broker-sessions.ts";
+import type { LogEnds } from "./log-ends.ts";
 
 /** What the controller has besides the image: settings, chance, and soft state that a new controller starts without. */
 export interface Control {
   readonly settings: ControllerSettings;
   readonly random: Random;
   readonly sessions: BrokerSessions;
+  readonly logEnds: LogEnds;
 }
 
 export class Draft {

@@ -55,7 +55,9 @@ function electOne(control: Control, draft: Draft, topicName: string, partitionId
     return refuse("UNKNOWN_TOPIC_OR_PARTITION", `No such partition as ${topicName}-${partitionId}`);
   if (kind === "preferred" ? partition.leader === partition.replicas[0] : partition.leader !== NO_LEADER)
     return refuse("ELECTION_NOT_NEEDED", "Leader election not needed for topic partition.");
-  const outcome = proposeChange(control, draft, { topic, partitionId, partition }, { election: kind });
+  const [longest] = control.logEnds.ranked(draft.image, partition);
+  const wanted = { election: kind, ...(longest !== undefined && { mayLead: (id: NodeId) => id === longest }) };
+  const outcome = proposeChange(control, draft, { topic, partitionId, partition }, wanted);
   const leader = outcome?.record.leader ?? NO_LEADER;
   if (!outcome || leader < 0 || (kind === "preferred" && leader !== partition.replicas[0]))
     return kind === "preferred"

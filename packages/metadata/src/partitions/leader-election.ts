@@ -4,8 +4,8 @@
  * disjoint, and the ELR is empty while the ISR has min.insync.replicas members (KIP-966).
  *
  * Election order: the current leader, if it is still acceptable; the first live replica in the ISR; if the ISR is
- * empty, the first live replica in the ELR; the last known leader, once there is no other replica to wait for; any live
- * replica, only if unclean election is enabled (data may be lost); otherwise no leader.
+ * empty, the first live replica in the ELR; the only replica; in an unclean election (data may be lost), the last known
+ * leader or else any live replica; otherwise no leader.
  */
 import { type NodeId, type PartitionIndex, sameItems, type Uuid } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";
@@ -31,6 +31,8 @@ export interface PartitionChange {
   readonly recoveryState?: LeaderRecoveryState;
   /** Replicas that may have lost data: they leave the ELR too. */
   readonly lossy?: ReadonlySet<NodeId>;
+  /** Starts a new leader epoch even if the leader stays. */
+  readonly startsEpoch?: boolean;
   /** A reassignment begins, changes or ends: the wanted lists. */
   readonly replicas?: readonly NodeId[];
   readonly addingReplicas?: readonly NodeId[];
@@ -76,7 +78,7 @@ export function changePartition(change: PartitionChange): PartitionOutcome | nul
 
   const recovery = elected.unclean ? "RECOVERING" : (change.recoveryState ?? old.leaderRecoveryState);
   const removed = old.replicas.some((id) => !target.replicas.includes(id));
-  const newEpoch = elected.leader !== old.leader || removed;
+  const newEpoch = elected.leader !== old.leader || removed || change.startsEpoch === true;
   const lastKnownElr = lastKnown(change, target, elected.leader);
   const fields = {
     ...(newEpoch ? { leader: elected.leader } : {}),
@@ -141,6 +143,8 @@ function lastLeader(change: PartitionChange, target: Target): NodeId | null {
   const [last, ...others] = change.partition.lastKnownElr;
   if (!change.elr || last === undefined || others.length > 0) return null;
   if (target.isr.length > 0 || target.elr.length > 0) return null;
+  // It may have lost records that the others still have, and they would truncate them (M32).
+  if (target.replicas.length > 1 && change.election !== "unclean") return null;
   return target.replicas.includes(last) && change.mayLead(last) ? last : null;
 }
 

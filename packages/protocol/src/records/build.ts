@@ -66,3 +66,14 @@ export function buildBatch(records: readonly RecordToWrite<RecordBytes>[], optio
   sealBatch(batch);
   return batch;
 }
+
+/** A batch without records that occupies one offset, like those that compaction leaves. */
+export function buildEmptyBatch(baseOffset: number, leaderEpoch: number): Uint8Array {
+  const template = buildBatch([{ key: null, value: null, timestampMs: 0 }], { baseOffset, leaderEpoch });
+  const batch = Uint8Array.from(template.subarray(0, BATCH_HEADER_BYTES));
+  const view = new DataView(batch.buffer);
+  view.setInt32(BATCH_AT.batchLength, batch.length - BATCH_AT.leaderEpoch);
+  view.setInt32(BATCH_AT.recordCount, 0);
+  sealBatch(batch);
+  return batch;
+}
