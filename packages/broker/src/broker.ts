@@ -15,7 +15,7 @@ import {
   type CompactionReport,
   type PushingClient,
 } from "@vitrine/core";
-import type { LogEvent } from "@vitrine/log";
+import { type LogEvent, METADATA_LOG } from "@vitrine/log";
 import { effectiveBrokerValue, type MetadataDelta, type MetadataImage } from "@vitrine/metadata";
 import { ApiKey } from "@vitrine/protocol";
 import { AccessControl } from "./authorization/access-control.ts";
@@ -48,6 +48,7 @@ import { Quorum } from "./quorum/quorum.ts";
 import type { QuotaName } from "./quotas/client-limits.ts";
 import { ConnectionQuotas } from "./quotas/connection-quotas.ts";
 import { quotaUser } from "./quotas/request-meter.ts";
+import { ReplicaReporter } from "./repair/replica-reporter.ts";
 import { ReplicaFetcher } from "./replicas/replica-fetcher.ts";
 import type { BrokerParts } from "./requests/request.ts";
 import { Retention } from "./log/retention.ts";
@@ -197,6 +198,8 @@ export class Broker {
       roles.broker ? this.#partitions : null,
       ...list,
       parts.shares,
+      parts.repairs,
+      new ReplicaReporter({ ...parts, image, brokerEpoch }),
       this.#retention,
       this.#cleaner,
       this.#metadata,
@@ -224,6 +227,11 @@ export class Broker {
   /** The groups that this node coordinates. */
   get groups(): GroupObserver {
     return this.#parts.groups;
+  }
+
+  /** This broker's damaged replicas. */
+  get repairs(): BrokerParts["repairs"] {
+    return this.#parts.repairs;
   }
 
   /** Compaction progress. */
@@ -432,6 +440,10 @@ export class Broker {
       case "failed":
         this.#quorum.onLogEvent(event);
         this.#die(`the log directory failed: ${event.reason}`);
+        return;
+      case "damaged":
+        if (event.key === METADATA_LOG) this.#quorum.onLogEvent(event);
+        else this.repairs.onDamaged(event.key, event.reason);
         return;
       case "read":
       case "read-failed":

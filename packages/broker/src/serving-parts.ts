@@ -33,6 +33,7 @@ import { TransactionGate } from "./transactions/transaction-gate.ts";
 import { Transactions } from "./transactions/transactions.ts";
 import type { RecordTraces } from "./write-stages/record-traces.ts";
 import type { WriteStages } from "./write-stages/write-stages.ts";
+import { Repairs } from "./repair/repairs.ts";
 
 /** What this broker asks of itself. */
 const OWN_REQUEST: RequestContext = {
@@ -90,6 +91,7 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
     channel,
     calls,
     partitions,
+    repairs: new Repairs(runtime, partitions),
     arriving: new ArrivingBatches(runtime, partitions, options),
     purgatory,
     sessions,

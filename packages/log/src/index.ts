@@ -25,3 +25,4 @@ export * from "./store/queued-store.ts";
 export * from "./producers/transaction-marker.ts";
 export * from "./compaction/virtual-segments.ts";
 export * from "./memory/stored-log.ts";
+export * from "./memory/stored-damage.ts";

@@ -62,6 +62,8 @@ export interface ReadSpec {
    * at most the last stable offset.
    */
   readonly tellsAborted?: boolean;
+  /** The read is not shared with an earlier one, whose range may be shorter: an empty result then proves a gap. */
+  readonly isExclusive?: boolean;
   /** If set, the batches are valid only until it is released; their memory may then be reused (L100). */
   readonly holds?: MemoryHolds | undefined;
 }

@@ -78,6 +78,8 @@ export class Partition {
   readonly key: PartitionKey;
   readonly localId: NodeId;
   readonly log: PartitionLog;
+  /** The log is damaged, and another replica may have a good copy (DR6). The broker maintains this. */
+  isRepairing: boolean;
   readonly #context: PartitionContext;
   #mayBeUnclean = false;
   #assignment: PartitionAssignment | null = null;
@@ -92,6 +94,7 @@ export class Partition {
     this.key = partitionKey(options);
     this.localId = options.localId;
     this.log = options.log;
+    this.isRepairing = options.log.damaged.length > 0;
     this.#context = new PartitionContext(this, options);
   }
 

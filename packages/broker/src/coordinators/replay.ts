@@ -113,8 +113,7 @@ export class Replay {
     runtime.logger(
       "warn",
       `cannot read ${topicName}-${partition} to load its ${tenants}, which are unavailable; retrying in ` +
-        `${this.#pauseMs / 1_000} s. If this persists, move the partition's leadership to another replica. ` +
-        `Cause: ${reason}`,
+        `${this.#pauseMs / 1_000} s. Cause: ${reason}`,
     );
     this.#retryAtMs = runtime.nowMs + this.#pauseMs;
     this.#pauseMs = Math.min(2 * this.#pauseMs, RETRY_MS_MAX);

@@ -29,6 +29,8 @@ import { newFetchResponse, type FetchRequest, type FetchResponsePartitionData } 
 import { fetcherId, toFetchOpening, type FetchContext, type FetchSpec, type Partition } from "@vitrine/replication";
 import type { RequestAccess } from "../authorization/request-access.ts";
 import { isMetadataFetch } from "../quorum/metadata-topic.ts";
+import { serveCopy } from "../repair/copy-range.ts";
+import { readErrorFor } from "../repair/read-error.ts";
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { QuotaClient } from "../quotas/client-limits.ts";
 import { isMetered, quotaClient as quotaClientOf } from "../quotas/request-meter.ts";
@@ -56,6 +58,7 @@ export const fetch: Handler = (parts, request, from, reply) => {
     reply(rejectFollowerFetch(body, access));
     return;
   }
+  if (isFromNode && serveCopy(parts.runtime, body, reply)) return;
   const opening = toFetchOpening(body);
   const begun = parts.sessions.begin(opening, parts.runtime.nowMs, access?.principalText);
   if (!begun.ok) {
@@ -310,7 +313,7 @@ class FetchInProgress {
         this.#parts.runtime.readCold(log, spec, (answer) => {
           slot.reading = false;
           if (answer.ok) slot.cold = answer;
-          else slot.error = answer.error;
+          else slot.error = readErrorFor(slot.partition!, answer.error);
           this.#parts.runtime.touch(slot.key);
         });
         return null;

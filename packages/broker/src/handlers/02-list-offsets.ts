@@ -29,6 +29,7 @@ import type { BrokerParts, Handler } from "../requests/request.ts";
 import { changesAsked, previewRetention } from "../log/retention-preview.ts";
 import type { SearchRange } from "../runtime/runtime.ts";
 import { tellKeyPlaces } from "./key-places.ts";
+import { readErrorFor } from "../repair/read-error.ts";
 
 const READ_COMMITTED = 1;
 const LATEST = -1;
@@ -143,7 +144,7 @@ function find(
   }
   const search = (range: SearchRange) =>
     parts.runtime.findTimestamp(log, timestampMs, range, (found) => {
-      if (!found.ok) return fail(found.error);
+      if (!found.ok) return fail(readErrorFor(partition, found.error));
       const { batch } = found;
       if (!batch) return settleNone();
       const record = recordIn(batch, timestampMs, log.logStartOffset);

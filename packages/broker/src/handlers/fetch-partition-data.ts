@@ -2,9 +2,11 @@
 import { errorCode } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import {
+  DAMAGED_RANGE_TAG,
   type FetchResponsePartitionData,
   newFetchResponseAbortedTransaction,
   newFetchResponsePartitionData,
+  numbersTag,
 } from "@vitrine/protocol/types";
 import { joinBatches, piecesOf } from "../log/joined-batches.ts";
 import { abortedInBatchOrder, type Slot } from "./fetch-slot.ts";
@@ -44,6 +46,11 @@ export function partitionDataOf(slot: Slot, format: ResponseFormat, image: Metad
   if (format.includesLeader && (slot.error === "NOT_LEADER_OR_FOLLOWER" || slot.error === "FENCED_LEADER_EPOCH")) {
     const known = image.topicsById.get(slot.topicId)?.partitions.get(slot.spec.partitionIndex);
     if (known) data.currentLeader = { leaderId: known.leader, leaderEpoch: known.leaderEpoch };
+  }
+  // Tags exist from the same version on as the current leader.
+  if (format.includesLeader && slot.error === "CORRUPT_MESSAGE") {
+    const range = log?.damaged.find(({ upTo }) => upTo > slot.spec.fetchOffset);
+    if (range) data.unknownTags = [numbersTag(DAMAGED_RANGE_TAG, [range.from, range.upTo])];
   }
   return data;
 }

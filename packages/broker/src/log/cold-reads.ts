@@ -152,6 +152,6 @@ export class ColdReads {
 
 /** Whether what one read brings is an answer to another question: from the same offset, no more than that allows, and no less than it must tell. */
 function answers(known: ReadSpec, asked: ReadSpec): boolean {
-  if (asked.tellsAborted && !known.tellsAborted) return false;
+  if (asked.isExclusive || (asked.tellsAborted && !known.tellsAborted)) return false;
   return known.from === asked.from && known.upTo <= asked.upTo && known.maxBytes <= asked.maxBytes;
 }

@@ -85,7 +85,7 @@ export class LogCleaner {
   readonly #runtime: Runtime;
   readonly #partitions: Partitions;
   readonly #dirty = new Map<LogKey, Dirty>();
-  /** Logs with a batch that is damaged or cannot be unpacked: they are not tried again in this life of the process. */
+  /** Logs with a batch that cannot be decoded. They are skipped until the process restarts. */
   readonly #uncleanable = new Set<LogKey>();
   readonly #figures = new CompactionStats();
   #nextMs: number;
@@ -153,7 +153,7 @@ export class LogCleaner {
     const found = new Map<LogKey, Partition>();
     for (const partition of this.#partitions.whose(({ cleanupPolicy }) => cleanupPolicy.compact)) {
       const key = partitionLogKey(partition.topicId, partition.index);
-      if (!this.#uncleanable.has(key)) found.set(key, partition);
+      if (!this.#uncleanable.has(key) && !isDamaged(partition)) found.set(key, partition);
     }
     for (const key of this.#uncleanable) if (!this.#partitions.byKey(key)) this.#uncleanable.delete(key);
     return found.size > 0 && this.#mayRun() ? found : new Map<LogKey, Partition>();
@@ -302,6 +302,7 @@ export class LogCleaner {
   /** Deleted, moved away, cut, or not to be compacted any more: what was put in place is right, the rest stays as it is. */
   #isStillWanted({ partition, log, cuts }: Run): boolean {
     const here = this.#partitions.byKey(partitionLogKey(partition.topicId, partition.index));
+    if (isDamaged(partition)) return false;
     return here?.log === log && log.cuts === cuts && this.#configOf(partition).cleanupPolicy.compact && this.#mayRun();
   }
 
@@ -351,18 +352,15 @@ export class LogCleaner {
   #failed(run: Run, { error, reason }: CleanAnswer & { readonly ok: false }): void {
     const { partition } = run;
     this.#end();
-    if (error === "KAFKA_STORAGE_ERROR") {
+    if (error === "KAFKA_STORAGE_ERROR" || error === "CORRUPT_MESSAGE") {
       this.#runtime.logger("warn", `${partition.label} could not be compacted: ${reason}; retrying`);
       return;
     }
     this.#uncleanable.add(partitionLogKey(partition.topicId, partition.index));
-    const advice =
-      error === "CORRUPT_MESSAGE"
-        ? "Reassign this replica to another broker and back to copy it from a healthy replica."
-        : "All replicas have the same batch: copy the records that you need to a new topic.";
     this.#runtime.logger(
       "error",
-      `${partition.label} cannot be compacted and is skipped until the broker restarts: ${reason} ${advice}`,
+      `${partition.label} cannot be compacted and is skipped until the broker restarts: ${reason} ` +
+        "All replicas have the same batch: copy the records that you need to a new topic.",
     );
   }
 
@@ -378,6 +376,10 @@ export class LogCleaner {
   #number(name: string): number {
     return this.#partitions.brokerNumber(name);
   }
+}
+
+function isDamaged({ log, isRepairing }: Partition): boolean {
+  return isRepairing || log.damaged.length > 0;
 }
 
 function numberIn(config: TopicConfig, name: string): number {

@@ -25,6 +25,7 @@ import type { Transactions } from "../transactions/transactions.ts";
 import type { RecordTraces } from "../write-stages/record-traces.ts";
 import type { WriteStages } from "../write-stages/write-stages.ts";
 import type { BrokerCalls } from "./broker-calls.ts";
+import type { Repairs } from "../repair/repairs.ts";
 
 /** The parts of a broker that handlers use. */
 export interface BrokerParts {
@@ -34,6 +35,7 @@ export interface BrokerParts {
   readonly channel: ControllerChannel;
   readonly calls: BrokerCalls;
   readonly partitions: Partitions;
+  readonly repairs: Repairs;
   readonly arriving: ArrivingBatches;
   readonly purgatory: Purgatory;
   readonly sessions: FetchSessions;

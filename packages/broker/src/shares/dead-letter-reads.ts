@@ -1,7 +1,8 @@
 /** Reads the log batches that contain failed records. */
 import { MemoryHolds, type Offset } from "@vitrine/core";
-import type { Batch, PartitionLog } from "@vitrine/log";
+import type { Batch } from "@vitrine/log";
 import type { DeadLetterOmission } from "@vitrine/protocol";
+import type { Partition } from "@vitrine/replication";
 import type { DeadLetter } from "@vitrine/share-partition";
 import type { Runtime } from "../runtime/runtime.ts";
 
@@ -23,10 +24,11 @@ export function withoutRecords(letters: readonly DeadLetter[], omission: DeadLet
 /** `onRead` may be called at once. A string is the reason for a failure that can be retried. */
 export function readFailedRecords(
   runtime: Runtime,
-  log: PartitionLog,
+  partition: Partition,
   requested: readonly DeadLetter[],
   onRead: (result: FailedRecords | string) => void,
 ): void {
+  const { log } = partition;
   const removed = requested.filter(({ offset }) => offset < log.logStartOffset);
   if (removed.length > 0) return onRead(withoutRecords(removed, "removed"));
   // A new leader's high watermark can be behind the records that its predecessor delivered.
@@ -45,11 +47,12 @@ export function readFailedRecords(
   if (tail.kind === "out-of-range") return finish(`offset ${first.offset} is out of range`);
   runtime.readCold(log, spec, (read) => {
     if (read.ok) finish(select(letters, read.batches));
-    else if (read.error !== "CORRUPT_MESSAGE") finish(`the failed records could not be read: ${read.reason}`);
+    else if (read.error !== "CORRUPT_MESSAGE" || partition.isRepairing)
+      finish(`the failed records could not be read: ${read.reason}`);
     // The corrupt batch may be a later one.
     else if (letters.length > 1) {
       holds.release();
-      readFailedRecords(runtime, log, [first], onRead);
+      readFailedRecords(runtime, partition, [first], onRead);
     } else finish(withoutRecords(letters, "unreadable"));
   });
 }

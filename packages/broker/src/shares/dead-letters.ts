@@ -142,7 +142,7 @@ export class DeadLetters implements BrokerPart {
       typeof read === "string" ? this.#fail(job, name, read) : this.#build(job, topic, read);
     if (!settings.copiesDeadLetters) onRead(withoutRecords(letters, "copy_disabled"));
     else if (job.size === "one_without_record") onRead(withoutRecords(letters, "too_large"));
-    else readFailedRecords(runtime, source.partition.log, letters, onRead);
+    else readFailedRecords(runtime, source.partition, letters, onRead);
   }
 
   /** BA14. It applies without record copies too, because a worker's reason can quote the record. */

@@ -87,7 +87,7 @@ export class HostedShare {
     this.leaderEpoch = partition.leaderEpoch;
     this.#settings = settings;
     this.usedAtMs = host.runtime.nowMs;
-    this.reader = new ShareReader(host.runtime, partition.log, host.cache, () => this.changed());
+    this.reader = new ShareReader(host.runtime, partition, host.cache, () => this.changed());
   }
 
   get settings(): ShareGroupSettings {

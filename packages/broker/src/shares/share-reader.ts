@@ -2,6 +2,8 @@
 import { type ErrorName, MemoryHolds, Offset } from "@vitrine/core";
 import type { AbortedTransaction, Batch, PartitionLog } from "@vitrine/log";
 import type { LogBatch } from "@vitrine/share-partition";
+import type { Partition } from "@vitrine/replication";
+import { readErrorFor } from "../repair/read-error.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 
 const READ_AHEAD_BYTES_MIN = 128 * 1024;
@@ -72,6 +74,7 @@ export class ReadAheadCache {
 
 export class ShareReader {
   readonly #runtime: Runtime;
+  readonly #partition: Partition;
   readonly #log: PartitionLog;
   readonly #cache: ReadAheadCache;
   readonly #onRead: () => void;
@@ -81,9 +84,10 @@ export class ShareReader {
   #error: { readonly from: number; readonly error: ErrorName } | null = null;
 
   /** `onRead` is called when a disk read has ended. */
-  constructor(runtime: Runtime, log: PartitionLog, cache: ReadAheadCache, onRead: () => void) {
+  constructor(runtime: Runtime, partition: Partition, cache: ReadAheadCache, onRead: () => void) {
     this.#runtime = runtime;
-    this.#log = log;
+    this.#partition = partition;
+    this.#log = partition.log;
     this.#cache = cache;
     this.#onRead = onRead;
   }
@@ -186,7 +190,8 @@ export class ShareReader {
         this.#add({ batches, aborted, from, end, upTo, readsCommitted, cleanings, sizeBytes, holds });
       } else holds.release();
       // If the log start offset has passed the read, the next one starts there.
-      if (!result.ok && from >= this.#log.logStartOffset) this.#error = { from, error: fetchErrorOf(result.error) };
+      if (!result.ok && from >= this.#log.logStartOffset)
+        this.#error = { from, error: fetchErrorOf(readErrorFor(this.#partition, result.error)) };
       this.#onRead();
     });
   }

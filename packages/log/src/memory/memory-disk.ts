@@ -3,7 +3,6 @@
  * what survives a crash. The simulator uses it, and so does the gateway, in `auto` mode.
  */
 import type { Uuid } from "@vitrine/core";
-import { abortedAmong } from "../producers/aborted-transactions.ts";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
 import type { RecordFormat } from "../compaction/compaction.ts";
 import { youngFrom } from "../store/index-timestamp.ts";
@@ -14,7 +13,9 @@ import type { OffsetRange } from "../types.ts";
 import { MemoryCleaner, surveyOf } from "./memory-cleaner.ts";
 import type { LogKey, QuorumStateRecord, ReadSpec, SnapshotFile, StoreHealth, Ticket } from "../partition-log.ts";
 import type { SurveySpec } from "../compaction/virtual-segments.ts";
-import { applyLogOp, emptyStoredLog, loadedLog, selectBatches, type StoredLog, storedLogSize } from "./stored-log.ts";
+import { applyLogOp, emptyStoredLog, loadedLog, type StoredLog, storedLogSize } from "./stored-log.ts";
+import { withRange } from "../store/offset-ranges.ts";
+import { damageReports, failedCleaning, readStored } from "./stored-damage.ts";
 
 /** A snapshot of an in-memory disk, passed from one incarnation of a node to the next. */
 export interface DurableState {
@@ -42,7 +43,7 @@ export class MemoryDisk implements LogDisk {
   readonly loaded: LoadedDisk;
   #state: DurableState;
   readonly #pending: HandOver[] = [];
-  readonly #reads: (() => DiskReport)[] = [];
+  readonly #reads: (() => DiskReport | DiskReport[])[] = [];
   readonly #cleaner: MemoryCleaner;
   readonly #auto: ((run: () => void) => void) | null;
   #listener: (report: DiskReport) => void = () => {};
@@ -88,8 +89,7 @@ export class MemoryDisk implements LogDisk {
           error: "OFFSET_OUT_OF_RANGE",
           reason: `offset ${spec.from} of ${key} was deleted`,
         };
-      const batches = selectBatches(log.batches, spec);
-      return { type: "read", id, batches, aborted: abortedAmong(log.aborted, spec.from, batches) };
+      return readStored(id, log, spec);
     });
   }
 
@@ -134,7 +134,10 @@ export class MemoryDisk implements LogDisk {
   }
 
   clean(id: number, key: LogKey, request: CleanRequest): void {
-    this.#ask(() => this.#cleaner.step(id, this.#state.logs.get(key), request));
+    this.#ask(() => {
+      const log = this.#state.logs.get(key);
+      return failedCleaning(id, log) ?? this.#cleaner.step(id, log, request);
+    });
   }
 
   onReport(listener: (report: DiskReport) => void): void {
@@ -177,7 +180,7 @@ export class MemoryDisk implements LogDisk {
   answerRead(): boolean {
     const next = this.#reads.shift();
     if (!next) return false;
-    this.#listener(next());
+    for (const report of [next()].flat()) this.#listener(report);
     return true;
   }
 
@@ -193,6 +196,18 @@ export class MemoryDisk implements LogDisk {
     this.#listener({ type: "failed", reason });
   }
 
+  /** Destroys the batches of a range, and the aborted transactions that end there. A read or a scrub finds this. */
+  damage(key: LogKey, range: OffsetRange): void {
+    const log = { ...this.#state.logs.get(key)! };
+    applyLogOp(log, { type: "replace", key, ...range, batches: [], aborted: [] });
+    log.damaged = withRange(log.damaged, range);
+    this.#state = { ...this.#state, logs: new Map(this.#state.logs).set(key, log) };
+  }
+
+  scrub(): void {
+    this.#ask(() => [...this.#state.logs.values()].flatMap(damageReports));
+  }
+
   setNearlyFull(nearlyFull: boolean, freeBytes = Number.MAX_SAFE_INTEGER): void {
     this.#nearlyFull = nearlyFull;
     this.#freeBytes = freeBytes;
@@ -206,7 +221,7 @@ export class MemoryDisk implements LogDisk {
     return state;
   }
 
-  #ask(read: () => DiskReport): void {
+  #ask(read: () => DiskReport | DiskReport[]): void {
     this.#reads.push(read);
     this.#auto?.(() => void this.answerRead());
   }

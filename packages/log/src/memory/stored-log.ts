@@ -5,8 +5,9 @@ import { abortedAfter } from "../producers/aborted-transactions.ts";
 import type { ProducerEntry } from "../producers/producer-state.ts";
 import type { EpochEntry } from "../store/epoch-cache.ts";
 import type { LoadedLog, LogOp } from "../store/log-op.ts";
-import type { AbortedTransaction, Batch } from "../types.ts";
+import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import { replaced } from "./memory-cleaner.ts";
+import { rangesWithin, withoutRange } from "../store/offset-ranges.ts";
 
 export interface StoredLog {
   descriptor: LogDescriptor;
@@ -19,6 +20,8 @@ export interface StoredLog {
   epochs: readonly EpochEntry[];
   producers: Map<number, ProducerEntry>;
   aborted: readonly AbortedTransaction[];
+  /** Injected damage: the batches in these ranges cannot be read. */
+  damaged: readonly OffsetRange[];
 }
 
 export function emptyStoredLog(descriptor: LogDescriptor): StoredLog {
@@ -33,6 +36,7 @@ export function emptyStoredLog(descriptor: LogDescriptor): StoredLog {
     epochs: [],
     producers: new Map(),
     aborted: [],
+    damaged: [],
   };
 }
 
@@ -74,10 +78,12 @@ export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>):
       log.batches = log.batches.filter((batch) => batch.facts.lastOffset < op.offset);
       log.logEndOffset = op.offset;
       log.logStartOffset = op.logStartOffset;
+      log.damaged = rangesWithin(log.damaged, 0, op.offset);
       if (log.cleanedTo > op.offset) log.cleanedTo = op.offset;
       return;
     case "restart":
       log.batches = [];
+      log.damaged = [];
       log.logStartOffset = op.offset;
       log.logEndOffset = op.offset;
       log.highWatermark = op.offset;
@@ -85,6 +91,7 @@ export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>):
       return;
     case "replace":
       log.batches = replaced(log.batches, op);
+      log.damaged = withoutRange(log.damaged, op);
       return;
     case "cleaned-to":
       log.cleanedTo = op.offset;
@@ -93,6 +100,7 @@ export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>):
     case "log-start":
       log.logStartOffset = op.offset;
       log.batches = log.batches.filter((batch) => batch.facts.lastOffset >= op.offset);
+      log.damaged = rangesWithin(log.damaged, op.offset, Infinity);
       return;
     case "high-watermark":
       log.highWatermark = op.offset;

@@ -49,6 +49,8 @@ export function abortedAfter(all: readonly AbortedTransaction[], op: LogOp): rea
     case "log-start":
       return all.length === 0 ? all : all.filter(({ lastOffset }) => lastOffset >= op.offset);
     case "replace": {
+      if (op.aborted)
+        return [...all.slice(0, firstEndingAt(all, op.from)), ...op.aborted, ...all.slice(firstEndingAt(all, op.upTo))];
       if (all.length === 0) return all;
       const left = new Set(op.batches.flatMap(({ facts }) => (facts.recordCount > 0 ? [facts.lastOffset] : [])));
       return all.filter(({ lastOffset }) => lastOffset < op.from || lastOffset >= op.upTo || left.has(lastOffset));

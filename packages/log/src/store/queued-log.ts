@@ -344,7 +344,7 @@ export class QueuedLog implements PartitionLog {
     );
     const timed = batches.map(({ facts, bytes }) => ({ facts: this.#withTime(facts, bytes), bytes }));
     for (const { facts } of timed) this.#maxTimestampMs = Math.max(this.#maxTimestampMs, facts.maxTimestampMs);
-    this.#replace(range, timed, { aborted });
+    this.#replace(range, timed, { aborted: aborted.filter(({ lastOffset }) => lastOffset >= this.#logStart) });
     this.#damaged = withoutRange(this.#damaged, range);
     // A compaction that is in progress has read the old batches.
     this.#cuts++;

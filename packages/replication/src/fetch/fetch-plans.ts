@@ -33,6 +33,8 @@ export class FetchPlans {
     if (state.role === "follower" && home?.leader === state.leader && home.leaderEpoch === state.leaderEpoch) return;
     this.remove(partition);
     if (state.role !== "follower") return;
+    // A fetch would bring it back into the ISR. While it is still a member, writes wait for its fetches (DR6).
+    if (partition.isRepairing && !partition.isr.includes(partition.localId)) return;
     const { leader, leaderEpoch } = state;
     this.#homes.set(partition, { leader, leaderEpoch });
     this.#planOf(leader).add(partition);

@@ -1,0 +1,111 @@
+/**
+ * Tells the controller which replicas are damaged (DR6), and where the logs of partitions without an eligible replica
+ * end (DR9). Reports are repeated until the metadata shows their effect, so their responses are not needed.
+ */
+import type { LogKey } from "@vitrine/log";
+import { type MetadataDelta, type MetadataImage, needsLogEnds } from "@vitrine/metadata";
+import {
+  ApiKey,
+  jsonTag,
+  newAlterPartitionRequest,
+  REPLICA_REPORTS_TAG,
+  type ReplicaReport,
+} from "@vitrine/protocol/types";
+import type { ControllerChannel } from "../controller/controller-channel.ts";
+import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+import type { Repairs } from "./repairs.ts";
+
+const INTERVAL_MS = 200;
+/** Per request, so that no turn of the controller is long. */
+const REPORTS_MAX = 1_000;
+const WARNING_INTERVAL_MS = 30_000;
+
+export interface ReporterParts {
+  readonly runtime: Runtime;
+  readonly channel: ControllerChannel;
+  readonly partitions: Partitions;
+  readonly repairs: Repairs;
+  readonly image: () => MetadataImage;
+  readonly brokerEpoch: () => number;
+}
+
+export class ReplicaReporter {
+  readonly #parts: ReporterParts;
+  readonly #leaderless = new Set<LogKey>();
+  #isInFlight = false;
+  /** Infinity: there is nothing to report. */
+  #nextMs = Infinity;
+  #warnAtMs = Infinity;
+
+  constructor(parts: ReporterParts) {
+    this.#parts = parts;
+    parts.repairs.events.listen(() => this.#wake());
+  }
+
+  applyDelta({ partitions }: MetadataDelta): void {
+    const { nodeId } = this.#parts.runtime.config;
+    for (const { topicId, partition, after } of partitions)
+      if (after && needsLogEnds(after) && after.replicas.includes(nodeId))
+        this.#leaderless.add(partitionLogKey(topicId, partition));
+      else if (this.#leaderless.size > 0) this.#leaderless.delete(partitionLogKey(topicId, partition));
+    if (this.#leaderless.size > 0) this.#wake();
+  }
+
+  nextDeadlineMs(): number {
+    return this.#isInFlight ? Infinity : this.#nextMs;
+  }
+
+  tick(): void {
+    const { runtime, channel, brokerEpoch, repairs } = this.#parts;
+    if (runtime.nowMs < this.nextDeadlineMs()) return;
+    const [repairing] = repairs.repairing();
+    this.#nextMs = repairing || this.#leaderless.size > 0 ? runtime.nowMs + INTERVAL_MS : Infinity;
+    this.#warnIfWaiting();
+    const reports = this.#reports().take(REPORTS_MAX).toArray();
+    if (reports.length === 0) return;
+    const request = newAlterPartitionRequest({ brokerId: runtime.config.nodeId, brokerEpoch: brokerEpoch() });
+    const body = { ...request, unknownTags: [jsonTag(REPLICA_REPORTS_TAG, reports)] };
+    this.#isInFlight = true;
+    channel.call(ApiKey.AlterPartition, body, runtime.settings.sessionTimeoutMs, () => (this.#isInFlight = false));
+  }
+
+  #wake(): void {
+    if (this.#nextMs === Infinity) this.#nextMs = this.#parts.runtime.nowMs;
+  }
+
+  *#reports(): Generator<ReplicaReport> {
+    const { repairs, partitions, image } = this.#parts;
+    for (const { topicId, index, leaderEpoch, localId } of repairs.repairing()) {
+      const { isr = [], elr = [] } = image().topicsById.get(topicId)?.partitions.get(index) ?? {};
+      if ((isr.includes(localId) || elr.includes(localId)) && isr.some((id) => id !== localId))
+        yield { type: "damaged", topicId, partition: index, leaderEpoch };
+    }
+    for (const key of this.#leaderless.values().take(REPORTS_MAX).toArray()) {
+      // Moved to the end, so that every partition gets its turn.
+      this.#leaderless.delete(key);
+      this.#leaderless.add(key);
+      const partition = partitions.byKey(key);
+      if (!partition || partition.leaderEpoch < 0) continue;
+      const { topicId, index, leaderEpoch, log } = partition;
+      const { logEndOffset, highWatermark } = log;
+      const { latestEpoch } = log.epochs;
+      yield { type: "log-end", topicId, partition: index, leaderEpoch, latestEpoch, logEndOffset, highWatermark };
+    }
+  }
+
+  #warnIfWaiting(): void {
+    const { runtime, partitions } = this.#parts;
+    const [key] = this.#leaderless;
+    const partition = key && partitions.byKey(key);
+    this.#warnAtMs = partition ? Math.min(this.#warnAtMs, runtime.nowMs + WARNING_INTERVAL_MS) : Infinity;
+    if (!partition || runtime.nowMs < this.#warnAtMs) return;
+    this.#warnAtMs = Infinity;
+    runtime.logger(
+      "warn",
+      `${partition.label} has no leader, because every eligible replica may have lost records (partitions in this ` +
+        `state: ${this.#leaderless.size}). The longest log is elected once brokers [${partition.replicas.join(", ")}] ` +
+        "all run. If one is gone for good, request an unclean election",
+    );
+  }
+}

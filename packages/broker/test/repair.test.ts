@@ -1,0 +1,158 @@
+import { type NodeId, Offset } from "@vitrine/core";
+import { DAMAGED_RANGE_TAG, tagNumbers } from "@vitrine/protocol/types";
+import { expect, test } from "vitest";
+import { GroupClient } from "./group-client.ts";
+import { SmallCluster } from "./small-cluster.ts";
+import { TestClient, type TopicOptions } from "./test-client.ts";
+import { TransactionalClient } from "./transactional-client.ts";
+
+const NODES = [1, 2, 3];
+const START_MS = 1_700_000_000_000;
+const VALUES = Array.from({ length: 10 }, (_, index) => `v${index}`);
+
+/** Topic "t", led by broker 1. Every read goes to the disk. */
+function begin(values = VALUES, options: TopicOptions = {}) {
+  const properties = { "log.cleaner.backoff.ms": "200", "offsets.topic.num.partitions": "1" };
+  const cluster = new SmallCluster(properties, { tailBytesMax: 0 });
+  const client = new TestClient(cluster);
+  client.createTopic("t", { replicas: NODES, ...options });
+  const write = (value: string | null, key = "k", timestampMs = START_MS) =>
+    client.produce("t", [{ key: Buffer.from(key), value: value === null ? null : Buffer.from(value), timestampMs }])
+      .error;
+  for (const value of values) expect(write(value)).toBe("NONE");
+  cluster.pass(600);
+  const disk = (id: NodeId) => cluster.nodes.get(id)!.store.disk;
+  const damage = (id: NodeId, from: number, upTo: number, topic = "t") =>
+    disk(id).damage(client.logOf(topic, id).descriptor.key, { from: Offset(from), upTo: Offset(upTo) });
+  const state = () => cluster.broker(2).image.topicsByName.get("t")!.partitions.get(0)!;
+  const scrub = (ids = NODES) => {
+    for (const id of ids) disk(id).scrub();
+    cluster.pass(3_000);
+  };
+  const fetchFrom = (to: NodeId) => client.fetch("t", {}, { to, isolationLevel: 1 });
+  const acceptLoss = (force: boolean) =>
+    cluster.broker(state().leader).repairs.acceptLoss(client.logOf("t").descriptor.key, { force });
+  return { cluster, client, write, disk, damage, state, scrub, fetchFrom, acceptLoss };
+}
+
+test("DR6 a reader of a damaged leader is redirected, and the replica rejoins the ISR after its repair", () => {
+  const { cluster, client, damage, state, fetchFrom } = begin();
+  const intact = fetchFrom(1);
+  damage(1, 5, 6);
+  expect(client.fetch("t", { fetchOffset: 5 }).error).toBe("NOT_LEADER_OR_FOLLOWER");
+  cluster.until(() => state().leader === 2, "another leader");
+  expect(state().isr).toEqual([2, 3]);
+  expect(client.values("t")).toEqual(VALUES);
+  cluster.until(() => state().isr.length === 3, "a full ISR");
+  expect(fetchFrom(1)).toEqual(intact);
+  expect(cluster.broker(1).repairs.totals).toEqual({ damagedOffsets: 1, repairedOffsets: 1, lostOffsets: 0 });
+});
+
+test("DR5 DR6 a follower without space for its repair stays out of the ISR, and writes continue", () => {
+  const { cluster, write, disk, damage, state, scrub } = begin();
+  damage(3, 0, 4);
+  disk(3).setNearlyFull(true, 1_000);
+  scrub();
+  expect(state()).toMatchObject({ isr: [1, 2], elr: [] });
+  expect(cluster.broker(3).repairs.status()).toMatchObject([{ state: "repairing", ranges: [{ from: 0, upTo: 4 }] }]);
+  expect(write("more")).toBe("NONE");
+  disk(3).setNearlyFull(false);
+  cluster.pass(60_000);
+  expect(state().isr).toHaveLength(3);
+});
+
+test("DR1 every batch with one good copy survives damage on all replicas", () => {
+  const { damage, state, scrub, fetchFrom } = begin();
+  const intact = fetchFrom(1);
+  damage(1, 0, 7);
+  damage(2, 3, 10);
+  damage(3, 0, 3);
+  damage(3, 7, 10);
+  scrub();
+  expect(NODES.map(fetchFrom)).toEqual([intact, intact, intact]);
+  expect(state().isr).toHaveLength(3);
+});
+
+test("DR3 aborted records stay hidden after their marker is repaired", () => {
+  const { cluster, damage, scrub, fetchFrom } = begin([]);
+  const producer = new TransactionalClient(cluster, "tx");
+  expect([producer.init(), producer.write("t", "aborted"), producer.end(false)]).toEqual(["NONE", "NONE", "NONE"]);
+  cluster.pass(1_000);
+  const intact = fetchFrom(1);
+  expect(intact.abortedTransactions).toHaveLength(1);
+  damage(1, 1, 2);
+  scrub();
+  expect(fetchFrom(1)).toEqual(intact);
+});
+
+test("DR1 a coordinator that meets damage while loading keeps every committed offset", () => {
+  const { cluster, client, damage } = begin();
+  const group = new GroupClient(cluster, "g");
+  expect(group.commit("t", 7)).toBe("NONE");
+  const topic = "__consumer_offsets";
+  const [first, second] = cluster.broker(1).image.topicsByName.get(topic)!.partitions.get(0)!.replicas;
+  damage(second!, 0, client.logOf(topic).logEndOffset, topic);
+  cluster.kill(first!);
+  cluster.pass(5_000);
+  expect(cluster.broker(second!).repairs.totals.repairedOffsets).toBeGreaterThan(0);
+  expect(group.fetch("t")).toMatchObject({ error: "NONE", offset: 7 });
+});
+
+test("DR4 a deleted key does not return when the source has already removed its tombstone", () => {
+  const { cluster, client, write, damage, scrub, fetchFrom } = begin([], { configs: { "cleanup.policy": "compact" } });
+  expect([write("deleted", "a"), write(null, "a"), write("kept", "b")]).toEqual(["NONE", "NONE", "NONE"]);
+  cluster.pass(600);
+  for (const id of [1, 2]) client.logOf("t", id).replace(Offset(0), Offset(2), []);
+  cluster.pass(600);
+  damage(3, 1, 2);
+  scrub();
+  expect(client.values("t")).toEqual(["kept"]);
+  expect(fetchFrom(3)).toEqual(fetchFrom(1));
+});
+
+test.each([{ replicas: [1] }, { replicas: NODES }])(
+  "DR7 DR8 without a good copy on $replicas, readers get the offsets until the loss is accepted",
+  ({ replicas }) => {
+    const { cluster, client, write, damage, state, scrub, fetchFrom, acceptLoss } = begin(VALUES, { replicas });
+    for (const id of replicas) damage(id, 4, 6);
+    scrub();
+    const failed = client.fetch("t", { fetchOffset: 4 });
+    expect([failed.error, tagNumbers(failed, DAMAGED_RANGE_TAG)]).toEqual(["CORRUPT_MESSAGE", [4, 6]]);
+    const { leaderEpoch } = state();
+    cluster.pass(20_000);
+    expect(state().leaderEpoch).toBe(leaderEpoch);
+    expect(write("later")).toBe("NONE");
+    expect(acceptLoss(false)).toEqual({ ok: true, ranges: [{ from: 4, upTo: 6 }] });
+    cluster.pass(6_000);
+    expect(client.values("t")).toEqual([...VALUES.toSpliced(4, 2), "later"]);
+    for (const id of replicas) {
+      expect(cluster.broker(id).repairs.status()).toEqual([]);
+      expect(fetchFrom(id)).toEqual(fetchFrom(state().leader));
+    }
+  },
+);
+
+test("DR8 a loss is not accepted while a stopped replica may have a copy, which is used when it returns", () => {
+  const { cluster, client, damage, scrub, acceptLoss } = begin();
+  cluster.kill(3);
+  cluster.pass(3_000);
+  for (const id of [1, 2]) damage(id, 4, 6);
+  scrub([1, 2]);
+  expect(acceptLoss(false)).toEqual({ ok: false, message: expect.stringContaining("brokers [3] did not respond") });
+  cluster.restart(3);
+  cluster.pass(3_000);
+  expect(client.values("t")).toEqual(VALUES);
+});
+
+test("DR9 the last leader returns with an empty disk, and the other replica's records survive", () => {
+  const { cluster, client, state } = begin(VALUES, { replicas: [1, 3], configs: { "min.insync.replicas": "1" } });
+  cluster.kill(3);
+  cluster.until(() => state().isr.length === 1, "the ISR to shrink");
+  cluster.kill(1);
+  cluster.restart(3);
+  cluster.until(() => state().leader === -1, "the partition to go offline");
+  cluster.restart(1, { wiped: true });
+  cluster.until(() => state().isr.length === 2, "a full ISR");
+  cluster.pass(600);
+  expect(client.values("t")).toEqual(VALUES);
+});
