@@ -276,6 +276,9 @@ export interface HandOverOptions {
   readonly wallMs?: number;
 }
 
+/** What a node may have lost: the end of any log, or part of the metadata log or its vote. */
+export type LossKind = "records" | "metadata";
+
 /** All logs of one node, and their shared path to the disk. */
 export interface LogStore {
   readonly directoryId: Uuid;
@@ -287,8 +290,15 @@ export interface LogStore {
    * broker then registers without its previous epoch.
    */
   readonly cleanShutdown: boolean;
+  /** As of the start: this node may have lost its vote, or metadata records that it has acknowledged. */
+  readonly lostMetadata: boolean;
   readonly health: StoreHealth;
 
+  /**
+   * Every start reports a loss again until this is called: for `records` (`cleanShutdown`) once the broker has
+   * registered, and for `metadata` (`lostMetadata`) once the recovered log and vote are durable.
+   */
+  acknowledgeLoss(kind: LossKind): void;
   /** Creates the log, empty, or returns the existing one. */
   create(descriptor: LogDescriptor): PartitionLog;
   /** Removes the log of a deleted topic or stray replica. Disk space is freed later. */

@@ -165,6 +165,7 @@ export class Lifecycle {
         return RETRY_MS;
       }
       this.#brokerEpoch = reply.brokerEpoch;
+      store.acknowledgeLoss("records");
       this.#state = "recovering";
       this.#runtime.logger("info", `registered with broker epoch ${reply.brokerEpoch}`);
       return 0;

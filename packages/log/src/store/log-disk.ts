@@ -12,6 +12,7 @@ import type {
   CommitSpan,
   LogEvent,
   LogKey,
+  LossKind,
   QuorumStateRecord,
   ReadSpec,
   SnapshotFile,
@@ -28,6 +29,8 @@ export interface LoadedDisk {
   readonly snapshot: SnapshotFile | null;
   /** False if the disk has lost acknowledged data. If every commit is synced, a killed process loses nothing. */
   readonly cleanShutdown: boolean;
+  /** See `LogStore.lostMetadata`. Default false. */
+  readonly lostMetadata?: boolean;
 }
 
 export type DiskReport =
@@ -85,6 +88,8 @@ export interface LogDisk {
   survey(id: number, key: LogKey, spec: SurveySpec): void;
   /** Computes the next step of a compaction from the stored batches. */
   clean(id: number, key: LogKey, request: CleanRequest): void;
+  /** See `LogStore.acknowledgeLoss`. A disk that never reports a loss can omit it. */
+  acknowledgeLoss?(kind: LossKind): void;
   /** Set once, before the first write. */
   onReport(listener: (report: DiskReport) => void): void;
   /** The directory's health, without the pending bytes. */

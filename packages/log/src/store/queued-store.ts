@@ -17,6 +17,7 @@ import type {
   LogEvent,
   LogKey,
   LogStore,
+  LossKind,
   PartitionLog,
   QuorumStateRecord,
   ReadSpec,
@@ -68,6 +69,7 @@ interface PendingHandOver {
 export class QueuedStore implements LogStore {
   readonly directoryId: Uuid;
   readonly cleanShutdown: boolean;
+  readonly lostMetadata: boolean;
   readonly #disk: LogDisk;
   readonly #tails: TailBudget;
   readonly #uncommittedBytesMax: number;
@@ -119,6 +121,7 @@ export class QueuedStore implements LogStore {
     const { loaded } = disk;
     this.directoryId = loaded.directoryId;
     this.cleanShutdown = loaded.cleanShutdown;
+    this.lostMetadata = loaded.lostMetadata ?? false;
     this.#quorumState = loaded.quorumState;
     this.#snapshot = loaded.snapshot;
     for (const log of loaded.logs) this.#logs.set(log.descriptor.key, new QueuedLog(this.#queue, log));
@@ -193,6 +196,10 @@ export class QueuedStore implements LogStore {
 
   indexKeys(key: LogKey, isWanted: boolean): void {
     this.#disk.indexKeys(key, isWanted);
+  }
+
+  acknowledgeLoss(kind: LossKind): void {
+    this.#disk.acknowledgeLoss?.(kind);
   }
 
   saveQuorumState(state: QuorumStateRecord): void {
