@@ -20,6 +20,8 @@ export interface BrokerLiveness {
   readonly epoch: number;
   readonly fenced: boolean;
   readonly shuttingDown: boolean;
+  /** Its disk is stalled, or is recovering from a stall. */
+  readonly stalled?: boolean;
 }
 
 export type Liveness = ReadonlyMap<NodeId, BrokerLiveness>;

@@ -40,6 +40,8 @@ export class Leader {
   readonly #followers = new Map<NodeId, ReplicaProgress>();
   /** null: nobody is behind, so time changes nothing. */
   #nextIsrCheckMs: number | null = null;
+  /** The log end when that check was scheduled. */
+  #watchedEndOffset = 0;
   /** After a refusal, wait a little: every fetch would otherwise ask again. null = nothing was refused. */
   #expandNotBeforeMs: number | null = null;
 
@@ -253,6 +255,7 @@ export class Leader {
   #watchLag(nowMs: number): void {
     if (this.#nextIsrCheckMs !== null || !this.#isAnyBehind()) return;
     this.#nextIsrCheckMs = nowMs + this.#context.settings.replicaLagTimeMaxMs / 2;
+    this.#watchedEndOffset = this.#context.log.logEndOffset;
     this.#context.wake(this.#nextIsrCheckMs);
   }
 
@@ -298,7 +301,11 @@ export class Leader {
 
   /** Besides the maximal ISR, wait for a replica that keeps up and may join: else it could chase the high watermark for ever under load. */
   #countsForHighWatermark(progress: ReplicaProgress, nowMs: number): boolean {
-    if (this.isr.maximal.includes(progress.replicaId)) return true;
+    return this.isr.maximal.includes(progress.replicaId) || this.#isCandidate(progress, nowMs);
+  }
+
+  /** Whether a replica is eligible for the ISR, and would not be removed from it again for lagging. */
+  #isCandidate(progress: ReplicaProgress, nowMs: number): boolean {
     if (!progress.hasFetched || !this.#isEligible(progress)) return false;
     const leaderEndOffset = this.#context.log.logEndOffset;
     return progress.isCaughtUp({ leaderEndOffset, nowMs, lagMaxMs: this.#context.settings.replicaLagTimeMaxMs });
@@ -308,12 +315,14 @@ export class Leader {
   #isEligible(progress: ReplicaProgress): boolean {
     const broker = this.#context.liveness.get(progress.replicaId);
     if (!broker || broker.fenced || broker.shuttingDown) return false;
+    if (broker.stalled && this.isr.committed.length >= this.minIsr) return false;
     return progress.brokerEpoch === -1 || progress.brokerEpoch === broker.epoch;
   }
 
-  #canJoin(progress: ReplicaProgress): boolean {
+  #canJoin(progress: ReplicaProgress, nowMs: number): boolean {
     const needed = Math.max(this.#context.log.highWatermark, this.epochStartOffset);
-    return progress.hasFetched && progress.durableEndOffset >= needed && this.#isEligible(progress);
+    // The offset alone proves nothing: a stalled replica is at the high watermark because it has held it back.
+    return progress.durableEndOffset >= needed && this.#isCandidate(progress, nowMs);
   }
 
   #maybeExpand(nowMs: number): void {
@@ -322,13 +331,16 @@ export class Leader {
     this.#expandNotBeforeMs = null;
     const joining: NodeId[] = [];
     for (const progress of this.#followers.values()) {
-      if (!this.isr.committed.includes(progress.replicaId) && this.#canJoin(progress)) joining.push(progress.replicaId);
+      if (!this.isr.committed.includes(progress.replicaId) && this.#canJoin(progress, nowMs))
+        joining.push(progress.replicaId);
     }
     if (joining.length > 0) this.#propose([...this.isr.committed, ...joining], "expand");
   }
 
   #maybeShrink(nowMs: number): void {
     if (this.isr.pending) return;
+    // While the leader's own disk is stalled, a smaller ISR commits nothing more and only loses possible successors.
+    if (this.#context.log.durableEndOffset < this.#watchedEndOffset) return;
     const leaderEndOffset = this.#context.log.logEndOffset;
     const lagMaxMs = this.#context.settings.replicaLagTimeMaxMs;
     const staying = this.isr.committed.filter((id) => {
