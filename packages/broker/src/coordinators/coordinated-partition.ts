@@ -6,6 +6,7 @@
  *   active  : requests are handled; records wait in `queue` until the turn's inputs are done, then form one batch
  *   stopped : leadership moved or an append failed; all waiting requests have received an error
  */
+import { FREE_BYTES_TO_COORDINATE } from "@vitrine/log";
 import { Offset, type ErrorName } from "@vitrine/core";
 import { buildBatch, type RecordToWrite } from "@vitrine/protocol";
 import { isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
@@ -129,7 +130,7 @@ export class CoordinatedPartition<
     const { state } = this.partition;
     if (state.role !== "leader" || state.leaderEpoch !== this.leaderEpoch) return "NOT_LEADER_OR_FOLLOWER";
     if (health.state === "offline") return "KAFKA_STORAGE_ERROR";
-    if (health.nearlyFull) return "COORDINATOR_NOT_AVAILABLE";
+    if (health.nearlyFull && health.freeBytes < FREE_BYTES_TO_COORDINATE) return "COORDINATOR_NOT_AVAILABLE";
     return state.isr.committed.length < state.minIsr ? "NOT_ENOUGH_REPLICAS" : null;
   }
 

@@ -13,6 +13,9 @@ export const FREE_MEBIBYTES_TO_RESUME = (FREE_BYTES_MIN * RESUME_FACTOR) / (1024
  */
 export const FREE_BYTES_TO_COMPACT = FREE_BYTES_MIN / 2;
 
+/** Coordinators write down to this much free space. Their records are small, and consumers cannot work without them. */
+export const FREE_BYTES_TO_COORDINATE = FREE_BYTES_MIN / 16;
+
 /** The result of Node's `statfs`. */
 export interface FileSystemBlocks {
   readonly blocks: number;
