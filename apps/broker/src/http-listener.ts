@@ -111,7 +111,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     errors: broker.errors,
     asyncapi: () => asyncApiDocument(VERSION, config.pathPrefix),
     ...(config.roles.broker ? { followRecords: broker.observer } : {}),
-    health: () => healthOf(broker, store),
+    health: () => healthOf(broker),
     brokerMetrics: () => ({
       ...brokerReading({ broker, engine, store, connections, stats: () => store.stats() }),
       certificates: parts.nodeSecurity.certificates(),
@@ -153,18 +153,13 @@ function openGatewayRoutes(
   return { role: "gateway", guard, ephemeral, ...rest };
 }
 
-function healthOf(broker: Broker, store: LogStore): HealthCheck[] {
-  const { health } = store;
+function healthOf(broker: Broker): HealthCheck[] {
   return [
     {
       name: "registered",
       ok: broker.isReady,
       detail: broker.isReady ? "unfenced and serving" : "not registered, fenced or stopping",
     },
-    {
-      name: "disk",
-      ok: health.state === "online" && !health.nearlyFull,
-      detail: health.nearlyFull ? "nearly full: writes are rejected" : health.state,
-    },
+    { name: "disk", ...broker.disk.readiness() },
   ];
 }

@@ -87,7 +87,7 @@ export function brokerReading({ broker, engine, store, connections, stats }: Bro
     byTopic: trafficByTopic(broker, store),
     requests: new Map(Array.from(broker.traffic.byApi, ([key, count]) => [apiName(key), count])),
     connections: connections(),
-    disk: { ...disk, online: health.state === "online" },
+    disk: { ...disk, online: health.state === "online", fault: broker.disk.fault, faults: broker.disk.faultCount },
     writeStages: broker.writeStages.reading(),
     led: ledPartitions(broker, engine),
     pushing: broker.clientMetrics(),

@@ -200,12 +200,12 @@ export const LAB_SCENARIOS: readonly LabScenario[] = [
     expect: [
       "Writes are rejected with KAFKA_STORAGE_ERROR before anything is written.",
       "Reads continue.",
-      "Once space is available, writes resume, and no acknowledged records are lost.",
+      "Writes resume when a replica with free space takes over, or space is freed. No acknowledged records are lost.",
     ],
     brokers: 1,
     verbs: [],
     disturbs: true,
-    seconds: 9,
+    seconds: 11,
   },
   {
     name: "zombie-producer",

@@ -27,6 +27,7 @@ import { ColdReads } from "./log/cold-reads.ts";
 import type { BrokerConfig } from "./config/config.ts";
 import { type Asker, ControllerChannel, type ChannelResult } from "./controller/controller-channel.ts";
 import { DeadBrokers } from "./controller/dead-brokers.ts";
+import { DiskHealth } from "./disk-health/disk-health.ts";
 import { isEncodable } from "./requests/encodable.ts";
 import type { GroupObserver } from "./groups/groups.ts";
 import { TOPICS_KEY } from "./handlers/03-metadata.ts";
@@ -79,11 +80,12 @@ export class Broker {
   readonly connections: ConnectionQuotas;
   /** The state of this node for the live views. */
   readonly observer: Observer;
+  readonly disk: DiskHealth;
   readonly #options: BrokerOptions;
   readonly #traces: RecordTraces;
   readonly #runtime: Runtime;
   readonly #loop: TurnLoop;
-  readonly #reads = new ColdReads();
+  readonly #reads = new ColdReads((log) => this.#options.store.logs.has(log.descriptor.key));
   readonly #metadata: MetadataLog;
   readonly #quorum: Quorum;
   readonly #active: ActiveController | null;
@@ -144,6 +146,7 @@ export class Broker {
       onSnapshotInstalled: () => this.#metadata.loadSnapshot(),
     });
     const image = () => this.#metadata.image;
+    this.disk = new DiskHealth(runtime, { reads: this.#reads, quorum: this.#quorum, loop: this.#loop, image });
     this.#active = roles.controller
       ? new ActiveController(runtime, this.#quorum, this.#metadata, (nodes) => this.#deadBrokers.probe(nodes))
       : null;
@@ -154,7 +157,9 @@ export class Broker {
     const brokerEpoch = () => this.brokerEpoch;
     this.#partitions = new Partitions(runtime, brokerEpoch, options.changesPerTurn);
     const metadata = { image, isCurrent: () => this.#isCurrent(), takenUpTo: () => this.#partitions.takenUpTo };
-    this.#lifecycle = roles.broker ? new Lifecycle(runtime, this.#channel, metadata, () => this.#onDrained()) : null;
+    this.#lifecycle = roles.broker
+      ? new Lifecycle(runtime, this.#channel, metadata, this.disk, () => this.#onDrained())
+      : null;
     this.#isr = new IsrChannel(runtime, this.#channel, brokerEpoch);
     this.#retention = new Retention(runtime, this.#partitions);
     this.#cleaner = new LogCleaner(runtime, this.#partitions);
@@ -167,6 +172,7 @@ export class Broker {
         partitions: this.#partitions,
         purgatory: this.#loop.purgatory,
         lifecycle: this.#lifecycle,
+        disk: this.disk,
         traffic: this.traffic,
         writeStages: this.writeStages,
         traces: this.#traces,
@@ -204,6 +210,7 @@ export class Broker {
       this.#cleaner,
       this.#metadata,
       this.#startup,
+      this.disk,
       { tick: () => this.#tickMetadata() },
     ].filter((part) => part !== null);
     this.#ticker = new PartTicker(this.#partList, roles.broker ? [this.#partitions, ...list] : list, this.#quorum);
@@ -280,7 +287,8 @@ export class Broker {
    */
   get isOverloaded(): boolean {
     const { uncommittedBytes, uncommittedBytesMax } = this.#options.store.health;
-    return uncommittedBytes >= uncommittedBytesMax || this.#parts.arriving.isFull || this.#loop.inboxSize >= INBOX_MAX;
+    const awaitsDisk = uncommittedBytes >= uncommittedBytesMax && !this.disk.isStallConfirmed;
+    return awaitsDisk || this.#parts.arriving.isFull || this.#loop.inboxSize >= INBOX_MAX;
   }
 
   start(): void {

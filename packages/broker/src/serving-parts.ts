@@ -34,6 +34,7 @@ import { Transactions } from "./transactions/transactions.ts";
 import type { RecordTraces } from "./write-stages/record-traces.ts";
 import type { WriteStages } from "./write-stages/write-stages.ts";
 import { Repairs } from "./repair/repairs.ts";
+import type { DiskHealth } from "./disk-health/disk-health.ts";
 
 /** What this broker asks of itself. */
 const OWN_REQUEST: RequestContext = {
@@ -48,6 +49,7 @@ export interface ServedNode {
   readonly runtime: Runtime;
   readonly access: AccessControl;
   readonly quorum: Quorum;
+  readonly disk: DiskHealth;
   readonly channel: ControllerChannel;
   readonly partitions: Partitions;
   readonly purgatory: Purgatory;
@@ -86,6 +88,7 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
   const recovery = new DeadLetterRecovery(runtime, calls, groups, image);
   const parts: BrokerParts = {
     runtime,
+    disk: node.disk,
     access: node.access,
     quorum: node.quorum,
     channel,

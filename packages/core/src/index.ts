@@ -34,3 +34,4 @@ export * from "./topic-name.ts";
 export { VERSION } from "./version.ts";
 export * from "./write-parts.ts";
 export { SCHEMA_ID_HEADERS, schemaIdHeader } from "./schema-id-header.ts";
+export * from "./disk-fault.ts";

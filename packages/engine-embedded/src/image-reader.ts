@@ -96,6 +96,7 @@ export class ImageReader {
       rack: broker.rack,
       fenced: broker.fenced,
       inControlledShutdown: broker.inControlledShutdown,
+      ...(broker.diskFault !== null && { diskFault: broker.diskFault }),
     };
     this.#brokers.set(broker, info);
     return info;

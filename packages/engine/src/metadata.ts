@@ -1,5 +1,5 @@
 /** Brokers, topics and partitions as an engine describes them. */
-import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
+import type { NodeId, PartitionIndex, Uuid, DiskFault } from "@vitrine/core";
 
 export interface PartitionInfo {
   readonly partition: PartitionIndex;
@@ -42,4 +42,6 @@ export interface BrokerInfo {
   readonly rack: string | null;
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
+  /** Absent if the disk is healthy, or if the cluster does not report it. */
+  readonly diskFault?: DiskFault;
 }

@@ -1,5 +1,15 @@
 /** The types exchanged between the active controller and its driver. */
-import type { ActionChange, ActionType, Actor, NodeId, Offset, PartitionIndex, Principal, Uuid } from "@vitrine/core";
+import type {
+  ActionChange,
+  ActionType,
+  Actor,
+  NodeId,
+  Offset,
+  PartitionIndex,
+  Principal,
+  Uuid,
+  DiskFault,
+} from "@vitrine/core";
 import type { ApiTokenChange } from "./api-tokens.ts";
 import type { MetadataRecord } from "./image/records.ts";
 import type * as wire from "@vitrine/protocol/types";
@@ -47,6 +57,7 @@ export type ControllerEvent =
     }
   | { readonly type: "broker-fenced"; readonly brokerId: NodeId; readonly reason: string }
   | { readonly type: "broker-unfenced"; readonly brokerId: NodeId }
+  | { readonly type: "broker-disk"; readonly brokerId: NodeId; readonly fault: DiskFault | null }
   | { readonly type: "broker-shutting-down"; readonly brokerId: NodeId }
   | {
       readonly type: "unclean-election";

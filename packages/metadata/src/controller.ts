@@ -9,7 +9,7 @@
  * first command is `becameActive`.
  */
 import type { Random } from "@vitrine/core";
-import { invariant } from "@vitrine/core";
+import { diskTimingsOf, invariant } from "@vitrine/core";
 import { logAction } from "./actions/log-action.ts";
 import { createAcls, deleteAcls } from "./control/acls.ts";
 import { becameActive } from "./control/activation.ts";
@@ -32,6 +32,7 @@ import { createPartitions, deleteTopics } from "./control/topics.ts";
 import type { At, Command, CommandType, ControllerSettings, Decision, ReplyOf } from "./controller-types.ts";
 import type { MetadataImage } from "./image/image.ts";
 import { LogEnds } from "./control/log-ends.ts";
+import { DiskWitnesses } from "./control/disk-witnesses.ts";
 
 export interface ControllerOptions {
   readonly settings: ControllerSettings;
@@ -51,10 +52,12 @@ export class Controller {
   #rebalanceAtMs: number | null = null;
 
   constructor(options: ControllerOptions) {
+    const disks = new DiskWitnesses(diskTimingsOf(options.settings.staticConfigs).confirmMs);
     this.#control = {
       settings: options.settings,
       random: options.random,
       sessions: new BrokerSessions(),
+      disks,
       logEnds: new LogEnds(),
     };
     this.#image = options.image;

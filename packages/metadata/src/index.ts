@@ -25,3 +25,4 @@ export * from "./configs/topic-configs.ts";
 export { repeated } from "./repeated.ts";
 export { isAdminFileApplied } from "./first-admin.ts";
 export { needsLogEnds } from "./control/log-ends.ts";
+export { type DiskHealthReport, diskReportTag } from "./disk-report.ts";

@@ -8,6 +8,7 @@ import { topicRecord } from "./image/records.ts";
 import { repeated } from "./repeated.ts";
 import { TestCluster } from "../test/test-cluster.ts";
 import { LogEnds } from "./control/log-ends.ts";
+import { DiskWitnesses } from "./control/disk-witnesses.ts";
 
 test("what stands more than once is told once", () => {
   expect([...repeated(["a", "b", "a", "c", "a", "b"])]).toEqual(["a", "b"]);
@@ -34,7 +35,13 @@ function createCounting(count: number) {
       return `t_${at}`;
     },
   }));
-  const control = { settings, random, sessions: new BrokerSessions(), logEnds: new LogEnds() };
+  const control = {
+    settings,
+    random,
+    sessions: new BrokerSessions(),
+    logEnds: new LogEnds(),
+    disks: new DiskWitnesses(0),
+  };
   const reply = createTopics(control, draft, { type: "createTopics", request: newCreateTopicsRequest({ topics }) });
   expect(reply.topics).toHaveLength(count);
   const errorCodes = [...new Set(reply.topics.map((topic) => topic.errorCode))];

@@ -37,6 +37,12 @@ export const QUEUE_TAG = FIRST_PRIVATE_TAG + 13;
 /** On ReadShareGroupState, WriteShareGroupState and their responses: what Kafka's share state has no field for. */
 export const SHARE_STATE_TAG = FIRST_PRIVATE_TAG + 14;
 
+/**
+ * On BrokerHeartbeat and on registration records: the broker's disk health. On the heartbeat response: a request for a
+ * probe write. On a fetch of the metadata log: the voter should not become the leader.
+ */
+export const DISK_HEALTH_TAG = FIRST_PRIVATE_TAG + 20;
+
 /** The bytes of a tag, or null when the struct does not carry it. */
 export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): Uint8Array | null {
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;

@@ -23,7 +23,8 @@ export function deadlineOf(core: RaftCore): number {
       return Math.min(single ? Number.POSITIVE_INFINITY : state.beginAtMs, quorumLostAtMs(core, state), parkedAt);
     }
     case "follower": {
-      const isWaiting = core.inFlight.hasType("fetch") || core.inFlight.hasType("fetchSnapshot") || !isWritten(core);
+      const awaitsDisk = !isWritten(core) && !core.bypassesDisk;
+      const isWaiting = core.inFlight.hasType("fetch") || core.inFlight.hasType("fetchSnapshot") || awaitsDisk;
       return isWaiting ? state.electionAtMs : Math.min(state.electionAtMs, state.fetchAtMs);
     }
     default:

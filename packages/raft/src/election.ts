@@ -31,6 +31,7 @@ export function startVote(core: RaftCore, nowMs: number): void {
 
 /** Who has a part of the log that it lost would win over others that lack records as well (R40). */
 function mayNotStand(core: RaftCore): boolean {
+  if (core.disk.fault === "stalled") return true; // R52
   return core.abstainsUntil !== null && !core.hasNothing();
 }
 

@@ -1,10 +1,19 @@
 /** The inputs (events) and outputs (effects) of the state machine. */
-import type { ErrorName, NodeId, Offset } from "@vitrine/core";
+import type { ErrorName, NodeId, Offset, DiskFault } from "@vitrine/core";
 import type { Batch, Ticket } from "@vitrine/log";
 import type { RaftRequest, RaftResponse } from "./messages.ts";
 
 /** Why a request that raft sent has no response. */
 export type SendFailure = "refused" | "disconnected" | "timeout" | "not-sent";
+
+/** The health of this node's disk (R50 to R52). */
+export interface RaftDisk {
+  readonly fault: DiskFault | null;
+  /** The disk has a fault, is recovering from one, or is short of space. */
+  readonly avoidsLeadership: boolean;
+  /** How long a healthy successor must be available before a leader with a fault resigns. */
+  readonly confirmMs: number;
+}
 
 export type RaftEvent =
   /**
@@ -17,6 +26,7 @@ export type RaftEvent =
   | { readonly type: "requestFailed"; readonly to: NodeId; readonly requestId: number; readonly reason: SendFailure }
   /** The log moved its durable end, or a saved state reached the disk. */
   | { readonly type: "committed" }
+  | { readonly type: "disk"; readonly disk: RaftDisk }
   /** Fail-stop (T10): the state machine gives up leadership and produces no further output. The process must exit. */
   | { readonly type: "storeFailed" }
   /** The result of `readCold` on the metadata log, with an id from `config.nextReadId`. Other ids are ignored. */

@@ -64,6 +64,7 @@ function noteProgress(core: RaftCore, state: Leader, request: FetchRequest, nowM
   state.progress.fetched(request.replicaId, {
     fetchOffset: request.fetchOffset,
     leaderEndOffset: core.log.logEndOffset,
+    avoidsLeadership: request.avoidsLeadership === true,
     nowMs,
   });
 }

@@ -23,7 +23,7 @@ export function tickFollower(core: RaftCore, state: Follower, nowMs: number): vo
 /** Whether the next fetch may leave: none is under way, no pause, and a voter's writes are on disk. */
 export function mayFetch(core: RaftCore, state: Follower, nowMs: number): boolean {
   if (nowMs < state.fetchAtMs || core.inFlight.hasType("fetch") || core.inFlight.hasType("fetchSnapshot")) return false;
-  return isWritten(core);
+  return isWritten(core) || core.bypassesDisk;
 }
 
 /** Observers may fetch ahead: nobody counts them. */
@@ -54,8 +54,10 @@ function sendFetch(core: RaftCore, to: NodeId, maxWaitMs: number): void {
   const request = {
     type: "fetch" as const,
     clusterId: config.clusterId,
-    replicaId: core.selfId,
+    // The search for a leader does not wait for the disk, and an offset that is not durable must not count (R17).
+    replicaId: isWritten(core) ? core.selfId : -1,
     replicaDirectoryId: config.directoryId,
+    ...(core.disk.avoidsLeadership && { avoidsLeadership: true }),
     currentLeaderEpoch: core.epoch,
     fetchOffset: log.logEndOffset,
     lastFetchedEpoch: core.lastEpoch(),

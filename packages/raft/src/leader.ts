@@ -9,6 +9,7 @@ import { answerParked } from "./fetch-service.ts";
 import type { Candidate, Leader } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";
 import { VoterProgress } from "./voter-progress.ts";
+import { isHandOverDue } from "./disk-fault.ts";
 
 /** A majority voted for it: the first record of the epoch goes into the log, and everybody is told. */
 export function becomeLeader(core: RaftCore, won: Candidate, nowMs: number): void {
@@ -29,6 +30,7 @@ export function becomeLeader(core: RaftCore, won: Candidate, nowMs: number): voi
     }),
     parked: [],
     beginAtMs: nowMs,
+    replaceableSinceMs: null,
   });
   const batch = config.makeLeaderChangeBatch({
     epoch: won.epoch,
@@ -58,7 +60,7 @@ export function checkBatch(core: RaftCore, batch: Batch, baseOffset: Offset): vo
 export function tickLeader(core: RaftCore, nowMs: number): void {
   const { state } = core;
   if (state.role !== "leader") return;
-  if (nowMs >= quorumLostAtMs(core, state)) return resign(core, nowMs);
+  if (nowMs >= quorumLostAtMs(core, state) || isHandOverDue(core, state, nowMs)) return resign(core, nowMs);
   if (nowMs >= state.beginAtMs) beginQuorumEpoch(core, state, nowMs);
   answerParked(core, state, nowMs);
 }

@@ -84,6 +84,8 @@ export interface FetchRequest {
   /** -1 is a reader that is not a replica, which is served only below the high watermark. */
   readonly replicaId: NodeId;
   readonly replicaDirectoryId: Uuid;
+  /** The sender's disk is not healthy (R52). */
+  readonly avoidsLeadership?: boolean;
   /** -1: unknown. */
   readonly currentLeaderEpoch: number;
   readonly fetchOffset: Offset;

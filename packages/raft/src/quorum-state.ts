@@ -77,6 +77,8 @@ export interface Leader {
   readonly parked: ParkedFetch[];
   /** When to look for voters that do not fetch, and send them BeginQuorumEpoch. */
   beginAtMs: number;
+  /** Since when this node has had both a disk fault and a healthy successor (R51). */
+  replaceableSinceMs: number | null;
 }
 
 export interface Resigned {

@@ -6,7 +6,7 @@
 import { invariant, type NodeId, randomBelow, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { LogStore, PartitionLog, QuorumStateRecord, Ticket } from "@vitrine/log";
 import type { RaftConfig } from "./config.ts";
-import type { RaftEffect } from "./events.ts";
+import type { RaftEffect, RaftDisk } from "./events.ts";
 import type { RaftRequest, RaftResponse } from "./messages.ts";
 import { leaderIdOf, type QuorumState } from "./quorum-state.ts";
 import { RequestsInFlight } from "./requests-in-flight.ts";
@@ -34,6 +34,7 @@ export class RaftCore {
   /** A voter's next fetch waits for this ticket (KAFKA-13884). */
   writtenTicket: Ticket = NO_TICKET;
   failed = false;
+  disk: RaftDisk = { fault: null, avoidsLeadership: false, confirmMs: 0 };
   #effects: RaftEffect[] = [];
   #stateTicket: Ticket = NO_TICKET;
   #saved = savedKey(0, -1, -1, ZERO_UUID);
@@ -130,6 +131,14 @@ export class RaftCore {
     return this.store.committedTicket < ticket || this.log.durableEndOffset < this.log.logEndOffset;
   }
 
+  /** Whether this node follows the log in memory only, because its writes are stuck on a stalled disk (R50). */
+  get bypassesDisk(): boolean {
+    if (this.disk.fault !== "stalled" || !this.awaitsDisk) return false;
+    // Partitions stop at the limit, which leaves as much again for metadata.
+    const { uncommittedBytes, uncommittedBytesMax } = this.store.health;
+    return uncommittedBytes < 2 * uncommittedBytesMax;
+  }
+
   emit(effect: RaftEffect): void {
     this.#effects.push(effect);
   }
@@ -142,11 +151,16 @@ export class RaftCore {
 
   send(to: NodeId, request: RaftRequest, timeoutMs: number = this.config.timings.requestTimeoutMs): void {
     const requestId = this.inFlight.open(to, request.type, this.epoch);
-    this.emit({ type: "send", to, requestId, request, timeoutMs, gate: this.gate() });
+    const isAnonymous = this.bypassesDisk && (request.type === "fetch" || request.type === "fetchSnapshot");
+    if (isAnonymous)
+      this.emit({ type: "send", to, requestId, request: { ...request, replicaId: -1 }, timeoutMs, gate: NO_TICKET });
+    else this.emit({ type: "send", to, requestId, request, timeoutMs, gate: this.gate() });
   }
 
   reply(replyTo: unknown, response: RaftResponse): void {
-    this.emit({ type: "reply", replyTo, response, gate: this.gate() });
+    // A follower's responses, except for votes, only name a leader that is already elected.
+    const isRedirect = this.bypassesDisk && this.state.role === "follower" && response.type !== "vote";
+    this.emit({ type: "reply", replyTo, response, gate: isRedirect ? NO_TICKET : this.gate() });
   }
 
   announce(): void {
@@ -171,7 +185,8 @@ export class RaftCore {
   /** Head start of other voters when a leader is gone: 0 for the first in line. */
   staggerMs(goneLeaderId: NodeId): number {
     const line = this.config.voters.filter((id) => id !== goneLeaderId).sort((a, b) => a - b);
-    return Math.max(0, line.indexOf(this.selfId)) * this.config.timings.electionStaggerMs;
+    const rank = Math.max(0, line.indexOf(this.selfId)) + (this.disk.avoidsLeadership ? line.length : 0);
+    return rank * this.config.timings.electionStaggerMs;
   }
 
   /** No record, and no snapshot of any. */

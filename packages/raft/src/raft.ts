@@ -261,6 +261,9 @@ export class Raft {
         if (core.state.role === "leader") resign(core, nowMs);
         core.failed = true;
         return;
+      case "disk":
+        core.disk = event.disk;
+        return;
       case "committed":
       case "tick":
         return;

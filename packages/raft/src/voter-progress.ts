@@ -13,6 +13,7 @@ export interface ReplicaProgress {
   lastCaughtUpMs: number;
   /** The leader's log end when it last fetched: reaching it later means it was caught up then. */
   leaderEndAtLastFetch: number;
+  avoidsLeadership: boolean;
 }
 
 export class VoterProgress {
@@ -35,13 +36,17 @@ export class VoterProgress {
   }
 
   /** A fetch that passed the divergence check (KAFKA-13141). Stale duplicates may lower an end: the high watermark never follows down. */
-  fetched(nodeId: NodeId, at: { fetchOffset: Offset; leaderEndOffset: Offset; nowMs: number }): void {
+  fetched(
+    nodeId: NodeId,
+    at: { fetchOffset: Offset; leaderEndOffset: Offset; avoidsLeadership: boolean; nowMs: number },
+  ): void {
     const replica = this.#replica(nodeId);
     if (at.fetchOffset >= at.leaderEndOffset) replica.lastCaughtUpMs = at.nowMs;
     else if (replica.lastFetchMs >= 0 && at.fetchOffset >= replica.leaderEndAtLastFetch)
       replica.lastCaughtUpMs = Math.max(replica.lastCaughtUpMs, replica.lastFetchMs);
     replica.fetchOffset = at.fetchOffset;
     replica.lastFetchMs = at.nowMs;
+    replica.avoidsLeadership = at.avoidsLeadership;
     replica.leaderEndAtLastFetch = at.leaderEndOffset;
   }
 
@@ -67,10 +72,14 @@ export class VoterProgress {
     return times[Math.floor(this.#voters.length / 2)]!;
   }
 
-  /** Other voters, most caught up first. */
+  /** Other voters, most caught up first. Among equals, those with a healthy disk come first. */
   successors(): NodeId[] {
     const others = this.#voters.filter((id) => id !== this.#selfId);
-    return others.sort((a, b) => this.#replicas.get(b)!.fetchOffset - this.#replicas.get(a)!.fetchOffset || a - b);
+    return others.sort((a, b) => {
+      const [first, second] = [this.#replicas.get(a)!, this.#replicas.get(b)!];
+      const byHealth = Number(first.avoidsLeadership) - Number(second.avoidsLeadership);
+      return second.fetchOffset - first.fetchOffset || byHealth || a - b;
+    });
   }
 
   #replica(nodeId: NodeId): ReplicaProgress {
@@ -96,5 +105,12 @@ export class VoterProgress {
 }
 
 function newProgress(isVoter: boolean): ReplicaProgress {
-  return { isVoter, fetchOffset: -1, lastFetchMs: -1, lastCaughtUpMs: -1, leaderEndAtLastFetch: -1 };
+  return {
+    isVoter,
+    fetchOffset: -1,
+    lastFetchMs: -1,
+    lastCaughtUpMs: -1,
+    leaderEndAtLastFetch: -1,
+    avoidsLeadership: false,
+  };
 }

@@ -33,7 +33,17 @@ export interface IsrEvent {
 export interface BrokerEvent {
   readonly type: "broker";
   readonly broker: number;
-  readonly change: "registered" | "restarted" | "fenced" | "unfenced" | "shutting-down" | "unregistered";
+  readonly change:
+    | "registered"
+    | "restarted"
+    | "fenced"
+    | "unfenced"
+    | "shutting-down"
+    | "unregistered"
+    | "disk-stalled"
+    | "disk-unreadable"
+    | "disk-full"
+    | "disk-recovered";
   readonly epoch: number;
   /** State of its row after the change; null when the row is gone. */
   readonly state: NodeState | null;
@@ -177,6 +187,14 @@ function describeBroker(e: BrokerEvent): string {
       return `Broker ${e.broker} is online`;
     case "shutting-down":
       return `Broker ${e.broker} is in controlled shutdown and is transferring its partitions`;
+    case "disk-stalled":
+      return `The disk of broker ${e.broker} is stalled: healthy replicas take over its partitions`;
+    case "disk-unreadable":
+      return `The disk of broker ${e.broker} cannot be read: healthy replicas take over its partitions`;
+    case "disk-full":
+      return `The disk of broker ${e.broker} is nearly full: it rejects writes, and replicas with free space take over`;
+    case "disk-recovered":
+      return `The disk of broker ${e.broker} has recovered: the broker can lead partitions again`;
     case "unregistered":
       return `Broker ${e.broker} was removed from the cluster`;
     default:

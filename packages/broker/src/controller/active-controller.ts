@@ -6,7 +6,7 @@
  * leadership ends it is discarded, never rolled back: the outcome of its uncommitted decisions is unknown, and their
  * callers receive NOT_CONTROLLER.
  */
-import { invariant, type NodeId, type Offset } from "@vitrine/core";
+import { invariant, type NodeId, type Offset, describeDiskFault } from "@vitrine/core";
 import {
   Controller,
   controllerSettings,
@@ -45,6 +45,8 @@ export class ActiveController {
   #controller: Controller | null = null;
   #epoch = -1;
   readonly #parked: ParkedReply[] = [];
+  /** The end offset that each broker's latest heartbeat response waits for. It sends no heartbeat meanwhile (DH12). */
+  readonly #heartbeatWaits = new Map<NodeId, Offset>();
   /** The last other node that led the metadata quorum; -1 = none yet. */
   #predecessor: NodeId = -1;
   /** This node leads the quorum, and may act once it has applied what earlier epochs left. */
@@ -143,6 +145,7 @@ export class ActiveController {
   #deactivate(): void {
     if (!this.#controller) return;
     this.#controller = null;
+    this.#heartbeatWaits.clear();
     this.#suspect = null;
     this.#runtime.logger("info", `node ${this.#runtime.config.nodeId} is no longer the active controller`);
     for (const parked of this.#parked.splice(0)) parked.answer(false);
@@ -177,6 +180,9 @@ export class ActiveController {
       invariant(proposed.firstOffset === nextOffset, "the controller's records were appended at an unexpected offset");
     }
     const reply = decision.reply as ReplyOf<Type>;
+    const decided = command as Command;
+    if (decided.type === "brokerHeartbeat" && decision.endOffset > this.#metadata.position)
+      this.#heartbeatWaits.set(decided.request.brokerId, decision.endOffset);
     this.#parked.push({ endOffset: decision.endOffset, answer: (committed) => onReply(committed ? reply : null) });
     this.#quorum.drain();
     this.#releaseReplies();
@@ -190,6 +196,10 @@ export class ActiveController {
 
   tick(): void {
     this.#judgeSuspect();
+    for (const [brokerId, endOffset] of this.#heartbeatWaits) {
+      this.#controller?.hear(brokerId, this.#runtime.nowMs);
+      if (endOffset <= this.#metadata.position) this.#heartbeatWaits.delete(brokerId);
+    }
     this.#controller?.hear(this.#runtime.config.nodeId, this.#runtime.nowMs);
     const deadline = this.#controller?.nextDeadlineMs() ?? null;
     if (this.#sessionEnds.isOver(deadline, this.#runtime.nowMs)) this.execute({ type: "tick" }, () => {});
@@ -228,6 +238,10 @@ export class ActiveController {
         return;
       case "broker-unfenced":
         logger("info", `broker ${event.brokerId} is unfenced`);
+        return;
+      case "broker-disk":
+        if (event.fault === null) logger("info", `the disk of broker ${event.brokerId} has recovered`);
+        else logger("warn", `the disk of broker ${event.brokerId} is ${describeDiskFault(event.fault)}`);
         return;
       case "broker-shutting-down":
         logger("info", `broker ${event.brokerId} is shutting down`);

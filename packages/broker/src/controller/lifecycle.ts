@@ -12,16 +12,19 @@
  */
 import { HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER, errorFromCode, type Offset } from "@vitrine/core";
 import { METADATA_LOG } from "@vitrine/log";
-import { type MetadataImage, supportedFeatures } from "@vitrine/metadata";
+import { type MetadataImage, supportedFeatures, diskReportTag } from "@vitrine/metadata";
 import {
   ApiKey,
   newBrokerHeartbeatRequest,
   newBrokerRegistrationRequest,
   type BrokerHeartbeatResponse,
   type BrokerRegistrationResponse,
+  DISK_HEALTH_TAG,
+  tagNumber,
 } from "@vitrine/protocol/types";
 import type { ControllerChannel } from "./controller-channel.ts";
 import type { Runtime } from "../runtime/runtime.ts";
+import type { DiskHealth } from "../disk-health/disk-health.ts";
 
 export type LifecycleState = "starting" | "recovering" | "running" | "draining" | "stopped";
 
@@ -29,6 +32,8 @@ export type LifecycleState = "starting" | "recovering" | "running" | "draining" 
 const RETRY_MS = 15;
 /** While draining the controller is asked often: leaders move in milliseconds. */
 const DRAIN_HEARTBEAT_MS = 20;
+/** The longest heartbeat interval of a broker that has a disk fault or is probing its disk (DH5). */
+const DISK_HEARTBEAT_MS = 250;
 
 /** What the broker knows of the cluster. */
 export interface LifecycleMetadata {
@@ -43,6 +48,7 @@ export class Lifecycle {
   readonly #runtime: Runtime;
   readonly #channel: ControllerChannel;
   readonly #metadata: LifecycleMetadata;
+  readonly #disk: DiskHealth;
   readonly #onStopped: () => void;
   /**
    * Whether this disk, as it was opened, holds all it had ever confirmed. An empty one vouches for nothing: what the others tell of this broker's past
@@ -58,10 +64,17 @@ export class Lifecycle {
   #drainDeadlineMs = Infinity;
   #lastHeardMs = -Infinity;
 
-  constructor(runtime: Runtime, channel: ControllerChannel, metadata: LifecycleMetadata, onStopped: () => void) {
+  constructor(
+    runtime: Runtime,
+    channel: ControllerChannel,
+    metadata: LifecycleMetadata,
+    disk: DiskHealth,
+    onStopped: () => void,
+  ) {
     this.#runtime = runtime;
     this.#channel = channel;
     this.#metadata = metadata;
+    this.#disk = disk;
     this.#onStopped = onStopped;
     const { store } = runtime;
     this.#vouches = store.cleanShutdown && (store.logs.get(METADATA_LOG)?.logEndOffset ?? 0) > 0;
@@ -180,6 +193,7 @@ export class Lifecycle {
       currentMetadataOffset: this.#metadata.takenUpTo() ?? this.#metadata.image().offset,
       wantFence: false,
       wantShutDown: this.#state === "draining",
+      unknownTags: [diskReportTag(this.#disk.report())],
     });
     this.#ask(ApiKey.BrokerHeartbeat, request, settings.sessionTimeoutMs, (body) =>
       this.#onHeartbeat(body as BrokerHeartbeatResponse),
@@ -213,7 +227,11 @@ export class Lifecycle {
         reply.isFenced ? "the controller has fenced this broker" : "this broker is unfenced and serving requests",
       );
     // A fenced broker asks often: it is unfenced as soon as it has caught up with its own registration.
-    return reply.isFenced ? RETRY_MS : settings.heartbeatIntervalMs;
+    if (reply.isFenced) return RETRY_MS;
+    const needsProbe = tagNumber(reply, DISK_HEALTH_TAG) === 1;
+    if (needsProbe) this.#disk.probe();
+    const isUrgent = needsProbe || this.#disk.fault !== null;
+    return Math.min(settings.heartbeatIntervalMs, isUrgent ? DISK_HEARTBEAT_MS : Infinity);
   }
 
   #ask(apiKey: number, body: unknown, timeoutMs: number, onBody: (body: unknown) => number): void {

@@ -162,8 +162,15 @@ function answer(
     return;
   }
   const respond = () => reply(response(parts, answers, from.listenerName));
-  if (waiting.length === 0) parts.runtime.afterThisTurn(respond);
-  else park(parts, waiting, timeoutMs, respond);
+  if (waiting.length > 0) return park(parts, waiting, timeoutMs, respond);
+  if (answers.every(({ data }) => data.errorCode !== 0)) return respond();
+  parts.runtime.afterThisTurn(respond, () => {
+    const errorMessage = "the disk of this broker stalled before the batch was committed; it may still be written";
+    for (const { data } of answers)
+      if (data.errorCode === 0)
+        Object.assign(data, { errorCode: errorCode("REQUEST_TIMED_OUT"), errorMessage, baseOffset: -1 });
+    respond();
+  });
 }
 
 /** From here on clients speak transactions v2: they begin to write, and the partition is added here. */
@@ -247,6 +254,14 @@ function targetOf(
     return { error: "INVALID_TOPIC_EXCEPTION", message: `${name} is an internal topic: clients cannot write to it` };
   if (health.state === "offline")
     return { error: "KAFKA_STORAGE_ERROR", message: "the log directory of this broker is offline after an I/O error" };
+  const partition = parts.partitions.current(id, index);
+  if (!partition?.isLeader)
+    return { error: "NOT_LEADER_OR_FOLLOWER", message: `this broker does not lead ${name}-${index}` };
+  if (parts.disk.isStallConfirmed)
+    return {
+      error: "KAFKA_STORAGE_ERROR",
+      message: "the disk of this broker is stalled, and the partition has no healthy in-sync replica",
+    };
   if (health.nearlyFull)
     return {
       error: "KAFKA_STORAGE_ERROR",
@@ -254,9 +269,7 @@ function targetOf(
         `the disk of this broker is nearly full (${Math.floor(health.freeBytes / 2 ** 20)} MB free): writes ` +
         `are rejected until ${FREE_MEBIBYTES_TO_RESUME} MB are free; reads still work`,
     };
-  const partition = parts.partitions.current(id, index);
-  if (partition?.isLeader) return partition;
-  return { error: "NOT_LEADER_OR_FOLLOWER", message: `this broker does not lead ${name}-${index}` };
+  return partition;
 }
 
 type Appended =

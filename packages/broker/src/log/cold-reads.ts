@@ -29,6 +29,24 @@ export class ColdReads {
   /** Of all reads. Fetches come back every few seconds while a disk hangs, and each leaves one. */
   #readers = 0;
   #lastId = 0;
+  /** The ids of the unfinished batch reads, oldest first. */
+  readonly #unfinished = new Set<number>();
+  #failedReads = 0;
+  readonly #exists: (log: PartitionLog) => boolean;
+
+  /** `exists`: false for a removed log, whose reads fail on a healthy disk too. */
+  constructor(exists: (log: PartitionLog) => boolean = () => true) {
+    this.#exists = exists;
+  }
+
+  get oldestRead(): number | null {
+    return this.#unfinished.values().next().value ?? null;
+  }
+
+  /** Reads that failed with an I/O error since the last successful read. */
+  get failedReads(): number {
+    return this.#failedReads;
+  }
 
   nextId(): number {
     this.#lastId += 1;
@@ -56,7 +74,11 @@ export class ColdReads {
     // The read has its own references, because its first waiter may be finished before the others are served.
     const holds = spec.holds && new MemoryHolds();
     this.#shared.set(log, shared);
+    this.#unfinished.add(id);
     const answer = (read: ColdRead) => {
+      this.#unfinished.delete(id);
+      if (read.ok) this.#failedReads = 0;
+      else if (read.error === "KAFKA_STORAGE_ERROR" && this.#exists(log)) this.#failedReads += 1;
       if (this.#shared.get(log) === shared) this.#shared.delete(log);
       this.#readers -= shared.waiters.length;
       for (const each of shared.waiters) {

@@ -114,11 +114,12 @@ export class ChangedPartitions {
     }
     if (this.isEmpty) return;
     this.#isWriting = true;
-    this.#turn.afterThisTurn(() => {
+    const resume = () => {
       this.#isWriting = false;
       // The next slice is a matter of the next turn.
       this.#turn.enqueue(() => {});
-    });
+    };
+    this.#turn.afterThisTurn(resume, resume);
   }
 
   /** Returns the cost of the change. */

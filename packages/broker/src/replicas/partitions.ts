@@ -373,8 +373,13 @@ function assignmentOf(image: PartitionImage) {
 }
 
 function livenessOf(image: MetadataImage): Liveness {
-  const liveness = new Map<number, { epoch: number; fenced: boolean; shuttingDown: boolean }>();
+  const liveness = new Map<number, { epoch: number; fenced: boolean; shuttingDown: boolean; stalled: boolean }>();
   for (const broker of image.brokers.values())
-    liveness.set(broker.id, { epoch: broker.epoch, fenced: broker.fenced, shuttingDown: broker.inControlledShutdown });
+    liveness.set(broker.id, {
+      epoch: broker.epoch,
+      fenced: broker.fenced,
+      shuttingDown: broker.inControlledShutdown,
+      stalled: broker.diskFault === "stalled",
+    });
   return liveness;
 }

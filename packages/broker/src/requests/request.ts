@@ -26,6 +26,7 @@ import type { RecordTraces } from "../write-stages/record-traces.ts";
 import type { WriteStages } from "../write-stages/write-stages.ts";
 import type { BrokerCalls } from "./broker-calls.ts";
 import type { Repairs } from "../repair/repairs.ts";
+import type { DiskHealth } from "../disk-health/disk-health.ts";
 
 /** The parts of a broker that handlers use. */
 export interface BrokerParts {
@@ -40,6 +41,7 @@ export interface BrokerParts {
   readonly purgatory: Purgatory;
   readonly sessions: FetchSessions;
   readonly lifecycle: Lifecycle | null;
+  readonly disk: DiskHealth;
   /** null on nodes without the broker role. */
   readonly producerIds: ProducerIds | null;
   readonly groups: Groups;

@@ -33,7 +33,7 @@ export function brokerRuntime(
     enqueue: (run) => loop.enqueue(run),
     enqueueData: (run) => loop.enqueueData(run),
     afterTicket: (ticket, run) => loop.afterTicket(ticket, run),
-    afterThisTurn: (run) => loop.afterThisTurn(run),
+    afterThisTurn: (run, onStalled) => loop.afterThisTurn(run, onStalled),
     nextReadId: () => reads.nextId(),
     readCold: (log, spec, onRead) => reads.readCold(log, spec, onRead),
     findTimestamp: (log, timestampMs, range, onFound) => reads.findTimestamp(log, timestampMs, range, onFound),

@@ -67,8 +67,8 @@ export interface Runtime {
   enqueueData(run: () => void): void;
   /** Runs once the ticket is committed; at once if it is already. */
   afterTicket(ticket: Ticket, run: () => void): void;
-  /** Runs once everything that this turn writes is committed. */
-  afterThisTurn(run: () => void): void;
+  /** Runs once everything that this turn writes is committed. If the disk stalls, `onStalled` runs instead (DH9). */
+  afterThisTurn(run: () => void, onStalled?: () => void): void;
   nextReadId(): number;
   /** Reads below the tail; the answer is an input of a later turn. */
   readCold(log: PartitionLog, spec: ReadSpec, onRead: (read: ColdRead) => void): void;

@@ -32,6 +32,8 @@ export class TurnLoop {
   readonly #body: TurnBody;
   #inbox: (() => void)[] = [];
   #afterThisTurn: (() => void)[] = [];
+  /** The `onStalled` callbacks of the effects that still wait for the disk. */
+  readonly #abandonable = new Set<() => void>();
   #isDataOnly = true;
   #scheduled = false;
   #ended = false;
@@ -85,9 +87,20 @@ export class TurnLoop {
     else this.#outbox.hold(ticket, effect);
   }
 
-  /** Runs once everything that this turn writes is committed. */
-  afterThisTurn(effect: () => void): void {
-    this.#afterThisTurn.push(effect);
+  /** Runs once everything that this turn writes is committed. `abandonDiskWaits` runs `onStalled` instead. */
+  afterThisTurn(effect: () => void, onStalled?: () => void): void {
+    if (!onStalled) return void this.#afterThisTurn.push(effect);
+    this.#abandonable.add(onStalled);
+    this.#afterThisTurn.push(() => {
+      if (this.#abandonable.delete(onStalled)) effect();
+    });
+  }
+
+  /** DH9. */
+  abandonDiskWaits(): void {
+    const abandoned = [...this.#abandonable];
+    this.#abandonable.clear();
+    for (const onStalled of abandoned) onStalled();
   }
 
   /** Fail-stop (T10): nothing held ever leaves, no further turn runs. */

@@ -2,7 +2,7 @@
  * A broker's OpenMetrics families: traffic, disk, the partitions it leads and its quorum role. Values are read on each
  * scrape of /metrics.
  */
-import type { ContainedErrors, PushingClient } from "@vitrine/core";
+import { type ContainedErrors, type PushingClient, DISK_FAULTS, type DiskFault } from "@vitrine/core";
 import { Counter, Gauge } from "prom-client";
 import { type HistogramReading, readHistogram } from "./read-histogram.ts";
 import type { OpenMetricsContentType, Registry } from "prom-client";
@@ -38,6 +38,8 @@ export interface BrokerReading {
   readonly certificates?: readonly { readonly listener: string; readonly expiresMs: number }[];
   readonly disk: {
     readonly online: boolean;
+    readonly fault: DiskFault | null;
+    readonly faults: number;
     readonly usedBytes: number;
     readonly freeBytes: number;
     readonly uncommittedBytes: number;
@@ -154,6 +156,8 @@ function diskFamilies(registry: Metrics): Show {
   const committed = counter(registry, "vitrine_disk_committed_bytes", "Batch bytes committed to disk");
   const seconds = gauge(registry, "vitrine_disk_commit_seconds", "Duration of recent disk commits", ["quantile"]);
   const online = gauge(registry, "vitrine_disk_online", "1 if the log directory is writable");
+  const faulty = gauge(registry, "vitrine_disk_fault", "1 until the disk has recovered from this fault", ["fault"]);
+  const faults = counter(registry, "vitrine_disk_faults", "Times the disk became stalled, unreadable or nearly full");
   const used = gauge(registry, "vitrine_disk_used_bytes", "Total size of this broker's logs in bytes");
   const free = gauge(registry, "vitrine_disk_free_bytes", "Free bytes on the log directory's disk");
   const waiting = gauge(registry, "vitrine_disk_uncommitted_bytes", "Bytes waiting to be committed to disk");
@@ -169,6 +173,8 @@ function diskFamilies(registry: Metrics): Show {
     seconds.set({ quantile: "0.99" }, disk.commitMs.p99 / 1000);
     seconds.set({ quantile: "1" }, disk.commitMs.max / 1000);
     online.set(disk.online ? 1 : 0);
+    for (const fault of DISK_FAULTS) faulty.set({ fault }, disk.fault === fault ? 1 : 0);
+    set(faults, disk.faults);
     used.set(disk.usedBytes);
     free.set(disk.freeBytes);
     waiting.set(disk.uncommittedBytes);

@@ -1,4 +1,5 @@
 /** Liveness, readiness and metrics endpoints. They are cheap and never cached. */
+import { describeDiskFault } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
@@ -83,6 +84,10 @@ function clusterChecks(engine: Engine, { closing, role }: HttpContext): HealthCh
   const registered = self === null ? active > 0 : engine.broker(self)?.fenced === false;
   const { offset, epoch } = engine.metadataPosition();
   const outage = engine.outage?.() ?? null;
+  const faults = engine
+    .brokers()
+    .map(({ id, diskFault }) => (diskFault ? `; the disk of broker ${id} is ${describeDiskFault(diskFault)}` : ""))
+    .join("");
   return [
     {
       name: "metadata",
@@ -94,7 +99,7 @@ function clusterChecks(engine: Engine, { closing, role }: HttpContext): HealthCh
       ok: registered,
       detail:
         self === null
-          ? `${role}: ${active} of ${engine.brokers().length} brokers are active${outage === null ? "" : `; ${outage.reason}`}`
+          ? `${role}: ${active} of ${engine.brokers().length} brokers are active${faults}${outage === null ? "" : `; ${outage.reason}`}`
           : registered
             ? `broker ${self} is active`
             : `broker ${self} is fenced or not registered`,

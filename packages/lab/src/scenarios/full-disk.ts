@@ -8,7 +8,7 @@ import { records, settled } from "../settled.ts";
 const TOPIC = "lab-full-disk";
 const PHASE_MS = 1_500;
 /** Should nobody end it before, the broker does. */
-const FULL_MS_MAX = 15_000;
+const FULL_MS_MAX = 30_000;
 
 const PLANS: readonly ProducerPlan[] = [
   { name: "tries once", about: "delivery.timeout.ms=0", topic: TOPIC, partition: 0, acks: "all", deliveryTimeoutMs: 0 },
@@ -40,8 +40,15 @@ export const fullDisk: Script = {
     await stage.pause(PHASE_MS);
     const readable = (await stage.readBack(TOPIC)).get(PLANS[0]!.name)?.size ?? 0;
     stage.say(`Reads continue: consumers can read ${records(readable)} from the first producer.`);
+    const leaderOf = () => stage.engine.topic(TOPIC)?.partitions[0]?.leader ?? victim;
+    const hasMoved = others.length > 0 && (await stage.until(() => leaderOf() !== victim));
+    const leadership = hasMoved
+      ? `Broker ${leaderOf()} had free space and took over as the leader.`
+      : `No replica with free space could take over, so broker ${victim} remained the leader.`;
+    stage.say(leadership);
     stage.playFullDisk(victim, 0, `Broker ${victim} has free disk space again.`);
     await stage.pause(PHASE_MS);
+    await stage.until(() => stage.engine.broker(victim)?.diskFault === undefined);
     await stage.stopProducers();
     const clients = settled(producers, await stage.readBack(TOPIC));
     const [once, again] = clients.map(({ counts }) => counts);
@@ -52,6 +59,7 @@ export const fullDisk: Script = {
         `The producer without retries had ${records(once?.refused ?? 0)} rejected${why === "" ? "" : ` with ${why}`}. None of them were written.`,
         `The producer with retries waited ${(producers[1]!.longestWaitMs / 1_000).toFixed(1)} s and lost ` +
           `${again?.lost === 0 ? "nothing" : records(again?.lost ?? 0)}.`,
+        leadership,
         "Reads were not interrupted.",
       ],
     };

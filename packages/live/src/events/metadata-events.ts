@@ -84,6 +84,7 @@ function brokerChange(before: BrokerInfo | undefined, after: BrokerInfo) {
   if (before === undefined) return after.fenced ? "registered" : "unfenced";
   if (before.fenced !== after.fenced) return after.fenced ? "fenced" : "unfenced";
   if (before.epoch !== after.epoch) return "restarted";
+  if (before.diskFault !== after.diskFault) return `disk-${after.diskFault ?? "recovered"}` as const;
   return !before.inControlledShutdown && after.inControlledShutdown ? "shutting-down" : null;
 }
 

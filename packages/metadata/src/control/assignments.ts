@@ -1,7 +1,7 @@
 /** Validates manual replica assignments and turns assignments into records for new partitions. */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";
-import { type MetadataImage, isActive } from "../image/image.ts";
+import { type MetadataImage, isActive, isHealthy } from "../image/image.ts";
 import type { PlacementBroker } from "../partitions/placement.ts";
 import { type MetadataRecord, partitionRecord } from "../image/records.ts";
 import type { Refusal } from "./draft.ts";
@@ -29,9 +29,10 @@ export function checkAssignment(
   return null;
 }
 
-/** The brokers as placement sees them; one that shuts down is as good as fenced. */
+/** The brokers as placement sees them; one that shuts down or has a disk fault (DH8) counts as fenced. */
 export function placementBrokers(image: MetadataImage): PlacementBroker[] {
-  return [...image.brokers.values()].map(({ id, rack }) => ({ id, rack, fenced: !isActive(image, id) }));
+  const isUsable = image.brokers.keys().some((id) => isHealthy(image, id)) ? isHealthy : isActive;
+  return [...image.brokers.values()].map(({ id, rack }) => ({ id, rack, fenced: !isUsable(image, id) }));
 }
 
 /** The record of a new partition, or null where none of its replicas is active. */
@@ -42,7 +43,7 @@ export function newPartitionRecord(
   replicas: readonly NodeId[],
 ): MetadataRecord | null {
   const isr = replicas.filter((id) => isActive(image, id));
-  const leader = isr[0];
+  const leader = isr.find((id) => isHealthy(image, id)) ?? isr[0];
   if (leader === undefined) return null;
   return partitionRecord({
     partitionId,

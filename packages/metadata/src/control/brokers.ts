@@ -56,6 +56,7 @@ export function registerBroker(
   if (repeated) return { throttleTimeMs: 0, errorCode: 0, brokerEpoch };
 
   control.sessions.begin(request.brokerId, draft.at.nowMs);
+  control.disks.forget(request.brokerId);
   if (!goesOn) {
     const leaving = new Set([request.brokerId]);
     updatePartitions(control, draft, { leaving, ...(cleanShutdown ? {} : { lossy: leaving }) });
@@ -119,6 +120,7 @@ export function fenceBrokers(control: Control, draft: Draft, reasons: ReadonlyMa
   draft.add(fenced.map((broker) => brokerRegistrationChangeRecord(broker, { fenced: true })));
   for (const { id } of fenced) {
     control.sessions.forgetShutdown(id);
+    control.disks.forget(id);
     draft.note({ type: "broker-fenced", brokerId: id, reason: reasons.get(id) ?? "" });
   }
   return fenced.map((broker) => broker.id);
@@ -164,6 +166,7 @@ export function unregisterBroker(
   updatePartitions(control, draft, { leaving: new Set([broker.id]) });
   draft.add([unregisterBrokerRecord({ brokerId: broker.id, brokerEpoch: broker.epoch })]);
   control.sessions.end(broker.id);
+  control.disks.forget(broker.id);
   enableAutomaticFeatures(draft);
   return { throttleTimeMs: 0, ...errorFields(null) };
 }

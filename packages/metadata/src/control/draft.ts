@@ -9,6 +9,7 @@ import { ImageDraft } from "../image/image-draft.ts";
 import type { MetadataRecord } from "../image/records.ts";
 import type { BrokerSessions } from "./broker-sessions.ts";
 import type { LogEnds } from "./log-ends.ts";
+import type { DiskWitnesses } from "./disk-witnesses.ts";
 
 /** What the controller has besides the image: settings, chance, and soft state that a new controller starts without. */
 export interface Control {
@@ -16,6 +17,7 @@ export interface Control {
   readonly random: Random;
   readonly sessions: BrokerSessions;
   readonly logEnds: LogEnds;
+  readonly disks: DiskWitnesses;
 }
 
 export class Draft {

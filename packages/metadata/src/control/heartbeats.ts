@@ -10,11 +10,13 @@ import { errorCode, unreachable } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { type BrokerRegistration, isActive } from "../image/image.ts";
 import { brokerRegistrationChangeRecord } from "../image/records.ts";
-import type { BrokerHeartbeatRequest } from "@vitrine/protocol/types";
+import { type BrokerHeartbeatRequest, DISK_HEALTH_TAG, numberTag } from "@vitrine/protocol/types";
 import { fenceBrokers, unfenceBroker } from "./brokers.ts";
 import type { Control, Draft } from "./draft.ts";
 import { checkBrokerEpoch } from "./draft.ts";
 import { inAnyIsr, leadsAny, updatePartitions } from "./partition-updates.ts";
+import { diskReportOf } from "../disk-report.ts";
+import { applyDiskReport } from "./disk-faults.ts";
 
 export type BrokerControlState = "FENCED" | "UNFENCED" | "CONTROLLED_SHUTDOWN" | "SHUTDOWN_NOW";
 
@@ -36,12 +38,15 @@ export function brokerHeartbeat(
   control.sessions.heartbeat(broker.id, draft.at.nowMs, request.currentMetadataOffset);
   const next = nextState(control, draft, broker, request);
   enter(control, draft, broker, next);
+  const disk = next === "UNFENCED" ? diskReportOf(request) : null;
+  const needsProbe = disk !== null && applyDiskReport(control, draft, broker, disk);
   return {
     throttleTimeMs: 0,
     errorCode: 0,
     isCaughtUp: caughtUp(broker, request),
     isFenced: next === "FENCED" || next === "SHUTDOWN_NOW",
     shouldShutDown: next === "SHUTDOWN_NOW",
+    ...(needsProbe && { unknownTags: [numberTag(DISK_HEALTH_TAG, 1)] }),
   };
 }
 

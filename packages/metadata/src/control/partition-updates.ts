@@ -1,6 +1,6 @@
 /** Updates many partitions at once when brokers join or leave. */
 import type { NodeId } from "@vitrine/core";
-import { type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import { type TopicImage, elrEnabled, isActive, isHealthy } from "../image/image.ts";
 import type { PartitionImage } from "../image/partition-map.ts";
 import { type PartitionChange, type PartitionOutcome, changePartition } from "../partitions/leader-election.ts";
 import { type MetadataRecord, NO_LEADER } from "../image/records.ts";
@@ -39,6 +39,7 @@ export function proposeChange(
     partition,
     election: "any",
     mayLead: (id) => isActive(image, id),
+    isHealthy: (id) => isHealthy(image, id),
     minIsr: minIsrOf(image, topic.name, clusterConfigs(control.settings)),
     elr: elrEnabled(image),
     ...wanted,
@@ -75,6 +76,7 @@ export function updatePartitions(control: Control, draft: Draft, moves: BrokerMo
         partitionId,
         partition,
         mayLead,
+        isHealthy: (id) => isHealthy(image, id),
         elr,
         isr,
         lossy,

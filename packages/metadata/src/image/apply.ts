@@ -17,6 +17,7 @@ import type { LeaderRecoveryState, PartitionImage } from "./partition-map.ts";
 import type { MetadataRecord, RecordOf } from "./records.ts";
 import { NO_LEADER_CHANGE, resourceTypeOf } from "./records.ts";
 import { sharedDirectories, sharedNodes } from "./shared-lists.ts";
+import { diskFaultAfter } from "../disk-report.ts";
 
 /** Where a list of records ends. */
 export interface AppliedTo {
@@ -135,6 +136,7 @@ function brokerOf(record: RecordOf<"RegisterBrokerRecord">): BrokerRegistration 
     rack: record.rack,
     fenced: record.fenced,
     inControlledShutdown: record.inControlledShutdown,
+    diskFault: diskFaultAfter(record, null),
     logDirs: [...record.logDirs],
   };
 }
@@ -169,6 +171,7 @@ function changeRegistration(draft: ImageDraft, record: RecordOf<"BrokerRegistrat
     fenced: record.fenced === 0 ? broker.fenced : record.fenced === 1,
     inControlledShutdown:
       record.inControlledShutdown === 0 ? broker.inControlledShutdown : record.inControlledShutdown === 1,
+    diskFault: diskFaultAfter(record, broker.diskFault),
     logDirs: record.logDirs.length === 0 ? broker.logDirs : [...record.logDirs],
   });
 }

@@ -2,7 +2,7 @@
  * The state of the cluster at one offset of the metadata log. An image is immutable: `applyRecords` returns a new one
  * that shares the unchanged parts, so a reader may hold an image indefinitely.
  */
-import type { Acl, Action, ApiToken, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
+import type { Acl, Action, ApiToken, NodeId, Offset, PartitionIndex, Uuid, DiskFault } from "@vitrine/core";
 import { Offset as offset } from "@vitrine/core";
 import type { PartitionImage, PartitionMap } from "./partition-map.ts";
 
@@ -31,6 +31,8 @@ export interface BrokerRegistration {
   /** A fenced broker is in no ISR and leads nothing. */
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
+  /** A broker with a disk fault leads only what no healthy replica can (DH8). */
+  readonly diskFault: DiskFault | null;
   readonly logDirs: readonly Uuid[];
 }
 
@@ -167,6 +169,11 @@ export function endpointOf(broker: BrokerRegistration, listener: string): Endpoi
 export function isActive(image: MetadataImage, id: NodeId): boolean {
   const broker = image.brokers.get(id);
   return broker !== undefined && !broker.fenced && !broker.inControlledShutdown;
+}
+
+/** Whether the broker is active and has no recorded disk fault. */
+export function isHealthy(image: MetadataImage, id: NodeId): boolean {
+  return isActive(image, id) && image.brokers.get(id)?.diskFault === null;
 }
 
 /** Whether eligible leader replicas (KIP-966) are on in this cluster. */

@@ -2,7 +2,7 @@
  * The records of the metadata log (Kafka's `__cluster_metadata` schemas). The types come from the protocol tables, and
  * the codec serializes them. These constructors fill in every field, so that tests can compare whole record lists.
  */
-import { type Acl, aclCodes, type NodeId, type PartitionIndex, type Uuid } from "@vitrine/core";
+import { type Acl, aclCodes, type NodeId, type PartitionIndex, type Uuid, type DiskFault } from "@vitrine/core";
 import type {
   BrokerRegistrationChangeRecord,
   ClientQuotaRecord,
@@ -21,6 +21,7 @@ import type {
 } from "@vitrine/protocol/types";
 
 import type { ResourceType } from "./image.ts";
+import { diskFaultTag } from "../disk-report.ts";
 
 export type { MetadataRecord } from "@vitrine/protocol/types";
 
@@ -69,6 +70,7 @@ export function unregisterBrokerRecord(fields: UnregisterBrokerRecord): RecordOf
 export interface RegistrationChange {
   readonly fenced?: boolean;
   readonly inControlledShutdown?: true;
+  readonly diskFault?: DiskFault | null;
 }
 
 export function brokerRegistrationChangeRecord(
@@ -82,6 +84,7 @@ export function brokerRegistrationChangeRecord(
     inControlledShutdown: change.inControlledShutdown ? 1 : 0,
     logDirs: [],
     cordonedLogDirs: null,
+    ...(change.diskFault !== undefined && { unknownTags: [diskFaultTag(change.diskFault)] }),
   };
   return { type: "BrokerRegistrationChangeRecord", version: 1, ...fields };
 }

@@ -19,6 +19,7 @@ import {
   topicRecord,
   userScramCredentialRecord,
 } from "./records.ts";
+import { diskFaultTag } from "../disk-report.ts";
 
 /** Everything the image holds, in an order that can be replayed. */
 export function snapshotRecords(image: MetadataImage): MetadataRecord[] {
@@ -70,6 +71,7 @@ function brokerRecord(broker: BrokerRegistration): MetadataRecord {
     inControlledShutdown: broker.inControlledShutdown,
     logDirs: [...broker.logDirs],
     cordonedLogDirs: null,
+    ...(broker.diskFault !== null && { unknownTags: [diskFaultTag(broker.diskFault)] }),
   });
 }
 

@@ -22,6 +22,8 @@ export interface PartitionChange {
   readonly election: ElectionKind;
   /** Alive, not shutting down, and not among those that this decision removes. */
   readonly mayLead: (id: NodeId) => boolean;
+  /** Replicas without a disk fault are elected first (DH8). Default: all. */
+  readonly isHealthy?: (id: NodeId) => boolean;
   /** Effective `min.insync.replicas`. */
   readonly minIsr: number;
   /** Whether KIP-966 is on. */
@@ -126,11 +128,12 @@ function elect(change: PartitionChange, target: Target): { leader: NodeId; uncle
     change.mayLead(id) &&
     (target.isr.includes(id) || (change.elr && target.isr.length === 0 && target.elr.includes(id)));
   const clean = (leader: NodeId) => ({ leader, unclean: false });
+  const healthy = (id: NodeId) => valid(id) && change.isHealthy?.(id) !== false;
   const preferred = target.replicas[0];
-  if (election === "preferred" && preferred !== undefined && valid(preferred)) return clean(preferred);
+  if (election === "preferred" && preferred !== undefined && healthy(preferred)) return clean(preferred);
   if (partition.leader !== NO_LEADER && target.replicas.includes(partition.leader) && valid(partition.leader))
     return clean(partition.leader);
-  const first = target.replicas.find(valid);
+  const first = target.replicas.find(healthy) ?? target.replicas.find(valid);
   if (first !== undefined) return clean(first);
   const last = lastLeader(change, target);
   if (last !== null) return { leader: last, unclean: true };

@@ -33,9 +33,12 @@ export function toneOf(e: LiveEvent): Tone {
     case "isr":
       return e.removed.length > 0 ? "warn" : "good";
     case "broker":
-      return e.change === "fenced" || e.change === "unregistered"
+      return e.change === "fenced" ||
+        e.change === "unregistered" ||
+        e.change === "disk-stalled" ||
+        e.change === "disk-unreadable"
         ? "bad"
-        : e.change === "shutting-down"
+        : e.change === "shutting-down" || e.change === "disk-full"
           ? "warn"
           : "good";
     case "controller":

@@ -18,6 +18,9 @@ import {
   type FetchRequest,
   type FetchSnapshotRequest,
   type VoteRequest,
+  DISK_HEALTH_TAG,
+  numberTag,
+  tagNumber,
 } from "@vitrine/protocol/types";
 import type { RaftRequest } from "@vitrine/raft";
 import { METADATA_TOPIC, METADATA_TOPIC_ID, metadataTopicWith } from "../metadata-topic.ts";
@@ -88,6 +91,7 @@ export function raftRequestToWire(request: RaftRequest): WireRequest {
         body: newFetchRequest({
           clusterId: request.clusterId,
           replicaState: { replicaId: request.replicaId, replicaEpoch: -1 },
+          ...(request.avoidsLeadership && { unknownTags: [numberTag(DISK_HEALTH_TAG, 1)] }),
           maxWaitMs: request.maxWaitMs,
           maxBytes: request.maxBytes,
           topics: [
@@ -189,6 +193,7 @@ export function raftRequestFromWire(apiKey: number, body: unknown): RaftRequest 
         type: "fetch",
         clusterId: wire.clusterId,
         replicaId: wire.replicaState.replicaId >= 0 ? wire.replicaState.replicaId : wire.replicaId,
+        ...(tagNumber(wire, DISK_HEALTH_TAG) === 1 && { avoidsLeadership: true }),
         replicaDirectoryId: partition.replicaDirectoryId,
         currentLeaderEpoch: partition.currentLeaderEpoch,
         fetchOffset: Offset(Math.max(0, partition.fetchOffset)),

@@ -3,8 +3,15 @@
  * are set.
  */
 import type { ConfigDef } from "@vitrine/core";
-import { CLUSTER_COLOUR, CLUSTER_COLOURS, CLUSTER_NAME } from "@vitrine/core";
-import { text } from "./notation.ts";
+import {
+  CLUSTER_COLOUR,
+  CLUSTER_COLOURS,
+  CLUSTER_NAME,
+  DISK_STALL_TIMEOUT,
+  DISK_STALL_TIMEOUT_DEFAULT_MS,
+  DISK_STALL_TIMEOUT_MIN_MS,
+} from "@vitrine/core";
+import { int, text } from "./notation.ts";
 
 const NAME_CHARACTERS_MAX = 60;
 
@@ -17,6 +24,12 @@ export const VITRINE: readonly ConfigDef[] = [
     dynamic: true,
     oneOf: CLUSTER_COLOURS,
   }),
+  int(
+    DISK_STALL_TIMEOUT,
+    DISK_STALL_TIMEOUT_DEFAULT_MS,
+    "Time without a finished commit after which a disk is stalled.",
+    { min: DISK_STALL_TIMEOUT_MIN_MS },
+  ),
 ];
 
 function checkName(name: string): string | null {

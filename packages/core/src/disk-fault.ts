@@ -1,0 +1,25 @@
+/** stalled: commits do not finish. unreadable: reads hang or keep failing. full: free space is below the minimum. */
+export const DISK_FAULTS = ["stalled", "unreadable", "full"] as const;
+export type DiskFault = (typeof DISK_FAULTS)[number];
+
+/** Completes the sentence "The disk is ...". */
+export function describeDiskFault(fault: DiskFault): string {
+  return fault === "full" ? "nearly full" : fault;
+}
+
+export const DISK_STALL_TIMEOUT = "vitrine.disk.stall.timeout.ms";
+export const DISK_STALL_TIMEOUT_DEFAULT_MS = 5_000;
+export const DISK_STALL_TIMEOUT_MIN_MS = 1_000;
+
+export interface DiskTimings {
+  /** A disk is stalled after this long without a commit. */
+  readonly stallMs: number;
+  /** How long another disk must keep working during a fault, to show that it does not share the fault. */
+  readonly confirmMs: number;
+}
+
+export function diskTimingsOf(properties: ReadonlyMap<string, string>): DiskTimings {
+  const configuredMs = Number(properties.get(DISK_STALL_TIMEOUT) ?? DISK_STALL_TIMEOUT_DEFAULT_MS);
+  const stallMs = Math.max(DISK_STALL_TIMEOUT_MIN_MS, configuredMs);
+  return { stallMs, confirmMs: 0.6 * stallMs };
+}
