@@ -13,6 +13,7 @@ import { planRun, type Profile } from "./faults/profiles.ts";
 import { VirtualTime } from "./cluster/scheduler.ts";
 import type { SimNode } from "./cluster/sim-node.ts";
 import { Workload } from "./clients/workload.ts";
+import { checkSickDisk, isSickDiskKind } from "./faults/sick-disks.ts";
 
 export interface RunOptions {
   readonly seed: number;
@@ -66,6 +67,7 @@ class Run {
   readonly #workload: Workload;
   readonly #faults: Faults;
   readonly #faultMs: number;
+  readonly #checkSickDisk: () => void;
   readonly #trace: string[] = [];
   readonly #recent: string[] = [];
   #hash = 0x811c9dc5;
@@ -97,6 +99,12 @@ class Run {
       onBroken: (error) => this.#fail(error),
     });
     this.#faults = new Faults(plan, { ...ports, world: this.#checkers.world });
+    this.#checkSickDisk = () => {
+      const kinds = plan.faults.filter(isSickDiskKind);
+      if (kinds.length === 0 || this.#failure !== null) return;
+      const until = (ms: number, done: () => boolean) => this.#until(ms, done);
+      checkSickDisk(kinds, { world: this.#checkers.world, chance: chance.stream("sick disk"), note, until });
+    };
   }
 
   run(): RunReport {
@@ -132,6 +140,7 @@ class Run {
     // Who was cut off before may still be fenced now, when its session ends; writers go on, because a healed cluster must take writes.
     this.#until(SESSION_MS + 200, () => false);
     this.#until(HEAL_MS, () => this.#workload.acknowledgedSince > 0 && this.#isWhole());
+    this.#checkSickDisk();
     this.#workload.stopWriting();
     this.#workload.stopReading();
     this.#until(HEAL_MS, () => !this.#workload.isWriting);

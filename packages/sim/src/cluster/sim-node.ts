@@ -18,6 +18,7 @@ import { delayOf, plantInRequest, plantInStore, type Bugs } from "../faults/plan
 import type { Timer, VirtualTime } from "./scheduler.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import type { SimNetwork, SimPeerNetwork } from "./sim-net.ts";
+import { readmitFollowers } from "../faults/planted-sick-disk-bugs.ts";
 
 export interface SimNodeOptions {
   readonly nodeId: NodeId;
@@ -135,7 +136,7 @@ export class SimNode {
     const context = onClosed ? { ...from, onClosed: (run: () => void) => onClosed(this.#inThisLife(run)) } : from;
     const submit = () =>
       this.#now(() =>
-        this.broker?.submit(plantInRequest(request, bugs), context, (body) => {
+        this.broker?.submit(plantInRequest(readmitFollowers(request, this.broker, bugs), bugs), context, (body) => {
           if (this.life === life && this.isUp) reply(body);
         }),
       );

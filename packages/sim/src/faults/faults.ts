@@ -7,6 +7,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { FaultKind, RunPlan } from "./profiles.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
 import type { SimNode } from "../cluster/sim-node.ts";
+import { setSick, SICK_MS } from "./sick-disks.ts";
 
 const HOUR_MS = 3_600_000;
 /** Less than anything is kept that expires: what a clock takes away by right is no fault. */
@@ -126,6 +127,11 @@ export class Faults {
         return this.#hangDisk(node, shortly);
       case "disk-of-leader-hangs":
         return this.#hangDisk(this.#leader() ?? node, shortly);
+      case "disk-stalls":
+      case "disk-fills":
+        this.#note(`${kind} on ${node.id}`);
+        setSick(node.options.disk, kind, true);
+        return this.#untilHealed(chance.between(...SICK_MS), () => setSick(node.options.disk, kind, false));
       case "clock-jumps": {
         // Somebody has set it, or it is put right again.
         node.wallErrorMs = chance.percent(30) ? 0 : chance.between(-CLOCK_ERROR_MS, CLOCK_ERROR_MS);

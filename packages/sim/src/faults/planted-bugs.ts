@@ -9,6 +9,7 @@ import { ApiKey, type FetchRequest, type ProduceRequest } from "@vitrine/protoco
 import { ATTRIBUTE, BATCH_AT } from "@vitrine/protocol/batch";
 import type { Carrier } from "../cluster/transfer.ts";
 import { groupOverrides, misreadMember, PLANTED_GROUP_BUGS } from "./planted-group-bugs.ts";
+import { PLANTED_SICK_DISK_BUGS } from "./planted-sick-disk-bugs.ts";
 import { corruptShareWrite, PLANTED_SHARE_BUGS } from "./planted-share-bugs.ts";
 import {
   misanswer,
@@ -87,6 +88,7 @@ export const PLANTED_BUGS = [
     seeds: 10,
   },
   ...PLANTED_TRANSACTION_BUGS,
+  ...PLANTED_SICK_DISK_BUGS,
   ...PLANTED_GROUP_BUGS,
   ...PLANTED_SHARE_BUGS,
 ] as const satisfies readonly PlantedBugSpec[];

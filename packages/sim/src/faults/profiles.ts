@@ -3,6 +3,7 @@ import type { Chance } from "../seeded-random.ts";
 import type { DiskFaults } from "../cluster/sim-disk.ts";
 import type { NetFaults } from "../cluster/sim-net.ts";
 import type { WorkloadOptions } from "../clients/workload.ts";
+import { isSickDiskKind, SICK_DISK_PROPERTIES, type SickDiskKind } from "./sick-disks.ts";
 
 export const PROFILES = [
   "no-fault",
@@ -20,11 +21,13 @@ export const PROFILES = [
   "hangs",
   "clocks",
   "shares",
+  "sick-disk",
 ] as const;
 export type Profile = (typeof PROFILES)[number];
 
 /** Things that are done to nodes from time to time. */
 export type FaultKind =
+  | SickDiskKind
   | "crash"
   | "pause"
   | "isolate"
@@ -50,6 +53,7 @@ export interface RunPlan {
   readonly skewed: boolean;
   readonly skewMaxMs?: number;
   readonly compacts: boolean;
+  readonly properties?: Readonly<Record<string, string>>;
   readonly net: NetFaults;
   readonly disk: DiskFaults;
   readonly faults: readonly FaultKind[];
@@ -88,6 +92,7 @@ const KINDS: Readonly<Record<Profile, readonly FaultKind[]>> = {
   transactions: ["crash", "crash-leader", "crash-controller", "isolate", "pause", "stop", "crash-many"],
   groups: ["crash", "crash-leader", "crash-controller", "isolate", "pause", "stop"],
   hangs: ["disk-of-leader-hangs", "disk-hangs", "disk-of-leader-hangs", "crash-leader", "crash-controller", "isolate"],
+  "sick-disk": ["disk-stalls", "disk-fills", "crash-leader", "crash-controller", "isolate", "pause"],
   clocks: ["clock-jumps", "clock-jumps", "clock-jumps", "crash-leader", "crash-controller", "pause"],
   shares: [
     "crash",
@@ -128,6 +133,7 @@ export function planRun(profile: Profile, chance: Chance): RunPlan {
     // A job's delay ends by the next leader's wall clock (SP51), and the run must outlast it.
     ...(hasQueue && { skewMaxMs: 1_000 }),
     compacts: compacts || hasQueue,
+    ...(kinds.some(isSickDiskKind) && { properties: SICK_DISK_PROPERTIES }),
     net: netOf(profile, chance),
     disk: diskOf(profile, chance),
     // Whatever else is drawn, in the profile of moves something moves, and in that of new disks there is one.
@@ -136,6 +142,7 @@ export function planRun(profile: Profile, chance: Chance): RunPlan {
       ...(profile === "moves" ? ["reassign" as const] : []),
       ...(profile === "new-disk" ? ["new-disk" as const] : []),
       ...(profile === "hangs" ? ["disk-of-leader-hangs" as const] : []),
+      ...(profile === "sick-disk" ? ["disk-stalls" as const] : []),
       ...(profile === "clocks" ? ["clock-jumps" as const] : []),
     ],
     everyMs: isQuiet || hasQueue ? [150, 900] : [200, 1500],
