@@ -12,6 +12,7 @@ import { attach } from "./attach.ts";
 import { connect } from "./connect.ts";
 import { connections } from "./connections.ts";
 import { consoleCost, consoleMemory } from "./console.ts";
+import { diskStall } from "./disk-stall.ts";
 import { failover } from "./failover.ts";
 import { groups } from "./groups.ts";
 import { growingGroup } from "./growing-group.ts";
@@ -45,6 +46,7 @@ const BENCHES: readonly Bench[] = [
   nodeClients,
   append,
   failover,
+  diskStall,
   growingGroup,
   partitions,
   startUp,
