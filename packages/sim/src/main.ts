@@ -47,11 +47,13 @@ async function runAll(args: Arguments): Promise<number> {
   let turns = 0;
   let acknowledged = 0;
   let elections = 0;
+  let damagedLogs = 0;
   await runJobs(jobsOf(args), args.threads, (report) => {
     runs += 1;
     turns += report.turns;
     acknowledged += report.acknowledged;
     elections += report.elections;
+    damagedLogs += report.damagedLogs;
     if (report.failure !== null) {
       failures.push(report);
       if (failures.length <= TOLD_MAX) tell(report);
@@ -59,12 +61,21 @@ async function runAll(args: Arguments): Promise<number> {
     return performance.now() - startedMs < args.withinS * 1_000 ? "go on" : "stop";
   });
   const seconds = Math.round(performance.now() - startedMs) / 1000;
-  const result = { passed: runs - failures.length, failed: failures.length, turns, acknowledged, elections, seconds };
+  const result = {
+    passed: runs - failures.length,
+    failed: failures.length,
+    turns,
+    acknowledged,
+    elections,
+    damagedLogs,
+    seconds,
+  };
   const failed = failures.map(({ seed, profile, failure }) => ({ seed, profile, failure }));
   if (args.json) console.log(JSON.stringify({ ...result, failures: failed }));
   else
     console.log(
-      `${runs} seeds, ${failures.length} failed; ${turns} turns, ${acknowledged} records acknowledged, ${elections} elections, ${seconds} s`,
+      `${runs} seeds, ${failures.length} failed; ${turns} turns, ${acknowledged} records acknowledged, ${elections} elections, ` +
+        `${damagedLogs} logs damaged, ${seconds} s`,
     );
   return failures.length === 0 ? 0 : 1;
 }

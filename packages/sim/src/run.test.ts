@@ -14,6 +14,12 @@ test("S48 in profile compact there is something to check", () => {
   expect(Math.min(...compactions)).toBeGreaterThan(0);
 });
 
+test("S80 profile disk-faults damages logs, and all are repaired", () => {
+  const reports = [2, 3, 4].map((seed) => runSeed({ seed, profile: "disk-faults" }));
+  expect(reports.map(({ failure }) => failure)).toEqual([null, null, null]);
+  expect(Math.max(...reports.map(({ damagedLogs }) => damagedLogs))).toBeGreaterThan(1);
+});
+
 test.each(["swarm", "disk"] as const)("S1 profile %s: the same seed gives the same run", (profile) => {
   expect(runSeed({ seed: 3, profile })).toEqual(runSeed({ seed: 3, profile }));
 });

@@ -40,6 +40,8 @@ export interface RunReport {
   readonly elections: number;
   /** That took something away, on any node. */
   readonly compactions: number;
+  /** Logs that a fault damaged or rolled back. */
+  readonly damagedLogs: number;
   /** Of a failure: the last lines before it. */
   readonly trace: readonly string[];
 }
@@ -101,7 +103,7 @@ class Run {
     this.#faults = new Faults(plan, { ...ports, world: this.#checkers.world });
     this.#checkSickDisk = () => {
       const kinds = plan.faults.filter(isSickDiskKind);
-      if (kinds.length === 0 || this.#failure !== null) return;
+      if (options.profile !== "sick-disk" || this.#failure !== null) return;
       const until = (ms: number, done: () => boolean) => this.#until(ms, done);
       checkSickDisk(kinds, { world: this.#checkers.world, chance: chance.stream("sick disk"), note, until });
     };
@@ -125,6 +127,7 @@ class Run {
       transactions: this.#workload.transactions,
       elections: this.#checkers.elections,
       compactions: this.#checkers.compactions,
+      damagedLogs: this.#faults.files.count,
       trace: this.#failure === null ? [] : this.#trace,
     };
   }
@@ -133,6 +136,7 @@ class Run {
     for (const node of this.#cluster.nodes) node.start();
     this.#workload.start();
     if (!this.#workload.isReadyForFaults) this.#until(HEAL_MS, () => this.#workload.isReadyForFaults);
+    if (this.#options.profile === "disk-faults") this.#until(HEAL_MS, () => this.#workload.acknowledged > 0);
     this.#faults.start();
     this.#until(this.#faultMs, () => false);
     this.#faults.heal();
@@ -179,7 +183,12 @@ class Run {
   /** Everybody unfenced, every ISR full, nothing on the move. */
   #isWhole(): boolean {
     const { newest } = this.#checkers.world;
-    if (!newest || !this.#workload.hasAllTopics || this.#cluster.nodes.some((node) => !node.isUp)) return false;
+    if (
+      !newest ||
+      !this.#workload.hasAllTopics ||
+      this.#cluster.nodes.some((node) => !node.isUp || node.options.disk.isDamaged)
+    )
+      return false;
     for (const node of this.#cluster.brokers) if (newest.brokers.get(node.id)?.fenced !== false) return false;
     for (const { partition } of this.#checkers.world.partitions())
       if (partition.isr.length < partition.replicas.length || isMoving(partition)) return false;

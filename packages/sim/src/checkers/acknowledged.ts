@@ -29,7 +29,8 @@ export function checkAcknowledged(world: World, acknowledged: Acknowledged): voi
     `S41 ${ledger.name}:${baseOffset} was acknowledged for ${values.join()}, but holds ${stored.join()}`,
   );
   const disks = world.cluster.brokers.filter(
-    (node) => node.options.disk.durableEnd(key) >= entry.end || world.hasNewDisk(node.id),
+    (node) =>
+      node.options.disk.durableEnd(key) >= entry.end || world.hasNewDisk(node.id) || world.rolledBack.has(node.id),
   );
   invariant(
     disks.length >= world.minInsyncReplicas,

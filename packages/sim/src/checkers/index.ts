@@ -1,5 +1,5 @@
 /** Runs all checkers: after every turn, at every acknowledgement and at the end of the run. */
-import { invariant } from "@vitrine/core";
+import { invariant, isInternalTopic } from "@vitrine/core";
 import { METADATA_LOG } from "@vitrine/log";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { SimNode } from "../cluster/sim-node.ts";
@@ -59,6 +59,7 @@ export class Checkers {
     for (const node of cluster.brokers) {
       const registered = newest.brokers.get(node.id);
       invariant(registered && !registered.fenced, `liveness: broker ${node.id} did not recover after healing`);
+      invariant(!node.options.disk.isDamaged, `S80 the damage on broker ${node.id} was not repaired`);
     }
     for (const { name, index, key, partition } of this.world.partitions()) {
       const missing = partition.replicas.filter((id) => !partition.isr.includes(id));
@@ -78,6 +79,10 @@ export class Checkers {
       invariant(
         log.logEndOffset === ledger.end && log.highWatermark === ledger.end,
         `liveness: replica ${id} of ${name} ends at ${log.logEndOffset} (high watermark ${log.highWatermark}); ${ledger.end} was committed`,
+      );
+      invariant(
+        log.logStartOffset === 0 || isInternalTopic(log.descriptor.topicName),
+        `S81 replica ${id} of ${name} starts at ${log.logStartOffset}, although nothing was deleted`,
       );
       const has = batchesOf({ store: node.store, disk: node.options.disk }, key, log.logStartOffset, log.logEndOffset);
       if (log.cleanings > 0) {

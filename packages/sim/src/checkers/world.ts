@@ -15,6 +15,8 @@ export class World {
   readonly #ledgers = new Map<LogKey, Ledger>();
   /** With the broker epoch of its last registration before. */
   readonly #lostDisks = new Map<NodeId, number>();
+  /** The nodes that have lost the end of a partition during this run. */
+  readonly rolledBack = new Set<NodeId>();
   /** The image with the highest offset that any node has had. */
   newest: Image | null = null;
 
@@ -45,6 +47,7 @@ export class World {
 
   /** Metadata still counts on what a disk held that is gone: until its broker has registered again. */
   isMissed(nodeId: NodeId): boolean {
+    if (this.cluster.node(nodeId)?.options.disk.losses.has("records")) return true;
     const epoch = this.#lostDisks.get(nodeId);
     return epoch !== undefined && (this.newest?.brokers.get(nodeId)?.epoch ?? -1) === epoch;
   }

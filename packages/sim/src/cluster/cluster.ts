@@ -24,6 +24,8 @@ export interface ClusterOptions {
   readonly skewMaxMs?: number;
   /** Topics are compacted, often. */
   readonly compacts: boolean;
+  /** Few batches stay in memory, so that readers meet damage. */
+  readonly readsFromDisk?: boolean;
   /** Settings of all brokers, over those that the seed has drawn. */
   readonly properties?: Readonly<Record<string, string>>;
   /** How many partitions take up a change of metadata in one turn; absent: as production has it, or so few that what is in between shows. */
@@ -76,6 +78,7 @@ export class Cluster {
         voters,
         properties: propertiesOf(options, own),
         disk,
+        store: options.readsFromDisk ? { tailBytesMax: 2_000 } : {},
         net: this.net,
         time,
         chance: own,

@@ -4,12 +4,13 @@
  */
 import { invariant, type Uuid } from "@vitrine/core";
 import {
-  abortedAmong,
   anywhere,
   applyLogOp,
   type CleanRequest,
+  damageReports,
   type DiskReport,
   emptyStoredLog,
+  failedCleaning,
   type HandOver,
   type KeySearch,
   type LoadedDisk,
@@ -17,11 +18,12 @@ import {
   type LogDescriptor,
   type LogDisk,
   type LogKey,
+  type LossKind,
   MemoryCleaner,
   type OffsetRange,
   type QuorumStateRecord,
   type ReadSpec,
-  selectBatches,
+  readStored,
   type SizeReport,
   type SnapshotFile,
   type StoredLog,
@@ -52,6 +54,10 @@ export interface DiskFaults {
 export class SimDisk {
   directoryId: Uuid;
   readonly logs = new Map<LogKey, StoredLog>();
+  /** Reported at each start, until the node acknowledges them. */
+  readonly losses = new Set<LossKind>();
+  /** Their damage is found at the start, without a read. */
+  readonly logsWithMissingFile = new Set<LogKey>();
   readonly #time: VirtualTime;
   readonly #chance: Chance;
   #quorumState: QuorumStateRecord | null = null;
@@ -81,6 +87,14 @@ export class SimDisk {
     return this.#session?.failed ?? false;
   }
 
+  get isDamaged(): boolean {
+    return this.logs.values().some(({ damaged }) => damaged.length > 0);
+  }
+
+  scrub(): void {
+    this.#session?.scrub(() => [...this.logs.values()].flatMap(damageReports));
+  }
+
   /** End of a log as a crash now would leave it. */
   durableEnd(key: LogKey): number {
     return this.logs.get(key)?.logEndOffset ?? 0;
@@ -95,6 +109,7 @@ export class SimDisk {
       nearlyFull: () => this.nearlyFull,
       hangsUntilMs: () => this.hangsUntilMs,
       apply: (handOver) => this.#apply(handOver),
+      acknowledgeLoss: (kind) => void this.losses.delete(kind),
       log: (key) => this.logs.get(key),
     });
     this.#session = session;
@@ -132,9 +147,19 @@ export class SimDisk {
   }
 
   #loaded(): LoadedDisk {
-    const logs = [...this.logs.values()].map(loadedLog);
+    const logs = [...this.logs].map(([key, log]) => ({
+      ...loadedLog(log),
+      damaged: this.logsWithMissingFile.has(key) ? log.damaged : [],
+    }));
     const { directoryId } = this;
-    return { directoryId, logs, quorumState: this.#quorumState, snapshot: this.#snapshot, cleanShutdown: true };
+    return {
+      directoryId,
+      logs,
+      quorumState: this.#quorumState,
+      snapshot: this.#snapshot,
+      cleanShutdown: !this.losses.has("records"),
+      lostMetadata: this.losses.has("metadata"),
+    };
   }
 
   /** One transaction. */
@@ -172,6 +197,7 @@ interface SessionPorts {
   readonly nearlyFull: () => boolean;
   readonly hangsUntilMs: () => number;
   readonly apply: (handOver: HandOver) => SizeReport[];
+  readonly acknowledgeLoss: (kind: LossKind) => void;
   readonly log: (key: LogKey) => StoredLog | undefined;
 }
 
@@ -212,8 +238,7 @@ class Session implements LogDisk {
       const log = this.#ports.log(key);
       if (!log || spec.from < log.logStartOffset)
         return this.#report({ type: "read-failed", id, error: "OFFSET_OUT_OF_RANGE", reason: "not on disk" });
-      const batches = selectBatches(log.batches, spec);
-      this.#report({ type: "read", id, batches, aborted: abortedAmong(log.aborted, spec.from, batches) });
+      this.#report(...readStored(id, log, spec));
     });
   }
 
@@ -258,7 +283,18 @@ class Session implements LogDisk {
   }
 
   clean(id: number, key: LogKey, request: CleanRequest): void {
-    this.#later(() => this.#report(this.#cleaner.step(id, this.#ports.log(key), request)));
+    this.#later(() => {
+      const log = this.#ports.log(key);
+      this.#report(...(failedCleaning(id, log) ?? [this.#cleaner.step(id, log, request)]));
+    });
+  }
+
+  scrub(findDamage: () => readonly DiskReport[]): void {
+    this.#later(() => this.#report(...findDamage()));
+  }
+
+  acknowledgeLoss(kind: LossKind): void {
+    this.#ports.acknowledgeLoss(kind);
   }
 
   onReport(listener: (report: DiskReport) => void): void {
@@ -328,7 +364,7 @@ class Session implements LogDisk {
     });
   }
 
-  #report(report: DiskReport): void {
-    this.#listener?.(report);
+  #report(...reports: DiskReport[]): void {
+    for (const report of reports) this.#listener?.(report);
   }
 }

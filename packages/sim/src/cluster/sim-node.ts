@@ -12,7 +12,7 @@ import {
   type Scheduler,
 } from "@vitrine/broker";
 import { ANONYMOUS, randomUuid, type NodeId } from "@vitrine/core";
-import { QueuedStore, type LogDisk, type LogStore } from "@vitrine/log";
+import { QueuedStore, type LogDisk, type LogStore, type QueuedStoreOptions } from "@vitrine/log";
 import type { Chance } from "../seeded-random.ts";
 import { delayOf, plantInRequest, plantInStore, type Bugs } from "../faults/planted-bugs.ts";
 import type { Timer, VirtualTime } from "./scheduler.ts";
@@ -26,6 +26,7 @@ export interface SimNodeOptions {
   readonly voters: readonly PeerEndpoint[];
   readonly properties: ReadonlyMap<string, string>;
   readonly disk: SimDisk;
+  readonly store: QueuedStoreOptions;
   readonly net: SimNetwork;
   readonly time: VirtualTime;
   readonly chance: Chance;
@@ -71,7 +72,7 @@ export class SimNode {
     this.life += 1;
     this.#paused = false;
     const { nodeId, disk, net, chance } = options;
-    const store = plantInStore(new QueuedStore(this.#guarded(disk.open())), options.bugs);
+    const store = plantInStore(new QueuedStore(this.#guarded(disk.open()), options.store), options.bugs);
     this.store = store;
     this.network = net.join(nodeId, {
       life: this.life,
@@ -236,6 +237,7 @@ export class SimNode {
         disk.onReport((report) => {
           if (this.life === life) this.#now(() => listener(report));
         }),
+      acknowledgeLoss: (kind) => disk.acknowledgeLoss?.(kind),
       health: () => disk.health(),
       close: (brokerEpoch) => disk.close(brokerEpoch),
     };

@@ -4,6 +4,7 @@ import type { Chance } from "../seeded-random.ts";
 import type { World } from "../checkers/world.ts";
 import { reassign } from "../clients/client-requests.ts";
 import type { Cluster } from "../cluster/cluster.ts";
+import { DamagedFiles } from "./damaged-files.ts";
 import type { FaultKind, RunPlan } from "./profiles.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
 import type { SimNode } from "../cluster/sim-node.ts";
@@ -14,6 +15,7 @@ const HOUR_MS = 3_600_000;
 const CLOCK_ERROR_MS = 6 * HOUR_MS;
 
 export class Faults {
+  readonly files: DamagedFiles;
   readonly #cluster: Cluster;
   readonly #world: World;
   readonly #plan: RunPlan;
@@ -32,6 +34,12 @@ export class Faults {
     this.#time = ports.time;
     this.#chance = ports.chance.stream("faults");
     this.#note = ports.note;
+    this.files = new DamagedFiles({
+      ...ports,
+      chance: ports.chance.stream("files"),
+      crash: (node, downMs) => this.crash(node, downMs),
+      isHealed: () => this.#healed,
+    });
   }
 
   start(): void {
@@ -119,6 +127,11 @@ export class Faults {
         this.#cluster.net.cut(node.id, other.id);
         return this.#untilHealed(shortly, () => this.#cluster.net.heal(node.id, other.id));
       }
+      case "bit-flips":
+      case "old-file-missing":
+      case "newest-file-missing":
+      case "stale-file":
+        return this.files.inject(kind);
       case "reassign":
         return this.#reassign(node);
       case "new-disk":

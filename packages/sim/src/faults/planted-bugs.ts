@@ -87,6 +87,13 @@ export const PLANTED_BUGS = [
     profile: "no-fault",
     seeds: 10,
   },
+  {
+    bug: "missing-file-moves-log-start",
+    is: "a replica that lacks an old file starts its log after it, and its followers adopt that start",
+    profile: "disk-faults",
+    seeds: 20,
+    rule: "S81",
+  },
   ...PLANTED_TRANSACTION_BUGS,
   ...PLANTED_SICK_DISK_BUGS,
   ...PLANTED_GROUP_BUGS,
@@ -129,6 +136,8 @@ export function plantInStore(store: LogStore, bugs: Bugs): LogStore {
   for (const log of store.logs.values()) {
     if (bugs.has("restart-truncates-to-high-watermark") && log.descriptor.key !== METADATA_LOG)
       log.truncateTo(log.highWatermark);
+    const missing = bugs.has("missing-file-moves-log-start") ? log.damaged.at(-1) : undefined;
+    if (missing && missing.upTo <= log.highWatermark) log.setLogStartOffset(missing.upTo);
     wrapped(log);
   }
   let state = store.quorumState;

@@ -4,6 +4,7 @@ import type { DiskFaults } from "../cluster/sim-disk.ts";
 import type { NetFaults } from "../cluster/sim-net.ts";
 import type { WorkloadOptions } from "../clients/workload.ts";
 import { isSickDiskKind, SICK_DISK_PROPERTIES, type SickDiskKind } from "./sick-disks.ts";
+import type { FileDamageKind } from "./damaged-files.ts";
 
 export const PROFILES = [
   "no-fault",
@@ -22,12 +23,14 @@ export const PROFILES = [
   "clocks",
   "shares",
   "sick-disk",
+  "disk-faults",
 ] as const;
 export type Profile = (typeof PROFILES)[number];
 
 /** Things that are done to nodes from time to time. */
 export type FaultKind =
   | SickDiskKind
+  | FileDamageKind
   | "crash"
   | "pause"
   | "isolate"
@@ -53,6 +56,7 @@ export interface RunPlan {
   readonly skewed: boolean;
   readonly skewMaxMs?: number;
   readonly compacts: boolean;
+  readonly readsFromDisk?: boolean;
   readonly properties?: Readonly<Record<string, string>>;
   readonly net: NetFaults;
   readonly disk: DiskFaults;
@@ -109,11 +113,49 @@ const KINDS: Readonly<Record<Profile, readonly FaultKind[]>> = {
     "disk-hangs",
     "disk-full",
   ],
+  "disk-faults": [
+    "bit-flips",
+    "bit-flips",
+    "old-file-missing",
+    "old-file-missing",
+    "newest-file-missing",
+    "stale-file",
+    "stale-file",
+    "disk-stalls",
+    "disk-fills",
+    "crash-leader",
+    "crash-many",
+    "isolate",
+  ],
   moves: ["reassign", "reassign", "crash", "isolate", "crash-leader", "crash-controller"],
 };
 
 /** Everything about a run but its events. */
 export function planRun(profile: Profile, chance: Chance): RunPlan {
+  const plan = basePlan(profile, chance);
+  return profile === "disk-faults" ? withDiskFaults(plan, chance) : plan;
+}
+
+/** Frequent faults on replicated data. The load is light, so that many seeds can run. */
+function withDiskFaults(plan: RunPlan, chance: Chance): RunPlan {
+  const data = chance.pick(["plain", "plain", "plain", "plain", "compacted", "compacted", "offsets", "transactions"]);
+  const compacts = data === "compacted";
+  const workload: WorkloadOptions = {
+    ...plan.workload,
+    topics: 1,
+    replicationFactor: chance.pick([3, 3, 2]),
+    writers: 1,
+    readers: chance.below(2),
+    pauseMs: [2, 150],
+    compacts,
+    committers: data === "offsets" ? 1 : 0,
+    transactors: data === "transactions" ? 1 : 0,
+  };
+  const readsFromDisk = chance.percent(50);
+  return { ...plan, brokers: 3, controllers: 0, compacts, readsFromDisk, everyMs: [100, 800], workload };
+}
+
+function basePlan(profile: Profile, chance: Chance): RunPlan {
   const separate = chance.percent(25);
   const brokers = separate ? chance.pick([2, 3]) : chance.pick([3, 3, 3, 3, 4, 1]);
   const kinds = KINDS[profile];
