@@ -41,5 +41,10 @@ function copy(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   if (value instanceof Uint8Array) return value.slice();
   if (Array.isArray(value)) return value.map((item) => copy(item));
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, copy(item)]));
+  const copied = { ...value };
+  for (const key in copied) {
+    const item: unknown = Reflect.get(copied, key);
+    if (typeof item === "object" && item !== null) Reflect.set(copied, key, copy(item));
+  }
+  return copied;
 }
