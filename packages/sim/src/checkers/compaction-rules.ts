@@ -31,6 +31,11 @@ export class CompactionRules {
     }
   }
 
+  /** On any replica, because a follower may have fetched the result. */
+  wasCompacted(key: LogKey): boolean {
+    return this.#cleanedTo.has(key);
+  }
+
   /** Every newest committed record is on every replica's disk: whoever reads it ends with the same values. */
   atTheEnd(node: SimNode, key: LogKey): void {
     const log = node.options.disk.logs.get(key);

@@ -85,7 +85,7 @@ export class Checkers {
         `S81 replica ${id} of ${name} starts at ${log.logStartOffset}, although nothing was deleted`,
       );
       const has = batchesOf({ store: node.store, disk: node.options.disk }, key, log.logStartOffset, log.logEndOffset);
-      if (log.cleanings > 0) {
+      if (log.cleanings > 0 || this.#compaction.wasCompacted(key)) {
         // Each compacts at its own time: what is left must be of what was committed, and S48 sees to the rest.
         this.#compaction.atTheEnd(node, key);
         for (const batch of has) {
