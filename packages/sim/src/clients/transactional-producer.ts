@@ -255,9 +255,11 @@ export class TransactionalProducer {
     const { cluster, chance } = this.#ports;
     cluster.call(chance.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
       const coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
+      // Only a lookup creates the offsets topic.
+      if (coordinator < 0) return void this.#ports.time.after(30, () => this.#askGroup(request, onError));
       let isFirst = true;
       this.#ask(request, commitOutcome, onError, () => {
-        const at = isFirst && coordinator >= 0 ? coordinator : chance.pick(cluster.brokers).id;
+        const at = isFirst ? coordinator : chance.pick(cluster.brokers).id;
         isFirst = false;
         return at;
       });
