@@ -44,6 +44,8 @@ export class Leader {
   #watchedEndOffset = 0;
   /** After a refusal, wait a little: every fetch would otherwise ask again. null = nothing was refused. */
   #expandNotBeforeMs: number | null = null;
+  /** A retry repeats these broker epochs, because a replica that has restarted since may have lost its log (P16). */
+  #proposed: AlterPartitionItem["newIsrWithEpochs"] = [];
 
   constructor(context: PartitionContext, assignment: PartitionAssignment, nowMs: number) {
     this.#context = context;
@@ -201,7 +203,7 @@ export class Leader {
     if (pending && pending.retryAtMs !== null && nowMs >= pending.retryAtMs) {
       pending.retryAtMs = null;
       pending.attempts++;
-      this.#send(pending.requestId, pending.isr);
+      this.#send(pending.requestId);
     }
     if (this.#expandNotBeforeMs !== null && nowMs >= this.#expandNotBeforeMs) {
       // Over also where nothing can be proposed now: a deadline that stays in the past would be called for again and again.
@@ -359,17 +361,18 @@ export class Leader {
     invariant(isr.includes(this.#context.localId), `leader of ${this.#context.label} proposes an ISR without itself`);
     const requestId = this.#context.nextRequestId();
     this.isr.propose(requestId, isr, change);
-    this.#send(requestId, isr);
+    this.#proposed = isr.map((brokerId) => ({ brokerId, brokerEpoch: this.#brokerEpochOf(brokerId) }));
+    this.#send(requestId);
     this.#isrMoved(this.isr.committed);
   }
 
-  #send(requestId: number, isr: readonly NodeId[]): void {
+  #send(requestId: number): void {
     const item: AlterPartitionItem = {
       topicId: this.#context.topicId,
       partitionIndex: this.#context.index,
       leaderEpoch: this.leaderEpoch,
       partitionEpoch: this.isr.partitionEpoch,
-      newIsrWithEpochs: isr.map((brokerId) => ({ brokerId, brokerEpoch: this.#brokerEpochOf(brokerId) })),
+      newIsrWithEpochs: this.#proposed,
       leaderRecoveryState: 0,
     };
     this.#context.push({ type: "alterPartition", requestId, item });
