@@ -12,7 +12,8 @@ const LAG_CHECK_MS = settings.replicaLagTimeMaxMs / 2;
 
 function led(count: number, leaderRecoveryState = 0) {
   const timers = new PartitionTimers();
-  const store = new Disk(1).open();
+  const disk = new Disk(1);
+  const store = disk.open();
   const liveness = new Map([1, 2].map((id) => [id, { epoch: id, fenced: false, shuttingDown: false }]));
   const partitions = Array.from({ length: count }, (_, index) => {
     const descriptor = { topicId: TOPIC, partition: index, topicName: "t", retentionClass: "d" };
@@ -28,7 +29,11 @@ function led(count: number, leaderRecoveryState = 0) {
     const at = { fetchOffset, logStartOffset, lastFetchedEpoch: -1, currentLeaderEpoch: 1 };
     return partition.onFollowerFetch({ ...at, replicaId: 2, brokerEpoch: 2 }, nowMs);
   };
-  return { timers, partitions, fetched };
+  const commit = () => {
+    store.handOver();
+    disk.commit();
+  };
+  return { timers, partitions, fetched, commit };
 }
 
 test("P14 once every replica has everything, no partition asks to be looked at", () => {
@@ -39,13 +44,14 @@ test("P14 once every replica has everything, no partition asks to be looked at",
 });
 
 test("P14 of many partitions only the one that was written is looked at, and its replica has the whole lag time from that write on", () => {
-  const { timers, partitions, fetched } = led(50);
+  const { timers, partitions, fetched, commit } = led(50);
   for (const partition of partitions) fetched(partition, 1);
   timers.tick(LAG_CHECK_MS);
   const written = partitions[7]!;
   const { bytes, facts } = makeBatch({ value: 1 });
   const writtenMs = 100 * LAG_CHECK_MS;
   written.append({ bytes, facts, acks: 1, nowMs: writtenMs });
+  commit();
   expect(timers.nextDeadlineMs).toBe(writtenMs + LAG_CHECK_MS);
   const proposed = () => written.state.role === "leader" && written.state.isr.pending !== null;
   expect([timers.tick(writtenMs + LAG_CHECK_MS), proposed()]).toEqual([1, false]);
