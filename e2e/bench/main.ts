@@ -25,6 +25,7 @@ import { partitions } from "./partitions.ts";
 import { produceHttp } from "./produce-http.ts";
 import { type Bench, type BenchResult, PEERS } from "./result.ts";
 import { schemaRegistry } from "./schema-registry.ts";
+import { scrub } from "./scrub.ts";
 import { security } from "./security.ts";
 import { share } from "./share/share.ts";
 import { sql } from "./sql/sql.ts";
@@ -47,6 +48,7 @@ const BENCHES: readonly Bench[] = [
   append,
   failover,
   diskStall,
+  scrub,
   growingGroup,
   partitions,
   startUp,

@@ -231,7 +231,7 @@ function* chunks(count: number, until: number): Generator<Buffer> {
 }
 
 /** With `Prefer: return=minimal` the answer is one sum of what was taken. */
-function recordsIn(text: string): number {
+export function recordsIn(text: string): number {
   const { taken } = JSON.parse(text) as { taken?: number };
   if (typeof taken !== "number") throw new Error(`no sum in ${text.slice(0, 200)}`);
   return taken;
