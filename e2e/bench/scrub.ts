@@ -38,12 +38,15 @@ export const scrub: Bench = {
         (isScrubbing ? on : off).push(round);
         options.say(`  scrub ${isScrubbing ? "on" : "off"}: ${Math.round(round.recordsPerSecond)} records/s`);
       }
+    // The scrub backs off under load, so a single broker or round may see none of its steps.
+    if (scrubbedBytesOf(on) === 0) throw new Error("the scrub verified 0 bytes during the measurements; raise --scale");
+    if (scrubbedBytesOf(off) > 0) throw new Error(`the disabled scrub verified ${scrubbedBytesOf(off)} bytes`);
     const baseline = median(off.map((round) => round.recordsPerSecond));
     return {
       method:
         `${WRITERS} HTTP connections write ${VALUE_BYTES}-byte values to three brokers with acks=all. Each round starts a ` +
         `cluster, writes a backlog for ${WARM_UP_SECONDS} s and measures for ${seconds} s. Medians of ${on.length} ` +
-        "alternating pairs. Scrubbed: all brokers' total during a measurement; the backlog is in the page cache. A cost " +
+        "alternating pairs. Scrubbed: all brokers' total while measuring; the backlog is in the page cache. A cost " +
         "within the range of the rounds cannot be distinguished from noise.",
       cpuSeconds: addCpu([...on, ...off].map((round) => round.cpu)),
       rows: [rowOf("scrub disabled", off, baseline), rowOf("default scrub rate", on, baseline)],
@@ -61,8 +64,6 @@ async function measure(isScrubbing: boolean, seconds: number): Promise<Round> {
   const cpu = watchCpu(cluster);
   const recordsPerSecond = await write(cluster, seconds);
   const scrubbed = (await scrubCounters(cluster)).map((bytes, at) => bytes - before[at]!);
-  if (scrubbed.some((bytes) => (isScrubbing ? bytes === 0 : bytes > 0)))
-    throw new Error(`the brokers scrubbed ${scrubbed.join(", ")} bytes with the scrub ${isScrubbing ? "on" : "off"}`);
   return { recordsPerSecond, scrubbedBytes: scrubbed.reduce((sum, bytes) => sum + bytes), cpu: cpu.result() };
 }
 
@@ -97,6 +98,10 @@ function scrubCounters(cluster: RunningCluster): Promise<number[]> {
   );
 }
 
+function scrubbedBytesOf(rounds: readonly Round[]): number {
+  return rounds.reduce((sum, round) => sum + round.scrubbedBytes, 0);
+}
+
 function rowOf(shape: string, rounds: readonly Round[], baseline: number): BenchRow {
   const rates = rounds.map((round) => round.recordsPerSecond);
   return {
@@ -106,7 +111,7 @@ function rowOf(shape: string, rounds: readonly Round[], baseline: number): Bench
       "min records/s": rounded(Math.min(...rates)),
       "max records/s": rounded(Math.max(...rates)),
       "cost %": rounded(100 * (1 - median(rates) / baseline)),
-      "scrubbed MB": rounded(median(rounds.map((round) => round.scrubbedBytes)) / 1e6),
+      "scrubbed MB": rounded(scrubbedBytesOf(rounds) / 1e6),
     },
   };
 }
