@@ -3,9 +3,11 @@ import { newestTimestamp } from "@vitrine/protocol";
 import type { DiskStats } from "./writing/commit-times.ts";
 import type { SqliteDiskOptions } from "./options.ts";
 import { openSqliteDisk } from "./sqlite-disk.ts";
+import type { ScrubStats } from "./damage/scrubber.ts";
 
 export interface SqliteLogStore extends LogStore {
   stats(): DiskStats;
+  scrubStats(): ScrubStats;
   /** Refuses what a full disk refuses, for so long; 0 ends it. Nothing is filled. */
   playFullDisk(forMs: number): void;
   /** Memory from which a batch goes to the log without a copy: for what is read from the network. */
@@ -17,6 +19,7 @@ export async function openSqliteLogStore(options: SqliteDiskOptions & QueuedStor
   const disk = await openSqliteDisk(options);
   return Object.assign(new QueuedStore(disk, { newestTimestamp, ...options }), {
     stats: () => disk.stats(),
+    scrubStats: () => disk.scrubStats(),
     playFullDisk: (forMs: number) => disk.playFull(forMs),
     allocate: (sizeBytes: number) => disk.allocate(sizeBytes),
   });

@@ -17,6 +17,16 @@ export interface SqliteDiskOptions {
   readonly durability: "fsync" | "os";
   /** The data need not outlive this process, so nothing waits for the disk and no space is reserved. Default false. */
   readonly ephemeral?: boolean;
+  /** False for a node that cannot fetch lost data from another. It then refuses to start after a loss. Default true. */
+  readonly hasPeers?: boolean;
+  /** The scrub's rate limit; 0 disables it. Default 8 MB, or 0 if the data is ephemeral. */
+  readonly scrubBytesPerSecond?: number;
+  /** The share of the time that the scrub may work, including its waits for the disk and the CPU. Default 0.01. */
+  readonly scrubTimeShare?: number;
+  /** From the start to the scrub's first pass. Default 10 s. */
+  readonly scrubDelayMs?: number;
+  /** From the end of one pass to the next. Default 6 hours. */
+  readonly scrubIntervalMs?: number;
   /** The size at which a data file is rotated. Default 256 MB. */
   readonly segmentBytes?: number;
   /** The age at which a non-empty data file is rotated. Default 6 hours. */
@@ -80,6 +90,11 @@ export function settleOptions(options: SqliteDiskOptions): SettledOptions {
     dir: options.dir,
     durability: options.durability,
     ephemeral: options.ephemeral ?? false,
+    hasPeers: options.hasPeers ?? true,
+    scrubBytesPerSecond: options.scrubBytesPerSecond ?? (options.ephemeral ? 0 : 8 * MEBIBYTE),
+    scrubTimeShare: options.scrubTimeShare ?? 0.01,
+    scrubDelayMs: options.scrubDelayMs ?? 10_000,
+    scrubIntervalMs: options.scrubIntervalMs ?? 6 * 3_600_000,
     segmentBytes: options.segmentBytes ?? 256 * MEBIBYTE,
     segmentMs: options.segmentMs ?? 6 * 3_600_000,
     freeBytesMin: options.freeBytesMin ?? FREE_BYTES_MIN,

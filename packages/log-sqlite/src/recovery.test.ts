@@ -22,6 +22,8 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { makeBatch } from "../test/batches.ts";
 import { whySqliteRefused } from "./files/shard-file.ts";
 import { descriptor, freshDir, removeDir, type TestOptions, TestStore } from "../test/open-store.ts";
+import { FORMAT_VERSION } from "./files/file-names.ts";
+import { checkedJson } from "./files/json-file.ts";
 
 let dir: string;
 const opened: TestStore[] = [];
@@ -133,7 +135,7 @@ describe("restart", () => {
     await expect(TestStore.open(dir)).rejects.toThrow(/in use by another process/);
     await first.close();
     const path = join(dir, "directory.json");
-    writeFileSync(path, readFileSync(path, "utf8").replace('"formatVersion":2', '"formatVersion":3'));
+    writeFileSync(path, checkedJson({ directoryId: first.store.directoryId, formatVersion: FORMAT_VERSION + 1 }));
     await expect(TestStore.open(dir)).rejects.toThrow(/newer Vitrine/);
   });
 
@@ -204,8 +206,12 @@ describe("damage", () => {
     const left = await after.offsets(descriptor());
     expect(left.length).toBeLessThan(60);
     expect(left).toEqual(left.map((_, offset) => offset));
-    // Said once: the node goes on from there.
+    // L130: every start reports it until the broker has registered.
     await after.close();
+    const again = await open();
+    expect(again.store.cleanShutdown).toBe(false);
+    again.store.acknowledgeLoss("records");
+    await again.close();
     expect((await open()).store.cleanShutdown).toBe(true);
   });
 

@@ -10,6 +10,7 @@ import type {
   LoadedDisk,
   LogDisk,
   LogKey,
+  LossKind,
   OffsetRange,
   ReadSpec,
   SizeReport,
@@ -32,6 +33,7 @@ import { Ring } from "./staging/ring.ts";
 import { Stager } from "./staging/stager.ts";
 import { Slabs } from "./transfer/slabs.ts";
 import { fromSharedMs } from "./transfer/thread-clock.ts";
+import { Scrubber, type ScrubStats } from "./damage/scrubber.ts";
 
 /** This much data is sent without delay, because it is enough work for the storage thread. */
 const HELD_BYTES_MAX = 256 * 1024;
@@ -44,7 +46,7 @@ export async function openSqliteDisk(options: SqliteDiskOptions): Promise<Sqlite
   const settled = settleOptions(options);
   const logger = options.logger ?? (() => {});
   mkdirSync(settled.dir, { recursive: true, mode: 0o700 });
-  const { directoryId } = readDirectoryIdentity(settled.dir);
+  const { directoryId } = readDirectoryIdentity(settled.dir, logger);
   const turns = new FileAccess().memory;
   const reads = new ReadPool(settled.readers, turns);
   const cleaner = new ReadPool(1, turns, "cleaner");
@@ -62,7 +64,7 @@ export async function openSqliteDisk(options: SqliteDiskOptions): Promise<Sqlite
       settled,
       { logger, idleShare: options.idleShare ?? idleShareOfMachine() },
       { worker, ring },
-      { reads, cleaner },
+      { reads, cleaner, scrub: new ReadPool(1, turns) },
       free,
       directoryId,
       await whenOpened(worker, logger),
@@ -106,6 +108,10 @@ export class SqliteDisk implements LogDisk {
   readonly #reads: ReadPool;
   /** A separate thread, so that consumers never wait behind a compaction. */
   readonly #cleaner: ReadPool;
+  readonly #pools: readonly ReadPool[];
+  readonly #scrubber: Scrubber;
+  /** Queries that met damage and wait for `layout-current`, oldest first. */
+  readonly #awaitingLayout: ((logEnd: number | null) => void)[] = [];
   readonly #free: FreeSpace;
   readonly #keyIndexer: KeyIndexer;
   readonly #stager: Stager;
@@ -125,7 +131,7 @@ export class SqliteDisk implements LogDisk {
     options: SettledOptions,
     { logger, idleShare }: Required<Pick<SqliteDiskOptions, "logger" | "idleShare">>,
     { worker, ring }: { readonly worker: Worker; readonly ring: Ring },
-    { reads, cleaner }: { readonly reads: ReadPool; readonly cleaner: ReadPool },
+    { reads, cleaner, scrub }: Readonly<Record<"reads" | "cleaner" | "scrub", ReadPool>>,
     free: FreeSpace,
     directoryId: Uuid,
     opened: OpenedDirectory,
@@ -135,12 +141,22 @@ export class SqliteDisk implements LogDisk {
     this.#worker = worker;
     this.#reads = reads;
     this.#cleaner = cleaner;
+    this.#pools = [reads, cleaner, scrub];
+    this.#scrubber = new Scrubber(options, scrub, logger);
     this.#free = free;
-    const { logs, quorumState, snapshot, cleanShutdown } = opened;
-    this.loaded = { directoryId, logs, quorumState, snapshot, cleanShutdown };
+    const { logs, quorumState, snapshot, cleanShutdown, lostMetadata } = opened;
+    this.loaded = { directoryId, logs, quorumState, snapshot, cleanShutdown, lostMetadata };
     for (const pool of this.#pools) {
       pool.learn(opened.layouts, opened.files);
       pool.onReport((report) => this.#listener(report));
+      pool.onDamage({
+        refreshLayout: (key, fileNo, then) => {
+          if (this.#exited) return then(null);
+          this.#awaitingLayout.push(then);
+          this.#post({ type: "refresh-layout", key, fileNo });
+        },
+        record: (key, damage) => this.#post({ type: "damage", key, damage }),
+      });
     }
     this.#keyIndexer = new KeyIndexer({
       cleaner,
@@ -163,6 +179,7 @@ export class SqliteDisk implements LogDisk {
     worker.on("exit", () => {
       this.#exited = true;
       if (!this.#closed) this.#fail(`The storage thread of ${options.dir} exited. Restart the node.`);
+      for (const then of this.#awaitingLayout.splice(0)) then(null);
       this.#whenClosed?.();
     });
     free.start();
@@ -244,6 +261,14 @@ export class SqliteDisk implements LogDisk {
     return this.#times.stats();
   }
 
+  scrubStats(): ScrubStats {
+    return this.#scrubber.stats;
+  }
+
+  acknowledgeLoss(kind: LossKind): void {
+    this.#post({ type: "acknowledge-loss", kind });
+  }
+
   close(brokerEpoch: number): Promise<void> {
     this.#closed ??= this.#close(brokerEpoch);
     return this.#closed;
@@ -254,13 +279,18 @@ export class SqliteDisk implements LogDisk {
     this.#closed ??= Promise.resolve();
     this.#free.stop();
     this.#keyIndexer.stop();
-    await Promise.all([...this.#pools.map((pool) => pool.close()), this.#stager.abandon(), this.#worker.terminate()]);
+    await Promise.all([
+      this.#scrubber.stop(),
+      ...this.#pools.map((pool) => pool.close()),
+      this.#stager.abandon(),
+      this.#worker.terminate(),
+    ]);
   }
 
   async #close(brokerEpoch: number): Promise<void> {
     this.#free.stop();
     this.#keyIndexer.stop();
-    await Promise.all([...this.#pools.map((pool) => pool.close()), this.#stager.stop()]);
+    await Promise.all([this.#scrubber.stop(), ...this.#pools.map((pool) => pool.close()), this.#stager.stop()]);
     if (this.#exited) return;
     const done = new Promise<void>((resolve) => {
       this.#whenClosed = resolve;
@@ -268,10 +298,6 @@ export class SqliteDisk implements LogDisk {
     this.#submitHeld();
     this.#post({ type: "close", brokerEpoch });
     await done;
-  }
-
-  get #pools(): readonly ReadPool[] {
-    return [this.#reads, this.#cleaner];
   }
 
   /** Runs a query once the data files have the log's records below `upTo` (L93). */
@@ -318,6 +344,12 @@ export class SqliteDisk implements LogDisk {
         }
         if (this.#options.indexesKeys) this.#keyIndexer.learn(message.added);
         this.#keyIndexer.forget(message.unlinked);
+        return;
+      case "layout-current":
+        this.#awaitingLayout.shift()?.(message.logEnd);
+        return;
+      case "damaged":
+        this.#listener(message);
         return;
       case "full":
         this.#free.noteFull();

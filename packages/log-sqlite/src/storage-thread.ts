@@ -2,12 +2,9 @@
  * Entry point of the storage thread. It writes the data files: the staged entries in the ring, and the hand-overs that
  * it receives directly.
  */
-import { closeSync, fsyncSync, openSync, writeSync } from "node:fs";
-import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
 import { BackupPause } from "./backup/backup-pause.ts";
 import { whyNotOpened } from "./disk/disk-errors.ts";
-import { CLEAN_SHUTDOWN_FILE } from "./files/file-names.ts";
 import { FileAccess } from "./files/file-access.ts";
 import type { FromStorage, PostedHandOver, StorageThreadData, ToStorage } from "./transfer/messages.ts";
 import { Ring } from "./staging/ring.ts";
@@ -16,6 +13,7 @@ import { removeStagingFile } from "./staging/staging-file.ts";
 import { hasOldTimes } from "./recovery/timestamp-repair.ts";
 import { describeDirectory, DirectoryRefused, openDirectory, type OpenStorage } from "./recovery/open-directory.ts";
 import { collectPeriodically } from "./transfer/shared-garbage.ts";
+import { recordCleanShutdown } from "./recovery/clean-shutdown.ts";
 
 /** The durable marker is synced at every so manieth look at the files. */
 const MARKER_SYNC_INTERVAL_PASSES = 10;
@@ -104,7 +102,7 @@ if (open) {
         storage.shards.closeAll();
         storage.shards.marker.close();
         removeStagingFile(options.dir);
-        noteCleanShutdown(brokerEpoch);
+        record("The clean shutdown", () => recordCleanShutdown(options.dir, brokerEpoch));
       }
       open.lock.close();
       post({ type: "closed" });
@@ -114,24 +112,22 @@ if (open) {
   port.on("message", (message: ToStorage) => {
     // The final commit indexes the whole ring, and a late request for that must not close the files a second time.
     if (closing !== null) return;
+    if (message.type === "refresh-layout")
+      return post({ type: "layout-current", logEnd: storage.refreshLayout(message.key, message.fileNo) });
+    if (message.type === "damage") return storage.noteDamage(message.key, message.damage);
+    if (message.type === "acknowledge-loss") return record("The recovery", () => open.losses.acknowledge(message.kind));
     if (message.type === "close") closing = message.brokerEpoch;
     else if (message.type === "hand-over") queue.push(message);
     schedule();
   });
 }
 
-/** That there is a note is what counts. */
-function noteCleanShutdown(brokerEpoch: number): void {
+/** Without such a record, the next start is only more cautious. */
+function record(subject: string, write: () => void): void {
   try {
-    const fd = openSync(join(options.dir, CLEAN_SHUTDOWN_FILE), "w", 0o600);
-    try {
-      writeSync(fd, `${JSON.stringify({ version: 1, brokerEpoch })}\n`);
-      fsyncSync(fd);
-    } finally {
-      closeSync(fd);
-    }
+    write();
   } catch (error) {
-    const message = `The clean shutdown of ${options.dir} could not be recorded: ${String(error)}.`;
+    const message = `${subject} of ${options.dir} could not be recorded: ${String(error)}.`;
     post({ type: "log", level: "warn", message, fields: {} });
   }
 }

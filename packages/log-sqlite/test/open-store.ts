@@ -73,6 +73,7 @@ export class TestStore {
       durability: "fsync",
       ballastBytes: 0,
       freeBytesMin: 0,
+      scrubBytesPerSecond: 0,
       // Other tests need the processors, too, and an index that is waited for must come.
       idleShare: () => 1,
       // With "auto", the files' contents would depend on how fast the commit thread starts.
@@ -172,10 +173,11 @@ export class TestStore {
         disk.onReport((report) => {
           if (report.type === "committed") this.#reported = report.ticket;
           else if (report.type === "failed") this.#reported = Infinity;
-          else this.#questions--;
+          else if (report.type !== "damaged") this.#questions--;
           listener(report);
           for (const wake of this.#waiting.splice(0)) wake();
         }),
+      acknowledgeLoss: (kind) => disk.acknowledgeLoss(kind),
       health: () => disk.health(),
       close: (brokerEpoch) => disk.close(brokerEpoch),
     };

@@ -12,6 +12,7 @@ import { isBusy, sqliteCode } from "../disk/disk-errors.ts";
 import {
   CLEAN_SHUTDOWN_FILE,
   DIRECTORY_FILE,
+  LOSSES_FILE,
   MARKER_FILE,
   METADATA_FILE,
   parseDataFileName,
@@ -71,7 +72,7 @@ export class DirectorySnapshot {
       return held !== null;
     });
     this.#captureStaging();
-    for (const name of isRunning ? [DIRECTORY_FILE] : [DIRECTORY_FILE, MARKER_FILE, CLEAN_SHUTDOWN_FILE])
+    for (const name of [DIRECTORY_FILE, LOSSES_FILE, ...(isRunning ? [] : [MARKER_FILE, CLEAN_SHUTDOWN_FILE])])
       if (existsSync(join(this.dir, name))) this.#others.push(holdBytes(name, readFileSync(join(this.dir, name))));
   }
 

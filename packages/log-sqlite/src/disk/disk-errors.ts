@@ -13,9 +13,31 @@ export function isFull(error: unknown): boolean {
   return code === "SQLITE_FULL" || code === "SQLITE_IOERR_SHMSIZE";
 }
 
-/** A page is not what was written, or cannot be read any more. */
-export function isDamage(error: unknown): boolean {
-  return /^SQLITE_(?:CORRUPT|NOTADB|IOERR_(?:READ|SHORT_READ|CORRUPTFS))/.test(sqliteCode(error) ?? "");
+/** Stored data fails a check that SQLite does not make. */
+export class CorruptData extends Error {}
+
+/** A page is not what was written, or cannot be read. All statements are fixed, so an SQL error means a damaged schema. */
+export function isDamage(error: unknown): error is Error {
+  if (
+    error instanceof CorruptData ||
+    (error instanceof Error &&
+      "code" in error &&
+      error.code === "EIO" &&
+      "syscall" in error &&
+      error.syscall === "read")
+  )
+    return true;
+  return /^SQLITE_(?:CORRUPT|NOTADB|ERROR$|TOOBIG|IOERR_(?:READ|SHORT_READ|CORRUPTFS))/.test(sqliteCode(error) ?? "");
+}
+
+/** The result of a read, or null if it meets damage. */
+export function unlessDamaged<Result>(read: () => Result): Result | null {
+  try {
+    return read();
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    return null;
+  }
 }
 
 /** Another connection is in the way: for moments, unless somebody holds a transaction open. */

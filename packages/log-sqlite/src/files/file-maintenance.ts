@@ -6,14 +6,25 @@ import type { LogDescriptor } from "@vitrine/log";
 import { floorOf } from "../writing/truncate-log.ts";
 import { METADATA_SHARD } from "./file-names.ts";
 import type { Leftovers } from "./leftovers.ts";
-import { loadSideTables, sideTablesOf } from "../recovery/load-logs.ts";
-import { type LogState, mergeSegments, type Segment, tailAsSegment } from "../writing/log-state.ts";
+import { loadSideTables } from "../recovery/load-logs.ts";
+import {
+  type LogState,
+  mergeSegments,
+  NO_SIDE_TABLES,
+  placeOf,
+  type Segment,
+  tailAsSegment,
+} from "../writing/log-state.ts";
 import type { SettledOptions } from "../options.ts";
 import { type OpWriter, removeRows, saveWholeLog } from "../writing/op-writer.ts";
-import { saveAborted } from "../writing/replace-batches.ts";
+import { copyBatch, saveAborted } from "../writing/replace-batches.ts";
 import type { ShardFile } from "./shard-file.ts";
 import type { FileEntry, Shards } from "./shards.ts";
 import { type AbortedRow, prepareStatements } from "./statements.ts";
+import { DamagedRange, type PlaceReader } from "../reading/place-reader.ts";
+import { ReadFiles } from "../reading/read-files.ts";
+import type { BatchRow } from "../reading/read-statements.ts";
+import type { Damage } from "../transfer/messages.ts";
 
 /** Bound on what one step of copying forward moves, so that no commit waits long behind it. */
 const COPY_STEP_BYTES = 1024 * 1024;
@@ -61,12 +72,12 @@ export function rotate(shards: Shards, writer: OpWriter, old: ShardFile): void {
   const mine = [...writer.logs.values()].filter((log) => log.fileNo === old.fileNo);
   const side = loadSideTables(old);
   const moved = new Map<LogState, LogState>();
-  shards.create(old.shard, writer.nextPartitionId, (db, fileNo) => {
+  shards.create(old.shard, { nextPartitionId: writer.nextPartitionId }, (db, fileNo) => {
     const statements = prepareStatements(db);
     for (const log of mine) {
       const next = inFile(log, fileNo, old);
       moved.set(log, next);
-      saveWholeLog({ statements }, next, side.get(log.id) ?? { epochs: [], producers: [] });
+      saveWholeLog({ statements }, next, side.get(log.id) ?? NO_SIDE_TABLES);
     }
   });
   for (const [log, next] of moved) {
@@ -93,7 +104,7 @@ export function moveLogs(
       // Rows that were cut off while the log lived elsewhere must not come back to life in its tail.
       target.statements.truncateBatches.all(log.id, log.logEnd, log.logEnd);
       target.statements.removeAborted.run(log.id, log.logEnd, Number.MAX_SAFE_INTEGER);
-      saveWholeLog(target, next, sideTablesOf(source, log.id));
+      saveWholeLog(target, next, loadSideTables(source, log.id).get(log.id) ?? NO_SIDE_TABLES);
       moved.set(log, next);
     }
   });
@@ -113,39 +124,37 @@ export function copyForwardStep(
   writer: OpWriter,
   live: ReadonlyMap<number, number>,
   emptied: number | null,
-  commit: () => void,
+  { commit, onDamage }: { readonly commit: () => void; readonly onDamage: (key: string, damage: Damage) => void },
 ): boolean {
   const entry = worthEmptying(shards, live, emptied);
   if (!entry) return false;
   let budget = COPY_STEP_BYTES;
-  let copied = false;
+  const files = new ReadFiles();
   writer.done.clear();
-  for (const log of writer.logs.values()) {
-    if (budget <= 0) break;
-    const at = log.segments.findIndex((segment) => segment.fileNo === entry.fileNo);
-    if (at === -1) continue;
-    const batches = shards.ask(entry.fileNo, (source) => batchesOf(source, log.id, log.segments[at]!, budget));
-    // Damaged: it is not tried again, and the next one has its turn.
-    if (!batches) break;
-    writer.markChanged(log);
-    copySegment(shards, log, at, batches);
-    budget -= batches.sizeBytes;
-    copied = true;
+  try {
+    for (const log of writer.logs.values()) {
+      if (budget <= 0) break;
+      const at = log.segments.findIndex((segment) => segment.fileNo === entry.fileNo);
+      const segment = log.segments[at];
+      if (!segment) continue;
+      try {
+        const batches = batchesOf(files.reader(log.id, { ...placeOf(segment), path: entry.path }), segment, budget);
+        writer.markChanged(log);
+        copySegment(shards, log, at, batches);
+        budget -= batches.sizeBytes;
+      } catch (error) {
+        if (!(error instanceof DamagedRange)) throw error;
+        // The next step takes another file.
+        onDamage(log.descriptor.key, error.damage);
+        break;
+      }
+    }
+  } finally {
+    files.forgetAll();
   }
   writer.flush();
   commit();
-  return copied;
-}
-
-interface BatchRow {
-  readonly base_offset: number;
-  readonly last_offset: number;
-  readonly leader_epoch: number;
-  readonly max_timestamp_ms: number;
-  readonly record_count: number;
-  readonly size_bytes: number;
-  readonly crc: number;
-  readonly bytes: Buffer;
+  return true;
 }
 
 /** The beginning of a segment, as it lies in a file. */
@@ -158,16 +167,12 @@ interface SegmentStart {
 }
 
 /** As much of a segment as the budget allows, and at least one batch. */
-function batchesOf(source: ShardFile, id: number, segment: Segment, budget: number): SegmentStart {
+function batchesOf(source: PlaceReader, segment: Segment, budget: number): SegmentStart {
   const { fromOffset, untilOffset } = segment;
-  const select = source.db.prepare<[number, number, number, number], BatchRow>(
-    `SELECT base_offset, last_offset, leader_epoch, max_timestamp_ms, record_count, size_bytes, crc, bytes FROM batches
-     WHERE partition_id = ? AND base_offset >= ? AND last_offset >= ? AND last_offset < ? ORDER BY base_offset`,
-  );
   const rows: BatchRow[] = [];
   let sizeBytes = 0;
   let until = untilOffset;
-  for (const row of select.iterate(id, floorOf(source, id, fromOffset), fromOffset, untilOffset)) {
+  for (const row of source.batches(fromOffset, untilOffset)) {
     if (sizeBytes >= budget) {
       until = rows.at(-1)!.last_offset + 1;
       break;
@@ -175,7 +180,7 @@ function batchesOf(source: ShardFile, id: number, segment: Segment, budget: numb
     rows.push(row);
     sizeBytes += row.size_bytes;
   }
-  const aborted = rows.length === 0 ? [] : source.statements.selectAborted.all(id, fromOffset, until);
+  const aborted = [...source.aborted(fromOffset, until)];
   return { rows, sizeBytes, until, aborted };
 }
 
@@ -191,27 +196,30 @@ function copySegment(
   const { statements } = target;
   let newest = -1;
   if (rows[0]) {
-    statements.removeBatchRange.run(log.id, rows[0].base_offset, segment.untilOffset);
+    statements.replaceBatches.all(
+      log.id,
+      floorOf(target, log.id, segment.fromOffset),
+      segment.fromOffset,
+      until,
+      until,
+    );
     // The index of aborted transactions goes with the markers.
     statements.removeAborted.run(log.id, segment.fromOffset, until);
   }
   for (const row of rows) {
-    statements.insertBatch.run(
-      log.id,
-      row.base_offset,
-      row.last_offset,
-      row.leader_epoch,
-      row.max_timestamp_ms,
-      row.record_count,
-      row.size_bytes,
-      row.crc,
-      row.bytes,
-    );
+    copyBatch(statements, log.id, row);
     newest = Math.max(newest, row.max_timestamp_ms);
   }
   for (const row of aborted) saveAborted(target, log.id, row);
-  const copy = { ...segment, fileNo: target.fileNo, untilOffset: until, sizeBytes, maxTimestampMs: newest };
-  const rest = { ...segment, fromOffset: until, sizeBytes: Math.max(0, segment.sizeBytes - sizeBytes) };
+  const copy = {
+    ...segment,
+    fileNo: target.fileNo,
+    untilOffset: until,
+    sizeBytes,
+    maxTimestampMs: newest,
+    fileCommits: 0,
+  };
+  const rest = { ...segment, fromOffset: until, sizeBytes: Math.max(1, segment.sizeBytes - sizeBytes) };
   const parts = until === segment.untilOffset ? [copy] : [copy, rest];
   log.segments = mergeSegments([
     ...log.segments.slice(0, at),
@@ -231,12 +239,14 @@ function worthEmptying(shards: Shards, live: ReadonlyMap<number, number>, emptie
 }
 
 /** The log as another file will tell of it: what was its tail becomes a segment. */
-function inFile(log: LogState, fileNo: number, before: ShardFile): LogState {
+export function inFile(log: LogState, fileNo: number, before: Pick<ShardFile, "commits" | "abortedIn">): LogState {
   return {
     ...log,
     fileNo,
     generation: log.generation + 1,
-    segments: mergeSegments([...log.segments, ...tailAsSegment(log, before.statements)]),
+    segments: mergeSegments([...log.segments, ...tailAsSegment(log, before)]).map((segment) =>
+      segment.fileNo === log.fileNo ? { ...segment, fileCommits: before.commits } : segment,
+    ),
     tailFrom: log.logEnd,
     tailBytes: 0,
     tailMaxTimestampMs: -1,
@@ -248,7 +258,7 @@ function transact(shards: Shards, file: ShardFile, nextPartitionId: number, work
   try {
     work();
     file.commit(nextPartitionId, shards.stagedSequence);
-    shards.marker.note(file.fileNo, file.commits);
+    shards.marker.note(file);
   } finally {
     file.rollback();
   }

@@ -14,6 +14,9 @@ export const DIRECTORY_FILE = "directory.json";
 export const MARKER_FILE = "durable-marker";
 export const CLEAN_SHUTDOWN_FILE = "clean-shutdown.json";
 export const BALLAST_FILE = "ballast";
+export const LOSSES_FILE = "losses.json";
+export const DAMAGE_FILE = "damage.json";
+export const SCRUB_FILE = "scrub.json";
 
 /** Globs for every file in a log directory, including journals, indexes and temporary files. */
 export const LOG_FILE_GLOBS = [
@@ -24,13 +27,16 @@ export const LOG_FILE_GLOBS = [
   MARKER_FILE,
   CLEAN_SHUTDOWN_FILE,
   BALLAST_FILE,
+  LOSSES_FILE,
+  DAMAGE_FILE,
+  SCRUB_FILE,
   "data-*-[0-9]*.db",
   "backup-request",
   "backup-reply",
 ].map((name) => `${name}*`);
 
-/** On-disk format that this version writes. Format 2 adds staging.db and `meta.staged_sequence`. */
-export const FORMAT_VERSION = 2;
+/** On-disk format that this version writes. Format 2 adds staging.db, and format 3 adds row checksums. */
+export const FORMAT_VERSION = 3;
 
 /** Bound on shards that a node writes at once: each costs an fsync per commit and three descriptors. More classes than this share the last. */
 export const SHARDS_MAX = 16;
@@ -40,6 +46,11 @@ const DATA_FILE = /^data-(.+)-(\d{6,})\.db$/;
 
 export function dataFileName(shard: string, fileNo: number): string {
   return `data-${shard}-${String(fileNo).padStart(6, "0")}.db`;
+}
+
+/** Stands for the path of a missing file, whose shard is unknown. */
+export function missingFileName(fileNo: number): string {
+  return dataFileName("*", fileNo);
 }
 
 export function parseDataFileName(name: string): { shard: string; fileNo: number } | null {

@@ -1,6 +1,6 @@
 -- One data file of a node's log directory. To inspect it, run `sqlite3 -readonly <file>` and start with v_partitions.
 -- The newest file of a retention class holds the authoritative state of its partitions. Older files hold only batches
--- and a stale copy of the rest.
+-- and a stale copy of the rest. A `checksum` column covers the other columns of its row.
 
 -- One row that describes this file. `commits` increases with every transaction and is compared with the durable marker
 -- at start-up.
@@ -13,7 +13,8 @@ CREATE TABLE meta (
   commits INTEGER NOT NULL,
   next_partition_id INTEGER NOT NULL,
   -- This file contains its part of all rows of staging.db up to this sequence number.
-  staged_sequence INTEGER NOT NULL DEFAULT 0
+  staged_sequence INTEGER NOT NULL DEFAULT 0,
+  checksum INTEGER
 ) STRICT;
 
 -- One row per log. Batches from tail_from on are in this file, and `segments` locates the older ones. If two files have
@@ -35,7 +36,8 @@ CREATE TABLE partitions (
   tail_max_timestamp_ms INTEGER NOT NULL,
   -- Compaction: everything below this offset was compacted, in so many compactions that changed something.
   cleaned_to INTEGER NOT NULL DEFAULT 0,
-  cleanings INTEGER NOT NULL DEFAULT 0
+  cleanings INTEGER NOT NULL DEFAULT 0,
+  checksum INTEGER
 ) STRICT;
 
 -- The locations of a log's older batches. In that file, batches with last_offset in [from_offset, until_offset) are
@@ -49,6 +51,9 @@ CREATE TABLE segments (
   max_timestamp_ms INTEGER NOT NULL,
   -- No aborted transaction whose marker lies there began before this offset; null: there is none.
   aborted_from INTEGER,
+  -- A copy of that file with fewer commits is outdated.
+  file_commits INTEGER NOT NULL DEFAULT 0,
+  checksum INTEGER,
   PRIMARY KEY (partition_id, from_offset)
 ) STRICT, WITHOUT ROWID;
 
@@ -79,6 +84,7 @@ CREATE TABLE aborted_transactions (
   first_offset INTEGER NOT NULL,
   producer_id INTEGER NOT NULL,
   last_stable_offset INTEGER NOT NULL,
+  checksum INTEGER,
   PRIMARY KEY (partition_id, last_offset)
 ) STRICT, WITHOUT ROWID;
 
@@ -87,6 +93,7 @@ CREATE TABLE leader_epochs (
   partition_id INTEGER NOT NULL,
   epoch INTEGER NOT NULL,
   start_offset INTEGER NOT NULL,
+  checksum INTEGER,
   PRIMARY KEY (partition_id, epoch)
 ) STRICT, WITHOUT ROWID;
 
@@ -102,6 +109,7 @@ CREATE TABLE producers (
   batches TEXT NOT NULL,
   transaction_first_offset INTEGER,
   markers TEXT,
+  checksum INTEGER,
   PRIMARY KEY (partition_id, producer_id)
 ) STRICT, WITHOUT ROWID;
 
@@ -111,13 +119,15 @@ CREATE TABLE quorum_state (
   leader_epoch INTEGER NOT NULL,
   leader_id INTEGER NOT NULL,
   voted_id INTEGER NOT NULL,
-  voted_directory_id TEXT NOT NULL
+  voted_directory_id TEXT NOT NULL,
+  checksum INTEGER
 ) STRICT;
 
 CREATE TABLE snapshots (
   end_offset INTEGER PRIMARY KEY,
   epoch INTEGER NOT NULL,
-  bytes BLOB NOT NULL
+  bytes BLOB NOT NULL,
+  checksum INTEGER
 ) STRICT;
 
 CREATE VIEW v_partitions AS

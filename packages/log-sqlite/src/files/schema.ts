@@ -1,6 +1,7 @@
 /** The tables of a data file, and their migrations. No migration rewrites a batch. */
 import { readFileSync } from "node:fs";
 import type Database from "better-sqlite3";
+import { addChecksums } from "../damage/row-checksums.ts";
 
 export const SCHEMA = readFileSync(new URL("./schema.sql", import.meta.url), "utf8");
 
@@ -25,11 +26,15 @@ export function completeFormat1(db: Database.Database): void {
   if (!tables.includes("aborted_transactions")) db.exec(ABORTED_TABLE.exec(SCHEMA)![0]);
 }
 
-/** For active files only: sealed files are never written, so they stay in format 1. */
-export function upgradeToFormat2(db: Database.Database): void {
-  if (db.prepare("SELECT 1 FROM pragma_table_info('meta') WHERE name = 'staged_sequence'").get()) return;
+/** For active files only: sealed files are never written, so they keep their format. */
+export function upgradeFormat(db: Database.Database): void {
+  const columns = db.prepare<[], string>("SELECT name FROM pragma_table_info('meta')").pluck().all();
+  if (columns.includes("checksum")) return;
   db.transaction(() => {
-    db.exec("ALTER TABLE meta ADD COLUMN staged_sequence INTEGER NOT NULL DEFAULT 0");
-    db.exec("UPDATE meta SET format_version = 2");
+    if (!columns.includes("staged_sequence"))
+      db.exec("ALTER TABLE meta ADD COLUMN staged_sequence INTEGER NOT NULL DEFAULT 0");
+    db.exec("ALTER TABLE segments ADD COLUMN file_commits INTEGER NOT NULL DEFAULT 0");
+    addChecksums(db);
+    db.exec("UPDATE meta SET format_version = 3");
   })();
 }

@@ -5,13 +5,22 @@
 import { rmSync } from "node:fs";
 import Database from "better-sqlite3";
 import { CommitSync } from "../writing/commit-sync.ts";
-import { isBusy } from "../disk/disk-errors.ts";
+import { CorruptData, isBusy } from "../disk/disk-errors.ts";
 import { FORMAT_VERSION, rollbackJournalPath } from "./file-names.ts";
 import { JournalChoice, type JournalKind } from "./journal-choice.ts";
 import type { SettledOptions } from "../options.ts";
-import { prepareStatements, type Statements } from "./statements.ts";
-import { completeFormat1, SCHEMA, upgradeToFormat2 } from "./schema.ts";
+import {
+  type AbortedRow,
+  type MetaRow,
+  prepareQueries,
+  prepareStatements,
+  type Queries,
+  type Statements,
+} from "./statements.ts";
+import { completeFormat1, SCHEMA, upgradeFormat } from "./schema.ts";
 import { TIMES_VERSION } from "../recovery/times-version.ts";
+import { checksumOf } from "../damage/row-checksums.ts";
+import { openReadOnly, requireContents } from "./open-existing.ts";
 
 /** Older ones may lose commits when a WAL is reset (two connections checkpoint or write one file at once). */
 const SQLITE_NEWER_THAN: readonly [number, number, number] = [3, 51, 2];
@@ -60,7 +69,7 @@ export class ShardFile {
   readonly fileNo: number;
   readonly shard: string;
   readonly createdMs: number;
-  readonly statements: Statements;
+  readonly queries: Queries;
   readonly #sync: CommitSync;
   readonly #options: FileOptions;
   readonly #choice: JournalChoice;
@@ -88,16 +97,25 @@ export class ShardFile {
     this.#journal = journal;
     this.#choice = new JournalChoice(journal);
     const meta = db.prepare<[], MetaRow>("SELECT * FROM meta").get();
-    if (!meta) throw new Error(`${path} has no meta row`);
+    if (!meta) throw new CorruptData(`${path} has no meta row`);
     this.fileNo = meta.file_no;
     this.shard = meta.shard;
     this.createdMs = meta.created_ms;
     this.commits = meta.commits;
     this.nextPartitionId = meta.next_partition_id;
     this.stagedSequence = meta.staged_sequence ?? 0;
-    this.statements = prepareStatements(db);
+    this.queries = prepareQueries(db);
     const pageBytes = db.pragma("page_size", { simple: true });
     this.#pageBytes = typeof pageBytes === "number" ? pageBytes : PAGE_BYTES;
+  }
+
+  get statements(): Statements {
+    return (this.#statements ??= prepareStatements(this.db));
+  }
+
+  /** A log's aborted transactions with markers in [from, upTo), not verified. */
+  abortedIn(id: number, from: number, upTo: number): AbortedRow[] {
+    return this.queries.selectAborted.all(id, from, upTo);
   }
 
   /** Tells of a batch that was put in. */
@@ -156,7 +174,7 @@ export class ShardFile {
       setJournal(file.db, options, file.#journal);
       file.preferWal();
       file.beginWal();
-      upgradeToFormat2(file.db);
+      upgradeFormat(file.db);
       return file;
     } catch (error) {
       file.close();
@@ -166,11 +184,23 @@ export class ShardFile {
 
   /** The same for one that is not written any more: it stays as it is. */
   static openSealed(path: string, options: FileOptions): ShardFile {
+    requireContents(path);
     return connect(path, options, {}, (db) => {
       completeFormat1(db);
       const isWal = db.pragma("journal_mode", { simple: true }) === "wal";
       return new ShardFile(db, path, options, isWal ? "wal" : "rollback");
     });
+  }
+
+  /** Opens the readable part of a sealed file that `openSealed` rejects. */
+  static openDamaged(path: string, options: FileOptions): ShardFile {
+    const db = openReadOnly(path);
+    try {
+      return new ShardFile(db, path, options, "rollback");
+    } catch (error) {
+      db.close();
+      throw error;
+    }
   }
 
   /** Makes a file; `fill` adds its first rows in the transaction that makes it. It is wholly in the database file, not only in its WAL, when this returns. */
@@ -181,14 +211,16 @@ export class ShardFile {
     fill?: (db: Database.Database) => void,
   ): ShardFile {
     const { fileNo, shard, createdMs, nextPartitionId } = identity;
-    const { stagedSequence = 0, pageBytes = PAGE_BYTES, journal = "wal" } = identity;
+    const { commits = 1, stagedSequence = 0, pageBytes = PAGE_BYTES, journal = "wal" } = identity;
     return connect(path, options, { pageBytes, journal }, (db) => {
       db.exec("BEGIN IMMEDIATE");
       db.exec(SCHEMA);
-      db.prepare(
-        `INSERT INTO meta (id, format_version, file_no, shard, created_ms, commits, next_partition_id, staged_sequence)
-         VALUES (1, ?, ?, ?, ?, 1, ?, ?)`,
-      ).run(FORMAT_VERSION, fileNo, shard, createdMs, nextPartitionId, stagedSequence);
+      const values = [fileNo, shard, createdMs, commits, nextPartitionId, stagedSequence];
+      db.prepare("INSERT INTO meta VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)").run(
+        FORMAT_VERSION,
+        ...values,
+        checksumOf(values),
+      );
       fill?.(db);
       db.pragma(`user_version=${TIMES_VERSION}`);
       db.exec("COMMIT");
@@ -201,21 +233,23 @@ export class ShardFile {
     this.#begin.run();
   }
 
-  /**
-   * Commits, counts the commit, and returns the bytes of its batches when it is as durable as configured. A repair of
-   * a sealed file passes no arguments.
-   */
-  commit(nextPartitionId = 0, stagedSequence = 0): number {
-    this.statements.countCommit.run(nextPartitionId);
-    if (stagedSequence > this.stagedSequence) {
-      this.#saveStagedSequence ??= this.db.prepare("UPDATE meta SET staged_sequence = ?");
-      this.#saveStagedSequence.run(stagedSequence);
-    }
+  /** Commits a change to the index of a sealed file, which may have any format. */
+  commitSealed(): void {
     this.#commit.run();
     if (this.#options.durability === "fsync") this.sync();
-    this.commits++;
-    if (stagedSequence > this.stagedSequence) this.stagedSequence = stagedSequence;
-    if (nextPartitionId > this.nextPartitionId) this.nextPartitionId = nextPartitionId;
+  }
+
+  /** Commits, counts the commit, and returns the bytes of its batches when it is as durable as configured. */
+  commit(nextPartitionId = 0, stagedSequence = 0): number {
+    const counts = [
+      this.commits + 1,
+      Math.max(this.nextPartitionId, nextPartitionId),
+      Math.max(this.stagedSequence, stagedSequence),
+    ] as const;
+    this.statements.countCommit.run(...counts, checksumOf([this.fileNo, this.shard, this.createdMs, ...counts]));
+    this.#commit.run();
+    if (this.#options.durability === "fsync") this.sync();
+    [this.commits, this.nextPartitionId, this.stagedSequence] = counts;
     const bytes = this.#batchBytes - this.#committedBatchBytes;
     this.#committedBatchBytes = this.#batchBytes;
     this.#choice.note(bytes);
@@ -282,8 +316,8 @@ export class ShardFile {
   }
 
   #pageCount: Database.Statement<[], number> | null = null;
-  /** Prepared on first use, because a sealed file of format 1 lacks a column. */
-  #saveStagedSequence: Database.Statement<[number]> | null = null;
+  /** Prepared on first use, because a sealed file of an earlier format lacks columns. */
+  #statements: Statements | null = null;
   #beginStatement: Database.Statement | null = null;
   #commitStatement: Database.Statement | null = null;
 }
@@ -300,19 +334,10 @@ interface FileIdentity {
   readonly shard: string;
   readonly createdMs: number;
   readonly nextPartitionId: number;
+  readonly commits?: number;
   readonly stagedSequence?: number;
   readonly pageBytes?: number;
   readonly journal?: JournalKind;
-}
-
-interface MetaRow {
-  readonly format_version: number;
-  readonly file_no: number;
-  readonly shard: string;
-  readonly created_ms: number;
-  readonly commits: number;
-  readonly next_partition_id: number;
-  readonly staged_sequence?: number;
 }
 
 /** `made`: of a file that is made. A connection that comes to nothing is closed: it would keep the room of a file that is removed, when there is least of it. */
@@ -322,7 +347,7 @@ function connect(
   made: { readonly pageBytes?: number; readonly journal?: JournalKind },
   use: (db: Database.Database) => ShardFile,
 ): ShardFile {
-  const db = new Database(path, { timeout: 0 });
+  const db = new Database(path, { timeout: 0, fileMustExist: made.journal === undefined });
   try {
     if (made.pageBytes !== undefined) db.pragma(`page_size=${made.pageBytes}`);
     if (made.journal !== undefined) setJournal(db, options, made.journal);

@@ -2,10 +2,10 @@
  * The database files of a log directory: each shard's active file, the sealed files, and the logs that may still need
  * them.
  */
-import { existsSync, readdirSync, renameSync, rm, rmSync, statSync } from "node:fs";
+import { existsSync, readdirSync, rm, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { invariant } from "@vitrine/core";
-import { isDamage, isFull } from "../disk/disk-errors.ts";
+import { isDamage, isFull, unlessDamaged } from "../disk/disk-errors.ts";
 import type { DurableMarker } from "../recovery/durable-marker.ts";
 import {
   dataFileName,
@@ -15,6 +15,7 @@ import {
   METADATA_FILE_NO,
   METADATA_LOG_KEY,
   METADATA_SHARD,
+  missingFileName,
   MIXED_SHARD,
   parseDataFileName,
   rollbackJournalPath,
@@ -25,6 +26,7 @@ import {
 import type { SettledOptions } from "../options.ts";
 import { type FileOptions, ShardFile } from "./shard-file.ts";
 import type { Database } from "better-sqlite3";
+import { setAside } from "./set-aside.ts";
 
 /** Bound on sealed files kept open for sums and copying. */
 const SEALED_OPEN_MAX = 8;
@@ -77,43 +79,39 @@ export class Shards {
     this.#onDamaged = listener;
   }
 
-  /** Paths of files by number, before they are opened. */
-  pathsOf(fileNos: Iterable<number>): string[] {
-    const wanted = new Set(fileNos);
-    const paths = wanted.has(METADATA_FILE_NO) ? [join(this.dir, METADATA_FILE)] : [];
-    for (const name of readdirSync(this.dir)) {
-      const parsed = parseDataFileName(name);
-      if (parsed && wanted.has(parsed.fileNo)) paths.push(join(this.dir, name));
-    }
-    return paths;
+  /** Lists the data files, and opens metadata.db and the given active files. New files are numbered above `lastFileNo`. */
+  openAll(active: readonly FileEntry[], lastFileNo: number): void {
+    this.#nextFileNo = lastFileNo + 1;
+    const metadata = { fileNo: METADATA_FILE_NO, shard: METADATA_SHARD, path: join(this.dir, METADATA_FILE) };
+    this.#activate(
+      existsSync(metadata.path)
+        ? ShardFile.open(metadata.path, this.fileOptions)
+        : ShardFile.create(metadata.path, this.fileOptions, { ...metadata, createdMs: Date.now(), nextPartitionId: 1 }),
+    );
+    for (const entry of [metadata, ...listDataFiles(this.dir)]) this.files.set(entry.fileNo, entry);
+    for (const { path } of active) this.#activate(ShardFile.open(path, this.fileOptions));
+    this.#removeStaleKeyIndexes();
   }
 
-  /** Finds the data files of the directory and opens metadata.db and the newest file of each shard. Returns sentences about files that were never finished. */
-  openAll(): string[] {
-    const unfinished: string[] = [];
-    const found: FileEntry[] = [];
-    for (const name of readdirSync(this.dir)) {
-      const parsed = parseDataFileName(name);
-      if (parsed) found.push({ ...parsed, path: join(this.dir, name) });
-    }
-    found.sort((a, b) => b.fileNo - a.fileNo);
-    this.#nextFileNo = (found[0]?.fileNo ?? 0) + 1;
-    const metadataPath = join(this.dir, METADATA_FILE);
-    this.#openOrCreateMetadata(metadataPath, unfinished);
-    for (const entry of found) {
-      if (!this.#active.has(entry.shard)) {
-        const file = openFinished(entry.path, this.#fileOptions);
-        if (!file) {
-          unfinished.push(`${entry.path} was never fully created; it held no data and is being removed.`);
-          removeFiles(entry.path);
-          continue;
-        }
-        this.#activate(file);
-      }
-      this.files.set(entry.fileNo, entry);
-    }
-    this.#removeStaleKeyIndexes();
-    return unfinished;
+  pathOf(fileNo: number): string {
+    return this.files.get(fileNo)?.path ?? join(this.dir, missingFileName(fileNo));
+  }
+
+  /** Adds a sealed file that was missing at start-up, if it has been put back. */
+  findAgain(fileNo: number): boolean {
+    const entry = this.files.has(fileNo) ? undefined : listDataFiles(this.dir).find((file) => file.fileNo === fileNo);
+    if (!entry) return false;
+    this.files.set(fileNo, entry);
+    this.#damaged.delete(fileNo);
+    this.#onAdded(entry);
+    return true;
+  }
+
+  /** The commit count of a sealed file, or -1 if it cannot be opened normally. */
+  sealedCommits(fileNo: number): number {
+    const commits = this.ask(fileNo, (file) => (file.db.readonly ? null : file.commits)) ?? -1;
+    this.#closeSealed(fileNo);
+    return commits;
   }
 
   /** Of files that are gone, of files that are written (a lost successor), and those that were never finished. */
@@ -152,11 +150,15 @@ export class Shards {
 
   /** The file that a shard writes; made when there is none. */
   writable(shard: string, nextPartitionId: number): ShardFile {
-    return this.#active.get(shard) ?? this.create(shard, nextPartitionId);
+    return this.#active.get(shard) ?? this.create(shard, { nextPartitionId });
   }
 
   /** Makes the next file of a shard and makes it the one that is written. The caller has moved or moves everything that the old one told. */
-  create(shard: string, nextPartitionId: number, fill?: (db: Database, fileNo: number) => void): ShardFile {
+  create(
+    shard: string,
+    { nextPartitionId, stagedSequence = 0 }: { readonly nextPartitionId: number; readonly stagedSequence?: number },
+    fill?: (db: Database, fileNo: number) => void,
+  ): ShardFile {
     const fileNo = this.#nextFileNo++;
     const path = join(this.dir, dataFileName(shard, fileNo));
     const before = this.#active.get(shard);
@@ -165,18 +167,18 @@ export class Shards {
       shard,
       createdMs: Date.now(),
       nextPartitionId,
-      stagedSequence: Math.max(this.stagedSequence, before?.stagedSequence ?? 0),
+      stagedSequence: Math.max(stagedSequence, this.stagedSequence, before?.stagedSequence ?? 0),
       ...(before && { pageBytes: before.wantedPageBytes, journal: before.wantedJournal }),
     };
     let file: ShardFile;
     try {
-      file = ShardFile.create(path, this.#fileOptions, identity, fill ? (db) => fill(db, fileNo) : undefined);
+      file = ShardFile.create(path, this.fileOptions, identity, fill ? (db) => fill(db, fileNo) : undefined);
     } catch (error) {
       removeFiles(path);
       throw error;
     }
     this.#activate(file);
-    this.marker.note(fileNo, file.commits);
+    this.marker.note(file);
     const entry = { fileNo, shard, path };
     this.files.set(fileNo, entry);
     this.#onAdded(entry);
@@ -190,7 +192,9 @@ export class Shards {
     if (open) return open;
     const entry = this.files.get(fileNo);
     if (!entry) return null;
-    const file = ShardFile.openSealed(entry.path, this.#fileOptions);
+    const file =
+      unlessDamaged(() => ShardFile.openSealed(entry.path, this.fileOptions)) ??
+      ShardFile.openDamaged(entry.path, this.fileOptions);
     for (const [oldest, other] of this.#sealed) {
       if (this.#sealed.size < SEALED_OPEN_MAX) break;
       other.close();
@@ -210,15 +214,22 @@ export class Shards {
       return file && question(file);
     } catch (error) {
       if (this.isActive(fileNo) || !isDamage(error)) throw error;
-      if (!this.#damaged.has(fileNo))
-        this.#onDamaged(
-          `${this.files.get(fileNo)?.path} has damaged pages (${String(error)}). Its intact batches can still be ` +
-            "read, and the file is deleted when its records expire. To restore the damaged records, reassign its " +
-            "partitions to another node and back.",
-        );
-      this.#damaged.add(fileNo);
+      this.noteDamaged(fileNo, error.message);
       return null;
     }
+  }
+
+  /** Nothing is copied out of a damaged file. It is deleted once its records are repaired or have expired. */
+  noteDamaged(fileNo: number, cause: string): void {
+    // The file may be replaced with a good copy.
+    this.#closeSealed(fileNo);
+    if (this.#damaged.has(fileNo)) return;
+    this.#damaged.add(fileNo);
+    const path = this.pathOf(fileNo);
+    this.#onDamaged(
+      `${path} ${existsSync(path) ? `has damaged pages (${cause})` : "is missing"}. The affected records are fetched ` +
+        "from other replicas. If there are none, restore the file from a backup.",
+    );
   }
 
   isDamaged(fileNo: number): boolean {
@@ -246,8 +257,8 @@ export class Shards {
     const entry = this.files.get(fileNo);
     if (!entry) return;
     invariant(!this.isActive(fileNo), `${entry.path} is being written`);
-    this.#sealed.get(fileNo)?.close();
-    this.#sealed.delete(fileNo);
+    this.#closeSealed(fileNo);
+    this.#damaged.delete(fileNo);
     this.files.delete(fileNo);
     this.marker.forget(fileNo);
     for (const path of pathsOf(entry.path))
@@ -257,17 +268,11 @@ export class Shards {
   }
 
   /** Takes a sealed file out of use without removing it. */
-  setAside(fileNo: number): string {
-    const path = this.files.get(fileNo)?.path ?? "";
-    this.#sealed.get(fileNo)?.close();
-    this.#sealed.delete(fileNo);
+  setAside(fileNo: number): string | null {
+    const path = this.pathOf(fileNo);
+    this.#closeSealed(fileNo);
     this.files.delete(fileNo);
-    const aside = `${path}.orphan`;
-    renameSync(path, aside);
-    // A journal belongs to its file: left behind it would be taken for that of the next one with this name.
-    for (const journal of ["-wal", "-journal"])
-      if (existsSync(`${path}${journal}`)) renameSync(`${path}${journal}`, `${aside}${journal}`);
-    return aside;
+    return setAside(path);
   }
 
   /** Sealed files, oldest first. */
@@ -295,7 +300,7 @@ export class Shards {
     this.#activeByNo.clear();
   }
 
-  get #fileOptions() {
+  get fileOptions(): FileOptions {
     const { durability, ephemeral, checkpointPages } = this.options;
     return { durability, ephemeral, checkpointPages, pagesMax: Math.abs(this.#pagesMax) };
   }
@@ -317,41 +322,28 @@ export class Shards {
     rmSync(rollbackJournalPath(file.path), { force: true });
   }
 
-  #openOrCreateMetadata(path: string, unfinished: string[]): void {
-    let file = sizeOfFile(path) > 0 ? openFinished(path, this.#fileOptions) : null;
-    if (!file) {
-      if (sizeOfFile(path) > 0)
-        unfinished.push(`${path} was never fully created; it held no data and is being recreated.`);
-      removeFiles(path);
-      const identity = {
-        fileNo: METADATA_FILE_NO,
-        shard: METADATA_SHARD,
-        createdMs: Date.now(),
-        nextPartitionId: 1,
-      };
-      file = ShardFile.create(path, this.#fileOptions, identity);
-    }
-    this.#activate(file);
-    this.files.set(METADATA_FILE_NO, { fileNo: METADATA_FILE_NO, shard: METADATA_SHARD, path });
+  #closeSealed(fileNo: number): void {
+    this.#sealed.get(fileNo)?.close();
+    this.#sealed.delete(fileNo);
   }
 }
 
-/** Moves all of a WAL into its file. False: somebody who reads, or a full disk, is in the way, and the WAL stays. */
+/** Newest first. */
+export function listDataFiles(dir: string): FileEntry[] {
+  const files = readdirSync(dir).flatMap((name) => {
+    const parsed = parseDataFileName(name);
+    return parsed ? [{ ...parsed, path: join(dir, name) }] : [];
+  });
+  return files.toSorted((a, b) => b.fileNo - a.fileNo);
+}
+
+/** Moves all of a WAL into its file. False: a reader, a full disk or damage is in the way, and the WAL stays. */
 function isMoved(file: ShardFile): boolean {
   try {
     return file.checkpoint("TRUNCATE");
   } catch (error) {
-    if (!isFull(error)) throw error;
+    if (!isFull(error) && !isDamage(error)) throw error;
     return false;
-  }
-}
-
-function openFinished(path: string, options: FileOptions): ShardFile | null {
-  try {
-    return ShardFile.open(path, options);
-  } catch (error) {
-    if (error instanceof Error && /no such table: meta|no meta row/.test(error.message)) return null;
-    throw error;
   }
 }
 
@@ -368,6 +360,6 @@ function pathsOf(path: string): string[] {
   return [path, ...journals, keyIndexPath(path), unfinishedKeyIndexPath(path)];
 }
 
-function removeFiles(path: string): void {
+export function removeFiles(path: string): void {
   for (const each of pathsOf(path)) rmSync(each, REMOVAL);
 }

@@ -7,7 +7,10 @@ import { keyIndexPath } from "../files/file-names.ts";
 import { findDamage } from "../reading/find-damage.ts";
 import { DamagedKeyIndex, KeyIndex } from "./key-index.ts";
 import type { KeyMessage } from "../transfer/messages.ts";
-import { type BatchRow, floorOf, type Place, type ReadFiles } from "../reading/read-files.ts";
+import { CorruptData, isDamage } from "../disk/disk-errors.ts";
+import type { Place } from "../reading/place-reader.ts";
+import type { ReadFiles } from "../reading/read-files.ts";
+import { type BatchRow, floorOf } from "../reading/read-statements.ts";
 
 /** What one answer looks through at most, so that compaction and others wait no longer. */
 const LOOKED_BYTES_MAX = 16 * 1024 * 1024;
@@ -24,11 +27,21 @@ export function findKey(files: ReadFiles, message: KeyMessage): KeyPlaces {
   const isNewest = search.order === "newest";
   const found = new FoundSpans(message);
   let lookedBytes = 0;
+  const scanUntilFull = (place: Place) => {
+    for (const row of batchesOf(files, message, place)) {
+      if (mayHold(row, search.hash)) found.add(row);
+      found.reach(row, false);
+      lookedBytes += row.size_bytes;
+      if (found.isFull || lookedBytes >= LOOKED_BYTES_MAX) return true;
+    }
+    return false;
+  };
   for (const place of isNewest ? message.places.toReversed() : message.places) {
     if (place.untilOffset <= search.from || place.fromOffset >= search.upTo) continue;
     const rows = indexedRows(place.path, partitionId, search.hash);
+    const reader = files.reader(partitionId, place);
     if (rows !== null) {
-      for (const row of placed(files, message, place, rows)) {
+      for (const row of reader.locating(search.from, search.upTo, () => placed(files, message, place, rows))) {
         found.add(row);
         found.reach(row, true);
         if (found.isFull) return found.places;
@@ -36,12 +49,8 @@ export function findKey(files: ReadFiles, message: KeyMessage): KeyPlaces {
       found.reachEndOf(place, true);
       continue;
     }
-    for (const row of batchesOf(files, message, place)) {
-      if (mayHold(row, search.hash)) found.add(row);
-      found.reach(row, false);
-      lookedBytes += row.size_bytes;
-      if (found.isFull || lookedBytes >= LOOKED_BYTES_MAX) return found.places;
-    }
+    if (!reader.isComplete) reader.entries(search.from, search.upTo).forEach(() => {});
+    if (reader.locating(search.from, search.upTo, () => scanUntilFull(place))) return found.places;
     found.reachEndOf(place, false);
   }
   return found.wholePlaces;
@@ -54,7 +63,7 @@ function indexedRows(path: string, partitionId: number, hash: number): number[] 
     index = KeyIndex.open(path);
     return index?.rowsOf(partitionId, hash) ?? null;
   } catch (error) {
-    if (!(error instanceof DamagedKeyIndex)) throw error;
+    if (!(error instanceof DamagedKeyIndex) && !isDamage(error)) throw error;
     rmSync(keyIndexPath(path), { force: true });
     return null;
   } finally {
@@ -75,8 +84,9 @@ function placed(
     .db.prepare<[number], PlacedRow>("SELECT partition_id, base_offset, last_offset FROM batches WHERE id = +?");
   const live = rows.flatMap((id) => {
     const row = statement.get(id);
+    if (!row) throw new CorruptData("a batch in the key index is missing from the file");
     const isLive =
-      row?.partition_id === partitionId &&
+      row.partition_id === partitionId &&
       row.last_offset >= Math.max(place.fromOffset, search.from) &&
       row.last_offset < place.untilOffset &&
       row.base_offset < search.upTo;
@@ -90,7 +100,7 @@ function batchesOf(files: ReadFiles, { partitionId, search }: KeyMessage, place:
   const file = files.open(place.path);
   const from = Math.max(place.fromOffset, search.from);
   const statement = file.db.prepare<[number, number, number, number, number], BatchRow>(
-    `SELECT base_offset, last_offset, size_bytes, max_timestamp_ms, bytes FROM batches
+    `SELECT base_offset, last_offset, size_bytes, max_timestamp_ms, leader_epoch, bytes FROM batches
      WHERE partition_id = +? AND base_offset >= +? AND base_offset < +? AND last_offset >= +? AND last_offset < +?
      ORDER BY base_offset ${search.order === "newest" ? "DESC" : "ASC"}`,
   );

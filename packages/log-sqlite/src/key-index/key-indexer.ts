@@ -59,6 +59,8 @@ export class KeyIndexer {
       const shard = file.fileNo === METADATA_FILE_NO ? null : parseDataFileName(basename(file.path))?.shard;
       if (shard === undefined || shard === null) continue;
       const before = this.#written.get(shard);
+      // A sealed file that was put back may still be being copied, so it is indexed after the next start.
+      if (before && before.fileNo > file.fileNo) continue;
       this.#written.set(shard, file);
       if (before) this.#due.set(before.fileNo, before.path);
     }

@@ -11,7 +11,7 @@ import { answerQuestions } from "./file-requests.ts";
 import { findKey } from "../key-index/find-key.ts";
 import { KeyIndexBuilder } from "../key-index/key-index-builder.ts";
 import type { CleanMessage, FromReader, IndexMessage, IndexStep, SurveyMessage } from "../transfer/messages.ts";
-import { checkRow, ReadFiles } from "./read-files.ts";
+import { ReadFiles } from "./read-files.ts";
 import { inSharedMemory } from "../transfer/shared-batches.ts";
 import { PassingGarbage } from "../transfer/shared-garbage.ts";
 
@@ -32,8 +32,7 @@ answerQuestions(
     if (question.type === "find-key") return { type: "key-found", id: question.id, places: findKey(files, question) };
     return question.type === "clean" ? stepAnswer(question.id, clean(question)) : null;
   },
-  (key, error) =>
-    error instanceof ProtocolError ? { type: "no-records", reason: `${error.message}.` } : files.damageOf(key, error),
+  (error) => (error instanceof ProtocolError ? { type: "no-records", reason: `${error.message}.` } : null),
   indexKeys,
 );
 
@@ -67,7 +66,7 @@ function openStored(batch: Uint8Array): ReturnType<typeof recordFormat.open> {
   }
 }
 
-/** From the index alone: no batch is read. */
+/** No batch is loaded. */
 function survey({ partitionId, places, spec }: SurveyMessage): Survey {
   const cutter = new SegmentCutter(spec);
   for (const row of files.places(partitionId, places, spec.from, spec.upTo)) {
@@ -82,7 +81,7 @@ function survey({ partitionId, places, spec }: SurveyMessage): Survey {
   return cutter.result();
 }
 
-function clean({ key, partitionId, places, run, plan, from }: CleanMessage): CleanStep {
+function clean({ partitionId, places, run, plan, from }: CleanMessage): CleanStep {
   if (current?.number !== run) {
     if (!plan) throw new Error("this step belongs to a compaction run that no longer exists");
     current = { number: run, run: new CleaningRun(plan, { ...recordFormat, open: openStored }) };
@@ -90,10 +89,9 @@ function clean({ key, partitionId, places, run, plan, from }: CleanMessage): Cle
   const read = (readFrom: Offset, upTo: Offset, maxBytes: number, maxBatches: number) => {
     const found: Batch[] = [];
     let bytes = 0;
-    for (const [row, place] of files.batches(partitionId, places, readFrom, upTo)) {
+    for (const [row] of files.batches(partitionId, places, readFrom, upTo)) {
       bytes += row.size_bytes;
       if (found.length > 0 && (bytes > maxBytes || found.length >= maxBatches)) break;
-      checkRow(key, place, row);
       const { facts } = batchOf(row.bytes);
       // In a file of an earlier version a header without a time may hide that of the records.
       const ownMs = facts.maxTimestampMs < 0 ? newestTimestamp(row.bytes) : NO_TIME_MS;

@@ -7,6 +7,7 @@ import { FileAccess } from "../files/file-access.ts";
 import type { Fault, FromReader, IndexMessage, IndexStep, ReadPlace, ToReader } from "../transfer/messages.ts";
 import { collectPeriodically } from "../transfer/shared-garbage.ts";
 import type { ReadFiles } from "./read-files.ts";
+import { DamagedRange } from "./place-reader.ts";
 
 type Question = Exclude<ToReader, { readonly type: "forget" | "close" | "index-keys" }>;
 
@@ -15,7 +16,7 @@ export function answerQuestions(
   port: MessagePort,
   files: ReadFiles,
   answerTo: (question: Question) => FromReader | null,
-  faultOf: (key: string, error: unknown) => Fault | null,
+  faultOf: (error: unknown) => Fault | null = () => null,
   indexKeys: (message: IndexMessage) => IndexStep | null = () => null,
 ): void {
   collectPeriodically();
@@ -42,13 +43,15 @@ export function answerQuestions(
     }
   });
 
-  function answerOr({ id, key, places }: Question, answer: () => FromReader | null): FromReader | null {
+  function answerOr({ id, places }: Question, answer: () => FromReader | null): FromReader | null {
     try {
       return places.some(isWritten) ? turns.read(answer) : answer();
     } catch (error) {
-      const fault = faultOf(key, error);
+      const fault = faultOf(error);
       if (fault !== null) return { ...fault, id };
+      // The file may be replaced with a good copy.
       files.forgetAll();
+      if (error instanceof DamagedRange) return { type: "corrupt", id, damage: error.damage };
       return { type: "unreadable", id, reason: error instanceof Error ? error.message : String(error) };
     }
   }

@@ -3,7 +3,7 @@
  * a read if the batches moved to another file in the meantime.
  */
 import { Worker } from "node:worker_threads";
-import { type MemoryHolds, Offset } from "@vitrine/core";
+import { invariant, type MemoryHolds, Offset } from "@vitrine/core";
 import type {
   CleanRequest,
   CleanStep,
@@ -16,7 +16,9 @@ import type {
 } from "@vitrine/log";
 import { batchOf } from "../writing/batch-header.ts";
 import type {
+  CheckRequest,
   CleanMessage,
+  Damage,
   FindRequest,
   FromReader,
   IndexStep,
@@ -32,6 +34,8 @@ import type {
 import { fromSharedMemory } from "../transfer/shared-batches.ts";
 import { PassingGarbage } from "../transfer/shared-garbage.ts";
 import { fromTransferred } from "../transfer/transferred-batches.ts";
+import { damageReport } from "../damage/damage-report.ts";
+import { missingFileName } from "../files/file-names.ts";
 
 /**
  * Threads that exit are replaced up to this many times. Beyond that, the cause is one that a new thread will not fix
@@ -40,17 +44,28 @@ import { fromTransferred } from "../transfer/transferred-batches.ts";
 const DEATHS_MAX = 10;
 /** After so long without another death it is tried again. */
 const REST_MS = 30_000;
+/** A query whose log keeps moving between files fails with a retriable error after this many attempts. */
+const ATTEMPTS_MAX = 20;
 
 const ENTRIES = {
   reader: new URL("./reader-thread.ts", import.meta.url),
   cleaner: new URL("./cleaner-thread.ts", import.meta.url),
 };
 
-type Request = ReadRequest | FindRequest | KeptRequest | YoungRequest | SurveyMessage | CleanMessage | KeyMessage;
+type Request =
+  | CheckRequest
+  | ReadRequest
+  | FindRequest
+  | KeptRequest
+  | YoungRequest
+  | SurveyMessage
+  | CleanMessage
+  | KeyMessage;
 
 interface Reader {
   readonly worker: Worker;
   waiting: number;
+  isStopping?: boolean;
 }
 
 interface Pending {
@@ -60,6 +75,16 @@ interface Pending {
   /** Layout the request was planned with; another one by now = worth a second try. */
   readonly layout: LogLayout | undefined;
   readonly holds: MemoryHolds | undefined;
+  readonly attempt: number;
+}
+
+type Checked = Extract<FromReader, { readonly type: "checked" }>;
+
+/** The storage thread's part in reporting damage (L123). */
+export interface DamagePort {
+  /** Calls back once the pool has the log's current layout, with the log's end; null if that is unknown. */
+  refreshLayout(key: string, fileNo: number, then: (logEnd: number | null) => void): void;
+  record(key: string, damage: Damage): void;
 }
 
 export class ReadPool {
@@ -69,6 +94,8 @@ export class ReadPool {
   readonly #pending = new Map<number, Pending>();
   #listener: (report: DiskReport) => void = () => {};
   readonly #garbage = new PassingGarbage();
+  #damagePort: DamagePort | null = null;
+  #onChecked: ((result: Checked | string) => void) | null = null;
   #closing = false;
   #deaths = 0;
   #lastDeathMs = 0;
@@ -97,6 +124,27 @@ export class ReadPool {
 
   onReport(listener: (report: DiskReport) => void): void {
     this.#listener = listener;
+  }
+
+  onDamage(port: DamagePort): void {
+    this.#damagePort = port;
+  }
+
+  get logKeys(): string[] {
+    return [...this.#layouts.keys()];
+  }
+
+  /** A step of the scrub, or the reason why it failed. For a pool that runs nothing else, one step at a time. */
+  check(key: string, range: Pick<CheckRequest, "from" | "upTo" | "maxBytes">): Promise<Checked | string> {
+    return new Promise((resolve) => {
+      this.#onChecked = resolve;
+      this.#ask(0, key, () => {
+        const layout = this.#layouts.get(key);
+        if (!layout) return removed(0, key);
+        const places = this.#places(layout, range.from, range.upTo);
+        return { type: "check", id: 0, key, partitionId: layout.partitionId, places, ...range };
+      });
+    });
   }
 
   learn(layouts: readonly LogLayout[], files: readonly { readonly fileNo: number; readonly path: string }[]): void {
@@ -226,8 +274,14 @@ export class ReadPool {
     setImmediate(() => this.#report(unanswered(id, reason)));
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
     this.#closing = true;
+    return this.stopThreads();
+  }
+
+  /** Frees the memory of an idle pool. The next query starts a thread again. */
+  async stopThreads(): Promise<void> {
+    for (const reader of this.#readers) reader.isStopping = true;
     await Promise.all(
       this.#readers.map(
         ({ worker }) =>
@@ -239,7 +293,7 @@ export class ReadPool {
     );
   }
 
-  #ask(id: number, key: string, plan: () => Request | DiskReport, holds?: MemoryHolds): void {
+  #ask(id: number, key: string, plan: () => Request | DiskReport, holds?: MemoryHolds, attempt = 1): void {
     const planned = plan();
     if (!isRequest(planned)) {
       // Answered as an event all the same: a caller must not see two ways.
@@ -252,7 +306,7 @@ export class ReadPool {
       return this.reject(id, why);
     }
     reader.waiting++;
-    this.#pending.set(id, { request: planned, reader, plan, layout: this.#layouts.get(key), holds });
+    this.#pending.set(id, { request: planned, reader, plan, layout: this.#layouts.get(key), holds, attempt });
     reader.worker.postMessage(planned satisfies ToReader);
   }
 
@@ -275,9 +329,9 @@ export class ReadPool {
   #places(layout: LogLayout, from: number, upTo: number, withMarkers = false): (ReadPlace & { path: string })[] {
     const places: (ReadPlace & { path: string })[] = [];
     for (const place of layout.places) {
-      const path = this.#paths.get(place.fileNo);
+      const path = this.#paths.get(place.fileNo) ?? missingFileName(place.fileNo);
       const isWanted = place.fromOffset < upTo || (withMarkers && place.abortedFrom < upTo);
-      if (path !== undefined && place.untilOffset > from && isWanted) places.push({ ...place, path });
+      if (place.untilOffset > from && isWanted) places.push({ ...place, path });
     }
     return places;
   }
@@ -290,6 +344,40 @@ export class ReadPool {
     const { id } = message;
     this.#pending.delete(id);
     pending.reader.waiting--;
+    if (message.type === "corrupt") this.#onDamage(pending, message.damage, null);
+    else if ("damage" in message && message.damage)
+      this.#onDamage(pending, message.damage, () => this.#deliver(pending, message));
+    else this.#deliver(pending, message);
+  }
+
+  /** `deliver` is null if the damage made the query fail. */
+  #onDamage(pending: Pending, damage: Damage, deliver: (() => void) | null): void {
+    const { id, key } = pending.request;
+    const port = this.#damagePort;
+    invariant(port, "onDamage must be called before the first query");
+    port.refreshLayout(key, damage.fileNo, (logEnd) => {
+      if (logEnd === null || this.#layouts.get(key) !== pending.layout) return this.#retry(pending, damage.cause);
+      const report = damageReport(key, damage, logEnd);
+      const hasRecords = report.range.from < report.range.upTo;
+      port.record(key, { ...damage, range: report.range });
+      if (hasRecords) this.#listener(report);
+      if (deliver) deliver();
+      else if (hasRecords) this.#report({ type: "read-failed", id, error: "CORRUPT_MESSAGE", reason: report.reason });
+      else this.#retry(pending, damage.cause);
+    });
+  }
+
+  /** Repeats a query if its log has moved, and fails it otherwise. */
+  #retry({ request: { id, key }, layout, plan, holds, attempt }: Pending, reason: string): void {
+    if (this.#layouts.get(key) !== layout && attempt < ATTEMPTS_MAX) this.#ask(id, key, plan, holds, attempt + 1);
+    else this.#report(unanswered(id, `${key} could not be read: ${reason}`));
+  }
+
+  #deliver(
+    pending: Pending,
+    message: Exclude<FromReader, { readonly type: "closed" | "keys-indexed" | "corrupt" }>,
+  ): void {
+    const { id } = message;
     switch (message.type) {
       case "answer": {
         if ("memory" in message) this.#garbage.note(message.memory.byteLength);
@@ -312,23 +400,21 @@ export class ReadPool {
       case "cleaned":
         this.#listener({ type: "cleaned", id, step: this.#withSurvivors(message) });
         return;
-      case "corrupt":
-        this.#report({ type: "read-failed", id, error: "CORRUPT_MESSAGE", reason: message.reason });
+      case "checked":
+        this.#onChecked?.(message);
         return;
       case "no-records":
         this.#listener({ type: "clean-failed", id, error: "INVALID_RECORD", reason: message.reason });
         return;
-      case "unreadable": {
-        const { key } = pending.request;
-        if (this.#layouts.get(key) !== pending.layout) this.#ask(id, key, pending.plan, pending.holds);
-        else this.#report(unanswered(id, `${key} could not be read: ${message.reason}`));
+      case "unreadable":
+        this.#retry(pending, message.reason);
         return;
-      }
     }
   }
 
   #report(report: DiskReport): void {
-    this.#listener(this.#kind === "cleaner" ? asCleaner(report) : report);
+    if (this.#onChecked && report.type === "read-failed") this.#onChecked(report.reason);
+    else this.#listener(this.#kind === "cleaner" ? asCleaner(report) : report);
   }
 
   #withSurvivors({ step, survivors }: FromReader & { readonly type: "cleaned" }): CleanStep {
@@ -348,7 +434,7 @@ export class ReadPool {
     worker.on("message", (message: FromReader) => this.#onAnswer(message));
     const died = (why: string) => {
       this.#readers.splice(this.#readers.indexOf(reader), 1);
-      if (this.#closing) return;
+      if (reader.isStopping) return;
       this.#deaths++;
       this.#lastDeathMs = performance.now();
       this.#tellIndexed(null);

@@ -3,12 +3,15 @@
  * cannot vote.
  */
 import { randomBytes } from "node:crypto";
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { randomUuid, Uuid } from "@vitrine/core";
 import { isMissing, whyNotOpened } from "../disk/disk-errors.ts";
 import { DIRECTORY_FILE, FORMAT_VERSION } from "../files/file-names.ts";
 import { syncDirectory } from "./synced-files.ts";
+import { readJsonFile, writeJsonFile } from "../files/json-file.ts";
+import { setAside } from "../files/set-aside.ts";
+import type { Logger } from "../options.ts";
 
 export interface DirectoryIdentity {
   readonly directoryId: Uuid;
@@ -16,7 +19,7 @@ export interface DirectoryIdentity {
 }
 
 /** Reads the identity, or makes one for a directory that has none. Throws a sentence when the format is newer than ours or the file is unreadable. */
-export function readDirectoryIdentity(dir: string): DirectoryIdentity {
+export function readDirectoryIdentity(dir: string, logger?: Logger): DirectoryIdentity {
   const path = join(dir, DIRECTORY_FILE);
   let text: string;
   try {
@@ -26,11 +29,14 @@ export function readDirectoryIdentity(dir: string): DirectoryIdentity {
     // It has one: with another this node would be a stranger to its cluster.
     throw new Error(whyNotOpened(dir, error), { cause: error });
   }
-  const { directoryId, formatVersion } = parse(text);
-  if (typeof directoryId !== "string" || typeof formatVersion !== "number")
-    throw new Error(
-      `${path} cannot be read; restore it from a copy (its directoryId is also in the cluster's metadata), or move the directory away.`,
-    );
+  const { directoryId, formatVersion, checksum } = parse(text);
+  // Earlier formats have no checksum.
+  const isCorrupt = checksum !== undefined && readJsonFile(path) === "corrupt";
+  if (isCorrupt || typeof directoryId !== "string" || typeof formatVersion !== "number") {
+    const aside = setAside(path);
+    logger?.("error", `${path} is corrupt and is kept as ${aside}. The directory keeps its data and gets a new id.`);
+    return create(dir);
+  }
   if (formatVersion > FORMAT_VERSION)
     throw new Error(
       `${dir} was written by a newer Vitrine (format ${formatVersion}; this version supports ` +
@@ -39,16 +45,14 @@ export function readDirectoryIdentity(dir: string): DirectoryIdentity {
   return { directoryId: Uuid(directoryId), formatVersion };
 }
 
-/** Keeps earlier versions out, which would ignore staging.db. The caller holds the directory's lock. */
+/** Keeps earlier versions out, which would ignore staging.db and the checksums. The caller holds the directory's lock. */
 export function upgradeDirectoryFormat(dir: string): void {
   const { directoryId, formatVersion } = readDirectoryIdentity(dir);
   if (formatVersion < FORMAT_VERSION) write(dir, { directoryId, formatVersion: FORMAT_VERSION });
 }
 
 function write(dir: string, identity: DirectoryIdentity): void {
-  const path = join(dir, DIRECTORY_FILE);
-  writeFileSync(`${path}.new`, `${JSON.stringify(identity)}\n`, { mode: 0o600, flush: true });
-  renameSync(`${path}.new`, path);
+  writeJsonFile(join(dir, DIRECTORY_FILE), identity, { flush: true });
   syncDirectory(dir);
 }
 
@@ -67,7 +71,7 @@ function create(dir: string): DirectoryIdentity {
   return identity;
 }
 
-function parse(text: string): { directoryId?: unknown; formatVersion?: unknown } {
+function parse(text: string): { directoryId?: unknown; formatVersion?: unknown; checksum?: unknown } {
   try {
     const value: unknown = JSON.parse(text);
     return typeof value === "object" && value !== null ? value : {};

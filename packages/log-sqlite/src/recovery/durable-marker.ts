@@ -8,13 +8,15 @@ import { closeSync, fdatasyncSync, openSync, readFileSync, renameSync, writeSync
 import { join } from "node:path";
 import { MARKER_FILE } from "../files/file-names.ts";
 import { isMissing } from "../disk/disk-errors.ts";
+import { checksumOf } from "../damage/row-checksums.ts";
 
-const LINE_BYTES = 40;
+const LINE_BYTES = 64;
 /** Room for every file that is written at once (SHARDS_MAX), twice over. */
 const SLOTS = 64;
 const SYNCED = "commits are synced";
 const UNSYNCED = "commits are not synced";
-const LINE = /^file (\d{8}) commits (\d{10})$/;
+/** The shard's tag, the next partition id and the checksum are hexadecimal. Earlier formats lack them. */
+const LINE = /^file (\d{8}) commits (\d{10,})(?: ([\da-f]+) ([\da-f]+) ([\da-f]+))?$/;
 
 const SEQUENCE_LINE = /^(staged|indexed) (\d{16})$/;
 const STAGED_SLOT = 1;
@@ -24,6 +26,27 @@ const INDEXED_SLOT = 2;
 export interface MarkedSequences {
   readonly staged: number;
   readonly indexed: number;
+}
+
+export interface MarkerContents {
+  readonly files: ReadonlyMap<number, { readonly commits: number; readonly tag: number | null }>;
+  readonly nextPartitionId: number;
+  readonly sequences: MarkedSequences;
+  readonly durability: "fsync" | "os";
+  /** Why the contents are incomplete. A missing marker is just empty. */
+  readonly unread: string | null;
+}
+
+interface MarkedFile {
+  readonly fileNo: number;
+  readonly shard: string;
+  readonly commits: number;
+  readonly nextPartitionId: number;
+}
+
+/** Identifies a shard within a line of fixed width. */
+export function shardTag(shard: string): number {
+  return checksumOf([shard]);
 }
 
 /** The commit thread's access to its line. The storage thread syncs the file. */
@@ -47,6 +70,17 @@ function sequenceLine(name: keyof MarkedSequences, sequence: number): string {
   return `${name} ${String(sequence).padStart(16, "0")}`;
 }
 
+function parseFileLine(line: string): (Omit<MarkedFile, "shard"> & { readonly tag: number | null }) | null {
+  const match = LINE.exec(line);
+  if (!match) return null;
+  const [fileNo, commits] = [Number(match[1]), Number(match[2])];
+  if (match[3] === undefined) return { fileNo, commits, tag: null, nextPartitionId: 1 };
+  const [tag = 0, nextPartitionId = 0, checksum] = match.slice(3).map((digits) => Number.parseInt(digits, 16));
+  return checksum === checksumOf([fileNo, commits, tag, nextPartitionId])
+    ? { fileNo, commits, tag, nextPartitionId }
+    : null;
+}
+
 function writeLine(fd: number, slot: number, line: string): void {
   writeSync(fd, `${line.padEnd(LINE_BYTES - 1)}\n`, slot * LINE_BYTES);
 }
@@ -64,30 +98,31 @@ export class DurableMarker {
     this.#fd = fd;
   }
 
-  /** What the last life wrote: commits by file number, and whether it synced them. `unread`: why that is not known. */
-  static read(path: string): {
-    readonly commits: ReadonlyMap<number, number>;
-    readonly sequences: MarkedSequences;
-    readonly durability: string;
-    readonly unread: string | null;
-  } {
-    const commits = new Map<number, number>();
-    let text = "";
+  /** What the previous process wrote. */
+  static read(path: string): MarkerContents {
+    const files = new Map<number, { commits: number; tag: number | null }>();
+    let lines: string[] = [];
     let unread: string | null = null;
     try {
-      text = readFileSync(path, "latin1");
+      lines = readFileSync(path, "latin1")
+        .split("\n")
+        .map((line) => line.trimEnd());
+      if (lines.length < SLOTS) unread = "it is truncated or corrupt";
     } catch (error) {
       if (!isMissing(error)) unread = String(error);
     }
-    const lines = text.split("\n").map((line) => line.trimEnd());
     const sequences = { staged: 0, indexed: 0 };
+    let nextPartitionId = 1;
     for (const line of lines) {
       const sequence = SEQUENCE_LINE.exec(line);
+      const file = parseFileLine(line);
       if (sequence) sequences[sequence[1] as keyof MarkedSequences] = Number(sequence[2]);
-      const match = LINE.exec(line);
-      if (match) commits.set(Number(match[1]), Number(match[2]));
+      else if (file) {
+        files.set(file.fileNo, file);
+        nextPartitionId = Math.max(nextPartitionId, file.nextPartitionId);
+      } else if (![SYNCED, UNSYNCED, ""].includes(line)) unread = "it has a corrupt line";
     }
-    return { commits, sequences, durability: lines[0] === UNSYNCED ? "os" : "fsync", unread };
+    return { files, nextPartitionId, sequences, durability: lines[0] === UNSYNCED ? "os" : "fsync", unread };
   }
 
   /** Starts anew beside the old one, which stays in force until `install`. */
@@ -108,13 +143,15 @@ export class DurableMarker {
   }
 
   /** Notes that a file has reached so many commits. */
-  note(fileNo: number, commits: number): void {
+  note({ fileNo, shard, commits, nextPartitionId }: MarkedFile): void {
     let slot = this.#slots.get(fileNo);
     if (slot === undefined) {
       slot = this.#free.pop() ?? this.#slotCount++;
       this.#slots.set(fileNo, slot);
     }
-    this.#write(slot, `file ${String(fileNo).padStart(8, "0")} commits ${String(commits).padStart(10, "0")}`);
+    const more = [shardTag(shard), nextPartitionId];
+    const hex = [...more, checksumOf([fileNo, commits, ...more])].map((value) => value.toString(16)).join(" ");
+    this.#write(slot, `file ${String(fileNo).padStart(8, "0")} commits ${String(commits).padStart(10, "0")} ${hex}`);
   }
 
   noteIndexed(sequence: number): void {

@@ -2,27 +2,29 @@
  * Opens a log directory in the storage thread: takes the lock, opens the files, detects lost commits and loads the
  * logs' state.
  */
-import { existsSync, readFileSync, rmSync, statfsSync } from "node:fs";
+import { rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import type Database from "better-sqlite3";
-import { Offset, Uuid } from "@vitrine/core";
-import { type LoadedLog, type QuorumStateRecord, type SnapshotFile, spaceOf } from "@vitrine/log";
+import { Offset } from "@vitrine/core";
+import { type LoadedLog, type OffsetRange, spaceOf } from "@vitrine/log";
 import { releaseBallast } from "../disk/ballast.ts";
 import { tryLockDirectory } from "../directory-lock.ts";
 import { DurableMarker } from "./durable-marker.ts";
-import { CLEAN_SHUTDOWN_FILE, MARKER_FILE } from "../files/file-names.ts";
+import { CLEAN_SHUTDOWN_FILE, MARKER_FILE, METADATA_FILE_NO } from "../files/file-names.ts";
 import { FileAccess } from "../files/file-access.ts";
-import { loadSideTables, loadStates } from "./load-logs.ts";
+import { loadSideTables, loadStates, quorumStateOf, snapshotOf } from "./load-logs.ts";
 import { layoutOf, sizeOf } from "../writing/log-state.ts";
 import type { FromStorage, OpenedDirectory } from "../transfer/messages.ts";
-import type { LogLevel, SettledOptions } from "../options.ts";
+import type { Logger, SettledOptions } from "../options.ts";
 import { whySqliteRefused } from "../files/shard-file.ts";
 import { Shards } from "../files/shards.ts";
 import { Storage } from "../writing/storage.ts";
 import { upgradeDirectoryFormat } from "./directory-identity.ts";
 import { recoverStaging } from "./recover-staging.ts";
-import { repairLayout, setOrphansAside } from "./repair-layout.ts";
+import { openFiles, removeStaleRows, setOrphansAside } from "./repair-layout.ts";
 import { syncDirectory, syncJournals } from "./synced-files.ts";
+import { type InspectedDirectory, inspectDirectory } from "./inspect-directory.ts";
+import { LossRecord } from "./loss-record.ts";
 
 /** The directory must not be opened. The message is meant for the user. */
 export class DirectoryRefused extends Error {
@@ -32,85 +34,112 @@ export class DirectoryRefused extends Error {
 export interface OpenStorage {
   readonly storage: Storage;
   readonly lock: Database.Database;
-  readonly cleanShutdown: boolean;
+  readonly losses: LossRecord;
+  readonly damaged: ReadonlyMap<string, readonly OffsetRange[]>;
 }
+
+type OpenOptions = SettledOptions & { readonly acceptsLoss?: boolean };
 
 /** Opens everything. Throws DirectoryRefused, or what the disk throws. */
 export function openDirectory(
-  options: SettledOptions,
+  options: OpenOptions,
   post: (message: FromStorage) => void,
   turns = new FileAccess(),
 ): OpenStorage {
-  const say = (level: LogLevel, message: string, fields: Record<string, unknown> = {}) =>
-    post({ type: "log", level, message, fields: { dir: options.dir, ...fields } });
   const lock = lockDirectory(options.dir);
-  if (isShortOfRoom(options) && releaseBallast(options.dir))
-    say("warn", `The disk of ${options.dir} is full: deleting the ballast file so that the node can start.`);
+  try {
+    return { lock, ...recover(options, post, turns) };
+  } catch (error) {
+    lock.close();
+    throw error;
+  }
+}
+
+function recover(
+  options: OpenOptions,
+  post: (message: FromStorage) => void,
+  turns: FileAccess,
+): Omit<OpenStorage, "lock"> {
+  const { dir } = options;
+  const logger: Logger = (level, message, fields) => post({ type: "log", level, message, fields: { dir, ...fields } });
+  const logError = (message: string) => logger("error", message);
+  if (isShortOfRoom(options) && releaseBallast(dir))
+    logger("warn", `The disk of ${dir} is full: deleting the ballast file so that the node can start.`);
   // Before anything is read: all that is found counts as durable, votes and the marker's commits included.
-  if (options.durability === "fsync") syncJournals(options.dir);
-  const markerPath = join(options.dir, MARKER_FILE);
-  const { commits: expected, sequences, durability: lastDurability, unread } = DurableMarker.read(markerPath);
-  const orderly = takeCleanShutdownNote(options.dir);
-  const withoutWal = new Set<string>();
-  const marker = DurableMarker.create(markerPath, options.durability, sequences);
+  if (options.durability === "fsync") syncJournals(dir);
+  const found = inspectDirectory(dir, options);
+  if (!options.hasPeers && !options.acceptsLoss) refuseLosses(dir, found);
+  const losses = new LossRecord(dir);
+  // The start that recorded a loss may have crashed before it set the orphans aside.
+  const isAfterLoss = found.losses.length > 0 || (losses.has("records") && losses.fileNos.length > 0);
+  recordLosses(options, found, losses, logger);
+  upgradeDirectoryFormat(dir);
+  rmSync(join(dir, CLEAN_SHUTDOWN_FILE), { force: true });
+
+  const { sequences } = found.marker;
+  const marker = DurableMarker.create(join(dir, MARKER_FILE), options.durability, sequences);
   const shards = new Shards(options, marker, (file) =>
     post({ type: "moved", layouts: [], added: [{ fileNo: file.fileNo, path: file.path }], unlinked: [] }),
   );
-  shards.whenDamaged((message) => say("error", message));
-  if (!orderly)
-    for (const path of shards.pathsOf(expected.keys())) if (!existsSync(`${path}-wal`)) withoutWal.add(path);
-  for (const sentence of shards.openAll()) say("info", sentence);
-  let lost = unread !== null;
-  if (lost)
-    say(
-      "error",
-      `${markerPath} cannot be read (${unread}), so acknowledged records may be missing. The node continues ` +
-        "with the data it has and fetches the rest from other replicas.",
-    );
-  for (const [fileNo, commits] of expected) {
-    const file = shards.file(fileNo);
-    if (file && file.commits >= commits) continue;
-    lost = true;
-    if (!file)
-      say("error", `A data file (number ${fileNo}) is missing from ${options.dir}: acknowledged records were lost.`, {
-        fileNo,
-      });
-    else {
-      const how = withoutWal.has(file.path) ? "its -wal file is missing" : "its -wal file was truncated or damaged";
-      say(
-        "error",
-        `${file.path} has lost acknowledged commits (${commits - file.commits} of ${commits}; ${how}). The ` +
-          "node continues with the remaining data and must fetch the rest from other replicas.",
-        { fileNo, expected: commits, found: file.commits },
-      );
-    }
-  }
-  for (const file of shards.active) marker.note(file.fileNo, file.commits);
+  shards.whenDamaged(logError);
+  openFiles(shards, { ...found, lastFileNo: Math.max(found.lastFileNo, ...losses.fileNos) }, logger);
+  const { logs, stale, ...loaded } = loadStates(shards);
+  const nextPartitionId = Math.max(loaded.nextPartitionId, found.marker.nextPartitionId);
+  for (const { fileNo, shard, commits } of shards.active) marker.note({ fileNo, shard, commits, nextPartitionId });
   marker.install();
-  const { logs, stale, nextPartitionId } = loadStates(shards);
   const storage = new Storage(shards, { logs, nextPartitionId, turns }, post);
-  const logError = (message: string) => say("error", message);
+  const skippedShards = found.heads.filter((head) => head.isBehind && head.needsSuccessor).map(({ shard }) => shard);
   // Before any other commit, which would hide that a file is behind the baseline of staging.db.
-  if (recoverStaging(storage, sequences, logError)) lost = true;
-  if (repairLayout(storage, stale, logError)) lost = true;
-  if (lost)
-    for (const path of setOrphansAside(storage))
-      say("warn", `${path} contains records that no log refers to; it is kept for inspection.`);
-  upgradeDirectoryFormat(options.dir);
-  // The marker's new name, the note that is gone, files set aside: a power cut must not bring back what was there before.
-  syncDirectory(options.dir);
-  const unclean = lastDurability === "os" && !orderly && expected.size > 0;
-  if (unclean)
-    say(
-      "warn",
-      `${options.dir} was not shut down cleanly, and its commits were not synced to disk: acknowledged ` +
-        "records may be missing.",
+  const hasLostStaged = recoverStaging(storage, sequences, {
+    logError,
+    onLoss: () => losses.add("records"),
+    skippedShards,
+  });
+  removeStaleRows(storage, stale);
+  for (const path of setOrphansAside(storage, losses, isAfterLoss || hasLostStaged))
+    logger("warn", `${path} contains records that no log refers to; it is kept for inspection.`);
+  const damaged = storage.knownDamage.load(storage.writer.logs);
+  storage.sealDamaged();
+  if (storage.failed)
+    throw new DirectoryRefused(
+      `A damaged file in ${dir} could not be replaced. Check the disk, then restart the node.`,
     );
-  return { storage, lock, cleanShutdown: !lost && !unclean };
+  // A power failure must not bring back the old marker, the clean shutdown record or the files that were set aside.
+  syncDirectory(dir);
+  return { storage, losses, damaged };
+}
+
+function refuseLosses(dir: string, { losses }: InspectedDirectory): void {
+  const messages = losses.filter(({ needsDecision }) => needsDecision).map(({ message }) => message);
+  if (messages.length === 0) return;
+  throw new DirectoryRefused(
+    `${messages.join(" ")} This node has no peers to recover from, and its data was left unchanged. Put the file ` +
+      `back, or restore a backup. To start without the lost data, run: vitrine verify --accept-loss --data-dir ${dir}`,
+  );
+}
+
+function recordLosses(
+  { dir, hasPeers }: SettledOptions,
+  found: InspectedDirectory,
+  record: LossRecord,
+  logger: Logger,
+): void {
+  const outcome = `The node continues with the remaining data${hasPeers ? " and fetches the rest from other replicas" : ""}.`;
+  for (const { fileNo, message } of found.losses) {
+    logger("error", `${message} ${outcome}`, { fileNo });
+    if (fileNo === METADATA_FILE_NO) record.add("metadata");
+    record.add("records", fileNo === null ? [] : [fileNo]);
+  }
+  if (found.marker.durability === "fsync" || found.wasCleanShutdown) return;
+  logger(
+    "warn",
+    `${dir} was not shut down cleanly, and its commits were not synced to disk: acknowledged records may be missing.`,
+  );
+  record.add("records");
 }
 
 /** What is known at start, for the other threads. */
-export function describeDirectory({ storage, cleanShutdown }: OpenStorage): OpenedDirectory {
+export function describeDirectory({ storage, losses, damaged }: OpenStorage): OpenedDirectory {
   const { shards } = storage;
   const logs: LoadedLog[] = [];
   const side = new Map(shards.active.map((file) => [file.fileNo, loadSideTables(file)]));
@@ -127,41 +156,19 @@ export function describeDirectory({ storage, cleanShutdown }: OpenStorage): Open
       cleanings: log.cleanings,
       epochs: tables?.epochs ?? [],
       producers: tables?.producers ?? [],
+      damaged: damaged.get(log.descriptor.key) ?? [],
     });
   }
   return {
     logs,
     layouts: [...storage.writer.logs.values()].map((log) => layoutOf(log)),
     files: [...shards.files.values()].map(({ fileNo, path }) => ({ fileNo, path })),
-    quorumState: quorumStateOf(shards),
-    snapshot: snapshotOf(shards),
-    cleanShutdown,
+    quorumState: quorumStateOf(shards.metadata),
+    snapshot: snapshotOf(shards.metadata),
+    cleanShutdown: !losses.has("records"),
+    lostMetadata: losses.has("metadata"),
     baseline: storage.baseline,
   };
-}
-
-function quorumStateOf(shards: Shards): QuorumStateRecord | null {
-  const row = shards.metadata.db
-    .prepare<[], { leader_epoch: number; leader_id: number; voted_id: number; voted_directory_id: string }>(
-      "SELECT * FROM quorum_state",
-    )
-    .get();
-  if (!row) return null;
-  return {
-    leaderEpoch: row.leader_epoch,
-    leaderId: row.leader_id,
-    votedId: row.voted_id,
-    votedDirectoryId: Uuid(row.voted_directory_id),
-  };
-}
-
-function snapshotOf(shards: Shards): SnapshotFile | null {
-  const row = shards.metadata.db
-    .prepare<[], { end_offset: number; epoch: number; bytes: Buffer }>(
-      "SELECT * FROM snapshots ORDER BY end_offset DESC LIMIT 1",
-    )
-    .get();
-  return row ? { endOffset: Offset(row.end_offset), epoch: row.epoch, bytes: new Uint8Array(row.bytes) } : null;
 }
 
 /** Opening writes a little: the marker, what belongs to each WAL. A file system that cannot say counts as having room. */
@@ -184,16 +191,4 @@ function lockDirectory(dir: string): Database.Database {
   const refused = whySqliteRefused(version);
   if (refused) throw new DirectoryRefused(refused);
   return db;
-}
-
-/** Reads and removes the note of an orderly stop: from now on the directory counts as in use. */
-function takeCleanShutdownNote(dir: string): boolean {
-  const path = join(dir, CLEAN_SHUTDOWN_FILE);
-  try {
-    readFileSync(path);
-  } catch {
-    return false;
-  }
-  rmSync(path, { force: true });
-  return true;
 }

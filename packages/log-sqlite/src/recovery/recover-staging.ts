@@ -2,23 +2,31 @@
 import { join } from "node:path";
 import { STAGING_FILE } from "../files/file-names.ts";
 import { readStagedTail } from "../staging/replay.ts";
-import { removeStagingFile, setStagingFileAside } from "../staging/staging-file.ts";
+import { removeStagingFile } from "../staging/staging-file.ts";
 import type { Storage } from "../writing/storage.ts";
 import type { MarkedSequences } from "./durable-marker.ts";
+import { setAside } from "../files/set-aside.ts";
+
+interface StagingRecovery {
+  readonly logError: (message: string) => void;
+  /** Called before any change that would hide the loss. */
+  readonly onLoss: () => void;
+  /** Shards that continue from an earlier state, to which no entry is applied. */
+  readonly skippedShards: readonly string[];
+}
 
 /** Returns true if acknowledged commits were lost. Throws if the data files cannot be written. */
 export function recoverStaging(
   storage: Storage,
   marked: MarkedSequences,
-  logError: (message: string) => void,
+  { logError, onLoss, skippedShards }: StagingRecovery,
 ): boolean {
   const { shards } = storage;
   const path = join(shards.dir, STAGING_FILE);
-  const { entries, damage, outdatedShards } = readStagedTail(shards, storage.writer.logs);
+  const { entries, damage, ...tail } = readStagedTail(shards, storage.writer.logs);
+  const outdatedShards = [...tail.outdatedShards, ...(entries ? skippedShards : [])];
   const foundSequence = Math.max(entries?.sequence ?? 0, marked.indexed);
   const sequence = Math.max(foundSequence, marked.staged, ...shards.active.map((file) => file.stagedSequence));
-  if (entries) storage.replay({ sequence, handOver: entries.handOver });
-  shards.stagedSequence = sequence;
 
   const problems: string[] = [];
   if (damage !== null) problems.push(`${path} is corrupt (${damage}).`);
@@ -32,6 +40,9 @@ export function recoverStaging(
       `The data files of ${outdatedShards.join(", ")} have lost commits, so their part of ${path} cannot be applied.`,
     );
 
+  if (problems.length > 0) onLoss();
+  if (entries) storage.replay({ sequence, handOver: entries.handOver });
+  shards.stagedSequence = sequence;
   // Until this is on disk, a missing staging.db would count as a loss.
   if (sequence > marked.indexed) shards.marker.noteIndexed(sequence);
   shards.marker.sync();
@@ -39,7 +50,7 @@ export function recoverStaging(
     removeStagingFile(shards.dir);
     return false;
   }
-  const aside = setStagingFileAside(shards.dir);
+  const aside = setAside(path);
   logError(
     `${problems.join(" ")} The node continues with the remaining data and must fetch the rest from other replicas.` +
       (aside === null ? "" : ` ${aside} is kept for inspection.`),

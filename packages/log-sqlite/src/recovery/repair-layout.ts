@@ -1,43 +1,86 @@
-/** Start-up repairs after an interrupted move between shards, or after the loss of a file. */
-import { liveBytesByFile } from "../files/file-maintenance.ts";
+/** Start-up repairs after an interrupted move between shards, and after damage to a newest file (L127). */
+import { unlessDamaged } from "../disk/disk-errors.ts";
+import { inFile, liveBytesByFile } from "../files/file-maintenance.ts";
+import { setAside } from "../files/set-aside.ts";
+import { removeFiles, type Shards } from "../files/shards.ts";
+import { prepareStatements } from "../files/statements.ts";
+import type { Logger } from "../options.ts";
+import { ReadFiles } from "../reading/read-files.ts";
+import { readStagedRows } from "../staging/staging-file.ts";
+import { NO_SIDE_TABLES } from "../writing/log-state.ts";
+import { saveWholeLog } from "../writing/op-writer.ts";
 import type { Storage } from "../writing/storage.ts";
+import type { InspectedDirectory, ShardHead } from "./inspect-directory.ts";
 import type { LoadedStates } from "./load-logs.ts";
+import type { LossRecord } from "./loss-record.ts";
+import { rebuildMetadata } from "./metadata-file.ts";
 
-/** Removes rows that a newer file contradicts, and segments whose file is gone. Returns true if records were lost. */
-export function repairLayout(
-  storage: Storage,
-  stale: LoadedStates["stale"],
-  logError: (message: string) => void,
-): boolean {
-  const { writer, shards } = storage;
-  writer.done.clear();
-  for (const { file, id } of stale) writer.removeStale(file, id);
-  let isLost = false;
-  for (const log of writer.logs.values()) {
-    const missing = log.segments.findLast(({ fileNo }) => !shards.files.has(fileNo));
-    if (!missing) continue;
-    isLost = true;
-    const { key, topicName, partition } = log.descriptor;
-    logError(
-      `Data file ${missing.fileNo} is missing: ${topicName}-${partition} (${key}) now starts at offset ` +
-        `${missing.untilOffset}.`,
-    );
-    log.segments = log.segments.filter((segment) => segment.fromOffset >= missing.untilOffset);
-    log.logStart = Math.max(log.logStart, missing.untilOffset);
-    log.highWatermark = Math.max(log.highWatermark, log.logStart);
-    writer.markChanged(log);
+/** Gives metadata.db and every shard a sound file to write, and opens it. */
+export function openFiles(shards: Shards, found: InspectedDirectory, logger: Logger): void {
+  const { metadata, heads, unfinished, unreadable, losses } = found;
+  const kept = (path: string | null) => path !== null && logger("warn", `${path} is kept for inspection.`);
+  for (const { path } of unfinished) {
+    logger("info", `${path} was never fully created; it held no data and is being removed.`);
+    removeFiles(path);
   }
-  writer.flush();
+  for (const { path } of unreadable) kept(setAside(path));
+  if (metadata.problem !== null && !metadata.isBlank) {
+    logger("warn", `${metadata.path} is damaged (${metadata.problem}); rebuilding it from its intact parts.`);
+    kept(rebuildMetadata(metadata, shards.fileOptions));
+  } else if (metadata.isBlank && losses.length > 0) kept(setAside(metadata.path));
+  shards.openAll(
+    heads.filter(({ needsSuccessor }) => !needsSuccessor),
+    found.lastFileNo,
+  );
+  for (const head of heads.filter(({ needsSuccessor }) => needsSuccessor)) {
+    if (head.problem !== null)
+      logger("warn", `${head.path} is damaged (${head.problem}); writing continues in a new file.`);
+    createSuccessor(shards, head);
+  }
+}
+
+function createSuccessor(shards: Shards, { path, shard, meta, logs, side, isBehind }: ShardHead): void {
+  let stagedSequence = meta?.staged_sequence ?? 0;
+  // Staged entries build on the lost state. They must never be applied to this one, not even after another crash.
+  if (isBehind)
+    unlessDamaged(() => {
+      for (const { sequence } of readStagedRows(shards.dir)) stagedSequence = Math.max(stagedSequence, sequence);
+    });
+  const files = new ReadFiles();
+  const source = {
+    commits: meta?.commits ?? 0,
+    abortedIn: (id: number, from: number, upTo: number) => files.open(path).aborted?.all(id, from, upTo) ?? [],
+  };
+  try {
+    shards.create(shard, { nextPartitionId: meta?.next_partition_id ?? 1, stagedSequence }, (db, fileNo) => {
+      const statements = prepareStatements(db);
+      for (const log of logs ?? []) {
+        // The generation stays: a log that has since moved to another shard must keep its newer state there.
+        const state = { ...inFile(log, fileNo, source), generation: log.generation };
+        saveWholeLog({ statements }, state, side?.get(log.id) ?? NO_SIDE_TABLES);
+      }
+    });
+  } finally {
+    files.forgetAll();
+  }
+}
+
+/** Removes rows that a newer file contradicts. */
+export function removeStaleRows(storage: Storage, stale: LoadedStates["stale"]): void {
+  storage.writer.done.clear();
+  for (const { file, id } of stale) storage.writer.removeStale(file, id);
   storage.commitOpen();
-  return isLost;
 }
 
 /**
  * After a loss, the file that referred to a sealed file may be the lost one. Sealed files without a live batch are
- * therefore renamed instead of deleted. Returns their new paths.
+ * therefore renamed instead of deleted, and so is a lost file that comes back too late. Returns their new paths.
  */
-export function setOrphansAside({ writer, shards }: Storage): string[] {
+export function setOrphansAside({ writer, shards }: Storage, record: LossRecord, isAfterLoss: boolean): string[] {
   const live = liveBytesByFile(writer.logs);
-  const orphans = shards.sealedFiles.filter(({ fileNo }) => (live.get(fileNo) ?? 0) === 0);
-  return orphans.map(({ fileNo }) => shards.setAside(fileNo));
+  const orphans = shards.sealedFiles
+    .map(({ fileNo }) => fileNo)
+    .filter((fileNo) => (live.get(fileNo) ?? 0) === 0 && (isAfterLoss || record.fileNos.includes(fileNo)));
+  if (isAfterLoss) record.add("records", orphans);
+  return orphans.flatMap((fileNo) => shards.setAside(fileNo) ?? []);
 }

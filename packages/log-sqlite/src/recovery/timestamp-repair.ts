@@ -51,7 +51,7 @@ export class TimestampRepair {
   step(budgetMs: number, commit: () => void): boolean {
     const untilMs = performance.now() + budgetMs;
     for (let entry = this.#files[0]; entry; entry = this.#files[0]) {
-      if (this.#lookThrough(entry, commit)) {
+      if (this.#shards.ask(entry.fileNo, () => this.#lookThrough(entry, commit)) ?? true) {
         this.#files.shift();
         this.#doneId = 0;
       }
@@ -64,7 +64,7 @@ export class TimestampRepair {
   /** True when the file is done, or gone. */
   #lookThrough(entry: FileEntry, commit: () => void): boolean {
     const file = this.#shards.files.has(entry.fileNo) ? this.#shards.file(entry.fileNo) : null;
-    if (!file || timesVersionOf(file.db) >= TIMES_VERSION) return true;
+    if (!file || file.db.readonly || timesVersionOf(file.db) >= TIMES_VERSION) return true;
     const windowEnd = this.#windowEnd(file);
     if (windowEnd === null) {
       file.db.pragma(`user_version=${TIMES_VERSION}`);
@@ -113,7 +113,8 @@ export class TimestampRepair {
         const log = logs.get(partition_id);
         if (log && raiseNewest(log, entry.fileNo, last_offset, newestMs)) changed.add(log);
       }
-      file.commit();
+      if (this.#shards.isActive(entry.fileNo)) file.commit();
+      else file.commitSealed();
     } finally {
       file.rollback();
     }
@@ -127,7 +128,7 @@ export class TimestampRepair {
   #lastWrittenMs({ fileNo, shard }: FileEntry): number {
     const later = [...this.#shards.files.values()].filter((it) => it.shard === shard && it.fileNo > fileNo);
     const next = later.toSorted((a, b) => a.fileNo - b.fileNo)[0];
-    return (next && this.#shards.file(next.fileNo)?.createdMs) ?? Date.now();
+    return (next && this.#shards.ask(next.fileNo, (file) => file.createdMs)) ?? Date.now();
   }
 }
 

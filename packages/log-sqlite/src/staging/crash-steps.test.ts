@@ -202,7 +202,7 @@ function expectRecovered(opened: OpenStorage, acknowledged: number): Contents {
       allowed.map((logs) => logs.get(key)),
       `${key} after ${acknowledged} steps`,
     ).toContain(contents.get(key));
-  expect(opened.cleanShutdown).toBe(true);
+  expect(opened.losses.has("records")).toBe(false);
   expect(readdirSync(opened.storage.shards.dir).filter((name) => name.startsWith("staging"))).toEqual([]);
   close(opened);
   return contents;

@@ -1,5 +1,5 @@
 /** staging.db: one table, to which each staging commit appends one row. */
-import { existsSync, renameSync, rmSync } from "node:fs";
+import { rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import Database from "better-sqlite3";
@@ -7,6 +7,7 @@ import { STAGING_FILE } from "../files/file-names.ts";
 import type { SettledOptions } from "../options.ts";
 import { CommitSync } from "../writing/commit-sync.ts";
 import { SEQUENCE_AT } from "./entry-format.ts";
+import { CorruptData } from "../disk/disk-errors.ts";
 
 const SCHEMA = `CREATE TABLE IF NOT EXISTS staged (
   -- Commits that are acknowledged, but perhaps not yet in the data files. The sequence number of the last entry:
@@ -78,29 +79,29 @@ export interface StagedRow {
 /** Yields the rows in order. Throws at a row that is corrupt or does not follow the previous one. */
 export function* readStagedRows(dir: string): Generator<StagedRow> {
   const path = join(dir, STAGING_FILE);
-  if (!existsSync(path)) return;
+  // SQLite would delete the WAL of an empty file.
+  if (!statSync(path, { throwIfNoEntry: false })?.size) return;
   const db = new Database(path, { timeout: BUSY_MS });
   try {
     db.pragma("trusted_schema=OFF");
     db.pragma("cell_size_check=ON");
     if (!hasStagedTable(db)) return;
-    const rows = db.prepare<[], StagedRow & { crc32: number }>("SELECT * FROM staged ORDER BY sequence");
+    const rows = db.prepare<[], StagedRow & { crc32: number }>(
+      "SELECT sequence, crc32, entries FROM staged ORDER BY sequence",
+    );
     let previous: number | null = null;
     for (const row of rows.iterate()) {
-      if (crc32(row.entries) !== row.crc32) throw corrupt(`row ${row.sequence} has a wrong checksum`);
+      if (!Buffer.isBuffer(row.entries) || crc32(row.entries) !== row.crc32)
+        throw new CorruptData(`row ${row.sequence} has a wrong checksum`);
       // A truncated WAL can leave pages of different ages. Replaying past missing rows would leave a gap in a log.
       if (previous !== null && row.entries.readDoubleLE(SEQUENCE_AT) !== previous + 1)
-        throw corrupt(`the rows after ${previous} are missing`);
+        throw new CorruptData(`the rows after ${previous} are missing`);
       previous = row.sequence;
       yield row;
     }
   } finally {
     db.close();
   }
-}
-
-function corrupt(message: string): Error {
-  return new Database.SqliteError(message, "SQLITE_CORRUPT");
 }
 
 /** The sequence number of the last row, which identifies the file's contents; null if there is none. */
@@ -116,12 +117,4 @@ function hasStagedTable(db: Database.Database): boolean {
 /** The database goes first, because SQLite discards a WAL that has none. */
 export function removeStagingFile(dir: string): void {
   for (const suffix of SUFFIXES) rmSync(join(dir, `${STAGING_FILE}${suffix}`), { force: true });
-}
-
-/** Keeps the file for inspection. Returns its new path, or null if there is no file. */
-export function setStagingFileAside(dir: string): string | null {
-  const path = join(dir, STAGING_FILE);
-  if (!existsSync(path)) return null;
-  for (const suffix of SUFFIXES) if (existsSync(path + suffix)) renameSync(path + suffix, `${path}.orphan${suffix}`);
-  return `${path}.orphan`;
 }

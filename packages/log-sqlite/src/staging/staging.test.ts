@@ -288,6 +288,7 @@ describe("L92 after a crash", () => {
     expect(after.logger.join()).toMatch(message);
     const offsets = await after.offsets(LOG);
     expect(offsets).toEqual(upTo(offsets.length));
+    after.store.acknowledgeLoss("records");
     await after.close();
     const again = await open();
     expect([again.store.cleanShutdown, await again.offsets(LOG)]).toEqual([true, offsets]);

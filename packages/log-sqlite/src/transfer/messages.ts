@@ -6,10 +6,13 @@ import type {
   AbortedTransaction,
   CleanStep,
   CompactionPlan,
+  DiskReport,
   KeyPlaces,
   KeySearch,
   LogKey,
   LogOp,
+  LossKind,
+  OffsetRange,
   QuorumStateRecord,
   SizeReport,
   SnapshotFile,
@@ -61,6 +64,7 @@ export type PostedOp =
       readonly upTo: number;
       readonly fromRow: number;
       readonly untilRow: number;
+      readonly aborted?: readonly AbortedTransaction[];
     }
   | { readonly type: "snapshot"; readonly endOffset: number; readonly epoch: number; readonly bytes: SharedBytes };
 
@@ -83,6 +87,10 @@ export type ToStorage =
   | PostedHandOver
   /** Index the ring now. */
   | { readonly type: "index" }
+  /** A reader could not read a log in this file. The response is `layout-current`, in the order of the requests. */
+  | { readonly type: "refresh-layout"; readonly key: string; readonly fileNo: number }
+  | { readonly type: "damage"; readonly key: string; readonly damage: Damage }
+  | { readonly type: "acknowledge-loss"; readonly kind: LossKind }
   | { readonly type: "close"; readonly brokerEpoch: number };
 
 /** Where a log's batches lie, for readers. The tail has no end: it grows. */
@@ -96,6 +104,16 @@ export interface ReadPlace {
   readonly sizeBytes: number;
   /** No aborted transaction whose marker lies there began before this offset; Infinity where there is none, -Infinity for the tail. */
   readonly abortedFrom: number;
+  /** See `Segment`. */
+  readonly fileCommits?: number;
+}
+
+/** Batches of one log that one file has lost. The range has no end if the file cannot state where the log ends. */
+export interface Damage {
+  readonly fileNo: number;
+  readonly path: string;
+  readonly range: OffsetRange;
+  readonly cause: string;
 }
 
 export interface LogLayout {
@@ -112,6 +130,7 @@ export interface OpenedDirectory {
   readonly quorumState: QuorumStateRecord | null;
   readonly snapshot: SnapshotFile | null;
   readonly cleanShutdown: boolean;
+  readonly lostMetadata: boolean;
   readonly baseline: Baseline;
 }
 
@@ -145,6 +164,8 @@ export type FromStorage =
     }
   /** A transaction met a full disk; the ballast is gone and it is being tried again. */
   | { readonly type: "full" }
+  | { readonly type: "layout-current"; readonly logEnd: number | null }
+  | Extract<DiskReport, { readonly type: "damaged" }>
   | { readonly type: "failed"; readonly reason: string }
   | {
       readonly type: "log";
@@ -186,6 +207,20 @@ export interface ReadRequest {
   readonly tellsAborted: boolean;
   /** Whether the batches will be released explicitly, and can therefore be transferred instead of copied. */
   readonly transfers: boolean;
+}
+
+/** A step of the scrub. */
+export interface CheckRequest extends Omit<ReadRequest, "type" | "tellsAborted" | "transfers"> {
+  readonly type: "check";
+}
+
+export interface CheckStep {
+  /** Where the next step starts. */
+  readonly next: number;
+  /** The requested end, or the log's if that is lower. */
+  readonly upTo: number;
+  readonly bytes: number;
+  readonly damage?: Damage;
 }
 
 export interface FindRequest {
@@ -263,6 +298,7 @@ export interface IndexMessage {
 
 export type ToReader =
   | ReadRequest
+  | CheckRequest
   | FindRequest
   | KeptRequest
   | YoungRequest
@@ -308,13 +344,14 @@ export type FromReader =
       readonly step: CleanStep;
       readonly survivors: (BatchesInMemory & { readonly timesMs: readonly number[] }) | null;
     }
-  | { readonly type: "kept"; readonly id: number; readonly offset: number | null }
+  | { readonly type: "kept"; readonly id: number; readonly offset: number | null; readonly damage?: Damage | undefined }
+  | ({ readonly type: "checked"; readonly id: number; readonly tookMs: number } & CheckStep)
   | { readonly type: "closed" }
-  | { readonly type: "corrupt"; readonly id: number; readonly reason: string }
+  | { readonly type: "corrupt"; readonly id: number; readonly damage: Damage }
   /** The cleaner's: the bytes are what was stored, and cannot be unpacked. */
   | { readonly type: "no-records"; readonly id: number; readonly reason: string }
-  /** A file could not be read: gone since the request was made, or a broken disk. */
+  /** A file could not be read for a reason other than damage. */
   | { readonly type: "unreadable"; readonly id: number; readonly reason: string };
 
 /** What is wrong with a batch that trying again does not help, in a sentence. */
-export type Fault = Pick<Extract<FromReader, { readonly type: "corrupt" | "no-records" }>, "type" | "reason">;
+export type Fault = Pick<Extract<FromReader, { readonly type: "no-records" }>, "type" | "reason">;

@@ -51,10 +51,10 @@ class Posting {
         if (isRow(op)) this.#fill(rows, row++ * ROW_COLUMNS, op);
         else if (op.type === "replace") {
           closeRun();
-          const { type, key, from: fromOffset, upTo } = op;
+          const { type, key, from: fromOffset, upTo, aborted } = op;
           const fromRow = row;
           for (const batch of op.batches) this.#fillBatch(rows, row++ * ROW_COLUMNS, key, batch);
-          ops.push({ type, key, from: fromOffset, upTo, fromRow, untilRow: row });
+          ops.push({ type, key, from: fromOffset, upTo, fromRow, untilRow: row, ...(aborted && { aborted }) });
           from = row;
         } else {
           closeRun();

@@ -1,6 +1,9 @@
 import type { EpochEntry, LogDescriptor, ProducerEntry } from "@vitrine/log";
-import type { LogLayout } from "../transfer/messages.ts";
-import type { AbortedRow, Statements } from "../files/statements.ts";
+import type { LogLayout, ReadPlace } from "../transfer/messages.ts";
+import type { AbortedRow } from "../files/statements.ts";
+import { isIntact } from "../damage/row-checksums.ts";
+import { unlessDamaged } from "../disk/disk-errors.ts";
+import type { ShardFile } from "../files/shard-file.ts";
 
 /** Live batches of a log in one sealed (or foreign) file: those whose last offset lies in [fromOffset, untilOffset). */
 export interface Segment {
@@ -12,6 +15,8 @@ export interface Segment {
   readonly maxTimestampMs: number;
   /** Lower bound on where aborted transactions began whose markers are there; null = there are none. */
   readonly abortedFrom: number | null;
+  /** A copy of the file with fewer commits is outdated. 0 = unknown, or the log is still written there. */
+  readonly fileCommits: number;
 }
 
 /** What the storage thread knows of a log: the row in `partitions` and its segments, changed in memory first and written once per transaction. */
@@ -43,6 +48,8 @@ export interface SideTables {
   readonly producers: readonly ProducerEntry[];
 }
 
+export const NO_SIDE_TABLES: SideTables = { epochs: [], producers: [] };
+
 export function newLogState(id: number, descriptor: LogDescriptor, fileNo: number, generation: number): LogState {
   const offsets = { logStart: 0, logEnd: 0, highWatermark: 0, maxTimestampMs: -1 };
   return {
@@ -68,9 +75,11 @@ export function sizeOf(log: LogState): number {
 }
 
 /** The tail as a segment, which it becomes when the log's truth moves to another file. Empty tails give nothing. */
-export function tailAsSegment(log: LogState, { selectAborted }: Statements): Segment[] {
+export function tailAsSegment(log: LogState, file: Pick<ShardFile, "abortedIn">): Segment[] {
   if (log.tailBytes === 0) return [];
-  const abortedFrom = lowestFirst(selectAborted.all(log.id, log.tailFrom, log.logEnd));
+  const aborted = unlessDamaged(() => file.abortedIn(log.id, log.tailFrom, log.logEnd));
+  // If they are damaged, any earlier record may be aborted.
+  const abortedFrom = aborted?.every((row) => isIntact("aborted_transactions", row)) ? lowestFirst(aborted) : 0;
   return [
     {
       fromOffset: log.tailFrom,
@@ -79,6 +88,7 @@ export function tailAsSegment(log: LogState, { selectAborted }: Statements): Seg
       sizeBytes: log.tailBytes,
       maxTimestampMs: log.tailMaxTimestampMs,
       abortedFrom,
+      fileCommits: 0,
     },
   ];
 }
@@ -106,6 +116,7 @@ export function mergeSegments(segments: readonly Segment[]): Segment[] {
         sizeBytes: last.sizeBytes + segment.sizeBytes,
         maxTimestampMs: Math.max(last.maxTimestampMs, segment.maxTimestampMs),
         abortedFrom: lower(last.abortedFrom, segment.abortedFrom),
+        fileCommits: Math.max(last.fileCommits, segment.fileCommits),
       };
     } else merged.push(segment);
   }
@@ -114,8 +125,12 @@ export function mergeSegments(segments: readonly Segment[]): Segment[] {
 
 /** Layout of a log for readers. */
 export function layoutOf(log: LogState): LogLayout {
-  const places = log.segments.map((segment) => ({ ...segment, abortedFrom: segment.abortedFrom ?? Infinity }));
+  const places = log.segments.map(placeOf);
   const tail = { fromOffset: log.tailFrom, untilOffset: Infinity, maxTimestampMs: Infinity, abortedFrom: -Infinity };
   places.push({ fileNo: log.fileNo, sizeBytes: 0, ...tail });
   return { key: log.descriptor.key, partitionId: log.id, logStart: log.logStart, places };
+}
+
+export function placeOf(segment: Segment): ReadPlace {
+  return { ...segment, abortedFrom: segment.abortedFrom ?? Infinity };
 }

@@ -1,8 +1,8 @@
 /**
  * Turns operations into rows. State changes in memory first, and `flush` writes each log's row once per transaction.
  */
-import { invariant, unreachable } from "@vitrine/core";
-import type { LogDescriptor } from "@vitrine/log";
+import { invariant, Offset, unreachable } from "@vitrine/core";
+import type { LogDescriptor, OffsetRange } from "@vitrine/log";
 import { METADATA_FILE_NO } from "../files/file-names.ts";
 import { cutBelow, cutFrom } from "./truncate-log.ts";
 import { layoutOf, type LogState, newLogState, type SideTables } from "./log-state.ts";
@@ -16,9 +16,10 @@ import {
   type SharedBytes,
 } from "../transfer/messages.ts";
 import { saveProducer } from "./producer-rows.ts";
-import { noteSurvivors, putAborted, type Survivor, takeAborted, takeOut } from "./replace-batches.ts";
+import { noteSurvivors, putAborted, type Survivor, abortedOf, takeOut } from "./replace-batches.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
+import { checksumOf, type Value } from "../damage/row-checksums.ts";
 
 export class OpWriter {
   logs: Map<string, LogState>;
@@ -30,6 +31,8 @@ export class OpWriter {
   readonly removed = new Set<string>();
   /** Files whose transaction of this group is committed already: what a retry must not do again. */
   readonly done = new Set<number>();
+  /** Compacted ranges that were not installed because their aborted transactions are damaged. */
+  readonly unreplaced: { readonly key: string; readonly range: OffsetRange }[] = [];
   readonly #dirty = new Set<LogState>();
   readonly #dirtySegments = new Set<LogState>();
   readonly #shards: Shards;
@@ -55,7 +58,7 @@ export class OpWriter {
       case "quorum-state": {
         const file = this.#touch(this.#shards.metadata);
         const { leaderEpoch, leaderId, votedId, votedDirectoryId } = op.state;
-        if (file) file.statements.saveQuorumState.run(leaderEpoch, leaderId, votedId, votedDirectoryId);
+        if (file) file.statements.saveQuorumState.run(1, leaderEpoch, leaderId, votedId, votedDirectoryId);
         return;
       }
       case "snapshot": {
@@ -73,7 +76,8 @@ export class OpWriter {
         return;
       case "truncate":
         this.#with(op.key, (log, file) => {
-          if (cutFrom(this.#shards, file, log, op.offset)) this.#segmentsChanged(log);
+          cutFrom(this.#shards, file, log, op.offset);
+          this.#segmentsChanged(log);
           log.logStart = op.logStartOffset;
         });
         return;
@@ -88,7 +92,12 @@ export class OpWriter {
         return;
       case "replace":
         this.#with(op.key, (log, file) => {
-          const aborted = takeAborted(this.#shards, file, log, op);
+          const aborted = abortedOf(this.#shards, file, log, op);
+          if (!aborted) {
+            // Installing the batches without them would turn aborted records into committed ones.
+            this.unreplaced.push({ key: op.key, range: { from: Offset(op.from), upTo: Offset(op.upTo) } });
+            return;
+          }
           takeOut(this.#shards, file, log, op);
           const survivors: Survivor[] = [];
           for (let row = op.fromRow; row < op.untilRow; row++)
@@ -141,6 +150,7 @@ export class OpWriter {
           log.tailMaxTimestampMs,
           log.cleanedTo,
           log.cleanings,
+          checksumOf(partitionValues(log)),
           log.id,
         );
     }
@@ -277,8 +287,12 @@ export class OpWriter {
 
 /** Writes the whole row of a log. */
 export function savePartition(file: Pick<ShardFile, "statements">, log: LogState): void {
+  file.statements.savePartition.run(...partitionValues(log));
+}
+
+function partitionValues(log: LogState): Value[] {
   const { key, topicName, topicId, partition, retentionClass } = log.descriptor;
-  file.statements.savePartition.run(
+  return [
     log.id,
     key,
     topicName,
@@ -295,7 +309,7 @@ export function savePartition(file: Pick<ShardFile, "statements">, log: LogState
     log.tailMaxTimestampMs,
     log.cleanedTo,
     log.cleanings,
-  );
+  ];
 }
 
 /** Writes everything a file must know of a log but its batches. */
@@ -316,8 +330,17 @@ export function removeRows({ statements }: Pick<ShardFile, "statements">, id: nu
 
 function insertSegments(statements: ShardFile["statements"], log: LogState): void {
   for (const segment of log.segments) {
-    const { fromOffset, untilOffset, fileNo, sizeBytes, maxTimestampMs, abortedFrom } = segment;
-    statements.insertSegment.run(log.id, fromOffset, untilOffset, fileNo, sizeBytes, maxTimestampMs, abortedFrom);
+    const { fromOffset, untilOffset, fileNo, sizeBytes, maxTimestampMs, abortedFrom, fileCommits } = segment;
+    statements.insertSegment.run(
+      log.id,
+      fromOffset,
+      untilOffset,
+      fileNo,
+      sizeBytes,
+      maxTimestampMs,
+      abortedFrom,
+      fileCommits,
+    );
   }
 }
 

@@ -13,14 +13,15 @@ export function saveProducer({ saveProducer: save }: Statements, partitionId: nu
 }
 
 export function producerOf(row: ProducerRow): ProducerEntry {
-  const markers = row.markers === null ? [] : rowsIn(row.markers).map(markerOf);
+  const markers = rowsIn(row.markers ?? "[]").map(markerOf);
   return {
     producerId: row.producer_id,
     producerEpoch: row.producer_epoch,
     lastSeenMs: row.last_seen_ms,
     batches: rowsIn(row.batches).map(batchOf),
     markers,
-    transactionFirstOffset: row.transaction_first_offset === null ? null : Offset(row.transaction_first_offset),
+    transactionFirstOffset:
+      typeof row.transaction_first_offset === "number" ? Offset(row.transaction_first_offset) : null,
     coordinatorEpoch: markers.at(-1)?.coordinatorEpoch ?? -1,
   };
 }

@@ -1,18 +1,24 @@
 /**
- * Replaces an offset range with its compacted batches. In the active file, the old rows are deleted and new ones
+ * Replaces an offset range with compacted or repaired batches. In the active file, the old rows are deleted and new ones
  * inserted. In sealed files the old rows remain as dead rows, because `segments` now points to the range's new
  * location. This is one transaction, whose cost is proportional to the range.
  */
-import { floorOf, newestOf, rangeOf } from "./truncate-log.ts";
+import { floorOf, newestOf, rangeOf, remainder, segmentWithout } from "./truncate-log.ts";
 import { type LogState, lowestFirst, mergeSegments, type Segment } from "./log-state.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
-import type { AbortedRow } from "../files/statements.ts";
+import type { AbortedRow, Statements } from "../files/statements.ts";
+import type { AbortedTransaction } from "@vitrine/log";
+import { verifiedRow } from "../damage/row-checksums.ts";
+import type { BatchRow } from "../reading/read-statements.ts";
+import { batchOf } from "./batch-header.ts";
 
 export interface OffsetSpan {
   readonly from: number;
   /** Exclusive. */
   readonly upTo: number;
+  /** Present in a repair. */
+  readonly aborted?: readonly AbortedTransaction[];
 }
 
 export interface Survivor {
@@ -23,19 +29,34 @@ export interface Survivor {
   readonly isEmpty: boolean;
 }
 
-/** The aborted transactions whose markers lie in the span, out of the index of the file that is written; in others they are dead with their rows. */
-export function takeAborted(shards: Shards, file: ShardFile, log: LogState, { from, upTo }: OffsetSpan): AbortedRow[] {
+/** The aborted transactions whose markers are in the span: a repair's own, or the stored ones. Null if those are damaged. */
+export function abortedOf(shards: Shards, file: ShardFile, log: LogState, span: OffsetSpan): AbortedRow[] | null {
+  if (span.aborted)
+    return span.aborted.map(({ lastOffset, firstOffset, producerId, lastStableOffset }) => ({
+      last_offset: lastOffset,
+      first_offset: firstOffset,
+      producer_id: producerId,
+      last_stable_offset: lastStableOffset,
+    }));
   const aborted: AbortedRow[] = [];
-  for (const { fromOffset, untilOffset, fileNo, abortedFrom } of log.segments) {
-    const start = Math.max(from, fromOffset);
-    const end = Math.min(upTo, untilOffset);
+  const tail = { fromOffset: log.tailFrom, untilOffset: Infinity, fileNo: file.fileNo, abortedFrom: 0 };
+  for (const { fromOffset, untilOffset, fileNo, abortedFrom } of [...log.segments, tail]) {
+    const start = Math.max(span.from, fromOffset);
+    const end = Math.min(span.upTo, untilOffset);
     if (abortedFrom === null || start >= end) continue;
-    aborted.push(...(shards.file(fileNo)?.statements.selectAborted.all(log.id, start, end) ?? []));
+    const rows = shards.ask(fileNo, (source) =>
+      source.abortedIn(log.id, start, end).map((row) => verifiedRow("aborted_transactions", row)),
+    );
+    if (!rows) return null;
+    aborted.push(...rows);
   }
-  const { selectAborted, removeAborted } = file.statements;
-  if (upTo > log.tailFrom) aborted.push(...selectAborted.all(log.id, Math.max(from, log.tailFrom), upTo));
-  removeAborted.run(log.id, from, upTo);
   return aborted;
+}
+
+/** Inserts a verified batch from another file. */
+export function copyBatch({ insertBatch }: Statements, id: number, { bytes, max_timestamp_ms }: BatchRow): void {
+  const { baseOffset, lastOffset, leaderEpoch, recordCount, crc } = batchOf(bytes).facts;
+  insertBatch.run(id, baseOffset, lastOffset, leaderEpoch, max_timestamp_ms, recordCount, bytes.length, crc, bytes);
 }
 
 /** Puts back those whose markers are left. Gives them. */
@@ -57,14 +78,19 @@ export function saveAborted({ statements }: ShardFile, id: number, row: AbortedR
 }
 
 /** Takes everything with last offset in the span out of the log. The survivors' rows are put in afterwards, and `noteSurvivors` counts them. */
-export function takeOut(shards: Shards, file: ShardFile, log: LogState, { from, upTo }: OffsetSpan): void {
-  const segments: Segment[] = [];
+export function takeOut(shards: Shards, file: ShardFile, log: LogState, { from, upTo, aborted }: OffsetSpan): void {
   // Before the rows go: a segment may lie in the file that is written.
-  for (const segment of log.segments) segments.push(...without(shards, log, segment, from, upTo));
+  const segments = log.segments.flatMap((segment) => {
+    if (segment.untilOffset <= from || segment.fromOffset >= upTo) return [segment];
+    const isVerified = !aborted && !shards.isDamaged(segment.fileNo);
+    const parts = isVerified ? shards.ask(segment.fileNo, (source) => without(source, log, segment, from, upTo)) : null;
+    return parts ?? segmentWithout(shards, log, segment, from, upTo);
+  });
+  file.statements.removeAborted.run(log.id, from, upTo);
   let newestGone = -1;
-  for (const row of file.statements.replaceBatches.all(log.id, floorOf(file, log.id, from), from, upTo)) {
+  for (const row of file.statements.replaceBatches.all(log.id, floorOf(file, log.id, from), from, upTo, upTo)) {
     if (row.last_offset < log.tailFrom) continue;
-    log.tailBytes -= row.size_bytes;
+    log.tailBytes = remainder(log.tailBytes, row.size_bytes);
     newestGone = Math.max(newestGone, row.max_timestamp_ms);
   }
   log.segments = segments;
@@ -95,36 +121,39 @@ export function noteSurvivors(
   const untilOffset = Math.min(upTo, log.tailFrom);
   if (sizeBytes > 0) {
     const abortedFrom = lowestFirst(aborted);
-    const segment = { fromOffset: from, untilOffset, fileNo: file.fileNo, sizeBytes, maxTimestampMs, abortedFrom };
+    const segment = {
+      fromOffset: from,
+      untilOffset,
+      fileNo: file.fileNo,
+      sizeBytes,
+      maxTimestampMs,
+      abortedFrom,
+      fileCommits: 0,
+    };
     log.segments = mergeSegments([...log.segments, segment].toSorted((a, b) => a.fromOffset - b.fromOffset));
   }
   log.maxTimestampMs = newestOf(log);
 }
 
-/** What is left of a segment on both sides of a span, counted without looking at what lies behind it. */
-function without(shards: Shards, log: LogState, segment: Segment, from: number, upTo: number): Segment[] {
-  const { fromOffset, untilOffset, fileNo } = segment;
-  if (untilOffset <= from || fromOffset >= upTo) return [segment];
-  const file = shards.file(fileNo);
-  if (!file) return [];
+/** Like `segmentWithout`, for a segment that compaction has just verified up to `upTo`. It does not count the rest. */
+function without(file: ShardFile, log: LogState, segment: Segment, from: number, upTo: number): Segment[] | null {
+  const { fromOffset, untilOffset } = segment;
   const gone = rangeOf(file, log.id, Math.max(fromOffset, from), Math.min(untilOffset, upTo));
   const left = fromOffset < from ? rangeOf(file, log.id, fromOffset, from) : null;
   const rightBytes = segment.sizeBytes - gone.bytes - (left?.bytes ?? 0);
+  if (rightBytes <= 0 || untilOffset <= upTo) return null;
   const parts: Segment[] = [];
   if (left) parts.push({ ...segment, untilOffset: from, sizeBytes: left.bytes, maxTimestampMs: left.newest });
-  if (untilOffset > upTo) {
-    const hasNewest = gone.newest < segment.maxTimestampMs && (left?.newest ?? -1) < segment.maxTimestampMs;
-    const maxTimestampMs = hasNewest
-      ? segment.maxTimestampMs
-      : (shards.ask(fileNo, () => newestIn(file, log, upTo, untilOffset, segment.maxTimestampMs)) ??
-        segment.maxTimestampMs);
-    parts.push({ ...segment, fromOffset: upTo, sizeBytes: rightBytes, maxTimestampMs });
-  }
+  const hasNewest = gone.newest < segment.maxTimestampMs && (left?.newest ?? -1) < segment.maxTimestampMs;
+  const maxTimestampMs = hasNewest
+    ? segment.maxTimestampMs
+    : newestIn(file, log, upTo, untilOffset, segment.maxTimestampMs);
+  parts.push({ ...segment, fromOffset: upTo, sizeBytes: rightBytes, maxTimestampMs });
   return parts.filter(({ sizeBytes }) => sizeBytes > 0);
 }
 
 /** Newest time in a range; mostly something there is as new as what was known. */
 function newestIn(file: ShardFile, log: LogState, from: number, until: number, known: number): number {
-  const row = file.statements.findNewest.get(log.id, floorOf(file, log.id, from), from, until, known);
+  const row = file.queries.findNewest.get(log.id, floorOf(file, log.id, from), from, until, known);
   return row ? row.max_timestamp_ms : rangeOf(file, log.id, from, until).newest;
 }

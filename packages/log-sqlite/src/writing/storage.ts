@@ -6,7 +6,7 @@ import { performance } from "node:perf_hooks";
 import { type LogDescriptor, type LogKey, type SizeReport, takesAway, type Ticket } from "@vitrine/log";
 import { releaseBallast } from "../disk/ballast.ts";
 import { Checkpointer } from "../files/checkpointer.ts";
-import { describeError, directoryFailure, isBusy, isFull } from "../disk/disk-errors.ts";
+import { describeError, directoryFailure, isBusy, isDamage, isFull } from "../disk/disk-errors.ts";
 import type { FileAccess } from "../files/file-access.ts";
 import {
   copyForwardStep,
@@ -20,7 +20,7 @@ import { METADATA_SHARD } from "../files/file-names.ts";
 import { Leftovers } from "../files/leftovers.ts";
 import { loadStates } from "../recovery/load-logs.ts";
 import { type LogState, sizeOf } from "./log-state.ts";
-import type { FromStorage, PostedHandOver } from "../transfer/messages.ts";
+import type { Damage, FromStorage, PostedHandOver } from "../transfer/messages.ts";
 import { TimestampRepair } from "../recovery/timestamp-repair.ts";
 import type { Baseline } from "../staging/entry-format.ts";
 import type { StagedEntries } from "../staging/entry-reader.ts";
@@ -29,6 +29,8 @@ import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
 import { PassingGarbage } from "../transfer/shared-garbage.ts";
 import { pause, sharedNowMs } from "../transfer/thread-clock.ts";
+import { damageReport } from "../damage/damage-report.ts";
+import { KnownDamage } from "../damage/known-damage.ts";
 
 const FULL_RETRY_PAUSE_MS = 100;
 const BUSY_PAUSE_MS = 2;
@@ -49,6 +51,7 @@ interface StorageStart {
 export class Storage {
   readonly shards: Shards;
   readonly writer: OpWriter;
+  readonly knownDamage: KnownDamage;
   readonly #post: (message: FromStorage) => void;
   readonly #checkpointer: Checkpointer;
   readonly #turns: FileAccess;
@@ -59,6 +62,8 @@ export class Storage {
   /** Something was cut or removed: a file may have become free of live batches. */
   #maintenanceDue = true;
   #wrote = false;
+  /** Maintenance met damage and has not succeeded since. */
+  #hasMetDamage = false;
   /** While files of an earlier version are looked through. */
   #timestampRepair: TimestampRepair | null = null;
   /** Bytes of batches since the files' sizes were looked at. */
@@ -70,6 +75,7 @@ export class Storage {
     this.#leftovers = new Leftovers(shards);
     this.writer = new OpWriter(shards, logs, nextPartitionId);
     this.#post = post;
+    this.knownDamage = new KnownDamage(shards, (message) => post({ type: "log", level: "warn", message, fields: {} }));
     this.#checkpointer = new Checkpointer(shards.options, (reason) => this.#fail(new Error(reason)));
     shards.whenSealed((path) => this.#checkpointer.release(path));
     shards.whenRemovalFails((error) => this.#fail(error));
@@ -117,6 +123,11 @@ export class Storage {
       this.#fail(error);
       return;
     }
+    for (const { key, range } of this.writer.unreplaced.splice(0)) {
+      const cause = "its aborted transactions cannot be read";
+      this.knownDamage.add(key, range);
+      this.#post(damageReport(key, { path: this.shards.dir, range, cause }, range.upTo));
+    }
     for (const handOver of all) this.#unlookedBytes += handOver.bytes;
     if (this.#unlookedBytes < Math.min(LOOK_BYTES, this.shards.options.segmentBytes / 16)) return;
     try {
@@ -130,6 +141,35 @@ export class Storage {
   replay({ handOver, sequence }: StagedEntries): void {
     this.#commitWithRetry([handOver], sequence);
     this.#wrote = true;
+  }
+
+  /**
+   * Posts the layout changes that readers have not seen, because one may explain a failed read (L123). Returns the
+   * log's end, or null if the log is removed or the directory has failed.
+   */
+  refreshLayout(key: string, fileNo: number): number | null {
+    const log = this.writer.logs.get(key);
+    if (this.#failed || !log) return null;
+    if (log.segments.some((segment) => segment.fileNo === fileNo) && this.shards.findAgain(fileNo))
+      for (const other of this.writer.logs.keys()) this.writer.relocated.add(other);
+    this.#postMoved([]);
+    return log.logEnd;
+  }
+
+  /** Records damage. An active file is sealed, so that the repair is written to a sound one (L125). */
+  noteDamage(key: string, { fileNo, range, cause }: Damage): void {
+    if (this.#failed) return;
+    this.knownDamage.add(key, range);
+    this.shards.noteDamaged(fileNo, cause);
+    if (this.shards.isActive(fileNo)) this.sealDamaged();
+  }
+
+  sealDamaged(): void {
+    try {
+      this.#seal(this.shards.active.filter(({ fileNo }) => this.shards.isDamaged(fileNo)));
+    } catch (error) {
+      this.#failUnlessPassing(error);
+    }
   }
 
   /** Now and then: the marker reaches the disk also under steady load, when nothing is ever idle. */
@@ -156,7 +196,14 @@ export class Storage {
       this.#unlinkDead(live);
       // Before anything is copied: what is copied must have its own time.
       if (this.#repairFor(REPAIR_STEP_MS)) return true;
-      const copied = copyForwardStep(this.shards, this.writer, live, this.#leftovers.emptied, () => this.commitOpen());
+      const copied = copyForwardStep(this.shards, this.writer, live, this.#leftovers.emptied, {
+        commit: () => this.commitOpen(),
+        onDamage: (key, damage) => {
+          this.noteDamage(key, damage);
+          this.#post(damageReport(key, damage, damage.range.upTo));
+        },
+      });
+      this.#hasMetDamage = false;
       this.#maintenanceDue = copied;
       if (copied) this.#postMoved([]);
       return copied;
@@ -227,6 +274,7 @@ export class Storage {
     const giveUpMs = performance.now() + this.shards.options.fullRetryMs;
     /** Files with a rollback journal that somebody reads. */
     let held: ShardFile[] = [];
+    let hasSealed = false;
     for (let tries = 1; ; tries++) {
       try {
         for (const file of held.splice(0)) this.#leaveToReaders(file);
@@ -242,6 +290,12 @@ export class Storage {
         else if (isFull(error) && performance.now() < giveUpMs) {
           this.#makeRoom();
           if (tries > 1) pause(FULL_RETRY_PAUSE_MS);
+        } else if (isDamage(error) && !hasSealed) {
+          hasSealed = true;
+          this.#sealSuspects(
+            error,
+            this.shards.active.filter(({ fileNo }) => !writer.done.has(fileNo)),
+          );
         } else throw error;
       }
     }
@@ -263,15 +317,36 @@ export class Storage {
 
   /** Outside of a group a full disk is no failure, nor is somebody else's lock: what was begun is undone, and is tried again later. */
   #failUnlessPassing(error: unknown): void {
-    if (!isFull(error) && !isBusy(error)) {
+    if (!isFull(error) && !isBusy(error) && (!isDamage(error) || this.#hasMetDamage)) {
       this.#fail(error);
       return;
     }
     try {
       this.#rollback();
       if (isFull(error)) this.#makeRoom();
+      if (isDamage(error)) {
+        this.#hasMetDamage = true;
+        this.#sealSuspects(error, this.shards.active);
+      }
     } catch (worse) {
       this.#fail(worse);
+    }
+  }
+
+  /** SQLite's error does not name the file. */
+  #sealSuspects(error: Error, files: readonly ShardFile[]): void {
+    const message = `A write in ${this.shards.dir} met a damaged page (${error.message}); retrying in new data files.`;
+    this.#post({ type: "log", level: "error", message, fields: {} });
+    this.#seal(files);
+  }
+
+  /** metadata.db is never sealed. The next start rebuilds it if it is damaged. */
+  #seal(files: readonly ShardFile[]): void {
+    for (const file of files) {
+      if (file.shard === METADATA_SHARD) continue;
+      rotate(this.shards, this.writer, file);
+      this.#noteCut();
+      this.#postMoved([]);
     }
   }
 
@@ -304,7 +379,7 @@ export class Storage {
       else this.#checkpointer.noteCommit(file, commit());
       writer.open.delete(file);
       writer.done.add(file.fileNo);
-      this.shards.marker.note(file.fileNo, file.commits);
+      this.shards.marker.note(file);
     }
   }
 
@@ -352,10 +427,8 @@ export class Storage {
     for (const file of this.shards.active) {
       if (file.shard === METADATA_SHARD) continue;
       if (file.journal === "rollback" && file.wantedJournal === "wal") file.beginWal();
-      if (!isOutgrown(file, this.shards.options) || !file.hasBatches) continue;
-      rotate(this.shards, this.writer, file);
-      this.#noteCut();
-      this.#postMoved([]);
+      if (this.shards.isDamaged(file.fileNo) || (isOutgrown(file, this.shards.options) && file.hasBatches))
+        this.#seal([file]);
     }
   }
 

@@ -8,35 +8,26 @@ import type { LogState, Segment } from "./log-state.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
 
-/** Drops every batch that reaches offset. True when segments changed. The caller sets the log start. */
-export function cutFrom(shards: Shards, file: ShardFile, log: LogState, offset: number): boolean {
+/** Drops every batch that reaches offset. The caller sets the log start. */
+export function cutFrom(shards: Shards, file: ShardFile, log: LogState, offset: number): void {
   const { statements } = file;
   const first = floorOf(file, log.id, offset);
+  // Before the rows are deleted: a segment may be in the active file.
+  const kept = log.segments.flatMap((segment) => segmentWithout(shards, log, segment, offset, Infinity));
   let dropped = 0;
   for (const { size_bytes } of statements.truncateBatches.all(log.id, first, offset)) dropped += size_bytes;
   statements.removeAborted.run(log.id, offset, Number.MAX_SAFE_INTEGER);
-  let changed = false;
   if (offset < log.tailFrom) {
     log.tailFrom = offset;
     log.tailBytes = 0;
-    const kept: Segment[] = [];
-    for (const segment of log.segments) {
-      if (segment.untilOffset <= offset) kept.push(segment);
-      else {
-        changed = true;
-        // Rows of segments that lie in the tail's own file were deleted above: what is left is what counts.
-        if (segment.fromOffset < offset) kept.push(narrowed(shards, log, segment, segment.fromOffset, offset));
-      }
-    }
-    log.segments = kept.filter((segment) => segment.sizeBytes > 0);
-  } else log.tailBytes -= dropped;
+    log.segments = kept;
+  } else log.tailBytes = remainder(log.tailBytes, dropped);
   log.logEnd = offset;
   log.highWatermark = Math.min(log.highWatermark, offset);
   log.cleanedTo = Math.min(log.cleanedTo, offset);
   const tail = log.tailBytes === 0 ? null : rangeOf(file, log.id, log.tailFrom, offset);
   log.tailMaxTimestampMs = tail?.newest ?? -1;
   log.maxTimestampMs = newestOf(log);
-  return changed;
 }
 
 /** Moves the log start. True when segments changed. */
@@ -46,16 +37,12 @@ export function cutBelow(shards: Shards, file: ShardFile, log: LogState, offset:
   const first = log.segments[0];
   if (first && first.fromOffset < offset) {
     changed = true;
-    log.segments = log.segments
-      .filter((segment) => segment.untilOffset > offset)
-      .map((segment) =>
-        segment.fromOffset < offset ? narrowed(shards, log, segment, offset, segment.untilOffset) : segment,
-      )
-      .filter((segment) => segment.sizeBytes > 0);
+    log.segments = log.segments.flatMap((segment) => segmentWithout(shards, log, segment, 0, offset));
   }
   if (log.tailFrom < offset) {
     if (log.tailBytes > 0)
-      log.tailBytes -= offset >= log.logEnd ? log.tailBytes : rangeOf(file, log.id, log.tailFrom, offset).bytes;
+      log.tailBytes =
+        offset >= log.logEnd ? 0 : remainder(log.tailBytes, rangeOf(file, log.id, log.tailFrom, offset).bytes);
     log.tailFrom = Math.min(offset, log.logEnd);
     if (log.tailBytes === 0) log.tailMaxTimestampMs = -1;
   }
@@ -70,21 +57,62 @@ export function newestOf(log: LogState): number {
   return log.segments.reduce((newest, segment) => Math.max(newest, segment.maxTimestampMs), log.tailMaxTimestampMs);
 }
 
-function narrowed(shards: Shards, log: LogState, segment: Segment, fromOffset: number, untilOffset: number): Segment {
-  if (!shards.files.has(segment.fileNo)) return { ...segment, fromOffset, untilOffset, sizeBytes: 0 };
-  const live = shards.ask(segment.fileNo, (file) => rangeOf(file, log.id, fromOffset, untilOffset));
-  // What cannot be counted is at most what it was.
-  if (!live) return { ...segment, fromOffset, untilOffset };
-  return { ...segment, fromOffset, untilOffset, sizeBytes: live.bytes, maxTimestampMs: live.newest };
+/** A damaged index may overstate a size. The rest must not count as empty then, because it would be dropped. */
+export function remainder(sizeBytes: number, removedBytes: number): number {
+  return removedBytes > sizeBytes ? 1 : sizeBytes - removedBytes;
 }
 
-/** Bytes and newest timestamp of the batches with last offset in [from, until). */
-export function rangeOf(file: ShardFile, id: number, from: number, until: number): { bytes: number; newest: number } {
-  const row = file.statements.sumBytes.get(id, floorOf(file, id, from), from, until, until);
-  return { bytes: row?.bytes ?? 0, newest: Math.max(NO_TIME_MS, row?.newest ?? NO_TIME_MS) };
+/**
+ * What is left of a segment on both sides of [from, upTo). If the file lacks some of the segment's bytes, they are
+ * charged to the parts that have offset gaps. Those parts then do not add up either, and stay damaged (L125).
+ */
+export function segmentWithout(shards: Shards, log: LogState, segment: Segment, from: number, upTo: number): Segment[] {
+  const { fromOffset, untilOffset, fileNo } = segment;
+  if (untilOffset <= from || fromOffset >= upTo) return [segment];
+  if (fromOffset >= from && untilOffset <= upTo) return [];
+  const count = (start: number, end: number) => {
+    const totals = start < end ? shards.ask(fileNo, (file) => rangeOf(file, log.id, start, end)) : null;
+    const { bytes = 0, offsets = 0, newest = NO_TIME_MS } = totals ?? {};
+    return { start, end, bytes, newest, gaps: Math.max(0, end - start - offsets) };
+  };
+  const left = count(fromOffset, from);
+  const gone = count(Math.max(fromOffset, from), Math.min(untilOffset, upTo));
+  const right = count(upTo, untilOffset);
+  const missingBytes = segment.sizeBytes - left.bytes - gone.bytes - right.bytes;
+  const bytesPerGap = missingBytes / Math.max(1, left.gaps + gone.gaps + right.gaps);
+  return [left, right].flatMap(({ start, end, bytes, newest, gaps }) => {
+    if (start >= end) return [];
+    const part = { ...segment, fromOffset: start, untilOffset: end };
+    if (missingBytes === 0) {
+      // Retention trusts this bound, so it is lowered only if another part accounts for it.
+      const isExplained = Math.max(left.newest, gone.newest, right.newest) === segment.maxTimestampMs;
+      return bytes === 0
+        ? []
+        : [{ ...part, sizeBytes: bytes, maxTimestampMs: isExplained ? newest : part.maxTimestampMs }];
+    }
+    const chargedBytes = gaps === 0 ? 0 : Math.max(1, Math.round(gaps * bytesPerGap));
+    return [{ ...part, sizeBytes: Math.max(1, Math.min(bytes, segment.sizeBytes) + chargedBytes) }];
+  });
+}
+
+/** Bytes, covered offsets and newest timestamp of the batches with last offset in [from, until). */
+export function rangeOf(
+  file: ShardFile,
+  id: number,
+  from: number,
+  until: number,
+): { bytes: number; offsets: number; newest: number } {
+  const floor = file.queries.floorBatch.get(id, from);
+  const row = file.queries.sumBytes.get(id, floor?.base_offset ?? from, from, until, until);
+  const belowFrom = floor && floor.last_offset >= from && floor.last_offset < until ? from - floor.base_offset : 0;
+  return {
+    bytes: row?.bytes ?? 0,
+    offsets: (row?.offsets ?? 0) - belowFrom,
+    newest: Math.max(NO_TIME_MS, row?.newest ?? NO_TIME_MS),
+  };
 }
 
 /** Where to look from for batches that reach an offset. */
 export function floorOf(file: ShardFile, id: number, offset: number): number {
-  return file.statements.floorBatch.get(id, offset)?.base_offset ?? offset;
+  return file.queries.floorBatch.get(id, offset)?.base_offset ?? offset;
 }

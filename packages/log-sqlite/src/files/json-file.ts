@@ -1,0 +1,23 @@
+/** Small JSON files that are replaced atomically and have a checksum. */
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { crc32 } from "node:zlib";
+import { isMissing } from "../disk/disk-errors.ts";
+
+export function checkedJson(value: object): string {
+  return `${JSON.stringify({ ...value, checksum: crc32(JSON.stringify(value)) })}\n`;
+}
+
+/** The new name is durable once the directory is synced. */
+export function writeJsonFile(path: string, value: object, { flush }: { readonly flush: boolean }): void {
+  writeFileSync(`${path}.new`, checkedJson(value), { mode: 0o600, flush });
+  renameSync(`${path}.new`, path);
+}
+
+export function readJsonFile(path: string): object | "missing" | "corrupt" {
+  try {
+    const { checksum, ...value } = JSON.parse(readFileSync(path, "utf8")) as { checksum?: unknown };
+    return checksum === crc32(JSON.stringify(value)) ? value : "corrupt";
+  } catch (error) {
+    return isMissing(error) ? "missing" : "corrupt";
+  }
+}

@@ -1,0 +1,20 @@
+import { type Logger, settleOptions } from "../options.ts";
+import { openDirectory } from "./open-directory.ts";
+
+/**
+ * Lets a stopped node without peers start with the data that it has left (L128). Unreadable files are set aside, and a
+ * later loss is refused again. Takes the directory's lock, and throws if the directory is in use.
+ */
+export async function acceptDirectoryLoss(dir: string, logger: Logger): Promise<void> {
+  const options = { ...settleOptions({ dir, durability: "fsync", hasPeers: false }), acceptsLoss: true };
+  const { storage, lock } = openDirectory(options, (message) => {
+    if (message.type === "log") logger(message.level, message.message, message.fields);
+  });
+  try {
+    await storage.closeCheckpointer();
+    storage.shards.closeAll();
+    storage.shards.marker.close();
+  } finally {
+    lock.close();
+  }
+}
