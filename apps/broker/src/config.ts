@@ -18,6 +18,8 @@ export interface NodeConfig extends NodeListeners {
   readonly durability: "fsync" | "os";
   /** `vitrine.ephemeral`: the data is deleted on exit, so it is never synced. */
   readonly ephemeral: boolean;
+  /** `vitrine.scrub.bytes.per.second`; absent for the store's default. */
+  readonly scrubBytesPerSecond?: number;
   /** null: standard output. */
   readonly logFile: string | null;
   readonly logLevel: string;
@@ -50,6 +52,7 @@ const OWN_NAMES: ReadonlySet<string> = new Set([
   "vitrine.key.index.enable",
   "vitrine.log.file",
   "vitrine.log.level",
+  "vitrine.scrub.bytes.per.second",
 ]);
 
 /** Settings without a definition of Kafka's. DescribeConfigs never returns them. */
@@ -184,6 +187,9 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
   const durability = properties.get("vitrine.durability") ?? "fsync";
   if (durability !== "fsync" && durability !== "os")
     return refuse(`${path}: vitrine.durability must be fsync or os, not ${durability}.`);
+  const scrubRate = properties.get("vitrine.scrub.bytes.per.second");
+  if (scrubRate !== undefined && !/^\d+$/.test(scrubRate))
+    return refuse(`${path}: vitrine.scrub.bytes.per.second must be a non-negative integer, not ${scrubRate}.`);
   const pathPrefix = readPathPrefix(text("vitrine.http.path.prefix"));
   if (pathPrefix === null)
     return refuse(
@@ -211,6 +217,7 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
       dataDir: text("log.dirs"),
       durability,
       ephemeral: properties.get("vitrine.ephemeral") === "true",
+      ...(scrubRate !== undefined && { scrubBytesPerSecond: Number(scrubRate) }),
       logFile: properties.get("vitrine.log.file") ?? null,
       logLevel: properties.get("vitrine.log.level") ?? "info",
       secretFile: text("vitrine.cluster.secret.file"),

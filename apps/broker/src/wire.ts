@@ -182,6 +182,8 @@ async function openStore(
       dir: config.dataDir,
       durability: config.durability,
       ephemeral: config.ephemeral,
+      hasPeers: config.voters.some(({ nodeId }) => nodeId !== config.nodeId),
+      ...(config.scrubBytesPerSecond !== undefined && { scrubBytesPerSecond: config.scrubBytesPerSecond }),
       logger: logger.write,
     });
     const patterns = LOG_FILE_GLOBS.map((glob) => `/${glob}`);
