@@ -91,6 +91,7 @@ export function brokerReading({ broker, engine, store, connections, stats }: Bro
     writeStages: broker.writeStages.reading(),
     led: ledPartitions(broker, engine),
     pushing: broker.clientMetrics(),
+    safeguards: broker.safeguards(),
     cleaner: broker.cleanerReport(),
     quorum: broker.observer.quorum(),
   };

@@ -246,6 +246,11 @@ export class Broker {
     return this.#cleaner.report(this.#options.clock.nowMs());
   }
 
+  /** What this node holds back to protect data. */
+  safeguards() {
+    return { ...this.#partitions.strays.report() };
+  }
+
   /** The compaction backlog and results of the partitions that this broker leads. */
   compactions(): readonly CompactionReport[] {
     return this.#cleaner.byTopic();
@@ -492,7 +497,6 @@ export class Broker {
       for (const index of topic.partitions.keys()) this.traffic.forget(partitionLogKey(topic.id, index));
     if (delta.before.acls !== delta.after.acls) recheckFetches(this.#parts);
     this.#loop.purgatory.touch(TOPICS_KEY);
-    this.#partitions.removeStrays(delta.after);
     this.#changes.emit(delta);
   }
 

@@ -39,6 +39,8 @@ export interface ClusterView {
   readonly hasAuthorizer?: boolean;
   topic(name: string): TopicFacts | undefined;
   topicById(id: Uuid): TopicFacts | undefined;
+  /** Whether the deletion is on record. A topic can also be unknown because metadata was lost. */
+  isDeleted(topicId: Uuid): boolean;
   topicNames(): Iterable<string>;
   /** Racks with a replica of a partition, the preferred leader's first. */
   racksOf(topicId: Uuid, partition: PartitionIndex): readonly string[];
@@ -67,6 +69,7 @@ export const EMPTY_CLUSTER: ClusterView = {
   topicsVersion: 0,
   topic: () => undefined,
   topicById: () => undefined,
+  isDeleted: () => false,
   topicNames: () => [],
   racksOf: () => [],
   metadataHash: () => 0n,

@@ -42,6 +42,10 @@ export class TestTopics implements ClusterView {
     return [...this.#byName.values()].find((topic) => topic.id === id);
   }
 
+  isDeleted(id: Uuid): boolean {
+    return this.topicById(id) === undefined;
+  }
+
   racksOf(): readonly string[] {
     return [];
   }

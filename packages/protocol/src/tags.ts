@@ -31,6 +31,9 @@ export const APPLIED_OFFSET_TAG = FIRST_PRIVATE_TAG + 7;
 /** On AlterUserScramCredentials: the fingerprint of an administrator file, which is applied only once. */
 export const FIRST_ADMIN_TAG = FIRST_PRIVATE_TAG + 12;
 
+/** On a NoOpRecord and on PartitionRecords of a metadata snapshot: deleted topics and removed replicas. */
+export const DELETIONS_TAG = FIRST_PRIVATE_TAG + 24;
+
 /** On ShareFetch, ShareAcknowledge, Describe- and AlterShareGroupOffsets and their responses: see `queue-tags.ts`. */
 export const QUEUE_TAG = FIRST_PRIVATE_TAG + 13;
 

@@ -59,6 +59,10 @@ export class GroupSurroundings implements ClusterView {
     return factsOf(this.#image().topicsById.get(id));
   }
 
+  isDeleted(topicId: Uuid): boolean {
+    return this.#image().deletedTopics.has(topicId);
+  }
+
   topicNames(): Iterable<string> {
     return this.#image().topicsByName.keys();
   }

@@ -179,7 +179,7 @@ export class Groups implements GroupObserver {
     if (topicsDeleted.length > 0 || hasGrownTopic(delta))
       for (const at of this.host.active) at.act((machine, moment) => machine.syncShareTopics(moment));
     if (topicsDeleted.length === 0) return;
-    const topics = topicsDeleted.map(({ id, name }) => ({ id, name }));
+    const topics = topicsDeleted.flatMap(({ id, name }) => (delta.after.deletedTopics.has(id) ? [{ id, name }] : []));
     for (const at of this.host.all) this.#forgetTopics(at, topics);
   }
 
@@ -232,13 +232,12 @@ export class Groups implements GroupObserver {
     const { partition, leaderEpoch, machine } = at;
     const groupIds = [...machine.ids()];
     this.#tell({ type: "loaded", coordinatorPartition: partition.index, coordinatorEpoch: leaderEpoch, groupIds });
-    // Topics that were deleted while nobody coordinated: this broker leads by metadata that is newer than any commit in the log, and a commit needs
-    // its topic, so a topic that it does not know is gone.
-    const gone = [...machine.topics()].filter((name) => !this.#image().topicsByName.has(name));
-    this.#forgetTopics(
-      at,
-      gone.map((name) => ({ id: null, name })),
-    );
+    // Topics that were deleted while the partition had no coordinator. A topic that is merely unknown stays (SG5).
+    const { topicsByName, deletedTopics } = this.#image();
+    const unknown = new Set([...machine.topics()].filter((name) => !topicsByName.has(name)));
+    if (unknown.size === 0) return;
+    const deleted = [...deletedTopics].flatMap(([id, name]) => (unknown.has(name) ? [{ id, name }] : []));
+    this.#forgetTopics(at, deleted);
   }
 
   #onStop(at: GroupPartition, stop: () => void): void {

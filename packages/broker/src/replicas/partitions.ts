@@ -29,6 +29,7 @@ import {
 import { type ChangedPartition, ChangedPartitions } from "./changed-partitions.ts";
 import { ReplicationThrottle } from "../quotas/replication-throttle.ts";
 import type { Runtime } from "../runtime/runtime.ts";
+import { StrayLogs } from "../safeguards/stray-logs.ts";
 
 /** Key of a partition's log, and of what waits for the partition in the purgatory. */
 export function partitionLogKey(topicId: Uuid, partition: PartitionIndex): LogKey {
@@ -47,6 +48,7 @@ export class Partitions {
   readonly plans: FetchPlans;
   /** Holds back replicas that catch up, in both directions. */
   readonly throttle: ReplicationThrottle;
+  readonly strays: StrayLogs;
   readonly #runtime: Runtime;
   readonly #nodeConfigs: NodeConfigs;
   readonly #brokerEpoch: () => number;
@@ -57,10 +59,7 @@ export class Partitions {
   readonly #byKey = new Map<LogKey, Partition>();
   readonly #byTopic = new Map<Uuid, Map<PartitionIndex, Partition>>();
   readonly #configs = new Map<string, TopicConfig>();
-  /** Logs that are nobody's any more, and go once metadata is of the present. A partition that comes back in the meantime keeps its own. */
-  readonly #doomed = new Set<LogKey>();
   readonly #changes: ChangedPartitions;
-  #straysRemoved = false;
   #image: MetadataImage | null = null;
   /** Up to here every partition has taken up what metadata says. */
   #takenUpTo = Offset(0);
@@ -72,6 +71,7 @@ export class Partitions {
   constructor(runtime: Runtime, brokerEpoch: () => number, changesPerTurn?: number) {
     this.#runtime = runtime;
     this.#brokerEpoch = brokerEpoch;
+    this.strays = new StrayLogs(runtime);
     const { settings, config } = runtime;
     this.#settings = {
       ...DEFAULT_REPLICATION_SETTINGS,
@@ -175,6 +175,7 @@ export class Partitions {
     this.#image = image;
     const { nodeId } = this.#runtime.config;
     this.#forgetConfigs(delta);
+    this.strays.applyDelta(delta);
     if (delta.configs.length > 0 || delta.topicsDeleted.length > 0) this.throttle.update();
     for (const partition of this.#withSettingsOf(delta)) this.#indexKeys(partition);
     if (delta.brokers.length > 0) this.#liveness = livenessOf(image);
@@ -193,7 +194,7 @@ export class Partitions {
       this.#withSettingsOf(delta).filter((partition) => this.#newRetentionClass(partition) !== null),
     );
     this.#changes.takeUp();
-    this.#removeDoomed();
+    this.#sweepStrays();
   }
 
   /** Partitions that play their role by what has changed of brokers and settings. A follower learns of it when it becomes leader. */
@@ -226,23 +227,6 @@ export class Partitions {
     return isNew;
   }
 
-  /**
-   * Removes, once, the logs that no image knows any more: replicas of topics deleted while this broker was away. Only an image that holds this
-   * broker's own registration is new enough to say that a replica is nobody's.
-   */
-  removeStrays(image: MetadataImage): void {
-    if (this.#straysRemoved || !this.#isOfThePresent(image)) return;
-    this.#straysRemoved = true;
-    for (const key of this.#runtime.store.logs.keys()) {
-      if (this.#byKey.has(key) || !/^.{22}-\d+$/.test(key)) continue;
-      const topicId = key.slice(0, 22) as Uuid;
-      const assigned = image.topicsById.get(topicId)?.partitions.get(Number(key.slice(23)));
-      if (assigned?.replicas.includes(this.#runtime.config.nodeId)) continue;
-      this.#runtime.logger("info", `removing the stray replica ${key}: its topic was deleted or moved away`);
-      this.#runtime.store.remove(key);
-    }
-  }
-
   /** The disk has confirmed writes of these logs. */
   onCommitted(keys: readonly LogKey[], span: CommitSpan | undefined): void {
     const { nowMs } = this.#runtime;
@@ -262,7 +246,7 @@ export class Partitions {
       this.#changes.review(notFollowing(this.#byKey.values()));
     }
     this.#changes.takeUp();
-    this.#removeDoomed();
+    this.#sweepStrays();
     this.#timers.tick(this.#runtime.nowMs);
   }
 
@@ -278,7 +262,7 @@ export class Partitions {
 
   #open(topicId: Uuid, topicName: string, index: PartitionIndex): Partition {
     const key = partitionLogKey(topicId, index);
-    this.#doomed.delete(key);
+    this.strays.onOpened(key);
     const retentionClass = retentionClassOf(this.topicConfig(topicName));
     const log = this.#runtime.store.create({ key, topicId, topicName, partition: index, retentionClass });
     const localId = this.#runtime.config.nodeId;
@@ -321,6 +305,8 @@ export class Partitions {
 
   #remove(key: LogKey): void {
     const partition = this.#byKey.get(key);
+    // The log may exist although its partition was never opened.
+    this.strays.onClosed(key);
     if (!partition) return;
     partition.close();
     this.plans.sync(partition);
@@ -328,18 +314,11 @@ export class Partitions {
     const ofTopic = this.#byTopic.get(partition.topicId);
     ofTopic?.delete(partition.index);
     if (ofTopic?.size === 0) this.#byTopic.delete(partition.topicId);
-    this.#doomed.add(key);
     this.#runtime.touch(key);
   }
 
-  /**
-   * A starting broker reads the metadata log from its beginning: there it may see a replica of its go that has long come back since, and holds
-   * what was acknowledged. Only an image with this life's registration is of the present.
-   */
-  #removeDoomed(): void {
-    if (this.#doomed.size === 0 || !this.#isOfThePresent(this.#image!)) return;
-    for (const key of this.#doomed) this.#runtime.store.remove(key);
-    this.#doomed.clear();
+  #sweepStrays(): void {
+    if (this.strays.needsSweep && this.#image && this.#isOfThePresent(this.#image)) this.strays.sweep(this.#image);
   }
 
   /** Whether it holds the registration of this life of the broker; what is older is history. */

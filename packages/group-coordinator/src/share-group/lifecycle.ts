@@ -95,8 +95,8 @@ export function syncShareTopics(draft: Draft): void {
     for (const topicId of group.partitions.keys()) {
       const topic = cluster.topicById(topicId);
       const count = group.partitionsWithState(topicId).length;
-      if (!topic || count === 0) deleteTopicState(draft, group, topicId);
-      else if (count < topic.partitionCount) initializeTopic(draft, group, topic);
+      if (cluster.isDeleted(topicId) || count === 0) deleteTopicState(draft, group, topicId);
+      else if (topic && count < topic.partitionCount) initializeTopic(draft, group, topic);
     }
 }
 

@@ -54,6 +54,10 @@ export interface BrokerReading {
   readonly writeStages: ReadonlyMap<string, HistogramReading>;
   /** What clients push about themselves (KIP-714). */
   readonly pushing?: readonly PushingClient[];
+  readonly safeguards?: {
+    readonly strayLogs: number;
+    readonly strayBytes: number;
+  };
   /** Compaction, by Kafka's names. */
   readonly cleaner: {
     readonly maxDirtyPercent: number;
@@ -107,6 +111,7 @@ export function brokerMetrics(registry: Metrics, read: () => BrokerReading, erro
     writeStageFamily(registry),
     partitionFamilies(registry),
     clientFamilies(registry),
+    safeguardFamilies(registry),
     cleanerFamilies(registry),
     quorumFamilies(registry),
     certificateFamily(registry),
@@ -118,6 +123,16 @@ function certificateFamily(registry: Metrics): Show {
   const expiry = gauge(registry, "vitrine_certificate_expiry_timestamp_seconds", help, ["listener"]);
   return ({ certificates = [] }) => {
     for (const { listener, expiresMs } of certificates) expiry.set({ listener }, expiresMs / 1000);
+  };
+}
+
+function safeguardFamilies(registry: Metrics): Show {
+  const logs = gauge(registry, "vitrine_stray_logs", "Logs that are kept although the metadata does not explain them");
+  const bytes = gauge(registry, "vitrine_stray_log_bytes", "Size of the stray logs");
+  return ({ safeguards }) => {
+    if (!safeguards) return;
+    logs.set(safeguards.strayLogs);
+    bytes.set(safeguards.strayBytes);
   };
 }
 

@@ -8,6 +8,7 @@ import { aclOfCodes, InvariantViolation, invariant } from "@vitrine/core";
 import { actionOf } from "../actions/action-record.ts";
 import { apiTokenChangeOf } from "../api-tokens.ts";
 import { quotaEntity } from "../configs/client-quotas.ts";
+import { deletionsOf, formerReplicasAfter, formerReplicasOf } from "./deletions.ts";
 import type { MetadataDelta } from "./delta.ts";
 import { deltaOf } from "./diff.ts";
 import { featureRanges } from "../features.ts";
@@ -107,6 +108,8 @@ export function applyRecord(draft: ImageDraft, record: MetadataRecord): void {
       if (action !== null) draft.addAction(action);
       const change = apiTokenChangeOf(record);
       if (change !== null) draft.setApiToken(change.id, change.token);
+      const deletions = deletionsOf(record);
+      if (deletions !== null) draft.setDeletions(deletions.since, deletions.topics);
       return;
     }
     case "BeginTransactionRecord":
@@ -189,6 +192,7 @@ function newPartition(record: RecordOf<"PartitionRecord">): PartitionImage {
     leaderRecoveryState: recoveryState(record.leaderRecoveryState),
     addingReplicas: sharedNodes(record.addingReplicas),
     removingReplicas: sharedNodes(record.removingReplicas),
+    ...formerReplicasOf(record),
   };
 }
 
@@ -208,6 +212,7 @@ export function changedPartition(old: PartitionImage, record: RecordOf<"Partitio
       record.leaderRecoveryState === -1 ? old.leaderRecoveryState : recoveryState(record.leaderRecoveryState),
     addingReplicas: record.addingReplicas ? sharedNodes(record.addingReplicas) : old.addingReplicas,
     removingReplicas: record.removingReplicas ? sharedNodes(record.removingReplicas) : old.removingReplicas,
+    ...formerReplicasAfter(old, record.replicas),
   };
 }
 

@@ -2,7 +2,7 @@
  * A mutable copy of an image. Each map is copied on its first write, and the touched entries are recorded for the
  * delta.
  */
-import type { Acl, Action, ApiToken, NodeId, PartitionIndex, Uuid } from "@vitrine/core";
+import type { Acl, Action, ApiToken, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 import { invariant } from "@vitrine/core";
 import { AUTOMATIC_FEATURES } from "../features.ts";
 import type {
@@ -15,7 +15,7 @@ import type {
   ScramCredential,
   TopicImage,
 } from "./image.ts";
-import { ACTIONS_MAX, quotaKey, scramKey } from "./image.ts";
+import { ACTIONS_MAX, DELETED_TOPICS_MAX, quotaKey, scramKey } from "./image.ts";
 import { type PartitionImage, PartitionMap } from "./partition-map.ts";
 
 interface TopicDraft extends TopicImage {
@@ -34,6 +34,8 @@ export class ImageDraft {
   #brokers: Map<NodeId, BrokerRegistration> | null = null;
   #topicsById: Map<Uuid, TopicImage> | null = null;
   #topicsByName: Map<string, TopicImage> | null = null;
+  #deletedTopics: Map<Uuid, string> | null = null;
+  #deletionsSince: Offset | null = null;
   #configs: Map<ResourceKey, ReadonlyMap<string, string>> | null = null;
   #features: Map<string, number> | null = null;
   #clientQuotas: Map<string, ClientQuota> | null = null;
@@ -64,6 +66,8 @@ export class ImageDraft {
       brokers: this.#brokers ?? this.#base.brokers,
       topicsById: this.#topicsById ?? this.#base.topicsById,
       topicsByName: this.#topicsByName ?? this.#base.topicsByName,
+      deletedTopics: this.#deletedTopics ?? this.#base.deletedTopics,
+      deletionsSince: this.#deletionsSince ?? this.#base.deletionsSince,
       configs: this.#configs ?? this.#base.configs,
       features: this.#features ?? this.#base.features,
       clientQuotas: this.#clientQuotas ?? this.#base.clientQuotas,
@@ -109,6 +113,14 @@ export class ImageDraft {
     this.#topicsById.delete(id);
     this.#topicsByName.delete(topic.name);
     this.setConfigs("topic", topic.name, null);
+    const deleted = (this.#deletedTopics ??= new Map(this.#base.deletedTopics));
+    deleted.set(id, topic.name);
+    if (deleted.size > DELETED_TOPICS_MAX) deleted.delete(deleted.keys().next().value!);
+  }
+
+  setDeletions(since: Offset, topics: Iterable<readonly [Uuid, string]>): void {
+    this.#deletionsSince = since;
+    this.#deletedTopics = new Map(topics);
   }
 
   topicByName(name: string): TopicImage | undefined {

@@ -81,6 +81,10 @@ export interface MetadataImage {
   readonly brokers: ReadonlyMap<NodeId, BrokerRegistration>;
   readonly topicsById: ReadonlyMap<Uuid, TopicImage>;
   readonly topicsByName: ReadonlyMap<string, TopicImage>;
+  /** The names of the last DELETED_TOPICS_MAX deleted topics by id, oldest first. */
+  readonly deletedTopics: ReadonlyMap<Uuid, string>;
+  /** Deletions and reassignments below this offset are unknown, because an earlier release's snapshot replaced them. */
+  readonly deletionsSince: Offset;
   /** Only the dynamic settings. A resource without any has no entry. */
   readonly configs: ReadonlyMap<ResourceKey, ReadonlyMap<string, string>>;
   /** Finalized feature levels; level 0 has no entry, except for a disabled one of `AUTOMATIC_FEATURES`. */
@@ -102,6 +106,8 @@ export interface MetadataImage {
 /** The number of audit log entries that are retained. */
 export const ACTIONS_MAX = 1_000;
 
+export const DELETED_TOPICS_MAX = 10_000;
+
 /** The resource that a key identifies. */
 export function resourceOf(key: ResourceKey): { readonly resourceType: ResourceType; readonly resourceName: string } {
   const at = key.indexOf(":");
@@ -117,6 +123,8 @@ export function emptyImage(clusterId: string): MetadataImage {
     brokers: new Map(),
     topicsById: new Map(),
     topicsByName: new Map(),
+    deletedTopics: new Map(),
+    deletionsSince: offset(0),
     configs: new Map(),
     features: new Map(),
     clientQuotas: new Map(),

@@ -3,6 +3,7 @@ import { actionRecord } from "../actions/action-record.ts";
 import { apiTokenRecord } from "../api-tokens.ts";
 import type { AppliedTo } from "./apply.ts";
 import { applyRecords } from "./apply.ts";
+import { deletionsRecord, formerReplicasTag } from "./deletions.ts";
 import type { BrokerRegistration, MetadataImage, TopicImage } from "./image.ts";
 import { wireEntity } from "../configs/client-quotas.ts";
 import { emptyImage, resourceOf } from "./image.ts";
@@ -42,6 +43,7 @@ export function snapshotRecords(image: MetadataImage): MetadataRecord[] {
   if (image.nextProducerId > 0)
     records.push(producerIdsRecord({ brokerId: -1, brokerEpoch: -1, nextProducerId: image.nextProducerId }));
   for (const action of image.actions) records.push(actionRecord(action));
+  records.push(deletionsRecord(image));
   return records;
 }
 
@@ -51,7 +53,8 @@ export function imageFromSnapshot(
   records: readonly MetadataRecord[],
   position: AppliedTo,
 ): MetadataImage {
-  return applyRecords(emptyImage(clusterId), records, position).image;
+  // Only a snapshot of an earlier release has no record that overrides `deletionsSince`.
+  return applyRecords({ ...emptyImage(clusterId), deletionsSince: position.offset }, records, position).image;
 }
 
 function brokerRecord(broker: BrokerRegistration): MetadataRecord {
@@ -93,6 +96,7 @@ function topicRecords(topic: TopicImage): MetadataRecord[] {
         directories: [...partition.directories],
         eligibleLeaderReplicas: partition.elr.length === 0 ? null : [...partition.elr],
         lastKnownElr: partition.lastKnownElr.length === 0 ? null : [...partition.lastKnownElr],
+        ...formerReplicasTag(partition),
       }),
     );
   return records;

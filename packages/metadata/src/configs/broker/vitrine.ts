@@ -24,6 +24,10 @@ export const VITRINE: readonly ConfigDef[] = [
     dynamic: true,
     oneOf: CLUSTER_COLOURS,
   }),
+  text("vitrine.stray.logs.delete", null, "Comma-separated topic ids whose stray logs the brokers may delete.", {
+    dynamic: true,
+    check: checkTopicIds,
+  }),
   int(
     DISK_STALL_TIMEOUT,
     DISK_STALL_TIMEOUT_DEFAULT_MS,
@@ -35,4 +39,9 @@ export const VITRINE: readonly ConfigDef[] = [
 function checkName(name: string): string | null {
   if (name === "" || name.length > NAME_CHARACTERS_MAX) return `must have 1 to ${NAME_CHARACTERS_MAX} characters`;
   return /\p{C}/u.test(name) ? "must not contain control characters" : null;
+}
+
+function checkTopicIds(list: string): string | null {
+  const isValid = list === "" || list.split(",").every((id) => /^[\w-]{22}$/.test(id.trim()));
+  return isValid ? null : "must be a comma-separated list of topic ids, as printed in the broker's log";
 }
