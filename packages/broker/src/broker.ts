@@ -38,6 +38,7 @@ import { Lifecycle } from "./controller/lifecycle.ts";
 import { type CleanerReport, LogCleaner } from "./log/log-cleaner.ts";
 import type { MetadataHistory } from "./quorum/metadata-history.ts";
 import { MetadataLog } from "./quorum/metadata-log.ts";
+import { MetadataRepair } from "./quorum/metadata-repair.ts";
 import { EventListeners } from "./runtime/event-listeners.ts";
 import { Observer } from "./observability/observer.ts";
 import { PartTicker } from "./runtime/part-ticker.ts";
@@ -88,6 +89,7 @@ export class Broker {
   readonly #reads = new ColdReads((log) => this.#options.store.logs.has(log.descriptor.key));
   readonly #metadata: MetadataLog;
   readonly #quorum: Quorum;
+  readonly #metadataRepair: MetadataRepair;
   readonly #active: ActiveController | null;
   readonly #channel: ControllerChannel;
   readonly #partitions: Partitions;
@@ -136,6 +138,7 @@ export class Broker {
     this.#metadata = new MetadataLog(runtime, {
       onDelta: (delta) => this.#onDelta(delta),
       onAdvanced: () => this.#active?.onApplied(),
+      onUnreadable: (offset) => this.#metadataRepair.onUnreadable(offset),
       recordsPerTurn: options.metadataRecordsPerTurn,
     });
     this.#quorum = new Quorum(runtime, {
@@ -145,6 +148,7 @@ export class Broker {
       onHighWatermark: (offset) => this.#metadata.advance(offset),
       onSnapshotInstalled: () => this.#metadata.loadSnapshot(),
     });
+    this.#metadataRepair = new MetadataRepair(runtime, this.#quorum, this.#metadata);
     const image = () => this.#metadata.image;
     this.disk = new DiskHealth(runtime, { reads: this.#reads, quorum: this.#quorum, loop: this.#loop, image });
     this.#active = roles.controller
@@ -209,6 +213,7 @@ export class Broker {
       this.#retention,
       this.#cleaner,
       this.#metadata,
+      this.#metadataRepair,
       this.#startup,
       this.disk,
       { tick: () => this.#tickMetadata() },
@@ -248,7 +253,11 @@ export class Broker {
 
   /** What this node holds back to protect data. */
   safeguards() {
-    return { ...this.#partitions.strays.report() };
+    return {
+      ...this.#partitions.strays.report(),
+      isRecoveringMetadata: this.#quorum.raft.isRecovering,
+      metadataRepairs: this.#metadataRepair.repairs,
+    };
   }
 
   /** The compaction backlog and results of the partitions that this broker leads. */
@@ -455,7 +464,7 @@ export class Broker {
         this.#die(`the log directory failed: ${event.reason}`);
         return;
       case "damaged":
-        if (event.key === METADATA_LOG) this.#quorum.onLogEvent(event);
+        if (event.key === METADATA_LOG) this.#metadataRepair.onDamaged(event.range);
         else this.repairs.onDamaged(event.key, event.reason);
         return;
       case "read":

@@ -34,6 +34,9 @@ export const FIRST_ADMIN_TAG = FIRST_PRIVATE_TAG + 12;
 /** On a NoOpRecord and on PartitionRecords of a metadata snapshot: deleted topics and removed replicas. */
 export const DELETIONS_TAG = FIRST_PRIVATE_TAG + 24;
 
+/** On a Vote response: the voter abstains, but its log is not ahead of the candidate's. */
+export const ENDORSEMENT_TAG = FIRST_PRIVATE_TAG + 25;
+
 /** On ShareFetch, ShareAcknowledge, Describe- and AlterShareGroupOffsets and their responses: see `queue-tags.ts`. */
 export const QUEUE_TAG = FIRST_PRIVATE_TAG + 13;
 

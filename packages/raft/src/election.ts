@@ -7,6 +7,7 @@ import { becomeLeader } from "./leader.ts";
 import type { VoteRequest, VoteResponse } from "./messages.ts";
 import type { Ballot, Candidate, Prospective } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";
+import { voteRequestOf } from "./recovery.ts";
 import { becomeFollower, becomeUnattached, learn } from "./transitions.ts";
 
 /** Asks whether this node would win. The only voter need not ask. */
@@ -32,12 +33,19 @@ export function startVote(core: RaftCore, nowMs: number): void {
 /** Who has a part of the log that it lost would win over others that lack records as well (R40). */
 function mayNotStand(core: RaftCore): boolean {
   if (core.disk.fault === "stalled") return true; // R52
-  return core.abstainsUntil !== null && !core.hasNothing();
+  return core.abstainsUntil !== null && !core.hasNothing() && core.recovery === null && !core.hasOutrankedCandidate;
+}
+
+/** A voter that merely started empty still votes for an empty candidate, so that a new cluster can form (R40). */
+function abstains(core: RaftCore, candidateEndOffset: number): boolean {
+  return core.recovery !== null || (core.abstainsUntil !== null && candidateEndOffset > 0);
 }
 
 function newBallot(core: RaftCore, nowMs: number): Ballot {
+  const isAbstaining = abstains(core, core.log.logEndOffset);
   return {
-    granted: new Set([core.selfId]),
+    granted: new Set(isAbstaining ? [] : [core.selfId]),
+    endorsed: new Set(isAbstaining ? [core.selfId] : []),
     rejected: new Set(),
     unreachable: new Set(),
     endsAtMs: nowMs + core.electionTimeoutMs(),
@@ -50,20 +58,10 @@ function askForVotes(core: RaftCore): void {
   if (state.role !== "prospective" && state.role !== "candidate") return;
   state.ballot.retryAtMs = Number.POSITIVE_INFINITY;
   for (const voterId of core.config.voters) {
-    const { granted, rejected } = state.ballot;
-    if (granted.has(voterId) || rejected.has(voterId) || core.inFlight.has(voterId, "vote")) continue;
-    core.send(voterId, {
-      type: "vote",
-      clusterId: core.config.clusterId,
-      preVote: state.role === "prospective",
-      candidateEpoch: state.epoch,
-      candidateId: core.selfId,
-      candidateDirectoryId: core.config.directoryId,
-      voterId,
-      voterDirectoryId: ZERO_UUID,
-      lastEpoch: core.lastEpoch(),
-      lastOffset: core.log.logEndOffset,
-    });
+    const { granted, endorsed, rejected } = state.ballot;
+    const hasResponded = granted.has(voterId) || endorsed.has(voterId) || rejected.has(voterId);
+    if (hasResponded || core.inFlight.has(voterId, "vote")) continue;
+    core.send(voterId, voteRequestOf(core, voterId, state.role === "prospective"));
   }
 }
 
@@ -82,7 +80,8 @@ export function handleVoteResponse(
   const { from, response, sentInEpoch } = arrived;
   const before = core.state;
   // A yes of this epoch may name the leader that both have lost: that is no reason to follow it again.
-  const named = response.voteGranted && response.leaderEpoch === core.epoch ? -1 : response.leaderId;
+  const isYes = response.voteGranted || response.isEndorsed === true;
+  const named = isYes && response.leaderEpoch === core.epoch ? -1 : response.leaderId;
   learn(core, { epoch: response.leaderEpoch, leaderId: named }, nowMs);
   if (core.state !== before) return;
   const { state } = core;
@@ -90,6 +89,7 @@ export function handleVoteResponse(
   if (sentInEpoch !== state.epoch) return;
   state.ballot.unreachable.delete(from);
   if (response.error === "NONE" && response.voteGranted) state.ballot.granted.add(from);
+  else if (response.error === "NONE" && response.isEndorsed) state.ballot.endorsed.add(from);
   else state.ballot.rejected.add(from);
   countBallot(core, nowMs);
 }
@@ -117,14 +117,19 @@ export function peerCanVote(core: RaftCore, nodeId: NodeId): void {
 function countBallot(core: RaftCore, nowMs: number): boolean {
   const { state } = core;
   if (state.role !== "prospective" && state.role !== "candidate") return true;
-  const { granted, rejected, unreachable } = state.ballot;
-  if (granted.size >= core.majority) {
+  const { granted, endorsed, rejected, unreachable } = state.ballot;
+  const voterCount = core.config.voters.length;
+  // An abstaining candidate may have led this epoch before, so a majority is not enough for it.
+  const needsAll = endorsed.has(core.selfId);
+  if ((granted.size >= core.majority && !needsAll) || granted.size + endorsed.size === voterCount) {
     if (state.role === "prospective") startVote(core, nowMs);
     else becomeLeader(core, state, nowMs);
     return true;
   }
-  const against = [...new Set([...rejected, ...unreachable])].filter((id) => !granted.has(id)).length;
-  if (against <= core.config.voters.length - core.majority) return false;
+  const against = [...new Set([...rejected, ...unreachable])].filter(
+    (id) => !granted.has(id) && !endorsed.has(id),
+  ).length;
+  if (against === 0 || (!needsAll && against + endorsed.size <= voterCount - core.majority)) return false;
   loseElection(core, state, nowMs);
   return true;
 }
@@ -144,15 +149,17 @@ export function handleVoteRequest(core: RaftCore, replyTo: unknown, request: Vot
   if (request.candidateEpoch < core.epoch) return answer(core, replyTo, "FENCED_LEADER_EPOCH", false);
   if (request.candidateEpoch > core.epoch) learn(core, { epoch: request.candidateEpoch, leaderId: -1 }, nowMs);
   if (request.candidateEpoch > core.epoch) return answer(core, replyTo, "UNKNOWN_LEADER_EPOCH", false);
-  const granted =
-    logIsCovered(core, request) && (request.preVote ? grantsPreVote(core, nowMs) : grantsVote(core, request));
-  if (granted && !request.preVote) {
-    core.vote(request.candidateId, request.candidateDirectoryId);
+  const isCovered = logIsCovered(core, request);
+  if (!isCovered && core.abstainsUntil !== null) core.hasOutrankedCandidate = true;
+  if (!isCovered || !(request.preVote ? grantsPreVote(core, nowMs) : grantsVote(core, request)))
+    return answer(core, replyTo, "NONE", false);
+  const isAbstaining = abstains(core, request.lastOffset);
+  if (request.preVote) standBack(core, nowMs);
+  else {
+    if (!isAbstaining) core.vote(request.candidateId, request.candidateDirectoryId);
     postponeElection(core, nowMs);
-  } else if (granted) {
-    standBack(core, nowMs);
   }
-  answer(core, replyTo, "NONE", granted);
+  core.reply(replyTo, { ...voteResponse(core, "NONE", !isAbstaining), ...(isAbstaining && { isEndorsed: true }) });
 }
 
 function checkVoteRequest(core: RaftCore, request: VoteRequest): VoteResponse["error"] {
@@ -170,9 +177,8 @@ function checkVoteRequest(core: RaftCore, request: VoteRequest): VoteResponse["e
   return "NONE";
 }
 
-/** (last epoch, log end) of the candidate is not behind ours. Who may have lost its log cannot say that of one with records (R40). */
+/** (last epoch, log end) of the candidate is not behind ours. */
 function logIsCovered(core: RaftCore, request: VoteRequest): boolean {
-  if (core.abstainsUntil !== null && request.lastOffset > 0) return false;
   const lastEpoch = core.lastEpoch();
   if (request.lastEpoch !== lastEpoch) return request.lastEpoch > lastEpoch;
   return request.lastOffset >= core.log.logEndOffset;
@@ -216,5 +222,9 @@ function standBack(core: RaftCore, nowMs: number): void {
 }
 
 function answer(core: RaftCore, replyTo: unknown, error: VoteResponse["error"], voteGranted: boolean): void {
-  core.reply(replyTo, { type: "vote", error, leaderEpoch: core.epoch, leaderId: core.leaderId, voteGranted });
+  core.reply(replyTo, voteResponse(core, error, voteGranted));
+}
+
+function voteResponse(core: RaftCore, error: VoteResponse["error"], voteGranted: boolean): VoteResponse {
+  return { type: "vote", error, leaderEpoch: core.epoch, leaderId: core.leaderId, voteGranted };
 }

@@ -7,6 +7,7 @@ import { startPreVote, startVote } from "./election.ts";
 import type { BeginQuorumEpochRequest, EndQuorumEpochRequest, FetchResponse } from "./messages.ts";
 import type { Follower, Unattached } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";
+import { nextFetcherId, requestEpochs } from "./recovery.ts";
 import { SnapshotDownload } from "./snapshot-download.ts";
 import { becomeUnattached, learn } from "./transitions.ts";
 
@@ -33,6 +34,7 @@ export function isWritten(core: RaftCore): boolean {
 
 function fetchOn(core: RaftCore, state: Follower, nowMs: number): void {
   if (!mayFetch(core, state, nowMs)) return;
+  requestEpochs(core);
   if (state.download) return sendFetchSnapshot(core, state);
   sendFetch(core, state.leaderId, core.config.timings.fetchMaxWaitMs);
 }
@@ -55,7 +57,7 @@ function sendFetch(core: RaftCore, to: NodeId, maxWaitMs: number): void {
     type: "fetch" as const,
     clusterId: config.clusterId,
     // The search for a leader does not wait for the disk, and an offset that is not durable must not count (R17).
-    replicaId: isWritten(core) ? core.selfId : -1,
+    replicaId: nextFetcherId(core, isWritten(core)),
     replicaDirectoryId: config.directoryId,
     ...(core.disk.avoidsLeadership && { avoidsLeadership: true }),
     currentLeaderEpoch: core.epoch,
@@ -73,7 +75,7 @@ function sendFetchSnapshot(core: RaftCore, state: Follower): void {
   core.send(state.leaderId, {
     type: "fetchSnapshot",
     clusterId: core.config.clusterId,
-    replicaId: core.selfId,
+    replicaId: nextFetcherId(core, true),
     currentLeaderEpoch: core.epoch,
     snapshotId: state.download.id,
     position: state.download.position,
@@ -103,7 +105,10 @@ export function refresh(core: RaftCore, state: Follower, nowMs: number): void {
 function takeAnswer(core: RaftCore, state: Follower, response: FetchResponse, nowMs: number): void {
   refresh(core, state, nowMs);
   state.leaderHighWatermark = response.highWatermark;
-  if (core.abstainsUntil !== null) core.abstainsUntil = Math.min(core.abstainsUntil, response.highWatermark);
+  // Until it accepts a new position, the leader may commit records on the strength of a lost acknowledgement.
+  const isFinal =
+    core.recovery === null || (core.recovery.isCounted && !response.snapshotId && !response.divergingEpoch);
+  if (core.abstainsUntil !== null && isFinal) core.abstainsUntil = Math.min(core.abstainsUntil, response.highWatermark);
   if (response.snapshotId) {
     state.download = new SnapshotDownload(response.snapshotId);
   } else if (response.divergingEpoch) {
@@ -121,7 +126,7 @@ function takeAnswer(core: RaftCore, state: Follower, response: FetchResponse, no
  */
 export function reviewAbstention(core: RaftCore): void {
   if (core.abstainsUntil === null) return;
-  if (core.lastEpoch() === core.epoch && core.log.logEndOffset >= core.abstainsUntil) core.abstainsUntil = null;
+  if (core.lastEpoch() === core.epoch && core.log.logEndOffset >= core.abstainsUntil) core.endAbstention();
   core.save();
 }
 
@@ -211,7 +216,7 @@ export function handleEndQuorumEpoch(
   if (state.role !== "follower" || state.leaderId !== request.leaderId) return;
   const rank = request.preferredSuccessors.indexOf(core.selfId);
   // The leader itself says that it is gone: no pre-vote has to find that out.
-  if (core.isVoter && rank === 0) return startVote(core, nowMs);
+  if (core.isVoter && rank === 0 && core.recovery === null) return startVote(core, nowMs);
   leaderGone(core, state, nowMs);
   if (state === core.state && rank > 0) {
     const { electionStaggerMs } = config.timings;

@@ -16,7 +16,7 @@ export function becomeLeader(core: RaftCore, won: Candidate, nowMs: number): voi
   const { config, log } = core;
   const epochStartOffset = log.logEndOffset;
   core.electionTries = 0;
-  core.abstainsUntil = null;
+  core.endAbstention();
   core.enter({
     role: "leader",
     epoch: won.epoch,
@@ -37,7 +37,7 @@ export function becomeLeader(core: RaftCore, won: Candidate, nowMs: number): voi
     baseOffset: epochStartOffset,
     leaderId: core.selfId,
     voters: config.voters,
-    grantingVoters: [...won.ballot.granted],
+    grantingVoters: [...won.ballot.granted, ...won.ballot.endorsed],
     nowMs,
   });
   checkBatch(core, batch, epochStartOffset);

@@ -38,6 +38,8 @@ export interface VoteResponse {
   /** -1: unknown. */
   readonly leaderId: NodeId;
   readonly voteGranted: boolean;
+  /** The voter abstains, but would otherwise have granted the vote (R62). */
+  readonly isEndorsed?: true;
 }
 
 /** Announces a new leader, and then serves as its heartbeat to voters that do not fetch (KAFKA-16536). */

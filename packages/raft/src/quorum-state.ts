@@ -58,6 +58,8 @@ export interface Candidate {
 /** Who said what in one election. A voter is in at most one of the sets. */
 export interface Ballot {
   readonly granted: Set<NodeId>;
+  /** Abstaining voters whose logs are not ahead of the candidate's (R62). */
+  readonly endorsed: Set<NodeId>;
   readonly rejected: Set<NodeId>;
   /** Connection refused: counts as a refusal until it connects. */
   readonly unreachable: Set<NodeId>;

@@ -13,6 +13,13 @@ import { RequestsInFlight } from "./requests-in-flight.ts";
 
 const NO_TICKET = 0 as Ticket;
 
+interface Recovery {
+  /** The other voters that have not reported their epoch since the loss. */
+  readonly unheard: Set<NodeId>;
+  /** Whether the leader counts the latest fetch. */
+  isCounted: boolean;
+}
+
 export class RaftCore {
   readonly config: RaftConfig;
   readonly store: LogStore;
@@ -31,6 +38,10 @@ export class RaftCore {
    * (R40). Infinity: no leader has told it yet; null: it votes.
    */
   abstainsUntil: number | null;
+  /** Set while this voter abstains because of a known loss, not merely because it started empty (R60). */
+  recovery: Recovery | null = null;
+  /** It has rejected a candidate with a shorter log while abstaining, so it may hold the best copy (R63). */
+  hasOutrankedCandidate = false;
   /** A voter's next fetch waits for this ticket (KAFKA-13884). */
   writtenTicket: Ticket = NO_TICKET;
   failed = false;
@@ -51,11 +62,26 @@ export class RaftCore {
     const mayLackRecords = saved !== null && isAbstention(saved, config.nodeId);
     const abstains = this.isVoter && needsAbstention(config.voters) && (mayLackRecords || this.hasNothing());
     this.abstainsUntil = abstains ? Number.POSITIVE_INFINITY : null;
+    // Partition logs are created from metadata, so they prove that an empty metadata log once had records.
+    const isEmptied = this.hasNothing() && (mayLackRecords || store.logs.size > 1);
+    if (store.lostMetadata || isEmptied || (mayLackRecords && !abstains)) this.beginRecovery();
     if (saved && !mayLackRecords) {
       this.votedId = saved.votedId;
       this.votedDirectoryId = saved.votedDirectoryId;
       this.#saved = savedKey(saved.leaderEpoch, saved.leaderId, saved.votedId, saved.votedDirectoryId);
     }
+  }
+
+  /** Does nothing on an observer, which no node relies on, or on a sole voter, which has no other copy. */
+  beginRecovery(): void {
+    if (!this.isVoter || this.config.voters.length === 1) return;
+    this.abstainsUntil = Number.POSITIVE_INFINITY;
+    this.recovery = { unheard: new Set(this.config.voters.filter((id) => id !== this.selfId)), isCounted: false };
+  }
+
+  endAbstention(): void {
+    this.abstainsUntil = null;
+    this.recovery = null;
   }
 
   get selfId(): NodeId {
@@ -111,12 +137,14 @@ export class RaftCore {
     const before = this.store.quorumState;
     const leaderId = known === -1 && before?.leaderEpoch === epoch ? before.leaderId : known;
     // A disk that has nothing says so by itself.
-    const votedId =
-      this.votedId === -1 && this.abstainsUntil !== null && !this.hasNothing() ? this.selfId : this.votedId;
-    const key = savedKey(epoch, leaderId, votedId, this.votedDirectoryId);
+    const hasPartialLog = this.abstainsUntil !== null && !this.hasNothing();
+    const isMarked = this.recovery !== null || (hasPartialLog && (this.votedId === -1 || this.votedId === this.selfId));
+    const votedId = isMarked ? this.selfId : this.votedId;
+    const votedDirectoryId = isMarked ? ZERO_UUID : this.votedDirectoryId;
+    const key = savedKey(epoch, leaderId, votedId, votedDirectoryId);
     if (key === this.#saved) return;
     this.#saved = key;
-    this.store.saveQuorumState({ leaderEpoch: epoch, leaderId, votedId, votedDirectoryId: this.votedDirectoryId });
+    this.store.saveQuorumState({ leaderEpoch: epoch, leaderId, votedId, votedDirectoryId });
     this.#stateTicket = this.store.nextTicket;
   }
 

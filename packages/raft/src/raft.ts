@@ -41,6 +41,7 @@ import {
 import type { FetchRequest, FetchSnapshotRequest, RaftRequest, RaftResponse } from "./messages.ts";
 import type { QuorumState } from "./quorum-state.ts";
 import { RaftCore } from "./raft-core.ts";
+import { discardFrom } from "./recovery.ts";
 import { handleSnapshotResponse, moveLogStart, refuseSnapshot, serveSnapshot } from "./snapshots.ts";
 import { learn } from "./transitions.ts";
 
@@ -147,6 +148,22 @@ export class Raft {
   snapshotTaken(snapshot: { readonly endOffset: Offset; readonly epoch: number }): void {
     invariant(snapshot.endOffset <= this.#core.log.highWatermark, "a snapshot may contain only committed records");
     moveLogStart(this.#core, snapshot.endOffset);
+  }
+
+  /** Whether this voter has lost records or its vote, and does not vote yet (R60). */
+  get isRecovering(): boolean {
+    return this.#core.recovery !== null;
+  }
+
+  /**
+   * The batch at this offset is unreadable. Returns true if the log was truncated there, which happens only while
+   * another node leads and so has all committed records (R64).
+   */
+  refetchFrom(offset: Offset, nowMs: number): boolean {
+    const core = this.#core;
+    if (core.failed || core.state.role !== "follower" || !this.hasQuorum(nowMs)) return false;
+    discardFrom(core, offset);
+    return true;
   }
 
   view(): RaftView {
@@ -319,6 +336,7 @@ export class Raft {
     core.refusedAtMs.delete(from);
     const sent = core.inFlight.close(requestId, from, response.type);
     if (!sent) return;
+    if (response.leaderEpoch >= 0) core.recovery?.unheard.delete(from);
     switch (response.type) {
       case "vote":
         return handleVoteResponse(core, { from, response, sentInEpoch: sent.epoch }, nowMs);

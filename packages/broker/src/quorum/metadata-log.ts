@@ -7,7 +7,7 @@
  *
  * Invariants: the position only increases, and each batch is applied once. After a start, one disk read runs at a time.
  */
-import { invariant, Offset } from "@vitrine/core";
+import { Offset } from "@vitrine/core";
 import { METADATA_LOG, type Batch, type SnapshotFile } from "@vitrine/log";
 import {
   diffImages,
@@ -46,6 +46,8 @@ export interface MetadataLogOptions {
   readonly onDelta: (delta: MetadataDelta) => void;
   /** The position moved, even if nothing became visible. Cold reads and sliced batches move it in a later turn. */
   readonly onAdvanced: () => void;
+  /** The batch at this offset is corrupt. The listener may truncate the log there. */
+  readonly onUnreadable: (offset: Offset) => void;
   readonly recordsPerTurn?: number | undefined;
 }
 
@@ -54,6 +56,7 @@ export class MetadataLog {
   readonly #runtime: Runtime;
   readonly #onDelta: (delta: MetadataDelta) => void;
   readonly #onAdvanced: () => void;
+  readonly #onUnreadable: (offset: Offset) => void;
   readonly #loader: MetadataLoader;
   /** What was told last; the loader may be ahead of it. */
   #image: MetadataImage;
@@ -70,12 +73,16 @@ export class MetadataLog {
   /** Callbacks of `afterReplay`. They wait for one batch, and the requests in flight bound their number. */
   readonly #waiting: (() => void)[] = [];
   #reading = false;
+  /** The offset of the last failed read, which is logged only once. */
+  #failedAt = -1;
   #retryAtMs = Infinity;
   #bytesSinceSnapshot = 0;
   /** So many bytes were too few for a snapshot: looked at again when there are more. */
   #tooFewBytes = -1;
 
-  constructor(runtime: Runtime, { onDelta, onAdvanced, recordsPerTurn = RECORDS_PER_TURN }: MetadataLogOptions) {
+  constructor(runtime: Runtime, options: MetadataLogOptions) {
+    const { onDelta, onAdvanced, onUnreadable, recordsPerTurn = RECORDS_PER_TURN } = options;
+    this.#onUnreadable = onUnreadable;
     this.#recordsPerTurn = recordsPerTurn;
     this.#runtime = runtime;
     this.#onDelta = onDelta;
@@ -137,15 +144,14 @@ export class MetadataLog {
         this.#runtime.readCold(log, spec, (answer) => {
           this.#reading = false;
           if (!answer.ok) {
-            this.#runtime.logger(
-              "error",
-              `the metadata log cannot be read at offset ${this.#reached}: ${answer.reason}`,
-            );
-            // Damage does not heal: the node must not go on with a past that it cannot read. Anything else is asked for again.
-            invariant(
-              answer.error !== "CORRUPT_MESSAGE",
-              "the metadata log is corrupt: delete this node's metadata.db so that the node fetches the log again",
-            );
+            if (this.#failedAt !== spec.from)
+              this.#runtime.logger("error", `the metadata log cannot be read at offset ${spec.from}: ${answer.reason}`);
+            this.#failedAt = spec.from;
+            // A snapshot may have replaced the batch during the read.
+            if (answer.error === "CORRUPT_MESSAGE" && spec.from === this.#reached) {
+              this.#onUnreadable(spec.from);
+              this.#highWatermark = log.highWatermark;
+            }
             this.#retryAtMs = this.#runtime.nowMs + RETRY_MS;
             this.#tell();
             return;
@@ -174,6 +180,12 @@ export class MetadataLog {
       return null;
     }
     this.#bytesSinceSnapshot = 0;
+    return this.currentSnapshot();
+  }
+
+  /** null if nothing is applied, or during a replay or a metadata transaction. */
+  currentSnapshot(): SnapshotFile | null {
+    if (this.#position === 0 || this.#reached !== this.#position || this.image.offset !== this.#position) return null;
     return buildSnapshot(
       snapshotRecords(this.image),
       { endOffset: this.#position, epoch: this.#epoch },

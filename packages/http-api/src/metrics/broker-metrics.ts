@@ -57,6 +57,8 @@ export interface BrokerReading {
   readonly safeguards?: {
     readonly strayLogs: number;
     readonly strayBytes: number;
+    readonly isRecoveringMetadata: boolean;
+    readonly metadataRepairs: number;
   };
   /** Compaction, by Kafka's names. */
   readonly cleaner: {
@@ -129,10 +131,14 @@ function certificateFamily(registry: Metrics): Show {
 function safeguardFamilies(registry: Metrics): Show {
   const logs = gauge(registry, "vitrine_stray_logs", "Logs that are kept although the metadata does not explain them");
   const bytes = gauge(registry, "vitrine_stray_log_bytes", "Size of the stray logs");
+  const recovering = gauge(registry, "vitrine_quorum_recovering", "1 while this voter recovers lost metadata");
+  const repairs = counter(registry, "vitrine_quorum_repairs", "Repairs of the metadata log while the node was running");
   return ({ safeguards }) => {
     if (!safeguards) return;
     logs.set(safeguards.strayLogs);
     bytes.set(safeguards.strayBytes);
+    recovering.set(Number(safeguards.isRecoveringMetadata));
+    set(repairs, safeguards.metadataRepairs);
   };
 }
 

@@ -5,6 +5,7 @@ import { verifyBatchCrc } from "@vitrine/protocol";
 import { splitBatches } from "@vitrine/protocol/batch";
 import {
   ApiKey,
+  ENDORSEMENT_TAG,
   newBeginQuorumEpochResponse,
   newEndQuorumEpochResponse,
   newFetchResponse,
@@ -12,6 +13,8 @@ import {
   newFetchSnapshotResponse,
   newFetchSnapshotResponsePartitionSnapshot,
   newVoteResponse,
+  numberTag,
+  tagNumber,
   type BeginQuorumEpochResponse,
   type EndQuorumEpochResponse,
   type FetchResponse,
@@ -33,6 +36,7 @@ export function raftResponseToWire(response: RaftResponse): unknown {
           leaderId: response.leaderId,
           leaderEpoch: response.leaderEpoch,
           voteGranted: response.voteGranted,
+          ...(response.isEndorsed && { unknownTags: [numberTag(ENDORSEMENT_TAG, 1)] }),
         }),
       });
     case "beginQuorumEpoch":
@@ -98,7 +102,10 @@ export function raftResponseFromWire(apiKey: number, body: unknown): RaftRespons
   switch (apiKey) {
     case ApiKey.Vote: {
       const wire = body as VoteResponse;
-      return { type: "vote", ...epochFromWire(wire), voteGranted: wire.topics[0]?.partitions[0]?.voteGranted ?? false };
+      const partition = wire.topics[0]?.partitions[0];
+      const isEndorsed = partition !== undefined && tagNumber(partition, ENDORSEMENT_TAG) === 1;
+      const voteGranted = partition?.voteGranted ?? false;
+      return { type: "vote", ...epochFromWire(wire), voteGranted, ...(isEndorsed && { isEndorsed }) };
     }
     case ApiKey.BeginQuorumEpoch:
       return { type: "beginQuorumEpoch", ...epochFromWire(body as BeginQuorumEpochResponse) };
