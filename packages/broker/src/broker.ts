@@ -257,6 +257,7 @@ export class Broker {
       ...this.#partitions.strays.report(),
       isRecoveringMetadata: this.#quorum.raft.isRecovering,
       metadataRepairs: this.#metadataRepair.repairs,
+      clockJumpMs: this.#runtime.clockGuard.read().clockJumpMs,
     };
   }
 

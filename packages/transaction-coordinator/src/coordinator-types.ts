@@ -14,6 +14,8 @@ export interface At {
   readonly nowMs: number;
   /** Wall clock: what is written into records, and how long transactions are open. */
   readonly wallMs: number;
+  /** A recent forward jump of the wall clock, which expiry ignores. Default 0. */
+  readonly clockJumpMs?: number;
   /** Where the next record will stand in the partition. */
   readonly nextOffset: Offset;
   /** Why the partition takes no record at the moment; null = it does. */

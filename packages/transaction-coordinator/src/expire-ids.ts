@@ -5,9 +5,10 @@ import type { Draft } from "./shard.ts";
 export function expireIds(draft: Draft): void {
   const { shard, at } = draft;
   const { idExpirationMs, removeExpiredIntervalMs } = shard.settings;
+  const expiryMs = at.wallMs - (at.clockJumpMs ?? 0);
   for (const entry of shard.entries.values()) {
     const { committed, pending } = entry;
-    if (pending || !committed || committed.updatedMs > at.wallMs - idExpirationMs) continue;
+    if (pending || !committed || committed.updatedMs > expiryMs - idExpirationMs) continue;
     if (committed.state === "Empty" || committed.state === "CompleteCommit" || committed.state === "CompleteAbort")
       draft.change(entry, null, "not used for transactional.id.expiration.ms", null);
   }

@@ -241,9 +241,11 @@ export class CoordinatedPartition<
 
   #at(): At {
     const { runtime } = this.#options;
+    const { wallMs, clockJumpMs } = runtime.clockGuard.read();
     return {
       nowMs: runtime.nowMs,
-      wallMs: runtime.clock.wallMs(),
+      wallMs,
+      clockJumpMs,
       nextOffset: Offset(this.partition.log.logEndOffset + this.#queue.length),
       writeError: this.writeError,
       leaderEpoch: this.leaderEpoch,

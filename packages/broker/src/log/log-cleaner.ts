@@ -225,7 +225,7 @@ export class LogCleaner {
     const dirty = this.#dirty.get(key);
     // Cut or shortened since: the next look begins anew.
     if (!dirty || dirty.log !== log || dirty.cuts !== log.cuts || dirty.from < log.logStartOffset) return null;
-    return { segments: dirty.segments, sizeBytes: log.sizeBytes, nowMs: this.#runtime.clock.wallMs() };
+    return { segments: dirty.segments, sizeBytes: log.sizeBytes, nowMs: this.#runtime.clockGuard.expiryMs() };
   }
 
   #rulesOf(partition: Partition): CleanableRules {
@@ -240,12 +240,14 @@ export class LogCleaner {
   #begin(partition: Partition, upTo: Offset): void {
     const { log } = partition;
     const keys = this.#number("log.cleaner.dedupe.buffer.size") / KEY_SLOT_BYTES;
+    const { wallMs, clockJumpMs } = this.#runtime.clockGuard.read();
     const plan: CompactionPlan = {
       dirtyFrom: log.cleanedTo > log.logStartOffset ? log.cleanedTo : log.logStartOffset,
       upTo,
       highWatermark: log.highWatermark,
-      nowMs: this.#runtime.clock.wallMs(),
-      deleteRetentionMs: this.#configOf(partition).deleteRetentionMs,
+      nowMs: wallMs - clockJumpMs,
+      // New delete horizons must also hold if the jump turns out to be right.
+      deleteRetentionMs: this.#configOf(partition).deleteRetentionMs + clockJumpMs,
       keysMax: Math.max(1, Math.floor(keys * this.#number("log.cleaner.io.buffer.load.factor"))),
       producers: lastOffsetsOf(log.producers.entries),
     };

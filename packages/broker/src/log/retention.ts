@@ -4,10 +4,11 @@
  * batch, but disk space is freed only in whole files.
  */
 import { Offset } from "@vitrine/core";
-import type { MetadataDelta } from "@vitrine/metadata";
+import { effectiveBrokerValue, type MetadataDelta } from "@vitrine/metadata";
 import type { Partition } from "@vitrine/replication";
 import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
 import type { Runtime } from "../runtime/runtime.ts";
+import { CLOCK_PAUSE_SETTING } from "../safeguards/clock-guard.ts";
 
 /** `log.initial.task.delay.ms`: the first look after a start. */
 const FIRST_CHECK_MS = 30_000;
@@ -40,7 +41,10 @@ export class Retention {
    * A changed retention setting is checked immediately, but only where it applies (B24). Stream processors create
    * topics with such settings all the time, which must not delete records with old timestamps from their inputs early.
    */
-  applyDelta({ configs }: MetadataDelta): void {
+  applyDelta({ configs, after }: MetadataDelta): void {
+    const { clockGuard, config } = this.#runtime;
+    const node = { brokerId: config.nodeId, staticConfigs: config.properties };
+    clockGuard.pauseMs = Number(effectiveBrokerValue(after, CLOCK_PAUSE_SETTING, node));
     for (const { resourceType, resourceName, name } of configs) {
       if (!name.includes("retention.")) continue;
       if (resourceType === "topic") this.#changedTopics.add(resourceName);
@@ -50,6 +54,8 @@ export class Retention {
 
   tick(): void {
     const { nowMs, settings } = this.#runtime;
+    // Read in every tick, so that a jump is reported when it happens.
+    const { wallMs, clockJumpMs } = this.#runtime.clockGuard.read();
     this.#goOn();
     if (this.#left) return;
     if (nowMs < this.#nextMs) {
@@ -58,11 +64,10 @@ export class Retention {
     }
     this.#changedTopics.clear();
     this.#nextMs = nowMs + settings.retentionCheckIntervalMs;
-    const wallMs = this.#runtime.clock.wallMs();
     const producerExpirationMs =
       this.#partitions.size > 0 ? this.#partitions.brokerNumber("producer.id.expiration.ms") : 0;
     // Every replica forgets idle producers by its own clock, leader or not.
-    for (const { log } of this.#partitions.all()) log.producers.expire(wallMs, producerExpirationMs);
+    for (const { log } of this.#partitions.all()) log.producers.expire(wallMs, producerExpirationMs + clockJumpMs);
     this.#left = this.#partitions.all()[Symbol.iterator]();
     this.#goOn();
   }
@@ -91,7 +96,7 @@ export class Retention {
     if (config.retentionMs >= 0)
       this.#runtime.findYoung(
         log,
-        this.#runtime.clock.wallMs() - config.retentionMs,
+        this.#runtime.clockGuard.expiryMs() - config.retentionMs,
         this.#answerFor(partition, "retention.ms"),
       );
     if (config.retentionBytes >= 0 && log.sizeBytes > config.retentionBytes)

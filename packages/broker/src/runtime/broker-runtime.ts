@@ -4,6 +4,7 @@ import type { ColdReads } from "../log/cold-reads.ts";
 import type { Runtime } from "./runtime.ts";
 import type { BrokerSettings } from "../config/settings.ts";
 import type { TurnLoop } from "./turn.ts";
+import { ClockGuard } from "../safeguards/clock-guard.ts";
 
 export interface RuntimeParts {
   readonly settings: BrokerSettings;
@@ -22,6 +23,7 @@ export function brokerRuntime(
     config,
     settings,
     clock,
+    clockGuard: new ClockGuard(clock, (message) => logger("warn", message)),
     random,
     store,
     network,

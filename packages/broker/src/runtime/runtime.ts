@@ -18,6 +18,7 @@ import type {
 import type { BrokerConfig } from "../config/config.ts";
 import type { Clock, PeerNetwork } from "../ports.ts";
 import type { BrokerSettings } from "../config/settings.ts";
+import type { ClockGuard } from "../safeguards/clock-guard.ts";
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
@@ -53,6 +54,8 @@ export interface Runtime {
   readonly config: BrokerConfig;
   readonly settings: BrokerSettings;
   readonly clock: Clock;
+  /** The wall clock for everything that deletes by age. */
+  readonly clockGuard: ClockGuard;
   readonly random: Random;
   readonly store: LogStore;
   readonly network: PeerNetwork;

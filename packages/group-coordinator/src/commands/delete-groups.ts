@@ -86,6 +86,7 @@ function expireOffsetsOf(draft: Draft, group: AnyGroup, records: GroupRecord[]):
   if (!durable.hasOffsets(group.groupId)) return true;
   const since = retentionBegin(group);
   if (!since) return false;
+  const expiryMs = draft.at.wallMs - (draft.at.clockJumpMs ?? 0);
   let isAllGone = true;
   for (const offset of durable.offsetsOf(group.groupId)) {
     const { topic, partition, latest } = offset;
@@ -93,8 +94,8 @@ function expireOffsetsOf(draft: Draft, group: AnyGroup, records: GroupRecord[]):
     if (!latest || offset.openTransactions > 0) continue;
     const hasOwnTime = latest.expireTimestamp >= 0;
     const isOver = hasOwnTime
-      ? draft.at.wallMs >= latest.expireTimestamp
-      : draft.at.wallMs - since(latest) >= settings.offsetsRetentionMs;
+      ? expiryMs >= latest.expireTimestamp
+      : expiryMs - since(latest) >= settings.offsetsRetentionMs;
     if (isOver && !group.isSubscribedTo(topic)) records.push(offsetTombstone(group.groupId, topic, partition));
     else isAllGone = false;
   }

@@ -59,6 +59,7 @@ export interface BrokerReading {
     readonly strayBytes: number;
     readonly isRecoveringMetadata: boolean;
     readonly metadataRepairs: number;
+    readonly clockJumpMs: number;
   };
   /** Compaction, by Kafka's names. */
   readonly cleaner: {
@@ -133,12 +134,14 @@ function safeguardFamilies(registry: Metrics): Show {
   const bytes = gauge(registry, "vitrine_stray_log_bytes", "Size of the stray logs");
   const recovering = gauge(registry, "vitrine_quorum_recovering", "1 while this voter recovers lost metadata");
   const repairs = counter(registry, "vitrine_quorum_repairs", "Repairs of the metadata log while the node was running");
+  const jump = gauge(registry, "vitrine_clock_jump_seconds", "The wall clock jump that expiry currently ignores");
   return ({ safeguards }) => {
     if (!safeguards) return;
     logs.set(safeguards.strayLogs);
     bytes.set(safeguards.strayBytes);
     recovering.set(Number(safeguards.isRecoveringMetadata));
     set(repairs, safeguards.metadataRepairs);
+    jump.set(safeguards.clockJumpMs / 1000);
   };
 }
 

@@ -11,7 +11,7 @@ import {
   DISK_STALL_TIMEOUT_DEFAULT_MS,
   DISK_STALL_TIMEOUT_MIN_MS,
 } from "@vitrine/core";
-import { int, text } from "./notation.ts";
+import { int, long, text } from "./notation.ts";
 
 const NAME_CHARACTERS_MAX = 60;
 
@@ -27,6 +27,10 @@ export const VITRINE: readonly ConfigDef[] = [
   text("vitrine.stray.logs.delete", null, "Comma-separated topic ids whose stray logs the brokers may delete.", {
     dynamic: true,
     check: checkTopicIds,
+  }),
+  long("vitrine.clock.jump.pause.ms", 3_600_000, "How long expiry ignores a forward jump of the wall clock.", {
+    dynamic: true,
+    min: 0,
   }),
   int(
     DISK_STALL_TIMEOUT,
