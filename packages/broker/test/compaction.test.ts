@@ -229,3 +229,15 @@ test("B18 a search by time does not stop at a batch that compaction emptied", ()
   const answer = cluster.call<ListOffsetsResponse>(leader(), ApiKey.ListOffsets, body, 7) as ListOffsetsResponse;
   expect(answer.topics[0]!.partitions[0]).toMatchObject({ offset: 2, timestamp: BORN_MS + 3_000 });
 });
+
+test("SG20 compaction continues after a clock jump, but keeps its tombstones", () => {
+  const { cluster, write, read, cleanedTo } = clusterWith(EAGER);
+  write("gone", null);
+  write("k", "1", 2_000);
+  cluster.until(() => cleanedTo().every((end) => end === 1), "the first compaction");
+  cluster.wallErrorMs = 30 * 86_400_000;
+  write("k", "2", 2_000);
+  write("rolls", "1", 4_000);
+  cluster.until(() => cleanedTo().every((end) => end === 3), "the second compaction");
+  expect(read()).toEqual(["gone=null@0", "k=2@2", "rolls=1@3"]);
+});

@@ -3,7 +3,7 @@
  * tests the rules of individual requests; the simulator covers the rest.
  */
 import { ANONYMOUS, NODE_PRINCIPAL, type NodeId, type Principal, randomUuid, seededRandom } from "@vitrine/core";
-import { MemoryLogStore } from "@vitrine/log";
+import { type DurableState, MemoryLogStore } from "@vitrine/log";
 import { newestVersion, PEER_ADVERTISED, recordFormat } from "@vitrine/protocol";
 import {
   Broker,
@@ -45,6 +45,8 @@ export class SmallCluster {
   readonly nodes = new Map<NodeId, Node>();
   readonly logger: string[] = [];
   nowMs = 0;
+  /** How far the wall clocks are set ahead. */
+  wallErrorMs = 0;
   /** How long a packed batch is away to be checked: longer than many turns. */
   checkMs = 1;
   /** The principal of the requests that `call` and `send` submit. */
@@ -166,9 +168,9 @@ export class SmallCluster {
     Object.assign(this.nodes.get(id)!, { alive: false, frozen: true });
   }
 
-  restart(id: NodeId, options: { readonly wiped?: boolean } = {}): void {
+  restart(id: NodeId, options: { readonly wiped?: boolean; readonly disk?: DurableState } = {}): void {
     const node = this.nodes.get(id)!;
-    this.#start(id, node.broker.config.roles, options.wiped ? undefined : node.store);
+    this.#start(id, node.broker.config.roles, options.wiped ? undefined : (options.disk ?? node.store.disk.crash()));
   }
 
   /** Starts a node without roles, like the gateway. */
@@ -176,9 +178,9 @@ export class SmallCluster {
     this.#start(id, { broker: false, controller: false });
   }
 
-  #start(id: NodeId, roles: BrokerConfig["roles"], before?: MemoryLogStore): void {
+  #start(id: NodeId, roles: BrokerConfig["roles"], disk?: DurableState): void {
     const random = seededRandom(id * 7919 + this.#seq);
-    const store = new MemoryLogStore(before ? before.disk.crash() : randomUuid(random), {
+    const store = new MemoryLogStore(disk ?? randomUuid(random), {
       format: recordFormat,
       ...this.#storeOptions,
       auto: (run) => this.#at(0.05, run, id),
@@ -199,7 +201,7 @@ export class SmallCluster {
         incarnationId: randomUuid(random),
         properties: this.#properties,
       },
-      clock: { nowMs: () => this.nowMs, wallMs: () => 1_700_000_000_000 + Math.floor(this.nowMs) },
+      clock: { nowMs: () => this.nowMs, wallMs: () => 1_700_000_000_000 + Math.floor(this.nowMs) + this.wallErrorMs },
       random,
       store,
       ...this.#slices,

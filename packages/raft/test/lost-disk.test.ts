@@ -1,7 +1,7 @@
 /** A voter that counted toward committed records restarts without its log (R40). */
 import { Offset } from "@vitrine/core";
 import { expect, test } from "vitest";
-import { Bench, begin, fetched, voteRequest } from "./bench.ts";
+import { Bench, begin, fetched, vote, voteRequest } from "./bench.ts";
 
 const records = { lastEpoch: 2, lastOffset: Offset(9) };
 
@@ -54,4 +54,49 @@ test("R40 with a part of its log it does not stand, also after a restart", () =>
   bench.node.crash(0);
   bench.node.start(bench.nowMs);
   expect(wins(bench, 11)).toBe(true);
+});
+
+function recovering(): Bench {
+  const bench = new Bench();
+  bench.node.crash(0);
+  bench.node.disk.reportLoss();
+  bench.node.start(0);
+  return bench;
+}
+
+test("R60 R62 after a known loss it only endorses, even an empty candidate", () => {
+  expect(recovering().ask(voteRequest())).toMatchObject({ voteGranted: false, isEndorsed: true });
+});
+
+test("R61 its fetches count only after every voter has reported its epoch", () => {
+  const bench = recovering();
+  fetch(bench, 8, 0, [8], 1);
+  expect(bench.lastSent("fetch")?.request).toMatchObject({ replicaId: -1 });
+  bench.respond(3, vote({ granted: false, epoch: 8, leaderId: 2 }));
+  fetch(bench, 8, 1, [], 1);
+  expect(bench.lastSent("fetch")?.request).toMatchObject({ replicaId: 1 });
+  expect(bench.node.raft!.isRecovering).toBe(true);
+  fetch(bench, 8, 1, [], 1);
+  expect(wins(bench, 9)).toBe(true);
+});
+
+test("R61 it leaves a deposed leader for the one that its forgotten vote elected", () => {
+  const bench = recovering();
+  fetch(bench, 8, 0, [8], 1);
+  bench.respond(3, vote({ granted: false, epoch: 9, leaderId: 3 }));
+  expect(bench.view).toMatchObject({ epoch: 9, leaderId: 3 });
+});
+
+test.each([
+  [true, "candidate"],
+  [false, "unattached"],
+])("R62 an endorsement counts only together with all voters: %s", (isUnanimous, role) => {
+  const bench = new Bench();
+  const rejected = vote({ granted: false, epoch: 0 });
+  const endorsed = { ...rejected, isEndorsed: true as const };
+  bench.tick();
+  bench.respond(2, endorsed);
+  expect(bench.view.role).toBe("prospective");
+  bench.respond(3, isUnanimous ? endorsed : rejected);
+  expect(bench.view.role).toBe(role);
 });

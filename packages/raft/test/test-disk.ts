@@ -58,6 +58,11 @@ export class TestDisk {
     this.#state = emptyDisk(this.#state.directoryId);
   }
 
+  /** The next start reports that records or the vote may be lost. */
+  reportLoss(): void {
+    this.#state = { ...this.#state, lostMetadata: true };
+  }
+
   /** End of what would be there after a crash now. */
   durableEnd(): number {
     if (this.#store) return this.#store.logs.get(METADATA_LOG)?.durableEndOffset ?? 0;

@@ -11,7 +11,15 @@ import type { DiskReport, LoadedDisk, LogDisk } from "../store/log-disk.ts";
 import { type HandOver, type SizeReport, takesAway } from "../store/log-op.ts";
 import type { OffsetRange } from "../types.ts";
 import { MemoryCleaner, surveyOf } from "./memory-cleaner.ts";
-import type { LogKey, QuorumStateRecord, ReadSpec, SnapshotFile, StoreHealth, Ticket } from "../partition-log.ts";
+import type {
+  LogKey,
+  LossKind,
+  QuorumStateRecord,
+  ReadSpec,
+  SnapshotFile,
+  StoreHealth,
+  Ticket,
+} from "../partition-log.ts";
 import type { SurveySpec } from "../compaction/virtual-segments.ts";
 import { applyLogOp, emptyStoredLog, loadedLog, type StoredLog, storedLogSize } from "./stored-log.ts";
 import { withRange } from "../store/offset-ranges.ts";
@@ -23,6 +31,8 @@ export interface DurableState {
   readonly logs: ReadonlyMap<LogKey, StoredLog>;
   readonly quorumState: QuorumStateRecord | null;
   readonly snapshot: SnapshotFile | null;
+  /** See `LogStore.lostMetadata`. */
+  readonly lostMetadata?: boolean;
 }
 
 export function emptyDisk(directoryId: Uuid): DurableState {
@@ -60,6 +70,7 @@ export class MemoryDisk implements LogDisk {
       logs: [...state.logs.values()].map(loadedLog),
       quorumState: state.quorumState,
       snapshot: state.snapshot,
+      lostMetadata: state.lostMetadata ?? false,
       cleanShutdown: true,
     };
   }
@@ -138,6 +149,10 @@ export class MemoryDisk implements LogDisk {
       const log = this.#state.logs.get(key);
       return failedCleaning(id, log) ?? this.#cleaner.step(id, log, request);
     });
+  }
+
+  acknowledgeLoss(kind: LossKind): void {
+    if (kind === "metadata") this.#state = { ...this.#state, lostMetadata: false };
   }
 
   onReport(listener: (report: DiskReport) => void): void {
