@@ -75,7 +75,8 @@ export function testAdmin(target: () => Target): void {
 
   test.concurrent("creates a topic with the cluster's defaults, idempotently", async () => {
     const name = target().uniqueName("auto");
-    expect(await admin.autoCreateTopic(name, TIMEOUT_MS)).toBe(true);
+    // The remainder of a deadline is rarely an integer.
+    expect(await admin.autoCreateTopic(name, TIMEOUT_MS - 0.5)).toBe(true);
     expect(await admin.autoCreateTopic(name, TIMEOUT_MS)).toBe(true);
     await eventually(async () => expect(await kafkajs.listTopics()).toContain(name));
     await expect(admin.autoCreateTopic("a b", TIMEOUT_MS)).rejects.toMatchObject(failure("INVALID_TOPIC_EXCEPTION"));

@@ -14,6 +14,17 @@ import {
   type Scope,
 } from "./shape.ts";
 
+/** Request fields that only bound a wait or a response. They are never stored, so rounding them is harmless. */
+const LIMITS = new Set([
+  "timeoutMs",
+  "maxWaitMs",
+  "minBytes",
+  "maxBytes",
+  "partitionMaxBytes",
+  "maxRecords",
+  "batchSize",
+]);
+
 /** `writeX(w, m, v)`: fields in order, then the tag section. */
 export function emitWriter(scope: Scope): string {
   const { message, name, fields } = scope;
@@ -92,6 +103,8 @@ function writeValue(scope: Scope, field: FieldTable, pad: string): string {
     const mark = nullable === "true" ? `${pad}  ${some};\n` : `${pad}  if (${nullable}) ${some};\n`;
     return `${pad}if (${value} === null) {\n${whenNull(none)}${pad}} else {\n${mark}${pad}  ${write}${pad}}\n`;
   }
+  if (message.kind === "request" && field.type === "int32" && LIMITS.has(field.name))
+    return `${pad}w.limit32(${value});\n`;
   const plain = writePrimitive(field, value, flexible, nullable);
   if (!mayLieInPieces(message, field)) return pad + plain;
   const pieces = `${value}InPieces`;

@@ -102,6 +102,10 @@ export class Writer {
     const at = this.take(4);
     this.#view.setInt32(at, value);
   }
+  /** A timeout or size limit, often the remainder of a deadline or budget. It is rounded up and capped. */
+  limit32(value: number): void {
+    this.int32(Math.max(-0x8000_0000, Math.min(0x7fff_ffff, Math.ceil(value))));
+  }
   uint32(value: number): void {
     if (value >>> 0 !== value) outOfRange("uint32", value);
     const at = this.take(4);

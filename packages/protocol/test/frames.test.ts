@@ -256,3 +256,12 @@ test("records of a request are views on its frame, and large messages survive th
   expect(view.buffer).toBe(frame.buffer);
   expect(view.every((byte) => byte === 7)).toBe(true);
 });
+
+test("timeouts and size limits are rounded up and capped, and other integers must be exact", () => {
+  const header = { apiKey: ApiKey.Fetch, apiVersion: 12, correlationId: 1, clientId: null };
+  const sent = (fields: Parameters<typeof newFetchRequest>[0]) =>
+    decodeRequest(encodeRequest(header, newFetchRequest(fields)).subarray(4)).body;
+  expect(sent({ maxWaitMs: 0.2, maxBytes: Infinity })).toMatchObject({ maxWaitMs: 1, maxBytes: 2 ** 31 - 1 });
+  expect(() => sent({ maxWaitMs: Number.NaN })).toThrow("int32");
+  expect(() => sent({ sessionId: 1.5 })).toThrow("int32");
+});

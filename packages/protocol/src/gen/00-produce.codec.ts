@@ -31,7 +31,7 @@ export function writeProduceRequest(w: Writer, m: ProduceRequest, v: number): vo
   const f = v >= 9;
   w.nullableString(m.transactionalId, f);
   w.int16(m.acks);
-  w.int32(m.timeoutMs);
+  w.limit32(m.timeoutMs);
   const topicDataList = m.topicData;
   w.arrayLength(topicDataList.length, f);
   for (let i = 0; i < topicDataList.length; i++) writeProduceRequestTopicProduceData(w, topicDataList[i]!, v);

@@ -77,9 +77,9 @@ export function writeFetchRequest(w: Writer, m: FetchRequest, v: number): void {
     w.int32(m.replicaId);
   } else if (m.replicaId !== -1) absent("replicaId", v);
   if (v < 15 && !isDefaultFetchRequestReplicaState(m.replicaState)) absent("replicaState", v);
-  w.int32(m.maxWaitMs);
-  w.int32(m.minBytes);
-  w.int32(m.maxBytes);
+  w.limit32(m.maxWaitMs);
+  w.limit32(m.minBytes);
+  w.limit32(m.maxBytes);
   w.int8(m.isolationLevel);
   if (v >= 7) {
     w.int32(m.sessionId);
@@ -231,7 +231,7 @@ function writeFetchRequestFetchPartition(w: Writer, m: FetchRequestFetchPartitio
   if (v >= 5) {
     w.int64(m.logStartOffset);
   }
-  w.int32(m.partitionMaxBytes);
+  w.limit32(m.partitionMaxBytes);
   if (f) {
     const tags = m.unknownTags;
     let count = tags === undefined ? 0 : tags.length;

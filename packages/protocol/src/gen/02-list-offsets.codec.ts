@@ -38,7 +38,7 @@ export function writeListOffsetsRequest(w: Writer, m: ListOffsetsRequest, v: num
   w.arrayLength(topicsList.length, f);
   for (let i = 0; i < topicsList.length; i++) writeListOffsetsRequestListOffsetsTopic(w, topicsList[i]!, v);
   if (v >= 10) {
-    w.int32(m.timeoutMs);
+    w.limit32(m.timeoutMs);
   }
   if (f) {
     const tags = m.unknownTags;

@@ -29,7 +29,7 @@ export function writeCreateTopicsRequest(w: Writer, m: CreateTopicsRequest, v: n
   const topicsList = m.topics;
   w.arrayLength(topicsList.length, f);
   for (let i = 0; i < topicsList.length; i++) writeCreateTopicsRequestCreatableTopic(w, topicsList[i]!, v);
-  w.int32(m.timeoutMs);
+  w.limit32(m.timeoutMs);
   w.bool(m.validateOnly);
   if (f) {
     const tags = m.unknownTags;

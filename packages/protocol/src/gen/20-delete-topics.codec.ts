@@ -42,7 +42,7 @@ export function writeDeleteTopicsRequest(w: Writer, m: DeleteTopicsRequest, v: n
     w.arrayLength(topicNamesList.length, f);
     for (let i = 0; i < topicNamesList.length; i++) w.string(topicNamesList[i]!, f);
   }
-  w.int32(m.timeoutMs);
+  w.limit32(m.timeoutMs);
   if (f) {
     const tags = m.unknownTags;
     w.uvarint(tags === undefined ? 0 : tags.length);

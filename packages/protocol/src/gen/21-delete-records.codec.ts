@@ -25,7 +25,7 @@ export function writeDeleteRecordsRequest(w: Writer, m: DeleteRecordsRequest, v:
   const topicsList = m.topics;
   w.arrayLength(topicsList.length, f);
   for (let i = 0; i < topicsList.length; i++) writeDeleteRecordsRequestDeleteRecordsTopic(w, topicsList[i]!, v);
-  w.int32(m.timeoutMs);
+  w.limit32(m.timeoutMs);
   if (f) {
     const tags = m.unknownTags;
     w.uvarint(tags === undefined ? 0 : tags.length);

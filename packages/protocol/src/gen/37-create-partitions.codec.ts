@@ -25,7 +25,7 @@ export function writeCreatePartitionsRequest(w: Writer, m: CreatePartitionsReque
   const topicsList = m.topics;
   w.arrayLength(topicsList.length, f);
   for (let i = 0; i < topicsList.length; i++) writeCreatePartitionsRequestCreatePartitionsTopic(w, topicsList[i]!, v);
-  w.int32(m.timeoutMs);
+  w.limit32(m.timeoutMs);
   w.bool(m.validateOnly);
   if (f) {
     const tags = m.unknownTags;

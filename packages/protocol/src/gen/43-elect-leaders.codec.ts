@@ -36,7 +36,7 @@ export function writeElectLeadersRequest(w: Writer, m: ElectLeadersRequest, v: n
     w.arrayLength(topicPartitionsList.length, f);
     for (let i = 0; i < topicPartitionsList.length; i++) writeElectLeadersRequestTopicPartitions(w, topicPartitionsList[i]!, v);
   }
-  w.int32(m.timeoutMs);
+  w.limit32(m.timeoutMs);
   if (f) {
     const tags = m.unknownTags;
     w.uvarint(tags === undefined ? 0 : tags.length);

@@ -24,7 +24,7 @@ export function readAlterPartitionReassignmentsRequest(r: Reader, v: number): Al
 }
 
 export function writeAlterPartitionReassignmentsRequest(w: Writer, m: AlterPartitionReassignmentsRequest, v: number): void {
-  w.int32(m.timeoutMs);
+  w.limit32(m.timeoutMs);
   if (v >= 1) {
     w.bool(m.allowReplicationFactorChange);
   } else if (!m.allowReplicationFactorChange) absent("allowReplicationFactorChange", v);

@@ -20,7 +20,7 @@ export function readListPartitionReassignmentsRequest(r: Reader, v: number): Lis
 }
 
 export function writeListPartitionReassignmentsRequest(w: Writer, m: ListPartitionReassignmentsRequest, v: number): void {
-  w.int32(m.timeoutMs);
+  w.limit32(m.timeoutMs);
   const topicsList = m.topics;
   if (topicsList === null) {
     w.nullArray(true);

@@ -22,7 +22,7 @@ export function readUpdateFeaturesRequest(r: Reader, v: number): UpdateFeaturesR
 }
 
 export function writeUpdateFeaturesRequest(w: Writer, m: UpdateFeaturesRequest, v: number): void {
-  w.int32(m.timeoutMs);
+  w.limit32(m.timeoutMs);
   const featureUpdatesList = m.featureUpdates;
   w.arrayLength(featureUpdatesList.length, true);
   for (let i = 0; i < featureUpdatesList.length; i++) writeUpdateFeaturesRequestFeatureUpdateKey(w, featureUpdatesList[i]!, v);

@@ -40,7 +40,7 @@ export function readFetchSnapshotRequest(r: Reader, v: number): FetchSnapshotReq
 
 export function writeFetchSnapshotRequest(w: Writer, m: FetchSnapshotRequest, v: number): void {
   w.int32(m.replicaId);
-  w.int32(m.maxBytes);
+  w.limit32(m.maxBytes);
   const topicsList = m.topics;
   w.arrayLength(topicsList.length, true);
   for (let i = 0; i < topicsList.length; i++) writeFetchSnapshotRequestTopicSnapshot(w, topicsList[i]!, v);

@@ -46,11 +46,11 @@ export function writeShareFetchRequest(w: Writer, m: ShareFetchRequest, v: numbe
   w.nullableString(m.groupId, true);
   w.nullableString(m.memberId, true);
   w.int32(m.shareSessionEpoch);
-  w.int32(m.maxWaitMs);
-  w.int32(m.minBytes);
-  w.int32(m.maxBytes);
-  w.int32(m.maxRecords);
-  w.int32(m.batchSize);
+  w.limit32(m.maxWaitMs);
+  w.limit32(m.minBytes);
+  w.limit32(m.maxBytes);
+  w.limit32(m.maxRecords);
+  w.limit32(m.batchSize);
   if (v >= 2) {
     w.int8(m.shareAcquireMode);
   }

@@ -25,7 +25,7 @@ export function readAddRaftVoterRequest(r: Reader, v: number): AddRaftVoterReque
 
 export function writeAddRaftVoterRequest(w: Writer, m: AddRaftVoterRequest, v: number): void {
   w.nullableString(m.clusterId, true);
-  w.int32(m.timeoutMs);
+  w.limit32(m.timeoutMs);
   w.int32(m.voterId);
   w.uuid(m.voterDirectoryId);
   const listenersList = m.listeners;
