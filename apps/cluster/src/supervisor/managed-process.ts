@@ -8,9 +8,11 @@
  *                 `-> stopping -> exited          (kill, crash: any -> exited)
  */
 import { type ChildProcess, fork } from "node:child_process";
-import { closeSync, fstatSync, mkdirSync, openSync, writeFileSync } from "node:fs";
+import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { ProcessRow, ProcessState } from "@vitrine/api";
+import { errorMessageOf } from "@vitrine/core";
+import { removeFile } from "../data-directory/whole-file.ts";
 import { readFromChild, type ToGateway, type ToNode } from "./control-messages.ts";
 import { exitReason } from "./exit-reason.ts";
 import { heapFlags } from "./heap-flags.ts";
@@ -90,16 +92,20 @@ export class ManagedProcess {
 
   start(): void {
     if (this.#child) return;
-    const { spec } = this;
-    mkdirSync(spec.dir, { recursive: true, mode: 0o700 });
-    const config = join(spec.dir, "broker.json");
-    writeFileSync(config, `${JSON.stringify(spec.properties, null, 2)}\n`, { mode: 0o600 });
-    const output = openSync(this.#outputFile, "a", 0o600);
-    this.#outputStartByte = fstatSync(output).size;
     this.#startedAtMs = performance.now();
     this.#exit = null;
     this.#reason = null;
     this.#failure = null;
+    const config = join(this.spec.dir, "broker.json");
+    let output: number;
+    try {
+      writeConfig(config, this.spec);
+      output = openSync(this.#outputFile, "a", 0o600);
+    } catch (error) {
+      this.#failure = `${this.name} could not be started: ${errorMessageOf(error)}`;
+      return this.#onExit(null, null, null);
+    }
+    this.#outputStartByte = fstatSync(output).size;
     const child = fork(this.#place.entry, ["--config", config], {
       stdio: ["ignore", output, output, "ipc"],
       env: this.#place.env,
@@ -193,7 +199,7 @@ export class ManagedProcess {
     }
   }
 
-  #onExit(child: ChildProcess, code: number | null, signal: NodeJS.Signals | null): void {
+  #onExit(child: ChildProcess | null, code: number | null, signal: NodeJS.Signals | null): void {
     if (child !== this.#child) return;
     this.#child = null;
     const output = { file: this.#outputFile, startByte: this.#outputStartByte };
@@ -221,4 +227,16 @@ export class ManagedProcess {
     this.#waiters = this.#waiters.filter((waiter) => !reached.includes(waiter));
     for (const waiter of reached) waiter.resolve();
   }
+}
+
+/** Replaces an outdated or damaged file. A current one is left alone, because the disk may be full. */
+function writeConfig(file: string, { dir, properties }: NodeSpec): void {
+  const text = `${JSON.stringify(properties, null, 2)}\n`;
+  try {
+    if (readFileSync(file, "utf8") === text) return;
+  } catch {
+    mkdirSync(dir, { recursive: true, mode: 0o700 });
+  }
+  removeFile(file);
+  writeFileSync(file, text, { mode: 0o600 });
 }

@@ -42,6 +42,8 @@ const RETURN_OF: ReadonlyMap<ManagedProcess["state"], ProcessAction> = new Map([
 export class Supervisor {
   readonly processes: readonly ManagedProcess[];
   readonly gateway: GatewayProcess;
+  /** The nodes that the cluster started without, each with its error message. */
+  readonly startFailures = new Map<ManagedProcess, string>();
   readonly #options: SupervisorOptions;
   readonly #backoffs = new Map<ManagedProcess, number>();
   readonly #restarts = new Set<NodeJS.Timeout>();
@@ -76,12 +78,20 @@ export class Supervisor {
     return this.processes.map((process) => process.row());
   }
 
-  /** Starts all processes concurrently. Resolves with null when all are ready, or with the first error message. */
-  async start(): Promise<string | null> {
+  /**
+   * Starts all processes concurrently. Resolves with null when the cluster is ready, or with an error message. It
+   * starts without the nodes whose failure `tolerates` accepts, as long as a broker and a majority of voters remain.
+   */
+  async start(tolerates: (process: ManagedProcess, message: string) => boolean): Promise<string | null> {
     for (const process of this.processes) process.start();
     this.gateway.start();
     const served = [
-      ...this.processes.map((process) => this.#served(process)),
+      ...this.processes.map(async (process) => {
+        const message = await this.#served(process);
+        if (message === null || !tolerates(process, message)) return message;
+        this.startFailures.set(process, message);
+        return this.#canServe() ? null : message;
+      }),
       this.gateway.waitUntilReady(READY_WITHIN_MS),
     ];
     const settled = Promise.withResolvers<string | null>();
@@ -124,6 +134,13 @@ export class Supervisor {
     this.#stopping = true;
     for (const process of this.processes) process.kill("asked");
     this.gateway.kill();
+  }
+
+  #canServe(): boolean {
+    const isLeft = (process: ManagedProcess) => !this.startFailures.has(process);
+    const voters = this.processes.filter(({ spec }) => spec.roles.includes("controller"));
+    const brokers = this.processes.filter(({ spec }) => spec.kind === "broker");
+    return brokers.some(isLeft) && 2 * voters.filter(isLeft).length > voters.length;
   }
 
   async #act(verb: ProcessAction, process: ManagedProcess): Promise<string | null> {

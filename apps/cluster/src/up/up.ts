@@ -232,12 +232,20 @@ async function run(plan: Run): Promise<StartFailure | null> {
   };
   process.on("uncaughtException", onDefect);
 
-  const sentence = await supervisor.start();
+  // A new cluster has no data to keep available, and a port conflict is fixed by choosing other ports.
+  const sentence = await supervisor.start(
+    ({ spec }, message) => !directory.isNew && (message.includes(spec.dir) || !isPortTaken(message)),
+  );
   if (stop.begun) return null;
   if (sentence !== null) {
     const isExplained = isPortTaken(sentence) || supervisor.processes.some(({ failedWith }) => failedWith === sentence);
     return { sentence, hasServed, needsLogs: !isExplained };
   }
+  for (const [{ name, spec }, message] of supervisor.startFailures)
+    progress.warn(
+      `The cluster is running without ${name}: ${message.replace(/\.$/, "")}. Fix the cause, then restart it in the ` +
+        `console or with POST /${spec.kind}s/${spec.id}/restart.`,
+    );
   const dataDir = options.ephemeral ? null : directory.path;
   const initError = await createDeclared(plan.declared, { url: gateway, access, dataDir, progress });
   if (stop.begun) return null;
