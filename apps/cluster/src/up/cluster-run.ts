@@ -11,7 +11,7 @@ import { hostPort, planLayout, reachable } from "../layout/layout.ts";
 import type { ListenerPlan } from "../layout/listener-plan.ts";
 import type { ClusterPorts } from "../layout/ports.ts";
 import type { Progress } from "./progress.ts";
-import { noteReady, readyReport, type ReadyReport, type RunningNode } from "./ready-file.ts";
+import { gitExposureWarning, noteReady, readyReport, type ReadyReport, type RunningNode } from "./ready-file.ts";
 import type { ClusterSecurity } from "../secure/cluster-security.ts";
 import { httpSchemeOf } from "../secure/secure-settings.ts";
 import { ADMIN_USERNAME } from "../secure/security-files.ts";
@@ -114,6 +114,9 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
   const announce = (ready: ReadyReport, { hasProcessControl }: Pick<Summary, "hasProcessControl">) => {
     // The file comes first: a program that waits for the announcement reads it next.
     writeReadyFile(ready);
+    // The token of an unsecured cluster is printed anyway, and ends with the process.
+    const exposure = readyFile !== null && ready.security ? gitExposureWarning(readyFile) : null;
+    if (exposure !== null) progress.warn(exposure);
     const startedInMs = performance.now() - run.startedAtMs;
     const state = { consoleState: console.state, hasProcessControl };
     const isNewPassword = security?.managed?.isNewPassword ?? false;

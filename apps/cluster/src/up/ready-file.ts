@@ -1,8 +1,9 @@
 /**
  * The ready file, from which other programs read a cluster's addresses. Written atomically once the cluster is ready.
  */
+import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import type { BrokerListeners } from "../layout/broker-listeners.ts";
 import { hostPort, type NodeSpec } from "../layout/layout.ts";
 import type { ServiceAddresses } from "../services/open-services.ts";
@@ -129,6 +130,19 @@ export function noteReady(path: string, report: ReadyReport | AttachedReport): s
     removeReadyFile(draft);
     return `The ready file ${path} could not be written: ${error instanceof Error ? error.message : String(error)}`;
   }
+}
+
+/** A warning if git would pick the file up; null if it is ignored, outside a work tree, or git is not installed. */
+export function gitExposureWarning(path: string): string | null {
+  const args = ["-c", "core.fsmonitor=false", "check-ignore", "--quiet", "--", `./${basename(path)}`];
+  const { status } = spawnSync("git", args, {
+    cwd: dirname(resolve(path)),
+    stdio: "ignore",
+    timeout: 5_000,
+    windowsHide: true,
+  });
+  if (status !== 1) return null;
+  return `The ready file ${path} contains secrets, and git does not ignore it; add it to .gitignore.`;
 }
 
 /** Called at shutdown, and at start-up so that a killed cluster's file is not mistaken for the new one. */
