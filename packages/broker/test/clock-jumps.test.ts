@@ -38,7 +38,7 @@ function afterJump() {
   return { cluster, retained, jumpMs: () => cluster.broker(1).safeguards().clockJumpMs };
 }
 
-test("SG20 SG21 a jump expires nothing, is reported, and is forgotten when the clock returns", () => {
+test("DG20 DG21 a jump expires nothing, is reported, and is forgotten when the clock returns", () => {
   const { cluster, retained, jumpMs } = afterJump();
   expect(jumpMs()).toBeCloseTo(JUMP_MS, -1);
   expect(cluster.logger.filter((line) => line.includes("warn the wall clock jumped 720.0 h ahead"))).toHaveLength(3);
@@ -48,13 +48,13 @@ test("SG20 SG21 a jump expires nothing, is reported, and is forgotten when the c
   expect(retained()).toEqual([true, true, true, true]);
 });
 
-test("SG21 a clock that stays ahead, as after a suspend, is accepted after the pause", () => {
+test("DG21 a clock that stays ahead, as after a suspend, is accepted after the pause", () => {
   const { cluster, retained } = afterJump();
   cluster.pass(PAUSE_MS);
   expect(retained()).toEqual([false, false, false, false]);
 });
 
-test("SG21 a pause can be extended while it lasts", () => {
+test("DG21 a pause can be extended while it lasts", () => {
   const { cluster, retained } = afterJump();
   new AdminClient(cluster).setOnBroker("", { "vitrine.clock.jump.pause.ms": String(10 * PAUSE_MS) });
   cluster.pass(PAUSE_MS);

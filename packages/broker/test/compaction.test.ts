@@ -230,7 +230,7 @@ test("B18 a search by time does not stop at a batch that compaction emptied", ()
   expect(answer.topics[0]!.partitions[0]).toMatchObject({ offset: 2, timestamp: BORN_MS + 3_000 });
 });
 
-test("SG20 compaction continues after a clock jump, but keeps its tombstones", () => {
+test("DG20 compaction continues after a clock jump, but keeps its tombstones", () => {
   const { cluster, write, read, cleanedTo } = clusterWith(EAGER);
   write("gone", null);
   write("k", "1", 2_000);

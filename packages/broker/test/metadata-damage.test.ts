@@ -45,7 +45,7 @@ function setUp() {
   return { cluster, admin, store, settle, restart, create, strays };
 }
 
-test("SG4 logs survive a start without metadata, and are served again when it is back", () => {
+test("DG4 logs survive a start without metadata, and are served again when it is back", () => {
   const { cluster, admin, restart, create, strays } = setUp();
   create("t");
   const intact = restart((disk) => withMetadata(disk));
@@ -55,7 +55,7 @@ test("SG4 logs survive a start without metadata, and are served again when it is
   expect([admin.read("t"), strays()]).toEqual([["a"], [0, 0, 0]]);
 });
 
-test("SG4 the setting deletes the stray logs that it names, and no others", () => {
+test("DG4 the setting deletes the stray logs that it names, and no others", () => {
   const { cluster, admin, restart, create, strays } = setUp();
   const idOf = (name: string) => cluster.broker(1).image.topicsByName.get(name)!.id;
   create("named");
@@ -69,7 +69,7 @@ test("SG4 the setting deletes the stray logs that it names, and no others", () =
   expect(["named", "other", "live"].map((name) => admin.holders(name))).toEqual([[], NODES, NODES]);
 });
 
-test("SG2 SG5 rolled-back metadata deletes no newer topic, offset or replica", () => {
+test("DG2 DG5 rolled-back metadata deletes no newer topic, offset or replica", () => {
   const { cluster, admin, restart, create } = setUp();
   const group = new GroupClient(cluster, "g");
   const move = (to: NodeId) => {
@@ -89,7 +89,7 @@ test("SG2 SG5 rolled-back metadata deletes no newer topic, offset or replica", (
 });
 
 test.each(["this", "an earlier"])(
-  "SG1 SG2 SG3 a broker learns of removals from a snapshot of %s release",
+  "DG1 DG2 DG3 a broker learns of removals from a snapshot of %s release",
   (release) => {
     const { cluster, admin, store, settle, create, strays } = setUp();
     create("deleted");
@@ -120,7 +120,7 @@ test.each([
   ["intact", "stale", "missing"],
   ["stale", "missing", "suspect"],
   ["suspect", "suspect", "suspect"],
-])("R62 R63 SG12 the best copy wins among %s, %s and %s metadata", (...kinds) => {
+])("R62 R63 DG12 the best copy wins among %s, %s and %s metadata", (...kinds) => {
   const { admin, restart, create, strays } = setUp();
   const old = restart();
   create("t");
@@ -133,7 +133,7 @@ test.each([
   expect(restart().filter((disk) => disk.lostMetadata)).toEqual([]);
 });
 
-test("SG10 running nodes replace damaged records with a snapshot, even if no copy is intact", () => {
+test("DG10 running nodes replace damaged records with a snapshot, even if no copy is intact", () => {
   const { cluster, admin, store, settle, restart, create } = setUp();
   create("t");
   for (const id of NODES) {
@@ -146,7 +146,7 @@ test("SG10 running nodes replace damaged records with a snapshot, even if no cop
   expect(admin.read("t")).toEqual(["a"]);
 });
 
-test.each([[[1]], [[3]], [[1, 2]]])("SG11 R64 nodes %j fetch records again that they cannot replay", (damaged) => {
+test.each([[[1]], [[3]], [[1, 2]]])("DG11 R64 nodes %j fetch records again that they cannot replay", (damaged) => {
   const { cluster, admin, store, restart, create } = setUp();
   create("t");
   for (const id of damaged) store(id).disk.damage(METADATA_LOG, { from: Offset(0), upTo: Offset(1) });

@@ -12,7 +12,7 @@ import { becomeFollower, becomeUnattached, learn } from "./transitions.ts";
 
 /** Asks whether this node would win. The only voter need not ask. */
 export function startPreVote(core: RaftCore, nowMs: number): void {
-  if (mayNotStand(core)) return becomeUnattached(core, { epoch: core.epoch }, nowMs);
+  if (mayNotStand(core, nowMs)) return becomeUnattached(core, { epoch: core.epoch }, nowMs);
   if (core.config.voters.length === 1) return startVote(core, nowMs);
   const leaderId = core.state.role === "follower" ? core.state.leaderId : -1;
   core.electionTries += 1;
@@ -22,7 +22,7 @@ export function startPreVote(core: RaftCore, nowMs: number): void {
 
 /** Takes a new epoch, votes for itself and asks. */
 export function startVote(core: RaftCore, nowMs: number): void {
-  if (mayNotStand(core)) return becomeUnattached(core, { epoch: core.epoch }, nowMs);
+  if (mayNotStand(core, nowMs)) return becomeUnattached(core, { epoch: core.epoch }, nowMs);
   const tries = core.state.role === "prospective" ? core.electionTries : core.electionTries + 1;
   core.electionTries = tries;
   core.enter({ role: "candidate", epoch: core.epoch + 1, ballot: newBallot(core, nowMs) });
@@ -31,7 +31,8 @@ export function startVote(core: RaftCore, nowMs: number): void {
 }
 
 /** Who has a part of the log that it lost would win over others that lack records as well (R40). */
-function mayNotStand(core: RaftCore): boolean {
+function mayNotStand(core: RaftCore, nowMs: number): boolean {
+  if (nowMs < core.standsAgainAtMs) return true;
   if (core.disk.fault === "stalled") return true; // R52
   return core.abstainsUntil !== null && !core.hasNothing() && core.recovery === null && !core.hasOutrankedCandidate;
 }

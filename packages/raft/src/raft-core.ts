@@ -42,6 +42,8 @@ export class RaftCore {
   recovery: Recovery | null = null;
   /** It has rejected a candidate with a shorter log while abstaining, so it may hold the best copy (R63). */
   hasOutrankedCandidate = false;
+  /** It does not stand for election before this time (R65). */
+  standsAgainAtMs = -Infinity;
   /** A voter's next fetch waits for this ticket (KAFKA-13884). */
   writtenTicket: Ticket = NO_TICKET;
   failed = false;

@@ -144,6 +144,13 @@ export class Raft {
     if (!this.#core.failed) resign(this.#core, this.#nowMs);
   }
 
+  /** Resigns, and stays out of elections for long enough that each other voter gets a chance (R65). */
+  standAside(nowMs: number): void {
+    const { voters, timings } = this.#core.config;
+    this.#core.standsAgainAtMs = nowMs + 2 * voters.length * timings.electionTimeoutMs;
+    this.resign(nowMs);
+  }
+
   /** The driver saved a snapshot of everything below endOffset, which is the end of a batch: the log start may move. */
   snapshotTaken(snapshot: { readonly endOffset: Offset; readonly epoch: number }): void {
     invariant(snapshot.endOffset <= this.#core.log.highWatermark, "a snapshot may contain only committed records");

@@ -232,7 +232,7 @@ export class Groups implements GroupObserver {
     const { partition, leaderEpoch, machine } = at;
     const groupIds = [...machine.ids()];
     this.#tell({ type: "loaded", coordinatorPartition: partition.index, coordinatorEpoch: leaderEpoch, groupIds });
-    // Topics that were deleted while the partition had no coordinator. A topic that is merely unknown stays (SG5).
+    // Topics that were deleted while the partition had no coordinator. A topic that is merely unknown stays (DG5).
     const { topicsByName, deletedTopics } = this.#image();
     const unknown = new Set([...machine.topics()].filter((name) => !topicsByName.has(name)));
     if (unknown.size === 0) return;

@@ -1,4 +1,4 @@
-/** Repairs this node's copy of the metadata log while it runs, and reports the recovery of a voter (SG10 to SG12). */
+/** Repairs this node's copy of the metadata log while it runs, and reports the recovery of a voter (DG10 to DG12). */
 import { invariant, type Offset } from "@vitrine/core";
 import type { OffsetRange } from "@vitrine/log";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -13,6 +13,7 @@ export class MetadataRepair {
   #isSnapshotSuspect = false;
   #wasRecovering = false;
   #mustAcknowledge: boolean;
+  #blocked: { readonly epoch: number; readonly sinceMs: number } | null = null;
 
   constructor(runtime: Runtime, quorum: Quorum, metadata: MetadataLog) {
     this.#runtime = runtime;
@@ -36,7 +37,8 @@ export class MetadataRepair {
       `the metadata log is corrupt at offset ${offset}, and node ${config.nodeId} is the only controller; restore a backup`,
     );
     this.#resign();
-    if (!this.#quorum.raft.refetchFrom(offset, nowMs)) return;
+    // A leader that is damaged too has resigned by then. It may need the records that a truncation removes.
+    if (this.#blockedTimeouts() < 2 || !this.#quorum.raft.refetchFrom(offset, nowMs)) return;
     this.repairs += 1;
     logger("warn", `fetching the metadata log again from offset ${offset}, where this node's copy is corrupt`);
     this.#quorum.step({ type: "tick" });
@@ -72,9 +74,18 @@ export class MetadataRepair {
     this.#runtime.logger("warn", `replaced damaged metadata below offset ${snapshot.endOffset} with a new snapshot`);
   }
 
+  /** For how many election timeouts the log has been unreadable in the current epoch. */
+  #blockedTimeouts(): number {
+    const { nowMs, settings } = this.#runtime;
+    const { epoch } = this.#quorum.raft.view();
+    if (this.#blocked?.epoch !== epoch) this.#blocked = { epoch, sinceMs: nowMs };
+    return (nowMs - this.#blocked.sinceMs) / settings.quorumElectionTimeoutMs;
+  }
+
+  /** The delay lets a successor fetch the readable end of the log, without which it could not win. */
   #resign(): void {
-    if (!this.#hasOtherVoters()) return;
-    this.#quorum.raft.resign(this.#runtime.nowMs);
+    if (!this.#hasOtherVoters() || this.#quorum.raft.view().role !== "leader" || this.#blockedTimeouts() < 0.5) return;
+    this.#quorum.raft.standAside(this.#runtime.nowMs);
     this.#quorum.drain();
   }
 

@@ -1,4 +1,4 @@
-/** Keeps a forward jump of the wall clock from expiring data (SG20 to SG22). */
+/** Keeps a forward jump of the wall clock from expiring data (DG20 to DG22). */
 import type { Clock } from "../ports.ts";
 
 const MINUTE_MS = 60_000;

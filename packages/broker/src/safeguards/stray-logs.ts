@@ -1,4 +1,4 @@
-/** Deletes a log that the metadata does not assign to this broker only on evidence of its removal (SG1 to SG4). */
+/** Deletes a log that the metadata does not assign to this broker only on evidence of its removal (DG1 to DG4). */
 import type { Uuid } from "@vitrine/core";
 import { type LogKey, METADATA_LOG, type PartitionLog } from "@vitrine/log";
 import {
@@ -18,7 +18,7 @@ export class StrayLogs {
   /** Logs without an open partition that the next sweep examines. */
   readonly #pending: Set<LogKey>;
   readonly #kept = new Map<LogKey, PartitionLog>();
-  /** The last leader epoch that each log may contain if its removal is inferred (SG3). */
+  /** The last leader epoch that each log may contain if its removal is inferred (DG3). */
   readonly #inferred = new Map<LogKey, number>();
 
   constructor(runtime: Pick<Runtime, "config" | "store" | "logger">) {
