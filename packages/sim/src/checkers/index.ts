@@ -60,6 +60,8 @@ export class Checkers {
       const registered = newest.brokers.get(node.id);
       invariant(registered && !registered.fenced, `liveness: broker ${node.id} did not recover after healing`);
       invariant(!node.options.disk.isDamaged, `S80 the damage on broker ${node.id} was not repaired`);
+      invariant(!node.options.disk.losses.has("metadata"), `S85 broker ${node.id} has not recovered its metadata`);
+      invariant(!node.broker?.safeguards().strayLogs, `S85 broker ${node.id} has a stray log`);
     }
     for (const { name, index, key, partition } of this.world.partitions()) {
       const missing = partition.replicas.filter((id) => !partition.isr.includes(id));

@@ -65,7 +65,9 @@ export class QuorumRules {
 
   #epochs(node: SimNode, epoch: number, saved: number): void {
     invariant(saved === epoch, `S12 node ${node.id} is in epoch ${epoch} but persisted epoch ${saved}`);
-    const { directoryId } = node.options.disk;
+    const { directoryId, losses } = node.options.disk;
+    // The epoch from before the loss applies again once the node has recovered.
+    if (losses.has("metadata")) return;
     const before = this.#durableEpoch.get(directoryId) ?? 0;
     invariant(epoch >= before, `S12 the epoch of node ${node.id} decreased from ${before} to ${epoch}`);
     if (node.options.disk.pending === 0) this.#durableEpoch.set(directoryId, epoch);
@@ -89,7 +91,9 @@ export class QuorumRules {
   committed(end: number): void {
     const voters = this.#world.cluster.nodes.filter((node) => node.options.roles.controller);
     const ends = voters.map((node) => node.options.disk.durableEnd(METADATA_LOG));
-    const holding = voters.filter(({ id }, at) => ends[at]! >= end || this.#world.hasNewDisk(id)).length;
+    const holding = voters.filter(
+      ({ id, options }, at) => ends[at]! >= end || this.#world.hasNewDisk(id) || options.disk.losses.has("metadata"),
+    ).length;
     invariant(
       holding * 2 > voters.length,
       `S14 metadata up to ${end} is committed, but the controllers' disks end at ${ends.join(", ")}`,

@@ -20,6 +20,7 @@ import {
   type LogKey,
   type LossKind,
   MemoryCleaner,
+  METADATA_LOG,
   type OffsetRange,
   type QuorumStateRecord,
   type ReadSpec,
@@ -49,6 +50,13 @@ export interface DiskFaults {
   readonly slowMs: number;
   /** Share of commits whose sync fails: fail-stop. */
   readonly failPercent: number;
+}
+
+/** The contents of metadata.db. */
+export interface MetadataFile {
+  readonly log: StoredLog | undefined;
+  readonly quorumState: QuorumStateRecord | null;
+  readonly snapshot: SnapshotFile | null;
 }
 
 export class SimDisk {
@@ -136,6 +144,25 @@ export class SimDisk {
     this.logs.clear();
     this.#quorumState = null;
     this.#snapshot = null;
+  }
+
+  copyMetadata(): MetadataFile {
+    const log = this.logs.get(METADATA_LOG);
+    return {
+      log: log && { ...log, batches: [...log.batches] },
+      quorumState: this.#quorumState,
+      snapshot: this.#snapshot,
+    };
+  }
+
+  /** The next start detects the loss. */
+  replaceMetadata({ log, quorumState, snapshot }: MetadataFile): void {
+    invariant(this.#session === null, "the disk is in use");
+    if (log) this.logs.set(METADATA_LOG, log);
+    else this.logs.delete(METADATA_LOG);
+    this.#quorumState = quorumState;
+    this.#snapshot = snapshot;
+    this.losses.add("metadata").add("records");
   }
 
   #loseReported(): void {

@@ -5,6 +5,7 @@ import type { World } from "../checkers/world.ts";
 import { reassign } from "../clients/client-requests.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { DamagedFiles } from "./damaged-files.ts";
+import { damageMetadata } from "./damaged-metadata.ts";
 import type { FaultKind, RunPlan } from "./profiles.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
 import type { SimNode } from "../cluster/sim-node.ts";
@@ -132,6 +133,17 @@ export class Faults {
       case "newest-file-missing":
       case "stale-file":
         return this.files.inject(kind);
+      case "metadata-missing":
+      case "metadata-stale":
+      case "metadata-corrupt":
+        return damageMetadata(kind, node, {
+          world: this.#world,
+          time: this.#time,
+          chance,
+          note: this.#note,
+          crash: (crashed, downMs) => this.crash(crashed, downMs),
+          isHealed: () => this.#healed,
+        });
       case "reassign":
         return this.#reassign(node);
       case "new-disk":

@@ -94,6 +94,13 @@ export const PLANTED_BUGS = [
     seeds: 20,
     rule: "S81",
   },
+  {
+    bug: "unknown-logs-are-deleted",
+    is: "a sole broker without its metadata file deletes every log as a stray",
+    profile: "disk-faults",
+    seeds: 20,
+    rule: "S86",
+  },
   ...PLANTED_TRANSACTION_BUGS,
   ...PLANTED_SICK_DISK_BUGS,
   ...PLANTED_GROUP_BUGS,

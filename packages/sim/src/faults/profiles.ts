@@ -5,6 +5,7 @@ import type { NetFaults } from "../cluster/sim-net.ts";
 import type { WorkloadOptions } from "../clients/workload.ts";
 import { isSickDiskKind, SICK_DISK_PROPERTIES, type SickDiskKind } from "./sick-disks.ts";
 import type { FileDamageKind } from "./damaged-files.ts";
+import type { MetadataDamageKind } from "./damaged-metadata.ts";
 
 export const PROFILES = [
   "no-fault",
@@ -31,6 +32,7 @@ export type Profile = (typeof PROFILES)[number];
 export type FaultKind =
   | SickDiskKind
   | FileDamageKind
+  | MetadataDamageKind
   | "crash"
   | "pause"
   | "isolate"
@@ -121,6 +123,9 @@ const KINDS: Readonly<Record<Profile, readonly FaultKind[]>> = {
     "newest-file-missing",
     "stale-file",
     "stale-file",
+    "metadata-missing",
+    "metadata-stale",
+    "metadata-corrupt",
     "disk-stalls",
     "disk-fills",
     "crash-leader",

@@ -1,0 +1,104 @@
+/** A metadata file that goes missing, is rolled back or has a corrupt batch (S85, S86). */
+import type { Broker } from "@vitrine/broker";
+import { invariant, Offset } from "@vitrine/core";
+import { METADATA_LOG, withRange } from "@vitrine/log";
+import type { World } from "../checkers/world.ts";
+import { Cluster } from "../cluster/cluster.ts";
+import { VirtualTime } from "../cluster/scheduler.ts";
+import type { MetadataFile } from "../cluster/sim-disk.ts";
+import type { SimNode } from "../cluster/sim-node.ts";
+import type { Chance } from "../seeded-random.ts";
+
+export type MetadataDamageKind = "metadata-missing" | "metadata-stale" | "metadata-corrupt";
+
+interface Ports {
+  readonly world: World;
+  readonly time: VirtualTime;
+  readonly chance: Chance;
+  readonly note: (line: string) => void;
+  readonly crash: (node: SimNode, downMs: number) => void;
+  readonly isHealed: () => boolean;
+}
+
+const NO_FILE: MetadataFile = { log: undefined, quorumState: null, snapshot: null };
+const START_MS_MAX = 20_000;
+
+export function damageMetadata(kind: MetadataDamageKind, node: SimNode, ports: Ports): void {
+  if (kind === "metadata-corrupt") return corrupt(node, ports);
+  if (kind === "metadata-missing") {
+    startAloneWithoutMetadata(node, ports);
+    return replaceFile(node, NO_FILE, ports);
+  }
+  const copy = node.options.disk.copyMetadata();
+  ports.time.after(ports.chance.between(20, 1_500), () => {
+    if (!ports.isHealed()) replaceFile(node, copy, ports);
+  });
+}
+
+/** Whether another voter's disk is intact and has everything that this node's disk could have contributed. */
+function hasGoodCopy(node: SimNode, { cluster }: World): boolean {
+  const own = node.options.disk.copyMetadata();
+  return cluster.nodes.some((other) => {
+    const { disk, roles } = other.options;
+    if (other === node || !roles.controller || disk.losses.has("metadata")) return false;
+    const { log, quorumState } = disk.copyMetadata();
+    if (!log || log.damaged.length > 0) return false;
+    const knowsEpoch = (quorumState?.leaderEpoch ?? 0) >= (own.quorumState?.leaderEpoch ?? 0);
+    const epochsAhead = (log.epochs.at(-1)?.epoch ?? 0) - (own.log?.epochs.at(-1)?.epoch ?? 0);
+    return knowsEpoch && (epochsAhead || log.logEndOffset - (own.log?.logEndOffset ?? 0)) >= 0;
+  });
+}
+
+function replaceFile(node: SimNode, file: MetadataFile, ports: Ports): void {
+  const { world, chance, crash, note } = ports;
+  crash(node, chance.between(20, 400));
+  if (!hasGoodCopy(node, world)) return;
+  node.options.disk.replaceMetadata(file);
+  note(`the metadata of ${node.id} is rolled back to ${file.log?.logEndOffset ?? "nothing"}`);
+  scrubLater(node, ports);
+}
+
+function corrupt(node: SimNode, ports: Ports): void {
+  const log = node.options.disk.logs.get(METADATA_LOG);
+  const committed = log?.batches.filter(({ facts }) => facts.lastOffset < log.highWatermark) ?? [];
+  if (!log || committed.length === 0 || !hasGoodCopy(node, ports.world)) return;
+  const { baseOffset, lastOffset } = ports.chance.pick(committed).facts;
+  log.damaged = withRange(log.damaged, { from: baseOffset, upTo: Offset(lastOffset + 1) });
+  ports.note(`${node.id} cannot read offset ${baseOffset} of the metadata log`);
+  scrubLater(node, ports);
+}
+
+function scrubLater(node: SimNode, ports: Ports): void {
+  const { disk } = node.options;
+  if (!disk.logs.get(METADATA_LOG)?.damaged.length) return;
+  ports.time.after(ports.chance.between(100, 1_500), () => {
+    disk.scrub();
+    scrubLater(node, ports);
+  });
+}
+
+/** Runs a sole broker on a copy of the node's partitions. It starts a new history, so it needs its own cluster. */
+function startAloneWithoutMetadata(node: SimNode, { world, chance }: Ports): void {
+  const time = new VirtualTime();
+  const { options } = world.cluster;
+  const hooks = { onTurn() {}, onFatal() {}, note() {} };
+  const shape = { brokers: 1, controllers: 0, minInsyncReplicas: 1, disk: { ...options.disk, failPercent: 0 } };
+  const sole = new Cluster({ ...options, ...shape, ...hooks }, time, chance.stream("sole broker")).nodes[0]!;
+  const logs = [...node.options.disk.logs].filter(([key]) => key !== METADATA_LOG);
+  for (const [key, log] of logs) sole.options.disk.logs.set(key, { ...log });
+  sole.start();
+  const broker = sole.broker!;
+  if (options.bugs.has("unknown-logs-are-deleted")) plantStrayDeletion(sole, broker);
+  time.runUntil(START_MS_MAX, () => broker.isReady);
+  const deleted = logs.filter(([key]) => !sole.store!.logs.has(key)).map(([key]) => world.nameOf(key));
+  invariant(deleted.length === 0, `S86 a sole broker without metadata deleted ${deleted.join(", ")}`);
+  invariant(broker.safeguards().strayLogs === logs.length, "S86 a sole broker does not report its stray logs");
+}
+
+function plantStrayDeletion({ store }: SimNode, broker: Broker): void {
+  broker.onDelta(({ after }) => {
+    if (!after.brokers.has(broker.config.nodeId)) return;
+    for (const [key, { descriptor }] of store!.logs)
+      if (key !== METADATA_LOG && !after.topicsById.has(descriptor.topicId)) store!.remove(key);
+  });
+}
