@@ -69,7 +69,7 @@ test("DG4 the setting deletes the stray logs that it names, and no others", () =
   expect(["named", "other", "live"].map((name) => admin.holders(name))).toEqual([[], NODES, NODES]);
 });
 
-test("DG2 DG5 rolled-back metadata deletes no newer topic, offset or replica", () => {
+test("DG2 DG5 DG6 rolled-back metadata deletes no newer topic, offset or replica", () => {
   const { cluster, admin, restart, create } = setUp();
   const group = new GroupClient(cluster, "g");
   const move = (to: NodeId) => {
@@ -84,6 +84,8 @@ test("DG2 DG5 rolled-back metadata deletes no newer topic, offset or replica", (
   create("new");
   expect(group.commit("new", 1)).toBe("NONE");
   restart((disk, at) => withMetadata(disk, old[at]));
+  expect(cluster.logger.filter((line) => line.includes("metadata.db is older than the data"))).toHaveLength(1);
+  restart();
   expect(admin.holders("moved")).toContain(1);
   expect([admin.holders("new"), group.fetch("new").offset]).toEqual([NODES, 1]);
 });

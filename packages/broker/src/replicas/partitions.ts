@@ -66,6 +66,7 @@ export class Partitions {
   #liveness: Liveness = new Map();
   /** Registration by which partitions were told last whether metadata is of the present. */
   #toldEpoch = -1;
+  #hasReportedRollback = false;
 
   /** `brokerEpoch`: of this process's own registration, -1 before it; metadata older than that is history and gives nobody a role. */
   constructor(runtime: Runtime, brokerEpoch: () => number, changesPerTurn?: number) {
@@ -91,6 +92,7 @@ export class Partitions {
       change: (key: LogKey, changed: ChangedPartition) => this.#change(key, changed),
       review: (partition: Partition) => {
         partition.updateView(this.#viewFor(partition));
+        this.#reportRollback(partition);
         this.#fileByRetention(partition);
       },
     };
@@ -223,6 +225,7 @@ export class Partitions {
     const isNew = !this.#runtime.store.logs.has(key);
     const partition = this.#byKey.get(key) ?? this.#open(topicId, topicName, index);
     partition.applyMetadata(assignmentOf(assigned), this.#viewFor(partition));
+    this.#reportRollback(partition);
     this.plans.sync(partition);
     return isNew;
   }
@@ -315,6 +318,20 @@ export class Partitions {
     ofTopic?.delete(partition.index);
     if (ofTopic?.size === 0) this.#byTopic.delete(partition.topicId);
     this.#runtime.touch(key);
+  }
+
+  /** A partition never leads an epoch that its log already has, which only rolled-back metadata asks for (DG6). */
+  #reportRollback({ state, topicId, index, label, log }: Partition): void {
+    if (state.role !== "offline" || this.#hasReportedRollback || !this.#isOfThePresent(this.#image!)) return;
+    const assigned = this.#image!.topicsById.get(topicId)?.partitions.get(index);
+    if (assigned?.leader !== this.#runtime.config.nodeId || assigned.leaderEpoch > log.epochs.latestEpoch) return;
+    this.#hasReportedRollback = true;
+    this.#runtime.logger(
+      "error",
+      `${label} is offline, and other partitions may be too: the metadata starts leader epoch ${assigned.leaderEpoch}, ` +
+        `but the log already has epoch ${log.epochs.latestEpoch}, so metadata.db is older than the data. Restore the ` +
+        "current metadata.db or a backup, or restart this broker until the epoch is higher; each restart raises it",
+    );
   }
 
   #sweepStrays(): void {
