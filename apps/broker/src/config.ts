@@ -53,6 +53,7 @@ const OWN_NAMES: ReadonlySet<string> = new Set([
   "vitrine.log.file",
   "vitrine.log.level",
   "vitrine.scrub.bytes.per.second",
+  "vitrine.quorum.established",
 ]);
 
 /** Settings without a definition of Kafka's. DescribeConfigs never returns them. */

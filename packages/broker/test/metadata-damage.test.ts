@@ -1,6 +1,6 @@
 /** Missing, stale and corrupt metadata: it heals from other nodes, and never causes a deletion. */
 import { type NodeId, Offset } from "@vitrine/core";
-import { type DurableState, METADATA_LOG } from "@vitrine/log";
+import { type DurableState, emptyDisk, METADATA_LOG } from "@vitrine/log";
 import { snapshotRecords } from "@vitrine/metadata";
 import { ApiKey, newDeleteTopicsRequest } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
@@ -19,8 +19,8 @@ function withMetadata(disk: DurableState, from?: DurableState): DurableState {
   return { ...disk, logs, quorumState: from?.quorumState ?? null, snapshot: from?.snapshot ?? null };
 }
 
-function setUp() {
-  const cluster = new SmallCluster({ "offsets.topic.num.partitions": "1", "min.insync.replicas": "1" });
+function setUp(properties: Record<string, string> = {}) {
+  const cluster = new SmallCluster({ "offsets.topic.num.partitions": "1", "min.insync.replicas": "1", ...properties });
   const admin = new AdminClient(cluster);
   const store = (id: NodeId) => cluster.nodes.get(id)!.store;
   const isHealthy = (id: NodeId) => cluster.broker(id).isReady && !cluster.broker(id).safeguards().isRecoveringMetadata;
@@ -133,6 +133,13 @@ test.each([
   });
   expect([admin.read("t"), strays()]).toEqual([["a"], [0, 0, 0]]);
   expect(restart().filter((disk) => disk.lostMetadata)).toEqual([]);
+});
+
+test("R60 two empty directories do not outvote the third in an established cluster", () => {
+  const { admin, restart, create } = setUp({ "vitrine.quorum.established": "true" });
+  create("t");
+  restart((disk, at) => (at === 2 ? disk : emptyDisk(disk.directoryId)));
+  expect(admin.read("t")).toEqual(["a"]);
 });
 
 test("DG10 running nodes replace damaged records with a snapshot, even if no copy is intact", () => {

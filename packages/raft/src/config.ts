@@ -66,6 +66,8 @@ export interface RaftConfig {
   readonly clusterId: string | null;
   /** Ids of the voters; a node that is not among them is an observer. */
   readonly voters: readonly NodeId[];
+  /** The cluster is known to exist, so an empty log is a loss (R60). Default false. */
+  readonly isEstablished?: boolean;
   readonly timings: RaftTimings;
   readonly limits: RaftLimits;
   readonly random: Random;

@@ -65,7 +65,7 @@ export class RaftCore {
     const abstains = this.isVoter && needsAbstention(config.voters) && (mayLackRecords || this.hasNothing());
     this.abstainsUntil = abstains ? Number.POSITIVE_INFINITY : null;
     // Partition logs are created from metadata, so they prove that an empty metadata log once had records.
-    const isEmptied = this.hasNothing() && (mayLackRecords || store.logs.size > 1);
+    const isEmptied = this.hasNothing() && (mayLackRecords || store.logs.size > 1 || config.isEstablished === true);
     if (store.lostMetadata || isEmptied || (mayLackRecords && !abstains)) this.beginRecovery();
     if (saved && !mayLackRecords) {
       this.votedId = saved.votedId;

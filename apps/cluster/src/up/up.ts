@@ -176,9 +176,11 @@ async function run(plan: Run): Promise<StartFailure | null> {
   let serves = false;
   let hasServed = false;
   const states = new Map<ManagedProcess, string>();
+  // A node cannot distinguish a lost directory from a new cluster.
+  const established = directory.isNew ? {} : { VITRINE_SET_VITRINE_QUORUM_ESTABLISHED: "true" };
   const supervisor = new Supervisor({
     layout,
-    place: { entry: INSTALLATION.brokerEntry, env: childEnv(cluster.isSecured) },
+    place: { entry: INSTALLATION.brokerEntry, env: { ...established, ...childEnv(cluster.isSecured) } },
     gateway: {
       entry: INSTALLATION.gatewayEntry,
       outputFile: join(directory.path, "logs", "gateway.out"),
