@@ -273,7 +273,6 @@ function applyHandOver(state: DurableState, handOver: HandOver): DurableState {
         logs.set(op.key, log);
       }
       applyLogOp(log, op);
-      if (op.type === "truncate" && log.highWatermark > op.offset) log.highWatermark = op.offset;
       if (op.type === "log-start" && log.highWatermark < op.offset) log.highWatermark = op.offset;
     }
   }

@@ -78,6 +78,7 @@ export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>):
       log.batches = log.batches.filter((batch) => batch.facts.lastOffset < op.offset);
       log.logEndOffset = op.offset;
       log.logStartOffset = op.logStartOffset;
+      if (log.highWatermark > op.offset) log.highWatermark = op.offset;
       log.damaged = rangesWithin(log.damaged, 0, op.offset);
       if (log.cleanedTo > op.offset) log.cleanedTo = op.offset;
       return;
