@@ -223,6 +223,17 @@ test("L129 metadata.db keeps its vote, its snapshot and the batches up to the da
   expect(await store.offsets(METADATA)).toEqual([4, 6, 8]);
 });
 
+test("L129 damage that only a write to metadata.db finds does not outlast a restart", async () => {
+  const path = join(dir, "metadata.db");
+  // The header's count of free pages.
+  writeFileSync(path, readFileSync(path).fill(32, 39, 40));
+  const first = await open();
+  await first.append(METADATA, makeBatch({ baseOffset: 16, sizeBytes: 9_000 }));
+  await first.close();
+  const { store } = await open();
+  expect([store.lostMetadata, existsSync(`${path}.orphan`)]).toEqual([false, true]);
+});
+
 test("L131 the scrub resumes its pass, and then finds damage that nothing has read", async () => {
   execute(pathOf(1), "UPDATE batches SET bytes = zeroblob(size_bytes) WHERE base_offset = 4");
   writeFileSync(join(dir, "scrub.json"), checkedJson({ key: METADATA.key, offset: 14, completedMs: 5 }));

@@ -74,8 +74,12 @@ export function isIntact(table: CheckedTable, row: object): boolean {
 
 /** Returns the row itself, or a corrected copy if one bit has flipped. Throws CorruptData for any other damage. */
 export function verifiedRow<Row extends object>(table: CheckedTable, row: Row): Row {
+  if (!("checksum" in row)) return row;
+  // A column's name may be damaged. The checksum decides whether its value was 0.
+  const unnamed = COLUMNS[table].find((column) => !(column in row));
+  if (unnamed !== undefined) return verifiedRow(table, { ...row, [unnamed]: 0 });
   if (isIntact(table, row)) return row;
-  const stored: unknown = Reflect.get(row, "checksum");
+  const stored = row.checksum;
   const values = valuesOf(table, row);
   if (neighboursOf(checksumOf(values)).some((checksum) => checksum === stored)) return { ...row };
   for (const [at, column] of COLUMNS[table].entries())
@@ -85,7 +89,7 @@ export function verifiedRow<Row extends object>(table: CheckedTable, row: Row): 
 }
 
 function valuesOf(table: CheckedTable, row: object): Value[] {
-  return COLUMNS[table].map((column) => (column in row ? (Reflect.get(row, column) as Value) : 0));
+  return COLUMNS[table].map((column) => (Reflect.get(row, column) as Value | undefined) ?? null);
 }
 
 /** The values that differ in one stored bit. Both signs are tried, because SQLite's integers vary in width. */

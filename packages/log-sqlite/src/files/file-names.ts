@@ -3,6 +3,8 @@
  * the directory.
  */
 export const METADATA_FILE = "metadata.db";
+/** Present after a write failed on damage, until the next start has rebuilt metadata.db. */
+export const REBUILD_REQUEST_FILE = "metadata.db.rebuild";
 /** The number that `segments.file_no` uses for metadata.db. */
 export const METADATA_FILE_NO = 0;
 export const METADATA_SHARD = "metadata";

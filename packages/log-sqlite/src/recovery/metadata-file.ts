@@ -1,10 +1,10 @@
 /** Verifies all of metadata.db at start-up, and rebuilds a damaged one from its sound parts (L129). */
-import { renameSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { Offset } from "@vitrine/core";
 import { EpochCache, type QuorumStateRecord, type SnapshotFile } from "@vitrine/log";
 import { CorruptData } from "../disk/disk-errors.ts";
-import { METADATA_FILE, METADATA_FILE_NO, METADATA_SHARD } from "../files/file-names.ts";
+import { METADATA_FILE, METADATA_FILE_NO, METADATA_SHARD, REBUILD_REQUEST_FILE } from "../files/file-names.ts";
 import { setAside } from "../files/set-aside.ts";
 import { type FileOptions, ShardFile } from "../files/shard-file.ts";
 import { prepareStatements } from "../files/statements.ts";
@@ -35,7 +35,8 @@ export type InspectedMetadata = InspectedFile & SoundParts;
 export function inspectMetadata(dir: string): InspectedMetadata {
   const entry = { fileNo: METADATA_FILE_NO, shard: METADATA_SHARD, path: join(dir, METADATA_FILE) };
   const { more, ...file } = inspectFile(entry, soundParts);
-  return { ...file, ...(more ?? { vote: null, snapshot: null, batches: null, isComplete: false }) };
+  const problem = file.problem ?? (existsSync(join(dir, REBUILD_REQUEST_FILE)) ? "a write met a corrupt page" : null);
+  return { ...file, problem, ...(more ?? { vote: null, snapshot: null, batches: null, isComplete: false }) };
 }
 
 function soundParts(inspection: Inspection, { path, meta, logs, side }: InspectedFile): SoundParts {
@@ -71,6 +72,11 @@ function readBatches(inspection: Inspection, path: string, log: LogState, from: 
   }
 }
 
+/** Some damage, such as a wrong count of free pages, passes every check and would fail each start's first write. */
+export function requestMetadataRebuild(dir: string): void {
+  writeFileSync(join(dir, REBUILD_REQUEST_FILE), "", { mode: 0o600 });
+}
+
 /** Replaces the file, and returns the path under which the old one is kept. */
 export function rebuildMetadata(old: InspectedMetadata, options: FileOptions): string | null {
   const { path, fileNo, shard, meta, vote, snapshot, batches } = old;
@@ -100,5 +106,6 @@ export function rebuildMetadata(old: InspectedMetadata, options: FileOptions): s
   }).close();
   const aside = setAside(path);
   renameSync(`${path}.new`, path);
+  rmSync(join(dirname(path), REBUILD_REQUEST_FILE), { force: true });
   return aside;
 }

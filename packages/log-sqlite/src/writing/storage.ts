@@ -31,6 +31,7 @@ import { PassingGarbage } from "../transfer/shared-garbage.ts";
 import { pause, sharedNowMs } from "../transfer/thread-clock.ts";
 import { damageReport } from "../damage/damage-report.ts";
 import { KnownDamage } from "../damage/known-damage.ts";
+import { requestMetadataRebuild } from "../recovery/metadata-file.ts";
 
 const FULL_RETRY_PAUSE_MS = 100;
 const BUSY_PAUSE_MS = 2;
@@ -465,6 +466,7 @@ export class Storage {
     this.#failed = true;
     try {
       for (const file of this.writer.open) file.rollback();
+      if (isDamage(error)) requestMetadataRebuild(this.shards.dir);
     } catch {
       // The file is broken; nothing of it is used any more.
     }
