@@ -206,7 +206,7 @@ describe("damage", () => {
     const left = await after.offsets(descriptor());
     expect(left.length).toBeLessThan(60);
     expect(left).toEqual(left.map((_, offset) => offset));
-    // L130: every start reports it until the broker has registered.
+    // DF11: every start reports it until the broker has registered.
     await after.close();
     const again = await open();
     expect(again.store.cleanShutdown).toBe(false);

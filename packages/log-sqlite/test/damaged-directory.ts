@@ -43,7 +43,9 @@ export function restore(dir: string, image: Image): void {
   for (const [name, bytes] of image) writeFileSync(join(dir, name), bytes);
 }
 
-/** Files 1 and 2 are sealed, and each data file has eight batches of each log. `earlier` has each file's first version. */
+/**
+ * Files 1 and 2 are sealed, and each data file has eight batches of each log. `earlier` has each file's first version.
+ */
 export async function buildImages(): Promise<Record<"stopped" | "crashed" | "earlier", Image>> {
   const dir = freshDir();
   const earlier = new Map<string, Buffer>();

@@ -35,7 +35,7 @@ const putBack = (fileNo: number) => writeFileSync(pathOf(fileNo), images.stopped
 const logOf = (store: TestStore, log = PLAIN) => store.store.logs.get(log.key)!;
 const range = (from: number, upTo: number) => ({ from, upTo });
 
-describe("L120 to L130: every batch is intact, or its loss is reported and can be repaired", () => {
+describe("DF1 to DF11: every batch is intact, or its loss is reported and can be repaired", () => {
   const FILES = [
     ["stopped", dataFile(1)],
     ["stopped", dataFile(3)],
@@ -93,7 +93,7 @@ describe("L120 to L130: every batch is intact, or its loss is reported and can b
   });
 });
 
-test("L120 L125 a missing file stays reported through a partial repair and a restart, and heals when it is put back", async () => {
+test("DF1 DF6 a missing file stays reported through a partial repair and a restart, and heals when it is put back", async () => {
   rmSync(pathOf(2));
   const first = await open();
   expect(logOf(first).damaged).toEqual([range(16, 32)]);
@@ -108,7 +108,7 @@ test("L120 L125 a missing file stays reported through a partial repair and a res
   expect(logOf(await open()).damaged).toEqual([]);
 });
 
-test("L121 fields outside the CRC are checked, and the exact batches are reported across a restart", async () => {
+test("DF2 fields outside the CRC are checked, and the exact batches are reported across a restart", async () => {
   const bytes = readFileSync(pathOf(1));
   const headerOf = (index: number) => bytes.lastIndexOf(WRITTEN.get(PLAIN)![index]!.bytes.subarray(0, 61));
   bytes[headerOf(4) + 15]! ^= 1;
@@ -122,7 +122,7 @@ test("L121 fields outside the CRC are checked, and the exact batches are reporte
   expect(logOf(await open()).damaged).toEqual([range(8, 10), range(12, 14)]);
 });
 
-test("L122 L125 vanished rows never become a gap, even if their segment is cut", async () => {
+test("DF3 DF6 vanished rows never become a gap, even if their segment is cut", async () => {
   execute(pathOf(1), "DELETE FROM batches WHERE base_offset = 6");
   const store = await open();
   logOf(store).setLogStartOffset(Offset(2));
@@ -135,7 +135,7 @@ test("L122 L125 vanished rows never become a gap, even if their segment is cut",
   expect(await readOrReport(store, SPARSE)).toContainEqual(range(5, 9));
 });
 
-test("L124 retention does not trust a flipped timestamp, and passes a missing file", async () => {
+test("DF5 retention does not trust a flipped timestamp, and passes a missing file", async () => {
   // 1,000,020, the timestamp of offset 20.
   editRootPage(pathOf(2), "batches_by_offset", (page) => (page[page.indexOf("0f4254", 0, "hex")] = 0x07));
   rmSync(pathOf(1));
@@ -144,7 +144,7 @@ test("L124 retention does not trust a flipped timestamp, and passes a missing fi
   expect(logOf(store).damaged).toEqual([range(0, 16), range(20, 22)]);
 });
 
-test("L111 L121 a repair stores aborted transactions, and damage to them is reported", async () => {
+test("L111 DF2 a repair stores aborted transactions, and damage to them is reported", async () => {
   const aborted = [{ producerId: 7, firstOffset: Offset(0), lastOffset: Offset(3), lastStableOffset: Offset(4) }];
   const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 1, tellsAborted: true };
   const store = await open();
@@ -158,7 +158,7 @@ test("L111 L121 a repair stores aborted transactions, and damage to them is repo
   }
 });
 
-test("L125 a write that meets a corrupt page continues in a new file", async () => {
+test("DF6 a write that meets a corrupt page continues in a new file", async () => {
   editRootPage(pathOf(3), "batches_by_offset", (page) => page.fill(0));
   const store = await open();
   await store.append(PLAIN, makeBatch({ baseOffset: 48, epoch: 9 }));
@@ -167,7 +167,7 @@ test("L125 a write that meets a corrupt page continues in a new file", async () 
   expect([store.store.cleanShutdown, logOf(store).damaged]).toEqual([true, [range(32, 48)]]);
 });
 
-test("L126 one flipped bit in each state row is corrected", async () => {
+test("DF7 one flipped bit in each state row is corrected", async () => {
   const before = await open();
   await before.close();
   execute(
@@ -183,7 +183,7 @@ test("L126 one flipped bit in each state row is corrected", async () => {
   expect(after.logger.join()).toMatch(/a bit has flipped/);
 });
 
-test("L127 L130 after unreadable state, the previous file counts, and the lost one is never deleted or reused", async () => {
+test("DF8 DF11 after unreadable state, the previous file counts, and the lost one is never deleted or reused", async () => {
   execute(pathOf(3), "UPDATE partitions SET log_start = 21");
   const store = await open();
   expect([store.store.cleanShutdown, logOf(store).logStartOffset, logOf(store).logEndOffset]).toEqual([false, 0, 32]);
@@ -197,7 +197,7 @@ test("L127 L130 after unreadable state, the previous file counts, and the lost o
 });
 
 test.each([dataFile(3), "metadata.db"])(
-  "L128 without peers, the loss of %s is refused until it is accepted",
+  "DF9 without peers, the loss of %s is refused until it is accepted",
   async (name) => {
     const contents = () => Array.from(imageOf(dir), ([file, bytes]) => [file, bytes.toString("base64")]);
     for (const bytes of [null, images.earlier.get(name)!, Buffer.alloc(8192)]) {
@@ -215,7 +215,7 @@ test.each([dataFile(3), "metadata.db"])(
   },
 );
 
-test("L129 metadata.db keeps its vote, its snapshot and the batches up to the damage", async () => {
+test("DF10 metadata.db keeps its vote, its snapshot and the batches up to the damage", async () => {
   execute(join(dir, "metadata.db"), "UPDATE batches SET bytes = zeroblob(size_bytes) WHERE base_offset IN (0, 10)");
   await (await open()).close();
   const store = await open();
@@ -223,7 +223,7 @@ test("L129 metadata.db keeps its vote, its snapshot and the batches up to the da
   expect(await store.offsets(METADATA)).toEqual([4, 6, 8]);
 });
 
-test("L129 damage that only a write to metadata.db finds does not outlast a restart", async () => {
+test("DF10 damage that only a write to metadata.db finds does not outlast a restart", async () => {
   const path = join(dir, "metadata.db");
   // The header's count of free pages.
   writeFileSync(path, readFileSync(path).fill(32, 39, 40));
@@ -234,7 +234,7 @@ test("L129 damage that only a write to metadata.db finds does not outlast a rest
   expect([store.lostMetadata, existsSync(`${path}.orphan`)]).toEqual([false, true]);
 });
 
-test("L131 the scrub resumes its pass, and then finds damage that nothing has read", async () => {
+test("DF12 the scrub resumes its pass, and then finds damage that nothing has read", async () => {
   execute(pathOf(1), "UPDATE batches SET bytes = zeroblob(size_bytes) WHERE base_offset = 4");
   writeFileSync(join(dir, "scrub.json"), checkedJson({ key: METADATA.key, offset: 14, completedMs: 5 }));
   const store = await open({ scrubBytesPerSecond: 2 ** 30, scrubDelayMs: 0, scrubTimeShare: 1 });

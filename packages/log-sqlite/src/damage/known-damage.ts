@@ -1,4 +1,4 @@
-/** Remembers where damage was found, and checks those ranges again at start-up (L120). */
+/** Remembers where damage was found, and checks those ranges again at start-up (DF1). */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";

@@ -1,4 +1,4 @@
-/** Checksums of the rows that are not batches (L126). SQLite has none, and would return a flipped bit as data. */
+/** Checksums of the rows that are not batches (DF7). SQLite has none, and would return a flipped bit as data. */
 import { crc32 } from "node:zlib";
 import type { Database } from "better-sqlite3";
 import { CorruptData } from "../disk/disk-errors.ts";

@@ -16,7 +16,9 @@ export function isFull(error: unknown): boolean {
 /** Stored data fails a check that SQLite does not make. */
 export class CorruptData extends Error {}
 
-/** A page is not what was written, or cannot be read. All statements are fixed, so an SQL error means a damaged schema. */
+/**
+ * A page is not what was written, or cannot be read. All statements are fixed, so an SQL error means a damaged schema.
+ */
 export function isDamage(error: unknown): error is Error {
   if (
     error instanceof CorruptData ||

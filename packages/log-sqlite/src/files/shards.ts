@@ -79,7 +79,9 @@ export class Shards {
     this.#onDamaged = listener;
   }
 
-  /** Lists the data files, and opens metadata.db and the given active files. New files are numbered above `lastFileNo`. */
+  /**
+   * Lists the data files, and opens metadata.db and the given active files. New files are numbered above `lastFileNo`.
+   */
   openAll(active: readonly FileEntry[], lastFileNo: number): void {
     this.#nextFileNo = lastFileNo + 1;
     const metadata = { fileNo: METADATA_FILE_NO, shard: METADATA_SHARD, path: join(this.dir, METADATA_FILE) };

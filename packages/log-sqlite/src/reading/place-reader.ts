@@ -1,4 +1,4 @@
-/** Reads one log's batches in one file. It verifies that each is intact and that none is missing (L121 to L123). */
+/** Reads one log's batches in one file. It verifies that each is intact and that none is missing (DF2 to DF4). */
 import { Offset } from "@vitrine/core";
 import type { Statement } from "better-sqlite3";
 import { isIntact, verifiedRow } from "../damage/row-checksums.ts";

@@ -80,7 +80,7 @@ interface Pending {
 
 type Checked = Extract<FromReader, { readonly type: "checked" }>;
 
-/** The storage thread's part in reporting damage (L123). */
+/** The storage thread's part in reporting damage (DF4). */
 export interface DamagePort {
   /** Calls back once the pool has the log's current layout, with the log's end; null if that is unknown. */
   refreshLayout(key: string, fileNo: number, then: (logEnd: number | null) => void): void;

@@ -1,4 +1,4 @@
-/** Finds where retention moves a log's start. Damage never makes it delete more, and does not stop it (L124). */
+/** Finds where retention moves a log's start. Damage never makes it delete more, and does not stop it (DF5). */
 import { statSync } from "node:fs";
 import { isYoung } from "@vitrine/log";
 import { unlessDamaged } from "../disk/disk-errors.ts";

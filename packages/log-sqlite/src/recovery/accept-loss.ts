@@ -2,7 +2,7 @@ import { type Logger, settleOptions } from "../options.ts";
 import { openDirectory } from "./open-directory.ts";
 
 /**
- * Lets a stopped node without peers start with the data that it has left (L128). Unreadable files are set aside, and a
+ * Lets a stopped node without peers start with the data that it has left (DF9). Unreadable files are set aside, and a
  * later loss is refused again. Takes the directory's lock, and throws if the directory is in use.
  */
 export async function acceptDirectoryLoss(dir: string, logger: Logger): Promise<void> {

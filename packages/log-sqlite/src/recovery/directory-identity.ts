@@ -45,7 +45,9 @@ export function readDirectoryIdentity(dir: string, logger?: Logger): DirectoryId
   return { directoryId: Uuid(directoryId), formatVersion };
 }
 
-/** Keeps earlier versions out, which would ignore staging.db and the checksums. The caller holds the directory's lock. */
+/**
+ * Keeps earlier versions out, which would ignore staging.db and the checksums. The caller holds the directory's lock.
+ */
 export function upgradeDirectoryFormat(dir: string): void {
   const { directoryId, formatVersion } = readDirectoryIdentity(dir);
   if (formatVersion < FORMAT_VERSION) write(dir, { directoryId, formatVersion: FORMAT_VERSION });

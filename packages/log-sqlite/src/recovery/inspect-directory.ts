@@ -1,4 +1,4 @@
-/** Finds out what a stopped log directory has lost, without changing its data (L127, L128). */
+/** Finds out what a stopped log directory has lost, without changing its data (DF8, DF9). */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { listDataFiles } from "../files/shards.ts";

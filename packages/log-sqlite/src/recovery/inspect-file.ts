@@ -1,4 +1,4 @@
-/** Reads and verifies the state in one database file, without changing its contents (L126, L127). */
+/** Reads and verifies the state in one database file, without changing its contents (DF7, DF8). */
 import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
 import Database from "better-sqlite3";
 import type { CheckedTable } from "../damage/row-checksums.ts";

@@ -1,4 +1,6 @@
-/** losses.json: the losses that the broker has not acknowledged yet, and the files that must never be deleted (L130). */
+/**
+ * losses.json: the losses that the broker has not acknowledged yet, and the files that must never be deleted (DF11).
+ */
 import { join } from "node:path";
 import type { LossKind } from "@vitrine/log";
 import { LOSSES_FILE } from "../files/file-names.ts";

@@ -1,4 +1,4 @@
-/** Verifies all of metadata.db at start-up, and rebuilds a damaged one from its sound parts (L129). */
+/** Verifies all of metadata.db at start-up, and rebuilds a damaged one from its sound parts (DF10). */
 import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Offset } from "@vitrine/core";

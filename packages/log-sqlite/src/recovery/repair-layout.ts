@@ -1,4 +1,4 @@
-/** Start-up repairs after an interrupted move between shards, and after damage to a newest file (L127). */
+/** Start-up repairs after an interrupted move between shards, and after damage to a newest file (DF8). */
 import { unlessDamaged } from "../disk/disk-errors.ts";
 import { inFile, liveBytesByFile } from "../files/file-maintenance.ts";
 import { setAside } from "../files/set-aside.ts";

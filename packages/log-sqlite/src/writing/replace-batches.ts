@@ -1,5 +1,5 @@
 /**
- * Replaces an offset range with compacted or repaired batches. In the active file, the old rows are deleted and new ones
+ * Replaces an offset range with compacted or repaired batches. In the active file, old rows are deleted and new ones
  * inserted. In sealed files the old rows remain as dead rows, because `segments` now points to the range's new
  * location. This is one transaction, whose cost is proportional to the range.
  */
@@ -29,7 +29,10 @@ export interface Survivor {
   readonly isEmpty: boolean;
 }
 
-/** The aborted transactions whose markers are in the span: a repair's own, or the stored ones. Null if those are damaged. */
+/**
+ * The aborted transactions whose markers are in the span: a repair's own, or the stored ones. Null if those are
+ * damaged.
+ */
 export function abortedOf(shards: Shards, file: ShardFile, log: LogState, span: OffsetSpan): AbortedRow[] | null {
   if (span.aborted)
     return span.aborted.map(({ lastOffset, firstOffset, producerId, lastStableOffset }) => ({

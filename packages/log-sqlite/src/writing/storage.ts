@@ -145,7 +145,7 @@ export class Storage {
   }
 
   /**
-   * Posts the layout changes that readers have not seen, because one may explain a failed read (L123). Returns the
+   * Posts the layout changes that readers have not seen, because one may explain a failed read (DF4). Returns the
    * log's end, or null if the log is removed or the directory has failed.
    */
   refreshLayout(key: string, fileNo: number): number | null {
@@ -157,7 +157,7 @@ export class Storage {
     return log.logEnd;
   }
 
-  /** Records damage. An active file is sealed, so that the repair is written to a sound one (L125). */
+  /** Records damage. An active file is sealed, so that the repair is written to a sound one (DF6). */
   noteDamage(key: string, { fileNo, range, cause }: Damage): void {
     if (this.#failed) return;
     this.knownDamage.add(key, range);

@@ -64,7 +64,7 @@ export function remainder(sizeBytes: number, removedBytes: number): number {
 
 /**
  * What is left of a segment on both sides of [from, upTo). If the file lacks some of the segment's bytes, they are
- * charged to the parts that have offset gaps. Those parts then do not add up either, and stay damaged (L125).
+ * charged to the parts that have offset gaps. Those parts then do not add up either, and stay damaged (DF6).
  */
 export function segmentWithout(shards: Shards, log: LogState, segment: Segment, from: number, upTo: number): Segment[] {
   const { fromOffset, untilOffset, fileNo } = segment;
