@@ -94,7 +94,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     clientMetrics: () => broker.clientMetrics(),
     compactions: () => broker.compactions(),
     producers: (topic, partition, limit) => broker.observer.producers(topic, partition, limit),
-    ...(config.roles.broker ? { groups: broker.groups } : {}),
+    ...(config.roles.broker ? { groups: broker.groups, repairs: broker.repairs } : {}),
   };
   live.setFeed(new BrokerPositionFeed(live, config.nodeId, positions));
   live.start();
@@ -108,6 +108,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     live: liveEndpoints(live),
     schemas,
     compactionOf: (topic) => live.compactionOf(topic),
+    damageOf: (topic) => live.damageOf(topic),
     errors: broker.errors,
     asyncapi: () => asyncApiDocument(VERSION, config.pathPrefix),
     ...(config.roles.broker ? { followRecords: broker.observer } : {}),

@@ -88,6 +88,7 @@ export function brokerReading({ broker, engine, store, connections, stats }: Bro
     requests: new Map(Array.from(broker.traffic.byApi, ([key, count]) => [apiName(key), count])),
     connections: connections(),
     disk: { ...disk, online: health.state === "online", fault: broker.disk.fault, faults: broker.disk.faultCount },
+    repair: { ...broker.repairs.totals, replicas: broker.repairs.status() },
     writeStages: broker.writeStages.reading(),
     led: ledPartitions(broker, engine),
     pushing: broker.clientMetrics(),

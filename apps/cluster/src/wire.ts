@@ -151,6 +151,7 @@ export async function openGateway({
     live: liveEndpoints(live),
     schemas: schemaValuesOnDemand(() => engine),
     compactionOf: (topic) => live.compactionOf(topic),
+    damageOf: (topic) => live.damageOf(topic),
     errors: broker.errors,
     asyncapi: () => asyncApiDocument(VERSION, start.httpAccess.pathPrefix),
     ephemeral: start.ephemeral,

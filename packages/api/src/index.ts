@@ -9,6 +9,7 @@ export * from "./views/group-rows.ts";
 export * from "./health/group-health.ts";
 export * from "./health/partition-health.ts";
 export * from "./views/client-rows.ts";
+export * from "./records/offset-spans.ts";
 export * from "./views/compaction.ts";
 export * from "./views/node-rows.ts";
 export * from "./views/view-info.ts";

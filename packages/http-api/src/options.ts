@@ -1,6 +1,6 @@
 /** Options of the HTTP API: the cluster it serves, the access guard, and endpoints that other packages add. */
 import type { ServiceAddresses } from "./services/service-routes.ts";
-import type { Compaction } from "@vitrine/api";
+import type { Compaction, ReplicaDamage } from "@vitrine/api";
 import type { ContainedErrors, Principal } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
@@ -63,6 +63,7 @@ export interface HttpContext {
   /** Aborted when the server begins to close: tails end, sockets say goodbye. */
   readonly closing: AbortSignal;
   readonly compactionOf: (topic: string) => Compaction | null;
+  readonly damageOf: (topic: string) => ReplicaDamage[];
   readonly registry: Registry<OpenMetricsContentType>;
   readonly version: string;
   /** Path below which a proxy serves all this, `/kafka`; empty without one. */
@@ -111,6 +112,7 @@ export interface HttpApiOptions {
   readonly live?: HttpExtension;
   /** Compaction of a topic, as the live views have it; without it nobody is told. */
   readonly compactionOf?: (topic: string) => Compaction | null;
+  readonly damageOf?: (topic: string) => ReplicaDamage[];
   /** The console's built files; without it `/` is the JSON index for everybody. */
   readonly consoleDir?: string;
   /** The built client for pages, served at /client.js. The file queues.js beside it is served too. */

@@ -46,6 +46,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     limits: { ...DEFAULT_LIMITS, ...options.limits },
     processControl: options.processControl ?? null,
     closing: closing.signal,
+    damageOf: options.damageOf ?? (() => []),
     compactionOf: options.compactionOf ?? (() => null),
     registry: options.metrics ?? openMetrics(),
     version: options.version ?? VERSION,

@@ -14,6 +14,7 @@ function reading(change: Partial<BrokerReading> = {}): BrokerReading {
     byTopic: new Map([["orders", traffic(7)]]),
     requests: new Map([["Fetch", 5]]),
     connections: 3,
+    repair: { replicas: [{ state: "no-copy" }], damagedOffsets: 9, repairedOffsets: 5, lostOffsets: 1 },
     disk: {
       online: true,
       usedBytes: 1_000,
@@ -82,6 +83,10 @@ test("what the broker knows is there, fresh at each scrape, and every sample has
     vitrine_disk_commits_total: "4",
     'vitrine_disk_fault{fault="stalled"}': "1",
     'vitrine_disk_fault{fault="full"}': "0",
+    'vitrine_damaged_replicas{state="no-copy"}': "1",
+    'vitrine_damaged_replicas{state="repairing"}': "0",
+    vitrine_repaired_offsets_total: "5",
+    vitrine_lost_offsets_total: "1",
     vitrine_disk_faults_total: "2",
     'vitrine_disk_commit_seconds{quantile="0.99"}': "0.008",
     vitrine_disk_uncommitted_bytes: "30",

@@ -4,6 +4,7 @@ import {
   LiveTables,
   type LiveEvent,
   type ProcessRow,
+  type ReplicaDamage,
   topicColumns,
   type ViewSpec,
 } from "@vitrine/api";
@@ -12,6 +13,7 @@ import type { Engine, PastCluster } from "@vitrine/engine";
 import type { KeptMinutes } from "./charts/kept-minutes.ts";
 import { ClusterSummary } from "./cluster-summary.ts";
 import { topicCompaction } from "./topics/compaction-rows.ts";
+import { topicDamage } from "./topics/damage-rows.ts";
 import { EventRing } from "./events/event-ring.ts";
 import { GroupBoard } from "./groups/group-board.ts";
 import { GroupEnds } from "./groups/group-ends.ts";
@@ -179,6 +181,10 @@ export class LiveCluster implements LiveSource {
     return topicCompaction(this.tables, topic);
   }
 
+  damageOf(topic: string): ReplicaDamage[] {
+    return topicDamage(this.tables, topic);
+  }
+
   /** Records per second of every topic that is written to, the cluster's own left out. */
   topicRates(): ReadonlyMap<string, number> {
     const rates = new Map<string, number>();
@@ -309,7 +315,7 @@ export class LiveCluster implements LiveSource {
       .catch((error: unknown) => this.errors.take("view", "the live views: groups", error));
   }
 
-  /** Events that others told of: groups, from their coordinators. */
+  /** Adds events that are not in the metadata: those of groups and repairs. */
   tell(events: readonly LiveEvent[]): void {
     this.#push(events, this.#nowMs());
   }

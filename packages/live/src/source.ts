@@ -3,7 +3,7 @@
  * `LiveCluster` implements `LiveSource` on brokers and on the gateway. A broker fills it from `NodePositions`, and the
  * gateway from all brokers' `node` views.
  */
-import type { GroupState, LiveTables, ViewSpec } from "@vitrine/api";
+import type { GroupState, LiveTables, RepairEvent, ReplicaDamage, ViewSpec } from "@vitrine/api";
 import type {
   NodeId,
   PartitionPositions,
@@ -135,6 +135,23 @@ export interface NodeGroups {
   onEvent(listener: (event: GroupNotice) => void): () => void;
 }
 
+export interface DamagedOffsets {
+  readonly topic: string;
+  readonly partition: number;
+  readonly ranges: readonly { readonly from: number; readonly upTo: number }[];
+}
+
+/** A broker's damaged replicas; `broker.repairs` implements it. */
+export interface NodeRepairs {
+  status(): readonly (DamagedOffsets & {
+    readonly state: ReplicaDamage["state"];
+    readonly unavailable: readonly NodeId[];
+  })[];
+  readonly events: {
+    listen(listener: (event: DamagedOffsets & { readonly type: RepairEvent["change"] }) => void): unknown;
+  };
+}
+
 /** What a broker knows of itself. Every method is called on a tick, so it reads what is at hand and waits for nothing. */
 export interface NodePositions {
   /** Every partition that this node leads. */
@@ -154,4 +171,5 @@ export interface NodePositions {
   producers(topic: string, partition: number, limit: number): readonly ProducerReport[] | null;
   /** Absent where the node is no broker. */
   readonly groups?: NodeGroups;
+  readonly repairs?: NodeRepairs;
 }

@@ -2,6 +2,7 @@ export * from "./actions.ts";
 export * from "./brokers.ts";
 export * from "./clusters.ts";
 export * from "./common.ts";
+export * from "./damage.ts";
 export * from "./group-members.ts";
 export * from "./groups.ts";
 export * from "./history.ts";

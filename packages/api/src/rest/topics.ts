@@ -2,6 +2,7 @@
 import Type from "typebox";
 import type { Static } from "typebox";
 import { NodeIdSchema, OffsetSchema, PageSchema, PartitionSchema, strictObject } from "./common.ts";
+import { ReplicaDamage } from "./damage.ts";
 
 /** A longer text fits no request to a controller. */
 const SettingText = Type.String({ maxLength: 32_767 });
@@ -116,6 +117,9 @@ export const TopicDetail = Type.Object({
   compaction: Type.Union([Compaction, Type.Null()], {
     description: "null: the topic is not compacted, or no broker has checked it yet",
   }),
+  damage: Type.Optional(
+    Type.Array(ReplicaDamage, { description: "present while a running broker has a damaged replica" }),
+  ),
 });
 export type TopicDetail = Static<typeof TopicDetail>;
 

@@ -245,8 +245,8 @@ export function eventConcerns(view: ViewSpec, e: LiveEvent): boolean {
     case "group":
       return e.type === "group" && e.group === view.group;
     case "node":
-      // The gateway hears of groups from their coordinators; everything else it knows by itself.
-      return e.type === "group";
+      // The gateway derives all other events from the metadata.
+      return e.type === "group" || e.type === "repair";
     case "clusters":
     case "metrics":
     case "clients":

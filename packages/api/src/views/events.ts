@@ -1,4 +1,6 @@
 import { unreachable, upperFirst } from "@vitrine/core";
+import { describeSpans } from "../records/offset-spans.ts";
+import type { OffsetSpan } from "../rest/damage.ts";
 import type { GroupState } from "./group-rows.ts";
 import type { NodeState } from "./views.ts";
 
@@ -110,6 +112,19 @@ export interface GroupEvent {
   readonly reason: string | null;
 }
 
+/** A broker found, repaired or gave up damaged offsets of one of its replicas. */
+export interface RepairEvent {
+  readonly type: "repair";
+  readonly id: string;
+  readonly change: "damaged" | "repaired" | "no-copy" | "loss-accepted";
+  readonly topic: string;
+  readonly p: number;
+  readonly broker: number;
+  /** The number of offsets, including those of ranges beyond the first 20. */
+  readonly offsets: number;
+  readonly ranges: readonly OffsetSpan[];
+}
+
 /** A discrete change, pushed at once and never sampled. */
 export type LiveEvent =
   | LeaderEvent
@@ -119,7 +134,8 @@ export type LiveEvent =
   | ConfigEvent
   | AdminEvent
   | ProcessEvent
-  | GroupEvent;
+  | GroupEvent
+  | RepairEvent;
 
 export type LiveEventType = LiveEvent["type"];
 
@@ -132,6 +148,7 @@ export const LIVE_EVENT_TYPES = [
   "admin",
   "process",
   "group",
+  "repair",
 ] as const;
 
 /** The one sentence for an event: timeline, log line and screen reader say the same. */
@@ -153,8 +170,26 @@ export function describeEvent(e: LiveEvent): string {
       return describeProcess(e);
     case "group":
       return describeGroup(e);
+    case "repair":
+      return describeRepair(e);
     default:
       return unreachable(e);
+  }
+}
+
+function describeRepair(e: RepairEvent): string {
+  const offsets = `${describeSpans(e.ranges, e.offsets)} of ${e.topic}-${e.p}`;
+  switch (e.change) {
+    case "damaged":
+      return `Broker ${e.broker} found damage at ${offsets} and is looking for a good copy`;
+    case "repaired":
+      return `Broker ${e.broker} repaired ${offsets}`;
+    case "no-copy":
+      return `Broker ${e.broker} found no good copy of ${offsets}: restore a copy, or accept the loss`;
+    case "loss-accepted":
+      return `The loss of ${offsets} was accepted: readers skip the gap`;
+    default:
+      return unreachable(e.change);
   }
 }
 

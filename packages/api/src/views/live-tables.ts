@@ -15,6 +15,8 @@ export type TableName =
   | "transactions"
   | "client_metrics"
   | "compactions"
+  | "damage"
+  | "repair_events"
   /** What a broker tells of the groups it coordinates; see node-rows.ts. */
   | "coordinators"
   | "coordinated"

@@ -1,4 +1,5 @@
 import type { ProducerFields } from "./client-rows.ts";
+import type { ReplicaDamage } from "../rest/damage.ts";
 import type { Compaction } from "../rest/topics.ts";
 import type { Verdict } from "../health/cluster-health.ts";
 
@@ -46,6 +47,8 @@ export interface TopicViewInfo {
   readonly replicas: Readonly<Record<string, readonly number[]>>;
   /** null: it is not compacted, or no broker has looked at it yet. */
   readonly compaction: Compaction | null;
+  /** Present while a running broker has a damaged replica. */
+  readonly damage?: readonly ReplicaDamage[];
 }
 
 /** `info` of `partition:NAME/N`. */

@@ -36,6 +36,12 @@ export interface BrokerReading {
   readonly connections: number;
   /** Of the listeners that use TLS. */
   readonly certificates?: readonly { readonly listener: string; readonly expiresMs: number }[];
+  readonly repair: {
+    readonly replicas: readonly { readonly state: "repairing" | "no-copy" }[];
+    readonly damagedOffsets: number;
+    readonly repairedOffsets: number;
+    readonly lostOffsets: number;
+  };
   readonly disk: {
     readonly online: boolean;
     readonly fault: DiskFault | null;
@@ -111,6 +117,7 @@ export function brokerMetrics(registry: Metrics, read: () => BrokerReading, erro
   shows.push(
     trafficFamilies(registry),
     diskFamilies(registry),
+    repairFamilies(registry),
     writeStageFamily(registry),
     partitionFamilies(registry),
     clientFamilies(registry),
@@ -203,6 +210,20 @@ function diskFamilies(registry: Metrics): Show {
     free.set(disk.freeBytes);
     waiting.set(disk.uncommittedBytes);
     waitingMax.set(disk.uncommittedBytesMax);
+  };
+}
+
+function repairFamilies(registry: Metrics): Show {
+  const replicas = gauge(registry, "vitrine_damaged_replicas", "Replicas with unreadable offsets", ["state"]);
+  const damaged = counter(registry, "vitrine_damaged_offsets", "Offsets that were found to be unreadable");
+  const repaired = counter(registry, "vitrine_repaired_offsets", "Damaged offsets restored from a good copy");
+  const lost = counter(registry, "vitrine_lost_offsets", "Damaged offsets whose loss an operator accepted");
+  return ({ repair }) => {
+    for (const state of ["repairing", "no-copy"])
+      replicas.set({ state }, repair.replicas.filter((replica) => replica.state === state).length);
+    set(damaged, repair.damagedOffsets);
+    set(repaired, repair.repairedOffsets);
+    set(lost, repair.lostOffsets);
   };
 }
 

@@ -27,7 +27,7 @@ export function contextAt(context: RequestContext, at: string | undefined): Requ
 }
 
 export function contextOf(context: RequestContext, { engine }: PastCluster): RequestContext {
-  return { ...context, engine, processControl: null, compactionOf: () => null };
+  return { ...context, engine, processControl: null, compactionOf: () => null, damageOf: () => [] };
 }
 
 /** A topic as it is, or as it was; nothing is waited for in the past. */

@@ -200,12 +200,13 @@ const EMPTY_LOG = { logStart: 0, end: 0 };
 
 /** `newFrom`: the first partition that this request created. */
 async function describe(
-  { engine, compactionOf }: RequestContext,
+  { engine, compactionOf, damageOf }: RequestContext,
   topic: TopicInfo,
   newFrom = Infinity,
 ): Promise<TopicDetail> {
   const queried = topic.partitions.slice(0, newFrom + NEW_PARTITIONS_QUERIED).map((row) => row.partition);
   const bounds = await logBounds(new Admin(engine), topic, queried, OFFSETS_MS);
+  const damage = damageOf(topic.name);
   return {
     name: topic.name,
     topic_id: topic.topicId,
@@ -224,5 +225,6 @@ async function describe(
     })),
     config: engine.visibility?.canSee("topic-config", topic.name) === false ? {} : Object.fromEntries(topic.config),
     compaction: compactionOf(topic.name),
+    ...(damage.length > 0 && { damage }),
   };
 }

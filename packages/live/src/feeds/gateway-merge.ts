@@ -13,6 +13,7 @@ import {
   producerColumns,
   quorumColumns,
   type QuorumFields,
+  type RepairEvent,
   type Row,
   type SnapFrame,
 } from "@vitrine/api";
@@ -21,6 +22,7 @@ import type { BrokerInfo, Engine } from "@vitrine/engine";
 import { BrokerRows, isBrokerTable } from "../nodes/broker-rows.ts";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
 import { NO_REPORT, type NodeReport } from "../nodes/node-board.ts";
+import { RETAINED_EVENTS_MAX } from "../topics/damage-rows.ts";
 import { positionsOfRow } from "../topics/partition-board.ts";
 import { ProducerMerge } from "../producers/producer-merge.ts";
 import { pollQuorum } from "./quorum-poll.ts";
@@ -43,6 +45,8 @@ interface Line {
   /** Partitions that it reported, to stop their rates with it. */
   readonly partitions: Map<string, { readonly topic: string; readonly partition: number }>;
   readonly quorum: Map<NodeId, QuorumFields>;
+  /** The ids of its recent repair events, which arrive both as events and as rows. */
+  readonly repairEvents: Set<string>;
 }
 
 /** A broker speaks every second; after this silence nothing of it counts as flowing. */
@@ -137,6 +141,7 @@ export class GatewayMerge implements PositionFeed {
       quiet: false,
       partitions: new Map(),
       quorum: new Map(),
+      repairEvents: new Set(),
       close: () => opened.close(),
     };
     this.#lines.set(id, line);
@@ -158,6 +163,7 @@ export class GatewayMerge implements PositionFeed {
 
   #onFrame(id: NodeId, line: Line, frame: SnapFrame | DeltaFrame | EventFrame | GapFrame): void {
     if (frame.t === "event" && frame.e.type === "group") this.#cluster.tell([frame.e]);
+    if (frame.t === "event" && frame.e.type === "repair") this.#onRepair(line, frame.e);
     if (frame.t !== "snap" && frame.t !== "delta") return;
     if (frame.t === "snap") {
       line.quorum.clear();
@@ -175,6 +181,7 @@ export class GatewayMerge implements PositionFeed {
         quorumMoved = true;
       } else if (isBrokerTable(sent[0])) this.#brokerRows.set(id, sent[0], row);
       else if (sent[0] === "producers") this.#onProducer(id, row);
+      else if (sent[0] === "repair_events") this.#onRepair(line, JSON.parse(String(row[1])) as RepairEvent);
     }
     if (isOmitted(frame.info)) this.#brokerRows.setOmitted(id, frame.info.omitted);
     if (quorumMoved) this.#cluster.quorum.setReport(id, line.quorum.values());
@@ -194,6 +201,13 @@ export class GatewayMerge implements PositionFeed {
       default:
         return;
     }
+  }
+
+  #onRepair({ repairEvents }: Line, event: RepairEvent): void {
+    if (repairEvents.has(event.id)) return;
+    if (repairEvents.add(event.id).size > 2 * RETAINED_EVENTS_MAX)
+      repairEvents.delete(repairEvents.values().next().value!);
+    this.#cluster.tell([event]);
   }
 
   #onProducer(id: NodeId, row: Row): void {

@@ -3,6 +3,7 @@ import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
 import { ClientMetricRows } from "../nodes/client-metric-rows.ts";
 import { ClientRows } from "../nodes/client-rows.ts";
 import { CompactionRows } from "../topics/compaction-rows.ts";
+import { DamageRows } from "../topics/damage-rows.ts";
 import { GroupFeed } from "./group-feed.ts";
 import type { NodeReport } from "../nodes/node-board.ts";
 import { ProducerRows } from "../producers/producer-rows.ts";
@@ -31,6 +32,7 @@ export class BrokerPositionFeed implements PositionFeed {
   readonly #clients: ClientRows;
   readonly #clientMetrics: ClientMetricRows;
   readonly #compactions: CompactionRows;
+  readonly #damage: DamageRows | undefined;
   readonly #producers: ProducerRows;
   readonly #writes = new RecentWrites();
   readonly #groups: GroupFeed | null;
@@ -46,6 +48,8 @@ export class BrokerPositionFeed implements PositionFeed {
     this.#clients = new ClientRows(cluster.tables, selfId);
     this.#clientMetrics = new ClientMetricRows(cluster.tables, selfId);
     this.#compactions = new CompactionRows(cluster.tables, selfId);
+    this.#damage =
+      node.repairs && new DamageRows(cluster.tables, selfId, node.repairs, (event) => cluster.tell([event]));
     this.#producers = new ProducerRows(cluster.tables, node);
     for (const positions of node.partitions()) this.#take(positions);
     this.#groups =
@@ -80,6 +84,7 @@ export class BrokerPositionFeed implements PositionFeed {
     this.#clients.second(nowMs, this.#node.clients());
     this.#clientMetrics.second(this.#node.clientMetrics?.() ?? []);
     this.#compactions.second(this.#node.compactions?.() ?? []);
+    this.#damage?.second();
     this.#producers.sweep((topic, partition) => this.#cluster.hasPartition(topic, partition));
     this.#last = { atMs: nowMs, metrics };
   }

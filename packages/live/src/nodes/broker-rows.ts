@@ -2,7 +2,7 @@ import type { LiveTables, Row, TableName } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 
 /** Tables of which each row is one broker's, by a key that begins the row and names the broker. */
-const TABLES = ["clients", "client_metrics", "compactions"] as const satisfies readonly TableName[];
+const TABLES = ["clients", "client_metrics", "compactions", "damage"] as const satisfies readonly TableName[];
 export type BrokerTable = (typeof TABLES)[number];
 
 /** What one broker told. */
@@ -70,7 +70,7 @@ export class BrokerRows {
     if (held === undefined) {
       const rows = () => new Map<string, Row>();
       held = {
-        rows: { clients: rows(), client_metrics: rows(), compactions: rows() },
+        rows: { clients: rows(), client_metrics: rows(), compactions: rows(), damage: rows() },
         omitted: 0,
         isSilent: false,
       };

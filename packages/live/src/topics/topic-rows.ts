@@ -1,5 +1,4 @@
 import {
-  compactionColumns,
   deadNodes,
   type LiveTables,
   partitionColumns,
@@ -11,6 +10,7 @@ import {
 } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import { topicCompaction } from "./compaction-rows.ts";
+import { topicDamage } from "./damage-rows.ts";
 import type { TopicGroups } from "../groups/group-rows.ts";
 import type { PartitionSums } from "./partition-sums.ts";
 
@@ -47,6 +47,7 @@ export class TopicRows {
   refresh(topics: ReadonlyMap<string, TopicInfo>): void {
     const changes = this.#tables.changesSince("partitions", this.#version);
     const compactions = this.#tables.changesSince("compactions", this.#version);
+    const damage = this.#tables.changesSince("damage", this.#version);
     this.#version = this.#tables.version;
     const dead = deadNodes(this.#tables.rows("nodes"));
     const isSame = dead.symmetricDifference(this.#dead).size === 0;
@@ -57,13 +58,15 @@ export class TopicRows {
       const topic = topics.get(name);
       if (topic !== undefined) this.#tables.set("topics", name, this.#row(topic));
     }
-    this.#tellCompaction(compactions, topics);
+    this.#updateInfos(compactions, topics);
+    this.#updateInfos(damage, topics);
   }
 
-  #tellCompaction(changes: TableChanges, topics: ReadonlyMap<string, TopicInfo>): void {
+  /** For tables whose key, in the first column, is `broker/topic`. */
+  #updateInfos(changes: TableChanges, topics: ReadonlyMap<string, TopicInfo>): void {
     if (changes === "lost") return this.update(topics.keys(), topics);
-    const changed = changes.rows.map((row) => compactionColumns.get(row, "topic"));
-    for (const name of new Set([...changed, ...changes.gone.map(topicOfCompaction)])) {
+    const changed = changes.rows.map((row) => String(row[0]));
+    for (const name of new Set([...changed, ...changes.gone].map(topicOfCompaction))) {
       const topic = topics.get(name);
       if (topic !== undefined) this.#tables.setInfo(`topic:${name}`, this.#info(topic));
     }
@@ -95,6 +98,7 @@ export class TopicRows {
   }
 
   #info(topic: TopicInfo): TopicViewInfo {
+    const damage = topicDamage(this.#tables, topic.name);
     return {
       topic: topic.name,
       topic_id: topic.topicId,
@@ -102,6 +106,7 @@ export class TopicRows {
       min_isr: topic.minInsyncReplicas,
       replicas: Object.fromEntries(topic.partitions.map((partition) => [partition.partition, partition.replicas])),
       compaction: topicCompaction(this.#tables, topic.name),
+      ...(damage.length > 0 && { damage }),
     };
   }
 }

@@ -274,6 +274,8 @@ const OWN_TABLES: readonly TableName[] = [
   "clients",
   "client_metrics",
   "compactions",
+  "damage",
+  "repair_events",
   "producers",
 ];
 

@@ -47,6 +47,8 @@ export function isKeyVisible(visibility: Visibility, table: TableName, key: stri
       return visibility.canSee("transaction", key);
     // Only the gateway's feed needs these.
     case "compactions":
+    case "damage":
+    case "repair_events":
     case "coordinators":
     case "coordinated":
     case "commits":
@@ -124,6 +126,7 @@ export function isEventVisible(visibility: Visibility | undefined, event: LiveEv
     case "leader":
     case "isr":
     case "admin":
+    case "repair":
       return visibility.canSee("topic", event.topic);
     case "group":
       return visibility.canSee("group", event.group);

@@ -11,6 +11,7 @@ export function nodesOf(e: LiveEvent): readonly number[] {
     case "isr":
       return [...e.added, ...e.removed];
     case "broker":
+    case "repair":
       return [e.broker];
     case "controller":
       return [e.controller, e.from].filter((node, at, all) => node >= 0 && all.indexOf(node) === at);
@@ -53,6 +54,8 @@ export function toneOf(e: LiveEvent): Tone {
             : "quiet";
     case "group":
       return e.change === "member-left" || e.state === "PreparingRebalance" ? "note" : "quiet";
+    case "repair":
+      return e.change === "repaired" ? "good" : e.change === "no-copy" ? "bad" : "warn";
     case "config":
     case "admin":
       return "quiet";
@@ -69,6 +72,7 @@ export const typeLabels: Record<LiveEventType, string> = {
   admin: "Topic",
   process: "Process",
   group: "Group",
+  repair: "Repair",
 };
 
 export interface EventFilter {
@@ -87,6 +91,8 @@ export function subjectOf(e: LiveEvent): string | null {
 
 /** Whether an event is about a topic of the cluster itself: a broker that dies moves dozens of their partitions. */
 export function isInternal(e: LiveEvent): boolean {
+  // Damage needs attention in any topic.
+  if (e.type === "repair") return false;
   const topic = topicOf(e);
   return topic !== null && isBookkeeping(topic, topic.startsWith("__"));
 }

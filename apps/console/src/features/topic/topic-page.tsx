@@ -26,6 +26,7 @@ import { IsrState } from "../topics/isr-state.tsx";
 import { AddPartitionsDialog } from "./partitions/add-partitions-dialog.tsx";
 import { CompactionFacts } from "./config/compaction-facts.tsx";
 import { ConfigTab } from "./config/config-tab.tsx";
+import { DamagedReplicas } from "./partitions/damaged-replicas.tsx";
 import { DeleteRecordsDialog } from "./messages/delete-records-dialog.tsx";
 import { DeleteTopicDialog } from "./delete-topic-dialog.tsx";
 import { GroupsTab } from "./groups-tab.tsx";
@@ -207,6 +208,7 @@ export function TopicPage() {
         </dl>
         <CompactionFacts topic={topic} />
       </section>
+      <DamagedReplicas topic={topic} />
       <div>
         <TabBar
           label={`Topic ${topic}`}
