@@ -5,6 +5,7 @@ export const ACTION_TYPES = [
   "delete-topics",
   "create-partitions",
   "delete-records",
+  "accept-loss",
   "alter-configs",
   "alter-partition-reassignments",
   "elect-leaders",

@@ -35,3 +35,4 @@ export { VERSION } from "./version.ts";
 export * from "./write-parts.ts";
 export { SCHEMA_ID_HEADERS, schemaIdHeader } from "./schema-id-header.ts";
 export * from "./disk-fault.ts";
+export { describeNoGoodCopy } from "./no-good-copy.ts";

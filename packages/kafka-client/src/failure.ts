@@ -51,6 +51,7 @@ export type FailureReason =
   | { readonly kind: "disk-full" }
   /** The checksum of a stored batch is wrong. */
   | { readonly kind: "damaged-batch" }
+  | { readonly kind: "no-good-copy"; readonly resumeOffset: number }
   /** A stored batch is as it was written, and cannot be unpacked. */
   | { readonly kind: "unreadable-batch" }
   /** Other records were written under this name before. */

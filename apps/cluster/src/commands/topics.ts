@@ -1,5 +1,11 @@
-/** `vitrine topics list|describe|create|delete`. */
-import type { ConfigEntry, TopicDetail, TopicSummary } from "@vitrine/api";
+/** `vitrine topics list|describe|create|delete|accept-loss`. */
+import {
+  type AcceptLossReply,
+  type ConfigEntry,
+  describeSpans,
+  type TopicDetail,
+  type TopicSummary,
+} from "@vitrine/api";
 import { counted, objectOf } from "@vitrine/core";
 import { type ClusterApi, topicPath } from "./cluster-api.ts";
 import { CommandError } from "./command-error.ts";
@@ -43,7 +49,29 @@ export async function describeTopic(
       ]),
     ]),
   ];
+  const damage = topic.damage?.map((row) => [
+    row.partition,
+    row.broker,
+    row.state,
+    describeSpans(row.ranges, row.offsets),
+  ]);
+  if (damage) sections.push(table([["PARTITION", "BROKER", "STATE", "DAMAGE"], ...damage]));
   await print(options, all === null ? topic : { ...topic, all_configs: all }, sections.join("\n\n"));
+}
+
+export async function acceptLoss(
+  api: ClusterApi,
+  name: string,
+  options: CommonOptions & { partition: number; force?: boolean },
+): Promise<void> {
+  const path = `${topicPath(name)}/partitions/${options.partition}/accept-loss`;
+  const reply = await api.json<AcceptLossReply>("POST", path, { query: { force: options.force } });
+  const label = `${reply.topic}-${reply.partition}`;
+  const text =
+    reply.lost.length === 0
+      ? `The leader of ${label} knows of no damaged offsets. Nothing was changed.`
+      : `Gave up ${describeSpans(reply.lost)} of ${label}. Readers now skip the gap.`;
+  await print(options, reply, text);
 }
 
 interface CreateOptions extends CommonOptions {

@@ -7,12 +7,17 @@
  *   returns REQUEST_TIMED_OUT with the current low watermark.
  * - Rejected, in this order: unknown partitions, client requests for internal topics (INVALID_TOPIC_EXCEPTION),
  *   partitions led by another broker, and compact-only topics (POLICY_VIOLATION).
+ * - With ACCEPT_LOSS_TAG, the leader gives up its damaged offsets instead (DR8), also in internal and compacted topics.
  */
 import { errorCode, isInternalTopic, type ActionChange, type ErrorName } from "@vitrine/core";
+import { describeRanges } from "@vitrine/log";
 import type { TopicConfig } from "@vitrine/metadata";
 import {
+  ACCEPT_LOSS_TAG,
+  jsonTag,
   newDeleteRecordsResponse,
   newDeleteRecordsResponseDeleteRecordsPartitionResult,
+  tagNumber,
   type DeleteRecordsRequest,
   type DeleteRecordsResponseDeleteRecordsPartitionResult,
 } from "@vitrine/protocol/types";
@@ -32,6 +37,7 @@ export const deleteRecords: Handler = (parts, request, from, reply) => {
   const { runtime, purgatory } = parts;
   const open = new Set<Waiting>();
   const changes: ActionChange[] = [];
+  const losses: ActionChange[] = [];
   const topics = body.topics.map((topic) => {
     const found = parts.image().topicsByName.get(topic.name);
     const partitions = topic.partitions.map((asked) => {
@@ -40,11 +46,18 @@ export const deleteRecords: Handler = (parts, request, from, reply) => {
         lowWatermark: -1,
       });
       const partition = found && parts.partitions.current(found.id, asked.partitionIndex);
+      const lossTag = tagNumber(asked, ACCEPT_LOSS_TAG);
       if (!found?.partitions.has(asked.partitionIndex)) result.errorCode = errorCode("UNKNOWN_TOPIC_OR_PARTITION");
-      else if (isInternalTopic(topic.name) && from.listener === "client")
+      else if (isInternalTopic(topic.name) && from.listener === "client" && lossTag === null)
         result.errorCode = errorCode("INVALID_TOPIC_EXCEPTION");
       else if (!partition?.isLeader) result.errorCode = errorCode("NOT_LEADER_OR_FOLLOWER");
-      else if (isOnlyCompacted(parts.partitions.topicConfig(topic.name)))
+      else if (lossTag !== null) {
+        const loss = parts.repairs.acceptLoss(partition.log.descriptor.key, { force: lossTag === 1 });
+        result.unknownTags = [jsonTag(ACCEPT_LOSS_TAG, loss)];
+        const field = `loss in partition ${partition.index}`;
+        if (loss.ok && loss.ranges.length > 0)
+          losses.push({ of: "topic", name: topic.name, field, before: null, after: describeRanges(loss.ranges) });
+      } else if (isOnlyCompacted(parts.partitions.topicConfig(topic.name)))
         result.errorCode = errorCode("POLICY_VIOLATION");
       else {
         const target = asked.offset === -1 ? partition.log.highWatermark : asked.offset;
@@ -65,6 +78,7 @@ export const deleteRecords: Handler = (parts, request, from, reply) => {
     return { name: topic.name, partitions };
   });
   noteAction(parts, request, from, { action: "delete-records", changes });
+  noteAction(parts, request, from, { action: "accept-loss", changes: losses });
   // The new log start is part of this turn's writes: it is on disk before anybody hears of it.
   const respond = () => runtime.afterThisTurn(() => reply(newDeleteRecordsResponse({ topics })));
   const tryComplete = (_nowMs: number, expired: boolean): boolean => {

@@ -145,7 +145,8 @@ export class Acquisition {
       const batches = share.reader.read(this.#readOf(share, from, { acquirer, maxRecords, maxBytes }), scratch);
       if (batches === "pending") return "pending";
       if (typeof batches === "string") {
-        if (slot.ranges.length === 0) slot.error = { error: batches, message: null };
+        if (slot.ranges.length === 0)
+          slot.error = { error: batches, message: share.reader.describeError(batches, from) };
         return "done";
       }
       const first = batches[0]?.batch;

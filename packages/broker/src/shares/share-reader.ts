@@ -1,5 +1,5 @@
 /** Reads the log for one share partition, from memory or ahead from disk (SH23, SH24). */
-import { type ErrorName, MemoryHolds, Offset } from "@vitrine/core";
+import { describeNoGoodCopy, type ErrorName, MemoryHolds, Offset } from "@vitrine/core";
 import type { AbortedTransaction, Batch, PartitionLog } from "@vitrine/log";
 import type { LogBatch } from "@vitrine/share-partition";
 import type { Partition } from "@vitrine/replication";
@@ -120,6 +120,12 @@ export class ShareReader {
       if (from === before) break;
     }
     return batches;
+  }
+
+  /** The message for a read from this offset that failed; null if the error's name says enough. */
+  describeError(error: ErrorName, from: number): string | null {
+    const range = error === "CORRUPT_MESSAGE" && this.#log.damaged.find(({ upTo }) => upTo > from);
+    return range ? describeNoGoodCopy(this.#partition.topicName, this.#partition.index, range) : null;
   }
 
   /** Starts the disk read that the next request would wait for. */

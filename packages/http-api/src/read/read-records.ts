@@ -86,6 +86,7 @@ class ClosedRead {
   readonly #signal: AbortSignal;
   readonly #parts: Map<number, PartRead>;
   readonly #failed = new Map<number, ErrorName | CallFailure>();
+  readonly #damaged = new Map<number, PartitionChunk["damaged"]>();
   #count = 0;
   #bytes = 0;
 
@@ -135,7 +136,14 @@ class ClosedRead {
     const unavailable = [...this.#failed].map(([partition, error]) => ({
       partition,
       problem: problemOf(
-        unreadable(this.#engine, this.#topic.name, partition, error, this.#parts.get(partition)!.next.offset),
+        unreadable(
+          this.#engine,
+          this.#topic.name,
+          partition,
+          error,
+          this.#parts.get(partition)!.next.offset,
+          this.#damaged.get(partition),
+        ),
       ),
     }));
     const parts = [...this.#parts.values()];
@@ -217,6 +225,7 @@ class ClosedRead {
     if (chunk.error === "OFFSET_OUT_OF_RANGE") return this.#outOfRange(part);
     if (chunk.error !== "NONE") {
       this.#failed.set(part.partition, chunk.error);
+      this.#damaged.set(part.partition, chunk.damaged);
       return;
     }
     this.#failed.delete(part.partition);

@@ -2,6 +2,7 @@
 import type { FastifyInstance } from "fastify";
 import type { RouteOptions, HttpContext } from "../options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
+import { acceptLossRoute } from "./accept-loss.ts";
 import { actionRoutes } from "./actions.ts";
 import { brokerRoutes } from "./brokers.ts";
 import { refuseUnattached } from "../access/attached.ts";
@@ -69,6 +70,7 @@ export function apiRoutes(app: FastifyInstance, context: HttpContext, options: R
 function clusterRoutes(app: FastifyInstance, context: HttpContext, options: RouteOptions, gate: TailGate): void {
   topicRoutes(app, context);
   deleteRecordsRoutes(app);
+  acceptLossRoute(app);
   configRoutes(app, context);
   produceRoutes(app);
   transactionRunRoutes(app, gate);

@@ -135,6 +135,11 @@ export class Admin {
     return logs.deleteRecords(this.engine, partition, offset, options);
   }
 
+  /** Vitrine only. Gives up damaged offsets that have no good copy; with `force`, even if a stopped replica may have one. */
+  acceptLoss(partition: TopicPartition, { force }: { readonly force: boolean }) {
+    return logs.acceptLoss(this.engine, partition, force);
+  }
+
   /** Where one leader epoch per partition ends, according to the leader `node`. Best effort. */
   epochEnds(node: NodeId, topic: string, epochs: ReadonlyMap<number, number>) {
     return logs.epochEnds(this.engine, node, topic, epochs);

@@ -3,22 +3,27 @@ import { errorFromCode, type ErrorName, type NodeId } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
 import {
+  ACCEPT_LOSS_TAG,
   ApiKey,
+  type DeleteRecordsRequest,
   type DeleteRecordsResponse,
   jsonTag,
   type KeyAnswer,
   keyAnswerOf,
   keyQuestionTag,
   type ListOffsetsRequest,
+  type LossDecision,
   newDeleteRecordsRequest,
   newDescribeLogDirsRequest,
   newListOffsetsRequest,
   newOffsetForLeaderEpochRequest,
+  numberTag,
   RETENTION_TAG,
   tagJson,
 } from "@vitrine/protocol/types";
 import { ADMIN_MS, type ChangeOptions, check } from "../requests/admin-call.ts";
 import { Attempts } from "../requests/attempts.ts";
+import { fail, failureOf } from "../failure.ts";
 import { byTopic } from "../groups/fetch-offsets.ts";
 import { EARLIEST, LATEST } from "../read/list-offsets.ts";
 import type { ConfigChanges } from "./configs.ts";
@@ -38,7 +43,43 @@ export async function deleteRecords(
   offset: number,
   { errorPrefix = `records of ${topic}-${partition} cannot be deleted`, beforeAttempt }: DeleteRecordsOptions,
 ): Promise<number> {
-  const topics = [{ name: topic, partitions: [{ partitionIndex: partition, offset }] }];
+  const result = await callDeleteRecords(
+    engine,
+    topic,
+    { partitionIndex: partition, offset },
+    errorPrefix,
+    beforeAttempt,
+  );
+  check(result?.errorCode ?? -1, null, errorPrefix, { topic, partition });
+  return result?.lowWatermark ?? -1;
+}
+
+export async function acceptLoss(
+  engine: Engine,
+  { topic, partition }: TopicPartition,
+  force: boolean,
+): Promise<LossDecision> {
+  const errorPrefix = `the loss in ${topic}-${partition} cannot be accepted`;
+  // With offset 0, a broker that ignores the tag deletes nothing.
+  const row = { partitionIndex: partition, offset: 0, unknownTags: [numberTag(ACCEPT_LOSS_TAG, force ? 1 : 0)] };
+  const result = await callDeleteRecords(engine, topic, row, errorPrefix);
+  const decision = result && (tagJson(result, ACCEPT_LOSS_TAG) as LossDecision | null);
+  if (decision) return decision;
+  const code = result?.errorCode ?? -1;
+  // Only a broker that ignores the tag rejects compacted and internal topics.
+  if (!["POLICY_VIOLATION", "INVALID_TOPIC_EXCEPTION"].includes(errorFromCode(code).name))
+    check(code, null, errorPrefix, { topic, partition });
+  return fail(failureOf("UNSUPPORTED_VERSION", `${errorPrefix}: its leader runs an older release; upgrade it`));
+}
+
+async function callDeleteRecords(
+  engine: Engine,
+  topic: string,
+  row: DeleteRecordsRequest["topics"][number]["partitions"][number],
+  errorPrefix: string,
+  beforeAttempt?: () => void,
+) {
+  const topics = [{ name: topic, partitions: [row] }];
   const resultOf = (response: DeleteRecordsResponse) => response.topics[0]?.partitions[0];
   const attempts = new Attempts();
   const request = {
@@ -49,11 +90,9 @@ export async function deleteRecords(
     attempts,
     beforeAttempt,
   } as const;
-  const response = await leaderCall(engine, { topic, partition }, request);
-  const { errorCode = -1, lowWatermark = -1 } = resultOf(response) ?? {};
+  const response = await leaderCall(engine, { topic, partition: row.partitionIndex }, request);
   attempts.checkResponse(response, errorPrefix);
-  check(errorCode, null, errorPrefix, { topic, partition });
-  return lowWatermark;
+  return resultOf(response);
 }
 
 export interface EpochEnd {

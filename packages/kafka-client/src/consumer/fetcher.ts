@@ -5,7 +5,7 @@ import type { TopicPartition } from "@vitrine/group-member";
 import { type FetchTopic, fetchTopicsFromLeader, type PartitionChunk } from "../read/fetch-leader.ts";
 import { EARLIEST, LATEST } from "../read/list-offsets.ts";
 import { offsetsOfLeader } from "../read/offsets-of-leader.ts";
-import { isPermanentReadError, unreadable } from "../read/read-failures.ts";
+import { type DamagedRange, isPermanentReadError, unreadable } from "../read/read-failures.ts";
 import { isAnyRecreated } from "../metadata/topic-ids.ts";
 import type { ConsumerOptions, Isolation } from "./options.ts";
 import type { ConsumerState, Request, Response } from "./state/consumer-state.ts";
@@ -175,7 +175,7 @@ export class Fetcher {
       const { records, next, compression, logStart, end, highWatermark } = chunk;
       const log = { logStart, end, highWatermark };
       if (chunk.divergesAt !== null) return { type: "diverged", offset: chunk.divergesAt, log };
-      if (chunk.error !== "NONE") return this.#error(request, chunk.error);
+      if (chunk.error !== "NONE") return this.#error(request, chunk.error, chunk.damaged);
       if (next.offset > positionOf(request)!.offset) this.#drained.delete(leader);
       return { type: "records", records, next, log, leader, compression };
     };
@@ -194,9 +194,16 @@ export class Fetcher {
     };
   }
 
-  #error(request: Request, error: ErrorName | CallFailure): Response {
+  #error(request: Request, error: ErrorName | CallFailure, damaged?: DamagedRange): Response {
     if (!isPermanentReadError(error)) return { type: "error", error };
-    const failure = unreadable(this.#engine, request.topic, request.partition, error, positionOf(request)?.offset);
+    const failure = unreadable(
+      this.#engine,
+      request.topic,
+      request.partition,
+      error,
+      positionOf(request)?.offset,
+      damaged,
+    );
     return { type: "error", error, failure };
   }
 

@@ -2,12 +2,18 @@
 import { errorCode, errorFromCode, type ErrorName, type NodeId, type Position } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { type Compression, ProtocolError } from "@vitrine/protocol";
-import { ApiKey, newFetchRequest, newFetchRequestFetchPartition } from "@vitrine/protocol/types";
+import {
+  ApiKey,
+  DAMAGED_RANGE_TAG,
+  newFetchRequest,
+  newFetchRequestFetchPartition,
+  tagNumbers,
+} from "@vitrine/protocol/types";
 import type { FetchResponsePartitionData } from "@vitrine/protocol/types";
 import { decodeRecords, type ReadBatch } from "./decode.ts";
 import { QUOTA_WAIT_MS_MAX } from "../quota-wait.ts";
 import type { LogRecord } from "./log-record.ts";
-import { DECODE_ERRORS } from "./read-failures.ts";
+import { type DamagedRange, DECODE_ERRORS } from "./read-failures.ts";
 
 /** Consecutive responses that have only a throttle time. */
 const THROTTLED_MAX = 3;
@@ -40,6 +46,8 @@ export interface FetchTopic {
 export interface PartitionChunk {
   readonly partition: number;
   readonly error: ErrorName;
+  /** With CORRUPT_MESSAGE from a Vitrine broker. */
+  readonly damaged?: DamagedRange;
   /** The offset from which the leader's log differs from what the reader has seen (KIP-595). */
   readonly divergesAt: number | null;
   readonly records: readonly LogRecord[];
@@ -146,9 +154,11 @@ function decodedChunk(
       ? { records: [], next: from, compression: "none" as const }
       : decodeRecords(bytes, from, aborted, recordsMax, readBatch);
   const stable = response.lastStableOffset < 0 ? response.highWatermark : response.lastStableOffset;
+  const damaged = error === "CORRUPT_MESSAGE" ? tagNumbers(response, DAMAGED_RANGE_TAG) : null;
   return {
     partition: response.partitionIndex,
     error,
+    ...(damaged?.length === 2 && { damaged: { from: damaged[0]!, upTo: damaged[1]! } }),
     divergesAt: diverges,
     ...decoded,
     end: isolation === "committed" ? stable : response.highWatermark,

@@ -1,10 +1,16 @@
 /** Classifies and describes the errors of Fetch and ListOffsets. */
-import { errorInfo, type ErrorName } from "@vitrine/core";
+import { describeNoGoodCopy, errorInfo, type ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine } from "@vitrine/engine";
 import { MAX_DECOMPRESSED_BYTES } from "@vitrine/protocol";
 import { type Failure, failureOf } from "../failure.ts";
 import { userOf } from "../metadata/authorization.ts";
 import { partitionFacts, partitionState } from "../produce/write-failures.ts";
+
+/** Offsets of which the leader has found no good copy. The end is exclusive. */
+export interface DamagedRange {
+  readonly from: number;
+  readonly upTo: number;
+}
 
 /** Why an undamaged batch cannot be decoded. Each text completes a sentence about the batch. */
 export const DECODE_ERRORS: ReadonlyMap<string, string> = new Map<ErrorName, string>([
@@ -43,6 +49,7 @@ export function unreadable(
   partition: number,
   error: ErrorName | CallFailure,
   offset = -1,
+  damaged?: DamagedRange,
 ): Failure {
   const info = engine.topic(topic)?.partitions[partition];
   // A leader that is starting does not know its partitions yet.
@@ -60,6 +67,10 @@ export function unreadable(
   if (name !== "CORRUPT_MESSAGE") {
     const reason = { kind: "unreadable-batch" } as const;
     return failureOf(name, `${batch} ${DECODE_ERRORS.get(name)}`, { ...details, retriable: false, reason });
+  }
+  if (damaged !== undefined) {
+    const reason = { kind: "no-good-copy", resumeOffset: damaged.upTo } as const;
+    return failureOf(name, describeNoGoodCopy(topic, partition, damaged), { ...details, retriable: false, reason });
   }
   const { leader = -1, isr = [] } = info ?? {};
   return failureOf(

@@ -73,6 +73,8 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
         { status: 503 },
       );
     }
+    case "no-good-copy":
+      return withHint(`to skip the damage, resume reading at offset ${reason.resumeOffset}`, { status: 500 });
     case "unreadable-batch":
       return withHint("resume reading after the batch", { status: 500 });
     case "identity-reused":

@@ -281,8 +281,9 @@ export class TopicSearch {
     }
     // The batch cannot be decoded.
     if (isBatchError(chunk.error)) {
-      scan.skipped += scan.range.until - scan.next.offset;
-      scan.next = end;
+      const offset = Math.min(chunk.damaged?.upTo ?? Infinity, end.offset);
+      scan.skipped += offset - scan.next.offset;
+      scan.next = { offset, epoch: -1 };
       return null;
     }
     if (chunk.error !== "NONE") return chunk.error;

@@ -55,7 +55,7 @@ export async function readDeadLetters(
   retryMs = RETRY_MS,
 ): Promise<{ readonly letters: readonly DeadLetter[]; readonly next: number }> {
   const chunk = await fetchAt(engine, { topic, partition, offset: from, bytes: FETCH_BYTES, retryMs });
-  if (isBatchError(chunk.error)) fail(unreadable(engine, topic.name, partition, chunk.error, from));
+  if (isBatchError(chunk.error)) fail(unreadable(engine, topic.name, partition, chunk.error, from, chunk.damaged));
   const letters = chunk.records.flatMap((record) =>
     record.offset < to ? (parseDeadLetter(queue, partition, record) ?? []) : [],
   );

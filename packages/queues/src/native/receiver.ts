@@ -63,8 +63,11 @@ export class Receiver {
       const { jobs, errors } = await this.#visitLeaders(options, isLongPoll);
       if (jobs.length > 0 || errors.length === 0 || signal.aborted) return jobs;
       if (await this.#source.isDeleted(errors)) throw new StaleTargetError();
-      if (isLongPoll) return [];
       const isUnavailable = errors.length >= this.#source.partitions().length;
+      // Retries do not help with damage, but a long poll still waits for the jobs of other partitions.
+      const damaged = errors.find(({ error }) => error === "CORRUPT_MESSAGE");
+      if (damaged && (isUnavailable || !isLongPoll)) fail(unavailable(this.#source.target.queue, damaged.at, damaged));
+      if (isLongPoll) return [];
       // A partition can be without a leader for long, and must not delay every receive from the others.
       if (!isUnavailable && errors.every(({ at }) => at.leader === -1)) return [];
       if (await backoff.wait()) continue;

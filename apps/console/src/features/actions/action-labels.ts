@@ -7,6 +7,7 @@ export const actionLabels: ReadonlyMap<string, string> = new Map([
   ["delete-topics", "Topics deleted"],
   ["create-partitions", "Partitions added"],
   ["delete-records", "Records deleted"],
+  ["accept-loss", "Data loss accepted"],
   ["alter-configs", "Configs changed"],
   ["alter-partition-reassignments", "Partitions reassigned"],
   ["elect-leaders", "Leaders elected"],
