@@ -11,6 +11,7 @@ import { LAB_SCENARIO_NAMES, type LabClient, type LabLine, type LabScenarioName 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { fetchWhole } from "../clients/log-questions.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
+import { repairEvents } from "../fixtures/repair-events.ts";
 import { describeTopic } from "../fixtures/topics.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
 import { runCommand } from "../run-command.ts";
@@ -114,6 +115,12 @@ test("LB6 full-disk: writes are refused, and nothing is lost", async () => {
   const clients = await playWithProducers("full-disk");
   expect(clients.get("tries once")!.refused).toBeGreaterThan(0);
   expect(clients.get("tries again")).toMatchObject({ lost: 0 });
+});
+
+test("LB8 damaged-replica: only the lab's topic is damaged, and nothing is lost", async () => {
+  expect((await playWithProducers("damaged-replica")).get("producer")).toMatchObject({ lost: 0 });
+  const events = (await repairEvents(cluster)).map(({ topic, change }) => `${topic} ${change}`);
+  expect([...new Set(events)]).toEqual(["lab-damaged-replica damaged", "lab-damaged-replica repaired"]);
 });
 
 test("zombie-producer: with a transactional id every order is there once", async () => {

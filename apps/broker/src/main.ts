@@ -21,6 +21,7 @@ async function main(): Promise<void> {
     stop(options: { handOver: boolean; withinMs: number }): Promise<void>;
     isolate(on: boolean): void;
     playFullDisk(forMs: number): void;
+    damageLabReplica(): void;
   } | null = null;
   let ending = false;
   const end = (options: { handOver: boolean; withinMs: number }) => {
@@ -42,6 +43,8 @@ async function main(): Promise<void> {
         case "rejoin":
           node?.isolate(message.type === "isolate");
           return supervision.isolation(message.type === "isolate");
+        case "damage-lab-replica":
+          return node?.damageLabReplica();
         case "full-disk":
           return node?.playFullDisk(message.forMs);
       }

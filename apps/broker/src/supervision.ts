@@ -6,6 +6,7 @@ export type ControlMessage =
   | { readonly type: "stop"; readonly handOver: boolean; readonly withinMs: number }
   | { readonly type: "isolate" }
   | { readonly type: "rejoin" }
+  | { readonly type: "damage-lab-replica" }
   /** Simulates a full disk for the given time. */
   | { readonly type: "full-disk"; readonly forMs: number };
 
@@ -79,6 +80,8 @@ function readControl(raw: unknown): ControlMessage | null {
       return { type: "isolate" };
     case "rejoin":
       return { type: "rejoin" };
+    case "damage-lab-replica":
+      return { type: "damage-lab-replica" };
     case "full-disk":
       return { type: "full-disk", forMs: "forMs" in raw ? Number(raw.forMs) : 0 };
     case "stop": {

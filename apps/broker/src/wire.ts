@@ -1,4 +1,5 @@
 /** Wires a node: log store, network, state machines, Kafka listeners and HTTP. */
+import { LAB_DAMAGED_TOPIC } from "@vitrine/api";
 import { scramKeys } from "@vitrine/authentication";
 import { Broker, type BrokerConfig } from "@vitrine/broker";
 import type { SharedEngine } from "@vitrine/engine";
@@ -41,6 +42,8 @@ export interface RunningNode {
   isolate(on: boolean): void;
   /** Simulates a full disk for the given time; 0 ends the simulation. */
   playFullDisk(forMs: number): void;
+  /** Flips a stored bit of the lab's topic, if other replicas are in sync (LB8). */
+  damageLabReplica(): void;
 }
 
 export type NodeStart =
@@ -318,6 +321,12 @@ function runningNode(parts: {
       network.isolate(on);
     },
     playFullDisk: (forMs) => store.playFullDisk(forMs),
+    damageLabReplica() {
+      const topic = broker.image.topicsByName.get(LAB_DAMAGED_TOPIC);
+      if (!topic || (topic.partitions.get(0)?.isr.length ?? 0) < 2) return;
+      for (const [key, { descriptor, highWatermark }] of store.logs)
+        if (descriptor.topicId === topic.id && descriptor.partition === 0) store.flipBit(key, highWatermark);
+    },
   };
 }
 

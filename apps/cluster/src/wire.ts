@@ -146,7 +146,12 @@ export async function openGateway({
     },
     pathPrefix: start.httpAccess.pathPrefix,
     version: VERSION,
-    ...(processControl ? { processControl, lab: new ClusterLab(processControl, labCredentials) } : {}),
+    ...(processControl
+      ? {
+          processControl,
+          lab: new ClusterLab(processControl, (listener) => live.followEvents(listener), labCredentials),
+        }
+      : {}),
     topicRates: () => live.topicRates(),
     live: liveEndpoints(live),
     schemas: schemaValuesOnDemand(() => engine),

@@ -9,11 +9,15 @@ export const LAB_SCENARIO_NAMES = [
   "frozen-follower",
   "split",
   "full-disk",
+  "damaged-replica",
   "zombie-producer",
   "slow-consumer",
   "rebalance-storm",
 ] as const;
 export type LabScenarioName = (typeof LAB_SCENARIO_NAMES)[number];
+
+/** The only topic that a broker damages on request. */
+export const LAB_DAMAGED_TOPIC = "lab-damaged-replica";
 
 export interface LabScenario {
   readonly name: LabScenarioName;
@@ -206,6 +210,20 @@ export const LAB_SCENARIOS: readonly LabScenario[] = [
     verbs: [],
     disturbs: true,
     seconds: 11,
+  },
+  {
+    name: "damaged-replica",
+    title: "A damaged replica",
+    question: "A bit flips on the leader's disk. Is the record lost?",
+    expect: [
+      "The batch's checksum reveals the damage, so the wrong bytes are never served.",
+      "The damaged replica leaves the ISR, and an intact one becomes the leader.",
+      "The broker copies the batch from another replica and rejoins the ISR. No records are lost.",
+    ],
+    brokers: 3,
+    verbs: [],
+    disturbs: false,
+    seconds: 6,
   },
   {
     name: "zombie-producer",

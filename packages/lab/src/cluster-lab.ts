@@ -5,15 +5,17 @@ import { foreseenProblem, type Lab, type LabPrognosis, type LabRun, type Process
 import { castOf, sickness } from "./cluster-health.ts";
 import type { NodeCredentials } from "./producer.ts";
 import { SCRIPTS } from "./scenarios/index.ts";
-import { LabStopped, Stage, type StageParts } from "./stage.ts";
+import { type FollowEvents, LabStopped, Stage, type StageParts } from "./stage.ts";
 
 export class ClusterLab implements Lab {
   readonly topics: ReadonlySet<string> = new Set(Object.values(SCRIPTS).flatMap(({ topics }) => topics));
   readonly #processControl: ProcessControl;
   readonly #credentials: NodeCredentials;
+  readonly #followEvents: FollowEvents;
   #running: { readonly scenario: LabScenarioName; readonly stop: AbortController } | null = null;
 
-  constructor(processControl: ProcessControl, credentials: NodeCredentials = () => ({})) {
+  constructor(processControl: ProcessControl, followEvents: FollowEvents, credentials: NodeCredentials = () => ({})) {
+    this.#followEvents = followEvents;
     this.#credentials = credentials;
     this.#processControl = processControl;
   }
@@ -44,6 +46,8 @@ export class ClusterLab implements Lab {
     }
     if (name === "full-disk" && processControl.playFullDisk === undefined)
       return "this cluster cannot simulate a full disk; start it with `vitrine up`";
+    if (name === "damaged-replica" && processControl.damageLabReplica === undefined)
+      return "this cluster cannot damage a replica; start it with `vitrine up`";
     const missing = sickness(engine, processControl);
     return missing === null ? null : `the cluster is not healthy: ${missing}`;
   }
@@ -62,6 +66,7 @@ export class ClusterLab implements Lab {
         engine,
         processControl: this.#processControl,
         credentials: this.#credentials,
+        followEvents: this.#followEvents,
         cast: castOf(engine),
         tell,
         acted,

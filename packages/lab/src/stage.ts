@@ -2,7 +2,7 @@
  * The environment of a running scenario: its topics, groups and producers, its broker actions, and the cleanup that
  * restores the cluster.
  */
-import type { LabClient, LabLine, ProcessAction } from "@vitrine/api";
+import type { LabClient, LabLine, LiveEvent, ProcessAction } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine, PartitionInfo } from "@vitrine/engine";
 import { Admin, untilMetadata } from "@vitrine/kafka-client";
@@ -14,7 +14,11 @@ import { readBack, type ReadBack } from "./read-back.ts";
 /** Thrown when the scenario is stopped before it finishes. */
 export class LabStopped extends Error {}
 
+/** Reports the cluster's events from now on; returns a function that unsubscribes. */
+export type FollowEvents = (listener: (event: LiveEvent) => void) => () => void;
+
 export interface StageParts {
+  readonly followEvents: FollowEvents;
   readonly engine: Engine;
   readonly processControl: ProcessControl;
   readonly credentials: NodeCredentials;
@@ -124,6 +128,17 @@ export class Stage {
     this.say(text);
     this.#fullDisk = forMs > 0 ? id : null;
     this.#parts.processControl.playFullDisk?.(id, forMs);
+  }
+
+  damageLabReplica(id: NodeId): void {
+    this.#goOn();
+    this.#parts.processControl.damageLabReplica?.(id);
+  }
+
+  /** Until the scenario ends. */
+  onEvent(listener: (event: LiveEvent) => void): void {
+    const unsubscribe = this.#parts.followEvents(listener);
+    this.atEnd(() => Promise.resolve(unsubscribe()));
   }
 
   async pause(ms: number): Promise<void> {

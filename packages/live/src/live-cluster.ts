@@ -348,6 +348,16 @@ export class LiveCluster implements LiveSource {
     return () => this.#listeners.delete(listener);
   }
 
+  /** Reports each event from now on, regardless of visibility. */
+  followEvents(listener: (event: LiveEvent) => void): () => void {
+    let next = this.events.end;
+    return this.onEvents(() => {
+      const entries = [...this.events.from(next)];
+      next = this.events.end;
+      for (const { e } of entries) listener(e);
+    });
+  }
+
   /** Says that node states or positions changed so that the sums must be made again at the next read. */
   markSummary(): void {
     this.#summaryDirty = true;

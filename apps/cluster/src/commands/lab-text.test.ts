@@ -37,8 +37,8 @@ test("steps are told with their time, and counts are for programs", () => {
   expect(labLineText({ lab: "counts", at_ms: 1_520, clients: [] }, PLAIN)).toBeNull();
 });
 
-test("the list has eight scenarios", () => {
-  expect(scenarioListText(false).split("\n")).toHaveLength(8);
+test("the list has nine scenarios", () => {
+  expect(scenarioListText(false).split("\n")).toHaveLength(9);
   expect(
     scenarioListText(true)
       .split("\n")

@@ -23,6 +23,7 @@ export type ToNode =
   | ToChild
   | { readonly type: "isolate" }
   | { readonly type: "rejoin" }
+  | { readonly type: "damage-lab-replica" }
   /** Simulate a full disk for the given time; 0 ends the simulation. */
   | { readonly type: "full-disk"; readonly forMs: number };
 
@@ -78,6 +79,8 @@ export type FromChild =
   | { readonly type: "admin-password"; readonly password: string | null }
   /** From the gateway: a user requested a process action. */
   | { readonly type: "command"; readonly requestId: number; readonly command: ProcessCommand }
+  /** From the gateway: damage a broker's replica of the lab topic. */
+  | { readonly type: "damage-lab-replica"; readonly broker: number }
   /** From the gateway: simulate a full disk on a broker. */
   | { readonly type: "full-disk"; readonly broker: number; readonly forMs: number };
 
@@ -104,6 +107,8 @@ export function readFromChild(message: unknown): FromChild | null {
         ? { type: "command", requestId: fields["requestId"], command }
         : null;
     }
+    case "damage-lab-replica":
+      return { type: "damage-lab-replica", broker: Number(fields["broker"]) };
     case "full-disk":
       return { type: "full-disk", broker: Number(fields["broker"]), forMs: Number(fields["forMs"]) };
     default:

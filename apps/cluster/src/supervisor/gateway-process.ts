@@ -24,6 +24,7 @@ export interface GatewayHooks {
   rows(): readonly ProcessRow[];
   run(command: ProcessCommand): Promise<ProcessResult>;
   playFullDisk(broker: number, forMs: number): void;
+  damageLabReplica(broker: number): void;
   onExit(): void;
   onRestart(ticket: string): void;
 }
@@ -120,6 +121,9 @@ export class GatewayProcess {
         return;
       case "admin-password":
         this.#plan.onAdminPassword(message.password);
+        return;
+      case "damage-lab-replica":
+        this.#hooks.damageLabReplica(message.broker);
         return;
       case "full-disk":
         this.#hooks.playFullDisk(message.broker, message.forMs);

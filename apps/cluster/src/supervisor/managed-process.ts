@@ -195,6 +195,7 @@ export class ManagedProcess {
       case "admin-password":
       case "stop-workers":
       case "full-disk":
+      case "damage-lab-replica":
         return;
     }
   }

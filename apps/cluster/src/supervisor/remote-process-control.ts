@@ -40,6 +40,10 @@ export class RemoteProcessControl implements ProcessControl {
     this.#send({ type: "full-disk", broker, forMs });
   }
 
+  damageLabReplica(broker: number): void {
+    this.#send({ type: "damage-lab-replica", broker });
+  }
+
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -59,13 +59,12 @@ export class Supervisor {
       onSignal: (process: ManagedProcess) => this.#onChildSignal(process),
     };
     this.processes = options.layout.nodes.map((spec) => new ManagedProcess(spec, options.place, hooks));
+    const brokerOf = (id: number) => this.processes.find(({ spec }) => spec.kind === "broker" && spec.id === id);
     this.gateway = new GatewayProcess(options.gateway, options.place.env, {
       rows: () => this.rows(),
       run: (command) => this.run(command),
-      playFullDisk: (broker, forMs) =>
-        this.processes
-          .find(({ spec }) => spec.kind === "broker" && spec.id === broker)
-          ?.send({ type: "full-disk", forMs }),
+      playFullDisk: (broker, forMs) => brokerOf(broker)?.send({ type: "full-disk", forMs }),
+      damageLabReplica: (broker) => brokerOf(broker)?.send({ type: "damage-lab-replica" }),
       onExit: () => {
         this.#changed(null);
         void this.#bringBackLent();

@@ -1,6 +1,7 @@
 import type { LabScenarioName } from "@vitrine/api";
 import type { Script } from "../script.ts";
 import { acks } from "./acks.ts";
+import { damagedReplica } from "./damaged-replica.ts";
 import { frozenFollower } from "./frozen-follower.ts";
 import { fullDisk } from "./full-disk.ts";
 import { minInsync } from "./min-insync.ts";
@@ -15,6 +16,7 @@ export const SCRIPTS: Readonly<Record<LabScenarioName, Script>> = {
   "frozen-follower": frozenFollower,
   split,
   "full-disk": fullDisk,
+  "damaged-replica": damagedReplica,
   "zombie-producer": zombieProducer,
   "slow-consumer": slowConsumer,
   "rebalance-storm": rebalanceStorm,

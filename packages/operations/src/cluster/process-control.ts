@@ -8,6 +8,8 @@ export interface ProcessControl {
   run(command: ProcessCommand): Promise<ProcessResult>;
   /** Makes a broker reject writes as if its disk were full. A duration of 0 ends the simulation. */
   playFullDisk?(broker: number, forMs: number): void;
+  /** Makes a broker flip a stored bit in its replica of `LAB_DAMAGED_TOPIC`. */
+  damageLabReplica?(broker: number): void;
   /** Called after each change of a row; returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
 }
