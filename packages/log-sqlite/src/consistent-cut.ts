@@ -32,6 +32,8 @@ export interface ConsistentCut {
   readonly pausedMs: number;
   /** Directories whose node did not respond: it is stopped or frozen. */
   readonly unresponsive: readonly string[];
+  /** The paths of database files that are too damaged to be opened. */
+  readonly unreadable: readonly string[];
   /** Partitions (`topic-partition`) with a running replica that lacks records written before the call. */
   readonly lagging: readonly string[];
 }
@@ -66,6 +68,7 @@ export async function takeConsistentCut(dirs: readonly string[], options: CutOpt
         timeMs,
         pausedMs: running.length === 0 ? 0 : pausedMs + performance.now() - pausedAtMs,
         unresponsive: dirs.filter((dir) => !running.includes(dir)),
+        unreadable: snapshots.flatMap(({ dir, unreadable }) => Array.from(unreadable, (name) => join(dir, name))),
         lagging,
       };
     } catch (error) {

@@ -54,6 +54,8 @@ export async function writeBackup(request: BackupRequest): Promise<BackupResult>
     for (const dir of nodes) if (!dirs.includes(dir)) onWarning(`${dir} is missing, so the backup lacks its replicas.`);
     for (const dir of isRunning ? cut.unresponsive : [])
       onWarning(`${basename(dir)} is down or not responding. Its files are copied as they are.`);
+    for (const path of cut.unreadable)
+      onWarning(`${path} is damaged, and is copied as it is. Check the backup with \`vitrine verify\`.`);
     if (cut.lagging.length > 0) onWarning(laggingWarning(cut.lagging));
     // A progress file (IN6) cannot be captured at the same instant as the records that it counts.
     if (wasSeeding || isSeeding(from))

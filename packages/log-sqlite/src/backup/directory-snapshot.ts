@@ -8,7 +8,7 @@ import { open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import Database from "better-sqlite3";
-import { isBusy, sqliteCode } from "../disk/disk-errors.ts";
+import { isBusy, isDamage, sqliteCode } from "../disk/disk-errors.ts";
 import {
   CLEAN_SHUTDOWN_FILE,
   DIRECTORY_FILE,
@@ -38,6 +38,8 @@ export interface HeldFile {
 
 export class DirectorySnapshot {
   readonly dir: string;
+  /** Files that SQLite cannot open. They are copied byte for byte, and the copy recovers as the original would. */
+  readonly unreadable = new Set<string>();
   readonly #sealed = new Map<string, HeldFile>();
   #others: HeldFile[] = [];
   /** The commit count of each live file when it was captured; null for a file that was never finished. */
@@ -71,7 +73,7 @@ export class DirectorySnapshot {
       if (held !== null) this.#others.push(held);
       return held !== null;
     });
-    this.#captureStaging();
+    this.#holdEvenIfDamaged(STAGING_FILE, () => this.#captureStaging());
     for (const name of [DIRECTORY_FILE, LOSSES_FILE, ...(isRunning ? [] : [MARKER_FILE, CLEAN_SHUTDOWN_FILE])])
       if (existsSync(join(this.dir, name))) this.#others.push(holdBytes(name, readFileSync(join(this.dir, name))));
   }
@@ -80,7 +82,8 @@ export class DirectorySnapshot {
   isCurrent(): boolean {
     for (const [name, commits] of this.#commits)
       if (withDatabase(join(this.dir, name), commitsOf) !== commits) return false;
-    if (withStaging(this.dir, lastStagedSequence) !== this.#stagedSequence) return false;
+    if (!this.unreadable.has(STAGING_FILE) && withStaging(this.dir, lastStagedSequence) !== this.#stagedSequence)
+      return false;
     const known = new Set(this.#names);
     return databaseNames(this.dir).every((name) => known.has(name));
   }
@@ -89,6 +92,7 @@ export class DirectorySnapshot {
     this.#releaseOthers();
     for (const file of this.#sealed.values()) file.release();
     this.#sealed.clear();
+    this.unreadable.clear();
   }
 
   /** `onLive` is called for each file that can still change, and returns false if that file was never finished. */
@@ -98,11 +102,24 @@ export class DirectorySnapshot {
     for (const name of this.#names) {
       const shard = shardOf(name);
       if (this.#sealed.has(name)) continue;
-      if (shards.has(shard)) {
-        // A sealed file keeps its write-ahead log if a reader prevented the last checkpoint.
-        const held = hasWal(join(this.dir, name)) ? holdDatabase(this.dir, name) : holdDescriptor(this.dir, name);
-        if (held !== null) this.#sealed.set(name, held);
-      } else if (onLive(name)) shards.add(shard);
+      this.#holdEvenIfDamaged(name, () => {
+        if (shards.has(shard)) {
+          // A sealed file keeps its write-ahead log if a reader prevented the last checkpoint.
+          const held = hasWal(join(this.dir, name)) ? holdDatabase(this.dir, name) : holdDescriptor(this.dir, name);
+          if (held !== null) this.#sealed.set(name, held);
+        } else if (onLive(name)) shards.add(shard);
+      });
+    }
+  }
+
+  #holdEvenIfDamaged(name: string, hold: () => void): void {
+    try {
+      if (!this.unreadable.has(name)) hold();
+    } catch (error) {
+      if (!isUnreadable(error)) throw error;
+      this.unreadable.add(name);
+      for (const file of hasWal(join(this.dir, name)) ? [name, `${name}-wal`] : [name])
+        this.#sealed.set(file, holdDescriptor(this.dir, file));
     }
   }
 
@@ -128,8 +145,14 @@ export function readLogEnds(dir: string): Map<string, number> {
   const ends = new Map<string, number>();
   const query = "SELECT topic_name || '-' || partition || ' ' || topic_id AS key, log_end AS offset FROM partitions";
   for (const [newest] of Map.groupBy(databaseNames(dir), shardOf).values()) {
-    const rows = withDatabase(join(dir, newest!), (db) => db.prepare<[], { key: string; offset: number }>(query).all());
-    for (const { key, offset } of rows) ends.set(key, Math.max(offset, ends.get(key) ?? 0));
+    try {
+      const rows = withDatabase(join(dir, newest!), (db) =>
+        db.prepare<[], { key: string; offset: number }>(query).all(),
+      );
+      for (const { key, offset } of rows) ends.set(key, Math.max(offset, ends.get(key) ?? 0));
+    } catch (error) {
+      if (!isUnreadable(error)) throw error;
+    }
   }
   return ends;
 }
@@ -145,6 +168,10 @@ function databaseNames(dir: string): string[] {
 
 function shardOf(name: string): string {
   return parseDataFileName(name)?.shard ?? name;
+}
+
+function isUnreadable(error: unknown): boolean {
+  return isDamage(error instanceof Error ? (error.cause ?? error) : error);
 }
 
 function hasWal(path: string): boolean {
@@ -228,6 +255,7 @@ function holdDatabase(dir: string, name: string): (HeldFile & { readonly commits
 function holdDescriptor(dir: string, name: string): HeldFile {
   const fd = openSync(join(dir, name), "r");
   const { size: sizeBytes, mtimeMs } = fstatSync(fd);
+  const hadWal = hasWal(join(dir, name));
   let isOpen = true;
   return {
     name,
@@ -244,7 +272,7 @@ function holdDescriptor(dir: string, name: string): HeldFile {
       }
       await target.sync();
       // Only the upgrade of an earlier version's files writes to a sealed file (L66).
-      if (fstatSync(fd).mtimeMs !== mtimeMs || hasWal(join(dir, name)))
+      if (fstatSync(fd).mtimeMs !== mtimeMs || hasWal(join(dir, name)) !== hadWal)
         throw new Error(`${join(dir, name)} changed while it was being copied; run the backup again`);
     },
     release() {
