@@ -5,13 +5,20 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { TopicDetail } from "@vitrine/api";
 import Database from "better-sqlite3";
+import { Kafka, logLevel } from "kafkajs";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
+import { commandLine } from "../fixtures/command-line.ts";
 import { cutWal, filesOf, flipByte, readStored } from "../fixtures/data-files.ts";
+import { LiveClient } from "../fixtures/live-client.ts";
 import { expectProblem } from "../fixtures/problems.ts";
 import { childrenOf } from "../fixtures/process-memory.ts";
-import { createTopic, describeTopic, produce } from "../fixtures/topics.ts";
+import { QueueClient } from "../fixtures/queue-client.ts";
+import { repairEvents } from "../fixtures/repair-events.ts";
+import { SseReader } from "../fixtures/sse.ts";
+import { createTopic, describeTopic, produce, valuesOf } from "../fixtures/topics.ts";
 import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 let dataDir: string;
@@ -102,7 +109,22 @@ test("the files open with SQLite, say what is in them, and hold the bytes that w
   }
 });
 
-test("a flipped bit in a stored batch is told as CORRUPT_MESSAGE, never served; its neighbours and the other replicas are fine", async () => {
+async function readWithKafkajs(from: RunningCluster, topic: string, count: number): Promise<string[]> {
+  const kafka = new Kafka({ brokers: from.bootstrapServers.split(","), logLevel: logLevel.NOTHING });
+  // One batch per fetch, so that an empty batch is a response of its own.
+  const consumer = kafka.consumer({ groupId: "kafkajs", maxBytesPerPartition: 1, maxWaitTimeInMs: 100 });
+  const values: string[] = [];
+  try {
+    await consumer.subscribe({ topic, fromBeginning: true });
+    await consumer.run({ eachMessage: ({ message }) => Promise.resolve(void values.push(String(message.value))) });
+    await waitFor(() => values.length >= count, { what: () => `${count} records after ${values.join()}` });
+    return values;
+  } finally {
+    await consumer.disconnect();
+  }
+}
+
+test("a flipped bit is repaired from another replica; without one, readers get its offset until the loss is accepted", async () => {
   cluster = await startCluster({ dataDir });
   // One topic lives on broker 1 alone, so that nobody else can answer; the other has three replicas and begins on broker 1.
   await createTopic(cluster, "single", { assignments: { "0": [1] }, config: { "min.insync.replicas": "1" } });
@@ -119,27 +141,55 @@ test("a flipped bit in a stored batch is told as CORRUPT_MESSAGE, never served; 
     expect(hit, `${needle} in a file of broker 1`).toBe(true);
   }
   cluster = await startCluster({ dataDir });
+  const running = cluster;
+  await waitFor(() => isFull("threefold"), { what: "a full ISR" });
+  await cluster.fetch("/elections", { method: "POST" });
+  const written = (topic: string) => Array.from({ length: 10 }, (_, i) => `${topic}-value-${i}!`);
+  const vitrine = await commandLine(() => ({}));
+  const run = (...args: string[]) => vitrine.run([...args, "--data-dir", dataDir]);
+  const changesOf = async (name: string) =>
+    (await repairEvents(running)).filter(({ topic }) => topic === name).map(({ change }) => change);
+
+  const consumed = await run("consume", "threefold", "--exit-at-end");
+  expect(consumed.stdout.trim().split("\n"), consumed.stderr).toEqual(written("threefold"));
+  await expect.poll(() => changesOf("threefold")).toEqual(["damaged", "repaired"]);
+
+  const detail = /single-0 is damaged at offset 5, .* `vitrine topics accept-loss single --partition 0`/;
   const answer = await cluster.fetch("/topics/single/partitions/0/records?offset=5&limit=1");
-  await expectProblem(answer, {
-    status: [500, 503],
-    kafka: [2, "CORRUPT_MESSAGE"],
-    detail: /single-0/,
-    retriable: answer.status === 503,
-  });
+  await expectProblem(answer, { status: 500, kafka: [2, "CORRUPT_MESSAGE"], detail, retriable: false });
   for (const offset of [0, 4, 6, 9]) {
     const value = await cluster.fetch(`/topics/single/partitions/0/records/${offset}/value`);
     expect(value.status, `offset ${offset}`).toBe(200);
     expect(await value.text()).toBe(`single-value-${offset}!`);
   }
-  // With other replicas: whoever leads, what is read is what was written; a damaged copy is an error or is replaced, never an answer.
-  for (let offset = 0; offset < 10; offset++) {
-    const value = await cluster.fetch(`/topics/threefold/partitions/0/records/${offset}/value`);
-    if (value.status === 200) expect(await value.text()).toBe(`threefold-value-${offset}!`);
-    else {
-      expect(offset).toBe(5);
-      expect((await value.json()) as object).toMatchObject({ kafka_error: "CORRUPT_MESSAGE" });
-    }
-  }
+  const stuck = await run("consume", "single", "--exit-at-end");
+  expect(stuck).toMatchObject({ code: 1, stderr: expect.stringMatching(detail) });
+  const socket = await LiveClient.open(cluster.url);
+  socket.send({ t: "sub", id: 1, topics: ["single"], from: "earliest" });
+  await socket.nextWhere((frame) => detail.test(JSON.stringify(frame)), "the damage");
+  const stream = await SseReader.open(new URL("/topics/single/records?offset=earliest", cluster.url));
+  await stream.next(({ data }) => detail.test(data), "the damage");
+  socket.socket.close();
+  stream.close();
+  const queue = await new QueueClient(cluster, "jobs").create({ topic: "single" });
+  await queue.acceptAll(await queue.take(5));
+  await expect.poll(async () => (await queue.call("POST", "/receive")).body.detail).toMatch(detail);
+  const damageOf = async () => (await running.json<TopicDetail>("/topics/single")).damage;
+  const ranges = [{ first_offset: 5, last_offset: 5 }];
+  await expect.poll(damageOf).toMatchObject([{ partition: 0, broker: 1, state: "no-copy", ranges }]);
+
+  expect((await run("topics", "accept-loss", "single", "--partition", "0")).stdout).toContain("offset 5 of single-0");
+  const remaining = written("single").toSpliced(5, 1);
+  expect(await valuesOf(cluster, "single")).toEqual(remaining);
+  expect(await readWithKafkajs(cluster, "single", 9)).toEqual(remaining);
+  expect((await queue.take(4)).map(({ offset }) => offset)).toEqual([6, 7, 8, 9]);
+  await expect.poll(damageOf).toBeUndefined();
+  await expect.poll(() => changesOf("single")).toEqual(["damaged", "no-copy", "loss-accepted"]);
+  await expect
+    .poll(() => running.json("/actions?action=accept-loss"))
+    .toMatchObject({ data: [{ changes: [{ name: "single", after: "offset 5" }] }] });
+  const internal = await cluster.json("/topics/__consumer_offsets/partitions/0/accept-loss", { method: "POST" });
+  expect(internal).toMatchObject({ lost: [] });
   // The cluster goes on: both topics take writes.
   expect(await produce(cluster, "single", "after")).toBe(10);
   expect(await produce(cluster, "threefold", "after")).toBe(10);
