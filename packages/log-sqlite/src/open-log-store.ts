@@ -1,4 +1,4 @@
-import { type LogStore, QueuedStore, type QueuedStoreOptions } from "@vitrine/log";
+import { type LogKey, type LogStore, QueuedStore, type QueuedStoreOptions } from "@vitrine/log";
 import { newestTimestamp } from "@vitrine/protocol";
 import type { DiskStats } from "./writing/commit-times.ts";
 import type { SqliteDiskOptions } from "./options.ts";
@@ -10,6 +10,8 @@ export interface SqliteLogStore extends LogStore {
   scrubStats(): ScrubStats;
   /** Refuses what a full disk refuses, for so long; 0 ends it. Nothing is filled. */
   playFullDisk(forMs: number): void;
+  /** For the lab: damages the newest stored batch below `upTo`, and then verifies it, which reports the damage. */
+  flipBit(key: LogKey, upTo: number): void;
   /** Memory from which a batch goes to the log without a copy: for what is read from the network. */
   allocate(sizeBytes: number): Uint8Array;
 }
@@ -21,6 +23,7 @@ export async function openSqliteLogStore(options: SqliteDiskOptions & QueuedStor
     stats: () => disk.stats(),
     scrubStats: () => disk.scrubStats(),
     playFullDisk: (forMs: number) => disk.playFull(forMs),
+    flipBit: (key: LogKey, upTo: number) => disk.flipBit(key, upTo),
     allocate: (sizeBytes: number) => disk.allocate(sizeBytes),
   });
 }

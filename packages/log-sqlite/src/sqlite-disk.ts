@@ -256,6 +256,10 @@ export class SqliteDisk implements LogDisk {
     this.#free.playFull(forMs);
   }
 
+  flipBit(key: LogKey, upTo: number): void {
+    this.#post({ type: "flip-bit", key, upTo });
+  }
+
   /** Statistics since the disk was opened. */
   stats(): DiskStats {
     return this.#times.stats();
@@ -350,6 +354,9 @@ export class SqliteDisk implements LogDisk {
         return;
       case "damaged":
         this.#listener(message);
+        return;
+      case "flipped":
+        void this.#reads.check(message.key, { from: message.offset, upTo: message.offset + 1, maxBytes: 1 });
         return;
       case "full":
         this.#free.noteFull();

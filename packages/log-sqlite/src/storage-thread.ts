@@ -4,6 +4,7 @@
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { BackupPause } from "./backup/backup-pause.ts";
+import { flipBit } from "./damage/flip-bit.ts";
 import { whyNotOpened } from "./disk/disk-errors.ts";
 import { FileAccess } from "./files/file-access.ts";
 import type { FromStorage, PostedHandOver, StorageThreadData, ToStorage } from "./transfer/messages.ts";
@@ -116,6 +117,7 @@ if (open) {
       return post({ type: "layout-current", logEnd: storage.refreshLayout(message.key, message.fileNo) });
     if (message.type === "damage") return storage.noteDamage(message.key, message.damage);
     if (message.type === "acknowledge-loss") return record("The recovery", () => open.losses.acknowledge(message.kind));
+    if (message.type === "flip-bit") return post(flipBit(storage, message));
     if (message.type === "close") closing = message.brokerEpoch;
     else if (message.type === "hand-over") queue.push(message);
     schedule();

@@ -90,6 +90,7 @@ export type ToStorage =
   /** A reader could not read a log in this file. The response is `layout-current`, in the order of the requests. */
   | { readonly type: "refresh-layout"; readonly key: string; readonly fileNo: number }
   | { readonly type: "damage"; readonly key: string; readonly damage: Damage }
+  | { readonly type: "flip-bit"; readonly key: string; readonly upTo: number }
   | { readonly type: "acknowledge-loss"; readonly kind: LossKind }
   | { readonly type: "close"; readonly brokerEpoch: number };
 
@@ -165,6 +166,7 @@ export type FromStorage =
   /** A transaction met a full disk; the ballast is gone and it is being tried again. */
   | { readonly type: "full" }
   | { readonly type: "layout-current"; readonly logEnd: number | null }
+  | { readonly type: "flipped"; readonly key: string; readonly offset: number }
   | Extract<DiskReport, { readonly type: "damaged" }>
   | { readonly type: "failed"; readonly reason: string }
   | {
