@@ -115,6 +115,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     health: () => healthOf(broker),
     brokerMetrics: () => ({
       ...brokerReading({ broker, engine, store, connections, stats: () => store.stats() }),
+      scrub: store.scrubStats(),
       certificates: parts.nodeSecurity.certificates(),
     }),
   });

@@ -66,7 +66,13 @@ export interface BrokerReadingParts extends NodeMetricsParts {
 }
 
 /** The broker's values for /metrics. Iterates over all partitions once per scrape. */
-export function brokerReading({ broker, engine, store, connections, stats }: BrokerReadingParts): BrokerReading {
+export function brokerReading({
+  broker,
+  engine,
+  store,
+  connections,
+  stats,
+}: BrokerReadingParts): Omit<BrokerReading, "scrub"> {
   const { health } = store;
   const { commits, bytes, commitMs } = stats();
   const usedBytes = usedBytesOf(store);

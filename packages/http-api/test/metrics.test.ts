@@ -15,6 +15,7 @@ function reading(change: Partial<BrokerReading> = {}): BrokerReading {
     requests: new Map([["Fetch", 5]]),
     connections: 3,
     repair: { replicas: [{ state: "no-copy" }], damagedOffsets: 9, repairedOffsets: 5, lostOffsets: 1 },
+    scrub: { bytes: 800, passes: 1, completedMs: 5_000 },
     disk: {
       online: true,
       usedBytes: 1_000,
@@ -87,6 +88,8 @@ test("what the broker knows is there, fresh at each scrape, and every sample has
     'vitrine_damaged_replicas{state="repairing"}': "0",
     vitrine_repaired_offsets_total: "5",
     vitrine_lost_offsets_total: "1",
+    vitrine_scrub_bytes_total: "800",
+    vitrine_scrub_completed_timestamp_seconds: "5",
     vitrine_disk_faults_total: "2",
     'vitrine_disk_commit_seconds{quantile="0.99"}': "0.008",
     vitrine_disk_uncommitted_bytes: "30",

@@ -42,6 +42,7 @@ export interface BrokerReading {
     readonly repairedOffsets: number;
     readonly lostOffsets: number;
   };
+  readonly scrub: { readonly bytes: number; readonly passes: number; readonly completedMs: number | null };
   readonly disk: {
     readonly online: boolean;
     readonly fault: DiskFault | null;
@@ -218,7 +219,13 @@ function repairFamilies(registry: Metrics): Show {
   const damaged = counter(registry, "vitrine_damaged_offsets", "Offsets that were found to be unreadable");
   const repaired = counter(registry, "vitrine_repaired_offsets", "Damaged offsets restored from a good copy");
   const lost = counter(registry, "vitrine_lost_offsets", "Damaged offsets whose loss an operator accepted");
-  return ({ repair }) => {
+  const scrubbed = counter(registry, "vitrine_scrub_bytes", "Batch bytes that the scrub has verified");
+  const passes = counter(registry, "vitrine_scrub_passes", "Completed passes of the scrub");
+  const completed = gauge(registry, "vitrine_scrub_completed_timestamp_seconds", "End of the last scrub pass, or 0");
+  return ({ repair, scrub }) => {
+    set(scrubbed, scrub.bytes);
+    set(passes, scrub.passes);
+    completed.set((scrub.completedMs ?? 0) / 1000);
     for (const state of ["repairing", "no-copy"])
       replicas.set({ state }, repair.replicas.filter((replica) => replica.state === state).length);
     set(damaged, repair.damagedOffsets);
