@@ -140,16 +140,21 @@ test("a flipped bit is repaired from another replica; without one, readers get i
       filesOf(dataDir, 1, ".db-wal").some((file) => flipByte(file, needle));
     expect(hit, `${needle} in a file of broker 1`).toBe(true);
   }
+  const vitrine = await commandLine(() => ({}));
+  const run = (...args: string[]) => vitrine.run([...args, "--data-dir", dataDir]);
+  const verified = await run("verify");
+  expect(verified.code, verified.stderr).toBe(2);
+  expect(verified.stdout).toMatch(/broker-1.data-.*: single-0, offset 5 .* No good copy/);
+  expect(verified.stdout).toMatch(/threefold-0, offset 5 .* Good copy on broker-2, broker-3\./);
   cluster = await startCluster({ dataDir });
   const running = cluster;
   await waitFor(() => isFull("threefold"), { what: "a full ISR" });
   await cluster.fetch("/elections", { method: "POST" });
   const written = (topic: string) => Array.from({ length: 10 }, (_, i) => `${topic}-value-${i}!`);
-  const vitrine = await commandLine(() => ({}));
-  const run = (...args: string[]) => vitrine.run([...args, "--data-dir", dataDir]);
   const changesOf = async (name: string) =>
     (await repairEvents(running)).filter(({ topic }) => topic === name).map(({ change }) => change);
 
+  expect(await run("verify")).toMatchObject({ code: 1, stderr: expect.stringContaining("is in use") });
   const consumed = await run("consume", "threefold", "--exit-at-end");
   expect(consumed.stdout.trim().split("\n"), consumed.stderr).toEqual(written("threefold"));
   await expect.poll(() => changesOf("threefold")).toEqual(["damaged", "repaired"]);

@@ -29,14 +29,19 @@ export function readDirectoryIdentity(dir: string, logger?: Logger): DirectoryId
     // It has one: with another this node would be a stranger to its cluster.
     throw new Error(whyNotOpened(dir, error), { cause: error });
   }
+  const identity = parseIdentity(dir, text);
+  if (identity !== null) return identity;
+  const aside = setAside(path);
+  logger?.("error", `${path} is corrupt and is kept as ${aside}. The directory keeps its data and gets a new id.`);
+  return create(dir);
+}
+
+/** Returns null if the text of directory.json is corrupt. Throws if the format is newer than ours. */
+export function parseIdentity(dir: string, text: string): DirectoryIdentity | null {
   const { directoryId, formatVersion, checksum } = parse(text);
   // Earlier formats have no checksum.
-  const isCorrupt = checksum !== undefined && readJsonFile(path) === "corrupt";
-  if (isCorrupt || typeof directoryId !== "string" || typeof formatVersion !== "number") {
-    const aside = setAside(path);
-    logger?.("error", `${path} is corrupt and is kept as ${aside}. The directory keeps its data and gets a new id.`);
-    return create(dir);
-  }
+  const isCorrupt = checksum !== undefined && readJsonFile(join(dir, DIRECTORY_FILE)) === "corrupt";
+  if (isCorrupt || typeof directoryId !== "string" || typeof formatVersion !== "number") return null;
   if (formatVersion > FORMAT_VERSION)
     throw new Error(
       `${dir} was written by a newer Vitrine (format ${formatVersion}; this version supports ` +

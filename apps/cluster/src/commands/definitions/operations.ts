@@ -63,6 +63,20 @@ export function defineOperationCommands(program: Command): void {
     .action(async (dir, options) => (await import("../../backup/backup.ts")).backup(dir, options));
 
   program
+    .command("verify")
+    .summary("check a stopped data directory or a backup for damage")
+    .description(
+      "Verify the checksums of a stopped cluster, one of its nodes or a backup, without changing its data. Lists the " +
+        "damage by file, partition and offsets, with the replicas that have a good copy.",
+    )
+    .argument("[dir]", "cluster directory, node directory or backup (default: --data-dir)")
+    .option("--data-dir <dir>", "the same as the argument", "data")
+    .option("--accept-loss", "first give up what a sole node has lost, so that it can start again")
+    .option("--json", JSON_PROGRESS)
+    .addHelpText("after", "\nExit codes: 0 no damage, 1 the check failed, 2 damage was found.")
+    .action(async (dir, options) => (await import("../../verify/verify.ts")).verify(dir ?? options.dataDir, options));
+
+  program
     .command("move")
     .summary("copy topics and group offsets to another cluster")
     .description("Copy topics, their configs and consumer group offsets to another Vitrine or Apache Kafka cluster.")
