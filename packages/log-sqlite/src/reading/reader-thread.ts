@@ -5,6 +5,7 @@ import { unlessDamaged } from "../disk/disk-errors.ts";
 import { answerQuestions } from "./file-requests.ts";
 import type { CheckRequest, FindRequest, FromReader, ReadRequest } from "../transfer/messages.ts";
 import { checkRange } from "../damage/check-range.ts";
+import { HEADER_BYTES } from "./find-damage.ts";
 import { DamagedRange, type Place } from "./place-reader.ts";
 import { ReadFiles } from "./read-files.ts";
 import { type BatchRow, floorOf } from "./read-statements.ts";
@@ -55,13 +56,17 @@ function transferredAnswer(id: number, batches: readonly Buffer[]): FromReader &
 
 function readBatches(request: ReadRequest): Buffer[] {
   const found: Buffer[] = [];
+  let hasRecords = false;
   let bytes = 0;
   const { partitionId, places, from, upTo } = request;
   try {
     for (const [row, place] of files.batches(partitionId, places, from, upTo)) {
       bytes += row.size_bytes;
-      if (found.length > 0 && bytes > request.maxBytes) return found;
+      if (hasRecords && bytes > request.maxBytes) return found;
       found.push(row.bytes);
+      // kafkajs never gets past a response that has only empty batches, such as the one after an accepted loss.
+      hasRecords ||= row.size_bytes > HEADER_BYTES;
+      if (!hasRecords) continue;
       const leftBytes = request.maxBytes - bytes;
       if (leftBytes <= 0) return found;
       const mayBeLast = row.size_bytes >= SIZE_LOOKUP_MIN_BYTES && row.size_bytes > leftBytes;

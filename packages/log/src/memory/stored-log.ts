@@ -119,7 +119,7 @@ export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>):
   }
 }
 
-/** The result of a read: at least one batch, however large. */
+/** The result of a read: at least one batch with records, however large. */
 export function selectBatches(batches: readonly Batch[], spec: ReadSpec): Batch[] {
   const selected: Batch[] = [];
   let bytes = 0;
@@ -127,7 +127,7 @@ export function selectBatches(batches: readonly Batch[], spec: ReadSpec): Batch[
     if (batch.facts.lastOffset < spec.from) continue;
     if (batch.facts.lastOffset >= spec.upTo) break;
     bytes += batch.bytes.length;
-    if (selected.length > 0 && bytes > spec.maxBytes) break;
+    if (bytes > spec.maxBytes && selected.some(({ facts }) => facts.recordCount > 0)) break;
     selected.push(batch);
   }
   return selected;
