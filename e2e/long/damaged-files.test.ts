@@ -1,19 +1,22 @@
 /** Damages each kind of file in a broker's directory in each way. `VITRINE_TEST_SEED=N` picks other bytes and pairs. */
-import { once } from "node:events";
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
 import type { TopicSummary } from "@vitrine/api";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import fc from "fast-check";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { openSqliteLogStore } from "../../packages/log-sqlite/src/index.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
+import { commandLine } from "../fixtures/command-line.ts";
 import { DamageWorkload, TOPICS } from "../fixtures/damage-workload.ts";
 import { damageFile, DAMAGES } from "../fixtures/file-damage.ts";
+import { unpackDirectory } from "../fixtures/packed-directory.ts";
 
 const SEED = fc.readConfigureGlobal().seed ?? 1;
 const env = { VITRINE_SET_OFFSETS_TOPIC_NUM_PARTITIONS: "1" };
+const vitrine = await commandLine(() => ({}));
 
 interface Round {
   readonly name: string;
@@ -49,6 +52,15 @@ const ROUNDS = [
   ...inEachWay("kill", ["metadata.db-wal", "staging.db", "durable-marker", "directory.json"]),
 ].map((round) => [round.name, round] as const);
 
+/** The ballast is large, and only reserves space. */
+const isData = (name: string) => name !== "ballast";
+
+function copyFiles(from: string, to: string): void {
+  mkdirSync(to, { recursive: true });
+  for (const name of readdirSync(to).filter(isData)) rmSync(join(to, name));
+  for (const name of readdirSync(from).filter(isData)) cpSync(join(from, name), join(to, name));
+}
+
 /** Broker 1's directory. */
 class Victim {
   readonly root = mkdtempSync(join(tmpdir(), "vitrine-damage-"));
@@ -61,10 +73,12 @@ class Victim {
   /** A rollback restores the first version that was remembered, or else an empty file. */
   remember(): void {
     for (const name of readdirSync(this.dir))
-      if (!this.#earlier.has(name) && name !== "ballast") this.#earlier.set(name, readFileSync(join(this.dir, name)));
+      if (!this.#earlier.has(name) && isData(name)) this.#earlier.set(name, readFileSync(join(this.dir, name)));
   }
 
   damage({ files, shift }: Round): string {
+    // A broker writes its ballast only some time after its start.
+    writeFileSync(join(this.dir, "ballast"), "", { flag: "a" });
     const damaged = files(this.dir).map((name, index) => {
       const damage = DAMAGES[(this.#shift + shift + index) % DAMAGES.length]!;
       return damageFile(join(this.dir, name), damage, this.#earlier.get(name) ?? Buffer.alloc(0), this.#random);
@@ -166,23 +180,21 @@ describe("a sole broker destroys nothing further", () => {
       for (let count = 0; count < 3; count++) await workload.write(cluster);
       if (step === "kill") {
         await victim.writeUntilStaged(workload, cluster);
-        cluster.supervisor.kill("SIGKILL");
-        await once(cluster.supervisor, "exit");
+        process.kill(cluster.ready.brokers[0]!.pid, "SIGKILL");
         break;
       }
       await cluster.stop();
       if (step === "seal") await victim.seal();
       victim.remember();
     }
-    cpSync(victim.dir, saved("kill"), { recursive: true });
+    copyFiles(victim.dir, saved("kill"));
     await (await start()).stop();
-    cpSync(victim.dir, saved("stop"), { recursive: true });
+    copyFiles(victim.dir, saved("stop"));
   });
   afterAll(() => rmSync(victim.root, { recursive: true, force: true }));
 
   test.each(ROUNDS)("%s", async (_, round) => {
-    rmSync(victim.dir, { recursive: true });
-    cpSync(saved(round.verb), victim.dir, { recursive: true });
+    copyFiles(saved(round.verb), victim.dir);
     const files = round.files(victim.dir);
     const context = victim.damage(round);
     const damaged = await start().catch((error: Error) => expect(error.message, context).toContain("--accept-loss"));
@@ -193,8 +205,45 @@ describe("a sole broker destroys nothing further", () => {
       // A short WAL looks like a power failure, so the broker continues with the commits before the damage.
       if (round.verb === "kill" && counts.every((count) => Number(count) >= checkpointedCount)) return;
     }
-    for (const name of files) cpSync(join(saved(round.verb), name), join(victim.dir, name));
+    for (const name of files.filter(isData)) cpSync(join(saved(round.verb), name), join(victim.dir, name));
     await using restored = await start();
     await waitFor(() => workload.expectComplete(restored).then(() => true), { what: `all records (${context})` });
   });
+
+  test("a corrupt header is backed up and verified, and the node starts once the loss is accepted", async () => {
+    copyFiles(saved("stop"), victim.dir);
+    const name = dataFiles(victim.dir)[0]!.at(-1)!;
+    writeFileSync(join(victim.dir, name), Buffer.alloc(100), { flag: "r+" });
+    const dataDir = join(victim.root, "backup");
+    const namesFile = expect.stringContaining(name);
+    expect(await vitrine.run(["backup", dataDir, "--data-dir", victim.dataDir])).toMatchObject({
+      code: 0,
+      stderr: namesFile,
+    });
+    expect(await vitrine.run(["verify", dataDir])).toMatchObject({ code: 2, stdout: namesFile });
+    expect(await vitrine.run(["verify", "--accept-loss", join(dataDir, "broker-1")])).toMatchObject({ code: 0 });
+    await using cluster = await startCluster({ dataDir, env, args: ["--brokers", "1"] });
+    await expect
+      .poll(async () => new Set((await workload.read(cluster)).slice(2)))
+      .toEqual(new Set([workload.values.length]));
+  });
 });
+
+test.each(["2026-11-26-killed", "2026-12-25-stopped", "2026-12-27-queues"])(
+  "verify accepts %s and changes no data",
+  async (stored) => {
+    const dataDir = mkdtempSync(join(tmpdir(), "vitrine-verify-"));
+    onTestFinished(() => rmSync(dataDir, { recursive: true }));
+    unpackDirectory(join(import.meta.dirname, `../fixtures/earlier-data/${stored}.br`), dataDir);
+    const dir = join(dataDir, "broker-1");
+    const checksums = () =>
+      readdirSync(dir)
+        .filter((name) => !/(?:-shm|\.lock)$/.test(name))
+        .map((name) => [name, crc32(readFileSync(join(dir, name)))]);
+    const before = checksums();
+    const { code, stdout } = await vitrine.run(["verify", dataDir, "--json"]);
+    expect(code, stdout).toBe(0);
+    expect(stdout).toMatch(/"event":"progress".*"event":"done","ok":true/s);
+    expect(checksums()).toEqual(before);
+  },
+);

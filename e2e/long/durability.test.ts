@@ -111,7 +111,7 @@ test("the files open with SQLite, say what is in them, and hold the bytes that w
 
 async function readWithKafkajs(from: RunningCluster, topic: string, count: number): Promise<string[]> {
   const kafka = new Kafka({ brokers: from.bootstrapServers.split(","), logLevel: logLevel.NOTHING });
-  // One batch per fetch, so that an empty batch is a response of its own.
+  // Every batch exceeds this limit, including the one after the gap.
   const consumer = kafka.consumer({ groupId: "kafkajs", maxBytesPerPartition: 1, maxWaitTimeInMs: 100 });
   const values: string[] = [];
   try {
