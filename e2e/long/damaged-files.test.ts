@@ -15,6 +15,7 @@ import { damageFile, DAMAGES } from "../fixtures/file-damage.ts";
 import { unpackDirectory } from "../fixtures/packed-directory.ts";
 
 const SEED = fc.readConfigureGlobal().seed ?? 1;
+const STAGING_WRITES_MAX = 500;
 const env = { VITRINE_SET_OFFSETS_TOPIC_NUM_PARTITIONS: "1" };
 const vitrine = await commandLine(() => ({}));
 
@@ -104,7 +105,9 @@ class Victim {
   }
 
   async writeUntilStaged(workload: DamageWorkload, cluster: RunningCluster): Promise<void> {
-    while (!existsSync(join(this.dir, "staging.db-wal"))) await workload.write(cluster);
+    // Only a run of writes without a pause starts the staging.
+    for (let count = 0; count < STAGING_WRITES_MAX && !existsSync(join(this.dir, "staging.db-wal")); count++)
+      await workload.write(cluster);
     await workload.write(cluster);
   }
 }
@@ -197,7 +200,10 @@ describe("a sole broker destroys nothing further", () => {
     copyFiles(saved(round.verb), victim.dir);
     const files = round.files(victim.dir);
     const context = victim.damage(round);
-    const damaged = await start().catch((error: Error) => expect(error.message, context).toContain("--accept-loss"));
+    const damaged = await start().catch((error: Error) => {
+      expect(error.message, context).toContain("--accept-loss");
+      return null;
+    });
     if (damaged) {
       await using cluster = damaged;
       const counts = await workload.read(cluster);
