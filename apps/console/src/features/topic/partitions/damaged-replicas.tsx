@@ -37,7 +37,7 @@ export function DamagedReplicas({ topic }: { topic: string }) {
       {first && (
         <CommandLine
           label="Start any stopped replica or restore the data file. Otherwise, give up these records permanently:"
-          command={`vitrine topics accept-loss ${topic} --partition ${first.partition}`}
+          command={`npx vitrine topics accept-loss ${topic} --partition ${first.partition}`}
           testId="accept-loss-command"
         />
       )}
