@@ -1,4 +1,7 @@
-/** Damages each kind of file in a broker's directory in each way. `VITRINE_TEST_SEED=N` picks other bytes and pairs. */
+/**
+ * Damages each kind of file in a broker's directory. Files that exist once per directory need a restart for each kind
+ * of damage, so they get one kind by default. `VITRINE_TEST_SEED=N` runs every combination, with other bytes.
+ */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,8 +16,10 @@ import { commandLine } from "../fixtures/command-line.ts";
 import { DamageWorkload, TOPICS } from "../fixtures/damage-workload.ts";
 import { damageFile, DAMAGES } from "../fixtures/file-damage.ts";
 import { unpackDirectory } from "../fixtures/packed-directory.ts";
+import { repairEvents } from "../fixtures/repair-events.ts";
 
 const SEED = fc.readConfigureGlobal().seed ?? 1;
+const KINDS_PER_FILE = process.env["VITRINE_TEST_SEED"] === undefined ? 1 : DAMAGES.length;
 const STAGING_WRITES_MAX = 500;
 const env = { VITRINE_SET_OFFSETS_TOPIC_NUM_PARTITIONS: "1" };
 const vitrine = await commandLine(() => ({}));
@@ -42,7 +47,12 @@ const perTopic = (name: string, verb: Round["verb"], pick: (files: string[]) => 
   shift: 0,
 });
 const inEachWay = (verb: Round["verb"], files: string[]) =>
-  DAMAGES.map((_, shift): Round => ({ name: `${files.join(", ")} (${shift + 1})`, verb, files: () => files, shift }));
+  DAMAGES.slice(0, KINDS_PER_FILE).map((_, shift): Round => ({
+    name: `${files.join(", ")} (${shift + 1})`,
+    verb,
+    files: () => files,
+    shift,
+  }));
 
 const ROUNDS = [
   perTopic("key indexes", "stop", ([sealed]) => `${sealed}-keys`),
@@ -164,6 +174,12 @@ describe("with three brokers, the damaged one heals and serves every record", ()
     await workload.write(cluster);
     await restartAndHeal(context);
     await expectKeysFound(cluster);
+    if (round.name !== "sealed data files") return;
+    // A missing file is found at start-up, possibly before the gateway has reconnected to the broker.
+    const { name } = TOPICS[context.split(", ").findIndex((part) => part.endsWith("deleted"))]!;
+    const changes = async () =>
+      (await repairEvents(cluster)).filter(({ topic, p }) => topic === name && p === 0).map(({ change }) => change);
+    await expect.poll(changes).toEqual(expect.arrayContaining(["damaged", "repaired"]));
   });
 });
 

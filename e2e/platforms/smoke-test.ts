@@ -40,6 +40,7 @@ export async function smokeTest(
     await onNewCluster?.(ready);
     await produceAndConsume(ready);
     await installation.vitrine("backup", BACKUP_DIR);
+    await installation.vitrine("verify", BACKUP_DIR);
     await new ConnectClient(ready.connect!).create("sink", {
       "connector.class": "FileStreamSink",
       "value.converter": "StringConverter",

@@ -10,6 +10,7 @@ const SLOW_FILES = [
   "librdkafka-suite",
   "attach",
   "lab",
+  "damaged-files",
   "sql-failures",
   "client-contract",
   "queue-failures",
