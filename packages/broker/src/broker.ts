@@ -15,7 +15,6 @@ import {
   type CompactionReport,
   type PushingClient,
 } from "@vitrine/core";
-import { type LogEvent, METADATA_LOG } from "@vitrine/log";
 import { effectiveBrokerValue, type MetadataDelta, type MetadataImage } from "@vitrine/metadata";
 import { ApiKey } from "@vitrine/protocol";
 import { AccessControl } from "./authorization/access-control.ts";
@@ -53,6 +52,7 @@ import { quotaUser } from "./quotas/request-meter.ts";
 import { ReplicaReporter } from "./repair/replica-reporter.ts";
 import { ReplicaFetcher } from "./replicas/replica-fetcher.ts";
 import type { BrokerParts } from "./requests/request.ts";
+import { routeLogEvent } from "./log/route-log-event.ts";
 import { Retention } from "./log/retention.ts";
 import type { Runtime } from "./runtime/runtime.ts";
 import { servingParts } from "./serving-parts.ts";
@@ -314,9 +314,11 @@ export class Broker {
     if (selector !== "" && !this.settings.readsFromNearest)
       this.#runtime.logger("warn", `unknown replica.selector.class ${selector}: consumers will read from leaders`);
     this.access.warnAboutSettings();
+    const onFatal = (reason: string) => this.#die(reason);
+    const receivers = { ...this.#parts, reads: this.#reads, metadataRepair: this.#metadataRepair, onFatal };
     store.onEvent((event) => {
-      if (event.type === "committed") this.#loop.enqueueData(() => this.#onLogEvent(event));
-      else this.#loop.enqueue(() => this.#onLogEvent(event));
+      if (event.type === "committed") this.#loop.enqueueData(() => routeLogEvent(event, receivers));
+      else this.#loop.enqueue(() => routeLogEvent(event, receivers));
     });
     network.onPeerEvent((event) => this.#runtime.enqueue(() => this.#onPeerEvent(event)));
     network.setEndpoints(peerEndpoints(this.#metadata.image, this.config));
@@ -452,34 +454,6 @@ export class Broker {
   }
 
   // ---- inputs
-
-  #onLogEvent(event: LogEvent): void {
-    switch (event.type) {
-      case "committed":
-        this.#quorum.onLogEvent(event);
-        this.#partitions.onCommitted(event.logs, event.span);
-        this.writeStages.committed(event.span);
-        return;
-      case "failed":
-        this.#quorum.onLogEvent(event);
-        this.#die(`the log directory failed: ${event.reason}`);
-        return;
-      case "damaged":
-        if (event.key === METADATA_LOG) this.#metadataRepair.onDamaged(event.range);
-        else this.repairs.onDamaged(event.key, event.reason);
-        return;
-      case "read":
-      case "read-failed":
-      case "found":
-      case "kept":
-      case "key-found":
-      case "surveyed":
-      case "cleaned":
-      case "clean-failed":
-        if (!this.#reads.deliver(event)) this.#quorum.onLogEvent(event);
-        return;
-    }
-  }
 
   #onPeerEvent(event: PeerEvent): void {
     this.#quorum.onPeerEvent(event);
