@@ -1,4 +1,5 @@
 import { type NodeId, Offset } from "@vitrine/core";
+import { splitBatches } from "@vitrine/protocol";
 import { DAMAGED_RANGE_TAG, tagNumbers } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { GroupClient } from "./group-client.ts";
@@ -142,6 +143,32 @@ test("DR8 a loss is not accepted while a stopped replica may have a copy, which 
   cluster.restart(3);
   cluster.pass(3_000);
   expect(client.values("t")).toEqual(VALUES);
+});
+
+test("DR8 aborted records stay hidden when the loss of their marker is accepted", () => {
+  const { cluster, damage, scrub, fetchFrom, acceptLoss } = begin([]);
+  const producer = new TransactionalClient(cluster, "tx");
+  expect([producer.init(), producer.write("t", "aborted"), producer.end(false)]).toEqual(["NONE", "NONE", "NONE"]);
+  cluster.pass(1_000);
+  for (const id of NODES) damage(id, 1, 2);
+  scrub();
+  expect(acceptLoss(false).ok).toBe(true);
+  cluster.pass(6_000);
+  for (const { abortedTransactions, records } of NODES.map(fetchFrom)) {
+    expect(abortedTransactions).toMatchObject([{ firstOffset: 0 }]);
+    expect(splitBatches(records!).batches[1]!.facts).toMatchObject({ baseOffset: 1, isControl: true });
+  }
+});
+
+test("DR1 the end of a damaged range is restored once the disk can read it again", () => {
+  const { cluster, client, disk, damage, scrub } = begin(VALUES, { replicas: [1] });
+  const log = client.logOf("t");
+  const { batches } = splitBatches(client.fetch("t", { fetchOffset: 4 }).records!);
+  damage(1, 2, 10);
+  scrub();
+  disk(1).restore(log.descriptor.key, { from: Offset(4), upTo: Offset(10) }, batches);
+  cluster.pass(6_000);
+  expect(log.damaged).toEqual([{ from: 2, upTo: 4 }]);
 });
 
 test("DR9 the last leader returns with an empty disk, and the other replica's records survive", () => {

@@ -62,8 +62,11 @@ export interface ReadSpec {
    * at most the last stable offset.
    */
   readonly tellsAborted?: boolean;
-  /** The read is not shared with an earlier one, whose range may be shorter: an empty result then proves a gap. */
-  readonly isExclusive?: boolean;
+  /**
+   * The read is not shared with an earlier one, whose range may be shorter, so an empty result proves a gap. It needs
+   * only the aborted transactions whose markers it returns, so damage in a later file does not fail it.
+   */
+  readonly isForRepair?: boolean;
   /** If set, the batches are valid only until it is released; their memory may then be reused (L100). */
   readonly holds?: MemoryHolds | undefined;
 }
@@ -232,6 +235,8 @@ export type LogEvent =
       readonly type: "read-failed";
       readonly id: number;
       readonly error: "CORRUPT_MESSAGE" | "OFFSET_OUT_OF_RANGE" | "KAFKA_STORAGE_ERROR";
+      /** The damage that this read met. */
+      readonly range?: OffsetRange;
       readonly reason: string;
     }
   /**

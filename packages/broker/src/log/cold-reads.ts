@@ -91,7 +91,8 @@ export class ColdReads {
       if (event.type === "read") {
         const { batches, aborted = [] } = event;
         answer({ ok: true, batches, aborted });
-      } else if (event.type === "read-failed") answer({ ok: false, error: event.error, reason: event.reason });
+      } else if (event.type === "read-failed")
+        answer({ ok: false, range: event.range, error: event.error, reason: event.reason });
     });
     log.readCold(id, { ...spec, holds });
   }
@@ -174,6 +175,6 @@ export class ColdReads {
 
 /** Whether what one read brings is an answer to another question: from the same offset, no more than that allows, and no less than it must tell. */
 function answers(known: ReadSpec, asked: ReadSpec): boolean {
-  if (asked.isExclusive || (asked.tellsAborted && !known.tellsAborted)) return false;
+  if (asked.isForRepair || (asked.tellsAborted && !known.tellsAborted)) return false;
   return known.from === asked.from && known.upTo <= asked.upTo && known.maxBytes <= asked.maxBytes;
 }

@@ -61,16 +61,21 @@ function readCopy(runtime: Runtime, range: LogRange, onResult: (result: CopyResu
   const onRead = (read: ColdRead) => {
     // After a truncation, the batches may belong to other epochs than those that are sent with them.
     if (log.epochs.entries !== epochs || log.durableEndOffset < upTo) return onResult(UNAVAILABLE);
-    if (!read.ok) {
-      const damage = log.damaged.find((damaged) => damaged.upTo > from && damaged.from < upTo);
-      return onResult(read.error === "CORRUPT_MESSAGE" && damage ? { kind: "absent", upTo: damage.upTo } : UNAVAILABLE);
-    }
+    // Not `log.damaged`, which may include a file that has been put back since.
+    if (!read.ok) return onResult(read.range ? { kind: "absent", upTo: read.range.upTo } : UNAVAILABLE);
     const { batches } = read;
     const last = batches.at(-1);
     const aborted = (read.aborted ?? []).toSorted((a, b) => a.lastOffset - b.lastOffset);
-    onResult({ kind: "copied", upTo: last ? Offset(last.facts.lastOffset + 1) : upTo, batches, aborted, epochs });
+    onResult({
+      kind: "copied",
+      upTo: last ? Offset(last.facts.lastOffset + 1) : upTo,
+      batches,
+      aborted,
+      epochs,
+      endOffset: log.durableEndOffset,
+    });
   };
-  const spec = { from, upTo, maxBytes: PIECE_BYTES, tellsAborted: true, isExclusive: true };
+  const spec = { from, upTo, maxBytes: PIECE_BYTES, tellsAborted: true, isForRepair: true };
   const tail = log.readTail(spec);
   if (tail.kind === "out-of-range") onResult({ kind: "absent", upTo: log.logStartOffset });
   else if (tail.kind === "batches") onRead({ ok: true, ...tail });

@@ -21,7 +21,9 @@ interface CopiedRange {
   readonly upTo: Offset;
   readonly batches: readonly Batch[];
   readonly aborted: readonly AbortedTransaction[];
+  /** Of the whole log. */
   readonly epochs: readonly EpochEntry[];
+  readonly endOffset: Offset;
 }
 
 export type CopyResult =
@@ -51,18 +53,25 @@ export class RepairPass {
   #pending: readonly OffsetRange[];
   /** The first two are for compacted logs (DR4). */
   #phase: "probe" | "intact" | "damaged";
+  /** The replica from which all of a compacted log is copied. */
+  #wholeSource: NodeId | null = null;
+  readonly #highWatermark: Offset;
 
   constructor(options: RepairPassOptions) {
     this.#options = options;
     this.attempted = options.log.damaged;
     this.#pending = this.attempted;
+    this.#highWatermark = options.log.highWatermark;
     this.#phase = options.isCompacted ? "probe" : "damaged";
   }
 
   /** The next read, whose result goes to `onResult`; null when the pass is complete. */
   next(): CopyRequest | null {
     const { log, peers, localId } = this.#options;
-    const sources = this.#phase === "intact" ? peers : [...peers, localId];
+    const pinned = this.#wholeSource === null ? [] : [this.#wholeSource];
+    // The damage remains, so the next pass copies the whole log again.
+    if (pinned.some((source) => this.unavailable.has(source))) return null;
+    const sources = this.#phase === "intact" ? pinned : [...pinned, ...peers, localId];
     this.#pending = rangesWithin(this.#pending, log.logStartOffset, log.durableEndOffset);
     for (let range = this.#pending[0]; range; range = this.#pending[0]) {
       let upTo: number = range.upTo;
@@ -87,12 +96,14 @@ export class RepairPass {
 
   #onCopied({ source, from }: CopyRequest, copy: CopiedRange): void {
     const { log, localId } = this.#options;
-    const upTo = Offset(Math.min(copy.upTo, log.durableEndOffset, commonEnd(log.epochs.entries, copy.epochs)));
+    const sharedEnd = Math.min(copy.endOffset, commonEnd(log.epochs.entries, copy.epochs));
+    const upTo = Offset(Math.min(copy.upTo, log.durableEndOffset, sharedEnd));
     if (upTo <= from) {
       this.#absentUpTo.set(source, Infinity);
       return;
     }
-    if (this.#phase === "probe" && source !== localId) {
+    if (this.#phase === "probe" && source !== localId && sharedEnd >= this.#highWatermark) {
+      this.#wholeSource = source;
       log.setCleanedTo(log.logStartOffset, true);
       const whole = [{ from: log.logStartOffset, upTo: log.durableEndOffset }];
       this.#enter("intact", log.damaged.reduce(withoutRange, whole));

@@ -1,6 +1,7 @@
 /** Schedules the repair of this broker's damaged replicas, and reports what it finds (DR5 to DR8). */
 import type { NodeId, PartitionIndex } from "@vitrine/core";
 import {
+  type AbortedTransaction,
   countOffsets,
   describeRanges,
   FREE_BYTES_TO_COMPACT,
@@ -10,14 +11,13 @@ import {
   withRange,
 } from "@vitrine/log";
 import type { MetadataDelta } from "@vitrine/metadata";
-import { buildEmptyBatch } from "@vitrine/protocol";
-import { splitBatches } from "@vitrine/protocol/batch";
 import type { Partition } from "@vitrine/replication";
 import type { Partitions } from "../replicas/partitions.ts";
 import { EventListeners } from "../runtime/event-listeners.ts";
 import type { LogLevel, Runtime } from "../runtime/runtime.ts";
 import { requestCopy } from "./copy-range.ts";
 import { RepairPass } from "./repair-pass.ts";
+import { findLostAborts, giveUpRange } from "./lost-range.ts";
 
 const PASSES_MAX = 4;
 const RETRY_MIN_MS = 100;
@@ -48,6 +48,8 @@ interface Repair {
   /** The damage that was already logged. */
   reported: readonly OffsetRange[];
   unavailable: readonly NodeId[];
+  /** As of the last pass; null if unknown. */
+  lostAborts: readonly AbortedTransaction[] | null;
   retryAtMs: number;
   backoffMs: number;
 }
@@ -99,7 +101,15 @@ export class Repairs {
     this.#unassigned.delete(key);
     let repair = this.#repairs.get(key);
     if (repair?.partition !== partition) {
-      repair = { partition, pass: null, reported: [], unavailable: [], retryAtMs: 0, backoffMs: RETRY_MIN_MS };
+      repair = {
+        partition,
+        pass: null,
+        reported: [],
+        unavailable: [],
+        lostAborts: null,
+        retryAtMs: 0,
+        backoffMs: RETRY_MIN_MS,
+      };
       this.#repairs.set(key, repair);
       this.#retryNow(repair);
     }
@@ -129,11 +139,13 @@ export class Repairs {
         `${describeRanges(ranges)}; start those brokers, or force the loss`;
       return { ok: false, message };
     }
-    for (const range of ranges) {
-      // Followers and consumers could not pass a gap at the end of the log without this batch.
-      const lastOffset = range.upTo - 1;
-      log.repair(range, splitBatches(buildEmptyBatch(lastOffset, log.epochs.epochAt(lastOffset))).batches, []);
+    if (repair.lostAborts === null && !force) {
+      const message =
+        `${describeRanges(ranges)} of ${label} may end aborted transactions, whose earlier records read_committed ` +
+        "consumers would then receive; restore the file, delete the records before the damage, or force the loss";
+      return { ok: false, message };
     }
+    for (const range of ranges) giveUpRange(log, range, repair.lostAborts ?? []);
     this.totals.lostOffsets += countOffsets(ranges);
     this.#retryNow(repair);
     const message = `has lost ${describeRanges(ranges)}: an operator accepted the loss, and readers now skip them`;
@@ -184,9 +196,13 @@ export class Repairs {
 
   #step(repair: Repair, pass: RepairPass): void {
     const request = this.#isHosted(repair) ? pass.next() : null;
+    if (request === null)
+      return findLostAborts(this.#runtime, repair.partition.log, (aborted) => {
+        repair.lostAborts = aborted;
+        this.#end(repair, pass, true);
+      });
     const { nearlyFull, freeBytes } = this.#runtime.store.health;
-    if (request === null || (nearlyFull && freeBytes < FREE_BYTES_TO_COMPACT))
-      return this.#end(repair, pass, request === null);
+    if (nearlyFull && freeBytes < FREE_BYTES_TO_COMPACT) return this.#end(repair, pass, false);
     requestCopy(this.#runtime, repair.partition.log.descriptor.key, request, (result) => {
       if (this.#isHosted(repair)) pass.onResult(request, result);
       this.#stepAfterCommit(repair, pass);

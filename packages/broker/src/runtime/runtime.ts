@@ -9,6 +9,7 @@ import type {
   KeyPlaces,
   KeySearch,
   LogStore,
+  OffsetRange,
   PartitionLog,
   ReadSpec,
   Survey,
@@ -31,6 +32,7 @@ export type ColdRead =
   | {
       readonly ok: false;
       readonly error: "CORRUPT_MESSAGE" | "OFFSET_OUT_OF_RANGE" | "KAFKA_STORAGE_ERROR";
+      readonly range?: OffsetRange | undefined;
       readonly reason: string;
     };
 

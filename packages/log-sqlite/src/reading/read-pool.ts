@@ -362,7 +362,8 @@ export class ReadPool {
       port.record(key, { ...damage, range: report.range });
       if (hasRecords) this.#listener(report);
       if (deliver) deliver();
-      else if (hasRecords) this.#report({ type: "read-failed", id, error: "CORRUPT_MESSAGE", reason: report.reason });
+      else if (hasRecords)
+        this.#report({ type: "read-failed", id, error: "CORRUPT_MESSAGE", range: report.range, reason: report.reason });
       else this.#retry(pending, damage.cause);
     });
   }

@@ -9,8 +9,8 @@ import { youngFrom } from "../store/index-timestamp.ts";
 import { anywhere, type KeySearch } from "../store/key-search.ts";
 import type { DiskReport, LoadedDisk, LogDisk } from "../store/log-disk.ts";
 import { type HandOver, type SizeReport, takesAway } from "../store/log-op.ts";
-import type { OffsetRange } from "../types.ts";
-import { MemoryCleaner, surveyOf } from "./memory-cleaner.ts";
+import type { Batch, OffsetRange } from "../types.ts";
+import { MemoryCleaner, replaced, surveyOf } from "./memory-cleaner.ts";
 import type {
   LogKey,
   LossKind,
@@ -211,12 +211,18 @@ export class MemoryDisk implements LogDisk {
     this.#listener({ type: "failed", reason });
   }
 
-  /** Destroys the batches of a range, and the aborted transactions that end there. A read or a scrub finds this. */
+  /** Destroys the batches of a range. A read or a scrub finds this. */
   damage(key: LogKey, range: OffsetRange): void {
     const log = { ...this.#state.logs.get(key)! };
-    applyLogOp(log, { type: "replace", key, ...range, batches: [], aborted: [] });
+    log.batches = replaced(log.batches, { type: "replace", key, ...range, batches: [] });
     log.damaged = withRange(log.damaged, range);
     this.#state = { ...this.#state, logs: new Map(this.#state.logs).set(key, log) };
+  }
+
+  /** Undoes damage without the store's knowledge, like a file that is put back. */
+  restore(key: LogKey, range: OffsetRange, batches: readonly Batch[]): void {
+    const ops = [{ type: "replace" as const, key, ...range, batches }];
+    this.#state = applyHandOver(this.#state, { ticket: 0 as Ticket, ops, bytes: 0 });
   }
 
   scrub(): void {

@@ -19,7 +19,7 @@ export function readStored(id: number, log: StoredLog, spec: ReadSpec): DiskRepo
     return [{ type: "read", id, batches, aborted: abortedAmong(log.aborted, spec.from, batches) }];
   return [
     { type: "damaged", key: log.descriptor.key, range, reason: REASON },
-    { type: "read-failed", id, error: "CORRUPT_MESSAGE", reason: `cannot read ${describeRanges([range])}` },
+    { type: "read-failed", id, error: "CORRUPT_MESSAGE", range, reason: `cannot read ${describeRanges([range])}` },
   ];
 }
 
