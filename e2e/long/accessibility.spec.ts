@@ -1,10 +1,9 @@
-import { AxeBuilder } from "@axe-core/playwright";
 import type { Page } from "@playwright/test";
+import { axeViolations } from "../fixtures/axe.ts";
 import { expect, test, untilIsr } from "../fixtures/browser-cluster.ts";
 import { openTransaction } from "../fixtures/open-transaction.ts";
 import { createTopic, describeTopic, json, produce } from "../fixtures/topics.ts";
 
-const TAGS = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
 const PAGES = [
   "",
   "/live",
@@ -40,10 +39,8 @@ const LONG = "com.example.warehouse.inventory-adjustments.v2.enriched-with-suppl
 const WIDE = { width: 1280, height: 800 } as const;
 const NARROW = { width: 320, height: 640 } as const;
 
-/** Without frames the legacy mode says the same and opens no page of its own per run. */
-const axe = (page: Page) => new AxeBuilder({ page }).withTags(TAGS).setLegacyMode(true).analyze();
 /** The one rule whose answer depends on the colour scheme alone. */
-const contrast = (page: Page) => new AxeBuilder({ page }).withRules(["color-contrast"]).setLegacyMode(true).analyze();
+const contrast = (page: Page) => axeViolations(page, (axe) => axe.withRules(["color-contrast"]));
 
 test.beforeAll(async ({ cluster }) => {
   await createTopic(cluster, "seen", { partitions: 3, config: { "cleanup.policy": "compact,delete" } });
@@ -58,9 +55,9 @@ test.beforeAll(async ({ cluster }) => {
 
 /** Each page is looked at three times; all rules a fourth time would find what one of these finds. */
 const LOOKS = [
-  { size: WIDE, colorScheme: "light", look: axe },
+  { size: WIDE, colorScheme: "light", look: axeViolations },
   { size: WIDE, colorScheme: "dark", look: contrast },
-  { size: NARROW, colorScheme: "dark", look: axe },
+  { size: NARROW, colorScheme: "dark", look: axeViolations },
 ] as const;
 
 const transitions = `document.getAnimations().filter((one) => one instanceof CSSTransition).length`;
@@ -96,7 +93,7 @@ for (const [half, pages] of HALVES.entries()) {
         await expect(page.locator("html")).toHaveAttribute("data-theme", colorScheme);
         if ((await page.evaluate<number>(transitions)) > 0)
           found.push(`${path || "/"}: colours fade although motion is reduced`);
-        const { violations } = await look(page);
+        const violations = await look(page);
         for (const { id, help, nodes } of violations)
           found.push(
             `${path || "/"} ${colorScheme} at ${size.width} px: ${id} (${help}) at ${nodes
@@ -116,10 +113,17 @@ for (const [half, pages] of HALVES.entries()) {
   });
 }
 
+test("axe reports every violation that appears after its first check of a page", async ({ page }) => {
+  await page.setContent('<html lang="en"><title>Test</title><p>one</p><p>two</p></html>');
+  expect(await axeViolations(page)).toEqual([]);
+  await page.addStyleTag({ content: "p { color: #ccc }" });
+  expect(await axeViolations(page)).toMatchObject([{ id: "color-contrast", nodes: [{}, {}] }]);
+});
+
 test("axe finds nothing in the dialogs, the palette and a page in trouble", async ({ ui }) => {
   const { page, cluster } = ui;
   const check = async (what: string) => {
-    const { violations } = await axe(page);
+    const violations = await axeViolations(page);
     expect(
       violations.map(
         ({ id, nodes }) =>

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
-import { AxeBuilder } from "@axe-core/playwright";
 import type { ReadRecord } from "@vitrine/api";
+import { axeViolations } from "../fixtures/axe.ts";
 import { type Console, expect, test } from "../fixtures/browser-cluster.ts";
 import { createTopic, describeTopic, json } from "../fixtures/topics.ts";
 
@@ -48,10 +48,7 @@ test("a spreadsheet's CSV is encoded with the topic's schemas, and rejected rows
   await page.getByLabel("Key field").selectOption("id");
   await expect(page.getByTestId("import-key-schema")).toBeChecked();
   await expect(page.getByTestId("import-dialog")).toHaveCSS("opacity", "1");
-  const { violations } = await new AxeBuilder({ page })
-    .include("[data-testid=import-dialog]")
-    .setLegacyMode(true)
-    .analyze();
+  const violations = await axeViolations(page, (axe) => axe.include("[data-testid=import-dialog]"));
   expect(violations.map(({ id }) => id)).toEqual([]);
   await start(ui, "2 of 4 records written to stock. 2 rejected.");
   await expect(page.getByTestId("import-failures").getByRole("listitem")).toHaveText([

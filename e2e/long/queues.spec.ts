@@ -1,10 +1,10 @@
 import { exec } from "node:child_process";
 import { promisify } from "node:util";
-import { AxeBuilder } from "@axe-core/playwright";
 import type { Page } from "@playwright/test";
 import type { Job, QueueDetail, ReceiveReply } from "@vitrine/api";
 import { ApiKey, newShareGroupHeartbeatRequest } from "@vitrine/protocol";
 import { ask, coordinatorOf } from "../clients/ask.ts";
+import { axeViolations } from "../fixtures/axe.ts";
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { type RunningCluster, waitFor } from "../fixtures/cluster.ts";
 import { writeNumbered } from "../fixtures/json-call.ts";
@@ -45,8 +45,7 @@ async function expectAccessible(page: Page, colorScheme: "light" | "dark", width
   await expect
     .poll(() => page.evaluate("document.getAnimations().some((one) => one instanceof CSSTransition)"))
     .toBe(false);
-  const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
-  const { violations } = await new AxeBuilder({ page }).withTags(tags).setLegacyMode(true).analyze();
+  const violations = await axeViolations(page);
   expect(violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`)).toEqual([]);
   await togglePause();
 }

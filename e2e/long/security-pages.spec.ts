@@ -1,5 +1,5 @@
-import { AxeBuilder } from "@axe-core/playwright";
 import { expect, type Page } from "@playwright/test";
+import { axeViolations } from "../fixtures/axe.ts";
 import { test } from "../fixtures/secure-console.ts";
 import { createTopic, json } from "../fixtures/topics.ts";
 
@@ -108,8 +108,7 @@ test("axe finds nothing on the sign-in and security pages in both themes, and no
       await page.setViewportSize({ width, height: 800 });
       await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
       await expect(page.locator("html")).toHaveAttribute("data-theme", colorScheme);
-      const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
-      const { violations } = await new AxeBuilder({ page }).withTags(tags).setLegacyMode(true).analyze();
+      const violations = await axeViolations(page);
       for (const { id, nodes } of violations) found.push(`${what}, ${colorScheme}: ${id} at ${nodes[0]?.html}`);
       if (await page.evaluate<boolean>("document.documentElement.scrollWidth > document.documentElement.clientWidth"))
         found.push(`${what} scrolls sideways at ${width} px`);

@@ -1,5 +1,5 @@
-import { AxeBuilder } from "@axe-core/playwright";
 import type { Page } from "@playwright/test";
+import { axeViolations } from "../fixtures/axe.ts";
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { createTopic, produce } from "../fixtures/topics.ts";
 
@@ -14,10 +14,7 @@ async function run(page: Page, sql: string): Promise<void> {
 }
 
 async function expectAccessible(page: Page): Promise<void> {
-  const { violations } = await new AxeBuilder({ page })
-    .withTags(["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa"])
-    .setLegacyMode(true)
-    .analyze();
+  const violations = await axeViolations(page);
   expect(violations.map(({ id, nodes }) => `${id} at ${nodes[0]?.target.join(" ")}`)).toEqual([]);
 }
 

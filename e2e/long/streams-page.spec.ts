@@ -1,4 +1,4 @@
-import { AxeBuilder } from "@axe-core/playwright";
+import { axeViolations } from "../fixtures/axe.ts";
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { OrderStats } from "../fixtures/order-stats.ts";
 
@@ -44,8 +44,7 @@ test("two instances: drops appear on their operators, and a killed instance's ta
     for (const colorScheme of ["light", "dark"] as const) {
       await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
       await expect(page.locator("html")).toHaveAttribute("data-theme", colorScheme);
-      const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
-      const { violations } = await new AxeBuilder({ page }).withTags(tags).setLegacyMode(true).analyze();
+      const violations = await axeViolations(page);
       expect(violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`)).toEqual([]);
     }
   };
