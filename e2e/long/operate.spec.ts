@@ -1,6 +1,8 @@
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { createTopic, json, produce, topicNames } from "../fixtures/topics.ts";
 
+test.use({ clusterArgs: ["--brokers", "1"] });
+
 test("topics are picked by mouse and keyboard, changed and deleted together, and the audit log says so", async ({
   ui,
 }) => {

@@ -10,6 +10,8 @@ import { type Console, expect, test } from "../fixtures/browser-cluster.ts";
 import type { RunningCluster } from "../fixtures/cluster.ts";
 import { createTopic, json } from "../fixtures/topics.ts";
 
+test.use({ clusterArgs: ["--brokers", "1"] });
+
 const hex = (text: string) => Buffer.from(text.replaceAll(" ", ""), "hex");
 const kafkaOf = (cluster: RunningCluster) =>
   new kafkajs.Kafka({ brokers: cluster.bootstrapServers.split(","), logLevel: kafkajs.logLevel.NOTHING });
