@@ -1,5 +1,6 @@
 /** `pnpm check`: checks types (three projects), lint, formatting and dead code. Exits with 1 if any check fails. */
 import { pathToFileURL } from "node:url";
+import { GO_RUNTIME_ENV } from "./fixtures/go-env.ts";
 import { runCommand } from "./run-command.ts";
 import type { TestResult } from "./runner/test-result.ts";
 
@@ -14,7 +15,7 @@ const CHECKS: readonly (readonly [name: string, program: string, args: readonly 
 ];
 
 /** `pnpm test` runs the checks in the CPU time that the tests leave idle. */
-const OPTIONS = { niceness: 19, timeoutMs: 60 * 60_000 };
+const OPTIONS = { niceness: 19, timeoutMs: 60 * 60_000, env: GO_RUNTIME_ENV };
 
 /** Runs every check, one after the other. `echo`: print each outcome, and the output of a failed check. */
 export async function runChecks(echo: boolean): Promise<readonly TestResult[]> {

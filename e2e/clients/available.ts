@@ -12,12 +12,14 @@ import {
   javaVersion,
   kafkaJars,
   KAFKA_VERSION,
+  JDK_TOOL_FLAGS,
   SHORT_LIVED_JVM_FLAGS,
 } from "../fixtures/kafka-jars.ts";
 import { ROOT } from "../run-command.ts";
 import { AgentProcess, type ClientAgent, type Codec, CODECS } from "./agent.ts";
 import { Kcat } from "./kcat.ts";
 import { findPython } from "./python.ts";
+import { GO_BUILD_ENV } from "../fixtures/go-env.ts";
 import { cachedDirectory } from "../runner/user-cache.ts";
 
 export type ClientName = "kafkajs" | "platformatic" | "kafka-javascript" | "librdkafka" | "java" | "kcat" | "franz-go";
@@ -110,7 +112,7 @@ export function javaProgram(source: string): { ok: true; classPath: string } | {
     .map((name) => join(directory, name));
   const inputs = [javaVersion(), jars.classPath, ...files.map((file) => readFileSync(file, "utf8"))];
   const classes = cachedDirectory("java-classes", inputs, (dir) => {
-    const flags = [...SHORT_LIVED_JVM_FLAGS.map((flag) => `-J${flag}`), "-nowarn", "-proc:none", "-encoding", "UTF-8"];
+    const flags = [...JDK_TOOL_FLAGS, "-nowarn", "-proc:none", "-encoding", "UTF-8"];
     const built = spawnSync("javac", [...flags, "-cp", jars.classPath, "-d", dir, ...files], { encoding: "utf8" });
     if (built.error) return "a Java runtime is installed, but the Java compiler (javac) is not";
     if (built.status !== 0) throw new Error(`the Java programs in ${directory} do not compile:\n${built.stderr}`);
@@ -158,7 +160,8 @@ export function franzGo(): Found {
     const fetched = spawnSync("go", ["mod", "download"], { cwd, encoding: "utf8" });
     if (fetched.error) return "Go is not installed";
     if (fetched.status !== 0) return `franz-go cannot be fetched: ${fetched.stderr.trim()}`;
-    execFileSync("go", ["build", "-buildvcs=false", "-o", join(dir, "agent")], { cwd });
+    const env = { ...process.env, ...GO_BUILD_ENV };
+    execFileSync("go", ["build", "-buildvcs=false", "-o", join(dir, "agent")], { cwd, env });
     return null;
   });
   if (!agent.ok) return { name, reason: agent.reason };

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { JAVA_FLAGS } from "../clients/available.ts";
 import { findPython } from "../clients/python.ts";
-import { kafkaJars, mavenJars } from "../fixtures/kafka-jars.ts";
+import { GO_BUILD_ENV } from "../fixtures/go-env.ts";
+import { JDK_TOOL_FLAGS, kafkaJars, mavenJars } from "../fixtures/kafka-jars.ts";
 import { printedCommands } from "../fixtures/manual-blocks.ts";
 import { writeExample } from "../fixtures/testing-example.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
@@ -25,7 +26,7 @@ function project(file: string): string {
 }
 
 async function withVitrine(cwd: string, command: readonly string[]): Promise<string> {
-  const run = await runCommand("node", [await vitrineEntry(), "exec", "--", ...command], { cwd });
+  const run = await runCommand("node", [await vitrineEntry(), "exec", "--", ...command], { cwd, env: GO_BUILD_ENV });
   expect(run.exitCode, run.output).toBe(0);
   return run.output;
 }
@@ -58,7 +59,8 @@ test("JUnit", { timeout: TIMEOUT_MS }, async ({ skip }) => {
   if (!junit.ok) return skip(junit.reason);
   const classes = project("OrdersTest.java");
   const classPath = `${kafka.classPath}:${junit.classPath}:${classes}`;
-  expect(await succeeds("javac", ["-cp", classPath, "-d", classes, join(classes, "OrdersTest.java")])).toBe(true);
+  const compile = [...JDK_TOOL_FLAGS, "-cp", classPath, "-d", classes, join(classes, "OrdersTest.java")];
+  expect(await succeeds("javac", compile)).toBe(true);
   const launcher = ["-cp", classPath, "org.junit.platform.console.ConsoleLauncher", "execute"];
   const args = [...JAVA_FLAGS, ...launcher, "--scan-class-path", classes, "--disable-banner"];
   expect(await withVitrine(classes, ["java", ...args])).toMatch(/1 tests successful/);

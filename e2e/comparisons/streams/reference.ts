@@ -14,7 +14,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { javaVersion, KAFKA_VERSION, SHORT_LIVED_JVM_FLAGS } from "../../fixtures/kafka-jars.ts";
+import { javaVersion, KAFKA_VERSION, JDK_TOOL_FLAGS, SHORT_LIVED_JVM_FLAGS } from "../../fixtures/kafka-jars.ts";
 import type { Program, Result } from "./case.ts";
 import { cachePath } from "../../runner/user-cache.ts";
 
@@ -46,7 +46,7 @@ export function prepareReferences(classPath: string, programs: readonly Program[
   try {
     for (const [hash, program] of missing) writeFileSync(join(directory, `${hash}.program`), JSON.stringify(program));
     const compile = ["-nowarn", "-proc:none", "-encoding", "UTF-8", "-cp", classPath, "-d", directory, ...SOURCES];
-    run("javac", [...SHORT_LIVED_JVM_FLAGS.map((flag) => `-J${flag}`), ...compile]);
+    run("javac", [...JDK_TOOL_FLAGS, ...compile]);
     const flags = [...SHORT_LIVED_JVM_FLAGS, "-Xmx512m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"];
     run("java", [...flags, "-cp", `${directory}:${classPath}`, "StreamsReference", directory]);
     mkdirSync(CACHE, { recursive: true });
