@@ -11,6 +11,8 @@ const WITHOUT_RECORD_CHECKS = /\/(?:accessibility|clients|clusters|gateway|limit
 export default defineConfig({
   testDir: ".",
   globalSetup: "./runner/build-console.ts",
+  // Node loads the product's sources itself, which is cheaper than Playwright's Babel.
+  build: { external: ["**/packages/*/src/**", "**/apps/*/src/**"] },
   workers: 2,
   timeout: 180_000,
   projects: [

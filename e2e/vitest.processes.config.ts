@@ -12,10 +12,13 @@ export default defineConfig({
     include: ["e2e/{processes,long,native}/**/*.test.ts"],
     globalSetup: ["e2e/runner/build-console.ts"],
     setupFiles: [
+      "e2e/runner/no-source-maps.ts",
       "e2e/runner/property-seed.ts",
       "e2e/runner/fetch-connect-timeout.ts",
       "e2e/runner/end-child-processes.ts",
     ],
+    // As in the unit tests, Node loads the sources itself, from the same compile cache.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     maxWorkers: 4,
     sequence: { sequencer: SlowFilesFirst },
     // Loading the same clients anew for each file took a second of processor time; what a file keeps is its own.

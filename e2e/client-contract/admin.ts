@@ -2,11 +2,13 @@
 import { partitionKey } from "@vitrine/core";
 import { Admin, EARLIEST, KafkaError, LATEST, retry } from "@vitrine/kafka-client";
 import { ApiKey, newAlterClientQuotasRequest, newAlterUserScramCredentialsRequest } from "@vitrine/protocol/types";
-import { type Admin as KafkajsAdmin, type Producer, ConfigResourceTypes } from "kafkajs";
+import kafkajsModule, { type Admin as KafkajsAdmin, type Producer } from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, failure, testAdminOfGroups, testAdminOfTransactions } from "./admin-coordinators.ts";
 import type { FailoverCases } from "./failover.ts";
 import type { Target } from "./target.ts";
+
+const { ConfigResourceTypes } = kafkajsModule;
 
 const TIMEOUT_MS = 10_000;
 

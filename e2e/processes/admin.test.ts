@@ -7,11 +7,13 @@ import {
   newDescribeLogDirsRequest,
   newIncrementalAlterConfigsRequest,
 } from "@vitrine/protocol/types";
-import { ConfigResourceTypes, Kafka, logLevel, type Admin, type LogEntry } from "kafkajs";
+import kafkajs, { type Admin, type LogEntry } from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
 import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
+
+const { ConfigResourceTypes, Kafka, logLevel } = kafkajs;
 
 const TOPIC = 2;
 const BROKER = 4;

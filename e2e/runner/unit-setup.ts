@@ -1,5 +1,4 @@
 /** Runs before each unit test file. Files share a thread and its modules, but must not affect each other. */
-import { setSourceMapsSupport } from "node:module";
 import { afterAll, inject } from "vitest";
 import { useBundledThreads } from "./bundled-threads.ts";
 import { beginFile } from "./file-cleanup.ts";
@@ -10,8 +9,6 @@ declare module "vitest" {
   }
 }
 
-// Type stripping preserves positions, so this would only parse and retain the source maps of all dependencies.
-setSourceMapsSupport(false);
 useBundledThreads(inject("buildDir"));
 // Registered first, so it runs after the file's own hooks.
 afterAll(beginFile());
