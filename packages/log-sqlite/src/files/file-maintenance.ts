@@ -102,7 +102,7 @@ export function moveLogs(
       const source = shards.truth(log.fileNo);
       const next = { ...inFile(log, target.fileNo, source), descriptor };
       // Rows that were cut off while the log lived elsewhere must not come back to life in its tail.
-      target.statements.truncateBatches.all(log.id, log.logEnd, log.logEnd);
+      target.statements.truncateBatches.all(log.id, floorOf(target, log.id, log.logEnd), log.logEnd);
       target.statements.removeAborted.run(log.id, log.logEnd, Number.MAX_SAFE_INTEGER);
       saveWholeLog(target, next, loadSideTables(source, log.id).get(log.id) ?? NO_SIDE_TABLES);
       moved.set(log, next);
