@@ -100,6 +100,7 @@ if (open) {
     if (idleTimer) clearTimeout(idleTimer);
     void storage.closeCheckpointer().then(() => {
       if (!storage.failed) {
+        storage.knownDamage.flush();
         storage.shards.closeAll();
         storage.shards.marker.close();
         removeStagingFile(options.dir);

@@ -1,10 +1,10 @@
 /** Remembers where damage was found, and checks those ranges again at start-up (DF1). */
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";
 import { countOffsets, type OffsetRange, withRange } from "@vitrine/log";
 import { isBusy, isFull } from "../disk/disk-errors.ts";
-import { DAMAGE_FILE } from "../files/file-names.ts";
+import { DAMAGE_FILE, rollbackJournalPath } from "../files/file-names.ts";
 import { readJsonFile, writeJsonFile } from "../files/json-file.ts";
 import type { Shards } from "../files/shards.ts";
 import { ReadFiles } from "../reading/read-files.ts";
@@ -17,6 +17,8 @@ const RANGES_MAX = 256;
 const RECHECK_BYTES = 1024 * 1024;
 /** Start-up opens only the newest sealed files, so that its duration does not depend on the amount of data. */
 const OPENED_FILES_MAX = 32;
+/** With more damaged logs, changes wait for `flush`: rewriting the file for each would take quadratic time. */
+const SAVED_AT_ONCE_LOGS_MAX = 16;
 
 type RangesByLog = Map<string, readonly OffsetRange[]>;
 
@@ -25,6 +27,7 @@ export class KnownDamage {
   readonly #path: string;
   readonly #warn: (message: string) => void;
   readonly #ranges: RangesByLog = new Map();
+  #isDirty = false;
 
   constructor(shards: Shards, warn: (message: string) => void) {
     this.#shards = shards;
@@ -37,7 +40,13 @@ export class KnownDamage {
     const after = withRange(before, range);
     if (countOffsets(after) === countOffsets(before)) return;
     this.#ranges.set(key, after.slice(-RANGES_MAX));
-    this.#save();
+    this.#isDirty = true;
+    if (this.#ranges.size <= SAVED_AT_ONCE_LOGS_MAX) this.flush();
+  }
+
+  flush(): void {
+    if (this.#isDirty) this.#save();
+    this.#isDirty = false;
   }
 
   /** Returns the damage in the remembered ranges, and in sealed files that are missing, unreadable or outdated. */
@@ -47,8 +56,11 @@ export class KnownDamage {
     const shards = this.#shards;
     const files = new ReadFiles();
     try {
-      const newest = shards.sealedFiles.slice(-OPENED_FILES_MAX);
-      const commits = new Map(newest.map(({ fileNo }) => [fileNo, shards.sealedCommits(fileNo)]));
+      // Opening a file also rolls back an interrupted upgrade, which the read-only readers cannot do.
+      const opened = shards.sealedFiles.filter(
+        ({ path }, at, all) => at >= all.length - OPENED_FILES_MAX || existsSync(rollbackJournalPath(path)),
+      );
+      const commits = new Map(opened.map(({ fileNo }) => [fileNo, shards.sealedCommits(fileNo)]));
       for (const [key, log] of logs) {
         for (const range of remembered.get(key) ?? []) this.#check(files, log, range);
         for (const { fileNo, fileCommits, fromOffset, untilOffset } of log.segments) {

@@ -98,7 +98,8 @@ export function inspectFile<More>(
   try {
     const inspection = new Inspection(entry.path);
     ({ db } = inspection);
-    if (db.pragma("page_count", { simple: true }) === 1 && inspection.problem === null)
+    // Undoing the first commit leaves no page with a rollback journal, and one with a WAL.
+    if (Number(db.pragma("page_count", { simple: true })) <= 1 && inspection.problem === null)
       return { ...unread, isBlank: true, problem: "it has no tables" };
     const meta = inspection.read([], () => metaOf(inspection, entry));
     const logs = inspection.read(["partitions", "segments"], () => statesIn(inspection, entry.fileNo));

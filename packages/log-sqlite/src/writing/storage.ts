@@ -186,6 +186,7 @@ export class Storage {
   /** Does a bounded piece of the work that nobody waits for. True when more is left. */
   maintain(): boolean {
     if (this.#failed) return false;
+    this.knownDamage.flush();
     try {
       this.#rotateWhatIsLarge();
       const nowMs = performance.now();
