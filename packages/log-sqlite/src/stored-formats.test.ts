@@ -1,15 +1,17 @@
 /**
  * Every later version must open a directory of the first release without loss. `test/format-1.json` is such a
  * directory, written by that release: it maps each file name to its gzipped contents in base64. `test/format-2.json` is
- * the same for the first release with staging.
+ * the same for the first release with staging, and `test/format-3.json` for the first with checksums.
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { Offset } from "@vitrine/core";
 import { buildBatch, buildControlBatch, readRecords } from "@vitrine/protocol";
 import { expect, test } from "vitest";
+import { execute } from "../test/damaged-directory.ts";
 import { descriptor, openInFreshDir, type TestStore } from "../test/open-store.ts";
+import { upgradeDirectoryFormat } from "./recovery/directory-identity.ts";
 import { batchOf } from "./writing/batch-header.ts";
 
 let dir: string;
@@ -114,4 +116,34 @@ test("transactions are kept in a directory of the first release, and found over 
     return read.type === "read" ? read.aborted : read;
   };
   expect(await aborted(2)).toMatchObject([{ producerId: 9, firstOffset: 8 }]);
+});
+
+test("DF13 an upgrade that was interrupted between two columns is finished", async () => {
+  unpackDirectory();
+  upgradeDirectoryFormat(dir);
+  for (const name of readdirSync(dir).filter((each) => each.endsWith(".db")))
+    execute(join(dir, name), "ALTER TABLE producers ADD COLUMN transaction_first_offset INTEGER");
+  const store = await open({ hasPeers: false });
+  expect([store.store.cleanShutdown, await store.offsets(descriptor(0))]).toEqual([true, [2, 4, 6]]);
+});
+
+test("a killed node's directory of format 3 opens whole, and every kind of row matches its checksum", async () => {
+  unpackDirectory("format-3.json");
+  const store = await open({ hasPeers: false });
+  expect(store.disk.loaded).toMatchObject({
+    cleanShutdown: true,
+    quorumState: { leaderEpoch: 4, votedId: 2 },
+    snapshot: { endOffset: 1, epoch: 2 },
+  });
+  expect(await contents(store, 0)).toEqual({
+    bounds: [0, 4, 4],
+    epoch: 2,
+    producers: [9],
+    values: ["0 aborted", "1 \0\0\0\0\0\u0001", "2 indexed", "3 staged"],
+  });
+  const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 10_000, tellsAborted: true };
+  expect(await store.ask((id) => store.store.logs.get(descriptor(0).key)!.readCold(id, spec))).toMatchObject({
+    aborted: [{ producerId: 9, firstOffset: 0 }],
+  });
+  expect(store.logger).toEqual([]);
 });
