@@ -21,8 +21,9 @@ import {
   VOTE,
   WRITTEN,
 } from "../../test/damaged-directory.ts";
-import { openInFreshDir, type TestStore } from "../../test/open-store.ts";
+import { descriptor as descriptorOf, openInFreshDir, type TestStore } from "../../test/open-store.ts";
 import { checkedJson } from "../files/json-file.ts";
+import { ReadFiles } from "../reading/read-files.ts";
 import { acceptDirectoryLoss } from "../recovery/accept-loss.ts";
 
 let dir: string;
@@ -153,7 +154,11 @@ test("L111 DF2 a repair stores aborted transactions, and damage to them is repor
     logOf(store).repair(spec, WRITTEN.get(PLAIN)!.slice(0, 2), aborted);
     await store.commit();
     expect(await read()).toMatchObject({ aborted });
+    const withMarker = { ...spec, maxBytes: 20_000, isForRepair: true };
+    expect(await store.ask((id) => logOf(store).readCold(id, withMarker))).toMatchObject({ aborted });
     execute(pathOf(3 + round), "UPDATE aborted_transactions SET producer_id = 6");
+    const copy = await store.ask((id) => logOf(store).readCold(id, { ...spec, isForRepair: true }));
+    expect(copy).toMatchObject({ type: "read", aborted: [] });
     expect(await read()).toMatchObject({ error: "CORRUPT_MESSAGE" });
   }
 });
@@ -245,4 +250,26 @@ test("DF12 the scrub resumes its pass, and then finds damage that nothing has re
   expect(bytes).toBe(900 + allBytes - 5_000);
   await store.close();
   expect((await open()).disk.scrubStats()).toEqual({ bytes: 0, passes: 0, completedMs });
+});
+
+test("DF3 a search checks only the part of the index that it skips", () => {
+  execute(pathOf(1), "DELETE FROM batches WHERE base_offset = 6");
+  const files = new ReadFiles();
+  const place = { fileNo: 1, path: pathOf(1), fromOffset: 0, untilOffset: 16, sizeBytes: 40_000 };
+  const reader = files.reader(1, { ...place, maxTimestampMs: Infinity, abortedFrom: Infinity, fileCommits: 0 });
+  expect([reader.maySkip(1, 6), reader.maySkip(1, 8), reader.maySkip(8, 16)]).toEqual([true, false, true]);
+  files.forgetAll();
+});
+
+test("DF1 damage to many logs is remembered across a restart", async () => {
+  const logs = Array.from({ length: 20 }, (_, at) => descriptorOf(at + 2));
+  const writer = await open();
+  for (const log of logs) await writer.append(log, makeBatch({ baseOffset: 0 }));
+  await writer.close();
+  execute(pathOf(3), "UPDATE batches SET bytes = zeroblob(size_bytes)");
+  const reader = await open();
+  for (const log of logs) await reader.readAll(log);
+  await reader.close();
+  const store = await open();
+  expect(logs.map((log) => logOf(store, log).damaged)).toEqual(logs.map(() => [range(0, 1)]));
 });

@@ -2,7 +2,7 @@ import { crc32c } from "@vitrine/protocol/crc32c";
 import type { BatchRow, EntryRow } from "./read-statements.ts";
 
 /** Header of a record batch, format v2. */
-export const HEADER_BYTES = 61;
+const HEADER_BYTES = 61;
 const LENGTH_AT = 8;
 const LEADER_EPOCH_AT = 12;
 const MAGIC_AT = 16;

@@ -90,6 +90,14 @@ export class PlaceReader {
     return unlessDamaged(() => this.#trustedUntil() === Infinity && this.#addsUp(0, 0)) ?? false;
   }
 
+  /** Whether the index has all the batches in a range. The whole place is counted only if the range has a gap. */
+  maySkip(from: number, upTo: number): boolean {
+    if (from >= upTo) return true;
+    const isGapless = () =>
+      this.#file.coveredOffsets.get(from, this.#id, this.#floor(from), from, upTo) === upTo - from;
+    return unlessDamaged(() => this.#trustedUntil() === Infinity && isGapless()) || this.isComplete;
+  }
+
   /** Infinity for a tail whose file cannot be read. */
   get endOffset(): number {
     if (!this.#isTail) return this.#place.untilOffset;

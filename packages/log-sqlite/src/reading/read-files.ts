@@ -66,6 +66,11 @@ export class ReadFiles {
     }
     return found;
   }
+
+  /** Aborted transactions with markers in [from, upTo), in that order. */
+  abortedByMarker(id: number, places: readonly Place[], from: number, upTo: number): AbortedTransaction[] {
+    return places.flatMap((place) => Array.from(this.reader(id, place).aborted(from, upTo), abortedOf));
+  }
 }
 
 function abortedOf(row: AbortedRow): AbortedTransaction {

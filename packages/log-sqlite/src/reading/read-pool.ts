@@ -165,7 +165,8 @@ export class ReadPool {
     }
   }
 
-  read(id: number, key: LogKey, { from, upTo, maxBytes, tellsAborted = false, holds }: ReadSpec): void {
+  read(id: number, key: LogKey, spec: ReadSpec): void {
+    const { from, upTo, maxBytes, tellsAborted = false, isForRepair = false, holds } = spec;
     const transfers = holds !== undefined;
     const plan = (): Request | DiskReport => {
       const layout = this.#layouts.get(key);
@@ -177,9 +178,9 @@ export class ReadPool {
           error: "OFFSET_OUT_OF_RANGE",
           reason: `offset ${from} of ${key} was deleted`,
         };
-      const places = this.#places(layout, from, upTo, tellsAborted);
+      const places = this.#places(layout, from, upTo, tellsAborted && !isForRepair);
       const { partitionId } = layout;
-      return { type: "read", id, key, partitionId, places, from, upTo, maxBytes, tellsAborted, transfers };
+      return { type: "read", id, key, partitionId, places, from, upTo, maxBytes, tellsAborted, isForRepair, transfers };
     };
     this.#ask(id, key, plan, holds);
   }

@@ -38,6 +38,8 @@ export interface ReadFile {
   readonly sizesBackwards: Statement<RangeParameters, { base_offset: number; size_bytes: number }>;
   /** The bytes in the range, and how many of its batches end between the first two parameters. */
   readonly totals: Statement<[number, number, ...RangeParameters], { bytes: number; between: number }>;
+  /** How many offsets from the first parameter on the batches in the range cover. */
+  readonly coveredOffsets: Statement<[number, ...RangeParameters], number>;
   /**
    * False while a file of an earlier version may have batches indexed under the wrong timestamp
    * (recovery/timestamp-repair.ts). All its batches then count as young.
@@ -79,6 +81,12 @@ export function prepareReads(db: Database): ReadFile {
     totals: db.prepare(
       `SELECT total(size_bytes) AS bytes, total(last_offset >= +? AND last_offset < +?) AS "between" FROM batches ${where}`,
     ),
+    coveredOffsets: db
+      .prepare<[number, ...RangeParameters], number>(
+        `SELECT total(last_offset + 1 - max(base_offset, ?)) FROM batches
+         WHERE partition_id = +? AND base_offset >= +? AND last_offset >= +? AND base_offset < +?`,
+      )
+      .pluck(),
     get hasTrueTimes() {
       return timesVersionOf(db) >= TIMES_VERSION;
     },

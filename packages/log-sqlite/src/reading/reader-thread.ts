@@ -5,7 +5,6 @@ import { unlessDamaged } from "../disk/disk-errors.ts";
 import { answerQuestions } from "./file-requests.ts";
 import type { CheckRequest, FindRequest, FromReader, ReadRequest } from "../transfer/messages.ts";
 import { checkRange } from "../damage/check-range.ts";
-import { HEADER_BYTES } from "./find-damage.ts";
 import { DamagedRange, type Place } from "./place-reader.ts";
 import { ReadFiles } from "./read-files.ts";
 import { type BatchRow, floorOf } from "./read-statements.ts";
@@ -16,6 +15,8 @@ import { toTransferred } from "../transfer/transferred-batches.ts";
 
 /** Loading a smaller batch in vain costs less than looking up its size first. */
 const SIZE_LOOKUP_MIN_BYTES = 32 * 1024;
+/** A read continues past its byte limit through at most this many leading empty batches (L9). */
+const EMPTY_BATCHES_MAX = 1_000;
 /** The scrub reopens files, because an open connection hides that its file was deleted or replaced. */
 const REOPEN_INTERVAL_MS = 10_000;
 
@@ -38,7 +39,8 @@ function readAnswer(request: ReadRequest): FromReader {
   const last = batches.at(-1);
   if (!request.tellsAborted || !last) return answer;
   const upTo = batchOf(last).facts.lastOffset + 1;
-  return { ...answer, aborted: files.aborted(request.partitionId, request.places, request.from, upTo) };
+  const range = [request.partitionId, request.places, request.from, upTo] as const;
+  return { ...answer, aborted: request.isForRepair ? files.abortedByMarker(...range) : files.aborted(...range) };
 }
 
 function batchesAnswer(id: number, batches: readonly Buffer[]): FromReader & { readonly type: "answer" } {
@@ -56,17 +58,17 @@ function transferredAnswer(id: number, batches: readonly Buffer[]): FromReader &
 
 function readBatches(request: ReadRequest): Buffer[] {
   const found: Buffer[] = [];
-  let hasRecords = false;
+  let isLimited = false;
   let bytes = 0;
   const { partitionId, places, from, upTo } = request;
   try {
     for (const [row, place] of files.batches(partitionId, places, from, upTo)) {
       bytes += row.size_bytes;
-      if (hasRecords && bytes > request.maxBytes) return found;
+      if (isLimited && bytes > request.maxBytes) return found;
       found.push(row.bytes);
       // kafkajs never gets past a response that has only empty batches, such as the one after an accepted loss.
-      hasRecords ||= row.size_bytes > HEADER_BYTES;
-      if (!hasRecords) continue;
+      isLimited ||= batchOf(row.bytes).facts.recordCount > 0 || found.length >= EMPTY_BATCHES_MAX;
+      if (!isLimited) continue;
       const leftBytes = request.maxBytes - bytes;
       if (leftBytes <= 0) return found;
       const mayBeLast = row.size_bytes >= SIZE_LOOKUP_MIN_BYTES && row.size_bytes > leftBytes;
@@ -98,7 +100,8 @@ function findTimestamp(request: FindRequest): Buffer[] {
       const row = file.byTimestamp.get(partitionId, floorOf(file, partitionId, from), from, upTo, timestampMs);
       return row ? Math.max(from, Math.min(row.base_offset, row.last_offset)) : upTo;
     };
-    const start = (reader.isComplete ? unlessDamaged(search) : null) ?? from;
+    const indexed = unlessDamaged(search) ?? from;
+    const start = reader.maySkip(from, indexed) ? indexed : from;
     for (const row of reader.batches(start, upTo)) if (row.max_timestamp_ms >= timestampMs) return [row.bytes];
   }
   return [];

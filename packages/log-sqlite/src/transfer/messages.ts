@@ -207,12 +207,14 @@ export interface ReadRequest {
   readonly maxBytes: number;
   /** Then there are also places above, where markers of what is read may lie. */
   readonly tellsAborted: boolean;
+  /** Only the aborted transactions whose markers are returned are looked up. */
+  readonly isForRepair: boolean;
   /** Whether the batches will be released explicitly, and can therefore be transferred instead of copied. */
   readonly transfers: boolean;
 }
 
 /** A step of the scrub. */
-export interface CheckRequest extends Omit<ReadRequest, "type" | "tellsAborted" | "transfers"> {
+export interface CheckRequest extends Omit<ReadRequest, "type" | "tellsAborted" | "isForRepair" | "transfers"> {
   readonly type: "check";
 }
 
