@@ -155,6 +155,10 @@ test("a flipped bit is repaired from another replica; without one, readers get i
     (await repairEvents(running)).filter(({ topic }) => topic === name).map(({ change }) => change);
 
   expect(await run("verify")).toMatchObject({ code: 1, stderr: expect.stringContaining("is in use") });
+  const backup = join(dataDir, "backup");
+  expect(await run("backup", backup)).toMatchObject({ code: 0 });
+  rmSync(filesOf(backup, 2, ".db").find((file) => file.includes("data-delete"))!);
+  expect((await run("verify", backup)).stdout).toMatch(/is missing from .*broker-2/);
   const consumed = await run("consume", "threefold", "--exit-at-end");
   expect(consumed.stdout.trim().split("\n"), consumed.stderr).toEqual(written("threefold"));
   await expect.poll(() => changesOf("threefold")).toEqual(["damaged", "repaired"]);

@@ -62,8 +62,7 @@ export class DirectorySnapshot {
 
   /**
    * Captures the directory, replacing an earlier capture. The result is consistent only if `isCurrent` is true afterwards.
-   * A running node has already checked its durable marker. For any other node the marker is part of the snapshot, so
-   * that the copy detects lost commits as the original would.
+   * The durable marker is part of the snapshot, so that the copy detects missing files and lost commits.
    */
   capture({ isRunning }: { readonly isRunning: boolean }): void {
     this.#releaseOthers();
@@ -74,7 +73,7 @@ export class DirectorySnapshot {
       return held !== null;
     });
     this.#holdEvenIfDamaged(STAGING_FILE, () => this.#captureStaging());
-    for (const name of [DIRECTORY_FILE, LOSSES_FILE, ...(isRunning ? [] : [MARKER_FILE, CLEAN_SHUTDOWN_FILE])])
+    for (const name of [DIRECTORY_FILE, LOSSES_FILE, MARKER_FILE, ...(isRunning ? [] : [CLEAN_SHUTDOWN_FILE])])
       if (existsSync(join(this.dir, name))) this.#others.push(holdBytes(name, readFileSync(join(this.dir, name))));
   }
 
