@@ -96,7 +96,7 @@ export class Quorum {
     return true;
   }
 
-  onLogEvent(event: LogEvent): void {
+  onLogEvent(event: Exclude<LogEvent, { type: "damaged" }>): void {
     switch (event.type) {
       case "committed":
         if (!this.#awaitsDisk) return;
