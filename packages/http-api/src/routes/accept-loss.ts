@@ -11,7 +11,7 @@ import { addRoute } from "./add-route.ts";
 import { PartitionParams, replies } from "./schemas.ts";
 
 const AcceptLossQuery = querySchema({
-  force: Type.Boolean({ description: "accept the loss even if a replica that does not respond may have a copy" }),
+  force: Type.Boolean({ description: "even if a stopped replica may have a copy, or aborted records may appear" }),
 });
 
 export function acceptLossRoute(app: FastifyInstance): void {

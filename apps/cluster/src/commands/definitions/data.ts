@@ -33,7 +33,7 @@ function defineTopics(topics: Command): void {
     .action((names, options) => run(options, async (api) => (await load()).deleteTopics(api, names, options)));
   dataCommand(topics, "accept-loss <topic>", "permanently give up damaged offsets that have no good copy")
     .requiredOption("-p, --partition <n>", "the damaged partition", integer(0))
-    .option("--force", "even if a replica that does not respond may have a copy")
+    .option("--force", "even if a stopped replica may have a copy, or aborted records may appear")
     .action((topic, options) => run(options, async (api) => (await load()).acceptLoss(api, topic, options)));
 }
 
