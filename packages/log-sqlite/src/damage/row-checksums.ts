@@ -76,7 +76,7 @@ export function isIntact(table: CheckedTable, row: object): boolean {
 export function verifiedRow<Row extends object>(table: CheckedTable, row: Row): Row {
   if (!("checksum" in row)) return row;
   // A column's name may be damaged. The checksum decides whether its value was 0.
-  const unnamed = COLUMNS[table].find((column) => !(column in row));
+  const unnamed = COLUMNS[table].find((column) => !Object.hasOwn(row, column));
   if (unnamed !== undefined) return verifiedRow(table, { ...row, [unnamed]: 0 });
   if (isIntact(table, row)) return row;
   const stored = row.checksum;
