@@ -92,6 +92,7 @@ export const PLANTED_BUGS = [
     is: "a replica that lacks an old file starts its log after it, and its followers adopt that start",
     profile: "disk-faults",
     seeds: 20,
+    firstSeed: 2,
     rule: "S81",
   },
   {
@@ -99,6 +100,7 @@ export const PLANTED_BUGS = [
     is: "a sole broker without its metadata file deletes every log as a stray",
     profile: "disk-faults",
     seeds: 20,
+    firstSeed: 5,
     rule: "S86",
   },
   ...PLANTED_TRANSACTION_BUGS,
