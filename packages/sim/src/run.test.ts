@@ -34,6 +34,7 @@ test.each(PLANTED_BUGS)("S7 planted bug $bug is caught within $seeds seeds", { t
 test.each([
   [1334, "new-disk", "a second disk is not lost before the first broker has registered again"],
   [4282, "hangs", "healing ends a disk's hang"],
+  [9325, "disk-faults", "R64 a voter discards its corrupt log while its acknowledgement is being committed"],
   [9433, "groups", "GC17 a static leader rejoins while its coordinator has not learned of a new partition"],
 ] as const)("seed %i of %s: %s", (seed, profile, _what) => {
   expect(runSeed({ seed, profile }).failure).toBeNull();

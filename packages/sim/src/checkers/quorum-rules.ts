@@ -92,7 +92,12 @@ export class QuorumRules {
     const voters = this.#world.cluster.nodes.filter((node) => node.options.roles.controller);
     const ends = voters.map((node) => node.options.disk.durableEnd(METADATA_LOG));
     const holding = voters.filter(
-      ({ id, options }, at) => ends[at]! >= end || this.#world.hasNewDisk(id) || options.disk.losses.has("metadata"),
+      ({ id, options, broker }, at) =>
+        ends[at]! >= end ||
+        this.#world.hasNewDisk(id) ||
+        options.disk.losses.has("metadata") ||
+        // It may have discarded its corrupt log after the acknowledgement, and then does not vote (R64).
+        broker?.safeguards().isRecoveringMetadata === true,
     ).length;
     invariant(
       holding * 2 > voters.length,
