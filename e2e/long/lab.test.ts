@@ -118,7 +118,7 @@ test("LB6 full-disk: writes are refused, and nothing is lost", async () => {
 });
 
 test("LB8 damaged-replica: only the lab's topic is damaged, and nothing is lost", async () => {
-  expect((await playWithProducers("damaged-replica")).get("producer")).toMatchObject({ lost: 0 });
+  expect((await playWithProducers("damaged-replica")).get("producer")).toMatchObject({ lost: 0, doubled: 0 });
   const events = (await repairEvents(cluster)).map(({ topic, change }) => `${topic} ${change}`);
   expect([...new Set(events)]).toEqual(["lab-damaged-replica damaged", "lab-damaged-replica repaired"]);
 });

@@ -11,10 +11,11 @@ const FLIP_RETRY_MS = 5_000;
 
 const PLAN: ProducerPlan = {
   name: "producer",
-  about: "acks=all, with retries",
+  about: "acks=all, idempotent",
   topic: TOPIC,
   partition: 0,
   acks: "all",
+  isIdempotent: true,
   deliveryTimeoutMs: 15_000,
 };
 
