@@ -105,7 +105,7 @@ export class ReplicaReporter {
       "warn",
       `${partition.label} has no leader, because every eligible replica may have lost records (partitions in this ` +
         `state: ${this.#leaderless.size}). The longest log is elected once brokers [${partition.replicas.join(", ")}] ` +
-        "all run. If one is gone for good, request an unclean election",
+        "all run. If one is permanently lost, request an unclean election",
     );
   }
 }
