@@ -5,6 +5,7 @@ import {
   DateTimeFormatterBuilder,
   Instant,
   LocalDate,
+  ParsePosition,
   type TemporalAccessor,
   TemporalQueries,
   ZonedDateTime,
@@ -18,11 +19,13 @@ import { boundedCache } from "./bounded-cache.ts";
 import { printerOf, type PrinterParser, textField, WEEK_LETTERS } from "./date-pattern-text.ts";
 import { checkInstant, instantOf, type TimeZone, timeZone } from "./time-zone.ts";
 
-/** Both methods throw a `ValueError`. The zone defaults to UTC. */
+/** All methods throw a `ValueError`. The zone defaults to UTC. */
 export interface DatePattern {
   format(ms: number, zone?: string): string;
   /** Missing fields are those of 1970-01-01T00:00. An offset or zone in the text overrides `zone`. */
   parse(text: string, zone?: string): number;
+  /** As `parse`, but it ignores the text after the pattern. */
+  parsePrefix(text: string): number;
 }
 
 const PATTERN_CHARS_MAX = 200;
@@ -85,6 +88,12 @@ class JavaDatePattern implements DatePattern {
     } catch {
       throw new ValueError(`'${abbreviate(text)}' is not a valid date or time in the pattern '${this.#pattern}'`);
     }
+  }
+
+  parsePrefix(text: string): number {
+    const position = new ParsePosition(0);
+    const isMatch = this.#weekLetter === null && this.#formatter.parseUnresolved(text, position) !== null;
+    return this.parse(isMatch ? text.slice(0, position.getIndex()) : text);
   }
 
   #ownField(letter: string, width: number): PrinterParser | null {

@@ -4,6 +4,7 @@ import { COUNT_DISTINCT } from "./aggregate/count-distinct.ts";
 import { SELECTING_AGGREGATES } from "./aggregate/select.ts";
 import { STATISTICAL_AGGREGATES } from "./aggregate/statistics.ts";
 import { SUMMING_AGGREGATES } from "./aggregate/sum.ts";
+import { withAliases } from "./aliases.ts";
 import type { AggregateFunction, ScalarFunction, TableFunction } from "./definition.ts";
 import { BYTE_FUNCTIONS } from "./scalar/bytes.ts";
 import { COLLECTION_FUNCTIONS } from "./scalar/collections.ts";
@@ -46,7 +47,9 @@ const FUNCTIONS: readonly RegisteredFunction[] = [
   ...SCALAR_FUNCTIONS.flat().map((definition) => ({ ...definition, kind: "scalar" as const })),
   ...AGGREGATE_FUNCTIONS.map((definition) => ({ ...definition, kind: "aggregate" as const })),
   ...TABLE_FUNCTIONS.map((definition) => ({ ...definition, kind: "table" as const })),
-].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+]
+  .flatMap((definition) => withAliases(definition))
+  .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 
 const BY_NAME = new Map(FUNCTIONS.map((definition) => [definition.name, definition]));
 

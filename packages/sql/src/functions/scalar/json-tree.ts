@@ -37,6 +37,25 @@ export function readJson(text: string): Json | undefined {
   return read(next(), 0);
 }
 
+/** As `readJson`, but it ignores the text after the first value. */
+export function readFirstJson(text: string): Json | undefined {
+  return readJson(text) ?? readJson(text.slice(0, endOfFirstValue(text)));
+}
+
+function endOfFirstValue(text: string): number {
+  let depth = 0;
+  let isInString = false;
+  for (let at = text.length - text.trimStart().length; at < text.length; at++) {
+    const character = text.charAt(at);
+    if (character === '"') isInString = !isInString;
+    else if (isInString) at += Number(character === "\\");
+    else if ("[{".includes(character)) depth++;
+    else if ("]}".includes(character)) depth--;
+    if (depth === 0 && !isInString && /["\]}\s]/.test(character)) return at + 1;
+  }
+  return 0;
+}
+
 export function writeJson(json: Json): string {
   if (typeof json === "string") return json;
   if (Array.isArray(json)) return `[${json.map(writeJson).join(",")}]`;

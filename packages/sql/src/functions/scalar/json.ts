@@ -7,7 +7,7 @@ import type { Value } from "../../values/value.ts";
 import { boundedCache } from "../bounded-cache.ts";
 import type { ScalarOverload } from "../definition.ts";
 import { acceptingNull, checkingLiteral, declare, fixed } from "./declare.ts";
-import { isJson, type Json, readJson, writeJson } from "./json-tree.ts";
+import { isJson, type Json, readFirstJson, readJson, writeJson } from "./json-tree.ts";
 import { checkLength } from "../../values/limits.ts";
 
 const STEP = /\.([^.[*]+)|\[(\d+)\]|\['([^']*)'\]|\["([^"]*)"\]/y;
@@ -25,11 +25,14 @@ const stepsOf = boundedCache((path) => {
 });
 
 function extractField(text: string, path: string): Value {
-  let json = readJson(text);
+  let json = readFirstJson(text);
   for (const step of stepsOf(path))
     if (typeof step === "number") json = Array.isArray(json) ? json[step] : undefined;
     else json = json instanceof Map ? json.get(step) : undefined;
-  if (json === undefined || json === "null") return null;
+  return json === undefined || json === "null" ? null : unquoted(json);
+}
+
+function unquoted(json: Json): string {
   return typeof json === "string" && json.startsWith('"') ? (JSON.parse(json) as string) : writeJson(json);
 }
 
@@ -116,11 +119,11 @@ export const JSON_FUNCTIONS = declare("JSON", [
   ],
   [
     "JSON_RECORDS",
-    "The JSON text of each member. NULL unless the text is a JSON object.",
+    "The JSON text of each member, with strings unquoted. NULL unless the text is a JSON object.",
     [`JSON_RECORDS('{"a": [1]}')`, '{"a":"[1]"}'],
     ofObject(
       "MAP<STRING, STRING>",
-      (members) => new Map(Array.from(members, ([name, member]) => [name, writeJson(member)])),
+      (members) => new Map(Array.from(members, ([name, member]) => [name, unquoted(member)])),
     ),
   ],
   [

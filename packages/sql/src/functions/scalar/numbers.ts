@@ -4,7 +4,16 @@ import { decimalType, type SqlType } from "../../language/types.ts";
 import { type Long, parseLong, subtractLongs, toInteger, toLong } from "../../values/bigint.ts";
 import { asDecimalType, boundedDecimalType, decimalToDouble } from "../../values/decimal.ts";
 import type { Call, ScalarOverload } from "../definition.ts";
-import { checkingLiteral, choice, type Declaration, declare, fixed, volatile, withOptional } from "./declare.ts";
+import {
+  acceptingNull,
+  checkingLiteral,
+  choice,
+  type Declaration,
+  declare,
+  fixed,
+  volatile,
+  withOptional,
+} from "./declare.ts";
 
 const radiansOf = (degrees: number) => degrees * (Math.PI / 180);
 
@@ -19,6 +28,8 @@ const OF_DOUBLE: readonly (readonly [string, string, argument: string, result: s
   ["DEGREES", "Converts radians to degrees.", "PI()", "180.0", (x) => x * (180 / Math.PI)],
   ["EXP", "e raised to the given power.", "0", "1.0", Math.exp],
   ["LN", "The natural logarithm.", "1", "0.0", Math.log],
+  ["LOG10", "The logarithm to base 10.", "100", "2.0", Math.log10],
+  ["LOG2", "The logarithm to base 2.", "8", "3.0", Math.log2],
   ["RADIANS", "Converts degrees to radians.", "180", "3.141592653589793", radiansOf],
   ["SIN", "The sine of an angle in radians.", "PI() / 2", "1.0", Math.sin],
   ["SINH", "The hyperbolic sine.", "0", "0.0", Math.sinh],
@@ -81,14 +92,17 @@ function toScale(rounding: Rounding, wholeOfDouble: (x: number) => number): Scal
   ];
 }
 
-function geoDistance(lat1: number, lon1: number, lat2: number, lon2: number, unit = "KM"): number {
+type Degrees = number | null;
+
+function geoDistance(lat1: Degrees, lon1: Degrees, lat2: Degrees, lon2: Degrees, unit?: string | null): number | null {
+  if (lat1 === null || lon1 === null || lat2 === null || lon2 === null) return null;
   if (!(Math.max(Math.abs(lat1), Math.abs(lat2)) <= 90 && Math.max(Math.abs(lon1), Math.abs(lon2)) <= 180))
     throw new ValueError(
       `(${lat1}, ${lon1}) or (${lat2}, ${lon2}) is out of range; use latitudes to 90 and longitudes to 180`,
     );
   const haversine = (degrees: number) => Math.sin(radiansOf(degrees) / 2) ** 2;
   const sum = haversine(lat2 - lat1) + Math.cos(radiansOf(lat1)) * Math.cos(radiansOf(lat2)) * haversine(lon2 - lon1);
-  return 2 * earthRadius(unit) * Math.asin(Math.sqrt(Math.min(1, sum)));
+  return 2 * earthRadius(unit ?? "KM") * Math.asin(Math.sqrt(Math.min(1, sum)));
 }
 
 export const NUMBER_FUNCTIONS = [
@@ -132,7 +146,7 @@ export const NUMBER_FUNCTIONS = [
       ["ROUND(GEO_DISTANCE(51.5, -0.12, 48.86, 2.35))", "342"],
       ...withOptional(
         checkingLiteral(
-          fixed("lat1 DOUBLE, lon1 DOUBLE, lat2 DOUBLE, lon2 DOUBLE", "DOUBLE", geoDistance),
+          acceptingNull(fixed("lat1 DOUBLE, lon1 DOUBLE, lat2 DOUBLE, lon2 DOUBLE", "DOUBLE", geoDistance)),
           4,
           earthRadius,
         ),

@@ -40,6 +40,15 @@ SIGN(-9223372036854775808) == -1
 CAST(LOG(1, 5) AS STRING) || CAST(LOG(2, 0) AS STRING) || CAST(SQRT(-1) AS STRING) == "NaN-InfinityNaN"
 CAST(POWER(10, 400) AS STRING) || CAST(COT(0) AS STRING) == "InfinityInfinity"
 ROUND(GEO_DISTANCE(0, 0, 0, 180, 'miles')) == 12438
+ROUND(GEO_DISTANCE(0, 0, 0, 180, NULL)) == 20015
+GEO_DISTANCE(0, NULL, 0, 180) == null
+JSON_RECORDS('{"pet": "c\"at", "o": {"a": "b"}}') == {"pet":"c\"at","o":"{\"a\":\"b\"}"}
+EXTRACTJSONFIELD(' {"a": "}\""}, {"a": 2', '$.a') == "}\""
+EXTRACTJSONFIELD('12 monkeys', '$') == "12"
+EXTRACTJSONFIELD('{"a": 1', '$.a') == null
+PARSE_DATE('2024-03-01T10:00', 'yyyy-MM-dd') == "2024-03-01"
+PARSE_DATE('20240301 x', 'yyyyMMdd') == "2024-03-01"
+PARSE_DATE('2024-03', 'yyyy-MM-dd') == error: not a valid date
 GEO_DISTANCE(91, 0, 0, 0) == error: out of range
 GEO_DISTANCE(0, 0, 0, 0, 'feet') == error: not a valid unit
 GREATEST(1, 2.50, 9007199254740993) == 9007199254740993.00

@@ -84,10 +84,10 @@ function unescaped(text: string): Text {
 }
 
 /** Unlike JavaScript's, Java's `trim` removes all characters up to the space, and no others. */
-function trim(text: string): string {
+function trim(text: string, side?: "start" | "end"): string {
   let [start, end] = [0, text.length];
-  while (start < end && text.charCodeAt(start) <= 0x20) start++;
-  while (end > start && text.charCodeAt(end - 1) <= 0x20) end--;
+  while (side !== "end" && start < end && text.charCodeAt(start) <= 0x20) start++;
+  while (side !== "start" && end > start && text.charCodeAt(end - 1) <= 0x20) end--;
   return text.slice(start, end);
 }
 
@@ -239,5 +239,46 @@ export const STRING_FUNCTIONS = declare("Strings", [
     ...withBytes(...withOptional(fixed("text STRING, position INTEGER", "STRING", substring), "length INTEGER")),
   ],
   ["TRIM", "Removes spaces and control characters from both ends.", ["TRIM(' a ')", '"a"'], ofText(trim)],
+  [
+    "LTRIM",
+    "Removes spaces and control characters from the start.",
+    ["LTRIM(' a ')", '"a "'],
+    ofText((text) => trim(text, "start")),
+  ],
+  [
+    "RTRIM",
+    "Removes spaces and control characters from the end.",
+    ["RTRIM(' a ')", '" a"'],
+    ofText((text) => trim(text, "end")),
+  ],
+  [
+    "STARTS_WITH",
+    "Whether the text starts with the part.",
+    ["STARTS_WITH('stream', 'st')", "true"],
+    fixed("text STRING, part STRING", "BOOLEAN", (text: string, part: string) => text.startsWith(part)),
+  ],
+  [
+    "ENDS_WITH",
+    "Whether the text ends with the part.",
+    ["ENDS_WITH('stream', 'st')", "false"],
+    fixed("text STRING, part STRING", "BOOLEAN", (text: string, part: string) => text.endsWith(part)),
+  ],
+  [
+    "STRPOS",
+    "The position of the part, or 0.",
+    ["STRPOS('banana', 'an')", "2"],
+    fixed("text STRING, part STRING", "INTEGER", (text: string, part: string) => text.indexOf(part) + 1),
+  ],
+  [
+    "SPLIT_PART",
+    "The part at this position after splitting, or an empty string. A negative position counts from the end.",
+    ["SPLIT_PART('a@b', '@', 2)", '"b"'],
+    fixed(
+      "text STRING, delimiter STRING, position INTEGER",
+      "STRING",
+      (text: string, delimiter: string, position: number) =>
+        position === 0 ? "" : (split(text, delimiter).at(position > 0 ? position - 1 : position) ?? ""),
+    ),
+  ],
   ["UCASE", "Converts to upper case.", ["UCASE('äb')", '"ÄB"'], ofText((text) => text.toUpperCase())],
 ]);

@@ -32,7 +32,7 @@ function withPattern(
 }
 
 const formatDate = (days: number, pattern: string) => patternFor("DATE", pattern).format(days * DAY_MS);
-const parseDate = (text: string, pattern: string) => dateOfTimestamp(patternFor("DATE", pattern).parse(text));
+const parseDate = (text: string, pattern: string) => dateOfTimestamp(patternFor("DATE", pattern).parsePrefix(text));
 const formatTimestamp = (ms: Long, pattern: string, zone?: string) =>
   datePattern(pattern).format(checkInstant(ms), zone);
 const parseTimestamp = (text: string, pattern: string, zone?: string) => datePattern(pattern).parse(text, zone);
@@ -130,7 +130,7 @@ export const TIME_FUNCTIONS = [
     ],
     [
       "PARSE_DATE",
-      "Parses a date with a Java pattern.",
+      "Parses a date with a Java pattern, and ignores the text after it.",
       ["PARSE_DATE('01/03/2024', 'dd/MM/yyyy')", '"2024-03-01"'],
       ...withPattern("DATE", "text STRING", "DATE", parseDate),
     ],
@@ -174,6 +174,18 @@ export const TIME_FUNCTIONS = [
     ],
   ]),
   ...declare(CATEGORY, [
+    [
+      "NOW",
+      "The time at which the row is processed.",
+      ["NOW() > '2020-01-01'", "true"],
+      fixed("", "TIMESTAMP", () => Date.now()),
+    ],
+    [
+      "CURRENT_DATE",
+      "Today in UTC.",
+      ["CURRENT_DATE() > '2020-01-01'", "true"],
+      fixed("", "DATE", () => dateOfTimestamp(Date.now())),
+    ],
     [
       "UNIX_DATE",
       "The days from 1970 to the date, by default today in UTC.",
