@@ -12,6 +12,8 @@ export type * from "./api/serde.ts";
 export type * from "./api/stores.ts";
 export {
   type BufferConfig,
+  type CalendarUnit,
+  CalendarWindows,
   EmitStrategy,
   JoinWindows,
   SessionWindows,

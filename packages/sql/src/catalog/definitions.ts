@@ -1,6 +1,7 @@
 /** Streams and tables. These shapes are stored as JSON in the command topic, so they are permanent. */
 import type { SourceKind } from "../language/statement.ts";
 import type { Field, SqlType } from "../language/types.ts";
+import type { WindowCalendar } from "../language/window-size.ts";
 
 export type FormatName = "JSON" | "JSON_SR" | "AVRO" | "PROTOBUF" | "PROTOBUF_NOSR" | "DELIMITED" | "KAFKA" | "NONE";
 
@@ -24,8 +25,9 @@ export interface Column extends Field {
 
 export interface KeyWindow {
   readonly type: "TUMBLING" | "HOPPING" | "SESSION";
-  /** Null for sessions, whose keys contain both bounds. */
+  /** Null for sessions, whose keys contain both bounds. For calendar windows, an upper bound. */
   readonly sizeMs: number | null;
+  readonly calendar?: WindowCalendar;
   /** How long pull queries return a window, in stream time; null if it is not limited. */
   readonly retentionMs: number | null;
 }

@@ -7,7 +7,9 @@
  */
 import type { Serde, Windowed } from "@vitrine/streams";
 import { sessionWindowed, timeWindowed } from "@vitrine/streams/shared-serdes";
+import type { KeyWindow } from "../catalog/definitions.ts";
 import { type SqlType, structType } from "../language/types.ts";
+import { calendarWindowsOf } from "../planner/calendar-windows.ts";
 import type { KeyLayout } from "../planner/plan.ts";
 import type { Row, Value } from "../values/value.ts";
 import { createCodec } from "./create-codec.ts";
@@ -46,7 +48,10 @@ export function keySerde({ columns, format }: KeyLayout, topic: string, registry
 
 /** The key's bytes and then the window's, as Kafka Streams writes them. The layout must have a window. */
 export function windowedKeySerde(layout: KeyLayout, topic: string, registry: RegistryAccess): Serde<Windowed<Row>> {
-  const inner = keySerde(layout, topic, registry);
-  const { sizeMs } = layout.window!;
-  return sizeMs === null ? sessionWindowed(inner) : timeWindowed(inner, sizeMs);
+  return withWindow(keySerde(layout, topic, registry), layout.window!);
+}
+
+export function withWindow(inner: Serde<Row>, { sizeMs, calendar }: KeyWindow): Serde<Windowed<Row>> {
+  if (sizeMs === null) return sessionWindowed(inner);
+  return timeWindowed(inner, calendar === undefined ? sizeMs : calendarWindowsOf(calendar));
 }

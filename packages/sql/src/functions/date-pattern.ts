@@ -12,12 +12,13 @@ import {
   ZoneOffset,
 } from "@js-joda/core";
 import { errorMessageOf } from "@vitrine/core";
+import { instantOf } from "@vitrine/streams/calendar";
 import { ValueError } from "../language/errors.ts";
 import { abbreviate } from "../values/invalid-value.ts";
 import { DAY_MS } from "../values/time.ts";
 import { boundedCache } from "./bounded-cache.ts";
 import { printerOf, type PrinterParser, textField, WEEK_LETTERS } from "./date-pattern-text.ts";
-import { checkInstant, instantOf, type TimeZone, timeZone } from "./time-zone.ts";
+import { checkInstant, type TimeZone, timeZone } from "./time-zone.ts";
 
 /** All methods throw a `ValueError`. The zone defaults to UTC. */
 export interface DatePattern {

@@ -8,6 +8,7 @@ import { withAliases } from "./aliases.ts";
 import type { AggregateFunction, ScalarFunction, TableFunction } from "./definition.ts";
 import { BYTE_FUNCTIONS } from "./scalar/bytes.ts";
 import { COLLECTION_FUNCTIONS } from "./scalar/collections.ts";
+import { DATE_PART_FUNCTIONS } from "./scalar/date-parts.ts";
 import { JSON_FUNCTIONS } from "./scalar/json.ts";
 import { NULL_FUNCTIONS } from "./scalar/nulls.ts";
 import { NUMBER_FUNCTIONS } from "./scalar/numbers.ts";
@@ -26,6 +27,7 @@ export type RegisteredFunction =
 const SCALAR_FUNCTIONS: readonly (readonly ScalarFunction[])[] = [
   BYTE_FUNCTIONS,
   COLLECTION_FUNCTIONS,
+  DATE_PART_FUNCTIONS,
   JSON_FUNCTIONS,
   NULL_FUNCTIONS,
   NUMBER_FUNCTIONS,

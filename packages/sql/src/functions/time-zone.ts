@@ -45,14 +45,6 @@ export const timeZone = boundedCache((id): TimeZone => {
   };
 });
 
-/** As in Java, a local time that occurs twice is the earlier one, and one that is skipped moves forward. */
-export function instantOf(localMs: number, zone: TimeZone): number {
-  const beforeMs = zone.offsetMs(localMs - DAY_MS);
-  if (zone.offsetMs(localMs - beforeMs) === beforeMs) return localMs - beforeMs;
-  const afterMs = zone.offsetMs(localMs + DAY_MS);
-  return localMs - (zone.offsetMs(localMs - afterMs) === afterMs ? afterMs : beforeMs);
-}
-
 export function checkInstant(ms: number | bigint): number {
   if (typeof ms === "number" && Math.abs(ms) <= INSTANT_MS_MAX) return ms + 0;
   throw new ValueError(`${ms} ms is out of range for TIMESTAMP; check that the value is in milliseconds`);

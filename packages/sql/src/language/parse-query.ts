@@ -4,6 +4,7 @@ import { type Expression, UNIT_MS } from "./expression.ts";
 import { COLUMNS_MAX, JOINS_MAX } from "./limits.ts";
 import { readExpression, readTimeUnit } from "./parse-expression.ts";
 import type { Join, JoinWindow, OrderItem, Query, Relation, SelectItem, WindowClause } from "./statement.ts";
+import { calendarField, calendarSize, type WrittenSize } from "./window-size.ts";
 
 const CLAUSES = ["FROM", "JOIN", "WINDOW", "WHERE", "GROUP", "PARTITION", "HAVING", "ORDER", "EMIT", "LIMIT"];
 
@@ -129,20 +130,33 @@ function readWindow(cursor: Cursor): WindowClause | null {
   const type = cursor.expectOneOf("TUMBLING", "HOPPING", "SESSION");
   cursor.expect("(");
   if (type !== "SESSION") cursor.expect("SIZE");
-  const sizeMs = readDurationMs(cursor);
+  const size = readWindowSize(cursor);
   if (type === "HOPPING" && !cursor.is(",")) cursor.fail('","', "add the step, such as , ADVANCE BY 10 SECONDS");
   if (type === "HOPPING") cursor.expect(",", "ADVANCE", "BY");
   const advanceMs = type === "HOPPING" ? readDurationMs(cursor) : null;
   const options = new Map<string, number>();
+  let timeZone: string | null = null;
   while (cursor.accept(",")) {
     const optionAt = cursor.at;
-    const option = cursor.expectOneOf("RETENTION", "GRACE PERIOD");
-    if (options.has(option)) throw new SqlError(`${option} appears twice; remove one`, optionAt);
-    options.set(option, readDurationMs(cursor));
+    const option = cursor.expectOneOf("RETENTION", "GRACE PERIOD", "TIME ZONE");
+    if (option === "TIME ZONE" ? timeZone !== null : options.has(option))
+      throw new SqlError(`${option} appears twice; remove one`, optionAt);
+    if (option === "TIME ZONE") timeZone = cursor.string("a time zone");
+    else options.set(option, readDurationMs(cursor));
   }
   cursor.expect(")");
   const [retentionMs, graceMs] = [options.get("RETENTION") ?? null, options.get("GRACE PERIOD") ?? null];
-  return { type, sizeMs, advanceMs, retentionMs, graceMs, at };
+  return { type, sizeMs: size.sizeMs, advanceMs, retentionMs, graceMs, ...calendarField(type, size, timeZone, at), at };
+}
+
+function readWindowSize(cursor: Cursor): WrittenSize {
+  const [count, word] = [cursor.peek(), cursor.peek(1)];
+  const size =
+    count.kind === "number" && word.kind === "word" ? calendarSize(Number(count.value), word.value, cursor.at) : null;
+  if (size === null) return { sizeMs: readDurationMs(cursor), unit: null };
+  cursor.next();
+  cursor.next();
+  return size;
 }
 
 function acceptBy(cursor: Cursor, keyword: string): boolean {

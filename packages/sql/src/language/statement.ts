@@ -2,6 +2,7 @@
 import type { Position } from "./errors.ts";
 import type { Expression } from "./expression.ts";
 import type { SqlType } from "./types.ts";
+import type { WindowCalendar } from "./window-size.ts";
 
 export type SourceKind = "STREAM" | "TABLE";
 
@@ -58,6 +59,8 @@ export interface WindowClause {
   readonly type: "TUMBLING" | "HOPPING" | "SESSION";
   /** For a session window, the inactivity gap. */
   readonly sizeMs: number;
+  /** Only for a calendar window, whose `sizeMs` is nominal. */
+  readonly calendar?: WindowCalendar;
   /** Only for a hopping window. */
   readonly advanceMs: number | null;
   readonly retentionMs: number | null;

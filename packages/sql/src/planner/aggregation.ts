@@ -7,6 +7,7 @@ import { type Expression, rewrite, UNIT_MS } from "../language/expression.ts";
 import { formatExpression } from "../language/format.ts";
 import type { Query, WindowClause } from "../language/statement.ts";
 import { BIGINT } from "../language/types.ts";
+import { calendarWindowsOf } from "./calendar-windows.ts";
 import { isCallOf, requireCondition, requireNoTableFunction, typeOf } from "./expression-checks.ts";
 import { type Scope, slotOf, WINDOW_BOUNDS } from "./scope.ts";
 import {
@@ -50,7 +51,12 @@ export function planAggregation(
   selected: readonly Expression[],
 ): { stage: Stage; selected: Expression[] } {
   const { window } = query;
-  if (window !== null) checkWindow(window, input);
+  if (window !== null && input.produces === "TABLE")
+    throw new SqlError(
+      "WINDOW needs a stream, but the query reads a table; remove WINDOW, or read a stream",
+      window.at,
+    );
+  if (window !== null) checkWindow(window);
   const groupTypes = groupBy.map((expression) => typeOf(expression));
   const firstId = scope.columns.length;
   const timeColumns = ["ROWTIME", ...(window === null ? [] : WINDOW_BOUNDS)];
@@ -139,10 +145,9 @@ export function requireNoNewWindowBound(expression: Expression, scope: Scope, pl
   }
 }
 
-function checkWindow(window: WindowClause, input: Stage): void {
+export function checkWindow(window: WindowClause): void {
   const { sizeMs, advanceMs, retentionMs, graceMs, at } = window;
-  if (input.produces === "TABLE")
-    throw new SqlError("WINDOW needs a stream, but the query reads a table; remove WINDOW, or read a stream", at);
+  if (window.calendar !== undefined) calendarWindowsOf(window.calendar, 0, at);
   if (sizeMs <= 0 || advanceMs === 0) throw new SqlError("a window duration is 0; use a positive duration", at);
   if (advanceMs !== null && advanceMs > sizeMs)
     throw new SqlError(`ADVANCE BY (${advanceMs} ms) is longer than SIZE (${sizeMs} ms); shorten it`, at);
@@ -156,10 +161,13 @@ function checkWindow(window: WindowClause, input: Stage): void {
     );
 }
 
-function keyWindowOf({ type, sizeMs, retentionMs, graceMs }: WindowClause): KeyWindow {
+function keyWindowOf(window: WindowClause): KeyWindow {
+  const { type, calendar, retentionMs, graceMs, at } = window;
+  const sizeMs = calendar === undefined ? window.sizeMs : calendarWindowsOf(calendar, 0, at).sizeMaxMs;
   return {
     type,
     sizeMs: type === "SESSION" ? null : sizeMs,
     retentionMs: retentionMs ?? Math.max(DEFAULT_RETENTION_MS, sizeMs + (graceMs ?? 0)),
+    ...(calendar && { calendar }),
   };
 }

@@ -6,6 +6,8 @@ import { COLUMNS_MAX } from "../language/limits.ts";
 import { formatName, formatString } from "../language/names.ts";
 import type { ColumnDeclaration, SourceKind, StatementOf } from "../language/statement.ts";
 import { arrayType, BYTES, formatType, isSameType, STRING, structType } from "../language/types.ts";
+import { calendarField, calendarSize } from "../language/window-size.ts";
+import { calendarWindowsOf } from "./calendar-windows.ts";
 import { checkFormat, usesRegistry } from "../formats/check-format.ts";
 import { requireKeyType } from "./expression-checks.ts";
 import {
@@ -190,6 +192,12 @@ function readWindow(properties: Properties, columns: readonly Column[]): KeyWind
   const size = properties.text("WINDOW_SIZE");
   if (type !== null && columns[0]?.role !== "key")
     throw properties.error("WINDOW_TYPE", "a windowed source needs a key column; declare one, or remove WINDOW_TYPE");
+  const timeZone = properties.text("WINDOW_TIME_ZONE");
+  if (timeZone !== null && type !== "TUMBLING")
+    throw properties.error(
+      "WINDOW_TIME_ZONE",
+      "WINDOW_TIME_ZONE applies only to the WINDOW_TYPE 'TUMBLING'; set that, or remove it",
+    );
   if (type === null || type === "SESSION") {
     if (size === null) return type && { type, sizeMs: null, retentionMs: null };
     throw properties.error(
@@ -201,6 +209,11 @@ function readWindow(properties: Properties, columns: readonly Column[]): KeyWind
     throw properties.error("WINDOW_TYPE", `${type} windows need a size; add WINDOW_SIZE = '10 SECONDS'`);
   const [, count, unit] = /^(\d+)\s+([A-Z]+?)S?$/.exec(size.trim().toUpperCase()) ?? [];
   const sizeMs = Number(count) * (Object.entries(UNIT_MS).find(([name]) => name === `${unit}S`)?.[1] ?? 0);
+  const at = properties.positionOf("WINDOW_TIME_ZONE", "WINDOW_SIZE");
+  const written = calendarSize(Number(count), unit ?? "", at) ?? { sizeMs, unit: null };
+  const { calendar } = written.sizeMs > 0 ? calendarField(type, written, timeZone, at) : {};
+  if (calendar !== undefined)
+    return { type, sizeMs: calendarWindowsOf(calendar, 0, at).sizeMaxMs, retentionMs: null, calendar };
   if (Number.isSafeInteger(sizeMs) && sizeMs > 0) return { type, sizeMs, retentionMs: null };
   throw properties.invalid("WINDOW_SIZE", "use a positive integer and a time unit, such as '10 SECONDS'");
 }

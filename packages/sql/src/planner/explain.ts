@@ -65,14 +65,16 @@ function describeJoin({ type, left, right, within, foreignKey }: StepOf<"join">)
   return `${left.produces}-${right.produces} ${type} JOIN${window} on ${on}`;
 }
 
-function describeWindowClause({ type, sizeMs, advanceMs, retentionMs, graceMs }: WindowClause): string {
+function describeWindowClause({ type, sizeMs, calendar, advanceMs, retentionMs, graceMs }: WindowClause): string {
   const durations: [string, number | null][] = [
-    [type === "SESSION" ? "GAP" : "SIZE", sizeMs],
+    [type === "SESSION" ? "GAP" : "SIZE", calendar === undefined ? sizeMs : null],
     ["ADVANCE BY", advanceMs],
     ["RETENTION", retentionMs],
     ["GRACE PERIOD", graceMs],
   ];
-  return `WINDOW ${type} (${durations.flatMap(([name, ms]) => (ms === null ? [] : [`${name} ${ms} ms`])).join(", ")})`;
+  const parts = durations.flatMap(([name, ms]) => (ms === null ? [] : [`${name} ${ms} ms`]));
+  if (calendar !== undefined) parts.unshift(`SIZE 1 ${calendar.unit.toUpperCase()}, TIME ZONE '${calendar.timeZone}'`);
+  return `WINDOW ${type} (${parts.join(", ")})`;
 }
 
 function describe(expressions: readonly Expression[], input: Step): string {

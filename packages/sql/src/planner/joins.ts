@@ -144,6 +144,7 @@ function checkJoin(join: Join, left: Side, right: Side, scope: Scope): void {
 /** Equal for windows whose keys can be compared. */
 export function describeWindow(window: KeyWindow | null): string {
   if (window === null) return "no windows";
+  if (window.calendar !== undefined) return `windows of 1 ${window.calendar.unit} in ${window.calendar.timeZone}`;
   return window.sizeMs === null ? "session windows" : `windows of ${window.sizeMs} ms`;
 }
 

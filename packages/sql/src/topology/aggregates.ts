@@ -2,6 +2,8 @@
 import { type KStream, type KTable, type Serde, SessionWindows, TimeWindows } from "@vitrine/streams";
 import { addOperator } from "@vitrine/streams/embedding";
 import { internalSerde } from "../formats/internal.ts";
+import type { WindowClause } from "../language/statement.ts";
+import { calendarWindowsOf } from "../planner/calendar-windows.ts";
 import type { StepOf } from "../planner/plan.ts";
 import type { Row } from "../values/value.ts";
 import { Aggregator, type GroupState } from "./aggregator.ts";
@@ -42,6 +44,11 @@ function resultRows<Key extends RowKey>(step: Aggregate, states: KTable<Key, Gro
   return states.mapValues(rowOf, { name: `${step.id}-result` }) as unknown as RowTable;
 }
 
+function timeWindowsOf({ sizeMs, advanceMs, calendar }: WindowClause, graceMs: number) {
+  if (calendar !== undefined) return calendarWindowsOf(calendar, graceMs);
+  return TimeWindows.ofSizeAndGrace(sizeMs, graceMs).advanceBy(advanceMs ?? sizeMs);
+}
+
 export function aggregateStream(context: BuildContext, step: Aggregate, input: RowStream): RowTable {
   const { aggregator, initial, groupOf, grouped, materialized } = partsOf(context, step);
   const { id, window, isFinal } = step;
@@ -70,10 +77,7 @@ export function aggregateStream(context: BuildContext, step: Aggregate, input: R
           .windowedBy(SessionWindows.ofInactivityGapAndGrace(window.sizeMs, graceMs))
           .emitStrategy(strategy)
           .aggregate(initial, add, (_key, first, second) => aggregator.merge(first, second), materialized)
-      : groups
-          .windowedBy(TimeWindows.ofSizeAndGrace(window.sizeMs, graceMs).advanceBy(window.advanceMs ?? window.sizeMs))
-          .emitStrategy(strategy)
-          .aggregate(initial, add, materialized);
+      : groups.windowedBy(timeWindowsOf(window, graceMs)).emitStrategy(strategy).aggregate(initial, add, materialized);
   return resultRows(step, states, aggregator);
 }
 

@@ -1,7 +1,7 @@
 /** The serdes of stores and internal topics (XT11). */
 import { type Serde, serdes } from "@vitrine/streams";
 import { internalSerde } from "../formats/internal.ts";
-import { keySerde, normalizerFor, windowedKeySerde } from "../formats/keys.ts";
+import { keySerde, normalizerFor, windowedKeySerde, withWindow } from "../formats/keys.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import { type SqlType, structType } from "../language/types.ts";
 import type { KeyLayout, Step } from "../planner/plan.ts";
@@ -43,8 +43,7 @@ export function storeKeySerde(types: readonly SqlType[]): Serde<Row> {
 
 function internalKeySerde({ columns, window }: KeyLayout): Serde<RowKey> {
   const inner = storeKeySerde(columns.map(({ type }) => type));
-  if (window === null) return inner;
-  return window.sizeMs === null ? serdes.sessionWindowed(inner) : serdes.timeWindowed(inner, window.sizeMs);
+  return window === null ? inner : withWindow(inner, window);
 }
 
 export function storeSerdes(step: Step): RowSerdes {

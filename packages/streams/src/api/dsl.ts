@@ -14,7 +14,15 @@ import type {
 import type { ProcessorContext, ProcessorSupplier } from "./processor.ts";
 import type { TopicNameExtractor, Windowed } from "./record.ts";
 import type { Serde } from "./serde.ts";
-import type { EmitStrategy, JoinWindows, SessionWindows, SlidingWindows, Suppressed, TimeWindows } from "./windows.ts";
+import type {
+  CalendarWindows,
+  EmitStrategy,
+  JoinWindows,
+  SessionWindows,
+  SlidingWindows,
+  Suppressed,
+  TimeWindows,
+} from "./windows.ts";
 
 export type KeyValue<K, V> = readonly [key: K, value: V];
 export type Predicate<K, V> = (key: K, value: V) => boolean;
@@ -189,7 +197,7 @@ export interface Aggregations<K, V, KOut> {
 export interface KGroupedStream<K, V> extends Aggregations<K, V, K> {
   aggregate<VA>(initializer: () => VA, aggregator: Aggregator<K, V, VA>, options?: Aggregated<K, VA>): KTable<K, VA>;
   cogroup<VA>(aggregator: Aggregator<K, V, VA>): CogroupedKStream<K, VA>;
-  windowedBy(windows: TimeWindows | SlidingWindows): TimeWindowedKStream<K, V>;
+  windowedBy(windows: TimeWindows | CalendarWindows | SlidingWindows): TimeWindowedKStream<K, V>;
   windowedBy(windows: SessionWindows): SessionWindowedKStream<K, V>;
 }
 
@@ -215,7 +223,7 @@ export interface SessionWindowedKStream<K, V> extends Aggregations<K, V, Windowe
 export interface CogroupedKStream<K, VA> {
   cogroup<V>(other: KGroupedStream<K, V>, aggregator: Aggregator<K, V, VA>): CogroupedKStream<K, VA>;
   aggregate(initializer: () => VA, options?: Aggregated<K, VA>): KTable<K, VA>;
-  windowedBy(windows: TimeWindows | SlidingWindows): TimeWindowedCogroupedKStream<K, VA>;
+  windowedBy(windows: TimeWindows | CalendarWindows | SlidingWindows): TimeWindowedCogroupedKStream<K, VA>;
   windowedBy(windows: SessionWindows): SessionWindowedCogroupedKStream<K, VA>;
 }
 

@@ -1,5 +1,9 @@
 /** Window definitions and suppression rules, with Java's factory methods. Durations are in milliseconds. */
+import { Calendar, CALENDAR_UNITS, type CalendarUnit, type ZoneRules, zoneRulesOf } from "../calendar/calendar.ts";
 import { TopologyError } from "./errors.ts";
+import type { Window } from "./record.ts";
+
+export type { CalendarUnit };
 
 /** Returns `valueMs` if it is an integer of at least `minMs`. */
 export function checkedDuration(what: string, valueMs: number, minMs = 0): number {
@@ -32,6 +36,55 @@ export class TimeWindows {
 
   advanceBy(advanceMs: number): TimeWindows {
     return new TimeWindows(this.sizeMs, advanceMs, this.graceMs);
+  }
+}
+
+/** With one more day for changes of the clock. */
+const CALENDAR_DAYS_MAX = { day: 2, week: 8, month: 32, quarter: 93, year: 367 };
+
+function checkedZone(timeZone: string): ZoneRules {
+  try {
+    // Without a zone, Intl would use that of the host.
+    return zoneRulesOf(timeZone ?? "");
+  } catch {
+    throw new TopologyError(
+      `unknown time zone '${timeZone}'; use a name such as 'Europe/Paris', or an offset such as '+02:00'`,
+    );
+  }
+}
+
+/** Tumbling windows that start at midnight in a time zone, so their lengths vary. Weeks start on Monday. */
+export class CalendarWindows {
+  readonly kind = "calendar";
+  readonly unit: CalendarUnit;
+  readonly timeZone: string;
+  readonly graceMs: number;
+  /** No window is longer. */
+  readonly sizeMaxMs: number;
+  readonly #calendar: Calendar;
+
+  private constructor(unit: CalendarUnit, timeZone: string, graceMs: number) {
+    if (!CALENDAR_UNITS.includes(unit))
+      throw new TopologyError(`the calendar unit must be one of ${CALENDAR_UNITS.join(", ")}; got ${unit}`);
+    this.unit = unit;
+    this.timeZone = timeZone;
+    this.graceMs = checkedDuration("the grace period", graceMs);
+    this.sizeMaxMs = CALENDAR_DAYS_MAX[unit] * 86_400_000;
+    this.#calendar = new Calendar(unit, checkedZone(timeZone));
+  }
+
+  static ofUnitWithNoGrace(unit: CalendarUnit, timeZone: string): CalendarWindows {
+    return new CalendarWindows(unit, timeZone, 0);
+  }
+
+  static ofUnitAndGrace(unit: CalendarUnit, timeZone: string, graceMs: number): CalendarWindows {
+    return new CalendarWindows(unit, timeZone, graceMs);
+  }
+
+  /** The window that contains the timestamp. No window starts before 0. */
+  windowOf(timestampMs: number): Window {
+    const { startMs, endMs } = this.#calendar.periodOf(Math.min(Math.max(0, timestampMs), Number.MAX_SAFE_INTEGER));
+    return { startMs: Math.max(0, startMs), endMs };
   }
 }
 

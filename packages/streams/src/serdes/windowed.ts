@@ -1,21 +1,21 @@
 /** Windowed keys in Java's formats: the key and the start time, or for sessions the key, the end and the start. */
 import type { Windowed } from "../api/record.ts";
 import type { Serde } from "../api/serde.ts";
-import { checkedDuration } from "../api/windows.ts";
+import { CalendarWindows, checkedDuration } from "../api/windows.ts";
 import { LONG } from "./numbers.ts";
 import { rejectValue } from "./reject-value.ts";
 
 const TIME_BYTES = 8;
 
-/** `sizeMs` is null for sessions. */
-function windowed<K>(name: string, inner: Serde<K>, sizeMs: number | null): Serde<Windowed<K>> {
-  const suffixBytes = sizeMs === null ? 2 * TIME_BYTES : TIME_BYTES;
+/** `endOf` is null for sessions. */
+function windowed<K>(name: string, inner: Serde<K>, endOf: ((startMs: number) => number) | null): Serde<Windowed<K>> {
+  const suffixBytes = endOf === null ? 2 * TIME_BYTES : TIME_BYTES;
   return {
     serialize(value, context) {
       const { key = null, window = null } = value as Partial<Windowed<K>>;
       const bytes = key === null || window === null ? null : inner.serialize(key!, context);
       if (bytes === null || window === null) return rejectValue(name, value, "expected { key, window }");
-      const times = sizeMs === null ? [window.endMs, window.startMs] : [window.startMs];
+      const times = endOf === null ? [window.endMs, window.startMs] : [window.startMs];
       return Buffer.concat([bytes, ...times.map((timeMs) => LONG.serialize(timeMs, context)!)]);
     },
     deserialize(bytes, context) {
@@ -24,7 +24,7 @@ function windowed<K>(name: string, inner: Serde<K>, sizeMs: number | null): Serd
         throw new TypeError(`serdes.${name}() needs at least ${suffixBytes} bytes, got ${bytes.length}`);
       const timeAt = (at: number) => LONG.deserialize(bytes.subarray(at, at + TIME_BYTES), context);
       const startMs = timeAt(bytes.length - TIME_BYTES);
-      const endMs = sizeMs === null ? timeAt(keyBytes) : startMs + sizeMs;
+      const endMs = endOf === null ? timeAt(keyBytes) : endOf(startMs);
       return { key: inner.deserialize(bytes.subarray(0, keyBytes), context), window: { startMs, endMs } };
     },
     // All windows of a key go to the key's partition.
@@ -32,8 +32,12 @@ function windowed<K>(name: string, inner: Serde<K>, sizeMs: number | null): Serd
   };
 }
 
-export function timeWindowed<K>(inner: Serde<K>, windowSizeMs: number): Serde<Windowed<K>> {
-  return windowed("timeWindowed", inner, checkedDuration("the window size", windowSizeMs));
+/** The bytes have only a window's start, so its end comes from `size`: milliseconds, or the calendar windows. */
+export function timeWindowed<K>(inner: Serde<K>, size: number | CalendarWindows): Serde<Windowed<K>> {
+  if (size instanceof CalendarWindows)
+    return windowed("timeWindowed", inner, (startMs) => size.windowOf(startMs).endMs);
+  const sizeMs = checkedDuration("the window size", size);
+  return windowed("timeWindowed", inner, (startMs) => startMs + sizeMs);
 }
 
 export function sessionWindowed<K>(inner: Serde<K>): Serde<Windowed<K>> {

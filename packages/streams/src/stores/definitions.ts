@@ -42,6 +42,7 @@ export interface SessionSpec<K, V> extends StoreSpec<K, V> {
 
 export interface WindowSpec<K, V> extends SessionSpec<K, V> {
   readonly windowSizeMs: number;
+  readonly endOf?: WindowLayout["endOf"];
   /** Disables the cache. */
   readonly retainDuplicates?: boolean | undefined;
 }
@@ -89,14 +90,14 @@ function keyValue<K, V, Stored>(name: string, spec: StoreSpec<K, V>, format: Val
 }
 
 function window<K, V, Stored>(name: string, spec: WindowSpec<K, V>, format: ValueFormat<V, Stored>) {
-  const { isTimeOrdered = false, retainDuplicates = false } = spec;
+  const { isTimeOrdered = false, retainDuplicates = false, endOf } = spec;
   const windowSizeMs = checkedDuration(`the window size of store ${name}`, spec.windowSizeMs);
   const retentionMs = checkedDuration(`the retention of store ${name}`, spec.retentionMs);
   if (retentionMs < windowSizeMs)
     throw new TopologyError(
       `the retention of store ${name} (${retentionMs} ms) must be at least its window size (${windowSizeMs} ms)`,
     );
-  const layout: WindowLayout = { kind: "window", retentionMs, isTimeOrdered, windowSizeMs, retainDuplicates };
+  const layout: WindowLayout = { kind: "window", retentionMs, isTimeOrdered, windowSizeMs, endOf, retainDuplicates };
   return define<K, V, TypedWindowStore<K, Stored>>(name, "window", spec, expiringConfigs(retentionMs), (host, keys) => {
     return new TypedWindowStore(host, keys, format(spec.value, host), spec.caching ?? false, layout);
   });

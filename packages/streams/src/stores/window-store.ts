@@ -11,12 +11,14 @@ const NO_SEQUENCE = int32String(0);
 
 export interface WindowLayout extends SegmentLayout {
   readonly windowSizeMs: number;
+  /** For windows whose lengths vary. `windowSizeMs` is then their upper bound. */
+  readonly endOf?: ((startMs: number) => number) | undefined;
   readonly retainDuplicates: boolean;
 }
 
 /** A plain or timestamped window store, with the additional methods that built-in operators use. */
 export class TypedWindowStore<K, V> extends SegmentedStore<K, V> implements WindowStore<K, V> {
-  readonly #sizeMs: number;
+  readonly endOf: (startMs: number) => number;
   /** Holds the last sequence number, so that duplicates survive a restart (SS10). Null without duplicates. */
   readonly #clock: ByteTable | null;
   #sequence: number;
@@ -27,14 +29,14 @@ export class TypedWindowStore<K, V> extends SegmentedStore<K, V> implements Wind
 
   constructor(host: StoreHost, keys: KeyCodec<K>, values: ValueCodec<V>, isCached: boolean, layout: WindowLayout) {
     super(host, keys, values, isCached && !layout.retainDuplicates, layout);
-    this.#sizeMs = layout.windowSizeMs;
+    this.endOf = layout.endOf ?? ((startMs) => startMs + layout.windowSizeMs);
     this.#clock = layout.retainDuplicates ? host.table("clock") : null;
     this.#sequence = int32At(this.#clock?.get("sequence") ?? NO_SEQUENCE, 0);
   }
 
   windowOf(rowKey: BinaryString): Window {
     const startMs = this.segments.timeOf(rowKey);
-    return { startMs, endMs: startMs + this.#sizeMs };
+    return { startMs, endMs: this.endOf(startMs) };
   }
 
   /** With duplicates, the last one. */

@@ -1,10 +1,11 @@
+import { instantOf } from "@vitrine/streams/calendar";
 import { ValueError } from "../../language/errors.ts";
 import { type Long, toInteger } from "../../values/bigint.ts";
 import { abbreviate } from "../../values/invalid-value.ts";
 import { dateOfTimestamp, DAY_MS, timeOfTimestamp } from "../../values/time.ts";
 import { datePattern } from "../date-pattern.ts";
 import type { Implementation, ScalarOverload } from "../definition.ts";
-import { checkInstant, instantOf, timeZone } from "../time-zone.ts";
+import { checkInstant, timeZone } from "../time-zone.ts";
 import { checkingLiteral, type Declaration, declare, fixed, volatile, withOptional } from "./declare.ts";
 
 /** A pattern for one of these types must not have the fields of the other. */

@@ -35,7 +35,7 @@ export abstract class FixedSizeProcessor extends WindowedProcessor<Aggregate, Ag
     this.store.putEncoded(key, row, startMs);
     this.track(startMs);
     if (!this.emitsUpdates) return;
-    const window = { startMs, endMs: startMs + this.sizeMs };
+    const window = { startMs, endMs: this.store.endOf(startMs) };
     this.emit({ key: record.key, window }, row.value, oldValue, row.timestampMs, record.headers);
   }
 }

@@ -15,8 +15,10 @@ import {
 const OPTIONS: readonly OptionName[] = [...WITH_SERDES, "store", "logging", "caching", "retentionMs"];
 
 function checkedWindows(windows: Windows): Windows {
-  if (["time", "sliding", "session"].includes(windows?.kind)) return windows;
-  throw new TopologyError(`windowedBy() expects TimeWindows, SlidingWindows or SessionWindows; got ${shown(windows)}`);
+  if (["time", "calendar", "sliding", "session"].includes(windows?.kind)) return windows;
+  throw new TopologyError(
+    `windowedBy() expects TimeWindows, CalendarWindows, SlidingWindows or SessionWindows; got ${shown(windows)}`,
+  );
 }
 
 function optionsOf(method: string, rest: unknown[]): WindowedOptions {

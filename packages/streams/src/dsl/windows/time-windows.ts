@@ -1,15 +1,23 @@
-import type { TimeWindows } from "../../api/windows.ts";
+import type { CalendarWindows, TimeWindows } from "../../api/windows.ts";
 import type { BinaryString } from "../../serdes/binary-string.ts";
 import { type AggregateStore, FixedSizeProcessor } from "./fixed-size-processor.ts";
 import type { InputRecord, WindowedSettings } from "./windowed-processor.ts";
 
-/** Aggregates tumbling and hopping windows. As in Java, null values are aggregated too. */
+/** Aggregates tumbling, hopping and calendar windows. As in Java, null values are aggregated too. */
 export class TimeWindowProcessor extends FixedSizeProcessor {
   readonly #advanceMs: number;
+  readonly #calendar: CalendarWindows | null;
 
-  constructor(settings: WindowedSettings<AggregateStore>, { sizeMs, advanceMs, graceMs }: TimeWindows) {
-    super(settings, sizeMs, sizeMs + graceMs);
-    this.#advanceMs = advanceMs;
+  constructor(settings: WindowedSettings<AggregateStore>, windows: TimeWindows | CalendarWindows) {
+    const sizeMs = windows.kind === "time" ? windows.sizeMs : windows.sizeMaxMs;
+    super(settings, sizeMs, sizeMs + windows.graceMs);
+    this.#advanceMs = windows.kind === "time" ? windows.advanceMs : sizeMs;
+    this.#calendar = windows.kind === "calendar" ? windows : null;
+  }
+
+  override openFromAt(timeMs: number): number {
+    const calendar = this.#calendar;
+    return calendar === null ? super.openFromAt(timeMs) : calendar.windowOf(timeMs - calendar.graceMs).startMs;
   }
 
   process(record: InputRecord): void {
@@ -17,6 +25,11 @@ export class TimeWindowProcessor extends FixedSizeProcessor {
     const { timestampMs } = record;
     const key = this.store.keys.encode(record.key);
     this.time.advance(timestampMs);
+    if (this.#calendar !== null) {
+      const { startMs } = this.#calendar.windowOf(timestampMs);
+      if (!this.dropsLate(startMs)) this.#update(record, key, startMs);
+      return;
+    }
     const advanceMs = this.#advanceMs;
     const boundMs = Math.max(0, timestampMs - this.sizeMs + advanceMs);
     for (let startMs = boundMs - (boundMs % advanceMs); startMs <= timestampMs; startMs += advanceMs)

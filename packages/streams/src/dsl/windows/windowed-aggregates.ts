@@ -4,7 +4,7 @@ import type { TableOptions } from "../../api/options.ts";
 import type { Windowed } from "../../api/record.ts";
 import type { Serde } from "../../api/serde.ts";
 import type { ValueAndTimestamp } from "../../api/stores.ts";
-import type { SessionWindows, SlidingWindows, TimeWindows } from "../../api/windows.ts";
+import type { CalendarWindows, SessionWindows, SlidingWindows, TimeWindows } from "../../api/windows.ts";
 import type { BuiltInProcessor, Operator } from "../../core/operator.ts";
 import type { Change, StoreDefinition } from "../../core/state.ts";
 import { sessionWindowed, timeWindowed } from "../../serdes/windowed.ts";
@@ -26,7 +26,7 @@ import { SlidingWindowProcessor } from "./sliding-windows.ts";
 import { TimeWindowProcessor } from "./time-windows.ts";
 import type { WindowedSettings } from "./windowed-processor.ts";
 
-export type Windows = TimeWindows | SlidingWindows | SessionWindows;
+export type Windows = TimeWindows | CalendarWindows | SlidingWindows | SessionWindows;
 export type WindowedOptions = TableOptions & OptionalSerdes;
 
 export interface Windowing {
@@ -70,21 +70,27 @@ function sessionStore(
   };
 }
 
+function sizeOf(windows: Exclude<Windows, SessionWindows>): number {
+  if (windows.kind === "calendar") return windows.sizeMaxMs;
+  return windows.kind === "time" ? windows.sizeMs : windows.timeDifferenceMs;
+}
+
 function windowStore(
   name: string,
   spec: SessionSpec<unknown, unknown>,
-  windows: TimeWindows | SlidingWindows,
+  windows: Exclude<Windows, SessionWindows>,
 ): WindowedStore {
-  const windowSizeMs = windows.kind === "time" ? windows.sizeMs : windows.timeDifferenceMs;
-  const definition = defineTimestampedWindowStore(name, { ...spec, windowSizeMs });
+  const windowSizeMs = sizeOf(windows);
+  const endOf = windows.kind === "calendar" ? (startMs: number) => windows.windowOf(startMs).endMs : undefined;
+  const definition = defineTimestampedWindowStore(name, { ...spec, windowSizeMs, endOf });
   return {
     definition,
-    keySerde: timeWindowed(spec.key, windowSizeMs),
-    graceMs: windows.kind === "time" ? windows.graceMs : windows.graceMs + 1,
+    keySerde: timeWindowed(spec.key, windows.kind === "calendar" ? windows : windowSizeMs),
+    graceMs: windows.kind === "sliding" ? windows.graceMs + 1 : windows.graceMs,
     processor: (settings) =>
-      windows.kind === "time"
-        ? new TimeWindowProcessor({ ...settings, definition }, windows)
-        : new SlidingWindowProcessor({ ...settings, definition }, windows),
+      windows.kind === "sliding"
+        ? new SlidingWindowProcessor({ ...settings, definition }, windows)
+        : new TimeWindowProcessor({ ...settings, definition }, windows),
     reader(operator) {
       const store = operator.getStateStore(definition);
       return ({ key, window }) => store.get(key, window.startMs);
@@ -94,14 +100,14 @@ function windowStore(
 
 function retentionOf(name: string, windows: Windows, givenMs: number | undefined): number {
   const [spanMs, span] =
-    windows.kind === "time"
-      ? [windows.sizeMs, "the window size"]
+    windows.kind === "time" || windows.kind === "calendar"
+      ? [sizeOf(windows), "the window size"]
       : windows.kind === "session"
         ? [windows.gapMs, "the inactivity gap"]
         : [2 * windows.timeDifferenceMs, "twice the time difference"];
   const minMs = spanMs + windows.graceMs;
   // Java's minimum lets the oldest open session expire, and the window that precedes the oldest open sliding window.
-  const neededMs = minMs + { time: 0, session: 1, sliding: 2 }[windows.kind];
+  const neededMs = minMs + { time: 0, calendar: 0, session: 1, sliding: 2 }[windows.kind];
   if (givenMs === undefined || givenMs >= minMs) return Math.max(givenMs ?? 0, neededMs);
   throw new TopologyError(
     `the retentionMs of store ${name} must be at least ${minMs}, ${span} plus the grace period; got ${givenMs}`,
@@ -121,7 +127,7 @@ function windowedTable(
     ...context.serdes(options, inherited),
     logging: options.logging,
     // As in Java.
-    caching: (options.caching ?? true) && (!emitsFinal || windows.kind === "time"),
+    caching: (options.caching ?? true) && (!emitsFinal || windows.kind === "time" || windows.kind === "calendar"),
     isQueryable: options.store !== undefined,
     isTimeOrdered: emitsFinal,
     retentionMs: retentionOf(storeName, windows, options.retentionMs),

@@ -63,7 +63,11 @@ export abstract class WindowedProcessor<
 
   /** The earliest time of a row that is not closed. */
   get openFromMs(): number {
-    return this.time.timeMs - this.#closesAfterMs + 1;
+    return this.openFromAt(this.time.timeMs);
+  }
+
+  openFromAt(timeMs: number): number {
+    return timeMs - this.#closesAfterMs + 1;
   }
 
   initial(): unknown {
@@ -105,7 +109,7 @@ export abstract class WindowedProcessor<
     const { store, openFromMs } = this;
     if (openFromMs <= this.#earliestOpenMs) return;
     try {
-      for (const [key, stored] of store.fetchByTime(previousMs - this.#closesAfterMs + 1, openFromMs - 1))
+      for (const [key, stored] of store.fetchByTime(this.openFromAt(previousMs), openFromMs - 1))
         this.#emitStored(key, stored, null);
     } catch (error) {
       throw emissionError(this.operator, error);

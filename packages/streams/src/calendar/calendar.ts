@@ -1,0 +1,86 @@
+/** Divides time into the days, weeks, months, quarters or years of a time zone. See SPEC.md. */
+import type { Window } from "../api/record.ts";
+
+export const CALENDAR_UNITS = ["day", "week", "month", "quarter", "year"] as const;
+export type CalendarUnit = (typeof CALENDAR_UNITS)[number];
+
+export interface ZoneRules {
+  /** Local time minus UTC. */
+  offsetMs(instantMs: number): number;
+}
+
+const DAY_MS = 86_400_000;
+const MONTHS = { month: 1, quarter: 3, year: 12 };
+/** Dates and weekdays repeat after 400 years, which extends the calendar beyond the range of `Date`. */
+const CYCLE_MS = 146_097 * DAY_MS;
+const DATE_MAX_MS = 8e15;
+const CACHED_DAYS_MAX = 4_096;
+
+/** Throws a `RangeError` if Node does not know the zone. */
+export function zoneRulesOf(timeZone: string): ZoneRules {
+  const format = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" });
+  return {
+    offsetMs(instantMs) {
+      const [, sign, hours = 0, minutes = 0, seconds = 0] =
+        /GMT(.)(\d+):(\d+)(?::(\d+))?/.exec(format.format(instantMs)) ?? [];
+      return (sign === "+" ? 1_000 : -1_000) * (3_600 * Number(hours) + 60 * Number(minutes) + Number(seconds));
+    },
+  };
+}
+
+/** As in Java, a local time that occurs twice is the earlier one, and one that is skipped moves forward. */
+export function instantOf(localMs: number, zone: ZoneRules): number {
+  const beforeMs = zone.offsetMs(localMs - DAY_MS);
+  if (zone.offsetMs(localMs - beforeMs) === beforeMs) return localMs - beforeMs;
+  const afterMs = zone.offsetMs(localMs + DAY_MS);
+  return localMs - (zone.offsetMs(localMs - afterMs) === afterMs ? afterMs : beforeMs);
+}
+
+/** The first day of the period that contains `day`, and that of the next, in days since 1970 (SK2). */
+function daysOfPeriod(unit: CalendarUnit, day: number): readonly [first: number, next: number] {
+  if (unit === "day") return [day, day + 1];
+  const date = new Date(day * DAY_MS);
+  if (unit === "week") {
+    const monday = day - ((date.getUTCDay() + 6) % 7);
+    return [monday, monday + 7];
+  }
+  const month = date.getUTCMonth() - (date.getUTCMonth() % MONTHS[unit]);
+  return [date.setUTCMonth(month, 1) / DAY_MS, date.setUTCMonth(month + MONTHS[unit]) / DAY_MS];
+}
+
+export class Calendar {
+  readonly #unit: CalendarUnit;
+  readonly #zone: ZoneRules;
+  /** By local day, because looking up an offset takes microseconds. */
+  readonly #periods = new Map<number, Window>();
+
+  constructor(unit: CalendarUnit, zone: ZoneRules) {
+    this.#unit = unit;
+    this.#zone = zone;
+  }
+
+  /** SK1. */
+  periodOf(instantMs: number): Window {
+    if (Math.abs(instantMs) > DATE_MAX_MS) {
+      const shiftMs = (Math.trunc(instantMs / CYCLE_MS) - Math.sign(instantMs)) * CYCLE_MS;
+      const { startMs, endMs } = this.periodOf(instantMs - shiftMs);
+      return { startMs: startMs + shiftMs, endMs: endMs + shiftMs };
+    }
+    // The local day is that of UTC, or one next to it.
+    let day = Math.floor(instantMs / DAY_MS);
+    let period = this.#periodOfDay(day);
+    while (instantMs < period.startMs) period = this.#periodOfDay(--day);
+    while (instantMs >= period.endMs) period = this.#periodOfDay(++day);
+    return period;
+  }
+
+  #periodOfDay(day: number): Window {
+    const known = this.#periods.get(day);
+    if (known !== undefined) return known;
+    const [first, next] = daysOfPeriod(this.#unit, day);
+    const period = { startMs: instantOf(first * DAY_MS, this.#zone), endMs: instantOf(next * DAY_MS, this.#zone) };
+    if (this.#periods.size >= CACHED_DAYS_MAX) this.#periods.clear();
+    this.#periods.set(day, period);
+    return period;
+  }
+}
