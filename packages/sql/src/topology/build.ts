@@ -11,6 +11,7 @@ import type { OnProblem } from "./problems.ts";
 import { notBeyond, type TimestampReader, timestampReader } from "./row-time.ts";
 import { layoutKeySerde, layoutValueSerde } from "./source-rows.ts";
 import { addSteps } from "./steps.ts";
+import { onlyProjectsOrRekeys } from "./tombstones.ts";
 
 function withTimestamps(changes: Changes, read: TimestampReader, onProblem: OnProblem): Changes {
   return addOperator(changes, "result-timestamp", "TIMESTAMP", ({ key, value, timestampMs, headers }, operator) => {
@@ -43,7 +44,7 @@ export function buildPersistent({ root, sink }: PersistentPlan, options: BuildOp
   const writesInputTime =
     sink.timestamp === null || stepsOf(root).some(({ kind }) => kind === "join" || kind === "aggregate");
   const context = { builder, registry, onProblem, isSingleTask: false, ...(writesInputTime && { latestTimeMs }) };
-  const results = addSteps(context, root, names);
+  const results = addSteps({ ...context, forwardsTombstones: onlyProjectsOrRekeys(root) }, root, names);
   const changes = usesRegistry(sink.keyFormat) || usesRegistry(sink.valueFormat) ? withoutSchemaIds(results) : results;
   const read = timestampReader(sink);
   const serdes = { key: layoutKeySerde(sink, registry), value: layoutValueSerde(sink, registry) };

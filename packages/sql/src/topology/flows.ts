@@ -23,6 +23,8 @@ export interface BuildContext extends BuildOptions {
   readonly builder: StreamsBuilder;
   /** One task reads all partitions, so nothing is repartitioned (XT12). */
   readonly isSingleTask: boolean;
+  /** The rows of streams may be null (XT17). */
+  readonly forwardsTombstones?: boolean;
 }
 
 export interface RowSerdes {

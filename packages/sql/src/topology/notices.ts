@@ -44,7 +44,7 @@ const DROP_MESSAGES = new Map<DropReason, (count: number, at: string) => string>
   [
     "null_value",
     (count, at) =>
-      `Skipped ${counted(count, "record")} with a NULL value${at}. Streams ignore tombstones; ` +
+      `Skipped ${counted(count, "record")} with a NULL value${at}. This query ignores tombstones; ` +
       "declare the topic as a table to apply them.",
   ],
   [

@@ -39,7 +39,7 @@ export function readSource(context: BuildContext, step: StepOf<"source">, readsA
     if (isTable && record.key === null) operator.drop("null_key");
     else if (record.value !== null)
       operator.emit(recordWith(record, record.key, rowOf(record as DecodedRecord, operator.task.cursor.source!)));
-    else if (isTable) operator.emit(record);
+    else if (isTable || context.forwardsTombstones === true) operator.emit(record);
     else operator.drop("null_value");
   });
 }

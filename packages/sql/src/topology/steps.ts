@@ -20,6 +20,7 @@ import { conditionOf, explosionOf, keyFunctionOf, projectionOf } from "./row-fun
 import { withRowTime } from "./row-time.ts";
 import { readSource } from "./sources.ts";
 import { partitionKeySerde, storeSerdes } from "./store-serdes.ts";
+import { tombstoneKeyFunctionOf } from "./tombstones.ts";
 
 /** What the later steps need of a step. */
 interface Demand {
@@ -72,9 +73,10 @@ function repartition(context: BuildContext, step: StepOf<"rekey">, rows: Changes
 function selectKey(context: BuildContext, step: StepOf<"rekey">, rows: RowStream): RowStream {
   if (step.expressions === null) return rows;
   const keyOf = keyFunctionOf(step.expressions, context.onProblem);
+  const tombstoneKeyOf = tombstoneKeyFunctionOf(step, context.onProblem);
   const keepsWindow = step.key.window !== null;
   return addOperator(rows, `${step.id}-key`, "select key", (record, operator) => {
-    const columns = keyOf(record.value);
+    const columns = record.value === null ? tombstoneKeyOf(record.key) : keyOf(record.value);
     if (columns === null) return;
     let key: RowKey | null = isNullKey(columns) ? null : columns;
     if (keepsWindow && key !== null)
@@ -101,8 +103,10 @@ function streamOf(context: BuildContext, step: Step, demand: Demand): RowStream 
   switch (step.kind) {
     case "filter":
       return input.filter(conditionOf(step, onProblem), named);
-    case "project":
-      return input.mapValues(projectionOf(step, onProblem, demand.names), named);
+    case "project": {
+      const project = projectionOf(step, onProblem, demand.names);
+      return (input as Changes).mapValues((row) => row && project(row), named) as RowStream;
+    }
     case "explode":
       return input.flatMapValues(explosionOf(step, onProblem, demand.names.length > 0), named);
     case "rekey": {
