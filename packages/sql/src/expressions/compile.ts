@@ -22,6 +22,7 @@ import {
   evaluateAll,
   findField,
 } from "./compound.ts";
+import { nullOnFailure } from "./failed-parts.ts";
 import { type Budget, lambdaOf, type Variable } from "./lambda.ts";
 import { compileLike } from "./like.ts";
 import { compileNumber, literalOf } from "./literals.ts";
@@ -111,12 +112,18 @@ function isCostly({ kind }: Expression, operand: SqlType, scope: Scope): boolean
   return operand.kind !== "STRING" || scope.lambdaDepth > 0 || kind === "like" || kind === "cast";
 }
 
+/** XE28. Reading a column cannot fail. */
+function asPart(node: Expression, compiled: Compiled): Compiled {
+  return node.kind === "slot" ? compiled : nullOnFailure(compiled);
+}
+
 function compile(node: Expression, scope: Scope): Compiled {
   const { at } = node;
   const child = (operand: Expression): Compiled => {
     const compiled = compile(operand, scope);
     return isCostly(node, compiled.type, scope) ? metered(compiled) : compiled;
   };
+  const element = (operand: Expression): Compiled => asPart(operand, child(operand));
   const negateIf = (isNegated: boolean, test: Compiled): Compiled => (isNegated ? compileNot(test, at) : test);
   switch (node.kind) {
     case "null":
@@ -172,14 +179,14 @@ function compile(node: Expression, scope: Scope): Compiled {
     case "subscript":
       return compileSubscript(child(node.operand), child(node.index), at);
     case "array":
-      return compileArray(node.items.map(child), at);
+      return compileArray(node.items.map(element), at);
     case "map": {
       const keys = node.entries.map(({ key }) => child(key));
-      const values = node.entries.map(({ value }) => child(value));
+      const values = node.entries.map(({ value }) => element(value));
       return compileMap(keys, values, at);
     }
     case "struct": {
-      const fields = node.fields.map(({ name, value }) => ({ name, value: child(value) }));
+      const fields = node.fields.map(({ name, value }) => ({ name, value: element(value) }));
       return compileStruct(fields);
     }
   }
@@ -245,7 +252,7 @@ function compileCall(call: ExpressionOf<"call">, scope: Scope): Compiled {
   const resolved = resolveCall(definition, argumentsOf(call, scope), call.at);
   const { type } = resolved;
   const args = resolved.args.map((argument, index) =>
-    call.args[index]?.kind === "lambda" ? argument : metered(argument),
+    call.args[index]?.kind === "lambda" ? argument : asPart(call.args[index]!, metered(argument)),
   );
   const evaluate = scalarEvaluator({ ...resolved, args });
   return lengthChecked(definition.isVolatile ? { type, evaluate } : derive(type, args, evaluate));

@@ -1,5 +1,5 @@
 /** Lambdas: their parameters and the bound on their work (XE21). */
-import { ValueError } from "../language/errors.ts";
+import { LimitError } from "../values/limit-error.ts";
 import type { SqlType } from "../language/types.ts";
 import { isCompound } from "../values/compare.ts";
 import { LENGTH_MAX } from "../values/limits.ts";
@@ -48,7 +48,7 @@ export function lambdaOf(
     spend(CALL_UNITS + size);
     if (budget.remaining >= 0) return result;
     const limits = `${WORK_MAX / CALL_COST} calls or ${WORK_MAX / 1e6} MB of results`;
-    throw new ValueError(`a lambda exceeded the limit of ${limits} for one row; use smaller collections`);
+    throw new LimitError(`a lambda exceeded the limit of ${limits} for one row; use smaller collections`);
   };
   const prepare = (row: Row): Value => {
     currentRow = row;

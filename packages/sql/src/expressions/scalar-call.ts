@@ -8,6 +8,13 @@ export function scalarEvaluator({ overload, args, implementation }: Resolved<Sca
   const apply = implementation as (...values: Value[]) => Value;
   const isStrict = overload.acceptsNull !== true;
   const evaluators = args.map((argument) => argument.evaluate);
+  if (overload.stopsAtFirstValue) {
+    return (row) => {
+      let value: Value = null;
+      for (let at = 0; value === null && at < evaluators.length; at++) value = evaluators[at]!(row);
+      return apply(value);
+    };
+  }
   const [first, second, third, fourth] = evaluators;
   if (first === undefined) return () => apply();
   if (second === undefined) {

@@ -39,6 +39,8 @@ export interface FunctionDefinition<O> {
 export interface ScalarOverload extends Overload<Implementation<Value>> {
   /** Without it, the result is NULL if an argument is, and the implementation is not called. */
   readonly acceptsNull?: true;
+  /** The implementation gets only the first argument that is not NULL, and later ones are not evaluated. */
+  readonly stopsAtFirstValue?: true;
 }
 
 export interface ScalarFunction extends FunctionDefinition<ScalarOverload> {

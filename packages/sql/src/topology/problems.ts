@@ -2,7 +2,8 @@
 import { errorMessageOf } from "@vitrine/core";
 import { type ProcessingConfig, type RecordMetadata, StreamsError } from "@vitrine/streams";
 import { withoutDeadLetters } from "@vitrine/streams/embedding";
-import type { Evaluator } from "../values/value.ts";
+import { evaluateReportingParts } from "../expressions/failed-parts.ts";
+import type { Row } from "../values/value.ts";
 
 export interface Problem {
   readonly reason: "unreadable" | "invalid_timestamp" | "error";
@@ -21,10 +22,15 @@ export function reportError(onProblem: OnProblem, effect: string, error: unknown
 }
 
 /** Returns NULL instead of throwing. `effect` tells the user what that NULL causes. */
-export function guarded(evaluate: Evaluator, onProblem: OnProblem, effect: string): Evaluator {
+export function guarded<Result>(
+  evaluate: (row: Row) => Result,
+  onProblem: OnProblem,
+  effect: string,
+): (row: Row) => Result | null {
+  const onFailedPart = (error: unknown) => reportError(onProblem, "an element or argument was set to NULL", error);
   return (row) => {
     try {
-      return evaluate(row);
+      return evaluateReportingParts(evaluate, row, onFailedPart);
     } catch (error) {
       reportError(onProblem, effect, error);
       return null;

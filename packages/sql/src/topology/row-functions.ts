@@ -108,12 +108,5 @@ export function explosionOf(
 /** The function returns null if an expression fails. */
 export function keyFunctionOf(expressions: readonly Expression[], onProblem: OnProblem): (row: Row) => Row | null {
   const keyOf = rowFunctionOf(expressions.map((expression) => compileExpression(expression).evaluate));
-  return (row) => {
-    try {
-      return keyOf(row);
-    } catch (error) {
-      reportError(onProblem, "a record was skipped because its key could not be computed", error);
-      return null;
-    }
-  };
+  return guarded(keyOf, onProblem, "a record was skipped because its key could not be computed");
 }

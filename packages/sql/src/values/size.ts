@@ -1,6 +1,6 @@
 /** The size of a value: an estimate of its bytes, in memory or serialized (XE27). */
 import type { Big } from "big.js";
-import { ValueError } from "../language/errors.ts";
+import { LimitError } from "./limit-error.ts";
 import type { Row, Value } from "./value.ts";
 
 /** Of a row, and of a computed ARRAY, MAP or STRUCT. */
@@ -24,6 +24,6 @@ export function sizeOf(value: Value, limit = SIZE_MAX): number {
   return size;
 }
 
-export function tooLarge(what: string): ValueError {
-  return new ValueError(`${what} would be larger than ${SIZE_MAX / 1e6} MB; use fewer or smaller values`);
+export function tooLarge(what: string): LimitError {
+  return new LimitError(`${what} would be larger than ${SIZE_MAX / 1e6} MB; use fewer or smaller values`);
 }

@@ -2,7 +2,7 @@
  * Bounds the time that the expressions of one row take (XE26), because all queries share one thread. Operations report
  * a rough cost, which decides only when the clock is read. Evaluation is synchronous, so all queries share this state.
  */
-import { ValueError } from "../language/errors.ts";
+import { LimitError } from "./limit-error.ts";
 
 const ROW_CPU_MAX_MS = 1_000;
 /** A unit is about the work for one character. */
@@ -31,20 +31,20 @@ export class CpuTimer {
   }
 }
 
-const NOT_FOLDED = new ValueError("the constant is too costly to compute while the query is planned");
+const NOT_FOLDED = new LimitError("the constant is too costly to compute while the query is planned");
 
 let activity: "none" | "row" | "folding" = "none";
 let remainingUnits = 0;
 let timer: CpuTimer | null = null;
 
-/** Call it before the work. Throws a `ValueError` once the row's time is used up. */
+/** Call it before the work. Throws a `LimitError` once the row's time is used up. */
 export function spend(units: number): void {
   remainingUnits -= units;
   if (remainingUnits >= 0) return;
   if (activity === "folding") throw NOT_FOLDED;
   if (activity === "row" && (timer ??= new CpuTimer()).exceeds(ROW_CPU_MAX_MS)) {
     remainingUnits = -1;
-    throw new ValueError(
+    throw new LimitError(
       `the expressions of one row exceeded ${ROW_CPU_MAX_MS} ms of processor time; simplify them or use smaller values`,
     );
   }
@@ -66,7 +66,7 @@ export function timeLimited<Input, Result>(compute: (row: Input) => Result): (ro
   };
 }
 
-/** Computes a constant at compile time. Throws a `ValueError` if that is not cheap. */
+/** Computes a constant at compile time. Throws a `LimitError` if that is not cheap. */
 export function fold<Result>(compute: () => Result): Result {
   const outer = activity;
   activity = "folding";

@@ -28,6 +28,11 @@ const extreme = (sign: 1 | -1): ScalarOverload => ({
   },
 });
 
+const firstValue = (parameters: string): ScalarOverload => ({
+  ...acceptingNull(fixed(parameters, "T", (value: Value) => value)),
+  stopsAtFirstValue: true,
+});
+
 export const NULL_FUNCTIONS = declare("Nulls and comparison", [
   [
     "AS_VALUE",
@@ -39,16 +44,14 @@ export const NULL_FUNCTIONS = declare("Nulls and comparison", [
     "COALESCE",
     "The first argument that is not NULL.",
     ["COALESCE(NULL, 'a', 'b')", '"a"'],
-    acceptingNull(
-      fixed("first T, ...rest T", "T", (...values: Value[]) => values.find((value) => value !== null) ?? null),
-    ),
+    firstValue("first T, ...rest T"),
   ],
   ["GREATEST", "The largest argument, ignoring NULL.", ["GREATEST(1, NULL, 3)", "3"], extreme(1)],
   [
     "IFNULL",
     "The value, or the alternative if the value is NULL.",
     ["IFNULL(NULL, 0)", "0"],
-    acceptingNull(fixed("value T, alternative T", "T", (value: Value, alternative: Value) => value ?? alternative)),
+    firstValue("value T, alternative T"),
   ],
   ["LEAST", "The smallest argument, ignoring NULL.", ["LEAST('b', 'a')", '"a"'], extreme(-1)],
   [
