@@ -1,11 +1,12 @@
 /** CREATE ... AS SELECT and INSERT INTO ... SELECT (XP26 to XP28). */
 import type { Catalog, Column, Format, SourceDefinition } from "../catalog/definitions.ts";
+import { compileExpression } from "../expressions/compile.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import { formatExpression } from "../language/format.ts";
 import { formatName } from "../language/names.ts";
 import type { Query, StatementOf } from "../language/statement.ts";
-import { type Field, formatType, isSameType } from "../language/types.ts";
-import { canCoerce } from "../values/cast.ts";
+import { type Field, formatType, isSameType, type SqlType } from "../language/types.ts";
+import { canCoerce, isNumeric } from "../values/cast.ts";
 import { describeWindow } from "./joins.ts";
 import {
   checkFormats,
@@ -191,7 +192,7 @@ function matchValues(values: readonly OutputColumn[], sink: SourceDefinition, at
         at,
       );
     if (isSameType(value.type, type)) return value;
-    if (canCoerce(value.type, type))
+    if (canCoerce(value.type, type) || isFittingLiteral(value, type))
       return { ...value, type, computed: { kind: "cast", operand: value.computed, type } };
     throw new SqlError(
       `${column} is ${formatType(value.type)} in the query, but ${typeText} in ${formatName(sink.name)}; ` +
@@ -199,6 +200,18 @@ function matchValues(values: readonly OutputColumn[], sink: SourceDefinition, at
       value.at,
     );
   });
+}
+
+/** A numeric literal converts to any DECIMAL that holds it exactly (XE5). */
+function isFittingLiteral({ computed, type }: OutputColumn, target: SqlType): boolean {
+  if (target.kind !== "DECIMAL" || !isNumeric(type)) return false;
+  try {
+    compileExpression(computed, target);
+    return true;
+  } catch (error) {
+    if (error instanceof SqlError) return false;
+    throw error;
+  }
 }
 
 /** The schema must begin with the selected columns. An unwrapped column has no name in it. */

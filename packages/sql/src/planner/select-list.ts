@@ -18,6 +18,8 @@ export interface SelectedColumn extends Field {
 interface Expanded {
   readonly name: string | null;
   readonly expression: Expression;
+  /** It is named after a struct field, so it gets a suffix if that name is in use. */
+  readonly isField?: boolean;
 }
 
 export function expandSelectList(query: Query, scope: Scope, isPersistent = false): SelectedColumn[] {
@@ -30,11 +32,17 @@ export function expandSelectList(query: Query, scope: Scope, isPersistent = fals
     }
   };
   const selected = new Map<string, SelectedColumn>();
+  const fieldName = (field: string): string => {
+    const isTaken = (name: string) => selected.has(name) || aliases.has(name) || scope.columnsNamed(name).length > 0;
+    let name = field;
+    for (let suffix = 1; isTaken(name); suffix++) name = `${field}_${suffix}`;
+    return name;
+  };
   for (const item of query.items) {
     const { at } = item;
     const expanded = item.kind === "all" ? expandStar(item, query, scope, isPersistent) : expandItem(item, scope);
-    for (const { name: given, expression } of expanded) {
-      const name = given ?? generateName();
+    for (const { name: given, expression, isField } of expanded) {
+      const name = isField === true ? fieldName(given!) : (given ?? generateName());
       if (selected.has(name))
         throw new SqlError(`the result has two columns named ${formatName(name)}; rename one with AS`, at);
       if (selected.size === COLUMNS_MAX)
@@ -47,7 +55,8 @@ export function expandSelectList(query: Query, scope: Scope, isPersistent = fals
 
 function expandItem(item: Exclude<SelectItem, { kind: "all" }>, scope: Scope): Expanded[] {
   const expression = scope.resolve(item.expression);
-  if (item.kind === "expression") return [{ name: item.alias ?? defaultName(item.expression, scope), expression }];
+  if (item.kind === "expression")
+    return [item.alias === null ? unaliased(item.expression, expression, scope) : { name: item.alias, expression }];
   const type = typeOf(expression);
   if (type.kind !== "STRUCT")
     throw new SqlError(`->* needs a STRUCT, not ${formatType(type)}; remove ->* to select the value`, item.at);
@@ -55,6 +64,10 @@ function expandItem(item: Exclude<SelectItem, { kind: "all" }>, scope: Scope): E
     name,
     expression: { kind: "field", operand: expression, name, at: item.at },
   }));
+}
+
+function unaliased(written: Expression, expression: Expression, scope: Scope): Expanded {
+  return { name: defaultName(written, scope), expression, isField: written.kind === "field" };
 }
 
 function defaultName(written: Expression, scope: Scope): string | null {
@@ -91,7 +104,7 @@ function expandStar(item: SelectItem & { kind: "all" }, query: Query, scope: Sco
       ({ expression }) =>
         expression.kind !== "null" && !columns.some((column) => column === scope.columnOf(expression)),
     )
-    .map(({ written, expression }) => ({ name: defaultName(written, scope), expression }));
+    .map(({ written, expression }) => unaliased(written, expression, scope));
   if (newKey.length === 0 && scope.syntheticKey !== null) computedKey.push(scope.syntheticKey);
   const explicit = new Set(
     query.items.map((other) =>
