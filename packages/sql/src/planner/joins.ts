@@ -7,18 +7,19 @@ import { formatExpression } from "../language/format.ts";
 import { formatName } from "../language/names.ts";
 import type { Join, Query } from "../language/statement.ts";
 import { BIGINT, formatType, isSameType } from "../language/types.ts";
-import { requireKeyType, requireScalar, typeOf } from "./expression-checks.ts";
+import { requireCondition, requireKeyType, typeOf } from "./expression-checks.ts";
+import { conjunctionOf, equalitiesOf, equalitiesOnKey, type Equality } from "./join-condition.ts";
 import type { Scope } from "./scope.ts";
-import { listNames } from "./sources.ts";
 import {
   buildNarrow,
+  filterStage,
   idsIn,
   internalKey,
   isKeyedBy,
+  isSameExpression,
   type KeyPart,
   localize,
   rekeyStage,
-  slotsIn,
   sourceStage,
   type Stage,
   UNUSED,
@@ -26,8 +27,8 @@ import {
 
 interface Side {
   readonly stage: Stage;
-  /** Its operand of the ON condition. */
-  readonly on: Expression;
+  /** Its operands of the ON condition. */
+  readonly on: readonly Expression[];
   readonly isKeyed: boolean;
 }
 
@@ -42,55 +43,53 @@ export function planFrom(query: Query, scope: Scope, catalog: Catalog): Stage {
           "join the copy",
         join.relation.at,
       );
-    const [leftOn, rightOn] = operandsOf(join, index + 1, scope);
-    const [left, right] = [sideOf(stage, leftOn), sideOf(others[index]!, rightOn)];
+    const joined = others[index]!;
+    const equalities = equalitiesOf(join, index + 1, scope);
+    const keys = joinKeyOf(equalities, stage, joined);
+    const [left, right] = [sideOf(stage, keys, "left"), sideOf(joined, keys, "right")];
     checkJoin(join, left, right, scope);
     const isLast = index === query.joins.length - 1;
     const timeId = isLast ? scope.columnsNamed("ROWTIME").at(-1)!.index : UNUSED;
-    stage = joinStage(`join-${index + 1}`, join, left, right, timeId);
+    const id = `join-${index + 1}`;
+    const rest = equalities.filter((equality) => !keys.includes(equality));
+    stage = withOtherEqualities(id, join, joinStage(id, join, left, right, timeId), rest);
   }
-  const selector = stage.keyParts[0]?.selectors[0];
-  if (selector !== undefined && selector.kind !== "slot") scope.defineSyntheticKey(selector);
+  for (const { selectors } of stage.keyParts)
+    if (selectors[0]!.kind !== "slot") scope.defineSyntheticKey(selectors[0]!);
   return stage;
 }
 
-function sideOf(stage: Stage, on: Expression): Side {
-  return { stage, on, isKeyed: isKeyedBy(stage, [on]) };
+/** The equalities that form the key of the join, in the order of a side's key if they match one. */
+function joinKeyOf(all: Equality[], left: Stage, right: Stage): Equality[] {
+  const onRight = equalitiesOnKey(all, "right", right);
+  if (right.produces === "TABLE") return onRight ?? all;
+  return [equalitiesOnKey(all, "left", left), onRight].find((found) => found?.length === all.length) ?? all;
 }
 
-/** The operand for the sources before the JOIN, and that for the joined source, which has the index `position`. */
-function operandsOf(join: Join, position: number, scope: Scope): [Expression, Expression] {
-  const on = scope.resolve(join.on);
-  if (on.kind !== "binary" || on.operator !== "=")
+function sideOf(stage: Stage, keys: readonly Equality[], side: keyof Equality): Side {
+  const on = keys.map((equality) => equality[side]);
+  const repeated = on.find((operand, index) => on.slice(0, index).some((other) => isSameExpression(operand, other)));
+  if (repeated !== undefined)
+    throw new SqlError("ON compares the same expression twice; move one of its equalities to WHERE", repeated.at);
+  return { stage, on, isKeyed: isKeyedBy(stage, on) };
+}
+
+/** A table is looked up by its key, so equalities on its other columns filter the result (XP12). */
+function withOtherEqualities(id: string, { type, relation }: Join, joined: Stage, rest: readonly Equality[]): Stage {
+  if (rest.length === 0) return joined;
+  if (type !== "INNER")
     throw new SqlError(
-      "ON must be a single equality, such as a.id = b.id; move other conditions to WHERE, or compare two STRUCTs",
-      on.at ?? join.at,
+      `a ${type} JOIN can compare only the primary key of table ${formatName(relation.name)}; use an INNER JOIN, ` +
+        "or move this equality to WHERE or CASE",
+      rest[0]!.right.at,
     );
-  requireScalar(on, "ON");
-  const sidesOf = (operand: Expression): string => {
-    const sides = slotsIn(operand).map((slot) => {
-      const { relation, name } = scope.columnOf(slot)!;
-      if (relation === null)
-        throw new SqlError(`${name} in ON does not belong to a source; use a column of a source`, slot.at);
-      const index = scope.relations.indexOf(relation);
-      if (index <= position) return index === position ? "right" : "left";
-      throw new SqlError(`${formatName(relation.alias)} is used before it is joined; reorder the joins`, slot.at);
-    });
-    return [...new Set(sides)].join();
-  };
-  const sides = `${sidesOf(on.left)}=${sidesOf(on.right)}`;
-  if (sides === "left=right") return [on.left, on.right];
-  if (sides === "right=left") return [on.right, on.left];
-  const aliases = scope.relations.map(({ alias }) => alias);
-  throw new SqlError(
-    `ON does not compare the two sides of the join; use only columns of ${listNames(aliases.slice(0, position))} on ` +
-      `one side of =, and only columns of ${formatName(aliases[position]!)} on the other`,
-    on.at,
-  );
+  const condition = conjunctionOf(rest);
+  requireCondition(condition, "ON");
+  return filterStage(`${id}-on`, joined, condition);
 }
 
 function checkJoin(join: Join, left: Side, right: Side, scope: Scope): void {
-  const text = (expression: Expression): string => formatExpression(scope.unresolve(expression));
+  const text = (...list: Expression[]): string => list.map((one) => formatExpression(scope.unresolve(one))).join(", ");
   const name = formatName(join.relation.name);
   const reject = (reason: string, at = join.at): never => {
     throw new SqlError(reason, at);
@@ -105,31 +104,34 @@ function checkJoin(join: Join, left: Side, right: Side, scope: Scope): void {
     if (left.stage.produces === "STREAM" && isOuterOnRight)
       reject(`a stream and a table cannot have a ${join.type} JOIN; use an INNER or LEFT JOIN`);
     const keys = right.stage.keyParts.map(({ equals }) => text(equals[0]!));
-    if (keys.length > 1)
+    if (keys.length > 1 && !right.isKeyed)
       reject(
-        `table ${name} cannot be joined, because its primary key has several columns (${keys.join(", ")}); ` +
-          "create a table with a single key column, which may be a STRUCT",
-        right.on.at,
+        `the primary key of table ${name} has several columns (${keys.join(", ")}); compare each of them in ON, ` +
+          "combined with AND",
+        right.on[0]!.at,
       );
     if (!right.isKeyed)
       reject(
-        `table ${name} can be joined only on its primary key; replace ${text(right.on)} with ${keys[0]}`,
-        right.on.at,
+        `table ${name} can be joined only on its primary key; replace ${text(...right.on)} with ${keys[0]}`,
+        right.on[0]!.at,
       );
     if (left.stage.produces === "TABLE" && !left.isKeyed && isOuterOnRight)
       reject(
-        `a ${join.type} JOIN of tables needs the primary key of both sides, but ${text(left.on)} is not the key of ` +
+        `a ${join.type} JOIN of tables needs the primary key of both sides, but ${text(...left.on)} is not the key of ` +
           "the left side; use an INNER or LEFT JOIN, or create a table for each join",
-        left.on.at,
+        left.on[0]!.at,
       );
   }
-  const [leftType, rightType] = [left, right].map(({ on }) => requireKeyType(typeOf(on), on.at));
-  if (!isSameType(leftType!, rightType!))
-    reject(
-      `the sides of a join must have the same type, but ${text(left.on)} is ${formatType(leftType!)} and ` +
-        `${text(right.on)} is ${formatType(rightType!)}; write CAST(${text(left.on)} AS ${formatType(rightType!)})`,
-      left.on.at,
-    );
+  for (const [index, leftOn] of left.on.entries()) {
+    const rightOn = right.on[index]!;
+    const [leftType, rightType] = [leftOn, rightOn].map((on) => requireKeyType(typeOf(on), on.at));
+    if (!isSameType(leftType!, rightType!))
+      reject(
+        `the sides of a join must have the same type, but ${text(leftOn)} is ${formatType(leftType!)} and ` +
+          `${text(rightOn)} is ${formatType(rightType!)}; write CAST(${text(leftOn)} AS ${formatType(rightType!)})`,
+        leftOn.at,
+      );
+  }
   const [leftWindow, rightWindow] = [left.stage.key.window, right.stage.key.window];
   if (leftWindow === null && rightWindow === null) return;
   if (describeWindow(leftWindow) !== describeWindow(rightWindow))
@@ -138,7 +140,8 @@ function checkJoin(join: Join, left: Side, right: Side, scope: Scope): void {
         "join sources with the same windows",
     );
   for (const { on, isKeyed } of [left, right])
-    if (!isKeyed) reject(`windowed sources can be joined only on their key; replace ${text(on)} with the key`, on.at);
+    if (!isKeyed)
+      reject(`windowed sources can be joined only on their key; replace ${text(...on)} with the key`, on[0]!.at);
 }
 
 /** Equal for windows whose keys can be compared. */
@@ -148,13 +151,20 @@ export function describeWindow(window: KeyWindow | null): string {
   return window.sizeMs === null ? "session windows" : `windows of ${window.sizeMs} ms`;
 }
 
+/**
+ * Whether a key's values determine its bytes, and so its partition. A Schema Registry key contains a schema id, and a
+ * key of several columns has their names, in the case and order that its producer chose.
+ */
+function hasReproducibleKey({ key }: Stage): boolean {
+  return !usesRegistry(key.format) && key.columns.length === 1;
+}
+
 /** Repartitions the sides that need it, and leaves a table as it is if that is possible (XP13). */
 function copartition(id: string, left: Side, right: Side): [Stage, Stage] {
-  // The bytes of a Schema Registry key contain a schema id, so equal keys of two topics can be in different partitions.
-  const isUsable = ({ stage, isKeyed }: Side): boolean => isKeyed && !usesRegistry(stage.key.format);
+  const isUsable = ({ stage, isKeyed }: Side): boolean => isKeyed && hasReproducibleKey(stage);
   const isLookup = left.stage.produces !== right.stage.produces;
   const model = (isLookup ? [right, left] : [left, right]).find((side) => isUsable(side))?.stage;
-  const key = model?.key ?? { ...internalKey([typeOf(left.on)]), window: left.stage.key.window };
+  const key = model?.key ?? { ...internalKey(left.on.map((on) => typeOf(on))), window: left.stage.key.window };
   const { partitions } = model ?? left.stage;
   const align = (side: Side, name: string): Stage => {
     const { format } = side.stage.key;
@@ -162,7 +172,7 @@ function copartition(id: string, left: Side, right: Side): [Stage, Stage] {
     if (isUsable(side) && hasFormat && side.stage.partitions === partitions) return side.stage;
     return rekeyStage(`${id}-${name}-rekey`, side.stage, {
       key,
-      expressions: side.isKeyed ? null : [side.on],
+      expressions: side.isKeyed ? null : side.on,
       partitions,
     });
   };
@@ -188,16 +198,20 @@ function joinedKey({ type }: Join, left: KeyPart, right: KeyPart, leftOn: Expres
   };
 }
 
+function foreignKeyOf({ on }: Side): Expression {
+  return on.length === 1 ? on[0]! : { kind: "struct", fields: on.map((value, at) => ({ name: `KEY_${at}`, value })) };
+}
+
 function joinStage(id: string, join: Join, leftSide: Side, rightSide: Side, timeId: number): Stage {
-  const foreignKey = leftSide.stage.produces === "TABLE" && !leftSide.isKeyed ? leftSide.on : null;
+  const foreignKey = leftSide.stage.produces === "TABLE" && !leftSide.isKeyed ? foreignKeyOf(leftSide) : null;
   const [left, right] =
     foreignKey === null
       ? copartition(id, leftSide, rightSide)
-      : [leftSide.stage, withoutRegistryKey(`${id}-right-rekey`, rightSide.stage)];
+      : [leftSide.stage, withReproducibleKey(`${id}-right-rekey`, rightSide.stage)];
   const { produces, key, partitions } = left;
   const keyParts =
     foreignKey === null
-      ? [joinedKey(join, left.keyParts[0]!, right.keyParts[0]!, leftSide.on, rightSide.on)]
+      ? leftSide.on.map((on, at) => joinedKey(join, left.keyParts[at]!, right.keyParts[at]!, on, rightSide.on[at]!))
       : left.keyParts;
   return {
     produces,
@@ -227,8 +241,8 @@ function joinStage(id: string, join: Join, leftSide: Side, rightSide: Side, time
 }
 
 /** A foreign-key join finds the partition of a right row from the bytes of its key, so it must reproduce them. */
-function withoutRegistryKey(id: string, table: Stage): Stage {
-  if (!usesRegistry(table.key.format)) return table;
+function withReproducibleKey(id: string, table: Stage): Stage {
+  if (hasReproducibleKey(table)) return table;
   const key = internalKey(table.key.columns.map(({ type }) => type));
   return rekeyStage(id, table, { key, expressions: null, partitions: table.partitions });
 }

@@ -152,7 +152,7 @@ function splitProjection(planned: PlannedQuery, query: Query): Projection {
     const texts = selectors.map((selector) => formatExpression(scope.unresolve(selector)));
     const [column, again] = selecting(selectors, columns);
     if (column === undefined) {
-      const isSynthetic = selectors[0] === scope.syntheticKey?.expression;
+      const isSynthetic = scope.syntheticKeys.some(({ expression }) => expression === selectors[0]);
       throw new SqlError(
         `the key is missing from the SELECT list; add ${texts.join(" or ")}` +
           (isSynthetic ? ", the key of this join, which is not a column of any source" : ""),

@@ -74,7 +74,7 @@ export type Step = StepOutput &
         readonly left: Step;
         readonly right: Step;
         readonly within: JoinWindow | null;
-        /** For a foreign-key join, the right table's key, computed from the left row. Otherwise the keys are joined. */
+        /** For a foreign-key join, the right table's key, computed from the left row: a STRUCT for several columns. */
         readonly foreignKey: Expression | null;
       }
   );

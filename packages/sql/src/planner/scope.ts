@@ -44,7 +44,7 @@ export class Scope {
   readonly columns: ScopeColumn[] = [];
   readonly #byName = new Map<string, ScopeColumn[]>();
   readonly #query: Query;
-  #syntheticKey: { readonly name: string; readonly expression: Expression } | null = null;
+  readonly syntheticKeys: { readonly name: string; readonly expression: Expression }[] = [];
 
   constructor(query: Query, catalog: Catalog) {
     this.#query = query;
@@ -67,15 +67,12 @@ export class Scope {
     return this.relations.length > 1;
   }
 
-  get syntheticKey(): { readonly name: string; readonly expression: Expression } | null {
-    return this.#syntheticKey;
-  }
-
-  /** Makes a join's key available as ROWKEY, or as ROWKEY_n if the sources use that name (XP14). */
+  /** Makes a column of a join's key available as ROWKEY, or as ROWKEY_n if that name is in use (XP14). */
   defineSyntheticKey(expression: Expression): void {
+    const isTaken = (name: string) => this.#byName.has(name) || this.syntheticKeys.some((key) => key.name === name);
     let name = "ROWKEY";
-    for (let suffix = 1; this.#byName.has(name); suffix++) name = `ROWKEY_${suffix}`;
-    this.#syntheticKey = { name, expression };
+    for (let suffix = 1; isTaken(name); suffix++) name = `ROWKEY_${suffix}`;
+    this.syntheticKeys.push({ name, expression });
   }
 
   columnsNamed(name: string): readonly ScopeColumn[] {
@@ -108,8 +105,8 @@ export class Scope {
   /** The inverse of `resolve`, for messages. */
   unresolve(expression: Expression): Expression {
     return rewrite(expression, (node) => {
-      if (node === this.#syntheticKey?.expression)
-        return { kind: "column", source: null, name: this.#syntheticKey.name };
+      const key = this.syntheticKeys.find((candidate) => candidate.expression === node);
+      if (key !== undefined) return { kind: "column", source: null, name: key.name };
       const column = this.columnOf(node);
       const source = this.isJoin ? (column?.relation?.alias ?? null) : null;
       return column && { kind: "column", source, name: column.name };
@@ -127,7 +124,8 @@ export class Scope {
   }
 
   #resolveColumn({ source, name, at }: ExpressionOf<"column">): Expression {
-    if (source === null && name === this.#syntheticKey?.name) return this.#syntheticKey.expression;
+    const key = this.syntheticKeys.find((candidate) => candidate.name === name);
+    if (source === null && key !== undefined) return key.expression;
     const relation = source === null ? null : this.relation(source, at);
     const named = this.columnsNamed(name);
     const own = named.filter((column) => column.relation === relation);

@@ -105,7 +105,7 @@ function expandStar(item: SelectItem & { kind: "all" }, query: Query, scope: Sco
         expression.kind !== "null" && !columns.some((column) => column === scope.columnOf(expression)),
     )
     .map(({ written, expression }) => unaliased(written, expression, scope));
-  if (newKey.length === 0 && scope.syntheticKey !== null) computedKey.push(scope.syntheticKey);
+  if (newKey.length === 0) computedKey.push(...scope.syntheticKeys);
   const explicit = new Set(
     query.items.map((other) =>
       other.kind === "expression" ? jsonWithoutPositions(scope.resolve(other.expression)) : "",

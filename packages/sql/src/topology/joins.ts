@@ -4,7 +4,7 @@ import { addOperator, joinOuter } from "@vitrine/streams/embedding";
 import { compileExpression } from "../expressions/compile.ts";
 import type { Step, StepOf } from "../planner/plan.ts";
 import type { Row } from "../values/value.ts";
-import { type BuildContext, nullRow, type RowKey, type RowStream, type RowTable } from "./flows.ts";
+import { type BuildContext, columnsOfKey, nullRow, type RowKey, type RowStream, type RowTable } from "./flows.ts";
 import { joinGraceMs } from "./grace.ts";
 import { guarded } from "./problems.ts";
 import { partitionKeySerde, storeSerdes } from "./store-serdes.ts";
@@ -29,9 +29,17 @@ function ordered<T>({ type }: Join, left: T, right: T): [first: T, second: T] {
   return type === "RIGHT" ? [right, left] : [left, right];
 }
 
+const hasNull = (key: RowKey): boolean => columnsOfKey(key).includes(null);
+const hasSeveralColumns = ({ right }: Join): boolean => right.key.columns.length > 1;
+
+/** Keys are compared by their bytes, in which NULL would equal NULL (XT18). */
+function matchableRows(step: Join, table: RowTable): RowTable {
+  return hasSeveralColumns(step) ? table.filter((key) => !hasNull(key), { name: `${step.id}-matchable` }) : table;
+}
+
 function withoutNullKeys(rows: RowStream, name: string): RowStream {
   return addOperator(rows, name, "filter null keys", (record, operator) => {
-    if (record.key === null) operator.drop("null_key");
+    if (record.key === null || hasNull(record.key)) operator.drop("null_key");
     else operator.emit(record);
   });
 }
@@ -45,8 +53,9 @@ export function joinStreams(step: Join, left: RowStream, right: RowStream): RowS
   const [firstSerdes, secondSerdes] = ordered(step, storeSerdes(step.left), storeSerdes(step.right));
   const options = { name: id, store: id, ...firstSerdes, otherValue: secondSerdes.value };
   const joiner = joinerOf(step);
-  if (type === "INNER") return left.join(right, joiner, windows, options);
+  if (type === "INNER" && !hasSeveralColumns(step)) return left.join(right, joiner, windows, options);
   const [first, second] = ordered(step, withoutNullKeys(left, `${id}-left`), withoutNullKeys(right, `${id}-right`));
+  if (type === "INNER") return first.join(second, joiner, windows, options);
   const timing = within.graceMs === null ? "eager" : "afterGrace";
   return joinOuter(type === "FULL" ? "outerJoin" : "leftJoin", first, second, joiner, windows, options, timing);
 }
@@ -54,15 +63,17 @@ export function joinStreams(step: Join, left: RowStream, right: RowStream): RowS
 export function joinStreamWithTable(step: Join, left: RowStream, right: RowTable): RowStream {
   const options = { name: step.id };
   return step.type === "INNER"
-    ? left.join(right, joinerOf(step), options)
-    : left.leftJoin(right, joinerOf(step), options);
+    ? left.join(matchableRows(step, right), joinerOf(step), options)
+    : left.leftJoin(matchableRows(step, right), joinerOf(step), options);
 }
 
 export function joinTables(step: Join, left: RowTable, right: RowTable): RowTable {
   const [first, second] = ordered(step, left, right);
   const [joiner, options] = [joinerOf(step), { name: step.id }];
-  if (step.type === "INNER") return first.join(second, joiner, options);
-  return step.type === "FULL" ? first.outerJoin(second, joiner, options) : first.leftJoin(second, joiner, options);
+  if (step.type === "INNER") return first.join(matchableRows(step, second), joiner, options);
+  return step.type === "FULL"
+    ? first.outerJoin(second, joiner, options)
+    : first.leftJoin(matchableRows(step, second), joiner, options);
 }
 
 /** With `isStored`, the result gets a store, because it cannot be computed from the stores of its inputs. */
@@ -74,11 +85,13 @@ export function joinByForeignKey(
   isStored: boolean,
 ): RowTable {
   const { id } = step;
-  const { evaluate } = compileExpression(step.foreignKey!, step.right.key.columns[0]!.type);
+  const isStruct = hasSeveralColumns(step);
+  const { evaluate } = compileExpression(step.foreignKey!, isStruct ? undefined : step.right.key.columns[0]!.type);
   const valueOf = guarded(evaluate, context.onProblem, "a foreign key was set to NULL");
   const foreignKeyOf = (row: Row): RowKey | null => {
     const value = valueOf(row);
-    return value === null ? null : [value];
+    const key = isStruct ? (value as Row | null) : [value];
+    return key === null || hasNull(key) ? null : key;
   };
   // The join's messages use its inputs' serdes, and a subscription must reach the partition of the right row.
   const withSerdes = (table: RowTable, input: Step, name: string, key = storeSerdes(input).key) =>

@@ -93,7 +93,7 @@ function stepNotice(step: Step, counters: Counters): Notice | null {
   const { processed: count = 0, forwarded = 0 } = counters.get(step.id) ?? {};
   if (count === 0 || forwarded > 0) return null;
   if (step.kind === "filter") {
-    const clause = stepsOf(step).some(({ kind }) => kind === "aggregate") ? "HAVING" : "WHERE";
+    const clause = step.id.endsWith("-on") ? "ON" : step.id.toUpperCase();
     const message = `The ${clause} condition has rejected every row so far (${counted(count, "row")}).`;
     return { reason: "filtered", message, count };
   }
