@@ -84,7 +84,11 @@ const isQuery = shape({
   id: isString,
   // It names a directory, and the prefix of the topics that are deleted with the query.
   applicationId: (id) => typeof id === "string" && /^_vitrine-sql-[\w.-]+$/.test(id),
-  plan: shape({ version: (version) => version === PLAN_VERSION, root: shape({ kind: isString }), sink: isSource }),
+  plan: shape({
+    version: (version) => version === 1 || version === PLAN_VERSION,
+    root: shape({ kind: isString }),
+    sink: isSource,
+  }),
   sources: isStrings,
   createsSink: isBoolean,
   latestTopics: isStrings,

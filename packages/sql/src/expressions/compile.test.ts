@@ -384,6 +384,12 @@ describe("aggregates", () => {
     expect(show(accumulator.merge(add([1], 9), add([2], 5)))).toBe("1");
   });
 
+  test("XE25: without a limit, every value is collected", () => {
+    const values = Array.from({ length: 1_200 }, (_, index) => index);
+    expect(aggregate("COLLECT_LIST(X)", "INT").add([...values, ...values])).toEqual([...values, ...values]);
+    expect(aggregate("COLLECT_SET(X)", "INT").add([...values, ...values])).toEqual(values);
+  });
+
   test("XE24, XE25: state is bounded", () => {
     const range = (start: number, end: number) => Array.from({ length: end - start }, (_, index) => start + index);
     const { accumulator, add, show } = aggregate("COUNT_DISTINCT(X)", "INT");
@@ -391,7 +397,7 @@ describe("aggregates", () => {
     const merged = accumulator.merge(add(range(0, 1_500)), add(range(1_200, 2_000)));
     expect(merged).toEqual(add(range(0, 2_000)));
     expect(Math.abs(Number(show(merged)) / 2_000 - 1)).toBeLessThan(0.03);
-    for (const sql of ["COLLECT_LIST(X)", "COLLECT_SET(X)", "HISTOGRAM(CAST(X AS STRING))"]) {
+    for (const sql of ["COLLECT_LIST(X, 1000)", "COLLECT_SET(X, 1000)", "HISTOGRAM(CAST(X AS STRING))"]) {
       const collector = aggregate(sql, "INT");
       expect(collector.show(collector.add(range(0, 1_010))).split(",")).toHaveLength(1_000);
     }

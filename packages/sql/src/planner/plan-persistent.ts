@@ -19,7 +19,8 @@ import {
   type TopicSettings,
 } from "./layout.ts";
 import { buildResult, type OutputColumn, type PlannedQuery, planQuery, selecting } from "./plan-query.ts";
-import { type PersistentPlan, PLAN_VERSION } from "./plan.ts";
+import { versionOf } from "./plan-version.ts";
+import type { PersistentPlan } from "./plan.ts";
 import { Properties } from "./properties.ts";
 import { PSEUDO_COLUMNS } from "./scope.ts";
 import { columnsOf, listNames, requireWritableSource } from "./sources.ts";
@@ -245,9 +246,9 @@ function planOf({ scope, stage, values }: Projection, sink: SourceDefinition, at
   const input = buildResult(stage, values);
   const columns = columnsOf(sink, "key").map(({ name, type }) => ({ name, type }));
   const key = { columns, format: sink.keyFormat, window: sink.window };
-  if (JSON.stringify(key) === JSON.stringify(input.key)) return { version: PLAN_VERSION, root: input, sink };
+  if (JSON.stringify(key) === JSON.stringify(input.key)) return { version: versionOf(input), root: input, sink };
   return {
-    version: PLAN_VERSION,
+    version: versionOf(input),
     root: { id: "sink-key", kind: "rekey", ...outputOf(input), key, expressions: null, partitions: null, input },
     sink,
   };

@@ -7,7 +7,8 @@ import type { Expression } from "../language/expression.ts";
 import type { JoinType, JoinWindow, SourceKind, WindowClause } from "../language/statement.ts";
 import type { Field, SqlType } from "../language/types.ts";
 
-export const PLAN_VERSION = 1;
+/** The latest version. */
+export const PLAN_VERSION = 2;
 
 export type PseudoColumn = "ROWTIME" | "ROWPARTITION" | "ROWOFFSET" | "WINDOWSTART" | "WINDOWEND";
 
@@ -83,7 +84,7 @@ export type StepOf<Kind extends Step["kind"]> = Extract<Step, { kind: Kind }>;
 
 /** A persistent query. The key of `root` has the sink's key columns, and its row the sink's value columns. */
 export interface PersistentPlan {
-  readonly version: typeof PLAN_VERSION;
+  readonly version: 1 | typeof PLAN_VERSION;
   readonly root: Step;
   readonly sink: SourceDefinition;
 }

@@ -3,6 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { SqlError } from "../language/errors.ts";
 import { parseStatement, splitScript } from "../language/parse.ts";
 import type { Statement, StatementText } from "../language/statement.ts";
+import { withCollectLimits } from "../planner/collect-limits.ts";
 import { commandOf } from "./catalog-writer.ts";
 import { prepareInsert } from "./inserts.ts";
 import { describeFunction } from "./listings.ts";
@@ -18,7 +19,15 @@ const ERRORS_MAX = 100;
 export function parseIn(text: StatementText, { state, session, properties }: StatementContext): Statement {
   const customType = (name: string) => state.types.get(name)?.type;
   const isSubstituting = properties.isOn("ksql.variable.substitution.enable");
-  return parseStatement(text, isSubstituting ? { customType, variables: session.variables } : { customType });
+  const statement = parseStatement(
+    text,
+    isSubstituting ? { customType, variables: session.variables } : { customType },
+  );
+  if (!("query" in statement) && statement.kind !== "explain") return statement;
+  return withCollectLimits(statement, {
+    list: properties.number("ksql.functions.collect_list.limit"),
+    set: properties.number("ksql.functions.collect_set.limit"),
+  });
 }
 
 export async function checkScript(script: string, start: QueryContext, server: Properties): Promise<SqlError[]> {

@@ -45,6 +45,8 @@ const QUERY_PROPERTIES = {
   "ksql.persistence.default.format.value": [FORMAT, ""],
   "ksql.persistence.wrap.single.values": [BOOLEAN, "true"],
   "ksql.output.topic.name.prefix": [matching(/^[\w.-]{0,200}$/, "valid in a topic name"), ""],
+  "ksql.functions.collect_list.limit": [integer(0), ""],
+  "ksql.functions.collect_set.limit": [integer(0), ""],
   "ksql.fail.on.deserialization.error": [BOOLEAN, "false"],
   "ksql.fail.on.production.error": [BOOLEAN, "false"],
   "ksql.create.or.replace.enabled": [BOOLEAN, "true"],

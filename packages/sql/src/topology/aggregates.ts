@@ -1,5 +1,5 @@
 /** The operators of GROUP BY (XT5 to XT7). */
-import { type KStream, type KTable, type Serde, SessionWindows, TimeWindows } from "@vitrine/streams";
+import { type KStream, type KTable, SessionWindows, TimeWindows } from "@vitrine/streams";
 import { addOperator } from "@vitrine/streams/embedding";
 import { internalSerde } from "../formats/internal.ts";
 import type { WindowClause } from "../language/statement.ts";
@@ -9,8 +9,8 @@ import type { Row } from "../values/value.ts";
 import { Aggregator, type GroupState } from "./aggregator.ts";
 import { type BuildContext, isWindowed, recordWith, type RowKey, type RowStream, type RowTable } from "./flows.ts";
 import { windowGraceMs } from "./grace.ts";
+import { groupSerdes } from "./group-serdes.ts";
 import { keyFunctionOf } from "./row-functions.ts";
-import { storeKeySerde } from "./store-serdes.ts";
 
 type Aggregate = StepOf<"aggregate">;
 
@@ -21,8 +21,7 @@ export function aggregateTimeSlot({ groupBy, calls }: Aggregate): number {
 
 function partsOf(context: BuildContext, step: Aggregate) {
   const aggregator = new Aggregator(step.calls, context.onProblem, step.window?.type === "HOPPING");
-  const key = storeKeySerde(step.rowTypes.slice(0, step.groupBy.length));
-  const state = internalSerde(aggregator.stateTypes) as Serde<GroupState>;
+  const { key, value: state } = groupSerdes(context, step, aggregator);
   return {
     aggregator,
     initial: () => aggregator.initial(),

@@ -116,6 +116,14 @@ export class Aggregator {
       }
   }
 
+  /** Discards the state of the call that takes the most space. Returns false if none has a state. */
+  failLargest(state: GroupState, sizeOf: (part: Value) => number, error: Error): boolean {
+    const sizes = state.slice(STATES).map((part) => (part === null ? 0 : sizeOf(part)));
+    const largest = Math.max(0, ...sizes);
+    if (largest > 0) this.#fail(state, sizes.indexOf(largest), error);
+    return largest > 0;
+  }
+
   /** Continuing without the value would give a wrong result that looks right. */
   #fail(state: GroupState, call: number, error: unknown): void {
     reportError(this.#onProblem, `${this.#names[call]} is NULL for one group from now on`, error);

@@ -3,10 +3,12 @@ import { errorMessageOf, SCHEMA_ID_HEADERS } from "@vitrine/core";
 import { type Header, StreamsBuilder, type Topology } from "@vitrine/streams";
 import { addOperator } from "@vitrine/streams/embedding";
 import { usesRegistry } from "../formats/check-format.ts";
+import { currentRootOf } from "../planner/plan-version.ts";
 import type { PersistentPlan, TransientPlan } from "../planner/plan.ts";
 import { stepsOf } from "../planner/sources.ts";
 import type { Row } from "../values/value.ts";
 import type { BuildOptions, Changes, RowKey } from "./flows.ts";
+import { RECORD_BYTES_DEFAULT } from "./group-serdes.ts";
 import type { OnProblem } from "./problems.ts";
 import { notBeyond, type TimestampReader, timestampReader } from "./row-time.ts";
 import { layoutKeySerde, layoutValueSerde } from "./source-rows.ts";
@@ -37,14 +39,19 @@ function withoutSchemaIds(changes: Changes): Changes {
 }
 
 /** Run it with the settings of `exceptionHandlers(onProblem)`. `QueryNotices` provides an `onProblem`. */
-export function buildPersistent({ root, sink }: PersistentPlan, options: BuildOptions): Topology {
-  const { registry, onProblem, latestTimeMs } = options;
+export function buildPersistent(plan: PersistentPlan, options: BuildOptions): Topology {
+  const [root, { sink }] = [currentRootOf(plan), plan];
+  const { registry, onProblem, latestTimeMs, changelogBytesMax = () => RECORD_BYTES_DEFAULT } = options;
   const builder = new StreamsBuilder();
   const names = sink.columns.filter(({ role }) => role === "value").map(({ name }) => name);
   const writesInputTime =
     sink.timestamp === null || stepsOf(root).some(({ kind }) => kind === "join" || kind === "aggregate");
   const context = { builder, registry, onProblem, isSingleTask: false, ...(writesInputTime && { latestTimeMs }) };
-  const results = addSteps({ ...context, forwardsTombstones: onlyProjectsOrRekeys(root) }, root, names);
+  const results = addSteps(
+    { ...context, changelogBytesMax, forwardsTombstones: onlyProjectsOrRekeys(root) },
+    root,
+    names,
+  );
   const changes = usesRegistry(sink.keyFormat) || usesRegistry(sink.valueFormat) ? withoutSchemaIds(results) : results;
   const read = timestampReader(sink);
   const serdes = { key: layoutKeySerde(sink, registry), value: layoutValueSerde(sink, registry) };

@@ -17,6 +17,8 @@ export interface BuildOptions {
   readonly onProblem: OnProblem;
   /** Returns the latest timestamp that a broker now accepts for the query's records (XT16). Default: any. */
   readonly latestTimeMs?: (() => number) | undefined;
+  /** Returns the `max.message.bytes` of a store's changelog (XT19). Default: Kafka's, if there is a changelog. */
+  readonly changelogBytesMax?: (store: string) => number;
 }
 
 export interface BuildContext extends BuildOptions {

@@ -21,7 +21,7 @@ function keyBytesSerde(types: readonly SqlType[]): Serde<Row> {
 }
 
 /** An operator reads and then writes the same key, which is serialized only once. */
-export function storeKeySerde(types: readonly SqlType[]): Serde<Row> {
+export function storeKeySerde(types: readonly SqlType[]): Serde<Row> & { lastKey(): Row | null } {
   const inner = keyBytesSerde(types);
   const normalize = normalizerFor(structType(types.map((type) => ({ name: "", type }))));
   const normalized = (key: Row) => (normalize === null ? key : (normalize(key) as Row));
@@ -31,6 +31,7 @@ export function storeKeySerde(types: readonly SqlType[]): Serde<Row> {
     serialize: (key, context) => inner.serialize(normalized(key), context),
     deserialize: (bytes, context) => inner.deserialize(bytes, context),
     fromBinaryString: (bytes) => inner.fromBinaryString!(bytes),
+    lastKey: () => lastKey,
     toBinaryString(key) {
       if (key !== lastKey) {
         lastBytes = inner.toBinaryString!(normalized(key));

@@ -1,37 +1,68 @@
 /** Aggregates that store their input values, up to a limit (XE25). */
+import { SqlError } from "../../language/errors.ts";
 import { arrayType, BIGINT, mapType, NULL, type SqlType, STRING, structType } from "../../language/types.ts";
-import { equalityFor } from "../../values/compare.ts";
+import { equalityFor, identityFor } from "../../values/compare.ts";
+import { checkItemCount, ITEMS_MAX } from "../../values/limits.ts";
+import { SIZE_MAX, sizeOf, tooLarge } from "../../values/size.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { Accumulator, AggregateFunction, Call } from "../definition.ts";
 
+/** Of HISTOGRAM and ATTR. */
 const COLLECTED_MAX = 1_000;
+/** From this length on, searching a set and measuring a list take noticeable time. */
+const LONG_ITEMS = 64;
 
-function listOf({ types: [type = NULL] }: Call, stateType: SqlType): Accumulator {
-  const isEqual = equalityFor(type);
+function limitOf({ constants }: Call): number {
+  if (constants.length === 1) return Infinity;
+  const limit = constants[1];
+  if (typeof limit === "number" && limit >= 0) return limit;
+  throw new SqlError("the limit must be an integer literal that is not negative, such as 1000");
+}
+
+/** The size is measured each time the length has doubled. */
+function append(items: Value[], value: Value, limit: number): Value[] {
+  const { length } = items;
+  if (length >= limit) return items;
+  if (length >= ITEMS_MAX) checkItemCount(length + 1);
+  if (length >= LONG_ITEMS && (length & (length - 1)) === 0 && sizeOf(items) > SIZE_MAX) throw tooLarge("the array");
+  items.push(value);
+  return items;
+}
+
+function listOf(call: Call, stateType: SqlType): Accumulator {
+  const [isEqual, limit] = [equalityFor(call.types[0] ?? NULL), limitOf(call)];
   return {
     stateType,
     initial: () => [],
-    add(items: Value[], args) {
-      if (items.length < COLLECTED_MAX) items.push(args[0] ?? null);
-      return items;
-    },
+    add: (items: Value[], args) => append(items, args[0] ?? null, limit),
     subtract(items: Value[], [value = null]) {
       const index = items.findLastIndex((item) => isEqual(item, value));
       if (index !== -1) items.splice(index, 1);
       return items;
     },
-    merge: (first: Row, second: Row) => [...first, ...second].slice(0, COLLECTED_MAX),
+    merge: (first: Row, second: Row) =>
+      second.reduce<Value[]>((items, value) => append(items, value, limit), [...first]),
     result: (items: Row) => [...items],
   };
 }
 
-function setOf({ types: [type = NULL] }: Call, stateType: SqlType): Accumulator {
-  const isEqual = equalityFor(type);
+function setOf(call: Call, stateType: SqlType): Accumulator {
+  const type = call.types[0] ?? NULL;
+  const [isEqual, identityOf, limit] = [equalityFor(type), identityFor(type), limitOf(call)];
+  // A state that is read from a store is searched only once, so it gets an index at its second search.
+  const indexes = new WeakMap<Row, Set<Value> | null>();
+  const indexOf = (items: Row): Set<Value> | null => {
+    const known = indexes.get(items);
+    const index = known === null ? new Set(items.map(identityOf)) : (known ?? null);
+    if (index !== known) indexes.set(items, index);
+    return index;
+  };
   const insert = (items: Value[], value: Value): Value[] => {
-    if (items.length >= COLLECTED_MAX) return items;
-    for (const item of items) if (isEqual(item, value)) return items;
-    items.push(value);
-    return items;
+    if (items.length >= limit) return items;
+    const index = items.length < LONG_ITEMS ? null : indexOf(items);
+    if (index?.has(identityOf(value)) ?? items.some((item) => isEqual(item, value))) return items;
+    index?.add(identityOf(value));
+    return append(items, value, limit);
   };
   return {
     stateType,
@@ -41,6 +72,9 @@ function setOf({ types: [type = NULL] }: Call, stateType: SqlType): Accumulator 
     result: (items: Row) => [...items],
   };
 }
+
+const withOptionalLimit = (implement: typeof listOf) =>
+  ["value T", "value T, limit INTEGER"].map((parameters) => ({ parameters, returns: "ARRAY<T>", implement }));
 
 type Counts = Map<Value, number>;
 
@@ -105,16 +139,16 @@ export const COLLECTING_AGGREGATES: readonly AggregateFunction[] = [
   {
     name: "COLLECT_LIST",
     category: "aggregate",
-    description: `Returns the first ${COLLECTED_MAX} values as an array, including NULL.`,
+    description: "Returns all values, or the first `limit`, as an array, including NULL.",
     example: ["COLLECT_LIST(X)", "[1,2,2,null]"],
-    overloads: [{ parameters: "value T", returns: "ARRAY<T>", implement: listOf }],
+    overloads: withOptionalLimit(listOf),
   },
   {
     name: "COLLECT_SET",
     category: "aggregate",
-    description: `Returns the first ${COLLECTED_MAX} distinct values as an array, including NULL.`,
+    description: "Returns all distinct values, or the first `limit`, as an array, including NULL.",
     example: ["COLLECT_SET(X)", "[1,2,null]"],
-    overloads: [{ parameters: "value T", returns: "ARRAY<T>", implement: setOf }],
+    overloads: withOptionalLimit(setOf),
   },
   {
     name: "HISTOGRAM",
