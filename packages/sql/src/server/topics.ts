@@ -1,10 +1,11 @@
 /** Compares the topic of a new stream or table with the cluster's topics. */
 import { checkTopicName, closest, CLUSTER_RESOURCE } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
-import { findTopic, type TopicSpec } from "@vitrine/kafka-client";
+import { findTopic, type TopicSpec, untilMetadata } from "@vitrine/kafka-client";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { TopicSettings } from "../planner/layout.ts";
 import { mayDescribe, requireAccess } from "./authorization.ts";
+import { CATALOG_TIMEOUT_MS } from "./limits.ts";
 import type { PlannedTopic, StatementContext } from "./statement-context.ts";
 
 /** The topics of Kafka, the Schema Registry, Kafka Connect, ksqlDB and this service. */
@@ -40,6 +41,21 @@ export async function visibleTopicNames({ admin: { engine }, session }: Statemen
   return Array.from(engine.topics(), ({ name }) => name).filter((name) => mayDescribe(session.caller, name));
 }
 
+/** Whether the cached metadata had a topic that no longer exists. If so, the cache has dropped it on return. */
+async function wasDeleted({ admin, plannedTopics }: StatementContext, name: string): Promise<boolean> {
+  const { engine } = admin;
+  const cached = engine.topic(name);
+  if (cached === undefined || plannedTopics.has(name)) return false;
+  // A broker's metadata can lag too. The controller's cannot, but querying it needs the permission to create topics.
+  const isMissing = await admin
+    .createTopic({ name, partitions: 1, replicationFactor: 1, configs: {} }, { validateOnly: true })
+    .catch(async () => (await admin.topicError(name)) === "UNKNOWN_TOPIC_OR_PARTITION");
+  if (!isMissing) return false;
+  const isDropped = () => engine.topic(name)?.topicId !== cached.topicId;
+  if (await untilMetadata(engine, isDropped, performance.now() + CATALOG_TIMEOUT_MS, [name])) return true;
+  throw new SqlError(`topic ${name} is being deleted; retry in a moment`, undefined, "notReady");
+}
+
 /** The topic to create, or undefined if it exists and matches the settings. */
 export async function planTopic(
   context: StatementContext,
@@ -48,7 +64,7 @@ export async function planTopic(
   at: Position,
 ): Promise<TopicSpec | undefined> {
   const { caller } = context.session;
-  const existing = await shapeOfTopic(context, name);
+  const existing = (await wasDeleted(context, name)) ? null : await shapeOfTopic(context, name);
   if (existing !== null) {
     await checkExisting(context, name, existing, settings, at);
     return undefined;
