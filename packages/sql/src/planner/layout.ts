@@ -41,6 +41,8 @@ export interface TopicSettings {
   readonly partitions: number | null;
   readonly replicas: number | null;
   readonly retentionMs: number | null;
+  /** An inherited retention is raised to this. */
+  readonly retentionMinMs?: number;
   readonly cleanupPolicy: "delete" | "compact" | "compact,delete";
   /** The topic from which a new topic takes the numbers that are null. */
   readonly inheritsFrom: string | null;

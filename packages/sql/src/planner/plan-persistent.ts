@@ -84,9 +84,12 @@ export function planCreateAs(
   const topicSettings = readTopicSettings(properties, sink, leftmost.topic);
   const retentions = [topicSettings.retentionMs, query.window?.retentionMs ?? null].filter((ms) => ms !== null);
   const retentionMs = retentions.length === 0 ? null : retentions.includes(-1) ? -1 : Math.max(...retentions);
+  // With a source's usual week of retention, the topic would lose rows of a month that is still open.
+  const { window } = sink;
+  const minimum = window?.calendar && { retentionMinMs: window.sizeMs! + (window.retentionMs ?? 0) };
   return {
     plan: planOf(projection, sink, properties.positionOf("KAFKA_TOPIC")),
-    topicSettings: { ...topicSettings, retentionMs },
+    topicSettings: { ...topicSettings, retentionMs, ...minimum },
   };
 }
 

@@ -81,8 +81,10 @@ export async function planTopic(
   if (!caller.permissions.allows("CREATE", "CLUSTER", CLUSTER_RESOURCE))
     requireAccess(caller, [["CREATE", "TOPIC", name]], at);
   const inheritsRetention = inheritsFrom !== null && cleanupPolicy !== "compact";
-  const retentionMs =
-    settings.retentionMs ?? (inheritsRetention ? await retentionOf(context, inheritsFrom) : undefined);
+  const inheritedMs =
+    inheritsRetention && settings.retentionMs === null ? await retentionOf(context, inheritsFrom) : undefined;
+  const isTooShort = inheritedMs !== -1 && (inheritedMs ?? 0) < (settings.retentionMinMs ?? 0);
+  const retentionMs = settings.retentionMs ?? (isTooShort ? settings.retentionMinMs : inheritedMs);
   return {
     name,
     partitions,
