@@ -2,7 +2,7 @@
 import { schemaIdHeader } from "@vitrine/core";
 import type { FetchedSchema } from "@vitrine/schema-registry/client-protocol";
 import type { Header } from "@vitrine/streams";
-import { bufferOf, formats, StreamsError } from "@vitrine/streams/shared-serdes";
+import { bufferOf, formats, PendingError, StreamsError } from "@vitrine/streams/shared-serdes";
 import { STRING } from "../language/types.ts";
 import { formatDouble } from "../values/double.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
@@ -10,7 +10,7 @@ import { formatTimestamp } from "../values/time.ts";
 import { parseWithSource } from "./json-reader.ts";
 import type { RegistryAccess } from "./registry/connection.ts";
 import { typeOfShape } from "./registry/convert.ts";
-import { lookUpSchema } from "./registry/registry-codec.ts";
+import { lookUpSchema } from "./registry/schema-cache.ts";
 import { parseSchema, schemaFormatOf } from "./registry/schemas.ts";
 import { formatOfPayload, jsonIn, textIn } from "./sniff.ts";
 import { decodeUtf8 } from "./utf8.ts";
@@ -27,7 +27,7 @@ type Reading = readonly [format: string, text: string];
 type Renderer = (payload: Uint8Array) => Reading;
 
 const RENDERERS_MAX = 100;
-/** Binary numbers can look like a different schema id in each record, and each lookup blocks. */
+/** Binary numbers can look like a different schema id in each record, and each lookup takes time. */
 const FAILED_IDS_MAX = 50;
 /** The year 2286. Larger numbers are not taken for window bounds. */
 const WINDOW_TIME_MAX_MS = 1e13;
@@ -64,7 +64,7 @@ export class RecordPrinter {
     this.#registry = registry;
   }
 
-  /** The record's line, after a line for each format whose guess has changed. It blocks for a new schema. */
+  /** The record's line, after a line for each format whose guess has changed. It may throw a `PendingError`. */
   lines({ key, value, headers, timestampMs, partition }: PrintedRecord): string[] {
     const keyText = key === null ? "<null>" : this.#keys.choose(this.#keyReadings(key, schemaIdHeader(headers, "key")));
     const valueText =
@@ -131,7 +131,8 @@ export class RecordPrinter {
       this.#renderers.set(schema.type === "PROTOBUF" ? message : String(id), render);
       return [render(payload)];
     } catch (error) {
-      // Waiting for an unavailable registry at each record would stall every query.
+      if (error instanceof PendingError) throw error;
+      // Waiting for an unavailable registry at each record would stall the output.
       if (error instanceof StreamsError) this.#isRegistryDown = true;
       this.#failedIds.add(id);
       return [];

@@ -13,8 +13,8 @@ import {
   unexpected,
 } from "./registry/connection.ts";
 import { columnsOfSchema } from "./registry/infer-columns.ts";
-import { subjectOf, type TopicPart } from "./registry/schema-format.ts";
-import { optional, registerSchema, schemaWithId } from "./registry/schemas.ts";
+import { type SchemaWriter, subjectOf, type TopicPart } from "./registry/schema-format.ts";
+import { chooseWriter, optional, registerSchema, schemaWithId } from "./registry/schemas.ts";
 import { wrappingOf } from "./wrapping.ts";
 
 export type { RegistryAccess };
@@ -53,6 +53,15 @@ export async function awaitRegistryStart(registry: RegistryAccess, layouts: read
   const response = firstResponses.get(registry) ?? run(registry, fetchSchema(1)).catch(() => null);
   firstResponses.set(registry, response);
   await response;
+}
+
+/** An address whose codecs never block (XF17). They can write only `sink`, and reading may throw a `PendingError`. */
+export async function withoutBlocking(registry: RegistryAccess, sink: TopicLayout | null): Promise<RegistryAccess> {
+  if (registry === null) return null;
+  const writers = new Map<string, SchemaWriter>();
+  for (const part of sink === null ? [] : registryPartsOf(sink))
+    writers.set(subjectOf(part), await run(registry, chooseWriter(part, wrappingOf(part.format, part.columns).type)));
+  return { ...registry, nonBlocking: { shared: registry, writers } };
 }
 
 /**

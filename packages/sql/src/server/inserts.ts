@@ -4,6 +4,7 @@ import { KafkaError, type Producer, type ProducerRecord } from "@vitrine/kafka-c
 import type { CatalogState } from "../catalog/catalog-state.ts";
 import type { SourceDefinition } from "../catalog/definitions.ts";
 import { createCodec } from "../formats/create-codec.ts";
+import { withoutBlocking } from "../formats/registry-access.ts";
 import { SqlError } from "../language/errors.ts";
 import { START } from "../language/lexer.ts";
 import { formatName } from "../language/names.ts";
@@ -31,9 +32,12 @@ export async function prepareInsert(statement: StatementOf<"insertValues">, cont
   return planned;
 }
 
-function encoderFor(target: SourceDefinition, { host }: StatementContext): (row: InsertedRow) => ProducerRecord {
+async function encoderFor(
+  target: SourceDefinition,
+  { host }: StatementContext,
+): Promise<(row: InsertedRow) => ProducerRecord> {
   const { topic } = target;
-  const { registry } = host;
+  const registry = await withoutBlocking(host.registry, target);
   const keys = createCodec({
     format: target.keyFormat,
     columns: columnsOf(target, "key"),
@@ -58,7 +62,7 @@ export async function insertValues(
   { producer, onWritten }: InsertOutput,
 ) {
   const { target, rows } = await prepareInsert(statement, context);
-  const encode = encoderFor(target, context);
+  const encode = await encoderFor(target, context);
   const { failures } = await producer.produceAll(rows.map((row) => encode(row)));
   onWritten(target.topic);
   const [failure] = failures.values();
@@ -77,7 +81,7 @@ export async function openInserts(
   const name = { name: normalName(written, (exact) => context.state.sources.has(exact)), written, at: START };
   const { target } = await prepareInsert({ kind: "insertValues", name, columns: [], rows: [], at: START }, context);
   const readRow = rowReaderFor(target);
-  const encode = encoderFor(target, context);
+  const encode = await encoderFor(target, context);
   const access = accessTo(target, "WRITE");
   return async (json) => {
     try {

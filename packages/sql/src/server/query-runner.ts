@@ -1,9 +1,11 @@
 /** Keeps one persistent query running on this server (XC12, XC16, XC19). */
+import { addAbortListener } from "node:events";
 import { errorMessageOf, principalText } from "@vitrine/core";
 import { Admin, sleep } from "@vitrine/kafka-client";
 import type { KafkaStreams, StreamsMetrics } from "@vitrine/streams";
 import { resetAdvice } from "@vitrine/streams/embedding";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
+import { withoutBlocking } from "../formats/registry-access.ts";
 import { topicsOfPlan } from "../planner/sources.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { QueryNotices } from "../topology/notices.ts";
@@ -101,8 +103,10 @@ export class QueryRunner {
     const { definition } = this.#query;
     this.#notices ??= new QueryNotices(definition.plan.root);
     const futureMaxMs = await futureMaxMsOf(this.#host, definition);
+    const registry = await this.#unlessStopped(withoutBlocking(this.#host.registry, definition.plan.sink));
     if (this.#stopping.signal.aborted) return;
-    const streams = createApplication(this.#host, definition, this.#properties, this.#notices.onProblem, futureMaxMs);
+    const host = { ...this.#host, registry };
+    const streams = createApplication(host, definition, this.#properties, this.#notices.onProblem, futureMaxMs);
     const failed = new AbortController();
     const signal = AbortSignal.any([failed.signal, this.#stopping.signal]);
     streams.setUncaughtExceptionHandler((error) => {
@@ -128,6 +132,13 @@ export class QueryRunner {
       await streams.close({ timeoutMs: CLOSE_TIMEOUT_MS });
       this.#streams = null;
     }
+  }
+
+  /** Statements wait for a query to stop, so stopping must not wait for the registry. */
+  #unlessStopped<Result>(pending: Promise<Result>): Promise<Result | null> {
+    const stopped = Promise.withResolvers<null>();
+    const listener = addAbortListener(this.#stopping.signal, () => stopped.resolve(null));
+    return Promise.race([pending, stopped.promise]).finally(() => listener[Symbol.dispose]());
   }
 
   async #check(): Promise<Grant> {

@@ -3,7 +3,7 @@ import { RetriableError } from "@vitrine/streams";
 import { RegistryClient } from "@vitrine/streams/shared-serdes";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { compileExpression } from "../expressions/compile.ts";
-import { lookUpSchema } from "../formats/registry/registry-codec.ts";
+import { lookUpSchema } from "../formats/registry/schema-cache.ts";
 import { parseExpression } from "../language/parse.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { SqlTestDriver } from "../testing/index.ts";

@@ -10,6 +10,7 @@ import {
 } from "@vitrine/schema-registry/client-protocol";
 import { RegistryClient, Rejection, StreamsError } from "@vitrine/streams/shared-serdes";
 import { SqlError, ValueError } from "../../language/errors.ts";
+import type { SchemaWriter } from "./schema-format.ts";
 
 export interface RegistryAddress {
   /** `mock://NAME` is an in-memory registry for tests. */
@@ -17,6 +18,8 @@ export interface RegistryAddress {
   /** Returns the `Authorization` header. It is called for each request, because a node's credentials expire. */
   readonly authorization?: (() => string) | undefined;
   readonly tls?: { readonly ca: string; readonly servername?: string } | undefined;
+  /** Set by `withoutBlocking`: the address whose cache this one uses, and the writers by subject. */
+  readonly nonBlocking?: { readonly shared: RegistryAddress; readonly writers: ReadonlyMap<string, SchemaWriter> };
 }
 
 /** Null if the service has no registry. Schemas are cached for each object, so share one. */

@@ -1,48 +1,14 @@
 /** AVRO, JSON_SR and PROTOBUF in Confluent's wire format. Each record is read with the schema that it names (XF12). */
 import { schemaIdHeader } from "@vitrine/core";
-import type { FetchedSchema } from "@vitrine/schema-registry/client-protocol";
 import { formats, StreamsError } from "@vitrine/streams/shared-serdes";
 import { ValueError } from "../../language/errors.ts";
 import type { Value } from "../../values/value.ts";
 import type { RowCodec } from "../codec.ts";
 import type { Wrapping } from "../wrapping.ts";
-import { type RegistryAccess, type RegistryAddress, requireRegistry, runBlocking } from "./connection.ts";
-import { subjectOf, type TopicPart } from "./schema-format.ts";
-import { chooseWriter, parseSchema, schemaFormatOf, type SchemaWriter, schemaWithId } from "./schemas.ts";
-
-type SchemaId = number | string;
-
-/** Entries of each cache. The records of a topic share a few schemas. */
-const CACHED_MAX = 1_000;
-/** A lookup blocks every query, so one that failed is not repeated for each record. */
-const FAILURE_CACHED_MS = 10_000;
-
-type Lookup = { readonly schema: FetchedSchema } | { readonly error: unknown; readonly expiresMs: number };
-
-const lookups = new WeakMap<RegistryAddress, Map<SchemaId, Lookup>>();
-
-function cache<Entry>(entries: Map<SchemaId, Entry>, id: SchemaId, entry: Entry): Entry {
-  if (entries.size >= CACHED_MAX) entries.delete(entries.keys().next().value!);
-  entries.set(id, entry);
-  return entry;
-}
-
-/** Blocks if the schema is not cached. Throws a `ValueError` if there is none, and a `StreamsError` in an outage. */
-export function lookUpSchema(registry: RegistryAddress, id: SchemaId): FetchedSchema {
-  if (!lookups.has(registry)) lookups.set(registry, new Map());
-  const known = lookups.get(registry)!;
-  const lookup = known.get(id);
-  if (lookup !== undefined && "schema" in lookup) return lookup.schema;
-  if (lookup !== undefined && performance.now() < lookup.expiresMs) throw lookup.error;
-  try {
-    const schema = runBlocking(registry, schemaWithId(id));
-    cache(known, id, { schema });
-    return schema;
-  } catch (error) {
-    if (!(error instanceof StreamsError)) cache(known, id, { error, expiresMs: performance.now() + FAILURE_CACHED_MS });
-    throw error;
-  }
-}
+import { type RegistryAccess, requireRegistry, runBlocking } from "./connection.ts";
+import { cache, lookUpSchema, type SchemaId } from "./schema-cache.ts";
+import { type SchemaWriter, subjectOf, type TopicPart } from "./schema-format.ts";
+import { chooseWriter, parseSchema, schemaFormatOf } from "./schemas.ts";
 
 /** A `StreamsError` retains its class, because that decides whether the task is retried. */
 function explained(what: string, error: unknown): Error {
@@ -56,7 +22,7 @@ export function registryCodec(access: RegistryAccess, part: TopicPart, wrapping:
   const registry = requireRegistry(access, `the format ${format.name}`);
   const { frameOf, framed } = formats();
   const readers = new Map<SchemaId, (payload: Uint8Array) => Value>();
-  let writer: SchemaWriter | null = null;
+  let writer = registry.nonBlocking?.writers.get(subjectOf(part));
 
   function readerOf(id: SchemaId): (payload: Uint8Array) => Value {
     const schema = lookUpSchema(registry, id);

@@ -25,3 +25,8 @@ export interface TopicPart {
 export function subjectOf({ topic, isKey }: Omit<TopicPart, "format">): string {
   return `${topic}-${isKey ? "key" : "value"}`;
 }
+
+export interface SchemaWriter {
+  readonly id: number;
+  readonly write: (value: Value) => Uint8Array;
+}

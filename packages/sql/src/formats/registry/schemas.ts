@@ -11,23 +11,17 @@ import { formats, Rejection } from "@vitrine/streams/shared-serdes";
 import type { Format, FormatName } from "../../catalog/definitions.ts";
 import { ValueError } from "../../language/errors.ts";
 import type { SqlType } from "../../language/types.ts";
-import type { Value } from "../../values/value.ts";
 import { AVRO } from "./avro.ts";
 import { isNotFound } from "./connection.ts";
 import { JSON_SCHEMA } from "./json-schema.ts";
 import { PROTOBUF } from "./protobuf.ts";
-import { type SchemaFormat, subjectOf, type TopicPart } from "./schema-format.ts";
+import { type SchemaFormat, type SchemaWriter, subjectOf, type TopicPart } from "./schema-format.ts";
 
 export const FORMAT_NAMES: Readonly<Record<SchemaType, FormatName>> = {
   AVRO: "AVRO",
   JSON: "JSON_SR",
   PROTOBUF: "PROTOBUF",
 };
-
-export interface SchemaWriter {
-  readonly id: number;
-  readonly write: (value: Value) => Uint8Array;
-}
 
 export function schemaFormatOf({ name }: Pick<Format, "name">): SchemaFormat {
   return name === "AVRO" ? AVRO : name === "PROTOBUF" ? PROTOBUF : JSON_SCHEMA;
