@@ -37,7 +37,7 @@ export class Topology {
     const create = checkedSupplier("addProcessor", supplier);
     const stores = addStores(this.#graph, checkedOptions("addProcessor", ["stores"], ...rest).stores);
     const node = { kind: "processor", name, label: "process", supplier: create, stores } as const;
-    this.#graph.addNode(node, checkedNames("addProcessor", "parent", parents));
+    this.#graph.addNode({ ...node, timeRole: "sets-timestamps" }, checkedNames("addProcessor", "parent", parents));
     return this;
   }
 

@@ -47,6 +47,8 @@ export class CatalogState {
   readonly commands = new Map<string, CommandRecord>();
   readonly retiredApplicationIds = new Set<string>();
   readonly deletedTopicIds = new Set<string>();
+  /** The topics that any query has written, even one that has ended. */
+  readonly writtenTopics = new Set<string>();
   #revision = 0;
   #isTerminated = false;
   #problem: string | null = null;
@@ -59,6 +61,7 @@ export class CatalogState {
     for (const [name, type] of this.types) copy.types.set(name, type);
     for (const [name, value] of this.systemProperties) copy.systemProperties.set(name, value);
     for (const topicId of this.deletedTopicIds) copy.deletedTopicIds.add(topicId);
+    for (const topic of this.writtenTopics) copy.writtenTopics.add(topic);
     copy.#revision = this.#revision;
     return copy;
   }
@@ -145,6 +148,7 @@ export class CatalogState {
         const { applicationId, latestTopics } = replaced?.definition ?? change.query;
         const definition = { ...change.query, applicationId, latestTopics };
         this.queries.set(id, { definition, sql, creator, isPaused: replaced?.isPaused ?? false });
+        this.writtenTopics.add(plan.sink.topic);
         if (createsSink) this.sources.set(plan.sink.name, { definition: plan.sink, sql, creator, plan });
         return [commandIdOf(plan.sink, createsSink ? "create" : "insert"), `Created query with ID ${id}`, id];
       }

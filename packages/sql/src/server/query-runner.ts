@@ -14,6 +14,7 @@ import type { Properties } from "./properties.ts";
 import { createApplication, type ApplicationHost, futureMaxMsOf } from "./query-application.ts";
 import type { QueryError } from "./results.ts";
 import type { SqlServiceOptions } from "./service.ts";
+import type { UpstreamQueries } from "./upstream-queries.ts";
 
 const RESTART_DELAY_MS = 500;
 const RESTART_DELAY_MAX_MS = 30_000;
@@ -33,6 +34,7 @@ export class QueryRunner {
   readonly #host: RunnerHost;
   readonly #query: StoredQuery;
   readonly #properties: Properties;
+  readonly #upstream: UpstreamQueries;
   readonly #stopping = new AbortController();
   readonly #stopped: Promise<void>;
   #streams: KafkaStreams | null = null;
@@ -41,10 +43,17 @@ export class QueryRunner {
   #error: QueryError | null = null;
 
   /** It starts once `predecessor` has released the state directory. */
-  constructor(host: RunnerHost, query: StoredQuery, properties: Properties, predecessor: Promise<void> | undefined) {
+  constructor(
+    host: RunnerHost,
+    query: StoredQuery,
+    properties: Properties,
+    upstream: UpstreamQueries,
+    predecessor: Promise<void> | undefined,
+  ) {
     this.#host = host;
     this.#query = query;
     this.#properties = properties;
+    this.#upstream = upstream;
     this.#isPaused = query.isPaused;
     this.#stopped = this.#supervise(predecessor);
   }

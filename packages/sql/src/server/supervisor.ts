@@ -2,11 +2,12 @@
 import type { CatalogState, StoredQuery } from "../catalog/catalog-state.ts";
 import { type Properties, streamsSettingsOf } from "./properties.ts";
 import { QueryRunner, type RunnerHost } from "./query-runner.ts";
+import { upstreamQueriesOf } from "./upstream-queries.ts";
 
 interface Running {
   readonly runner: QueryRunner;
   readonly definition: StoredQuery["definition"];
-  /** ALTER SYSTEM restarts only the queries whose settings it changes. */
+  /** ALTER SYSTEM restarts only the queries whose settings it changes. They include the upstream queries. */
   readonly settings: string;
 }
 
@@ -41,7 +42,9 @@ export class Supervisor {
     for (const [applicationId, query] of wanted) {
       const { definition } = query;
       const properties = defaults.with("session", definition.properties);
+      const upstream = upstreamQueriesOf(definition.plan.root, state);
       const settings = JSON.stringify([
+        upstream.queries.map((other) => other.applicationId),
         streamsSettingsOf(properties),
         properties.isOn("ksql.fail.on.deserialization.error"),
         properties.isOn("ksql.fail.on.production.error"),
@@ -52,7 +55,7 @@ export class Supervisor {
         continue;
       }
       this.#stop(applicationId);
-      const runner = new QueryRunner(this.#host, query, properties, this.#stopping.get(applicationId));
+      const runner = new QueryRunner(this.#host, query, properties, upstream, this.#stopping.get(applicationId));
       this.#running.set(applicationId, { runner, definition, settings });
     }
   }

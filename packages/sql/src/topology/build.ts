@@ -16,15 +16,21 @@ import { addSteps } from "./steps.ts";
 import { onlyProjectsOrRekeys } from "./tombstones.ts";
 
 function withTimestamps(changes: Changes, read: TimestampReader, onProblem: OnProblem): Changes {
-  return addOperator(changes, "result-timestamp", "TIMESTAMP", ({ key, value, timestampMs, headers }, operator) => {
-    try {
-      timestampMs = read(key, value, timestampMs);
-    } catch (error) {
-      onProblem({ reason: "invalid_timestamp", message: errorMessageOf(error), at: operator.recordMetadata() });
-      return operator.drop("invalid_timestamp");
-    }
-    operator.emit({ key, value, timestampMs, headers });
-  });
+  return addOperator(
+    changes,
+    "result-timestamp",
+    "TIMESTAMP",
+    ({ key, value, timestampMs, headers }, operator) => {
+      try {
+        timestampMs = read(key, value, timestampMs);
+      } catch (error) {
+        onProblem({ reason: "invalid_timestamp", message: errorMessageOf(error), at: operator.recordMetadata() });
+        return operator.drop("invalid_timestamp");
+      }
+      operator.emit({ key, value, timestampMs, headers });
+    },
+    "sets-timestamps",
+  );
 }
 
 /** Readers prefer such a header to a result's prefix, so they would read the result with the input's schema. */

@@ -60,4 +60,8 @@ export interface ProcessingConfig {
   readonly maxTaskIdleMs?: number;
   /** After this long without input, a task's stream time follows the wall clock, so windows close. Default: never. */
   readonly idleTimeoutMs?: number;
+  /** A record further ahead of the wall clock closes no windows. Default: one hour, and no limit in the test driver. */
+  readonly maxTimestampAheadMs?: number;
+  /** Gets a copy of each record that an operator drops as late. Default: none. */
+  readonly lateRecordTopic?: string;
 }

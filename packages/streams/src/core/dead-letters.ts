@@ -30,6 +30,20 @@ export function deadLetterOf(
   return { key: rawKey, value: rawValue, timestampMs, headers: [...cursor.headers, ...headers] };
 }
 
+/** Has the record as the operator received it, in JSON. Its timestamp is the present, so retention does not delete it. */
+export function lateRecordOf(
+  { key, value, timestampMs, headers }: StreamRecord<unknown, unknown>,
+  operator: string,
+  nowMs: number,
+): OutputRecord {
+  const added = Object.entries({ operator, timestamp: timestampMs }).map(([name, text]) => ({
+    key: `__streams.late.${name}`,
+    value: encoder.encode(String(text)),
+  }));
+  const keyBytes = typeof key === "string" ? encoder.encode(key) : jsonOf(key);
+  return { key: keyBytes, value: jsonOf(value), timestampMs: nowMs, headers: [...headers, ...added] };
+}
+
 function jsonOf(value: unknown): Uint8Array | null {
   if (value === null || value === undefined) return null;
   if (value instanceof Uint8Array) return value;

@@ -12,6 +12,7 @@ import { NO_HEADERS, type RecordMetadata, type StreamRecord } from "../api/recor
 import type { StoreBuilder } from "../api/stores.ts";
 import { checkedDuration } from "../api/windows.ts";
 import type { OperatorCounters, TaskState } from "./task-state.ts";
+import { lateRecordOf } from "./dead-letters.ts";
 
 type AnyRecord = StreamRecord<unknown, unknown>;
 type AnyProcessor = Processor<unknown, unknown, unknown, unknown>;
@@ -26,6 +27,8 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
   readonly #processor: AnyProcessor;
   readonly #stores: readonly string[];
   readonly #stage: "processing" | "production";
+  /** The record in `receive`, until it is reported as late: it may be late for several windows. */
+  #current: AnyRecord | null = null;
 
   constructor(name: string, task: TaskState, processor: AnyProcessor, stores: readonly string[], isSink = false) {
     this.name = name;
@@ -53,6 +56,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
 
   receive(record: AnyRecord): void {
     this.processed++;
+    this.#current = record;
     try {
       // An asynchronous processor would forward after its input was committed.
       const result: unknown = this.#processor.process(record, this as Operator);
@@ -109,12 +113,40 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
 
   /** Calls `listener` whenever stream time has reached `deadline.dueMs`, before the next record is processed (ST11). */
   onDeadline(deadline: { readonly dueMs: number }, listener: (streamTimeMs: number) => void): void {
-    const check = (timeMs: number) => {
+    const check = (streamTimeMs: number) => {
+      const timeMs = Math.min(streamTimeMs, this.task.clock.watermarkMs);
       if (deadline.dueMs <= timeMs) this.#punctuate(timeMs, listener);
     };
     // Operators are initialized children first.
     this.task.deadlineChecks.unshift(check);
     this.task.idleListeners.push(check);
+    this.task.watermarkListeners.unshift({ emits: false, follow: () => check(this.task.streamTimeMs) });
+  }
+
+  /**
+   * Returns a function that limits a timestamp to the time that the operator may advance to (SM6, SM10). As the
+   * watermark rises, `listener` gets the rest. `emits` says whether it may release results.
+   */
+  holdBackTime(name: string, emits: boolean, listener: (timeMs: number) => void): (timestampMs: number) => number {
+    const { clock, metadata, watermarkListeners } = this.task;
+    const key = `${name}:held`;
+    let heldMs = metadata.get(key) ?? -1;
+    const hold = (timeMs: number) => {
+      metadata.set(key, (heldMs = timeMs));
+      if (timeMs > clock.heldMs) clock.heldMs = timeMs;
+    };
+    if (clock.watermarkMs < Infinity) hold(heldMs);
+    const follow = () => {
+      const timeMs = Math.min(heldMs, clock.watermarkMs);
+      if (timeMs >= 0) this.#punctuate(timeMs, listener);
+    };
+    watermarkListeners.unshift({ emits, follow });
+    return (timestampMs) => {
+      if (clock.isFuture(timestampMs)) return -1;
+      if (timestampMs <= clock.watermarkMs) return timestampMs;
+      if (timestampMs > heldMs) hold(timestampMs);
+      return clock.watermarkMs;
+    };
   }
 
   /** Calls `listener` before each commit, once nothing upstream has changes to emit. It returns whether it had any. */
@@ -159,6 +191,11 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
 
   drop(reason: DropReason): void {
     this.task.drop(this, reason);
+    const { host } = this.task;
+    const topic = host.config.lateRecordTopic;
+    if (reason !== "late" || topic === undefined || this.#current === null) return;
+    host.send(topic, null, lateRecordOf(this.#current, this.name, host.nowMs()));
+    this.#current = null;
   }
 
   #punctuate(timeMs: number, punctuator: (timeMs: number) => void): void {

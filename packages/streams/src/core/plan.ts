@@ -27,6 +27,8 @@ export interface ProcessorPlan extends NodeBase {
   readonly kind: "processor";
   readonly supplier: ProcessorSupplier<unknown, unknown, unknown, unknown>;
   readonly stores: readonly string[];
+  /** Whether it joins a stream with a table, or may replace timestamps (SM5, SM7). */
+  readonly timeRole?: "looks-up" | "sets-timestamps" | undefined;
 }
 
 export interface SinkPlan extends NodeBase {

@@ -4,15 +4,25 @@ import type { Serde } from "../api/serde.ts";
 import { fromBinaryString } from "../serdes/binary-string.ts";
 import type { SinkPlan } from "./plan.ts";
 import type { PartitionChoice, TaskHost } from "./task-host.ts";
+import type { TaskState } from "./task-state.ts";
+import { writtenKey } from "../watermarks/marks.ts";
 
 /** Serializes records and passes them to the host. */
 export class Sink {
   readonly #plan: SinkPlan;
   readonly #host: TaskHost;
+  readonly #task: TaskState;
+  readonly #writtenKey: string;
+  /** The largest timestamp that it has written (SM2); Infinity if no reader follows it. */
+  #writtenMs = Infinity;
 
-  constructor(plan: SinkPlan, host: TaskHost) {
+  constructor(plan: SinkPlan, task: TaskState) {
     this.#plan = plan;
-    this.#host = host;
+    this.#host = task.host;
+    this.#task = task;
+    this.#writtenKey = writtenKey(plan.name);
+    if (typeof plan.topic === "string" && task.host.timing?.isFollowed(plan.topic) === true)
+      task.metadata.set(this.#writtenKey, (this.#writtenMs = task.metadata.get(this.#writtenKey) ?? -1));
   }
 
   process(record: StreamRecord<unknown, unknown>): void {
@@ -22,6 +32,8 @@ export class Sink {
     const value = serialize(plan.value, record.value, topic, false);
     const { timestampMs, headers } = record;
     this.#host.send(topic, this.#choice(topic, record, key), { key, value, timestampMs, headers });
+    if (timestampMs > this.#writtenMs && !this.#task.clock.isFuture(timestampMs))
+      this.#task.metadata.set(this.#writtenKey, (this.#writtenMs = timestampMs));
   }
 
   #choice(topic: string, record: StreamRecord<unknown, unknown>, key: RecordBytes | null): PartitionChoice | null {

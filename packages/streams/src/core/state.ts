@@ -2,6 +2,7 @@
 import type { Header, RecordMetadata } from "../api/record.ts";
 import type { StoreBuilder } from "../api/stores.ts";
 import type { BinaryString } from "../serdes/binary-string.ts";
+import type { EventClock } from "../watermarks/event-clock.ts";
 
 export type Row = readonly [key: BinaryString, value: BinaryString];
 
@@ -54,6 +55,10 @@ export interface StoreHost {
   /** A cache that emits an entry sets this to what it was when the entry was written, and restores it afterwards. */
   readonly cursor: Cursor;
   readonly cacheBudget: CacheBudget;
+  /** Absent for a store that is only read. */
+  readonly clock?: EventClock;
+  /** Whether it must retain replaced rows (SM7). */
+  readonly keepsHistory?: boolean;
   table(part?: string): ByteTable;
   /** Appends to the changelog. Does nothing if logging is disabled. */
   log(key: BinaryString, value: BinaryString | null, timestampMs: number, headers?: readonly Header[]): void;
@@ -67,11 +72,15 @@ export interface TaskStore<S = unknown> {
   restore(key: BinaryString, value: BinaryString | null, timestampMs: number): void;
   /** Writes the cache's dirty entries to the table and the changelog, and emits them. Returns whether it had any. */
   flush(): boolean;
+  /** The clock has advanced, and all operators have followed it. */
+  expire?(): void;
   /** Releases the cache's share of the budget, without flushing. */
   close(): void;
 }
 
 export type StoreKind = "key-value" | "versioned" | "window" | "session" | "buffer";
+
+export const expiresByTime = (kind: StoreKind): boolean => kind !== "key-value" && kind !== "buffer";
 
 /** Every `StoreBuilder` is one of these. */
 export interface StoreDefinition<S = unknown> extends StoreBuilder<S> {
@@ -80,6 +89,8 @@ export interface StoreDefinition<S = unknown> extends StoreBuilder<S> {
   readonly isQueryable: boolean;
   /** The configs of the changelog topic; null if logging is disabled. */
   readonly changelogConfigs: Readonly<Record<string, string>> | null;
+  /** Whether it honours `StoreHost.keepsHistory`. */
+  readonly canKeepHistory?: boolean;
   create(host: StoreHost): TaskStore<S>;
 }
 

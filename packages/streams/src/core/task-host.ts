@@ -4,6 +4,8 @@ import type { ProcessingConfig, RecordError } from "../api/errors.ts";
 import type { DropReason } from "../api/processor.ts";
 import type { Header, RecordMetadata } from "../api/record.ts";
 import type { CacheBudget, TaskStorage } from "./state.ts";
+import type { ReaderPlan } from "../watermarks/flow-graph.ts";
+import type { Subtopology } from "./plan.ts";
 
 /** Keys and values are binary strings unless a serde has returned bytes. */
 export interface OutputRecord {
@@ -20,11 +22,22 @@ export interface InputRecord extends OutputRecord {
 /** Given the topic's partition count, returns the record's partitions, or null for the default. */
 export type PartitionChoice = (partitionCount: number) => readonly number[] | null;
 
+/** A task's part in watermarks. */
+export interface TaskTiming {
+  readonly reader: ReaderPlan | null;
+  /** SM9. */
+  readonly peers: readonly Subtopology[];
+  /** Whether other tasks may follow the time that this one has written to the topic (SM2). */
+  isFollowed(topic: string): boolean;
+}
+
 export interface TaskHost {
   readonly applicationId: string;
   readonly config: ProcessingConfig;
   readonly storage: TaskStorage;
   readonly cacheBudget: CacheBudget;
+  /** Absent if the task is the only one. */
+  readonly timing?: TaskTiming;
   /** The wall clock. */
   nowMs(): number;
   /** Queues a sink or dead-letter record. An error other than a `StreamsError` is the record's production error. */
@@ -39,6 +52,8 @@ export interface TaskHost {
   wake(): void;
   /** A record was skipped or sent to the dead-letter topic. */
   onSkipped(error: RecordError): void;
+  /** A record is processed without advancing time (SM10). */
+  onFutureRecord?(input: RecordMetadata, timestampMs: number): void;
   /** An operator of this task dropped its first record for this reason. */
   onFirstDrop?(operator: string, reason: DropReason, input: RecordMetadata | null): void;
 }

@@ -6,6 +6,7 @@ import { deadLetterOf, deadLetterTopic } from "./dead-letters.ts";
 import { Punctuations } from "./punctuations.ts";
 import type { Cursor, SourceRecord, TaskStore } from "./state.ts";
 import type { TaskHost } from "./task-host.ts";
+import { EventClock } from "../watermarks/event-clock.ts";
 
 export interface OperatorCounters {
   readonly name: string;
@@ -22,6 +23,12 @@ export class TaskState {
   readonly streamTimePunctuations = new Punctuations();
   readonly wallClockPunctuations = new Punctuations();
   readonly idleListeners: ((streamTimeMs: number) => void)[] = [];
+  readonly clock: EventClock = new EventClock(
+    this,
+    () => this.host.nowMs() + (this.host.config.maxTimestampAheadMs ?? Infinity),
+  );
+  /** Run when the watermark has risen, parents first (SM6). */
+  readonly watermarkListeners: { readonly emits: boolean; readonly follow: () => void }[] = [];
   /** Run before each record, parents first (ST11). */
   readonly deadlineChecks: ((streamTimeMs: number) => void)[] = [];
   /** Run when `flush` has emptied the caches, parents first. Each returns whether it had anything to emit. */

@@ -7,6 +7,10 @@ import { Sink } from "./sink.ts";
 import type { TaskStore } from "./state.ts";
 import type { TaskHost } from "./task-host.ts";
 import { TaskState } from "./task-state.ts";
+import { LeadLimit } from "../watermarks/lead-limit.ts";
+import { HISTORY_KEY, SEEN_KEY, WATERMARK_KEY } from "../watermarks/marks.ts";
+import { TaskWatermark } from "../watermarks/task-watermark.ts";
+import { WatermarkAdvance } from "../watermarks/watermark-advance.ts";
 
 /** While a task is idle, its stream time advances in steps of at least this size. */
 const IDLE_STEP_MS = 100;
@@ -31,7 +35,10 @@ export class Task {
   /** Both are empty until `start`. */
   readonly operators: Operator[] = [];
   readonly inputs: InputQueue[] = [];
+  readonly watermark: TaskWatermark | null;
+  readonly leadLimit: LeadLimit | null;
   readonly #state: TaskState;
+  #advance!: WatermarkAdvance;
   /** When the task ran out of input, and its stream time then; null while it has input. */
   #idleSince: { readonly nowMs: number; readonly streamTimeMs: number } | null = null;
 
@@ -39,6 +46,10 @@ export class Task {
     this.id = id;
     this.subtopology = subtopology;
     this.#state = new TaskState(id, host);
+    const { reader = null, peers = [] } = host.timing ?? {};
+    this.watermark = reader && new TaskWatermark(reader, this.#state);
+    this.leadLimit = peers.length === 0 ? null : new LeadLimit(peers);
+    this.limitRestore(null);
     for (const plan of subtopology.stores) this.#state.stores.set(plan.definition.name, this.#createStore(plan));
   }
 
@@ -47,6 +58,7 @@ export class Task {
   }
 
   get progress(): TaskProgress {
+    if (this.watermark !== null) this.#state.metadata.set(SEEN_KEY, this.#state.clock.heldMs);
     return { streamTimeMs: this.#state.streamTimeMs, metadata: this.#state.metadata };
   }
 
@@ -60,11 +72,22 @@ export class Task {
     return this.#state.wallClockPunctuations.dueMs;
   }
 
+  /** Before `start`: lets the stores expire what the task's last commit no longer needs (SM11). */
+  limitRestore(committed: TaskProgress | null | undefined): void {
+    const { clock } = this.#state;
+    this.#state.streamTimeMs = committed?.streamTimeMs ?? -1;
+    clock.watermarkMs = Math.min(this.#state.streamTimeMs, committed?.metadata.get(WATERMARK_KEY) ?? Infinity);
+    clock.historyFromMs = committed?.metadata.get(HISTORY_KEY) ?? clock.watermarkMs;
+  }
+
   /** Creates and initializes the processors, once the stores are restored. */
   start(inputs: readonly TaskInput[], progress: TaskProgress | null): void {
     const state = this.#state;
-    state.streamTimeMs = progress?.streamTimeMs ?? -1;
     for (const [name, value] of progress?.metadata ?? []) state.metadata.set(name, value);
+    this.limitRestore(progress);
+    for (const store of state.stores.values()) store.expire?.();
+    state.clock.mayHaveFutureRows = false;
+    this.#advance = new WatermarkAdvance(state, this.watermark, () => this.#drain());
     const { nodes } = this.subtopology;
     const byName = new Map(nodes.map((node) => [node.name, this.#createOperator(node)]));
     for (const node of nodes) byName.get(node.name)!.children.push(...node.children.map((name) => byName.get(name)!));
@@ -75,6 +98,7 @@ export class Task {
         const queue = new InputQueue(topic, partition, source, byName.get(source.name)!);
         queue.partitionTimeMs = partitionTimeMs;
         this.inputs.push(queue);
+        this.watermark?.addInput(queue);
       }
     // Children first, so that a processor can forward from `init`.
     for (const operator of [...byName.values()].toReversed()) {
@@ -90,6 +114,7 @@ export class Task {
     const plan = this.subtopology.nodes.find(({ name }) => name === source.name) as SourcePlan;
     const queue = new InputQueue(topic, partition, plan, source);
     this.inputs.splice(at + 1, 0, queue);
+    this.watermark?.addInput(queue);
     return queue;
   }
 
@@ -101,15 +126,16 @@ export class Task {
   process(maxRecords: number, preferred: InputQueue | null = null): number {
     const state = this.#state;
     const { cursor } = state;
-    const resumed = this.#resume();
+    const resumed = this.#resume() + Number(this.#advance.step());
+    if (this.#advance.blocksInput || this.leadLimit?.isReached === true) return resumed;
+    if (this.watermark !== null) this.watermark.isWaiting = false;
     let count = 0;
     for (; count < maxRecords && state.blockedCount === 0; count++) {
       const queue = this.#nextInput(preferred);
       if (queue === null) break;
-      const { source, record } = queue.peek()!;
-      const { timestampMs } = record;
-      if (timestampMs > queue.partitionTimeMs) queue.partitionTimeMs = timestampMs;
-      if (timestampMs > state.streamTimeMs) state.streamTimeMs = timestampMs;
+      const { source, record, timeMs } = queue.peek()!;
+      if (timeMs > queue.partitionTimeMs) queue.partitionTimeMs = timeMs;
+      if (timeMs > state.streamTimeMs) state.streamTimeMs = timeMs;
       for (const check of state.deadlineChecks) check(state.streamTimeMs);
       cursor.source = source;
       queue.source.emit(record);
@@ -119,6 +145,9 @@ export class Task {
     }
     cursor.source = null;
     if (count > 0) this.#idleSince = null;
+    this.leadLimit?.onProcessed(count, state.streamTimeMs);
+    // Its peers may be waiting for its progress too.
+    if (this.leadLimit?.isReached === true) state.isCommitRequested = true;
     return resumed + count;
   }
 
@@ -166,6 +195,14 @@ export class Task {
     return count;
   }
 
+  /** A flush that no commit follows. */
+  #drain(): boolean {
+    const { isCommitRequested } = this.#state;
+    const isDrained = this.flush();
+    this.#state.isCommitRequested = isCommitRequested;
+    return isDrained;
+  }
+
   /** The input with the earliest next record, or null if the task must wait (ST2, ST3). */
   #nextInput(preferred: InputQueue | null): InputQueue | null {
     let next: InputQueue | null = null;
@@ -175,15 +212,15 @@ export class Task {
       const head = queue.peek();
       if (head === null) hasEmpty = true;
       else if (queue.hasPriority) return queue;
-      else if (head.record.timestampMs < nextMs || (queue === preferred && head.record.timestampMs === nextMs)) {
+      else if (head.timeMs < nextMs || (queue === preferred && head.timeMs === nextMs)) {
         next = queue;
-        nextMs = head.record.timestampMs;
+        nextMs = head.timeMs;
       }
     }
-    return next !== null && hasEmpty && this.#mustWait() ? null : next;
+    return next !== null && hasEmpty && this.#mustWait(next, nextMs) ? null : next;
   }
 
-  #mustWait(): boolean {
+  #mustWait(next: InputQueue, timeMs: number): boolean {
     const { host } = this.#state;
     const { maxTaskIdleMs = 0 } = host.config;
     if (maxTaskIdleMs < 0) return false;
@@ -199,7 +236,7 @@ export class Task {
         mustWait ||= nowMs < queue.caughtUpSinceMs + maxTaskIdleMs;
       }
     }
-    return mustWait;
+    return mustWait || this.watermark?.mustWait(next, timeMs) === true;
   }
 
   /** ST8. */
@@ -238,16 +275,18 @@ export class Task {
       case "processor":
         return new Operator(node.name, state, node.supplier(), node.stores);
       case "sink":
-        return new Operator(node.name, state, new Sink(node, state.host), [], true);
+        return new Operator(node.name, state, new Sink(node, state), [], true);
     }
   }
 
   #createStore({ definition, changelogTopic: topic }: StorePlan): TaskStore {
-    const { host, cursor } = this.#state;
+    const { host, cursor, clock } = this.#state;
     const isLogged = definition.changelogConfigs !== null;
     return definition.create({
       topic,
       cursor,
+      clock,
+      keepsHistory: this.watermark?.plan.historyStores.has(definition.name) === true,
       cacheBudget: host.cacheBudget,
       table: (part) => host.storage.table(definition.name, part),
       log(key, value, timestampMs, headers = NO_HEADERS) {

@@ -72,6 +72,7 @@ export interface NewProcessor<KIn, VIn, KOut, VOut> {
   readonly label: string;
   readonly parents: readonly string[];
   readonly stores?: readonly string[];
+  readonly timeRole?: ProcessorPlan["timeRole"];
   /** Called when a task starts, so it sees what later operators have requested, such as old values. */
   readonly create: () => BuiltInProcessor<KIn, VIn, KOut, VOut>;
 }
@@ -111,10 +112,10 @@ export class BuildContext {
   }
 
   addProcessor<KIn, VIn, KOut, VOut>(processor: NewProcessor<KIn, VIn, KOut, VOut>): void {
-    const { name, label, parents, stores = [], create } = processor;
+    const { name, label, parents, stores = [], timeRole, create } = processor;
     // A processor's context is always an `Operator`.
     const supplier = create as unknown as ProcessorPlan["supplier"];
-    this.graph.addNode({ kind: "processor", name, label, supplier, stores: [...new Set(stores)] }, parents);
+    this.graph.addNode({ kind: "processor", name, label, supplier, timeRole, stores: [...new Set(stores)] }, parents);
   }
 
   /** Requires equal partition counts of the topics that feed these nodes. Call it after any repartitioning. */

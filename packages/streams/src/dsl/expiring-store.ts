@@ -60,6 +60,10 @@ export class ExpiringStore<S> implements TaskStore<S> {
     this.#move(key, indexed, value === null ? null : timestampMs);
   }
 
+  expire(): void {
+    this.#store.expire?.();
+  }
+
   flush(): boolean {
     return this.#store.flush();
   }

@@ -29,7 +29,7 @@ export function sourceTable(
   options: StoreSettings,
 ): Table {
   const { context } = input;
-  const store = new TableStore(context, storeName, options, input);
+  const store = new TableStore(context, storeName, options, input, true);
   let isMaterialized = false;
   const materialize = () => {
     isMaterialized = true;

@@ -16,6 +16,7 @@ import { TypedVersionedStore } from "../stores/versioned-store.ts";
 import { MATERIALIZED } from "./arguments.ts";
 import type { BuildContext, OptionalSerdes, Table, TableView } from "./context.ts";
 import { ExpiringStore } from "./expiring-store.ts";
+import { type PlainRows, TableHistory } from "./table-history.ts";
 
 export type StoreSettings = TableOptions & OptionalSerdes;
 
@@ -34,6 +35,17 @@ export function needsStore({ store, ttlMs, historyRetentionMs }: StoreSettings):
   return store !== undefined || ttlMs !== undefined || historyRetentionMs !== undefined;
 }
 
+function withHistory(plain: StoreDefinition<RowStore>): StoreDefinition<RowStore> {
+  return {
+    ...plain,
+    canKeepHistory: true,
+    create(host) {
+      const store = plain.create(host);
+      return host.keepsHistory === true ? new TableHistory(store.api as PlainRows, host) : store;
+    },
+  };
+}
+
 export class TableStore {
   readonly definition: StoreDefinition<RowStore>;
   /** Set while the topology is built, by `Table.enableOldValues`. */
@@ -43,7 +55,13 @@ export class TableStore {
   readonly #historyRetentionMs: number | null;
 
   /** The store is queryable if `options.store` is set. */
-  constructor(context: BuildContext, name: string, options: StoreSettings, inherited: OptionalSerdes) {
+  constructor(
+    context: BuildContext,
+    name: string,
+    options: StoreSettings,
+    inherited: OptionalSerdes,
+    isSource = false,
+  ) {
     const { logging, caching = true, historyRetentionMs, ttlMs } = options;
     if (historyRetentionMs !== undefined && options.caching === true)
       throw new TopologyError(`store ${name} is versioned and cannot have a cache; remove "caching"`);
@@ -52,8 +70,8 @@ export class TableStore {
       historyRetentionMs === undefined
         ? defineTimestampedKeyValueStore(name, spec)
         : defineVersionedStore(name, { ...spec, historyRetentionMs });
-    this.definition =
-      ttlMs === undefined ? plain : { ...plain, create: (host) => new ExpiringStore(plain, host, ttlMs) };
+    if (ttlMs !== undefined) this.definition = { ...plain, create: (host) => new ExpiringStore(plain, host, ttlMs) };
+    else this.definition = isSource && historyRetentionMs === undefined ? withHistory(plain) : plain;
     this.#context = context;
     this.#historyRetentionMs = historyRetentionMs ?? null;
     this.#serdes = { key: options.key ?? inherited.key ?? null, value: options.value ?? inherited.value ?? null };
@@ -76,7 +94,8 @@ export class TableStore {
       stores: [definition.name],
       historyRetentionMs: this.#historyRetentionMs,
       open(operator) {
-        const store = operator.getStateStore(definition);
+        const own = operator.task.stores.get(definition.name);
+        const store = own instanceof TableHistory ? own : operator.getStateStore(definition);
         // Not the store itself, because a reader closes its getter.
         return { get: (key, asOfMs) => store.get(key, asOfMs) };
       },
@@ -105,6 +124,7 @@ export class TableWriter {
   readonly #operator: Operator;
   readonly #store: RowStore;
   readonly #expiring: ExpiringStore<RowStore> | null;
+  readonly #history: TableHistory | null;
   readonly #isCached: boolean;
   /** An update reads and writes the same key, which is serialized only once. */
   #lastKey: unknown = null;
@@ -122,6 +142,7 @@ export class TableWriter {
     this.#isCached = !(store instanceof TypedVersionedStore) && store.setFlushListener(emitFlushed, sendsOldValues);
     this.needsOldValue = sendsOldValues && !this.#isCached;
     const taskStore = stores.get(definition.name);
+    this.#history = taskStore instanceof TableHistory ? taskStore : null;
     this.#expiring = taskStore instanceof ExpiringStore ? taskStore : null;
     if (this.#expiring !== null) this.#startExpiring(this.#expiring);
   }
@@ -150,7 +171,8 @@ export class TableWriter {
       const outcome = store.putEncoded(bytes, newValue, timestampMs);
       if (outcome === "expired") return this.#operator.drop("late");
       isLatest = outcome === "latest";
-    } else store.putEncoded(bytes, newValue === null ? null : { value: newValue, timestampMs });
+    } else if (this.#history !== null) this.#history.put(bytes, newValue, timestampMs);
+    else store.putEncoded(bytes, newValue === null ? null : { value: newValue, timestampMs });
     if (isLatest) this.#expiring?.noteUpdate(bytes, newValue === null ? null : timestampMs);
     if (this.#isCached) return;
     const value: Change<unknown> = { newValue, oldValue: this.needsOldValue ? oldValue : null, isLatest };

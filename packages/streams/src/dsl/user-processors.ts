@@ -70,6 +70,6 @@ export function addUserProcessor(
   const name = options.name ?? context.nodeName(keepsKey ? "KSTREAM-PROCESSVALUES-" : "KSTREAM-PROCESSOR-");
   const stores = addStores(context.graph, options.stores);
   const create = keepsKey ? () => withFixedKey(supplier()) : supplier;
-  context.addProcessor({ name, label, parents: [stream.node], stores, create });
+  context.addProcessor({ name, label, parents: [stream.node], stores, timeRole: "sets-timestamps", create });
   return { ...stream, ...NEW_VALUE, ...(keepsKey ? {} : NEW_KEY), node: name };
 }

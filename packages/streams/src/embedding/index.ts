@@ -4,3 +4,5 @@ export type { InputRecord } from "../core/task-host.ts";
 export { resetAdvice, withoutDeadLetters } from "../group/internal-topics.ts";
 export { addOperator, asTableChanges, joinOuter } from "./operators.ts";
 export { SingleTask } from "./single-task.ts";
+export { graphOf } from "../core/topology-registry.ts";
+export type { Upstream } from "../watermarks/flow-graph.ts";

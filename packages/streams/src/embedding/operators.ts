@@ -13,9 +13,10 @@ export function addOperator<K, V, KR = K, VR = V>(
   name: string,
   label: string,
   process: BuiltInProcessor<K, V, KR, VR>["process"],
+  timeRole?: "sets-timestamps",
 ): KStream<KR, VR> {
   const { context, node } = STREAMS.get(input);
-  context.addProcessor({ name, label, parents: [node], create: () => ({ process }) });
+  context.addProcessor({ name, label, parents: [node], timeRole, create: () => ({ process }) });
   return context.facades.stream({ context, node: name, key: null, value: null, needsRepartition: false });
 }
 

@@ -82,6 +82,8 @@ async function prepare(admin: Admin, plan: TopologyPlan, settings: TopicSettings
     const name = deadLetterTopic({ applicationId, config: settings });
     await admin.ensureTopic({ name, partitions: -1, replicationFactor, configs: {} });
   }
+  if (settings.lateRecordTopic !== undefined)
+    await admin.ensureTopic({ name: settings.lateRecordTopic, partitions: -1, replicationFactor, configs: {} });
   return layout;
 }
 

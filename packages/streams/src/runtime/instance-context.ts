@@ -7,6 +7,7 @@ import type { Log } from "./log.ts";
 import type { RecordCollector } from "./record-collector.ts";
 import type { Settings } from "./settings.ts";
 import type { StateDirectory } from "../state/state-directory.ts";
+import type { FlowGraph } from "../watermarks/flow-graph.ts";
 
 /** What `KafkaStreams` provides. It outlives an instance that is replaced after an error. */
 export interface Application {
@@ -14,6 +15,7 @@ export interface Application {
   /** Other applications in this process use the engine, and need their share of the thread. */
   readonly isEngineShared: boolean;
   readonly plan: TopologyPlan;
+  readonly flows: FlowGraph;
   readonly settings: Settings;
   readonly log: Log;
   readonly directory: StateDirectory;

@@ -18,6 +18,8 @@ import { RecordCollector } from "./record-collector.ts";
 import { TaskRunner } from "./task-runner.ts";
 import { TaskSet } from "./task-set.ts";
 import { WakeSignal } from "./wake-signal.ts";
+import { WatermarkPoller } from "./watermark-poller.ts";
+import { usesEventTime } from "../watermarks/flow-graph.ts";
 
 /** The resolution of `idleTimeoutMs` and `maxTaskIdleMs`. */
 const IDLE_WAIT_MS = 100;
@@ -95,6 +97,7 @@ export class Instance {
     await this.#committer.open();
     this.#stop.signal.throwIfAborted();
     this.group.start();
+    if (this.#context.plan.subtopologies.some(usesEventTime)) void this.#watermarkPoller().run();
     for (;;) {
       try {
         if (await this.#turn()) return true;
@@ -211,6 +214,17 @@ export class Instance {
     stopped.throwIfAborted();
     this.tasks.rollBack(this.group.consumer);
     await this.#committer.reopen();
+  }
+
+  #watermarkPoller(): WatermarkPoller {
+    const { plan, log } = this.#context;
+    return new WatermarkPoller({
+      ...this.#context,
+      applicationId: plan.applicationId,
+      running: () => this.tasks.running.map(({ task }) => task),
+      standby: () => [...this.tasks.all.values()].flatMap(({ role, task }) => (role === "standby" ? task : [])),
+      warn: (message) => log.write("warn", message),
+    });
   }
 
   #listener(): GroupListener {

@@ -32,8 +32,9 @@ import type { Application } from "./instance-context.ts";
 import { Instance, withTimeout } from "./instance.ts";
 import { Log } from "./log.ts";
 import { connectionOf, type Settings, settingsOf } from "./settings.ts";
-import { sharedEngineOf } from "./shared-engine.ts";
+import { sharedEngineOf, upstreamOf } from "./shared-engine.ts";
 import { StateDirectory } from "../state/state-directory.ts";
+import { FlowGraph } from "../watermarks/flow-graph.ts";
 
 const CLOSE_TIMEOUT_MS = 30_000;
 const REPLACE_DELAY_MS = 1_000;
@@ -44,6 +45,7 @@ type Connection = Pick<Application, "engine"> & { close(): void };
 export class KafkaStreams implements AsyncDisposable {
   readonly #settings: Settings;
   readonly #plan: TopologyPlan;
+  readonly #flows: FlowGraph;
   readonly #log: Log;
   readonly #queries: InteractiveQueries;
   readonly #connect: () => Promise<Connection>;
@@ -73,6 +75,7 @@ export class KafkaStreams implements AsyncDisposable {
     this.#isEngineShared = engine !== undefined;
     this.#settings = settings;
     this.#plan = graphOf(topology).plan(settings.applicationId);
+    this.#flows = new FlowGraph(this.#plan, upstreamOf(config));
     this.#log = new Log(settings);
     this.#queries = new InteractiveQueries(this.#plan, settings, () => {
       if (this.#isAlive) return this.#instance?.queryHost() ?? null;
@@ -289,6 +292,7 @@ export class KafkaStreams implements AsyncDisposable {
       endpoint,
       isEngineShared: this.#isEngineShared,
       plan: this.#plan,
+      flows: this.#flows,
       settings: this.#settings,
       log: this.#log,
       status: this.#status,

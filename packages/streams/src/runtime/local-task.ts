@@ -3,8 +3,8 @@ import type { TopicInfo } from "@vitrine/engine";
 import { type Committed, type Consumer, type OffsetToCommit, storableTopicId } from "@vitrine/kafka-client";
 import { RetriableError } from "../api/errors.ts";
 import type { InputQueue } from "../core/input-queue.ts";
-import type { InputRecord, TaskHost } from "../core/task-host.ts";
-import { Task } from "../core/task.ts";
+import type { InputRecord, TaskHost, TaskTiming } from "../core/task-host.ts";
+import { Task, type TaskProgress } from "../core/task.ts";
 import type { StatePosition } from "../group/assignment/task-assignor.ts";
 import { changelogsOf, type TaskSpec } from "../group/assignment/task-layout.ts";
 import { type BinaryString, toBinaryString } from "../serdes/binary-string.ts";
@@ -17,6 +17,8 @@ import { checkProgressSize, decodeProgress, encodeProgress } from "./commit-meta
 import type { InstanceContext } from "./instance-context.ts";
 import { newBuffer, type PartitionBuffer } from "./record-collector.ts";
 import type { LoadRequest, StartOffsets } from "./start-offsets.ts";
+import { eventTimeOf, stampedForBroker } from "./changelog-time.ts";
+import { usesEventTime } from "../watermarks/flow-graph.ts";
 
 /** Kafka's default for `delete.retention.ms`. */
 const TOMBSTONE_RETENTION_MS = 86_400_000;
@@ -102,6 +104,7 @@ export class LocalTask {
 
   setStartOffsets({ inputs, logEnds }: StartOffsets): void {
     this.#starts = inputs;
+    if (this.role === "restoring") this.task.limitRestore(this.#committedProgress());
     for (const [index, log] of this.logs.entries()) log.endOffset = logEnds[index]!;
   }
 
@@ -111,8 +114,7 @@ export class LocalTask {
     // The first commit stores the starting offsets, which the next owner must use too.
     this.isDirty = true;
     const starts = this.#starts.map((row) => ({ ...row, ...decodeProgress(row.metadata) }));
-    const progress = this.#starts.flatMap(({ metadata }) => decodeProgress(metadata) ?? []);
-    this.task.start(starts, progress.toSorted((a, b) => b.streamTimeMs - a.streamTimeMs)[0] ?? null);
+    this.task.start(starts, this.#committedProgress());
     checkProgressSize(this.id, this.task.progress);
     for (const queue of this.task.inputs) {
       const { offset, leaderEpoch: epoch } = starts.find(({ topic }) => topic === queue.topic)!;
@@ -150,9 +152,12 @@ export class LocalTask {
       task.process(Infinity);
     } else {
       const store = task.stores.get(log.storeName)!;
-      for (const { key, value, timestampMs } of records)
+      for (const record of records) {
+        const { key, value } = record;
         if (key !== null)
-          store.restore(toBinaryString(key), value === null ? null : toBinaryString(value), timestampMs);
+          store.restore(toBinaryString(key), value === null ? null : toBinaryString(value), eventTimeOf(record));
+      }
+      store.expire?.();
     }
     log.nextOffset = nextOffset;
     log.restoredRecords += records.length;
@@ -238,6 +243,23 @@ export class LocalTask {
     return { task, state, restore: this.restoreProgress(), stateBytes: database.sizeBytes() };
   }
 
+  #committedProgress(): TaskProgress | null {
+    const progress = this.#starts.flatMap(({ metadata }) => decodeProgress(metadata) ?? []);
+    return progress.toSorted((a, b) => b.streamTimeMs - a.streamTimeMs)[0] ?? null;
+  }
+
+  #timing(): TaskTiming {
+    const { flows, engine, plan, isEngineShared } = this.#context;
+    const { subtopology } = this.#spec;
+    return {
+      reader: flows.readerPlan(subtopology, (topic) => engine.topic(topic)?.partitions.length),
+      peers: flows.peersOf(subtopology),
+      // Another SQL query may start to read any result.
+      isFollowed: (topic) =>
+        isEngineShared || plan.subtopologies.some(({ sourceTopics }) => sourceTopics.includes(topic)),
+    };
+  }
+
   #recreateDatabase(reason: string): void {
     const { log, directory } = this.#context;
     log.write("warn", `the local state of task ${this.id} is deleted and restored: ${reason}`);
@@ -291,6 +313,8 @@ export class LocalTask {
     const { settings, collector } = context;
     const isGlobal = this.role === "global";
     const changelogs = new Map(this.logs.map((log) => [log.topic.name, log]));
+    const kinds = new Map(this.#spec.subtopology.stores.map((store) => [store.changelogTopic, store.definition.kind]));
+    const hasWindows = context.plan.subtopologies.some(usesEventTime);
     // Every instance reads a global store's topic, so each would write the same dead letters.
     this.#isOpen = !isGlobal;
     return {
@@ -298,6 +322,7 @@ export class LocalTask {
       config: isGlobal ? { ...settings, maxTaskIdleMs: -1 } : settings,
       storage: this.database,
       cacheBudget: context.cacheBudget,
+      ...(!isGlobal && { timing: this.#timing() }),
       nowMs: Date.now,
       send: (topic, choice, record) => {
         if (!this.#isOpen) return;
@@ -307,12 +332,15 @@ export class LocalTask {
       sendChangelog: (topic, record) => {
         if (!this.#isOpen) return;
         this.isDirty = true;
-        collector.sendChangelog(changelogs.get(topic)!, record);
+        collector.sendChangelog(changelogs.get(topic)!, stampedForBroker(record, kinds.get(topic)!, Date.now()));
       },
       lag: (topic) => this.inputs.get(topic)?.lag ?? null,
       globalStore: (name) => context.globalStore(name),
       wake: context.wake,
       onSkipped: (error) => context.log.warnThrottled("skipped", `skipped a record: ${error.message}`),
+      onFutureRecord: (input, timestampMs) => {
+        if (hasWindows) context.log.warnFuture(input, timestampMs);
+      },
       onFirstDrop: (operator, reason, input) => context.log.warnDropped(operator, reason, input),
     };
   }

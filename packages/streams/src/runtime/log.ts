@@ -35,7 +35,7 @@ export class Log {
   }
 
   /** A warning that can occur for every record or retry. Each `kind` has its own limit. */
-  warnThrottled(kind: "dropped" | "skipped" | "retry", message: string): void {
+  warnThrottled(kind: "dropped" | "future" | "skipped" | "retry", message: string): void {
     const nowMs = performance.now();
     let period = this.#periods.get(kind);
     if (period === undefined || nowMs >= period.endMs) {
@@ -53,6 +53,14 @@ export class Log {
       input === null ? "" : ` (topic ${input.topic}, partition ${input.partition}, offset ${input.offset})`;
     const message = `operator ${operator} dropped a record because ${cause}${origin}`;
     this.warnThrottled("dropped", `${message}; further ones are only counted in the metrics`);
+  }
+
+  warnFuture({ topic, partition, offset }: RecordMetadata, timestampMs: number): void {
+    this.warnThrottled(
+      "future",
+      `the timestamp ${timestampMs} (topic ${topic}, partition ${partition}, offset ${offset}) is too far in the ` +
+        "future to close windows; timestamps must be in milliseconds, and maxTimestampAheadMs sets the limit",
+    );
   }
 
   /** Calls one of the application's listeners, whose errors are only logged. */

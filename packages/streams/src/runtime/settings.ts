@@ -71,6 +71,8 @@ const RULES = new Map(
     statestoreCacheMaxBytes: integer(0, Number.MAX_SAFE_INTEGER),
     maxTaskIdleMs: integer(-1, Number.MAX_SAFE_INTEGER),
     idleTimeoutMs: integer(1, Number.MAX_SAFE_INTEGER),
+    maxTimestampAheadMs: integer(0, Number.MAX_SAFE_INTEGER),
+    lateRecordTopic: NAME,
   } satisfies Record<keyof StreamsConfig, Rule>),
 );
 
@@ -85,6 +87,7 @@ const DEFAULTS = {
   repartitionPurgeIntervalMs: 30_000,
   statusIntervalMs: 2_000,
   statestoreCacheMaxBytes: 10 << 20,
+  maxTimestampAheadMs: 3_600_000,
 } satisfies Partial<StreamsConfig>;
 
 /** Settings of other Kafka libraries that are named or nested differently here. */

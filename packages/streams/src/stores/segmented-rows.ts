@@ -31,7 +31,9 @@ function purge(table: ByteTable, end: BinaryString): boolean {
 
 export class SegmentedRows implements Rows {
   readonly segmentMs: number;
-  /** The largest time that was written. It decides what has expired. */
+  /** The largest time that was written. */
+  newestMs: number;
+  /** The same, as far as the task's clock allows. It decides what has expired. */
   observedMs: number;
   /** Null unless the store is time-ordered. Its keys are in the order of Java's time-ordered stores. */
   readonly timeIndex: ByteTable | null;
@@ -40,6 +42,7 @@ export class SegmentedRows implements Rows {
   readonly #table: ByteTable;
   readonly #clock: ByteTable;
   readonly #values: ValueCodec<unknown>;
+  readonly #eventClock: StoreHost["clock"];
   #mayHaveExpiredRows = true;
 
   constructor(host: StoreHost, values: ValueCodec<unknown>, layout: SegmentLayout) {
@@ -53,6 +56,9 @@ export class SegmentedRows implements Rows {
     const clock = this.#clock.get("time");
     const segmentMs = Math.max(Math.floor(layout.retentionMs / 2), MIN_SEGMENT_MS);
     this.observedMs = clock === null ? -1 : int64At(clock, 0);
+    // Files from before version 0.2.0 lack the third number.
+    this.newestMs = clock === null || clock.length < 24 ? this.observedMs : int64At(clock, 16);
+    this.#eventClock = host.clock;
     this.segmentMs = clock === null ? segmentMs : int64At(clock, 8);
   }
 
@@ -100,7 +106,7 @@ export class SegmentedRows implements Rows {
 
   get(rowKey: BinaryString): BinaryString | null {
     const timeMs = this.timeOf(rowKey);
-    return timeMs < this.visibleFromMs || timeMs > this.observedMs ? null : this.#table.get(rowKey);
+    return timeMs < this.visibleFromMs || timeMs > this.newestMs ? null : this.#table.get(rowKey);
   }
 
   /** Also returns an expired row while its segment is live. */
@@ -140,16 +146,26 @@ export class SegmentedRows implements Rows {
     this.#write(rowKey, this.#values.restored(value, timestampMs));
   }
 
+  /** Follows the task's clock. Later writes delete the expired rows. */
+  expire(): void {
+    this.#observe(this.newestMs, this.#eventClock!.settledTimeOf(this.newestMs));
+  }
+
+  #observe(rowTimeMs: number, expiryTimeMs: number): void {
+    if (rowTimeMs <= this.newestMs && expiryTimeMs <= this.observedMs) return;
+    const previousLiveMs = this.liveFromMs;
+    this.newestMs = Math.max(this.newestMs, rowTimeMs);
+    this.observedMs = Math.max(this.observedMs, expiryTimeMs);
+    this.#clock.put("time", int64String(this.observedMs) + int64String(this.segmentMs) + int64String(this.newestMs));
+    this.#mayHaveExpiredRows ||= this.liveFromMs !== previousLiveMs;
+  }
+
   #write(rowKey: BinaryString, value: BinaryString | null): void {
     const timeMs = this.timeOf(rowKey);
-    const previousLiveMs = this.liveFromMs;
-    if (timeMs > this.observedMs) {
-      this.observedMs = timeMs;
-      this.#clock.put("time", int64String(timeMs) + int64String(this.segmentMs));
-    }
+    this.#observe(timeMs, this.#eventClock?.expiryTimeOf(timeMs) ?? timeMs);
     const { liveFromMs } = this;
     if (timeMs >= liveFromMs) this.#table.put(rowKey, value);
-    if (!this.#mayHaveExpiredRows && liveFromMs === previousLiveMs) return;
+    if (!this.#mayHaveExpiredRows) return;
     const hasMoreIndexed = this.timeIndex !== null && purge(this.timeIndex, int64String(liveFromMs));
     this.#mayHaveExpiredRows = purge(this.#table, int64String(this.segmentOf(liveFromMs))) || hasMoreIndexed;
   }

@@ -75,7 +75,7 @@ export abstract class SegmentedStore<K, V> {
       fromKey: selection.fromKey,
       toKey: selection.toKey,
       fromMs: Math.max(0, earliestMs, Math.ceil(selection.fromMs)),
-      toMs: Math.min(Math.max(this.#latestMs, segments.observedMs), Math.floor(selection.toMs)),
+      toMs: Math.min(Math.max(this.#latestMs, segments.newestMs), Math.floor(selection.toMs)),
       latestStartMs: selection.latestStartMs,
       isReverse: selection.isReverse,
       after: selection.after,
@@ -93,6 +93,10 @@ export abstract class SegmentedStore<K, V> {
   restore(key: BinaryString, value: BinaryString | null, timestampMs: number): void {
     this.#cache?.clear();
     this.segments.restore(key, value, timestampMs);
+  }
+
+  expire(): void {
+    this.segments.expire();
   }
 
   flush(): boolean {

@@ -26,6 +26,7 @@ export class TypedVersionedStore<K, V> implements VersionedKeyValueStore<K, V>, 
   readonly #expiry: ByteTable;
   readonly #clock: ByteTable;
   #observedMs: number;
+  #newestMs = -1;
   #writeCount = 0;
 
   constructor(host: StoreHost, keys: KeyCodec<K>, values: Codec<V>, historyRetentionMs: number) {
@@ -85,11 +86,19 @@ export class TypedVersionedStore<K, V> implements VersionedKeyValueStore<K, V>, 
     this.#write(key, value, timestampMs);
   }
 
+  expire(): void {
+    this.#observe(this.#host.clock!.settledTimeOf(this.#newestMs));
+  }
+
   flush(): boolean {
     return false;
   }
 
   close(): void {}
+
+  #observe(timeMs: number): void {
+    if (timeMs > this.#observedMs) this.#clock.put("time", int64String((this.#observedMs = timeMs)));
+  }
 
   #nextVersionMs(prefix: BinaryString, afterMs: number, latest: BinaryString): number {
     const [next] = this.#history.scan(prefix + int64String(afterMs + 1), prefix + latest.slice(0, 8), 1);
@@ -99,10 +108,8 @@ export class TypedVersionedStore<K, V> implements VersionedKeyValueStore<K, V>, 
   #write(key: BinaryString, value: BinaryString | null, timestampMs: number): number | "latest" | "expired" {
     if (timestampMs < this.#observedMs - this.historyRetentionMs) return "expired";
     const time = int64String(timestampMs);
-    if (timestampMs > this.#observedMs) {
-      this.#observedMs = timestampMs;
-      this.#clock.put("time", time);
-    }
+    this.#newestMs = Math.max(this.#newestMs, timestampMs);
+    this.#observe(this.#host.clock?.expiryTimeOf(timestampMs) ?? timestampMs);
     if (this.#writeCount++ % PURGE_INTERVAL_WRITES === 0) this.#purge();
     const version = value === null ? time : `${time}\x01${value}`;
     const latest = this.#latest.get(key);

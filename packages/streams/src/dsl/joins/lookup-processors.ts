@@ -61,6 +61,7 @@ export class DelayedJoiner implements BuiltInProcessor<unknown, unknown, unknown
   #buffer!: GraceBuffer;
   #key!: Codec<unknown>;
   #value!: Codec<unknown>;
+  #limit!: (timestampMs: number) => number;
   #streamTimeMs = -1;
 
   constructor(join: LookupJoin, grace: Grace) {
@@ -79,6 +80,7 @@ export class DelayedJoiner implements BuiltInProcessor<unknown, unknown, unknown
     const { metadata } = operator.task;
     this.#streamTimeMs = metadata.get(this.#timeKey) ?? -1;
     metadata.set(this.#timeKey, this.#streamTimeMs).set(this.#sequenceKey, metadata.get(this.#sequenceKey) ?? 0);
+    this.#limit = operator.holdBackTime(this.#timeKey, true, (timeMs) => this.#advance(timeMs));
     operator.onIdle((streamTimeMs) => this.#advance(streamTimeMs));
   }
 
@@ -99,7 +101,8 @@ export class DelayedJoiner implements BuiltInProcessor<unknown, unknown, unknown
     this.#joiner.close();
   }
 
-  #advance(timeMs: number): void {
+  #advance(timestampMs: number): void {
+    const timeMs = this.#limit(timestampMs);
     if (timeMs > this.#streamTimeMs) {
       this.#streamTimeMs = timeMs;
       this.#operator.task.metadata.set(this.#timeKey, timeMs);

@@ -23,7 +23,7 @@ export class SideStore {
 
   private constructor(rows: SideRows) {
     this.#rows = rows;
-    this.#newestMs = new Float64Array(1 << SLOT_BITS).fill(rows.segments.observedMs);
+    this.#newestMs = new Float64Array(1 << SLOT_BITS).fill(rows.segments.newestMs);
   }
 
   /** The same instance for the processors that write and read a store. Call it in `init`, after the restore. */

@@ -175,7 +175,7 @@ function joinTable(
     grace = { ...serdes, periodMs: options.gracePeriodMs, buffer };
   }
   const create = () => (grace === null ? new LookupJoiner(join) : new DelayedJoiner(join, grace));
-  context.addProcessor({ name, label, parents: [input.node], stores, create });
+  context.addProcessor({ name, label, parents: [input.node], stores, timeRole: "looks-up", create });
   return { context, node: name, key, value: null, needsRepartition: false };
 }
 

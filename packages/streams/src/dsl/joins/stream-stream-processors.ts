@@ -85,11 +85,12 @@ export class SideJoiner implements BuiltInProcessor<unknown, unknown, unknown, u
     };
     this.#unmatched = unmatched;
     if (!this.#isLeft) return;
-    buffer.start(operator.task.metadata);
-    operator.onIdle((streamTimeMs) => {
-      buffer.advance(streamTimeMs);
+    const follow = (timeMs: number) => {
+      buffer.advance(timeMs);
       this.#release(unmatched, operator);
-    });
+    };
+    buffer.start(operator.task.metadata, operator.holdBackTime(join.unmatched.name, true, follow));
+    operator.onIdle(follow);
   }
 
   process(record: AnyRecord, operator: Operator): void {

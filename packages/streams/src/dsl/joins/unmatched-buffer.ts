@@ -31,6 +31,7 @@ export class UnmatchedBuffer {
   readonly #left: ByteTable;
   readonly #right: ByteTable;
   #metadata = new Map<string, number>();
+  #limit = (timestampMs: number) => timestampMs;
   readonly #timeKey: string;
   readonly #markKey: string;
 
@@ -49,7 +50,8 @@ export class UnmatchedBuffer {
   }
 
   /** Continues from the task's committed metadata, and keeps it up to date from now on (SJ7). */
-  start(metadata: Map<string, number>): void {
+  start(metadata: Map<string, number>, limit: (timestampMs: number) => number): void {
+    this.#limit = limit;
     this.#metadata = metadata;
     this.streamTimeMs = metadata.get(this.#timeKey) ?? -1;
     this.#markMs = metadata.get(this.#markKey) ?? EMPTY;
@@ -58,7 +60,8 @@ export class UnmatchedBuffer {
     if (this.#markMs === EMPTY && (first(this.#left) ?? first(this.#right)) !== null) this.#setMark(0);
   }
 
-  advance(timeMs: number): void {
+  advance(timestampMs: number): void {
+    const timeMs = this.#limit(timestampMs);
     if (timeMs <= this.streamTimeMs) return;
     this.streamTimeMs = timeMs;
     this.#metadata.set(this.#timeKey, timeMs);

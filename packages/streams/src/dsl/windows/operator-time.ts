@@ -6,23 +6,26 @@ export class OperatorTime {
   timeMs: number;
   readonly #operator: Operator;
   readonly #storeName: string;
-  readonly #onAdvance: (previousMs: number) => void;
+  readonly #onAdvance: ((previousMs: number) => void) | null;
+  readonly #limit: (timestampMs: number) => number;
 
-  constructor(operator: Operator, storeName: string, onAdvance: (previousMs: number) => void) {
+  constructor(operator: Operator, storeName: string, onAdvance: ((previousMs: number) => void) | null) {
     this.timeMs = operator.task.metadata.get(storeName) ?? -1;
     operator.task.metadata.set(storeName, this.timeMs);
     this.#storeName = storeName;
     this.#operator = operator;
     this.#onAdvance = onAdvance;
+    this.#limit = operator.holdBackTime(storeName, onAdvance !== null, (timeMs) => this.advance(timeMs));
     operator.onIdle((timeMs) => this.advance(timeMs));
   }
 
-  advance(timeMs: number): void {
+  advance(timestampMs: number): void {
+    const timeMs = this.#limit(timestampMs);
     const previousMs = this.timeMs;
     if (timeMs <= previousMs) return;
     this.timeMs = timeMs;
     this.#operator.task.metadata.set(this.#storeName, timeMs);
-    this.#onAdvance(previousMs);
+    this.#onAdvance?.(previousMs);
   }
 }
 

@@ -55,8 +55,8 @@ class SuppressProcessor implements BuiltInProcessor<unknown, Change<unknown>, un
       previous?.bufferTimeMs ?? (this.#rule.isFinal ? (record.key as Windowed<unknown>).window.endMs : timestampMs);
     const { source } = this.#operator.task.cursor;
     buffer.put(key, { bufferTimeMs, source, timestampMs, headers, priorValue, oldValue, newValue }, previous);
-    if (timestampMs > this.#time.timeMs) this.#time.advance(timestampMs);
-    else this.#emitDue();
+    this.#time.advance(timestampMs);
+    this.#emitDue();
     if (!this.#isFull()) return;
     if (this.#rule.emitsEarly) buffer.evict(this.#isFull, this.#emit);
     else throw this.#fullError();

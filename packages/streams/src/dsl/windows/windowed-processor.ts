@@ -50,7 +50,7 @@ export abstract class WindowedProcessor<
     const { definition, emitsFinal, sendsOldValues } = this.#settings;
     this.operator = operator;
     this.store = operator.getStateStore(definition);
-    const onAdvance = emitsFinal ? (previousMs: number) => this.#emitClosed(previousMs) : () => {};
+    const onAdvance = emitsFinal ? (previousMs: number) => this.#emitClosed(previousMs) : null;
     this.time = timesByStore.get(this.store) ?? new OperatorTime(operator, definition.name, onAdvance);
     timesByStore.set(this.store, this.time);
     if (emitsFinal) return;

@@ -1,0 +1,43 @@
+/** The queries whose progress a query's windows and joins must follow (XC20). */
+import { graphOf, type Upstream } from "@vitrine/streams/embedding";
+import type { CatalogState } from "../catalog/catalog-state.ts";
+import type { QueryDefinition } from "../catalog/command.ts";
+import type { RegistryAccess } from "../formats/registry-access.ts";
+import type { Step } from "../planner/plan.ts";
+import { sourcesOf, stepsOf } from "../planner/sources.ts";
+import { buildPersistent } from "../topology/build.ts";
+
+export interface UpstreamQueries {
+  readonly queries: readonly QueryDefinition[];
+  readonly writtenTopics: readonly string[];
+}
+
+export const NO_UPSTREAM: UpstreamQueries = { queries: [], writtenTopics: [] };
+
+const usesEventTime = (step: Step) =>
+  step.kind === "join" ? step.produces === "STREAM" : step.kind === "aggregate" && step.window !== null;
+
+export function upstreamQueriesOf(root: Step, state: CatalogState): UpstreamQueries {
+  try {
+    if (!stepsOf(root).some(usesEventTime)) return NO_UPSTREAM;
+    const topics = new Set(sourcesOf(root).map(({ topic }) => topic));
+    const queries: QueryDefinition[] = [];
+    for (const topic of topics)
+      for (const { definition } of state.queries.values()) {
+        if (definition.plan.sink.topic !== topic) continue;
+        queries.push(definition);
+        for (const source of sourcesOf(definition.plan.root)) topics.add(source.topic);
+      }
+    return { queries, writtenTopics: [...topics.intersection(state.writtenTopics)] };
+  } catch {
+    // The catalog does not validate steps. A malformed plan writes nothing, and its own runner reports it.
+    return NO_UPSTREAM;
+  }
+}
+
+export function plansOf({ queries, writtenTopics }: UpstreamQueries, registry: RegistryAccess): Upstream {
+  const plans = queries.map(({ plan, applicationId }) =>
+    graphOf(buildPersistent(plan, { registry, onProblem: () => undefined })).plan(applicationId),
+  );
+  return { plans, writtenTopics };
+}

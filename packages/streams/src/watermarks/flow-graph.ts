@@ -1,0 +1,174 @@
+/** Who writes the topics that time-based operators read (SM1). */
+import type { NodePlan, SourcePlan, Subtopology, TopologyPlan } from "../core/plan.ts";
+import { expiresByTime } from "../core/state.ts";
+
+/** Other applications that write this one's source topics, directly or not. */
+export interface Upstream {
+  readonly plans: readonly TopologyPlan[];
+  /** Includes the topics of applications that have ended. */
+  readonly writtenTopics: readonly string[];
+}
+
+/** A sink. Each task of its sub-topology is one writer. */
+export interface SinkFlow {
+  readonly group: string;
+  readonly name: string;
+  readonly topic: string;
+  readonly subtopology: Subtopology;
+  /** The topics that feed it, and whether their timestamps reach it unchanged. */
+  readonly inputs: readonly { readonly topic: string; readonly keepsTime: boolean }[];
+}
+
+export interface DerivedInput {
+  readonly keepsTime: boolean;
+  /** It depends on the reader's own output, so waiting for it would never end. */
+  readonly isCircular: boolean;
+}
+
+/** What a task needs to keep a watermark. */
+export interface ReaderPlan {
+  readonly derivedInputs: ReadonlyMap<string, DerivedInput>;
+  /** The topics and the stores of SM7. */
+  readonly lookupTopics: ReadonlySet<string>;
+  readonly historyStores: ReadonlySet<string>;
+}
+
+export class FlowGraph {
+  readonly #plan: TopologyPlan;
+  readonly #sinks: readonly SinkFlow[];
+  readonly #derived: ReadonlySet<string>;
+
+  constructor(plan: TopologyPlan, upstream: Upstream = { plans: [], writtenTopics: [] }) {
+    this.#plan = plan;
+    this.#sinks = [plan, ...upstream.plans].flatMap(sinksOf);
+    const inputsOf = (topic: string) => this.sinksTo(topic).flatMap(topicsOf);
+    const written = [...upstream.writtenTopics, ...this.#sinks.map(({ topic }) => topic)];
+    this.#derived = new Set(written.filter((topic) => !reachable(inputsOf(topic), inputsOf).has(topic)));
+  }
+
+  isDerived(topic: string): boolean {
+    return this.#derived.has(topic);
+  }
+
+  sinksTo(topic: string): SinkFlow[] {
+    return this.#sinks.filter((sink) => sink.topic === topic);
+  }
+
+  /** Whether the tasks of `writer` contribute to any of the topics, directly or not. */
+  feeds(writer: Subtopology, topics: readonly string[]): boolean {
+    const writersOf = (of: readonly string[]) =>
+      of.flatMap((topic) => this.sinksTo(topic).map(({ subtopology }) => subtopology));
+    return reachable(writersOf(topics), ({ sourceTopics }) => writersOf(sourceTopics)).has(writer);
+  }
+
+  /** Whether the topic contributes to an input of `reader`. */
+  returnsTo(reader: Subtopology, topic: string): boolean {
+    const inputsOf = (of: string) => this.sinksTo(of).flatMap(({ subtopology }) => subtopology.sourceTopics);
+    return reachable(reader.sourceTopics, inputsOf).has(topic);
+  }
+
+  /** The sinks on which the marks of these topics depend. */
+  sinksBefore(topics: readonly string[]): SinkFlow[] {
+    const sinksTo = (of: readonly string[]) =>
+      of.flatMap((topic) => (this.isDerived(topic) ? this.sinksTo(topic) : []));
+    return [...reachable(sinksTo(topics), (sink) => sinksTo(topicsOf(sink)))];
+  }
+
+  /** The sub-topologies whose tasks those of `root` must not outrun (SM9). */
+  peersOf(root: Subtopology): Subtopology[] {
+    const { subtopologies } = this.#plan;
+    const roots = subtopologies.filter(({ sourceTopics }) => !sourceTopics.some((topic) => this.isDerived(topic)));
+    const groups = subtopologies
+      .filter(usesEventTime)
+      .map((reader) => roots.filter((other) => this.feeds(other, reader.sourceTopics)));
+    return [...new Set(groups.filter((group) => group.includes(root)).flat())];
+  }
+
+  /** Null if its tasks need no watermark. */
+  readerPlan(reader: Subtopology, partitionCount: (topic: string) => number | undefined): ReaderPlan | null {
+    const isOrdered = (topic: string): boolean => {
+      if (!this.isDerived(topic)) return true;
+      const [input, ...others] = this.sinksTo(topic).flatMap(({ subtopology }) => subtopology.sourceTopics);
+      if (!this.#plan.repartitionTopics.has(topic) || input === undefined || others.length > 0) return false;
+      return partitionCount(input) === 1 && isOrdered(input);
+    };
+    const { sourceTopics } = reader;
+    if (!usesEventTime(reader) || (sourceTopics.length === 1 && isOrdered(sourceTopics[0]!))) return null;
+    const derivedInputs = new Map<string, DerivedInput>();
+    const timed = timedNodes(reader);
+    for (const source of sourcesOf(reader)) {
+      const keepsTime = keepsTimeUntil(reader, source, timed);
+      for (const topic of source.topics)
+        if (this.isDerived(topic)) derivedInputs.set(topic, { keepsTime, isCircular: this.feeds(reader, [topic]) });
+    }
+    return derivedInputs.size === 0 ? null : { derivedInputs, ...lookupsOf(reader) };
+  }
+}
+
+export const topicsOf = ({ inputs }: SinkFlow): string[] => inputs.map(({ topic }) => topic);
+
+export function usesEventTime(subtopology: Subtopology): boolean {
+  return timedNodes(subtopology).length > 0;
+}
+
+function reachable<T>(starts: readonly T[], next: (item: T) => readonly T[]): Set<T> {
+  const found = new Set(starts);
+  for (const item of found) for (const other of next(item)) found.add(other);
+  return found;
+}
+
+const sourcesOf = ({ nodes }: Subtopology) => nodes.filter((node) => node.kind === "source");
+const storesOf = (node: NodePlan) => (node.kind === "processor" ? node.stores : []);
+const isLookup = (node: NodePlan) => node.kind === "processor" && node.timeRole === "looks-up";
+
+/** Includes `start`. One pass is enough, because parents precede their children. */
+function descendants({ nodes }: Subtopology, start: NodePlan): NodePlan[] {
+  const names = new Set([start.name]);
+  for (const { name, children } of nodes) if (names.has(name)) for (const child of children) names.add(child);
+  return nodes.filter(({ name }) => names.has(name));
+}
+
+function timedNodes({ nodes, stores }: Subtopology): NodePlan[] {
+  const timed = new Set(stores.flatMap(({ definition: { kind, name } }) => (expiresByTime(kind) ? name : [])));
+  return nodes.filter((node) => isLookup(node) || storesOf(node).some((store) => timed.has(store)));
+}
+
+function keepsTimeUntil(subtopology: Subtopology, source: SourcePlan, targets: readonly NodePlan[]): boolean {
+  const setsTime = (node: NodePlan) =>
+    node.kind === "processor" &&
+    node.timeRole === "sets-timestamps" &&
+    descendants(subtopology, node).some((later) => later !== node && targets.includes(later));
+  return source.timestampExtractor === null && !descendants(subtopology, source).some(setsTime);
+}
+
+function sinksOf({ applicationId: group, subtopologies }: TopologyPlan): SinkFlow[] {
+  return subtopologies.flatMap((subtopology) =>
+    subtopology.nodes.flatMap((sink) => {
+      if (sink.kind !== "sink" || typeof sink.topic !== "string") return [];
+      const inputs = sourcesOf(subtopology)
+        .filter((source) => descendants(subtopology, source).includes(sink))
+        .flatMap((source) =>
+          source.topics.map((topic) => ({ topic, keepsTime: keepsTimeUntil(subtopology, source, [sink]) })),
+        );
+      return { group, name: sink.name, topic: sink.topic, subtopology, inputs };
+    }),
+  );
+}
+
+function lookupsOf(reader: Subtopology): Omit<ReaderPlan, "derivedInputs"> {
+  const lookups = reader.nodes.filter(isLookup).map(storesOf);
+  const historyStores = new Set(
+    reader.stores.flatMap(({ definition: { name, canKeepHistory = false } }) =>
+      canKeepHistory && lookups.some((stores) => stores.length === 1 && stores[0] === name) ? name : [],
+    ),
+  );
+  const isOnlyLookedUp = (source: SourcePlan) => {
+    const nodes = descendants(reader, source);
+    const [store, ...others] = nodes.flatMap(storesOf);
+    if (store === undefined || others.length > 0 || !historyStores.has(store) || nodes.some(isLookup)) return false;
+    // A user's processor that reads the store would see rows from the future.
+    return reader.nodes.every((node) => !storesOf(node).includes(store) || isLookup(node) || nodes.includes(node));
+  };
+  const tables = sourcesOf(reader).filter(isOnlyLookedUp);
+  return { historyStores, lookupTopics: new Set(tables.flatMap(({ topics }) => topics)) };
+}

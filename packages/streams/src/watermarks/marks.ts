@@ -1,0 +1,53 @@
+/** What is known about the records that a topic has yet to get (SM3 to SM5). */
+
+const PENDING_MAX = 256;
+
+export interface Round {
+  readonly number: number;
+  readonly startMs: number;
+  /** Infinity until the next round. */
+  nextStartMs: number;
+  /** By topic and partition. */
+  readonly endOffsets: ReadonlyMap<string, readonly number[]>;
+  /** By derived topic: the largest timestamp that any writer had committed. */
+  readonly writtenMs: Map<string, number>;
+}
+
+export interface Mark {
+  /** Every writer has reached this time. */
+  readonly timeMs: number;
+  /** The latest round that every writer has passed. */
+  readonly passed: Round | null;
+  readonly isIdle: boolean;
+}
+
+export const NO_MARK: Mark = { timeMs: -1, passed: null, isIdle: false };
+
+export function earlierRound(a: Round | null, b: Round | null): Round | null {
+  return a === null || b === null ? null : a.number < b.number ? a : b;
+}
+
+/** Marks that each take effect when a growing number, such as a reader's offset, reaches their threshold. */
+export class MarkQueue {
+  #current = NO_MARK;
+  #pending: { readonly threshold: number; readonly mark: Mark }[] = [];
+
+  add(threshold: number, mark: Mark): void {
+    while ((this.#pending.at(-1)?.threshold ?? -Infinity) >= threshold) this.#pending.pop();
+    // Omitting a mark only delays the watermark.
+    if (this.#pending.length >= PENDING_MAX) this.#pending = this.#pending.filter((_, index) => index % 2 === 0);
+    this.#pending.push({ threshold, mark });
+  }
+
+  at(position: number): Mark {
+    while (this.#pending.length > 0 && this.#pending[0]!.threshold <= position)
+      this.#current = this.#pending.shift()!.mark;
+    return this.#current;
+  }
+}
+
+/** Names in a task's commit metadata. They cannot be those of a store. */
+export const WATERMARK_KEY = "~watermark";
+export const HISTORY_KEY = "~history";
+export const SEEN_KEY = "~seen";
+export const writtenKey = (sink: string): string => `>${sink}`;

@@ -1,0 +1,123 @@
+/** Combines the marks of one task's inputs, and decides which records must wait (SM5 to SM8). */
+import type { InputQueue } from "../core/input-queue.ts";
+import type { TaskState } from "../core/task-state.ts";
+import type { DerivedInput, ReaderPlan } from "./flow-graph.ts";
+import { type Mark, MarkQueue, type Round } from "./marks.ts";
+
+/** Writers that keep up pass a round within a few commit intervals. */
+const BEHIND_MS = 5_000;
+
+/** The largest timestamps that a task has processed, without and with those of its lookup tables. */
+export interface SeenTimes {
+  readonly streamsMs: number;
+  readonly allMs: number;
+}
+
+interface Input extends DerivedInput {
+  readonly queue: InputQueue;
+  readonly marks: MarkQueue;
+  readonly isLookup: boolean;
+}
+
+const NOTHING_SEEN: SeenTimes = { streamsMs: -1, allMs: -1 };
+const markOf = ({ queue, marks }: Input) => marks.at(queue.position ?? 0);
+
+export class TaskWatermark {
+  readonly plan: ReaderPlan;
+  /** Whether the task's next record waits for a round. */
+  isWaiting = false;
+  readonly #state: TaskState;
+  readonly #derived: Input[] = [];
+  readonly #plainStreams: InputQueue[] = [];
+  readonly #streams: InputQueue[] = [];
+  readonly #seenBefore = new WeakMap<Round, SeenTimes>();
+  #round: Round | null = null;
+
+  constructor(plan: ReaderPlan, state: TaskState) {
+    this.plan = plan;
+    this.#state = state;
+  }
+
+  get seen(): SeenTimes {
+    let streamsMs = this.#state.clock.heldMs;
+    for (const { partitionTimeMs } of this.#streams) streamsMs = Math.max(streamsMs, partitionTimeMs);
+    return { streamsMs, allMs: Math.max(streamsMs, this.#state.streamTimeMs) };
+  }
+
+  /** False while no time and no record is held back. */
+  get needsRound(): boolean {
+    const { watermarkMs, historyFromMs } = this.#state.clock;
+    const { streamsMs, allMs } = this.seen;
+    return this.isWaiting || watermarkMs < streamsMs || historyFromMs < allMs;
+  }
+
+  /** The derived topics whose writers have not passed a round that began this long ago. */
+  topicsBehind(ageMs: number): string[] {
+    return this.#derived
+      .filter((input) => input.queue.size === 0 && this.#isBehind(input, ageMs))
+      .map(({ queue }) => queue.topic);
+  }
+
+  addInput(queue: InputQueue): void {
+    const isLookup = this.plan.lookupTopics.has(queue.topic);
+    const derived = this.plan.derivedInputs.get(queue.topic);
+    if (isLookup) queue.hasPriority = true;
+    else this.#streams.push(queue);
+    if (derived !== undefined) this.#derived.push({ ...derived, queue, marks: new MarkQueue(), isLookup });
+    else if (!isLookup) this.#plainStreams.push(queue);
+  }
+
+  /** `seen` must have been read before the round began. */
+  onRound(round: Round, seen: SeenTimes, topicMark: (topic: string) => Mark): void {
+    this.#round = round;
+    this.#seenBefore.set(round, seen);
+    for (const { queue, marks } of this.#derived)
+      marks.add(round.endOffsets.get(queue.topic)![queue.partition] ?? Infinity, topicMark(queue.topic));
+  }
+
+  /** What the watermark may be raised to. */
+  targetMs(): number {
+    return this.#derivedTimeMs("streamsMs");
+  }
+
+  /** No stream has records left that need a row which was replaced by this time. */
+  historyTargetMs(): number {
+    let timeMs = Math.min(this.#derivedTimeMs("allMs"), this.#seenAt(this.#round).allMs);
+    for (const { topic, partition, position, partitionTimeMs } of this.#plainStreams)
+      if ((position ?? 0) < (this.#round?.endOffsets.get(topic)?.[partition] ?? 0))
+        timeMs = Math.min(timeMs, partitionTimeMs);
+    return timeMs;
+  }
+
+  /** For the first record of `next`, while other inputs are empty. */
+  mustWait(next: InputQueue, timestampMs: number): boolean {
+    for (const input of this.#derived) {
+      if (input.queue.size > 0 || input.isCircular || input.queue.topic === next.topic) continue;
+      const { timeMs, passed } = markOf(input);
+      if (next.position! < (passed?.endOffsets.get(next.topic)?.[next.partition] ?? 0)) continue;
+      const isAhead = !input.keepsTime || timestampMs > timeMs;
+      if (input.isLookup || (isAhead && this.#isBehind(input, BEHIND_MS))) return (this.isWaiting = true);
+    }
+    return false;
+  }
+
+  #isBehind(input: Input, ageMs: number): boolean {
+    const { passed } = markOf(input);
+    return passed === null || this.#round!.startMs - passed.nextStartMs > ageMs;
+  }
+
+  #seenAt(round: Round | null): SeenTimes {
+    return (round && this.#seenBefore.get(round)) ?? NOTHING_SEEN;
+  }
+
+  #derivedTimeMs(kind: keyof SeenTimes): number {
+    let earliestMs = Infinity;
+    for (const input of this.#derived) {
+      if (input.isLookup) continue;
+      const { timeMs, passed, isIdle } = markOf(input);
+      const seenMs = isIdle || !input.keepsTime ? this.#seenAt(passed)[kind] : -1;
+      earliestMs = Math.min(earliestMs, Math.max(input.keepsTime ? timeMs : -1, seenMs));
+    }
+    return earliestMs;
+  }
+}

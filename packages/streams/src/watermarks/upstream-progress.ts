@@ -1,0 +1,107 @@
+/** Turns the committed offsets of upstream tasks into the marks of the topics that they write (SM2 to SM5). */
+import type { FlowGraph, SinkFlow } from "./flow-graph.ts";
+import { earlierRound, type Mark, MarkQueue, type Round, SEEN_KEY, WATERMARK_KEY, writtenKey } from "./marks.ts";
+
+export interface CommittedInput {
+  readonly offset: number;
+  readonly streamTimeMs: number;
+  readonly metadata: ReadonlyMap<string, number>;
+}
+
+/** The commits must have been read before the end offsets. */
+export interface Observation {
+  readonly startMs: number;
+  readonly committed: (group: string, topic: string, partition: number) => CommittedInput | undefined;
+  readonly endOffsets: Round["endOffsets"];
+}
+
+interface Writer {
+  /** By offset, in the order of the sink's inputs. */
+  readonly inputs: readonly MarkQueue[];
+  /** By the writer's watermark. */
+  readonly settled: MarkQueue;
+  boundMs: number;
+  changedInRound: number;
+}
+
+export class UpstreamProgress {
+  readonly #graph: FlowGraph;
+  readonly #writers = new Map<SinkFlow, { readonly isCircular: boolean; readonly byPartition: Writer[] }>();
+  readonly #marks = new Map<string, Mark>();
+  #round: Round | null = null;
+  #committed: Observation["committed"] = () => undefined;
+
+  constructor(graph: FlowGraph) {
+    this.#graph = graph;
+  }
+
+  startRound({ startMs, committed, endOffsets }: Observation): Round {
+    if (this.#round !== null) this.#round.nextStartMs = startMs;
+    const number = (this.#round?.number ?? 0) + 1;
+    this.#committed = committed;
+    this.#marks.clear();
+    return (this.#round = { number, startMs, nextStartMs: Infinity, endOffsets, writtenMs: new Map() });
+  }
+
+  /** It applies from the current round's end offsets on. */
+  markOf(topic: string): Mark {
+    if (!this.#marks.has(topic)) this.#marks.set(topic, this.#newMark(topic));
+    return this.#marks.get(topic)!;
+  }
+
+  #newMark(topic: string): Mark {
+    const round = this.#round!;
+    const mark = { timeMs: Infinity, passed: round as Round | null, isIdle: true };
+    if (!this.#graph.isDerived(topic)) return mark;
+    const writers = this.#graph.sinksTo(topic).flatMap((sink) => {
+      const length = Math.max(...sink.inputs.map((input) => round.endOffsets.get(input.topic)!.length));
+      return Array.from({ length }, (_, partition) => this.#follow(sink, partition));
+    });
+    // A writer may be added later.
+    if (writers.length === 0) return { ...mark, timeMs: -1 };
+    round.writtenMs.set(topic, Math.max(...writers.map(({ writtenMs }) => writtenMs)));
+    for (const { timeMs, passed, isIdle } of writers) {
+      mark.timeMs = Math.min(mark.timeMs, isIdle ? Math.max(timeMs, passed!.writtenMs.get(topic) ?? -1) : timeMs);
+      mark.passed = earlierRound(mark.passed, passed);
+      mark.isIdle &&= isIdle;
+    }
+    return mark;
+  }
+
+  #follow(sink: SinkFlow, partition: number): Mark & { readonly writtenMs: number } {
+    const round = this.#round!;
+    const { isCircular, byPartition } = this.#writersOf(sink);
+    const writer = (byPartition[partition] ??= newWriter(sink));
+    let passed: Round | null = round;
+    let boundMs = Infinity;
+    let metadata: CommittedInput["metadata"] | undefined;
+    for (const [index, { topic, keepsTime }] of sink.inputs.entries()) {
+      const endOffset = round.endOffsets.get(topic)![partition];
+      if (endOffset === undefined) continue;
+      const committed = this.#committed(sink.group, topic, partition);
+      writer.inputs[index]!.add(endOffset, this.markOf(topic));
+      const mark = writer.inputs[index]!.at(committed?.offset ?? 0);
+      passed = earlierRound(passed, mark.passed);
+      if (this.#graph.isDerived(topic)) boundMs = Math.min(boundMs, keepsTime ? mark.timeMs : -1);
+      metadata ??= committed?.metadata;
+    }
+    const writtenMs = metadata?.get(writtenKey(sink.name)) ?? -1;
+    const watermarkMs = isCircular ? Infinity : (metadata?.get(WATERMARK_KEY) ?? Infinity);
+    boundMs = Math.min(boundMs, writtenMs, watermarkMs);
+    if (boundMs !== writer.boundMs) Object.assign(writer, { boundMs, changedInRound: round.number });
+    writer.settled.add(metadata?.get(SEEN_KEY) ?? -1, { timeMs: boundMs, passed, isIdle: false });
+    ({ passed } = writer.settled.at(watermarkMs));
+    return { timeMs: boundMs, passed, isIdle: passed !== null && passed.number > writer.changedInRound, writtenMs };
+  }
+
+  #writersOf(sink: SinkFlow) {
+    const { subtopology } = sink;
+    if (!this.#writers.has(sink))
+      this.#writers.set(sink, { isCircular: this.#graph.returnsTo(subtopology, sink.topic), byPartition: [] });
+    return this.#writers.get(sink)!;
+  }
+}
+
+function newWriter({ inputs }: SinkFlow): Writer {
+  return { inputs: inputs.map(() => new MarkQueue()), settled: new MarkQueue(), boundMs: -1, changedInRound: 0 };
+}
