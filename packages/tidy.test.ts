@@ -203,6 +203,7 @@ const MACHINES = [
   "packages/sql/src/planner",
   "packages/sql/src/topology",
   "packages/sql/src/views/changes/state",
+  "packages/streams/src/bursts",
   "packages/streams/src/core",
   "packages/streams/src/dsl",
   "packages/streams/src/stores",

@@ -10,6 +10,7 @@ import { graphOf } from "../src/core/topology-registry.ts";
 interface Start {
   readonly storage?: TaskStorage;
   readonly progress?: TaskProgress;
+  readonly isTurnOver?: () => boolean;
 }
 
 /** Keys are strings, values are JSON, and all inputs are partition 3. */
@@ -32,6 +33,7 @@ export function startTask(topology: Topology, config: ProcessingConfig = {}, sta
     sendChangelog: () => undefined,
     lag: (topic) => (lags.has(topic) ? lags.get(topic)! : 0),
     globalStore: () => undefined,
+    isTurnOver: start.isTurnOver ?? (() => false),
     wake: () => undefined,
     onSkipped: (error) => void skipped.push(error),
   });

@@ -11,6 +11,7 @@ import type {
 import { NO_HEADERS, type RecordMetadata, type StreamRecord } from "../api/record.ts";
 import type { StoreBuilder } from "../api/stores.ts";
 import { checkedDuration } from "../api/windows.ts";
+import { snapshot } from "../bursts/snapshot.ts";
 import type { OperatorCounters, TaskState } from "./task-state.ts";
 import { lateRecordOf } from "./dead-letters.ts";
 
@@ -24,6 +25,8 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
   readonly dropped: OperatorCounters["dropped"] = new Map();
   processed = 0;
   forwarded = 0;
+  /** Whether a burst may be interrupted at its output (SB3). */
+  isInterruptible = false;
   readonly #processor: AnyProcessor;
   readonly #stores: readonly string[];
   readonly #stage: "processing" | "production";
@@ -69,12 +72,18 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
 
   /** `forward` for built-in operators, whose records are complete and valid. */
   emit(record: StreamRecord<K, V>, children: readonly Operator[] = this.children): void {
-    const { cursor } = this.task;
+    const { cursor, deferred } = this.task;
     const { timestampMs, headers } = cursor;
     cursor.timestampMs = record.timestampMs;
     cursor.headers = record.headers;
     this.forwarded++;
-    for (const child of children) child.receive(record);
+    for (let index = 0; index < children.length; index++) {
+      if (deferred.mustDefer(this.isInterruptible)) {
+        this.#defer(record, children.slice(index));
+        break;
+      }
+      children[index]!.receive(record);
+    }
     cursor.timestampMs = timestampMs;
     cursor.headers = headers;
   }
@@ -198,7 +207,17 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     this.#current = null;
   }
 
+  #defer(record: AnyRecord, children: readonly Operator[]): void {
+    const { task } = this;
+    const { source } = task.cursor;
+    const copies = new Map<unknown, unknown>();
+    const copy = snapshot(record, copies);
+    for (const child of children)
+      task.deferred.add(() => task.at(source, copy.timestampMs, copy.headers, () => child.receive(copy)), copies.size);
+  }
+
   #punctuate(timeMs: number, punctuator: (timeMs: number) => void): void {
+    if (this.task.deferred.isDeferring) return this.task.deferred.add(() => this.#punctuate(timeMs, punctuator));
     this.task.at(null, timeMs, NO_HEADERS, () => this.#guard(() => punctuator(timeMs), null));
   }
 

@@ -50,6 +50,8 @@ export interface TaskHost {
   globalStore(name: string): unknown;
   /** An asynchronous operator has a result, so `process` has work. */
   wake(): void;
+  /** Whether the task has run for so long that it should defer the rest of a burst (SB1). */
+  isTurnOver?(): boolean;
   /** A record was skipped or sent to the dead-letter topic. */
   onSkipped(error: RecordError): void;
   /** A record is processed without advancing time (SM10). */

@@ -2,6 +2,7 @@
 import { RecordError, type RecordErrorStage, StreamsError } from "../api/errors.ts";
 import type { DropReason } from "../api/processor.ts";
 import { NO_HEADERS, type RecordMetadata, type StreamRecord } from "../api/record.ts";
+import { DeferredWork } from "../bursts/deferred-work.ts";
 import { deadLetterOf, deadLetterTopic } from "./dead-letters.ts";
 import { Punctuations } from "./punctuations.ts";
 import type { Cursor, SourceRecord, TaskStore } from "./state.ts";
@@ -35,6 +36,7 @@ export class TaskState {
   readonly flushListeners: (() => boolean)[] = [];
   /** Results of asynchronous operators that `process` has yet to forward. */
   readonly continuations: (() => void)[] = [];
+  readonly deferred: DeferredWork = new DeferredWork(this);
   /** Numbers that operators commit with the input offsets (ST9). They add their names in `init`. */
   readonly metadata = new Map<string, number>();
   streamTimeMs = -1;

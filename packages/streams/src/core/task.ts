@@ -1,5 +1,6 @@
 /** One sub-topology for one partition: a synchronous, deterministic state machine. See SPEC.md. */
 import { NO_HEADERS } from "../api/record.ts";
+import { interruptibleNodes } from "../bursts/interruptible.ts";
 import { InputQueue } from "./input-queue.ts";
 import { Operator } from "./operator.ts";
 import type { NodePlan, SourcePlan, StorePlan, Subtopology } from "./plan.ts";
@@ -67,6 +68,11 @@ export class Task {
     return this.#state.isCommitRequested;
   }
 
+  /** Whether records wait in an asynchronous operator or in a deferred burst. */
+  get hasSuspendedRecords(): boolean {
+    return this.#state.suspendedCount > 0;
+  }
+
   /** When `tick` next has a wall-clock punctuator to run, or earlier. */
   get wallClockDueMs(): number {
     return this.#state.wallClockPunctuations.dueMs;
@@ -91,6 +97,7 @@ export class Task {
     const { nodes } = this.subtopology;
     const byName = new Map(nodes.map((node) => [node.name, this.#createOperator(node)]));
     for (const node of nodes) byName.get(node.name)!.children.push(...node.children.map((name) => byName.get(name)!));
+    for (const name of interruptibleNodes(nodes)) byName.get(name)!.isInterruptible = true;
     const sources = nodes.filter((node): node is SourcePlan => node.kind === "source");
     for (const source of sources.toSorted((a, b) => Number(b.isTable) - Number(a.isTable)))
       for (const { topic, partition, partitionTimeMs = -1 } of inputs) {
@@ -153,6 +160,7 @@ export class Task {
 
   /** Runs the wall-clock punctuators that are due, and the idle timeout. Returns whether there is anything to commit. */
   tick(): boolean {
+    if (this.#state.deferred.isDeferring) return false;
     const nowMs = this.#state.host.nowMs();
     const hasPunctuated = this.#state.wallClockPunctuations.run(nowMs);
     return this.#advanceIdleTime(nowMs) || hasPunctuated;
@@ -164,12 +172,8 @@ export class Task {
    */
   flush(): boolean {
     const state = this.#state;
-    // One cache's entries can make another cache dirty, in any order.
-    for (let isDirty = true; isDirty;) {
-      isDirty = this.#resume() > 0;
-      for (const store of state.stores.values()) isDirty = store.flush() || isDirty;
-      isDirty ||= state.flushListeners.some((listener) => listener());
-    }
+    this.#resume();
+    if (!state.deferred.isDeferring) this.#flushCaches();
     state.isCommitRequested = false;
     return state.suspendedCount === 0;
   }
@@ -187,12 +191,28 @@ export class Task {
     if (errors.length > 0) throw errors[0];
   }
 
+  /** If a burst is deferred, the rest of the flush follows it (SB1). */
+  #flushCaches(firstStore = 0): void {
+    const { deferred, flushListeners } = this.#state;
+    const stores = [...this.#state.stores.values()];
+    // One cache's entries can make another cache dirty, in any order.
+    for (let isDirty = true, from = firstStore; isDirty; from = 0) {
+      isDirty = from > 0;
+      let at = from;
+      while (at < stores.length && !deferred.isDeferring) isDirty = stores[at++]!.flush() || isDirty;
+      if (deferred.isDeferring) return deferred.add(() => this.#flushCaches(at));
+      isDirty ||= flushListeners.some((listener) => listener());
+    }
+  }
+
   #resume(): number {
-    const { continuations } = this.#state;
+    const { continuations, deferred } = this.#state;
+    const steps = deferred.resume();
+    if (deferred.isDeferring) return steps;
     let count = 0;
     for (; count < continuations.length; count++) continuations[count]!();
     if (count > 0) continuations.length = 0;
-    return count;
+    return steps + count;
   }
 
   /** A flush that no commit follows. */
@@ -261,7 +281,7 @@ export class Task {
     // Operators were initialized children first, and results must flow from parents to children.
     for (const listener of state.idleListeners.toReversed()) {
       listener(timeMs);
-      this.flush();
+      this.#flushCaches();
     }
     state.streamTimePunctuations.run(timeMs);
     return true;

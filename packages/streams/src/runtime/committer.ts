@@ -10,7 +10,8 @@ import {
   retry,
   sleep,
 } from "@vitrine/kafka-client";
-import { RetriableError } from "../api/errors.ts";
+import { RetriableError, StreamsError } from "../api/errors.ts";
+import { HELD_BYTES_MAX, OutputHold } from "../bursts/output-hold.ts";
 import type { OutputRecord } from "../core/task-host.ts";
 import type { StreamsGroup } from "../group/streams-group.ts";
 import { isRecoverable } from "./failures.ts";
@@ -29,6 +30,7 @@ export class Committer {
   readonly #group: StreamsGroup;
   readonly #budget = new BufferBudget(BUFFER_BYTES);
   readonly #purger: RepartitionPurger;
+  readonly #hold: OutputHold;
   #producer: Producer;
   /** The last generation in which this member's assignment was known. */
   #member: ConsumerGroupMetadata | null = null;
@@ -43,6 +45,7 @@ export class Committer {
   constructor(context: InstanceContext, group: StreamsGroup) {
     this.#context = context;
     this.#group = group;
+    this.#hold = new OutputHold(context.plan, context.settings);
     this.#purger = new RepartitionPurger(context);
     this.#producer = this.#newProducer();
   }
@@ -50,6 +53,11 @@ export class Committer {
   /** How many more bytes the tasks may output before they wait for acknowledgements. */
   get roomBytes(): number {
     return BUFFER_BYTES - this.#budget.usedBytes - this.#context.collector.bytes;
+  }
+
+  /** Whether only a commit can make room for more output. */
+  get isCommitRequested(): boolean {
+    return this.#hold.isHolding && this.roomBytes <= 0;
   }
 
   /** The age of the transaction that is not yet committed or aborted; 0 without one. */
@@ -88,18 +96,25 @@ export class Committer {
     return canCommit;
   }
 
-  /** Hands the collected records to the producer. */
-  async send(): Promise<void> {
-    const { collector } = this.#context;
+  /** Hands the collected records to the producer, unless they are held until the commit. */
+  async send(phase: "processing" | "burst" | "commit"): Promise<void> {
+    const { collector, settings } = this.#context;
+    this.#hold.step(phase, collector.bytes, this.transactionAgeMs);
+    if (this.#hold.hasOverrun)
+      throw new StreamsError(
+        `a burst with more than ${HELD_BYTES_MAX >> 20} MiB of output took longer than transactionTimeoutMs ` +
+          `(${settings.transactionTimeoutMs}); raise that setting, or add repartition() before the slow operator`,
+      );
     this.#group.checkSession();
     while (collector.needsLookup) await collector.lookUpTopics();
     this.throwIfFailed();
-    collector.take(this.#produce);
+    if (!this.#hold.isHolding) collector.take(this.#produce);
+    collector.followMetadata();
   }
 
   /** The tasks must be flushed, and must not run until this has finished. */
   async commit(tasks: readonly LocalTask[], { awaitsOffsets }: { readonly awaitsOffsets: boolean }): Promise<void> {
-    await this.send();
+    await this.send("commit");
     const offsets = new Map(tasks.map((task) => [task.id, task.offsets(this.#group.consumer)]));
     if (tasks.length > 0) {
       if (this.#context.settings.isExactlyOnce) await this.#commitTransaction([...offsets.values()].flat());

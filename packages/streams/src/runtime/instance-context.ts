@@ -37,6 +37,8 @@ export interface InstanceContext extends Application {
   readonly stopped: AbortSignal;
   /** Ends the main loop's wait. */
   readonly wake: () => void;
+  /** As `TaskHost.isTurnOver`. */
+  readonly isTurnOver: () => boolean;
   /** Makes the main loop discard all uncommitted work. It stops too, unless the error is recoverable. */
   readonly fail: (error: unknown) => void;
   /** A changelog or a global store's topic, as it was last known. */

@@ -60,6 +60,7 @@ export class Instance {
       cacheBudget: { maxBytes: settings.statestoreCacheMaxBytes, usedBytes: 0, cacheCount: 0 },
       stopped: this.#stop.signal,
       wake: this.#wake.wake,
+      isTurnOver: () => this.#runner.isTurnOver,
       fail: (error) => this.#committer.fail(error),
       stateTopic: (name) => stateTopics.set(name, engine.topic(name) ?? stateTopics.get(name)!).get(name)!,
       globalStore: (name) => this.tasks.globalStore(name),
@@ -147,7 +148,10 @@ export class Instance {
     this.#wake.reset();
     committer.throwIfFailed();
     const isUrgent =
-      this.#isClosing || this.#revocation !== null || tasks.running.some((local) => local.isCommitRequested);
+      this.#isClosing ||
+      this.#revocation !== null ||
+      committer.isCommitRequested ||
+      tasks.running.some((local) => local.isCommitRequested);
     const isRebalancing = !committer.followGroup() && plan.subtopologies.length > 0;
     cycle.step(performance.now(), isUrgent ? "now" : isRebalancing && settings.isExactlyOnce ? "deferred" : "normal");
     if (cycle.phase !== "aborted" && !this.#isClosing && this.#revocation === null) tasks.reconcile(group.consumer);
@@ -165,8 +169,7 @@ export class Instance {
     const mayProcess =
       cycle.phase === "processing" && !this.#context.isPaused() && !this.#isClosing && !this.#runner.isResting;
     const hasProcessed = mayProcess && this.#runner.runSlice();
-    await committer.send();
-    this.#context.collector.followMetadata();
+    await committer.send(tasks.running.some(({ task }) => task.hasSuspendedRecords) ? "burst" : "processing");
     if (hasProcessed || this.#wake.signal.aborted) await setImmediate();
     else if (mayProcess) await this.#runner.poll(this.#waitMs(), this.#wake.signal);
     else await sleep(IDLE_WAIT_MS, this.#wake.signal);
@@ -268,7 +271,7 @@ export class Instance {
     this.#isInOutage = outage !== null;
     const waitedMs = this.#cycle.phase === "draining" ? performance.now() - this.#cycle.atMs : 0;
     if (waitedMs >= SLOW_DRAIN_MS && waitedMs % SLOW_DRAIN_MS < MAINTENANCE_INTERVAL_MS)
-      log.write("warn", `a commit has waited ${Math.round(waitedMs / 1_000)} s for brokers or asynchronous operators`);
+      log.write("warn", `a commit has waited ${Math.round(waitedMs / 1_000)} s for brokers or slow operators`);
     try {
       for (const id of this.#hasAssignment ? directory.deleteUnused(settings.stateCleanupDelayMs) : [])
         log.write("info", `deleted the state of task ${id}, which is no longer assigned to this instance`);

@@ -337,6 +337,7 @@ export class LocalTask {
       lag: (topic) => this.inputs.get(topic)?.lag ?? null,
       globalStore: (name) => context.globalStore(name),
       wake: context.wake,
+      isTurnOver: context.isTurnOver,
       onSkipped: (error) => context.log.warnThrottled("skipped", `skipped a record: ${error.message}`),
       onFutureRecord: (input, timestampMs) => {
         if (hasWindows) context.log.warnFuture(input, timestampMs);

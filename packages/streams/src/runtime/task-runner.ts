@@ -17,6 +17,8 @@ const CHUNK_RECORDS_MAX = 64;
 const SHARED_CHUNK_RECORDS_MAX = 8;
 /** After a slice this long, an application on a shared engine pauses for as long again. */
 const SLOW_SLICE_MS = 250;
+/** A burst that takes longer is continued in the next turn (SB1). Deferring is costly, so this exceeds a slice. */
+const TURN_MS = 250;
 /** Also the most that an input queue holds. */
 const POLL_LIMITS = { maxRecords: 2_000, maxBytes: 1 << 20 };
 
@@ -33,6 +35,7 @@ export class TaskRunner {
   /** The task that runs next, so that a slow one does not starve the others. */
   #turn = 0;
   #restsUntilMs = 0;
+  #turnEndMs = Infinity;
 
   constructor(context: InstanceContext, parts: Parts) {
     this.#context = context;
@@ -43,13 +46,27 @@ export class TaskRunner {
     return performance.now() < this.#restsUntilMs;
   }
 
+  get isTurnOver(): boolean {
+    return performance.now() >= this.#turnEndMs;
+  }
+
   /** Runs the due punctuators, and then records for one slice. Returns whether it processed any. */
   runSlice(): boolean {
     const startMs = performance.now();
-    const hasProcessed = this.#runTasks();
+    const hasProcessed = this.#inTurn(() => this.#runTasks());
     const nowMs = performance.now();
     if (this.#context.isEngineShared && nowMs - startMs > SLOW_SLICE_MS) this.#restsUntilMs = 2 * nowMs - startMs;
     return hasProcessed;
+  }
+
+  /** Outside a turn, as in a global task or a processor's `init`, nothing is deferred. */
+  #inTurn(run: () => boolean): boolean {
+    this.#turnEndMs = performance.now() + TURN_MS;
+    try {
+      return run();
+    } finally {
+      this.#turnEndMs = Infinity;
+    }
   }
 
   #runTasks(): boolean {
@@ -85,13 +102,16 @@ export class TaskRunner {
     return true;
   }
 
-  /** Returns false while asynchronous operators hold records. */
+  /** Returns false while asynchronous operators hold records, or a burst is unfinished. */
   flush(): boolean {
-    let isFlushed = true;
-    this.#each((local) => {
-      isFlushed = local.task.flush() && isFlushed;
+    return this.#inTurn(() => {
+      let isFlushed = true;
+      this.#each((local) => {
+        isFlushed = !this.isTurnOver && local.task.flush() && isFlushed;
+      });
+      if (this.isTurnOver) this.#context.wake();
+      return isFlushed;
     });
-    return isFlushed;
   }
 
   /** Waits for input. */
