@@ -207,6 +207,7 @@ const MACHINES = [
   "packages/streams/src/core",
   "packages/streams/src/dsl",
   "packages/streams/src/stores",
+  "packages/streams/src/watermarks",
   "packages/streams/src/group/assignment",
 ];
 

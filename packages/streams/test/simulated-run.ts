@@ -10,6 +10,8 @@ import { toBinaryString } from "../src/serdes/binary-string.ts";
 import { deleteTaskDatabase, openTaskDatabase, type TaskDatabase } from "../src/state/task-database.ts";
 import { MemoryStorage } from "../src/stores/memory-storage.ts";
 import type { Topology } from "../src/topology.ts";
+import { FlowGraph } from "../src/watermarks/flow-graph.ts";
+import { UpstreamProgress } from "../src/watermarks/upstream-progress.ts";
 
 export interface Conditions {
   readonly seed: number;
@@ -19,6 +21,8 @@ export interface Conditions {
   readonly commitRecords: number;
   /** For SQLite files; null keeps the state in memory. */
   readonly directory: string | null;
+  /** Adds watermarks, and lets a task run for up to this many records before another gets a turn. */
+  readonly raceRecords?: number;
 }
 
 /** A task's partition of the state and the inputs, which outlives the task. */
@@ -26,6 +30,7 @@ interface Slot {
   readonly subtopology: Subtopology;
   readonly partition: number;
   readonly offsets: Map<string, number>;
+  readonly partitionTimesMs: Map<string, number>;
   progress: TaskProgress | null;
   database: TaskDatabase | null;
   task: Task | null;
@@ -37,19 +42,26 @@ export class SimulatedRun {
   readonly #random;
   readonly #cacheBudget;
   readonly #slots: Slot[];
+  readonly #flows: FlowGraph;
+  readonly #upstream: UpstreamProgress;
+  readonly #dirty = new Set<Slot>();
+  #nowMs = 0;
   readonly #logs = new Map<string, InputRecord[]>();
 
   constructor(topology: Topology, conditions: Conditions) {
     this.#conditions = conditions;
     this.#random = seededRandom(conditions.seed);
     this.#cacheBudget = { maxBytes: conditions.cacheBytes, usedBytes: 0, cacheCount: 0 };
-    const { subtopologies } = graphOf(topology).plan("app");
-    this.#slots = subtopologies.flatMap((subtopology) =>
+    const plan = graphOf(topology).plan("app");
+    this.#flows = new FlowGraph(plan);
+    this.#upstream = new UpstreamProgress(this.#flows);
+    this.#slots = plan.subtopologies.flatMap((subtopology) =>
       Array.from({ length: conditions.partitionCount }, (_, partition) => {
         return {
           subtopology,
           partition,
           offsets: new Map(),
+          partitionTimesMs: new Map(),
           progress: null,
           database: null,
           task: null,
@@ -79,6 +91,7 @@ export class SimulatedRun {
   run(): void {
     const isBehind = ({ subtopology, partition, offsets }: Slot) =>
       subtopology.sourceTopics.some((topic) => (offsets.get(topic) ?? 0) < this.log(topic, partition).length);
+    if (this.#conditions.raceRecords !== undefined) this.#race(this.#conditions.raceRecords, isBehind);
     for (let behind = this.#slots.filter(isBehind); behind.length > 0; behind = this.#slots.filter(isBehind))
       this.#step(behind[this.#below(behind.length)]!);
     for (const { task, database } of this.#slots) {
@@ -88,31 +101,63 @@ export class SimulatedRun {
     }
   }
 
+  #race(recordsMax: number, isBehind: (slot: Slot) => boolean): void {
+    const isSettled = (slot: Slot) =>
+      !isBehind(slot) && slot.task !== null && slot.task.watermark?.needsRound !== true && !this.#dirty.has(slot);
+    for (let turn = 0; !this.#slots.every(isSettled); turn++) {
+      if (turn > 20_000) throw new Error("the watermarks do not settle");
+      const slot = this.#slots[this.#below(this.#slots.length)]!;
+      for (let left = this.#below(recordsMax); left >= 0 && !isSettled(slot); left--) if (!this.#step(slot)) break;
+      if (this.#below(4) === 0) this.#round();
+    }
+  }
+
+  #round(): void {
+    const length = this.#conditions.partitionCount;
+    const endsOf = (topic: string) => Array.from({ length }, (_, partition) => this.log(topic, partition).length);
+    const topics = this.#slots.flatMap(({ subtopology }) => subtopology.sourceTopics);
+    const round = this.#upstream.startRound({
+      startMs: (this.#nowMs += 400),
+      endOffsets: new Map(topics.map((topic) => [topic, endsOf(topic)])),
+      committed: (_group, topic, partition) => {
+        const slot = this.#slots.find((one) => one.partition === partition && one.offsets.has(topic));
+        return slot && { offset: slot.offsets.get(topic)!, ...slot.progress! };
+      },
+    });
+    for (const { task } of this.#slots)
+      task?.watermark?.onRound(round, task.watermark.seen, (topic) => this.#upstream.markOf(topic));
+  }
+
   #below(end: number): number {
     return randomBelow(this.#random, end);
   }
 
-  /** Tasks take turns within their transactions, so that they compete for the cache. */
-  #step(slot: Slot): void {
+  /** Tasks take turns within their transactions, so that they compete for the cache. Returns false when idle. */
+  #step(slot: Slot): boolean {
     const task = (slot.task ??= this.#start(slot));
     for (const queue of task.inputs) {
       const log = this.log(queue.topic, slot.partition);
       queue.add(log.slice(queue.position! + queue.size), log.length);
     }
-    if (task.process(1) > 0 && this.#below(this.#conditions.commitRecords) > 0) return;
+    const isBusy = task.process(1) > 0;
+    this.#dirty.add(slot);
+    if (isBusy && this.#below(this.#conditions.commitRecords) > 0) return true;
     task.flush();
     const isAborted = this.#below(12) === 0;
     if (isAborted) slot.database?.rollback();
     else {
       for (const sent of slot.uncommitted) this.append(...sent);
       for (const { topic, position } of task.inputs) slot.offsets.set(topic, position!);
+      for (const { topic, partitionTimeMs } of task.inputs) slot.partitionTimesMs.set(topic, partitionTimeMs);
       slot.progress = { ...task.progress, metadata: new Map(task.progress.metadata) };
       slot.database?.commit([]);
     }
     slot.uncommitted = [];
-    if (!isAborted && this.#below(12) > 0) return;
+    this.#dirty.delete(slot);
+    if (!isAborted && this.#below(12) > 0) return isBusy;
     task.close();
     slot.task = null;
+    return isBusy;
   }
 
   #start(slot: Slot): Task {
@@ -128,6 +173,13 @@ export class SimulatedRun {
     const task = new Task(id, subtopology, {
       applicationId: "app",
       config: {},
+      ...(this.#conditions.raceRecords !== undefined && {
+        timing: {
+          reader: this.#flows.readerPlan(subtopology, () => partitionCount),
+          peers: [],
+          isFollowed: () => true,
+        },
+      }),
       storage: slot.database ?? new MemoryStorage(),
       cacheBudget: this.#cacheBudget,
       nowMs: () => 0,
@@ -140,13 +192,18 @@ export class SimulatedRun {
       onSkipped: () => undefined,
     });
     if (mustRestore) {
+      if (partition % 2 === 0) task.limitRestore(slot.progress);
       for (const { definition, changelogTopic } of subtopology.stores)
         for (const { key, value, timestampMs } of this.log(changelogTopic, partition))
           task.stores.get(definition.name)!.restore(toBinaryString(key!), value && toBinaryString(value), timestampMs);
       slot.database?.commit([]);
     }
     task.start(
-      subtopology.sourceTopics.map((topic) => ({ topic, partition })),
+      subtopology.sourceTopics.map((topic) => ({
+        topic,
+        partition,
+        partitionTimeMs: slot.partitionTimesMs.get(topic) ?? -1,
+      })),
       slot.progress,
     );
     for (const queue of task.inputs) queue.add([], slot.offsets.get(queue.topic) ?? 0);

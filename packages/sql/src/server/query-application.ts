@@ -9,6 +9,7 @@ import { stepsOf } from "../planner/sources.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { exceptionHandlers, type OnProblem } from "../topology/problems.ts";
 import { type Properties, streamsSettingsOf } from "./properties.ts";
+import { NO_UPSTREAM, plansOf } from "./upstream-queries.ts";
 
 export interface ApplicationHost {
   readonly serviceId: string;
@@ -40,18 +41,23 @@ export function createApplication(
   properties: Properties,
   onProblem: OnProblem,
   futureMaxMs?: number,
+  upstream = NO_UPSTREAM,
 ): KafkaStreams {
-  const config = configOnEngine(engine, {
-    ...streamsSettingsOf(properties),
-    ...exceptionHandlers(onProblem),
-    ...(properties.isOn("ksql.fail.on.deserialization.error") && { deserializationExceptionHandler: "fail" }),
-    ...(properties.isOn("ksql.fail.on.production.error") && { productionExceptionHandler: "fail" }),
-    applicationId,
-    stateDir,
-    // A query that starts at the end has committed offsets before it exists (XC11).
-    autoOffsetReset: "earliest",
-    logger: (level, message) => log(level === "info" ? "debug" : level, `query ${id}: ${message}`),
-  });
+  const config = configOnEngine(
+    engine,
+    {
+      ...streamsSettingsOf(properties),
+      ...exceptionHandlers(onProblem),
+      ...(properties.isOn("ksql.fail.on.deserialization.error") && { deserializationExceptionHandler: "fail" }),
+      ...(properties.isOn("ksql.fail.on.production.error") && { productionExceptionHandler: "fail" }),
+      applicationId,
+      stateDir,
+      // A query that starts at the end has committed offsets before it exists (XC11).
+      autoOffsetReset: "earliest",
+      logger: (level, message) => log(level === "info" ? "debug" : level, `query ${id}: ${message}`),
+    },
+    plansOf(upstream, registry),
+  );
   const latestTimeMs = futureMaxMs === undefined ? undefined : () => Date.now() + futureMaxMs;
   return new KafkaStreams(buildPersistent(plan, { registry, onProblem, latestTimeMs }), config);
 }

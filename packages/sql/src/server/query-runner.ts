@@ -115,7 +115,14 @@ export class QueryRunner {
     const registry = await this.#unlessStopped(withoutBlocking(this.#host.registry, definition.plan.sink));
     if (this.#stopping.signal.aborted) return;
     const host = { ...this.#host, registry };
-    const streams = createApplication(host, definition, this.#properties, this.#notices.onProblem, futureMaxMs);
+    const streams = createApplication(
+      host,
+      definition,
+      this.#properties,
+      this.#notices.onProblem,
+      futureMaxMs,
+      this.#upstream,
+    );
     const failed = new AbortController();
     const signal = AbortSignal.any([failed.signal, this.#stopping.signal]);
     streams.setUncaughtExceptionHandler((error) => {
