@@ -330,7 +330,7 @@ describe("aggregates", () => {
   const examples = allFunctions().flatMap(({ kind, example }) => (kind === "aggregate" ? [example] : []));
 
   test("examples, variants, nulls and extremes", () => {
-    expect(examples).toHaveLength(18);
+    expect(examples).toHaveLength(20);
     const lines = `${examples.map((example) => example.join(" ==> ")).join("\n")}
       COUNT(*) ==> 4
       SUM(X) OVER NI ==> 0

@@ -76,13 +76,21 @@ class JavaDatePattern implements DatePattern {
   }
 
   parse(text: string, zone = "UTC"): number {
+    return this.#parse(text, zone, false);
+  }
+
+  parsePrefix(text: string): number {
+    return this.#parse(text, "UTC", true);
+  }
+
+  #parse(text: string, zone: string, ignoresRest: boolean): number {
     if (this.#weekLetter !== null)
       throw new ValueError(
         `'${this.#pattern}' has the week-based letter ${this.#weekLetter}, which cannot be parsed; use yyyy, MM and dd`,
       );
     this.#zone = timeZone(zone);
     try {
-      const parsed = this.#formatter.parse(text) as TemporalAccessor;
+      const parsed = this.#formatter.parse(ignoresRest ? this.#prefixOf(text) : text) as TemporalAccessor;
       const localMs = dateOf(parsed).toEpochDay() * DAY_MS + millisecondOfDay(parsed);
       if (!parsed.isSupported(ChronoField.OFFSET_SECONDS)) return checkInstant(instantOf(localMs, this.#zone));
       return checkInstant(localMs - parsed.get(ChronoField.OFFSET_SECONDS) * 1_000);
@@ -91,10 +99,10 @@ class JavaDatePattern implements DatePattern {
     }
   }
 
-  parsePrefix(text: string): number {
+  #prefixOf(text: string): string {
     const position = new ParsePosition(0);
-    const isMatch = this.#weekLetter === null && this.#formatter.parseUnresolved(text, position) !== null;
-    return this.parse(isMatch ? text.slice(0, position.getIndex()) : text);
+    this.#formatter.parseUnresolved(text, position);
+    return text.slice(0, position.getIndex());
   }
 
   #ownField(letter: string, width: number): PrinterParser | null {

@@ -40,7 +40,10 @@ export function calendarField(
 ): { calendar?: WindowCalendar } {
   if (unit === null && timeZone === null) return {};
   if (type !== "TUMBLING")
-    throw new SqlError(`a ${type} window cannot have a time zone or a calendar unit; use TUMBLING, or a duration`, at);
+    throw new SqlError(
+      `a ${type} window cannot have a time zone or a calendar unit; use TUMBLING, or a time unit such as DAYS`,
+      at,
+    );
   if (unit === null && sizeMs !== UNIT_MS.DAYS)
     throw new SqlError(
       `a window of ${sizeMs} ms cannot have a time zone; use the size 1 DAY, WEEK, MONTH, QUARTER or YEAR`,
