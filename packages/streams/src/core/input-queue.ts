@@ -1,6 +1,7 @@
 import type { StreamRecord } from "../api/record.ts";
 import type { Serde } from "../api/serde.ts";
 import { fromBinaryString } from "../serdes/binary-string.ts";
+import { syncSerdeResult } from "../serdes/sync-serde.ts";
 import type { Operator } from "./operator.ts";
 import type { SourcePlan } from "./plan.ts";
 import type { SourceRecord } from "./state.ts";
@@ -100,6 +101,9 @@ export class InputQueue {
   #deserialize(serde: Serde<unknown>, bytes: InputRecord["key"], isKey: boolean, headers: InputRecord["headers"]) {
     if (bytes === null) return null;
     if (typeof bytes === "string" && serde.fromBinaryString !== undefined) return serde.fromBinaryString(bytes) ?? null;
-    return serde.deserialize(fromBinaryString(bytes), { topic: this.topic, isKey, headers }) ?? null;
+    return (
+      syncSerdeResult(serde.deserialize(fromBinaryString(bytes), { topic: this.topic, isKey, headers }), this.topic) ??
+      null
+    );
   }
 }

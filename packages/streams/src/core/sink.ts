@@ -2,6 +2,7 @@ import { partitionOfKey, type RecordBytes } from "@vitrine/protocol";
 import { NO_HEADERS, type StreamRecord } from "../api/record.ts";
 import type { Serde } from "../api/serde.ts";
 import { fromBinaryString } from "../serdes/binary-string.ts";
+import { syncSerdeResult } from "../serdes/sync-serde.ts";
 import type { SinkPlan } from "./plan.ts";
 import type { PartitionChoice, TaskHost } from "./task-host.ts";
 import type { TaskState } from "./task-state.ts";
@@ -56,5 +57,5 @@ export class Sink {
 function serialize(serde: Serde<unknown>, value: unknown, topic: string, isKey: boolean): RecordBytes | null {
   if (value === null || value === undefined) return null;
   if (serde.toBinaryString !== undefined) return serde.toBinaryString(value);
-  return serde.serialize(value, { topic, isKey, headers: NO_HEADERS });
+  return syncSerdeResult(serde.serialize(value, { topic, isKey, headers: NO_HEADERS }), topic);
 }

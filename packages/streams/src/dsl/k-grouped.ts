@@ -1,6 +1,7 @@
 /** The facades of grouped streams, cogroups and grouped tables. */
 import type { Aggregator, CogroupedKStream, KGroupedStream, KGroupedTable, KTable, Reducer } from "../api/dsl.ts";
 import type { Materialized } from "../api/options.ts";
+import { checkedAggregation, checkedInitializer } from "./aggregate-types.ts";
 import { checkedFunction, checkedOptions, MATERIALIZED, type UserFunction } from "./arguments.ts";
 import { type BuildContext, Descriptors } from "./context.ts";
 import {
@@ -65,7 +66,8 @@ class KGroupedStreamFacade<K, V> implements KGroupedStream<K, V> {
 
   #aggregate<VA>(aggregation: Aggregation, rest: [StoreSettings?]): KTable<K, VA> {
     const options = checkedOptions(aggregation.label, MATERIALIZED, ...rest);
-    return this.#grouped.context.facades.table(aggregateStream(this.#grouped, aggregation, options));
+    const checked = checkedAggregation(aggregation, this.#grouped.context, options);
+    return this.#grouped.context.facades.table(aggregateStream(this.#grouped, checked, options));
   }
 }
 
@@ -86,7 +88,8 @@ class CogroupedKStreamFacade<K, VA> implements CogroupedKStream<K, VA> {
   aggregate(initializer: () => VA, ...rest: [Materialized<K, VA>?]): KTable<K, VA> {
     const initialize = checkedFunction("aggregate", "initializer", initializer);
     const options = checkedOptions("aggregate", MATERIALIZED, ...rest);
-    return this.#context.facades.table(aggregateCogroup(this.#cogroup, initialize, options));
+    const checked = checkedInitializer(initialize, this.#context, options);
+    return this.#context.facades.table(aggregateCogroup(this.#cogroup, checked, options));
   }
 
   windowedBy(windows: Windows): WindowedCogroupedKStreamFacade {
@@ -126,6 +129,7 @@ export class KGroupedTableFacade<K, V> implements KGroupedTable<K, V> {
 
   #aggregate<VA>(aggregation: Aggregation, subtractor: UserFunction, rest: [StoreSettings?]): KTable<K, VA> {
     const options = checkedOptions(aggregation.label, MATERIALIZED, ...rest);
-    return this.#grouped.context.facades.table(aggregateTable(this.#grouped, aggregation, subtractor, options));
+    const checked = checkedAggregation(aggregation, this.#grouped.context, options);
+    return this.#grouped.context.facades.table(aggregateTable(this.#grouped, checked, subtractor, options));
   }
 }

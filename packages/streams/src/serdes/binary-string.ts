@@ -4,6 +4,7 @@
  */
 import { NO_HEADERS } from "../api/record.ts";
 import type { Serde, SerdeContext } from "../api/serde.ts";
+import { syncSerdeResult } from "./sync-serde.ts";
 
 export type BinaryString = string;
 
@@ -76,12 +77,12 @@ export function codecOf<T>(serde: Serde<T>, topic: string, isKey: boolean): Code
     encode(value) {
       if (value === null || value === undefined) return null;
       if (serde.toBinaryString !== undefined) return serde.toBinaryString(value);
-      const bytes = serde.serialize(value, context);
+      const bytes = syncSerdeResult(serde.serialize(value, context), topic);
       return bytes === null ? null : toBinaryString(bytes);
     },
     decode: (bytes) =>
       serde.fromBinaryString === undefined
-        ? serde.deserialize(fromBinaryString(bytes), context)
+        ? syncSerdeResult(serde.deserialize(fromBinaryString(bytes), context), topic)
         : serde.fromBinaryString(bytes),
   };
 }

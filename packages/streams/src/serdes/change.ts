@@ -4,6 +4,8 @@
  */
 import type { Serde } from "../api/serde.ts";
 import type { Change } from "../core/state.ts";
+import { storedSerde } from "./stored-json.ts";
+import { syncSerdeResult } from "./sync-serde.ts";
 
 const OLD_ONLY = 0;
 const NEW_ONLY = 1;
@@ -16,11 +18,12 @@ function varint(length: number): Uint8Array {
   return Uint8Array.of(...bytes, rest);
 }
 
-export function changeSerde(inner: Serde<unknown>): Serde<Change<unknown>> {
+export function changeSerde(serde: Serde<unknown>): Serde<Change<unknown>> {
+  const inner = storedSerde(serde);
   return {
     serialize({ newValue, oldValue }, context) {
-      const added = newValue === null ? null : inner.serialize(newValue!, context);
-      const removed = oldValue === null ? null : inner.serialize(oldValue!, context);
+      const added = newValue === null ? null : syncSerdeResult(inner.serialize(newValue!, context), context.topic);
+      const removed = oldValue === null ? null : syncSerdeResult(inner.serialize(oldValue!, context), context.topic);
       if (added !== null && removed !== null)
         return Buffer.concat([varint(added.length), added, removed, Uint8Array.of(BOTH)]);
       const only = added ?? removed;
@@ -41,8 +44,14 @@ export function changeSerde(inner: Serde<unknown>): Serde<Change<unknown>> {
       if (kind === undefined || kind > BOTH || !Number.isInteger(split) || split > end)
         throw new TypeError("the bytes are not a table update; only the application may write to this topic");
       return {
-        newValue: kind === OLD_ONLY ? null : (inner.deserialize(bytes.subarray(start, split), context) ?? null),
-        oldValue: kind === NEW_ONLY ? null : (inner.deserialize(bytes.subarray(split, end), context) ?? null),
+        newValue:
+          kind === OLD_ONLY
+            ? null
+            : (syncSerdeResult(inner.deserialize(bytes.subarray(start, split), context), context.topic) ?? null),
+        oldValue:
+          kind === NEW_ONLY
+            ? null
+            : (syncSerdeResult(inner.deserialize(bytes.subarray(split, end), context), context.topic) ?? null),
         isLatest: true,
       };
     },

@@ -1,6 +1,7 @@
 /** UTF-8 strings and JSON. Both reject what they could not read back unchanged. */
 import { isUtf8 } from "node:buffer";
 import { exactNumber, ownValue, parseExact } from "@vitrine/core";
+import type { Serde } from "../api/serde.ts";
 import { type BinaryString, bufferOf, withBinaryStrings } from "./binary-string.ts";
 import { rejectValue } from "./reject-value.ts";
 
@@ -42,19 +43,20 @@ export const STRING = withBinaryStrings<string>(
   },
 );
 
-/** Throws for a part that `JSON.stringify` would change. Returns whether the value has a bigint. */
-function checkJson(value: unknown, depth = 0): boolean {
+/** Throws for a part that `JSON.stringify` would change. Returns whether it has a bigint or an unsafe number. */
+export function checkJson(value: unknown, depth = 0): boolean {
   if (typeof value === "string" || typeof value === "boolean" || value === null) return false;
   if (typeof value === "bigint") return true;
-  if (typeof value === "number" && Number.isFinite(value)) return false;
+  if (typeof value === "number" && Number.isFinite(value)) return Math.abs(value) > Number.MAX_SAFE_INTEGER;
   if (depth === JSON_DEPTH_MAX) rejectValue("json", value, `it is circular, or more than ${depth} levels deep`);
-  let hasBigint = false;
-  if (Array.isArray(value)) for (const item of value) hasBigint = checkJson(item ?? null, depth + 1) || hasBigint;
+  let needsReplacer = false;
+  if (Array.isArray(value))
+    for (const item of value) needsReplacer = checkJson(item ?? null, depth + 1) || needsReplacer;
   else if (Object.prototype.toString.call(value) !== "[object Object]") rejectValue("json", value, JSON_FIX);
   else
     for (const name in value as object)
-      hasBigint = checkJson(ownValue(value as Record<string, unknown>, name) ?? null, depth + 1) || hasBigint;
-  return hasBigint;
+      needsReplacer = checkJson(ownValue(value as Record<string, unknown>, name) ?? null, depth + 1) || needsReplacer;
+  return needsReplacer;
 }
 
 export function stringify(value: unknown): string {
@@ -62,7 +64,11 @@ export function stringify(value: unknown): string {
   return JSON.stringify(value, (_name, part: unknown) => (typeof part === "bigint" ? exactNumber(part) : part));
 }
 
-export const JSON_TEXT = withBinaryStrings<unknown>(
-  { serialize: (value) => Buffer.from(stringify(value)), deserialize: (bytes) => parseExact(decodeUtf8(bytes)) },
-  { toBinaryString: (value) => toBinary(stringify(value)), fromBinaryString: (bytes) => parseExact(fromBinary(bytes)) },
-);
+export function jsonSerde(write: (value: unknown) => string, parse: (text: string) => unknown): Serde<unknown> {
+  return withBinaryStrings<unknown>(
+    { serialize: (value) => Buffer.from(write(value)), deserialize: (bytes) => parse(decodeUtf8(bytes)) },
+    { toBinaryString: (value) => toBinary(write(value)), fromBinaryString: (bytes) => parse(fromBinary(bytes)) },
+  );
+}
+
+export const JSON_TEXT = jsonSerde(stringify, parseExact);

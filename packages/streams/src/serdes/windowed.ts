@@ -4,6 +4,7 @@ import type { Serde } from "../api/serde.ts";
 import { CalendarWindows, checkedDuration } from "../api/windows.ts";
 import { LONG } from "./numbers.ts";
 import { rejectValue } from "./reject-value.ts";
+import { syncSerdeResult } from "./sync-serde.ts";
 
 const TIME_BYTES = 8;
 
@@ -13,7 +14,8 @@ function windowed<K>(name: string, inner: Serde<K>, endOf: ((startMs: number) =>
   return {
     serialize(value, context) {
       const { key = null, window = null } = value as Partial<Windowed<K>>;
-      const bytes = key === null || window === null ? null : inner.serialize(key!, context);
+      const bytes =
+        key === null || window === null ? null : syncSerdeResult(inner.serialize(key!, context), context.topic);
       if (bytes === null || window === null) return rejectValue(name, value, "expected { key, window }");
       const times = endOf === null ? [window.endMs, window.startMs] : [window.startMs];
       return Buffer.concat([bytes, ...times.map((timeMs) => LONG.serialize(timeMs, context)!)]);
@@ -25,7 +27,10 @@ function windowed<K>(name: string, inner: Serde<K>, endOf: ((startMs: number) =>
       const timeAt = (at: number) => LONG.deserialize(bytes.subarray(at, at + TIME_BYTES), context);
       const startMs = timeAt(bytes.length - TIME_BYTES);
       const endMs = endOf === null ? timeAt(keyBytes) : endOf(startMs);
-      return { key: inner.deserialize(bytes.subarray(0, keyBytes), context), window: { startMs, endMs } };
+      return {
+        key: syncSerdeResult(inner.deserialize(bytes.subarray(0, keyBytes), context), context.topic),
+        window: { startMs, endMs },
+      };
     },
     // All windows of a key go to the key's partition.
     partitionKey: (bytes) => bytes.subarray(0, bytes.length - suffixBytes),

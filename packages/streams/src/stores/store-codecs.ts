@@ -3,6 +3,7 @@ import type { Serde } from "../api/serde.ts";
 import type { ValueAndTimestamp } from "../api/stores.ts";
 import type { StoreHost } from "../core/state.ts";
 import { type BinaryString, type Codec, codecOf, int64At, int64String } from "../serdes/binary-string.ts";
+import { storedSerde } from "../serdes/stored-json.ts";
 import type { FlushListener } from "./record-cache.ts";
 
 export function checkedTime(what: string, timeMs: number): number {
@@ -40,7 +41,7 @@ export interface ValueCodec<V> extends Codec<V> {
 
 export function plainValues<V>(serde: Serde<V>, host: StoreHost): ValueCodec<V> {
   return {
-    ...codecOf(serde, host.topic, false),
+    ...codecOf(storedSerde(serde), host.topic, false),
     isTimestamped: false,
     log: (key, value) => host.log(key, value, host.cursor.timestampMs),
     restored: (value) => value,
@@ -49,7 +50,7 @@ export function plainValues<V>(serde: Serde<V>, host: StoreHost): ValueCodec<V> 
 
 /** A row has the timestamp and then the value. In the changelog, the timestamp is the record's (SS7). */
 export function timestampedValues<V>(serde: Serde<V>, host: StoreHost): ValueCodec<ValueAndTimestamp<V>> {
-  const codec = codecOf(serde, host.topic, false);
+  const codec = codecOf(storedSerde(serde), host.topic, false);
   return {
     isTimestamped: true,
     encode(entry) {

@@ -5,6 +5,7 @@ import type { Serde, Serdes } from "../api/serde.ts";
 import { checkedDuration } from "../api/windows.ts";
 import { fromBinaryString, toBinaryString } from "../serdes/binary-string.ts";
 import { serdes as builtIn } from "../serdes/serdes.ts";
+import { syncSerdeResult } from "../serdes/sync-serde.ts";
 
 /** The task's `OutputRecord`, which the published types must not import. */
 type RawRecord = StreamRecord<Uint8Array | string | null, Uint8Array | string | null>;
@@ -65,7 +66,7 @@ export function inputTopic<K, V>(
   let nowMs = checkedDuration("startMs", time.startMs);
   const serialize = (serde: Serde<unknown>, value: unknown, isKey: boolean) => {
     if (value === null || value === undefined) return null;
-    const bytes = serde.serialize(value, { topic, isKey, headers: NO_HEADERS });
+    const bytes = syncSerdeResult(serde.serialize(value, { topic, isKey, headers: NO_HEADERS }), topic);
     // As the runtime reads them.
     return bytes === null ? null : toBinaryString(bytes);
   };
@@ -99,10 +100,15 @@ export function inputTopic<K, V>(
 export function outputTopic<K, V>(topic: string, given: Serdes<K, V>, unread: RawRecord[]): TestOutputTopic<K, V> {
   const serdes = withDefaults(given);
   const decode = ({ key, value, timestampMs, headers }: RawRecord): StreamRecord<K, V> => ({
-    key: (key === null ? null : serdes.key.deserialize(fromBinaryString(key), { topic, isKey: true, headers })) as K,
+    key: (key === null
+      ? null
+      : syncSerdeResult(serdes.key.deserialize(fromBinaryString(key), { topic, isKey: true, headers }), topic)) as K,
     value: (value === null
       ? null
-      : serdes.value.deserialize(fromBinaryString(value), { topic, isKey: false, headers })) as V,
+      : syncSerdeResult(
+          serdes.value.deserialize(fromBinaryString(value), { topic, isKey: false, headers }),
+          topic,
+        )) as V,
     timestampMs,
     headers,
   });

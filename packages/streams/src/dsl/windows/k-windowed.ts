@@ -3,6 +3,7 @@ import type { KTable } from "../../api/dsl.ts";
 import { TopologyError } from "../../api/errors.ts";
 import type { EmitStrategy } from "../../api/windows.ts";
 import { shown } from "../../values.ts";
+import { checkedAggregation, checkedInitializer } from "../aggregate-types.ts";
 import { checkedFunction, checkedOptions, type OptionName, type UserFunction, WITH_SERDES } from "../arguments.ts";
 import { type Aggregation, type Cogroup, COUNT, type GroupedStream, reduction } from "../stream-aggregates.ts";
 import {
@@ -73,7 +74,9 @@ export class WindowedKStreamFacade {
 
   #aggregate<KOut, VOut>(aggregation: Aggregation, merger: UserFunction | null, rest: unknown[]): KTable<KOut, VOut> {
     const windowing = { windows: this.#windows, emitsFinal: this.#emitsFinal, merger };
-    const table = aggregateWindows(this.#grouped, windowing, aggregation, optionsOf(aggregation.label, rest));
+    const options = optionsOf(aggregation.label, rest);
+    const checked = checkedAggregation(aggregation, this.#grouped.context, options);
+    const table = aggregateWindows(this.#grouped, windowing, checked, options);
     return table.context.facades.table(table);
   }
 }
@@ -90,7 +93,9 @@ export class WindowedCogroupedKStreamFacade {
   aggregate<KOut, VOut>(initializer: unknown, ...rest: unknown[]): KTable<KOut, VOut> {
     const initialize = checkedFunction("aggregate", "initializer", initializer);
     const windowing = { windows: this.#windows, emitsFinal: false, merger: takeMerger(this.#windows, rest) };
-    const table = aggregateCogroupWindows(this.#cogroup, windowing, initialize, optionsOf("aggregate", rest));
+    const options = optionsOf("aggregate", rest);
+    const checked = checkedInitializer(initialize, this.#cogroup.keys().next().value!.context, options);
+    const table = aggregateCogroupWindows(this.#cogroup, windowing, checked, options);
     return table.context.facades.table(table);
   }
 }

@@ -2,6 +2,7 @@
 import { StreamsError } from "../../api/errors.ts";
 import type { ByteTable, StoreHost, TaskStore } from "../../core/state.ts";
 import { type BinaryString, type Codec, codecOf, int64At, int64String } from "../../serdes/binary-string.ts";
+import { storedSerde } from "../../serdes/stored-json.ts";
 import { RecordCache } from "../../stores/record-cache.ts";
 import { RowIterator } from "../../stores/row-iterator.ts";
 import { type KeyCodec, keyCodecOf } from "../../stores/store-codecs.ts";
@@ -30,7 +31,7 @@ export class SuppressBuffer implements TaskStore<SuppressBuffer> {
 
   constructor(name: string, host: StoreHost, serdes: KnownSerdes) {
     this.keys = keyCodecOf(name, serdes.key, host.topic);
-    this.values = codecOf(serdes.value, host.topic, false);
+    this.values = codecOf(storedSerde(serdes.value), host.topic, false);
     this.#topic = host.topic;
     const table = (this.#table = host.table());
     this.#byTime = host.table("by-time");
