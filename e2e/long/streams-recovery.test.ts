@@ -1,5 +1,7 @@
 /** `KafkaStreams` when its topics, its local state or its brokers change underneath it. */
+import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { openKafkaEngine, parseServers } from "@vitrine/engine-kafka";
 import { Producer } from "@vitrine/kafka-client";
@@ -127,6 +129,7 @@ scenario("an instance with a changed topology starts only after the old ones hav
   await expect.poll(() => s.latest()).toEqual(["a=1"]);
   await old.close();
   await s.produce({ key: "b", value: "2" });
+  await s.admin.deleteTopic(`${s.id}-counts-changelog`);
   const changed = await s.start(tableOf(s.input));
   await expect.poll(() => rowsOf(changed)).toEqual(["b=2"]);
 });
@@ -140,7 +143,17 @@ scenario("an instance closes while it restores", async (s, expect) => {
   const app = s.create(tableOf(s.input));
   const started = app.start().catch((error: Error) => error.message);
   await expect.poll(() => app.metrics().taskCounts.restoring).toBe(1);
-  expect([await app.close(), await started]).toEqual([true, "the instance was closed before it was running"]);
+  expect([await app.close(), await started]).toEqual([true, undefined]);
+});
+
+scenario("an instance closes while it connects to a broker that does not respond", async (s, expect) => {
+  await using server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const app = s.create(tableOf(s.input), { bootstrapServers: `127.0.0.1:${(server.address() as AddressInfo).port}` });
+  const started = app.start();
+  const [socket] = (await once(server, "connection")) as [Socket];
+  socket.on("error", () => undefined).resume();
+  expect([await app.close(), await started, app.state()]).toEqual([true, undefined, "NOT_RUNNING"]);
 });
 
 scenario("close gives up on offsets that an unfinished rebalance keeps it from committing", async (s, expect) => {
@@ -155,19 +168,23 @@ scenario("close gives up on offsets that an unfinished rebalance keeps it from c
   expect(await app.close({ timeoutMs: 100 })).toBe(false);
 });
 
-scenario("an operator that outlasts the transaction timeout is reported with that setting", async (s, expect) => {
+scenario("SB5: mapAsync calls run outside the transaction, so it cannot time out", async (s, expect) => {
   const builder = new StreamsBuilder();
   const input = builder.stream(s.input, STRINGS);
   input.to(s.output, STRINGS);
   const released = Promise.withResolvers<string>();
-  input.mapAsync(() => released.promise).to(s.output, STRINGS);
-  const app = await s.start(builder, { ...EXACTLY_ONCE, transactionTimeoutMs: 2_000 });
+  let calls = 0;
+  input.mapAsync(() => (calls++, released.promise)).to(s.output, STRINGS);
+  const app = await s.start(builder, EXACTLY_ONCE);
   await s.produce({ key: "k", value: "fast" });
-  const transactionalId = `${s.id}-${app.metrics().instanceId}`;
-  await expect.poll(async () => JSON.stringify(await s.admin.describeTransaction(transactionalId))).toMatch(/abort/i);
+  await expect.poll(() => calls).toBe(1);
+  // Both requests follow the turn in which the first record would have been sent.
+  expect(await s.read()).toEqual([]);
+  const transaction = await s.admin.describeTransaction(`${s.id}-${app.metrics().instanceId}`);
+  expect(JSON.stringify(transaction)).not.toMatch(/ongoing/i);
   released.resolve("slow");
   await expect.poll(() => s.read()).toEqual(["k=fast", "k=slow"]);
-  expect(s.logs.join()).toContain("longer than transactionTimeoutMs (2000)");
+  expect(calls).toBe(1);
 });
 
 for (const processingGuarantee of GUARANTEES)
@@ -234,3 +251,24 @@ exclusiveScenario(
     await expect.poll(() => s.logs.join()).toContain("longer than sessionTimeoutMs");
   },
 );
+
+exclusiveScenario("SB1, SB5: a slow burst keeps the session, and is committed after one timeout", async (s, expect) => {
+  const words = Array.from({ length: 5_000 }, (_, index) => `w${index}`);
+  let isSlow = true;
+  const builder = new StreamsBuilder();
+  const input = builder.stream(s.input, STRINGS);
+  // This output opens the transaction before the cache is flushed.
+  input.to(s.output, STRINGS);
+  input
+    .toTable({ store: "rows" })
+    .toStream()
+    .flatMapValues(() => words)
+    .peek(() => void (isSlow && Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)))
+    .to(s.output, STRINGS);
+  await s.start(builder, { ...EXACTLY_ONCE, transactionTimeoutMs: 2_000, sessionTimeoutMs: 6_000 });
+  await s.produce({ key: "k", value: "first" });
+  await expect.poll(() => s.logs.join()).toContain("longer than transactionTimeoutMs (2000)");
+  isSlow = false;
+  await expect.poll(() => s.read()).toEqual(["first", ...words].map((word) => `k=${word}`));
+  expect(s.logs.join()).not.toContain("lost its tasks");
+});

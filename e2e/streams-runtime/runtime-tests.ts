@@ -8,10 +8,12 @@ import { EARLIEST, findTopic, Producer } from "@vitrine/kafka-client";
 import { KafkaStreams, RetriableError, serdes, StreamsBuilder, Suppressed, TimeWindows } from "@vitrine/streams";
 import { configOnEngine } from "@vitrine/streams/shared-engine";
 import { test } from "vitest";
+import { testDeployments } from "./deployment-tests.ts";
 import { EXACTLY_ONCE, scenariosOn, STRINGS, type Target } from "./scenario.ts";
 
 export function testRuntime(target: () => Target): void {
   const scenario = scenariosOn(target, test.concurrent);
+  testDeployments(scenario);
 
   for (const processingGuarantee of ["at_least_once", "exactly_once_v2"] as const)
     scenario(`SU14, SU15: ${processingGuarantee} counts words across restarts and lost state`, async (s, expect) => {
@@ -59,10 +61,13 @@ export function testRuntime(target: () => Target): void {
     await s.produce({ topic: source }, { topic: source }, { topic: source, key: "a" });
     await expect.poll(() => s.latest()).toEqual(["a=1"]);
     await app.close();
+    await expect(countInto("after")).rejects.toThrow(`delete topic ${s.id}-before-changelog`);
+    await s.admin.deleteTopic(`${s.id}-before-changelog`);
     await countInto("after");
     const log = s.logs.join("\n");
     expect(log).toContain(`source topic ${source} did not exist`);
     expect(log).toContain(`operator count dropped a record because its key is null (topic ${source}, partition `);
+    expect(log).toContain("store after starts empty");
     expect(log).toContain(`no longer uses topic ${s.id}-before-changelog`);
   });
 

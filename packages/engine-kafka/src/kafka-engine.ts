@@ -54,10 +54,13 @@ const METADATA_TIMEOUT_MS = 5_000;
 const CONNECT_MS = 10_000;
 const NO_BROKER = "this listener does not accept client requests and may belong to a controller; use a broker address";
 
-/** Resolves when the first metadata has arrived. Rejects if no broker is reachable or authentication fails. */
-export async function openKafkaEngine(options: KafkaEngineOptions): Promise<KafkaEngine> {
+/** Resolves with the first metadata. Rejects if no broker is reachable, authentication fails or `signal` fires. */
+export async function openKafkaEngine(options: KafkaEngineOptions, signal?: AbortSignal): Promise<KafkaEngine> {
   const engine = new AttachedEngine(options);
-  await engine.start();
+  const aborted = Promise.withResolvers<unknown>();
+  signal?.addEventListener("abort", aborted.resolve);
+  await Promise.race([engine.start(), aborted.promise]);
+  signal?.removeEventListener("abort", aborted.resolve);
   if (engine.outage() === null) return engine;
   engine.close();
   throw new Error(engine.outage()?.reason);

@@ -21,6 +21,7 @@ export interface Notice {
     | "invalid_timestamp"
     | "late"
     | "no_join_match"
+    | "misplaced_key"
     | "filtered"
     | "window_open"
     | "error";

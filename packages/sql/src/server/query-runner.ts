@@ -68,7 +68,10 @@ export class QueryRunner {
   }
 
   get notices(): readonly Notice[] {
-    return this.#notices?.list(this.metrics?.operators ?? []) ?? [];
+    const { operators = [], misplacedKeys = [] } = this.metrics ?? {};
+    const notices = this.#notices?.list(operators) ?? [];
+    if (misplacedKeys.length === 0) return notices;
+    return [...notices, { reason: "misplaced_key", message: misplacedKeys.join(". "), count: misplacedKeys.length }];
   }
 
   /** A paused query stays in its group, so that its offsets do not expire. */

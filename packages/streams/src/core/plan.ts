@@ -6,7 +6,7 @@ import type { StoreDefinition } from "./state.ts";
 
 interface NodeBase {
   readonly name: string;
-  /** What the operator does, for people: "filter", "count", "leftJoin". */
+  /** What the operator does, for people: "filter", "count", "leftJoin". Stored identities have it too (SY3). */
   readonly label: string;
   /** In the order in which they receive a record. */
   readonly children: readonly string[];

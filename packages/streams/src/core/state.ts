@@ -85,6 +85,8 @@ export const expiresByTime = (kind: StoreKind): boolean => kind !== "key-value" 
 /** Every `StoreBuilder` is one of these. */
 export interface StoreDefinition<S = unknown> extends StoreBuilder<S> {
   readonly kind: StoreKind;
+  /** Set if the stored rows are valid only for this window size. */
+  readonly windowSizeMs?: number;
   /** False for a store that the DSL named. */
   readonly isQueryable: boolean;
   /** The configs of the changelog topic; null if logging is disabled. */

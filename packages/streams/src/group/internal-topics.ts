@@ -50,6 +50,9 @@ export function prepareTopics(
   return retry(() => prepare(new Admin(engine), plan, settings), options);
 }
 
+export const MOVED_KEYS_ADVICE =
+  "Existing records stay in their old partitions, so also repartition the input before its first stateful operator";
+
 export function resetAdvice(applicationId: string): string {
   return `stop all instances and run "vitrine streams reset ${applicationId}", which deletes the application's state`;
 }
@@ -133,7 +136,7 @@ async function ensureInternalTopic(admin: Admin, spec: TopicSpec, applicationId:
   if (count !== spec.partitions)
     throw new TopologyError(
       `internal topic ${name} has ${count} partitions, but the topology needs ${spec.partitions}, ` +
-        `probably because a source topic's partition count changed; ${resetAdvice(applicationId)}`,
+        `probably because a source topic's partition count changed; ${resetAdvice(applicationId)}. ${MOVED_KEYS_ADVICE}`,
     );
   const expected = spec.configs[POLICY]!;
   const actual = await cleanupPolicyOf(admin, name);

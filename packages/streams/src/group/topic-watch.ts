@@ -3,7 +3,7 @@ import type { Engine } from "@vitrine/engine";
 import { StreamsError, TopologyError } from "../api/errors.ts";
 import type { TopologyPlan } from "../core/plan.ts";
 import { layoutOf, type TaskLayout } from "./assignment/task-layout.ts";
-import { resetAdvice } from "./internal-topics.ts";
+import { MOVED_KEYS_ADVICE, resetAdvice } from "./internal-topics.ts";
 
 /** A broker that has just started may omit a topic for a while. */
 const MISSING_CHECKS_MAX = 60;
@@ -36,7 +36,8 @@ export class TopicWatch {
       if (topic === undefined || stores.length === 0) continue;
       throw new TopologyError(
         `topic ${topic} grew from ${known.get(topic)} to ${countOf(topic)} partitions, so its keys no longer match ` +
-          `the partitions of store ${stores[0]!.definition.name}; ${resetAdvice(applicationId)}`,
+          `the partitions of store ${stores[0]!.definition.name}; ${resetAdvice(applicationId)}. ` +
+          MOVED_KEYS_ADVICE,
       );
     }
     const layout = layoutOf(this.#plan, countOf);

@@ -11,6 +11,8 @@ import {
 } from "@vitrine/kafka-client";
 import { StreamsError } from "../api/errors.ts";
 import { checkedName } from "../core/topology-graph.ts";
+import { readIdentity } from "../deployment/identity-topic.ts";
+import { internalTopicsOf } from "../deployment/start-rules.ts";
 import type { StreamsMetrics } from "../status/report.ts";
 import type { ResetOptions, ResetResult } from "./options.ts";
 import { internalNameOf, ownershipOf } from "./topic-ownership.ts";
@@ -80,8 +82,11 @@ async function classifyTopics(
     (topic) => (topic.endsWith("-changelog") ? "foreign" : "own"),
   );
   const { groups } = await admin.listGroups();
+  // Without a readable identity or report, topics with ambiguous names must be named explicitly.
+  const identity = await readIdentity(engine, applicationId, AbortSignal.timeout(TIMEOUT_MS)).catch(() => null);
+  const stored = identity === null ? [] : internalTopicsOf(identity);
   const evidence = {
-    own: new Set([...internalTopics, ...(read.own ?? []), ...(await reportedTopics(engine, applicationId))]),
+    own: new Set([...internalTopics, ...stored, ...(read.own ?? []), ...(await reportedTopics(engine, applicationId))]),
     foreign: new Set([...keepTopics, ...inputTopics, ...(read.foreign ?? [])]),
     applicationIds: [
       ...groups.map(({ group }) => group),

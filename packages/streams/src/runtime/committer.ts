@@ -4,6 +4,7 @@ import {
   BufferBudget,
   type ConsumerGroupMetadata,
   type Failure,
+  isRecordFailure,
   KafkaError,
   type OffsetToCommit,
   Producer,
@@ -162,8 +163,11 @@ export class Committer {
     const { topic, partition } = buffer;
     const { compressionType: compression } = this.#context.settings;
     const delivery = { topic, partition, acks: "all", timeoutMs: Infinity, compression } as const;
-    producer.sendEach(delivery, records, (_index, count, outcome) => {
+    producer.sendEach(delivery, records, (index, count, outcome) => {
       if (outcome.ok) buffer.nextOffset = outcome.firstOffset + count;
+      // Only the first failure identifies a record: the producer fails the later records with the same one.
+      else if (this.#failure === null && count === 1 && isRecordFailure(outcome.failure))
+        this.fail(this.#context.collector.onRejected(topic.name, records[index]!, outcome.failure));
       else this.fail(new KafkaError(outcome.failure));
     });
     if (this.#budget.isFull) void this.#budget.room().then(this.#context.wake);

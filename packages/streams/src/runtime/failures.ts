@@ -1,6 +1,6 @@
 /** Which errors the runtime recovers from (SU7). */
 import type { ErrorName } from "@vitrine/core";
-import { KafkaError } from "@vitrine/kafka-client";
+import { isRecordFailure, KafkaError } from "@vitrine/kafka-client";
 import { RetriableError } from "../api/errors.ts";
 
 /** A transaction timed out, the producer's state expired, or the group changed during a commit. */
@@ -21,6 +21,7 @@ const RECOVERABLE: ReadonlySet<ErrorName> = new Set<ErrorName>([
 ]);
 
 export function isRecoverable(error: unknown): boolean {
-  if (error instanceof KafkaError) return error.failure.retriable || RECOVERABLE.has(error.failure.error);
-  return error instanceof RetriableError;
+  if (!(error instanceof KafkaError)) return error instanceof RetriableError;
+  // A rejected record goes to the exception handler in the next attempt (SU19).
+  return error.failure.retriable || RECOVERABLE.has(error.failure.error) || isRecordFailure(error.failure);
 }

@@ -7,6 +7,7 @@ import { errorMessageOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import { KafkaError, sleep } from "@vitrine/kafka-client";
 import { RetriableError } from "../api/errors.ts";
+import { deadLetterTopic } from "../core/dead-letters.ts";
 import type { TaskLayout } from "../group/assignment/task-layout.ts";
 import { type GroupListener, StreamsGroup } from "../group/streams-group.ts";
 import type { QueryHost } from "../queries/query-router.ts";
@@ -44,6 +45,7 @@ export class Instance {
   readonly #runner: TaskRunner;
   readonly #wake = new WakeSignal();
   readonly #stop = new AbortController();
+  readonly #finishing = Promise.withResolvers<void>();
   #revocation: { readonly taskIds: readonly string[]; readonly done: () => void } | null = null;
   #hasAssignment = false;
   #loggedAssignment = "";
@@ -54,9 +56,10 @@ export class Instance {
     const { engine, plan, settings, directory, endpoint } = application;
     const stateTopics = new Map<string, TopicInfo>();
     for (const name of layout.partitionCounts.keys()) stateTopics.set(name, engine.topic(name)!);
+    const deadLetters = deadLetterTopic({ applicationId: plan.applicationId, config: settings });
     const context: InstanceContext = {
       ...application,
-      collector: new RecordCollector(engine, !application.isEngineShared),
+      collector: new RecordCollector(engine, !application.isEngineShared, deadLetters),
       cacheBudget: { maxBytes: settings.statestoreCacheMaxBytes, usedBytes: 0, cacheCount: 0 },
       stopped: this.#stop.signal,
       wake: this.#wake.wake,
@@ -95,7 +98,9 @@ export class Instance {
     this.#stop.signal.addEventListener("abort", () => clearInterval(timer));
     this.#context.directory.scan();
     this.tasks.openGlobals();
-    await this.#committer.open();
+    // It waits for as long as the transaction coordinator is unavailable.
+    await Promise.race([this.#committer.open(), this.#finishing.promise]);
+    if (this.#isClosing) return true;
     this.#stop.signal.throwIfAborted();
     this.group.start();
     if (this.#context.plan.subtopologies.some(usesEventTime)) void this.#watermarkPoller().run();
@@ -122,6 +127,7 @@ export class Instance {
   /** Makes `run` commit and return. */
   finish(): void {
     this.#isClosing = true;
+    this.#finishing.resolve();
     this.wake();
   }
 
@@ -155,6 +161,7 @@ export class Instance {
     const isRebalancing = !committer.followGroup() && plan.subtopologies.length > 0;
     cycle.step(performance.now(), isUrgent ? "now" : isRebalancing && settings.isExactlyOnce ? "deferred" : "normal");
     if (cycle.phase !== "aborted" && !this.#isClosing && this.#revocation === null) tasks.reconcile(group.consumer);
+    if (tasks.hasUncommittedStart) cycle.step(performance.now(), "now");
     this.#context.onRunning(this.#hasAssignment && tasks.isComplete && !isRebalancing && this.#revocation === null);
     committer.throwIfFailed();
 
@@ -191,8 +198,10 @@ export class Instance {
   async #commit(): Promise<void> {
     const revocation = this.#revocation;
     const changed = this.tasks.running.filter(({ needsCommit }) => needsCommit);
-    await this.#committer.commit(changed, { awaitsOffsets: revocation !== null || this.#isClosing });
+    const awaitsOffsets = revocation !== null || this.#isClosing || this.tasks.hasUncommittedStart;
+    await this.#committer.commit(changed, { awaitsOffsets });
     this.#committer.throwIfFailed();
+    this.tasks.hasUncommittedStart = false;
     this.#cycle.onCommitted(performance.now());
     if (revocation === null) return;
     this.tasks.revoke(revocation.taskIds);

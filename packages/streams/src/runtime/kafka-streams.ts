@@ -21,6 +21,7 @@ import {
 import type { StreamPartitioner } from "../api/record.ts";
 import type { TopologyPlan } from "../core/plan.ts";
 import { graphOf } from "../core/topology-registry.ts";
+import { Deployment } from "../deployment/deployment.ts";
 import { prepareTopics } from "../group/internal-topics.ts";
 import { InteractiveQueries } from "../queries/interactive-queries.ts";
 import type { StreamsMetrics } from "../status/report.ts";
@@ -37,6 +38,7 @@ import { StateDirectory } from "../state/state-directory.ts";
 import { FlowGraph } from "../watermarks/flow-graph.ts";
 
 const CLOSE_TIMEOUT_MS = 30_000;
+const IDENTITY_TIMEOUT_MS = 3_000;
 const REPLACE_DELAY_MS = 1_000;
 
 type Connection = Pick<Application, "engine"> & { close(): void };
@@ -58,6 +60,7 @@ export class KafkaStreams implements AsyncDisposable {
   #restoreListener: StateRestoreListener | null = null;
   #exceptionHandler: UncaughtExceptionHandler | null = null;
   #status: StatusCollector;
+  #deployment: Deployment | null = null;
   #instance: Instance | null = null;
   /** Resolves when everything is released, with whether all work was committed. */
   #lifetime: Promise<boolean> | null = null;
@@ -84,14 +87,14 @@ export class KafkaStreams implements AsyncDisposable {
     this.#status = new StatusCollector(this.#plan, { ...settings, instanceId: "" });
     this.#connect = async () => {
       if (engine !== undefined) return { engine, close: () => undefined };
-      const own = await openKafkaEngine(connection).catch((cause: unknown) => {
+      const own = await openKafkaEngine(connection, this.#closing.signal).catch((cause: unknown) => {
         throw new StreamsError(`${errorMessageOf(cause)}; check bootstrapServers and clientProperties`, { cause });
       });
       return { engine: own, close: () => own.close() };
     };
   }
 
-  /** Resolves when the instance has restored its first tasks and runs. The process stays alive until `close`. */
+  /** Resolves when the instance has restored its first tasks and runs, or was closed before that. */
   start(): Promise<void> {
     if (this.#state !== "CREATED")
       return Promise.reject(new StreamsError(`cannot start in state ${this.#state}; create a new KafkaStreams`));
@@ -111,6 +114,8 @@ export class KafkaStreams implements AsyncDisposable {
     if (this.#isAlive) {
       this.#leaveGroup = leaveGroup;
       this.#closing.abort();
+      // Without an instance there is nothing to commit. On a shared engine, topic creation must not outlive `close`.
+      if (this.#instance === null && !this.#isEngineShared) this.#overdue.resolve(false);
       this.#instance?.finish();
       this.#setState("PENDING_SHUTDOWN");
     }
@@ -214,9 +219,10 @@ export class KafkaStreams implements AsyncDisposable {
       publisher = new StatusPublisher({ ...settings, engine, ...reports });
       outcome = await this.#runInstances(this.#applicationOf(engine, directory, endpoint), publisher);
     } catch (error) {
-      outcome = { error: this.#noteFatal(error), isHandled: false };
-      this.#setState("PENDING_ERROR");
+      outcome = this.#closing.signal.aborted || { error: this.#noteFatal(error), isHandled: false };
+      if (outcome !== true) this.#setState("PENDING_ERROR");
     }
+    await withTimeout(Promise.resolve(this.#deployment?.storing), IDENTITY_TIMEOUT_MS);
     await this.#queries.close();
     // The listener may start a new instance, which must find the state directory unlocked.
     directory?.close();
@@ -224,7 +230,8 @@ export class KafkaStreams implements AsyncDisposable {
     await publisher?.close();
     connection?.close();
     if (typeof outcome === "boolean") {
-      this.#running.reject(new StreamsError("the instance was closed before it was running"));
+      // A rejection would turn a signal during start-up into a crash.
+      this.#running.resolve();
       return outcome;
     }
     const { error, isHandled } = outcome;
@@ -245,10 +252,16 @@ export class KafkaStreams implements AsyncDisposable {
       allowsAutoCreation: !this.#isEngineShared,
       warn: (message: string) => log.write("warn", message),
     };
+    const deployment = (this.#deployment = new Deployment(application, signal));
+    const prepare = async () => {
+      await deployment.check();
+      signal.throwIfAborted();
+      return prepareTopics(engine, plan, topics, signal);
+    };
     for (let isFirst = true; ; isFirst = false) {
       let instance: Instance | undefined;
       try {
-        const layout = await Promise.race([prepareTopics(engine, plan, topics, signal), this.#overdue.promise]);
+        const layout = await Promise.race([prepare(), this.#overdue.promise]);
         if (layout === false || signal.aborted) return true;
         publisher.start();
         instance = this.#instance = new Instance(application, layout);
@@ -304,6 +317,7 @@ export class KafkaStreams implements AsyncDisposable {
         this.#setState(isRunning ? "RUNNING" : "REBALANCING");
         if (!isRunning) return;
         this.#hasRun = true;
+        this.#deployment?.store();
         this.#running.resolve();
       },
     };

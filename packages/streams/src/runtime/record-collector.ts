@@ -1,10 +1,11 @@
 /** Collects the output of all tasks by partition, and rejects the records that a broker would (SU10, SU11). */
 import { errorMessageOf } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { Admin, checkName, untilMetadata } from "@vitrine/kafka-client";
+import { Admin, checkName, type Failure, untilMetadata } from "@vitrine/kafka-client";
 import { partitionOfBytes, sizeOfBytes } from "@vitrine/protocol";
 import { RetriableError, StreamsError } from "../api/errors.ts";
 import type { OutputRecord, PartitionChoice } from "../core/task-host.ts";
+import { BrokerRejections } from "./broker-rejections.ts";
 
 /** Kafka's default for `max.message.bytes`. */
 const BATCH_BYTES_DEFAULT = 1_048_588;
@@ -42,8 +43,12 @@ export class RecordCollector {
   readonly #held = new Map<string, [PartitionChoice | null, OutputRecord][]>();
   /** Why a lookup failed, by topic. */
   readonly #unavailable = new Map<string, string>();
+  /** By topic. */
+  readonly #rejections = new Map<string, BrokerRejections>();
+  readonly #deadLetterTopic: string;
 
-  constructor(engine: Engine, allowsAutoCreation: boolean) {
+  constructor(engine: Engine, allowsAutoCreation: boolean, deadLetterTopic: string) {
+    this.#deadLetterTopic = deadLetterTopic;
     this.#engine = engine;
     this.#allowsAutoCreation = allowsAutoCreation;
   }
@@ -74,6 +79,15 @@ export class RecordCollector {
     } catch (cause) {
       throw new StreamsError(`cannot write to a store's changelog: ${errorMessageOf(cause)}`);
     }
+  }
+
+  /** Returns the error with which to abort, so that the record fails in its operator in the next attempt (SU19). */
+  onRejected(topic: string, record: OutputRecord, failure: Failure): StreamsError {
+    const rejections = this.#rejections.get(topic) ?? new BrokerRejections();
+    this.#rejections.set(topic, rejections);
+    const message = `the broker rejected a record for topic ${topic}: ${failure.message}`;
+    if (rejections.add(record, sizeOf(record), failure, Date.now())) return new RetriableError(message);
+    return new StreamsError(`${message}; no handler can skip it, because it differs in every attempt; filter it out`);
   }
 
   /** Looks up the topics of the held records, and lets the broker create them if it does that. */
@@ -125,8 +139,21 @@ export class RecordCollector {
         `a record of ${bytes} bytes does not fit a batch of topic ${buffer.topic.name}; ` +
           `raise the topic's max.message.bytes above ${buffer.bytesMax}`,
       );
+    const accepted = this.#rejections.size === 0 ? record : this.#acceptable(buffer.topic.name, record, bytes);
     this.bytes += bytes;
-    if (buffer.records.push(record) === 1) this.#filled.push(buffer);
+    if (buffer.records.push(accepted) === 1) this.#filled.push(buffer);
+  }
+
+  #acceptable(topic: string, record: OutputRecord, bytes: number): OutputRecord {
+    const nowMs = Date.now();
+    // A dead letter has its record's timestamp, which may be why that was rejected.
+    const isDeadLetter = topic === this.#deadLetterTopic;
+    const reasonFor = (candidate: OutputRecord) => this.#rejections.get(topic)?.reasonFor(candidate, bytes, nowMs);
+    const isRestamped = isDeadLetter && (record.timestampMs > nowMs || reasonFor(record));
+    const sent = isRestamped ? { ...record, timestampMs: nowMs } : record;
+    const reason = reasonFor(sent);
+    if (reason) throw new RangeError(`the broker rejects this record for topic ${topic}: ${reason}`);
+    return sent;
   }
 
   /** Null if the topic's records must be held. */

@@ -26,7 +26,11 @@ export interface StartOffsets {
   readonly logEnds: readonly number[];
 }
 
-export function resetPolicyOf({ plan, settings }: InstanceContext, { nodes }: Subtopology, topic: string) {
+export function resetPolicyOf(
+  { plan, settings }: Pick<InstanceContext, "plan" | "settings">,
+  { nodes }: Subtopology,
+  topic: string,
+) {
   if (plan.repartitionTopics.has(topic)) return "earliest";
   const source = nodes.filter((node) => node.kind === "source").find(({ topics }) => topics.includes(topic));
   return source?.offsetReset ?? settings.autoOffsetReset;

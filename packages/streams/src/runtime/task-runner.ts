@@ -157,6 +157,7 @@ export class TaskRunner {
     for (const batch of batches) {
       const local = this.#runningTaskOf(batch);
       if (local === undefined) continue;
+      this.#checkKeys(batch);
       if (batch.reset === null) local.inputs.get(batch.topic)!.queue.add(batch.records, batch.next.offset);
       else this.#onReset(consumer, local, batch);
     }
@@ -172,6 +173,11 @@ export class TaskRunner {
       input.queue.add([], position.offset);
     }
     return batches.length > 0 || hasCaughtUp;
+  }
+
+  #checkKeys(batch: ConsumerBatch<BinaryString>): void {
+    const partitionCount = this.#parts.group.layout.partitionCounts.get(batch.topic)!;
+    for (const warning of this.#context.status.keyPlacement.check(batch, partitionCount)) this.#report(warning);
   }
 
   #runningTaskOf(at: { readonly topic: string; readonly partition: number }): LocalTask | undefined {
@@ -196,7 +202,10 @@ export class TaskRunner {
     if (policy === "none")
       throw new StreamsError(`${problem}, and the offset reset policy is "none"; reset the application's offsets`);
     if (offset !== next.offset) consumer.seek({ topic, partition }, offset);
-    const warning = `${problem}; task ${local.id} continues at offset ${offset}`;
+    this.#report(`${problem}; task ${local.id} continues at offset ${offset}`);
+  }
+
+  #report(warning: string): void {
     this.#context.log.write("warn", warning);
     this.#context.onRetry(new StreamsError(warning));
   }

@@ -20,6 +20,8 @@ export class TaskSet {
   readonly all = new Map<string, LocalTask>();
   /** The tasks that process input. */
   running: readonly LocalTask[] = [];
+  /** Whether a running task must commit its starting offsets before any input is processed (SY5). */
+  hasUncommittedStart = false;
   readonly #context: InstanceContext;
   readonly #changelogs: StateReader;
   readonly #globalTopics: StateReader;
@@ -119,6 +121,7 @@ export class TaskSet {
   rollBack(consumer: Consumer<BinaryString>): void {
     consumer.pause(consumer.assignment());
     this.#stop([...this.all.values()]);
+    this.hasUncommittedStart = false;
     this.#hasChanged = true;
   }
 
@@ -137,6 +140,7 @@ export class TaskSet {
         this.#load(local);
       } else if (local.role === "restoring" && local.isRestored && this.#hasGlobals) {
         this.running = [...this.running, local];
+        this.hasUncommittedStart ||= this.#needsStartCommit(local);
         try {
           local.start(consumer);
         } catch (error) {
@@ -168,6 +172,13 @@ export class TaskSet {
       } catch (error) {
         this.#context.log.write("error", `cannot close task ${local.id}: ${errorMessageOf(error)}`);
       }
+  }
+
+  /** A transaction commits the offsets with the first changelog records anyway. */
+  #needsStartCommit(local: LocalTask): boolean {
+    const { settings, plan } = this.#context;
+    if (settings.isExactlyOnce || plan.subtopologies.every(({ stores }) => stores.length === 0)) return false;
+    return local.loadRequest().earlierStarts.some(({ metadata }) => metadata === "");
   }
 
   #open(spec: TaskSpec, role: "standby" | "global"): LocalTask {

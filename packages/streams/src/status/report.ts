@@ -72,6 +72,8 @@ export interface StreamsMetrics {
   readonly processingGuarantee: string;
   /** Omits the text of errors that may quote a record. */
   readonly lastError: string | null;
+  /** One message for each source topic in which this instance has found keys in the wrong partition. */
+  readonly misplacedKeys?: readonly string[];
   /** By a monotonic clock. */
   readonly uptimeMs: number;
   readonly statusIntervalMs: number;

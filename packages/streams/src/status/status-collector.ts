@@ -6,6 +6,7 @@ import { RecordError, StreamsError } from "../api/errors.ts";
 import type { Operator } from "../core/operator.ts";
 import type { NodePlan, Subtopology, TopologyPlan } from "../core/plan.ts";
 import type { Task } from "../core/task.ts";
+import { KeyPlacement } from "../deployment/key-placement.ts";
 import type { InputMetrics, NodeMetadata, StreamsMetrics, SubtopologyMetadata, TaskMetrics } from "./report.ts";
 
 const ERROR_CHARS_MAX = 1_000;
@@ -31,6 +32,7 @@ type Counters = Pick<Operator, "name" | "processed" | "forwarded" | "dropped">;
 type Identity = Pick<StreamsMetrics, "instanceId" | "processingGuarantee" | "statusIntervalMs">;
 
 export class StatusCollector {
+  readonly keyPlacement: KeyPlacement;
   readonly #constant;
   readonly #startMs = performance.now();
   /** The counts of closed tasks. */
@@ -40,6 +42,7 @@ export class StatusCollector {
   readonly #lastDrops = new Map<string, StreamsMetrics["operators"][number]["dropped"][number]["last"]>();
 
   constructor(plan: TopologyPlan, { instanceId, processingGuarantee, statusIntervalMs }: Identity) {
+    this.keyPlacement = new KeyPlacement(plan);
     this.#constant = {
       version: 1 as const,
       applicationId: plan.applicationId,
@@ -96,10 +99,12 @@ export class StatusCollector {
         last: this.#lastDrops.get(`${reason} ${name}`) ?? null,
       })),
     }));
+    const misplacedKeys = [...this.keyPlacement.warnings.values()];
     return {
       ...this.#constant,
       state: status.state,
       lastError: describeError(status.lastError)?.slice(0, ERROR_CHARS_MAX) ?? null,
+      ...(misplacedKeys.length > 0 && { misplacedKeys }),
       uptimeMs: Math.round(performance.now() - this.#startMs),
       operators,
       tasks,

@@ -98,9 +98,17 @@ function window<K, V, Stored>(name: string, spec: WindowSpec<K, V>, format: Valu
       `the retention of store ${name} (${retentionMs} ms) must be at least its window size (${windowSizeMs} ms)`,
     );
   const layout: WindowLayout = { kind: "window", retentionMs, isTimeOrdered, windowSizeMs, endOf, retainDuplicates };
-  return define<K, V, TypedWindowStore<K, Stored>>(name, "window", spec, expiringConfigs(retentionMs), (host, keys) => {
-    return new TypedWindowStore(host, keys, format(spec.value, host), spec.caching ?? false, layout);
-  });
+  const definition = define<K, V, TypedWindowStore<K, Stored>>(
+    name,
+    "window",
+    spec,
+    expiringConfigs(retentionMs),
+    (host, keys) => {
+      return new TypedWindowStore(host, keys, format(spec.value, host), spec.caching ?? false, layout);
+    },
+  );
+  // With duplicates, as in a join, the rows are records and not aggregates.
+  return retainDuplicates ? definition : { ...definition, windowSizeMs };
 }
 
 export function defineKeyValueStore<K, V>(
