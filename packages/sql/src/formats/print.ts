@@ -57,6 +57,7 @@ export class RecordPrinter {
   /** By schema id and, for Protobuf, message. */
   readonly #renderers = new Map<string, Renderer>();
   readonly #failedIds = new Set<number | string>();
+  readonly #unknownIds = new Set<number | string>();
   #printed = { key: "", value: "" };
   #isRegistryDown = false;
 
@@ -114,6 +115,15 @@ export class RecordPrinter {
     return readings;
   }
 
+  #lookUp(id: number | string): FetchedSchema {
+    try {
+      return lookUpSchema(this.#registry!, id);
+    } catch (error) {
+      if (!(error instanceof PendingError)) this.#unknownIds.add(id);
+      throw error;
+    }
+  }
+
   #registryReadings(bytes: Uint8Array, idHeader: Uint8Array | null): Reading[] {
     const mayBeFramed = idHeader !== null || bytes[0] === 0 || bytes[0] === 1;
     const frame = mayBeFramed && this.#registry !== null ? formats().frameOf(bytes, idHeader) : null;
@@ -125,7 +135,8 @@ export class RecordPrinter {
       const known = this.#renderers.get(String(id)) ?? this.#renderers.get(message);
       if (known !== undefined) return [known(payload)];
       if (this.#isRegistryDown || this.#failedIds.size >= FAILED_IDS_MAX) return [];
-      const schema = lookUpSchema(this.#registry!, id);
+      if (this.#unknownIds.has(id)) return [];
+      const schema = this.#lookUp(id);
       const render = rendererFor(schema, payload);
       if (this.#renderers.size >= RENDERERS_MAX) this.#renderers.clear();
       this.#renderers.set(schema.type === "PROTOBUF" ? message : String(id), render);

@@ -1,8 +1,9 @@
 /** PRINT. Its result has one STRING column, and a row for each line of text. */
 import { setImmediate } from "node:timers/promises";
 import type { Engine } from "@vitrine/engine";
-import { RecordPrinter } from "../formats/print.ts";
-import type { RegistryAccess } from "../formats/registry-access.ts";
+import { PendingError } from "@vitrine/streams/shared-serdes";
+import { type PrintedRecord, RecordPrinter } from "../formats/print.ts";
+import { type RegistryAccess, withoutBlocking } from "../formats/registry-access.ts";
 import type { StatementOf } from "../language/statement.ts";
 import { STRING } from "../language/types.ts";
 import type { QueryEvent, QueryResult, ResultRow } from "../queries/query-result.ts";
@@ -29,8 +30,19 @@ export async function runPrint(statement: StatementOf<"print">, options: PrintOp
   const { id, engine, registry, topic = statement.topic.written } = options;
   const reader = await TopicReader.open(engine, [{ topic, from: statement.fromBeginning ? "earliest" : "latest" }]);
   const columns = [{ name: "LINE", type: STRING, fromKey: null }];
-  const events = printEvents(statement, reader, new RecordPrinter(registry));
+  const events = printEvents(statement, reader, new RecordPrinter(await withoutBlocking(registry, null)));
   return { id, kind: "stream", columns, events, close: () => reader.close() };
+}
+
+/** Each attempt settles one of the record's schemas, which the printer remembers. */
+async function linesOf(printer: RecordPrinter, record: PrintedRecord): Promise<string[]> {
+  for (;;)
+    try {
+      return printer.lines(record);
+    } catch (error) {
+      if (!(error instanceof PendingError)) throw error;
+      await error.ready;
+    }
 }
 
 async function* printEvents(
@@ -50,7 +62,7 @@ async function* printEvents(
           if (remaining === 0 || seen++ % (interval ?? 1) !== 0) continue;
           remaining--;
           const record = { key: bytesOf(key), value: bytesOf(value), headers, timestampMs, partition: input.partition };
-          for (const line of printer.lines(record)) rows.push({ values: [line], key: null, isDeleted: false });
+          for (const line of await linesOf(printer, record)) rows.push({ values: [line], key: null, isDeleted: false });
         }
       if (rows.length > 0) yield { type: "rows", rows };
       if (seen === 0 && !reader.isClosed && performance.now() >= noticesAtMs) {

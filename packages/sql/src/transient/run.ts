@@ -4,6 +4,7 @@ import type { Engine } from "@vitrine/engine";
 import { StreamsError } from "@vitrine/streams";
 import { SingleTask } from "@vitrine/streams/embedding";
 import { awaitRegistryStart, type RegistryAccess } from "../formats/registry-access.ts";
+import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
 import { SqlError } from "../language/errors.ts";
 import type { TransientPlan } from "../planner/plan.ts";
 import { sourcesOf, stepsOf } from "../planner/sources.ts";
@@ -216,6 +217,9 @@ class TransientQuery {
     const waitMs = isTimed ? IDLE_WAIT_MS : Math.max(0, this.#noticesAtMs - performance.now());
     this.#feed.pauseWaitingInputs();
     const batches = await this.#reader.read(waitMs);
+    for (const source of sourcesOf(this.#plan.root))
+      for (const { input, records } of batches)
+        if (input.topic === source.topic) await prefetchSchemas(this.#options.registry, source, records);
     if (this.#reader.isClosed) return;
     for (const batch of batches) this.#feed.add(batch, this.#task.input(batch.input.topic, batch.input.partition));
   }

@@ -6,6 +6,7 @@ import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin, Consumer, findTopic, sleep, startPositions, storableTopicId } from "@vitrine/kafka-client";
 import type { SourceDefinition } from "../catalog/definitions.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
+import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
 import { changeReader } from "./change-reader.ts";
 import { deleteViewFile, isCorruptFile, VIEW_FORMAT_VERSION, type ViewState, ViewStore } from "./view-store.ts";
 
@@ -130,6 +131,7 @@ export class Follower {
       this.#options.onChange();
       for (let readAtMs = Date.now(); ;) {
         const batches = await consumer.poll({ ...POLL, signal: ended.signal });
+        for (const { records } of batches) await prefetchSchemas(registry, source, records);
         if (ended.signal.aborted || this.store !== store) return;
         const outageMs = Date.now() - Math.max(readAtMs, this.#completeAtMs);
         if (batches.some(({ reset }) => reset !== null)) return this.discard();

@@ -2,6 +2,7 @@ import type { StreamRecord } from "../api/record.ts";
 import type { Serde } from "../api/serde.ts";
 import { fromBinaryString } from "../serdes/binary-string.ts";
 import { syncSerdeResult } from "../serdes/sync-serde.ts";
+import { PendingError } from "../serdes/registry/pending-error.ts";
 import type { Operator } from "./operator.ts";
 import type { SourcePlan } from "./plan.ts";
 import type { SourceRecord } from "./state.ts";
@@ -30,6 +31,8 @@ export class InputQueue {
   readonly #plan: SourcePlan;
   readonly #batches: (readonly InputRecord[])[] = [];
   #index = 0;
+  /** A serde cannot read the first record yet, and the task is blocked. */
+  #isPending = false;
   #head: Head | null = null;
   #endOffset: number | null = null;
 
@@ -56,9 +59,9 @@ export class InputQueue {
 
   /** The next record to process. Records that are skipped on the way count as processed. */
   peek(): Head | null {
-    while (this.#head === null && this.size > 0) {
+    while (this.#head === null && this.size > 0 && !this.#isPending) {
       this.#head = this.#read(this.#batches[0]![this.#index]!);
-      if (this.#head === null) this.advance();
+      if (this.#head === null && !this.#isPending) this.advance();
     }
     return this.#head;
   }
@@ -93,8 +96,21 @@ export class InputQueue {
       if (extract === null) throw new RangeError("the record has no timestamp; set a timestampExtractor");
       task.at(source, 0, headers, () => this.source.drop("invalid_timestamp"));
     } catch (error) {
+      if (error instanceof PendingError) return this.#blockUntil(error.ready);
       task.at(source, input.timestampMs, headers, () => task.handleError("deserialization", this.source, error, null));
     }
+    return null;
+  }
+
+  #blockUntil(ready: Promise<unknown>): null {
+    const { task } = this.source;
+    this.#isPending = true;
+    task.blockedCount++;
+    void ready.finally(() => {
+      this.#isPending = false;
+      task.blockedCount--;
+      task.host.wake();
+    });
     return null;
   }
 

@@ -139,7 +139,8 @@ export class Task {
     let count = 0;
     for (; count < maxRecords && state.blockedCount === 0; count++) {
       const queue = this.#nextInput(preferred);
-      if (queue === null) break;
+      // Reading another input may have blocked the task, and that record may be the earliest.
+      if (queue === null || state.blockedCount > 0) break;
       const { source, record, timeMs } = queue.peek()!;
       if (timeMs > queue.partitionTimeMs) queue.partitionTimeMs = timeMs;
       if (timeMs > state.streamTimeMs) state.streamTimeMs = timeMs;
