@@ -140,3 +140,20 @@ test("a deleted topic that the cached metadata still lists is created again", as
   await startService(caching, "again").client.run(`CREATE STREAM again (n INT) ${json("again")}`);
   expect(await admin.topicError("again")).toBe("NONE");
 });
+
+test("XT20 late rows go to a topic, which cannot feed their query", async () => {
+  const { client } = startService(cluster.engine, "late");
+  await client.run(`${EARLIEST} CREATE STREAM a (k STRING KEY, v INT) ${json("a")}
+    CREATE STREAM b (k STRING KEY, w STRING) ${json("b")}
+    CREATE STREAM late (k STRING KEY, v INT, a_v INT) ${json("late")}
+    SET 'late.record.topic' = 'late';
+    CREATE TABLE sums AS SELECT k, SUM(v) FROM a WINDOW TUMBLING (SIZE 1 HOUR, GRACE PERIOD 0 SECONDS) GROUP BY k;
+    CREATE STREAM ab AS SELECT b.k, v, w FROM a RIGHT JOIN b WITHIN 1 HOUR GRACE PERIOD 0 SECONDS ON a.k = b.k;
+    INSERT INTO a (ROWTIME, k, v) VALUES (${Date.now()}, 'x', 1), (1000, 'x', 2)`);
+  const rows = await client.rows("SELECT * FROM late EMIT CHANGES LIMIT 2");
+  expect(rows.map((row) => JSON.stringify(row)).toSorted()).toEqual(['["x",2,null]', '["x",null,2]']);
+  expect(await client.failure("INSERT INTO a SELECT k, v FROM late")).toMatch("would read its own output");
+  const create = "CREATE TABLE t AS SELECT k, COUNT(*) FROM a WINDOW SESSION (1 HOUR) GROUP BY k";
+  expect(await client.failure(`SET 'late.record.topic' = 'a'; ${create}`)).toMatch("already reads or writes");
+  expect(await client.failure(`SET 'late.record.topic' = '_schemas'; ${create}`)).toMatch("is internal");
+});

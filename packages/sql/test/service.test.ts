@@ -345,6 +345,9 @@ test("XC14 XC15 XC16 statements and queries have their user's permissions", asyn
     return new Client(service, { principal, permissions: permissionsOf(principal, () => authorizer) });
   }) as [Client, Client, Client];
   await root.run(stream("a_in"));
+  const withLateRows = `SET 'late.record.topic' = 'a_late';
+    CREATE TABLE a_out AS SELECT k, COUNT(*) FROM a_in WINDOW SESSION (1 HOUR) GROUP BY k`;
+  expect(await alice.failure(withLateRows)).toMatch("not authorized to WRITE topic a_late");
   await alice.run("CREATE STREAM a_out AS SELECT * FROM a_in");
   for (const [client, sql, expected] of [
     [alice, "INSERT INTO a_in VALUES ('k', 1)", /not authorized to WRITE topic a_in/],

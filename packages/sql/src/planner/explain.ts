@@ -98,7 +98,7 @@ function column(name: string, source: string | null = null): Expression {
 }
 
 /** What each position of a step's row contains. */
-function rowOf(step: Step): Expression[] {
+export function rowOf(step: Step): Expression[] {
   switch (step.kind) {
     case "source":
       return step.columns.map((origin) =>

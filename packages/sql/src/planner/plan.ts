@@ -87,6 +87,8 @@ export interface PersistentPlan {
   readonly version: 1 | typeof PLAN_VERSION;
   readonly root: Step;
   readonly sink: SourceDefinition;
+  /** Gets the rows that a window or a join of streams drops as late (XT20). */
+  readonly lateTopic?: string;
 }
 
 export interface ResultColumn extends Field {

@@ -25,8 +25,9 @@ export function accessTo(layout: TopicLayout, operation: "READ" | "WRITE" | "DEL
   ];
 }
 
-export function accessOfPlan({ root, sink }: PersistentPlan): Access[] {
-  return [...sourcesOf(root).flatMap((source) => accessTo(source, "READ")), ...accessTo(sink, "WRITE")];
+export function accessOfPlan({ root, sink, lateTopic }: PersistentPlan): Access[] {
+  const toLateTopic: Access[] = lateTopic === undefined ? [] : [["WRITE", "TOPIC", lateTopic]];
+  return [...sourcesOf(root).flatMap((source) => accessTo(source, "READ")), ...accessTo(sink, "WRITE"), ...toLateTopic];
 }
 
 /** Describes the first missing permission; null if there is none. It records nothing. */

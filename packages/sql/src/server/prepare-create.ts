@@ -11,6 +11,7 @@ import type { PersistentPlan } from "../planner/plan.ts";
 import { relationsOf, sourcesOf } from "../planner/sources.ts";
 import { checkReplacement, checkUpgrade } from "../planner/upgrade.ts";
 import { accessTo, isCreator, requireAccess, requireOwnership, requireWriter, subjectsOf } from "./authorization.ts";
+import { withLateTopic } from "./late-topic.ts";
 import { SOURCES_MAX } from "./limits.ts";
 import { planningCatalog } from "./planning-catalog.ts";
 import { planSettingsOf } from "./properties.ts";
@@ -103,7 +104,12 @@ export async function prepareCreateAs(
   const prefix = plan.sink.kind === "STREAM" ? "CSAS" : "CTAS";
   const id = replaced?.definition.id ?? unusedId(`${prefix}_${name.toUpperCase().replaceAll(/\W/g, "_")}`, context);
   return {
-    ...draftQuery({ id, plan, createsSink: true }, replaced, statement.name, context),
+    ...draftQuery(
+      { id, plan: await withLateTopic(plan, context, at), createsSink: true },
+      replaced,
+      statement.name,
+      context,
+    ),
     newTopic,
     registered: plan.sink,
   };
@@ -117,7 +123,11 @@ export async function prepareInsertSelect(statement: StatementOf<"insertSelect">
   if (queryId !== null && context.state.queries.has(queryId))
     throw new SqlError(`query ${queryId} already exists; choose another QUERY_ID`, statement.properties[0]?.at);
   return draftQuery(
-    { id: queryId ?? unusedId("INSERTQUERY", context), plan, createsSink: false },
+    {
+      id: queryId ?? unusedId("INSERTQUERY", context),
+      plan: await withLateTopic(plan, context, name.at),
+      createsSink: false,
+    },
     undefined,
     name,
     context,
@@ -163,22 +173,28 @@ function draftQuery(
   return { change: { kind: "query", query } };
 }
 
+function outputsOf({ sink, lateTopic }: PersistentPlan): string[] {
+  return lateTopic === undefined ? [sink.topic] : [sink.topic, lateTopic];
+}
+
 /** Records would circulate forever, and fill the disks. */
-function checkHasNoCycle({ root, sink }: PersistentPlan, at: Name["at"], { state }: StatementContext): void {
-  const reached = new Set([sink.topic]);
+function checkHasNoCycle(plan: PersistentPlan, at: Name["at"], { state }: StatementContext): void {
+  const { root, sink, lateTopic } = plan;
+  const reached = new Set(outputsOf(plan));
   const readersByTopic = Map.groupBy(
     state.queries.values().flatMap(({ definition }) =>
       definition.sources.map((name) => ({
         from: state.sources.get(name)?.definition.topic,
-        to: definition.plan.sink.topic,
+        to: outputsOf(definition.plan),
       })),
     ),
     ({ from }) => from,
   );
-  for (const topic of reached) for (const { to } of readersByTopic.get(topic) ?? []) reached.add(to);
+  for (const topic of reached)
+    for (const { to } of readersByTopic.get(topic) ?? []) for (const output of to) reached.add(output);
   const source = sourcesOf(root).find(({ topic }) => reached.has(topic));
   if (source === undefined) return;
-  const names = `${formatName(sink.name)} to ${formatName(source.name)}`;
+  const names = `${formatName(sink.name)}${lateTopic === undefined ? "" : ` or topic ${lateTopic}`} to ${formatName(source.name)}`;
   throw new SqlError(
     `the query would read its own output, because other queries lead from ${names}; write to another stream`,
     at,

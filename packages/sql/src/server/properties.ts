@@ -42,6 +42,7 @@ const QUERY_PROPERTIES = {
   "transaction.timeout.ms": [integer(100), "10000"],
   "idle.timeout.ms": [integer(1), ""],
   "max.timestamp.ahead.ms": [integer(0, Number.MAX_SAFE_INTEGER), "3600000"],
+  "late.record.topic": [matching(/^[\w.-]{0,249}$/, "a topic name"), ""],
   "ksql.persistence.default.format.key": [FORMAT, "KAFKA"],
   "ksql.persistence.default.format.value": [FORMAT, ""],
   "ksql.persistence.wrap.single.values": [BOOLEAN, "true"],

@@ -7,6 +7,7 @@ import type { QueryDefinition } from "../catalog/command.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import { stepsOf } from "../planner/sources.ts";
 import { buildPersistent } from "../topology/build.ts";
+import { lateRowSettings } from "../topology/late-rows.ts";
 import { exceptionHandlers, type OnProblem } from "../topology/problems.ts";
 import { type Properties, streamsSettingsOf } from "./properties.ts";
 import { NO_UPSTREAM, plansOf } from "./upstream-queries.ts";
@@ -48,6 +49,7 @@ export function createApplication(
     {
       ...streamsSettingsOf(properties),
       ...exceptionHandlers(onProblem),
+      ...lateRowSettings(plan),
       ...(properties.isOn("ksql.fail.on.deserialization.error") && { deserializationExceptionHandler: "fail" }),
       ...(properties.isOn("ksql.fail.on.production.error") && { productionExceptionHandler: "fail" }),
       applicationId,

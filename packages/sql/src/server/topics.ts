@@ -56,6 +56,11 @@ async function wasDeleted({ admin, plannedTopics }: StatementContext, name: stri
   throw new SqlError(`topic ${name} is being deleted; retry in a moment`, undefined, "notReady");
 }
 
+export function requireTopicCreation({ session: { caller } }: StatementContext, name: string, at: Position): void {
+  if (!caller.permissions.allows("CREATE", "CLUSTER", CLUSTER_RESOURCE))
+    requireAccess(caller, [["CREATE", "TOPIC", name]], at);
+}
+
 /** The topic to create, or undefined if it exists and matches the settings. */
 export async function planTopic(
   context: StatementContext,
@@ -63,7 +68,6 @@ export async function planTopic(
   settings: TopicSettings,
   at: Position,
 ): Promise<TopicSpec | undefined> {
-  const { caller } = context.session;
   const existing = (await wasDeleted(context, name)) ? null : await shapeOfTopic(context, name);
   if (existing !== null) {
     await checkExisting(context, name, existing, settings, at);
@@ -78,8 +82,7 @@ export async function planTopic(
     throw new SqlError(`topic ${name} does not exist; ${other}add PARTITIONS to the WITH clause to create it`, at);
   }
   checkWritable(name, at);
-  if (!caller.permissions.allows("CREATE", "CLUSTER", CLUSTER_RESOURCE))
-    requireAccess(caller, [["CREATE", "TOPIC", name]], at);
+  requireTopicCreation(context, name, at);
   const inheritsRetention = inheritsFrom !== null && cleanupPolicy !== "compact";
   const inheritedMs =
     inheritsRetention && settings.retentionMs === null ? await retentionOf(context, inheritsFrom) : undefined;

@@ -1,5 +1,5 @@
 /** The errors of a topology, and what an application may do about a bad record. */
-import type { RecordMetadata } from "./record.ts";
+import type { RecordMetadata, StreamRecord } from "./record.ts";
 
 /** An error that no exception handler may skip, because it is not the fault of one record. */
 export class StreamsError extends Error {
@@ -64,4 +64,9 @@ export interface ProcessingConfig {
   readonly maxTimestampAheadMs?: number;
   /** Gets a copy of each record that an operator drops as late. Default: none. */
   readonly lateRecordTopic?: string;
+  /** Replaces the key and value of that copy. Bytes are written as they are, and other values as JSON. */
+  readonly lateRecordMapper?: (
+    record: StreamRecord<unknown, unknown>,
+    operator: string,
+  ) => { readonly key: unknown; readonly value: unknown };
 }

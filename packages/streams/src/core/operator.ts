@@ -203,7 +203,8 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     const { host } = this.task;
     const topic = host.config.lateRecordTopic;
     if (reason !== "late" || topic === undefined || this.#current === null) return;
-    host.send(topic, null, lateRecordOf(this.#current, this.name, host.nowMs()));
+    const record = { ...this.#current, ...host.config.lateRecordMapper?.(this.#current, this.name) };
+    host.send(topic, null, lateRecordOf(record, this.name, host.nowMs()));
     this.#current = null;
   }
 
