@@ -13,6 +13,7 @@ const SLOW_FILES = [
   "damaged-files",
   "sql-failures",
   "client-contract",
+  "compare-sql-history",
   "queue-failures",
   "exactly-once",
 ];

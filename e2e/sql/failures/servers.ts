@@ -1,10 +1,11 @@
-/** The SQL servers of the failure test, which share one service id. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+/** The SQL servers of a failure test, which share one service id. */
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Admin } from "@vitrine/kafka-client";
 import type { StreamsMetrics } from "@vitrine/streams";
 import { waitFor } from "../../fixtures/cluster.ts";
+import { residentBytes } from "../../fixtures/process-memory.ts";
 import { post } from "../../fixtures/sql-client.ts";
 import { type SqlServerProcess, startSqlServer } from "../../fixtures/sql-server.ts";
 import { PARTITIONS } from "../../streams/failures/workload.ts";
@@ -42,9 +43,10 @@ export class Servers {
   readonly #running = new Map<Name, SqlServerProcess>();
   #lastState = "";
 
-  constructor(admin: Admin, bootstrapServers: string) {
+  /** `overrides` are lines of the properties file. */
+  constructor(admin: Admin, bootstrapServers: string, overrides = "") {
     this.#admin = admin;
-    writeFileSync(this.#config, `${PROPERTIES}bootstrap.servers=${bootstrapServers}\n`);
+    writeFileSync(this.#config, `${PROPERTIES}${overrides}bootstrap.servers=${bootstrapServers}\n`);
   }
 
   /** It changes with each start. */
@@ -82,6 +84,24 @@ export class Servers {
     return text;
   }
 
+  /** Each query, as each running server reports it. */
+  queries(): Promise<(Query & { readonly server: Name })[]> {
+    const of = async (server: Name) => (await queriesAt(this.urlOf(server))).map((query) => ({ ...query, server }));
+    return this.until("the catalogs", async () => (await Promise.all(this.#running.keys().map(of))).flat());
+  }
+
+  /** The end of what each running server printed. */
+  outputs(): string[] {
+    return Array.from(this.#running, ([name, { output }]) => `${name}: ${output.slice(-OUTPUT_CHARS_MAX)}`);
+  }
+
+  /** The resident memory of each server, where the system reports it. */
+  describeMemory(): string {
+    const known = [...this.#running].filter(([, { pid }]) => existsSync(`/proc/${pid}`));
+    const sizes = known.map(([name, { pid }]) => `${name} ${Math.round(residentBytes(pid) / 2 ** 20)} MiB`);
+    return sizes.toSorted().join(", ");
+  }
+
   /** Waits until every running server has tasks of every query, and every task has committed more input. */
   async untilSharing(queryCount: number): Promise<void> {
     const queries = await this.until(`all servers to have tasks of ${queryCount} queries`, async () => {
@@ -104,9 +124,7 @@ export class Servers {
 
   /** The condition may throw, as a request does while a partition has no leader. A server must not exit. */
   until<T>(what: string, condition: () => T | Promise<T>): Promise<NonNullable<T>> {
-    const outputs = () =>
-      Array.from(this.#running, ([name, { output }]) => `${name}: ${output.slice(-OUTPUT_CHARS_MAX)}`);
-    const describe = () => [what, this.#lastState, ...outputs()].join("\n");
+    const describe = () => [what, this.#lastState, ...this.outputs()].join("\n");
     return waitFor(condition, { what: describe, timeoutMs: WAIT_MS, everyMs: 200 }, () => {
       if (this.#running.values().some(({ hasExited }) => hasExited))
         throw new Error(`a server exited while waiting for ${describe()}`);
