@@ -1,14 +1,14 @@
 /** Sends the Fetch and ListOffsets requests that a consumer's partitions need: at most one of each per leader. */
 import { type ErrorName, type NodeId, partitionKey, type Position } from "@vitrine/core";
-import type { CallFailure, Engine } from "@vitrine/engine";
+import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
-import { type FetchTopic, fetchTopicsFromLeader, type PartitionChunk } from "../read/fetch-leader.ts";
+import { fetchTopicsFromLeader, type PartitionChunk } from "../read/fetch-leader.ts";
 import { EARLIEST, LATEST } from "../read/list-offsets.ts";
 import { offsetsOfLeader } from "../read/offsets-of-leader.ts";
 import { type DamagedRange, isPermanentReadError, unreadable } from "../read/read-failures.ts";
 import { isAnyRecreated } from "../metadata/topic-ids.ts";
 import type { ConsumerOptions, Isolation } from "./options.ts";
-import type { ConsumerState, Request, Response } from "./state/consumer-state.ts";
+import { type ConsumerState, inFetchOrder, type Request, type Response } from "./state/consumer-state.ts";
 import type { PartitionState } from "./state/partition-state.ts";
 
 export interface FetchTerms {
@@ -99,7 +99,7 @@ export class Fetcher {
       const limitMs = ready.length < states.length ? REPLACE_AFTER_MS : Infinity;
       const isBehind = this.#options.prefetchBytes !== 0 && this.#isBehind(leader, ready);
       const waitMs = isBehind ? 0 : Math.ceil(Math.min(terms.maxWaitMs, limitMs));
-      void this.#run(this.#fetches, leader, ready, waitMs, (sent) => this.#fetch(sent, terms, waitMs));
+      void this.#run(this.#fetches, leader, inFetchOrder(ready), waitMs, (sent) => this.#fetch(sent, terms, waitMs));
     }
   }
 
@@ -143,11 +143,13 @@ export class Fetcher {
   }
 
   async #fetch({ leader, requests, abort }: InFlight, terms: FetchTerms, waitMs: number) {
-    const byTopic = Map.groupBy(requests, ({ topic }) => topic);
-    const topics = Array.from(byTopic, ([name, rows]): FetchTopic => {
-      const positions = new Map(rows.map((request) => [request.partition, positionOf(request)!]));
-      return { topic: this.#engine.topic(name)!, positions };
-    });
+    // Grouping by topic would let an idle partition take its topic's backlog to the front of every request (CO15).
+    const topics: { readonly topic: TopicInfo; readonly positions: Map<number, Position> }[] = [];
+    for (const request of requests) {
+      if (topics.at(-1)?.topic.name !== request.topic)
+        topics.push({ topic: this.#engine.topic(request.topic)!, positions: new Map() });
+      topics.at(-1)!.positions.set(request.partition, positionOf(request)!);
+    }
     const outcome = await fetchTopicsFromLeader(this.#engine, {
       leader,
       topics,
@@ -162,7 +164,7 @@ export class Fetcher {
     if (!outcome.ok) return (request: Request) => this.#error(request, outcome.reason);
     if (this.#options.verifyTopicIds === true) {
       const suspects = topics.filter((_, at) => outcome.topics[at]!.chunks.some(mayBeRecreated)).map((at) => at.topic);
-      if (suspects.length > 0 && (await isAnyRecreated(this.#engine, leader, suspects)))
+      if (suspects.length > 0 && (await isAnyRecreated(this.#engine, leader, [...new Set(suspects)])))
         return (request: Request) => this.#error(request, "INCONSISTENT_TOPIC_ID");
     }
     const chunks = new Map<string, PartitionChunk>();

@@ -1,5 +1,5 @@
 /** Sends one Fetch request to a leader and decodes the response. */
-import { errorCode, errorFromCode, type ErrorName, type NodeId, type Position } from "@vitrine/core";
+import { errorCode, errorFromCode, type ErrorName, type NodeId, partitionKey, type Position } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { type Compression, ProtocolError } from "@vitrine/protocol";
 import {
@@ -38,7 +38,7 @@ interface FetchTerms {
 }
 
 /** The fetch position of each partition. */
-export interface FetchTopic {
+interface FetchTopic {
   readonly topic: TopicInfo;
   readonly positions: ReadonlyMap<number, Position>;
 }
@@ -74,7 +74,7 @@ export async function fetchFromLeader(engine: Engine, plan: FetchTerms & FetchTo
   return outcome.ok ? { ok: true, chunks: outcome.topics[0]?.chunks ?? [] } : outcome;
 }
 
-/** The result has the topics in the order of the request. */
+/** The result has the topics in the order of the request. A topic may occur repeatedly, with different partitions. */
 export async function fetchTopicsFromLeader(
   engine: Engine,
   plan: FetchTerms & { readonly topics: readonly FetchTopic[] },
@@ -115,12 +115,15 @@ export async function fetchTopicsFromLeader(
   }
   if (!result.ok) return result;
   if (result.body.errorCode !== 0) return { ok: false, reason: errorFromCode(result.body.errorCode).name };
+  const names = new Map(plan.topics.map(({ topic }) => [topic.topicId, topic.name]));
+  const rows = new Map<string, FetchResponsePartitionData>();
+  for (const { topic, topicId, partitions } of result.body.responses)
+    for (const row of partitions) rows.set(partitionKey(topic || (names.get(topicId) ?? ""), row.partitionIndex), row);
   const topics = plan.topics.map(({ topic, positions }) => {
-    const response = result.body.responses.find((row) => row.topic === topic.name || row.topicId === topic.topicId);
     const chunks: PartitionChunk[] = [];
-    for (const row of response?.partitions ?? []) {
-      const position = positions.get(row.partitionIndex);
-      if (position !== undefined) chunks.push(chunkOf(row, position, plan));
+    for (const [partition, position] of positions) {
+      const row = rows.get(partitionKey(topic.name, partition));
+      if (row !== undefined) chunks.push(chunkOf(row, position, plan));
     }
     return { chunks };
   });

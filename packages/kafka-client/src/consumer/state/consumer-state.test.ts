@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { failureOf } from "../../failure.ts";
-import { ConsumerState, type Request, type Response } from "./consumer-state.ts";
+import { ConsumerState, inFetchOrder, type Request, type Response } from "./consumer-state.ts";
 import type { OffsetReset, TakeLimits } from "./types.ts";
 
 const A = { topic: "t", partition: 0 };
@@ -89,6 +89,18 @@ test("CO5 partitions take turns", () => {
   respond(fetched([20, 21]));
   respond(fetched([30, 31]), B);
   expect([1, 2, 3].flatMap(() => take({ maxRecords: 1 }))).toEqual([[20], [30], [21]]);
+});
+
+test("CO15 a partition that got nothing, or only the rest of a response, is fetched first", () => {
+  const { state, request, respond } = start();
+  const order = () => inFetchOrder(state.all).map(({ partition }) => partition);
+  respond(fetched([20, 21]));
+  expect(order()).toEqual([1, 0]);
+  respond(fetched([20]), B);
+  expect(order()).toEqual([1, 0]);
+  state.apply(request(B), fetched([21]), 2_000);
+  state.apply(request(A), fetched([], 22), 3_000);
+  expect(order()).toEqual([0, 1]);
 });
 
 test.each([

@@ -110,7 +110,9 @@ export class ConsumerState {
     } else if (!("from" in step)) {
       state.seek({ offset: step.kind === "earliest" ? response.log.logStart : response.log.end, epoch: -1 });
     } else if (response.type === "records") {
+      const bytesBefore = state.bufferedBytes;
       if (state.append(step.from, response)) this.hasProgress = true;
+      if (state.step !== step) state.lastFetch = { atMs: nowMs, sizeBytes: state.bufferedBytes - bytesBefore };
     } else {
       const { from } = step;
       const { log } = response;
@@ -137,6 +139,11 @@ export class ConsumerState {
     state.failure = failure;
     state.retryAtMs = nowMs + (failure === null ? RETRY_MS : FAILURE_RETRY_MS);
   }
+}
+
+/** A leader fills its response in the order of the request (CO15). */
+export function inFetchOrder(states: readonly PartitionState[]): PartitionState[] {
+  return states.toSorted(({ lastFetch: a }, { lastFetch: b }) => a.atMs - b.atMs || a.sizeBytes - b.sizeBytes);
 }
 
 export function outsideLog({ topic, partition }: TopicPartition, offset: number, { logStart, end }: LogOffsets) {

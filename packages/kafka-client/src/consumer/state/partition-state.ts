@@ -36,6 +36,8 @@ export class PartitionState implements TopicPartition {
   failure: Failure | null = null;
   retryAtMs = 0;
   bufferedBytes = 0;
+  /** When a response last had data for the partition, and how much (CO15). */
+  lastFetch = { atMs: -1, sizeBytes: 0 };
   #buffer: { readonly batch: ConsumerBatch; readonly sizeBytes: number }[] = [];
   /** Records of the first buffered batch that were returned already. */
   #taken = 0;
