@@ -29,6 +29,6 @@ test("deleteRecords sends no retry once beforeAttempt throws", async () => {
 test("a group that is not a classic one does not exist on brokers without ConsumerGroupDescribe", async () => {
   const coordinator = response({ coordinators: [{ errorCode: 0, nodeId: 1 }] });
   const dead = response({ groups: [{ errorCode: 0, groupState: "Dead" }] });
-  const admin = scripted([coordinator, dead, coordinator, { ok: false, reason: "unserved" }]);
+  const admin = scripted([coordinator, dead, { ok: false, reason: "unserved" }]);
   expect(await admin.findGroup("g")).toBeNull();
 });

@@ -1,4 +1,4 @@
-/** Sends requests to a group's coordinator, which is looked up for each request. Errors become `Failure` values. */
+/** Sends requests to the coordinator of a group or a transactional id. Errors become `Failure` values. */
 import { errorFromCode, errorInfo, type ErrorName, type NodeId } from "@vitrine/core";
 import type { CallFailure, Engine } from "@vitrine/engine";
 import {
@@ -10,6 +10,7 @@ import {
 } from "@vitrine/protocol/types";
 import { ADMIN_MS } from "./admin-call.ts";
 import { Attempts } from "./attempts.ts";
+import { cacheCoordinator, cachedCoordinator } from "./coordinator-cache.ts";
 import { fail, type Failure, type FailureDetails, type FailureFacts, failureOf, unserved } from "../failure.ts";
 import { Backoff } from "../backoff.ts";
 
@@ -27,6 +28,9 @@ const RETRIABLE: ReadonlySet<ErrorName> = new Set<ErrorName>([
   "NETWORK_EXCEPTION",
   "CONCURRENT_TRANSACTIONS",
 ]);
+
+/** The retriable errors after which the broker is still the coordinator. */
+const BUSY: ReadonlySet<ErrorName | CallFailure> = new Set(["COORDINATOR_LOAD_IN_PROGRESS", "CONCURRENT_TRANSACTIONS"]);
 
 /** Requests that change what the caller's users see. Those that only prepare a transaction do not. */
 const CHANGES: ReadonlySet<number> = new Set([
@@ -63,6 +67,8 @@ interface CoordinatorRequest<K extends ApiKeyNumber> {
   readonly errorOf: (body: ResponseOf<K>) => number;
   /** Default: the newest API version. */
   readonly version?: number;
+  /** Looks up the coordinator even if it is cached. */
+  readonly bypassesCache?: boolean;
   /**
    * Without them, a change fails if its response reports an error after an attempt with an unknown outcome. With them
    * the caller receives that response, and reports failures through them.
@@ -113,8 +119,11 @@ async function call<K extends ApiKeyNumber>(
   const backoff = new Backoff({ timeoutMs: ADMIN_MS, backoffMs: BACKOFF_MS, wakeOn: engine });
   const attempts = request.attempts ?? new Attempts();
   const isChange = request.attempts !== undefined || CHANGES.has(request.apiKey);
+  const cacheKey = `${subject.keyType}:${subject.key}`;
   for (;;) {
-    const found = await findCoordinator(engine, subject, backoff);
+    const cached = request.bypassesCache === true ? null : cachedCoordinator(engine, cacheKey);
+    const found: Lookup =
+      cached === null ? await findCoordinator(engine, subject, backoff) : { error: "NONE", coordinator: cached };
     if (found.isFinal) fail(attempts.failure(subject.failureOf(found.error)));
     let failure: ErrorName | CallFailure = found.error;
     if (found.error === "NONE") {
@@ -124,6 +133,7 @@ async function call<K extends ApiKeyNumber>(
       const result = await engine.call(request.apiKey, request.body, options);
       if (!result.ok && result.reason === "unserved") fail(attempts.failure(unserved(request.apiKey)));
       failure = result.ok ? errorFromCode(request.errorOf(result.body)).name : result.reason;
+      cacheCoordinator(engine, cacheKey, failure === "NONE" || BUSY.has(failure) ? found.coordinator : null);
       if (result.ok && !isRetriableCoordinatorError(failure as ErrorName)) {
         if (request.attempts === undefined) attempts.checkResponse(result.body, subject.label);
         return { body: result.body, coordinator: found.coordinator };

@@ -1,0 +1,23 @@
+/** The coordinators that served an engine's last requests, so that a request needs no FindCoordinator of its own. */
+import type { NodeId } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
+
+const ENTRIES_MAX = 1_000;
+
+/** By engine, and so by caller: a lookup is authorized. The least recently used entry comes first. */
+const caches = new WeakMap<Engine, Map<string, NodeId>>();
+
+/** Null if there is no entry, or if its broker is down: a request to a frozen broker would only time out. */
+export function cachedCoordinator(engine: Engine, key: string): NodeId | null {
+  const node = caches.get(engine)?.get(key);
+  return node !== undefined && engine.brokers().some(({ id, fenced }) => id === node && !fenced) ? node : null;
+}
+
+/** Null removes the entry. */
+export function cacheCoordinator(engine: Engine, key: string, node: NodeId | null): void {
+  const cache = caches.get(engine) ?? new Map<string, NodeId>();
+  caches.set(engine, cache);
+  cache.delete(key);
+  if (node !== null) cache.set(key, node);
+  if (cache.size > ENTRIES_MAX) cache.delete(cache.keys().next().value!);
+}
