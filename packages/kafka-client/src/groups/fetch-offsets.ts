@@ -33,7 +33,7 @@ export interface Committed extends TopicPartition {
 
 type Partitions = Readonly<Record<string, readonly number[]>> | null;
 
-/** Partitions without a committed offset are omitted. */
+/** Partitions without a committed offset are omitted. A partition's error fails the call (CO16). */
 export async function committedOffsets(engine: Engine, groupId: string, only: Partitions = null): Promise<Committed[]> {
   return (await fetchOffsets(engine, groupId, only, false)) ?? [];
 }
@@ -69,16 +69,27 @@ async function fetchOffsets(
       requireStable,
     }),
     errorOf: decidingError,
+    // A consumer starts at these offsets, and a coordinator that has not noticed its replacement has old ones.
+    bypassesCache: requireStable,
   });
   const group = body.groups[0];
   const error = errorFromCode(group?.errorCode ?? body.errorCode).name;
   if (error === "GROUP_ID_NOT_FOUND") return [];
   if (error !== "NONE") fail(groupFailure(error, groupId));
-  const results = (group?.topics ?? []).flatMap((topic) => topic.partitions);
-  if (results.some((row) => errorFromCode(row.errorCode).name === "UNSTABLE_OFFSET_COMMIT")) return null;
+  let isStable = true;
+  for (const { name: topic, partitions } of group?.topics ?? [])
+    for (const { partitionIndex: partition, errorCode } of partitions) {
+      const { name, message } = errorFromCode(errorCode);
+      if (name === "UNSTABLE_OFFSET_COMMIT") isStable = false;
+      else if (name !== "NONE") {
+        const detail = `cannot fetch the offset of ${topic}-${partition} for group ${groupId}: ${message}`;
+        fail(groupFailure(name, groupId, detail, { topic, partition }));
+      }
+    }
+  if (!isStable) return null;
   const rows = (group?.topics ?? []).flatMap(({ name, partitions }) =>
     partitions
-      .filter((row) => row.errorCode === 0 && row.committedOffset >= 0)
+      .filter((row) => row.committedOffset >= 0)
       .map((row) => ({
         topic: name,
         partition: row.partitionIndex,
