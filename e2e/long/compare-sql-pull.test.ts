@@ -1,10 +1,11 @@
-/** Seeded pull queries over tables with updates and tombstones return what DuckDB returns for the final rows. */
+/** Seeded pull queries over tables with updates and tombstones, and ordinary ones over any source, equal DuckDB. */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { findPython } from "../clients/python.ts";
+import { ANALYST_QUERIES, analystSources } from "../comparisons/sql-pull/analyst-queries.ts";
 import { COLUMNS, literalOf, randomQuery, TABLES } from "../comparisons/sql-pull/random-queries.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
@@ -22,7 +23,7 @@ const canonical = (digits: string) => ({
 });
 
 describeWith(findPython(), "pull queries compared with DuckDB", ({ program }) => {
-  test("XV6 XV7 filters, joins, groups and orders", async () => {
+  test("XV6 XV7 XQ1 XQ6 XQ7 filters, joins, groups, orders and subqueries", async () => {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     const post = async (path: string, body: string, headers = {}) => {
       const response = await cluster.fetch(path, { method: "POST", body, headers });
@@ -57,13 +58,23 @@ describeWith(findPython(), "pull queries compared with DuckDB", ({ program }) =>
     }
 
     const queries = Array.from({ length: QUERIES }, () => randomQuery(random));
+    for (const { name, kind, columns, rows } of analystSources(random)) {
+      const settings = `kafka_topic = '${name}', value_format = 'JSON', partitions = 3`;
+      if (kind !== null) await post("/sql", `CREATE ${kind} ${name} (${columns}) WITH (${settings})`);
+      const cells = rows.map((row) => Object.values<string | number | null>(row));
+      const records = rows.map((value, at) => ({ key: String(cells[at]![0]), value }));
+      await post(`/topics/${name}/records`, JSON.stringify(records), { "content-type": "application/json" });
+      const tuples = cells.map((row) => `(${JSON.stringify(row).slice(1, -1).replaceAll('"', "'")})`);
+      setup.push(`CREATE TABLE ${name} (${columns})`, `INSERT INTO ${name} VALUES ${tuples.join(",")}`);
+    }
+    queries.push(...ANALYST_QUERIES.map((sql) => ({ ours: sql, duckdb: sql, isOrdered: true })));
     const input = JSON.stringify({ setup, queries: queries.map(({ duckdb }) => duckdb) });
     const script = join(import.meta.dirname, "../comparisons/sql-pull/run-duckdb.py");
     const duckdb = promisify(execFile)(program, [script], { maxBuffer: 1 << 28 });
     duckdb.child.stdin!.end(input);
     const runOurs = async () => {
       const texts: string[] = [];
-      for (let at = 0; at < QUERIES; at += CONCURRENT_QUERIES) {
+      for (let at = 0; at < queries.length; at += CONCURRENT_QUERIES) {
         const batch = queries.slice(at, at + CONCURRENT_QUERIES);
         texts.push(...(await Promise.all(batch.map(({ ours }) => post("/sql", ours)))));
       }
@@ -83,6 +94,7 @@ describeWith(findPython(), "pull queries compared with DuckDB", ({ program }) =>
       );
       expect(actual, ours).toEqual(wanted);
     }
+    expect(expected.slice(QUERIES)).not.toContainEqual([]);
     expect(expected.filter((rows) => rows.length > 1).length).toBeGreaterThan(QUERIES / 3);
   });
 });

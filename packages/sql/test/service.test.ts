@@ -355,6 +355,10 @@ test("XC14 XC15 XC16 statements and queries have their user's permissions", asyn
     [alice, "DROP STREAM a_in CASCADE", /^forbidden: .*cannot drop A_IN/],
     [alice, "ALTER SYSTEM 'auto.offset.reset' = 'earliest'", /ALTER_CONFIGS/],
     [bob, "SELECT * FROM a_in", /not authorized to READ topic a_in/],
+    // XQ9.
+    [bob, "SELECT * FROM (WITH a_in AS (SELECT * FROM a_in) SELECT * FROM a_in)", /to READ topic a_in/],
+    [bob, "SELECT * FROM a_out WHERE v IN (SELECT v FROM `a_in`)", /to READ topic a_in/],
+    [bob, "SELECT * FROM a_out ORDER BY (SELECT 1 WHERE EXISTS (SELECT 1 FROM a_in))", /to READ topic a_in/],
     [bob, "TERMINATE CSAS_A_OUT_1", /^forbidden/],
     [eve, "TERMINATE CSAS_A_OUT_1", /does not exist/],
     [eve, "DESCRIBE a_in", /^forbiddenKafkaAccess/],
@@ -370,8 +374,9 @@ test("XC14 XC15 XC16 statements and queries have their user's permissions", asyn
 
   const errorIs = (expected: unknown) => until(async () => expect((await root.queries())[0]?.error).toEqual(expected));
   const push = await alice.query("SELECT * FROM a_in EMIT CHANGES");
+  const nested = await alice.query("SELECT (SELECT COUNT(*) FROM a_in)");
   authorizer = authorizerOf(others);
-  await expect(rowsOf(push)).rejects.toThrow(/not authorized to READ/);
+  for (const result of [push, nested]) await expect(rowsOf(result)).rejects.toThrow(/not authorized to READ/);
   await errorIs(expect.stringMatching(/User:alice is not authorized to READ topic a_in/));
   await until(async () => expect((await root.queries())[0]?.metrics).toBeNull());
   await root.run("INSERT INTO a_in VALUES ('k', 1)");

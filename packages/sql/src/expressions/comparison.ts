@@ -81,6 +81,10 @@ function adapt(operand: Compiled, other: SqlType, isOrdering: boolean, at: Posit
   if ((kind === "STRING" && isTimeType(other)) || (kind === "DATE" && other.kind === "TIMESTAMP")) {
     return cast(operand, other, at);
   }
+  // As in `ROWTIME > NOW() - INTERVAL '1' HOUR`. Both are milliseconds since 1970.
+  if (other.kind === "BIGINT" && (kind === "TIMESTAMP" || kind === "DATE")) {
+    return derive(BIGINT, [operand], cast(operand, TIMESTAMP, at).evaluate);
+  }
   // `amount > 1.5` is exact without a DECIMAL per row.
   const isInteger = other.kind === "INTEGER" || other.kind === "BIGINT";
   if (isInteger && kind === "DECIMAL" && operand.constant !== undefined && operand.constant !== null) {

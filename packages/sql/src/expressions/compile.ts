@@ -136,6 +136,8 @@ function compile(node: Expression, scope: Scope): Compiled {
       return compileNumber(node);
     case "unit":
       throw new SqlError(`the time unit ${node.unit} is only valid as an argument of a function such as DATEADD`, at);
+    case "subquery":
+      throw new SqlError("a subquery is not allowed here; use it in a pull query", at);
     case "lambda":
       throw new SqlError("a lambda is only valid as an argument of TRANSFORM, FILTER or REDUCE", at);
     case "column":

@@ -9,6 +9,7 @@ import type { AggregateFunction, ScalarFunction, TableFunction } from "./definit
 import { BYTE_FUNCTIONS } from "./scalar/bytes.ts";
 import { COLLECTION_FUNCTIONS } from "./scalar/collections.ts";
 import { DATE_PART_FUNCTIONS } from "./scalar/date-parts.ts";
+import { INTERVAL_FUNCTIONS } from "./scalar/interval.ts";
 import { JSON_FUNCTIONS } from "./scalar/json.ts";
 import { NULL_FUNCTIONS } from "./scalar/nulls.ts";
 import { NUMBER_FUNCTIONS } from "./scalar/numbers.ts";
@@ -28,6 +29,7 @@ const SCALAR_FUNCTIONS: readonly (readonly ScalarFunction[])[] = [
   BYTE_FUNCTIONS,
   COLLECTION_FUNCTIONS,
   DATE_PART_FUNCTIONS,
+  INTERVAL_FUNCTIONS,
   JSON_FUNCTIONS,
   NULL_FUNCTIONS,
   NUMBER_FUNCTIONS,

@@ -2,6 +2,7 @@ import { closest } from "@vitrine/core";
 import { type Position, SqlError } from "./errors.ts";
 import type { Token } from "./lexer.ts";
 import { RESERVED_WORDS } from "./names.ts";
+import { QueryNesting } from "./query-nesting.ts";
 import type { Name, ParseContext } from "./statement.ts";
 
 const SHOWN_CHARS_MAX = 40;
@@ -10,6 +11,7 @@ const EXPECTED_SHOWN_MAX = 8;
 /** Reads the tokens of one statement. It remembers what was tried at each token, for the error message. */
 export class Cursor {
   readonly context: ParseContext;
+  readonly nesting = new QueryNesting();
   readonly #tokens: readonly Token[];
   #index = 0;
   #tried: string[] = [];

@@ -1,5 +1,6 @@
 /** The syntax tree of expressions. Query plans store it as JSON, without positions, so its shape is permanent. */
 import type { Position } from "./errors.ts";
+import type { Query } from "./statement.ts";
 import type { SqlType } from "./types.ts";
 
 export type ArithmeticOperator = "+" | "-" | "*" | "/" | "%";
@@ -68,7 +69,14 @@ export type Expression = { readonly at?: Position } & (
   /** Names from CREATE TYPE are already replaced. */
   | { readonly kind: "cast"; readonly operand: Expression; readonly type: SqlType }
   /** Scalar, aggregate and table functions. `COUNT(*)` has no arguments; `COUNT(DISTINCT x)` is COUNT_DISTINCT. */
-  | { readonly kind: "call"; readonly name: string; readonly args: readonly Expression[] }
+  | { readonly kind: "call"; readonly name: string; readonly args: readonly Expression[]; readonly isDistinct?: true }
+  /** Only in pull queries, so it is never stored. `operand` is the left side of IN. */
+  | {
+      readonly kind: "subquery";
+      readonly form: "scalar" | "exists" | "in";
+      readonly operand: Expression | null;
+      readonly query: Query;
+    }
   | { readonly kind: "field"; readonly operand: Expression; readonly name: string }
   | { readonly kind: "subscript"; readonly operand: Expression; readonly index: Expression }
   | { readonly kind: "array"; readonly items: readonly Expression[] }
@@ -90,6 +98,8 @@ export function mapChildren(node: Expression, map: (child: Expression) => Expres
     case "slot":
     case "variable":
       return node;
+    case "subquery":
+      return { ...node, operand: node.operand && map(node.operand) };
     case "lambda":
       return { ...node, body: map(node.body) };
     case "unary":

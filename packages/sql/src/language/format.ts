@@ -5,7 +5,7 @@ import { formatType } from "./types.ts";
 /** Nodes that need parentheses as an operand. */
 const COMPOUND = new Set<Expression["kind"]>(["unary", "binary", "isNull", "between", "in", "like"]);
 
-/** XL6: SQL text that parses to the same tree, except that a slot is shown by `slotName`. */
+/** XL6: SQL text that parses to the same tree, except that a slot is shown by `slotName`, and a subquery omitted. */
 export function formatExpression(root: Expression, slotName = (index: number) => `#${index}`): string {
   const list = (nodes: readonly Expression[]) => nodes.map((node) => format(node)).join(", ");
   const operand = (node: Expression) => (COMPOUND.has(node.kind) ? `(${format(node)})` : format(node));
@@ -53,7 +53,11 @@ export function formatExpression(root: Expression, slotName = (index: number) =>
       }
       case "cast":
         return `CAST(${format(node.operand)} AS ${formatType(node.type)})`;
+      case "subquery":
+        if (node.operand !== null) return `(${operand(node.operand)} IN (SELECT ...))`;
+        return `${node.form === "exists" ? "EXISTS " : ""}(SELECT ...)`;
       case "call":
+        if (node.isDistinct) return `${node.name.replace("_DISTINCT", "")}(DISTINCT ${list(node.args)})`;
         return node.name === "COUNT" && node.args.length === 0
           ? "COUNT(*)"
           : `${formatName(node.name)}(${list(node.args)})`;

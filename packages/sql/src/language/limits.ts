@@ -6,6 +6,7 @@ export const DECIMAL_PRECISION_MAX = 1_000;
 /** Of a stream, table, struct or result. */
 export const COLUMNS_MAX = 2_000;
 export const JOINS_MAX = 16;
+export const SUBQUERIES_MAX = 100;
 /** Of a type, after names from CREATE TYPE are replaced, which could otherwise double its size with each statement. */
 export const TYPE_NODES_MAX = 10_000;
 export const TYPE_NESTING_MAX = 64;

@@ -2,6 +2,7 @@ import type { Cursor } from "./cursor.ts";
 import { type Position, SqlError } from "./errors.ts";
 import { type BinaryOperator, type Expression, mapChildren, type TimeUnit, UNIT_MS } from "./expression.ts";
 import { NESTING_MAX } from "./limits.ts";
+import { isInterval, readInterval } from "./parse-time.ts";
 import { readType, rejectDuplicates } from "./parse-type.ts";
 
 /** XL5: higher binds more tightly. */
@@ -18,6 +19,8 @@ const OPERATORS = new Map<string, readonly [BinaryOperator, number]>([
 ]);
 
 const UNITS = Object.keys(UNIT_MS) as TimeUnit[];
+/** DISTINCT and FILTER replace the values that they exclude with NULL. */
+const IGNORES_NULL = ["COUNT", "SUM", "AVG", "MIN", "MAX"];
 const TAKES_UNIT = /^(?:DATE|TIME|TIMESTAMP)(?:ADD|SUB)$/;
 
 export function readExpression(cursor: Cursor): Expression {
@@ -37,7 +40,6 @@ class ExpressionParser {
   /** A chain such as `a + b + c` deepens the tree without recursion, so heights are tracked as well as the depth. */
   readonly #heights = new Map<Expression, number>();
   readonly #lambdaParameters: string[] = [];
-  #depth = 0;
 
   constructor(cursor: Cursor) {
     this.#cursor = cursor;
@@ -45,25 +47,27 @@ class ExpressionParser {
 
   /** Reads operators that bind more tightly than `level`. */
   read(level = 0): Expression {
-    if (++this.#depth > NESTING_MAX) throw tooDeep(this.#cursor.at);
+    if (++this.#cursor.nesting.depth > NESTING_MAX) throw tooDeep(this.#cursor.at);
     let left = this.#prefixed();
     for (;;) {
       const longer = this.#infix(left, level);
       if (longer === null) break;
       left = this.#measured(longer);
     }
-    this.#depth--;
+    this.#cursor.nesting.depth--;
     return left;
   }
 
   #measured(node: Expression): Expression {
-    let height = 1;
+    const { nesting } = this.#cursor;
+    let height = node.kind === "subquery" ? nesting.height + 1 : 1;
     mapChildren(node, (child) => {
       height = Math.max(height, (this.#heights.get(child) ?? 1) + 1);
       return child;
     });
     if (height > NESTING_MAX) throw tooDeep(node.at);
     this.#heights.set(node, height);
+    nesting.height = Math.max(nesting.height, height);
     return node;
   }
 
@@ -89,6 +93,13 @@ class ExpressionParser {
       if (binary[1] <= level) return null;
       cursor.next();
       if (value === "=" && cursor.is("=")) cursor.unsupported("==", "compare with =");
+      if (binary[1] === LEVEL.sum && isInterval(cursor))
+        return {
+          kind: "call",
+          name: "ADD_INTERVAL",
+          args: [left, ...readInterval(cursor, value === "+" ? 1 : -1)],
+          at,
+        };
       return { kind: "binary", operator: binary[0], left, right: this.read(binary[1]), at };
     }
     if (value === "::") cursor.unsupported("::", "write CAST(value AS type)");
@@ -120,6 +131,10 @@ class ExpressionParser {
       cursor.expect("AND");
       return { kind: "between", operand, low, high: value(), isNegated, at };
     }
+    if (keyword === "IN" && this.#isSubquery()) {
+      const test = this.#subquery("in", operand);
+      return isNegated ? { kind: "unary", operator: "NOT", operand: this.#measured(test), at } : test;
+    }
     if (keyword === "IN") {
       cursor.expect("(");
       const items = cursor.list(() => this.read());
@@ -132,6 +147,17 @@ class ExpressionParser {
     if (escape !== null && !/^.$/su.test(escape))
       throw new SqlError("ESCAPE needs exactly one character, such as '!'", escapeAt);
     return { kind: "like", operand, pattern, escape, isNegated, at };
+  }
+
+  #isSubquery(ahead = 0): boolean {
+    const cursor = this.#cursor;
+    return cursor.is("(", ahead) && (cursor.is("SELECT", ahead + 1) || cursor.is("WITH", ahead + 1));
+  }
+
+  #subquery(form: "scalar" | "exists" | "in", operand: Expression | null = null): Expression {
+    const { at, nesting } = this.#cursor;
+    const query = nesting.readSubquery?.() ?? this.#cursor.unsupported("a subquery outside SELECT", "write its value");
+    return { kind: "subquery", form, operand, query, at };
   }
 
   #postfixed(): Expression {
@@ -155,6 +181,7 @@ class ExpressionParser {
     const { kind, value, at } = cursor.peek();
     if (kind === "number") return { kind, text: cursor.next().value, at };
     if (kind === "string") return { kind, value: cursor.next().value, at };
+    if (this.#isSubquery()) return this.#subquery("scalar");
     if (cursor.is("(")) {
       cursor.next();
       const inner = this.read();
@@ -176,9 +203,8 @@ class ExpressionParser {
 
   #keywordForm(word: string, at: Position): Expression | null {
     const cursor = this.#cursor;
-    if (word === "SELECT") cursor.unsupported("a subquery", "create a stream or table for it, and join that");
-    if (word === "INTERVAL" && ["number", "string"].includes(cursor.peek(1).kind))
-      cursor.unsupported("INTERVAL", "use TIMESTAMPADD or TIMESTAMPSUB");
+    if (word === "SELECT") cursor.fail("an expression", "put the subquery in parentheses");
+    if (word === "EXISTS" && this.#isSubquery(1) && cursor.accept(word)) return this.#subquery("exists");
     if (word === "NULL" || word === "TRUE" || word === "FALSE") {
       cursor.next();
       return word === "NULL" ? { kind: "null", at } : { kind: "boolean", value: word === "TRUE", at };
@@ -196,7 +222,23 @@ class ExpressionParser {
       cursor.next();
       return { kind: "cast", operand: this.#primary(), type: { kind: word }, at };
     }
-    return this.#constructorForm(word, at);
+    return this.#timeForm(word, at) ?? this.#constructorForm(word, at);
+  }
+
+  #timeForm(word: string, at: Position): Expression | null {
+    const cursor = this.#cursor;
+    if (isInterval(cursor)) {
+      const amounts = readInterval(cursor, 1);
+      if (!cursor.accept("+"))
+        throw new SqlError("an INTERVAL is not a value; add it to a time, as in b < a + INTERVAL '1' HOUR", at);
+      return { kind: "call", name: "ADD_INTERVAL", args: [this.read(LEVEL.sum), ...amounts], at };
+    }
+    if (word !== "EXTRACT" || !cursor.accept(word, "(")) return null;
+    const value = cursor.peek().kind === "string" ? cursor.next().value : cursor.name("a field such as YEAR").name;
+    cursor.expect("FROM");
+    const args: Expression[] = [{ kind: "string", value, at }, this.read()];
+    cursor.expect(")");
+    return { kind: "call", name: "DATE_PART", args, at };
   }
 
   #constructorForm(word: string, at: Position): Expression | null {
@@ -235,8 +277,9 @@ class ExpressionParser {
     const cursor = this.#cursor;
     cursor.next();
     const isDistinct = cursor.is("DISTINCT");
-    if (isDistinct && written !== "COUNT")
+    if (isDistinct && !IGNORES_NULL.includes(written))
       cursor.unsupported(`${written}(DISTINCT ...)`, "use COUNT_DISTINCT, COLLECT_SET or TOPKDISTINCT");
+    if (isDistinct && written !== "COUNT") cursor.nesting.notePullOnly(`${written}(DISTINCT ...)`, at);
     if (isDistinct || (written === "COUNT" && cursor.is("*") && cursor.is(")", 1))) cursor.next();
     let count = 0;
     const args = cursor.listUntil(")", (): Expression => {
@@ -245,9 +288,20 @@ class ExpressionParser {
       return { kind: "unit", unit: readTimeUnit(cursor), at: unitAt };
     });
     if (cursor.is("OVER") && cursor.is("(", 1)) cursor.unsupported("OVER", "use WINDOW with GROUP BY");
-    if (cursor.is("FILTER") && cursor.is("(", 1))
-      cursor.unsupported("FILTER (WHERE ...)", "aggregate a CASE expression");
-    return { kind: "call", name: isDistinct ? "COUNT_DISTINCT" : written, args, at };
+    if (cursor.is("FILTER") && cursor.is("(", 1)) args[0] = this.#filtered(written, args[0]);
+    if (!isDistinct) return { kind: "call", name: written, args, at };
+    return { kind: "call", name: written === "COUNT" ? "COUNT_DISTINCT" : written, args, isDistinct, at };
+  }
+
+  #filtered(name: string, result: Expression = { kind: "boolean", value: true }): Expression {
+    const cursor = this.#cursor;
+    const { at } = cursor;
+    if (!IGNORES_NULL.includes(name))
+      cursor.unsupported(`FILTER (WHERE ...) after ${name}`, "aggregate a CASE expression");
+    cursor.expect("FILTER", "(", "WHERE");
+    const when = this.read();
+    cursor.expect(")");
+    return this.#measured({ kind: "case", operand: null, branches: [{ when, result }], otherwise: null, at });
   }
 
   #argument(): Expression {

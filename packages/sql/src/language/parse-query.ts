@@ -3,6 +3,7 @@ import { SqlError } from "./errors.ts";
 import { type Expression, UNIT_MS } from "./expression.ts";
 import { COLUMNS_MAX, JOINS_MAX } from "./limits.ts";
 import { readExpression, readTimeUnit } from "./parse-expression.ts";
+import { rejectDuplicates } from "./parse-type.ts";
 import type { Join, JoinWindow, OrderItem, Query, Relation, SelectItem, WindowClause } from "./statement.ts";
 import { calendarField, calendarSize, type WrittenSize } from "./window-size.ts";
 
@@ -13,15 +14,19 @@ const UNSUPPORTED = new Map([
   ["UNION", "create a stream, and add the other query with INSERT INTO ... SELECT"],
   ["INTERSECT", "use a JOIN"],
   ["EXCEPT", "use a LEFT JOIN with IS NULL"],
-  ["CROSS", "use JOIN ... ON, or EXPLODE for arrays"],
   ["NATURAL", "use JOIN ... ON"],
   ["USING", "write ON a.column = b.column"],
 ]);
 
 export function readQuery(cursor: Cursor): Query {
   const { at } = cursor;
+  const { nesting } = cursor;
+  const [firstSource, outerTables] = [nesting.sources.length, nesting.commonTables.length];
+  nesting.readSubquery ??= () => readSubquery(cursor);
+  if (cursor.is("WITH")) readCommonTables(cursor);
   cursor.expect("SELECT");
-  if (cursor.is("DISTINCT")) cursor.unsupported("SELECT DISTINCT", "use GROUP BY");
+  const isDistinct = cursor.is("DISTINCT");
+  if (isDistinct) nesting.notePullOnly("SELECT DISTINCT", cursor.next().at);
   const items = cursor.list(() => readItem(cursor));
   if (items.length > COLUMNS_MAX)
     throw new SqlError(`a query can select at most ${COLUMNS_MAX} columns; select fewer`, at);
@@ -37,13 +42,49 @@ export function readQuery(cursor: Cursor): Query {
   const emit = cursor.accept("EMIT") ? { mode: cursor.expectOneOf("CHANGES", "FINAL"), at: emitAt } : null;
   const limitAt = cursor.at;
   const limit = cursor.accept("LIMIT") ? { count: cursor.integer("the limit"), at: limitAt } : null;
-  if (cursor.is("OFFSET")) cursor.unsupported("OFFSET", "filter on the column that the rows are ordered by");
+  const offset = readOffset(cursor);
   rejectUnsupported(cursor);
   if (CLAUSES.some((clause) => cursor.is(clause))) {
-    const order = "FROM, JOIN, WINDOW, WHERE, GROUP BY, PARTITION BY, HAVING, ORDER BY, EMIT, LIMIT";
+    const order = "FROM, JOIN, WINDOW, WHERE, GROUP BY, PARTITION BY, HAVING, ORDER BY, EMIT, LIMIT, OFFSET";
     throw new SqlError(`${cursor.peek().value} is misplaced; the order of clauses is ${order}`, cursor.at);
   }
-  return { items, from, joins, window, where, groupBy, partitionBy, having, orderBy, emit, limit, at };
+  nesting.commonTables.length = outerTables;
+  const clauses = { isDistinct, items, from, joins, window, where, groupBy, partitionBy, having, orderBy, emit, limit };
+  return { ...clauses, offset, sources: nesting.sources.slice(firstSource), pullOnly: nesting.pullOnly, at };
+}
+
+function readSubquery(cursor: Cursor): Query {
+  cursor.nesting.notePullOnly("a subquery", cursor.at);
+  cursor.nesting.countSubqueries(1, cursor.at);
+  cursor.expect("(");
+  const query = readQuery(cursor);
+  if (query.emit !== null) throw new SqlError("a subquery cannot have EMIT; remove it", query.emit.at);
+  cursor.expect(")");
+  return query;
+}
+
+function readCommonTables(cursor: Cursor): void {
+  const { nesting } = cursor;
+  nesting.notePullOnly("WITH", cursor.next().at);
+  if (cursor.is("RECURSIVE") && cursor.isName(1)) cursor.unsupported("WITH RECURSIVE", "use one JOIN for each level");
+  const names = cursor.list(() => {
+    const name = cursor.name("a name for the subquery");
+    if (cursor.is("(")) cursor.unsupported("a column list in WITH", "name the subquery's columns with AS");
+    cursor.expect("AS");
+    const before = nesting.subqueries;
+    const query = readSubquery(cursor);
+    nesting.commonTables.push({ name: name.name, query, subqueries: nesting.subqueries - before });
+    return name;
+  });
+  rejectDuplicates(names, "subquery");
+}
+
+function readOffset(cursor: Cursor): number {
+  if (!cursor.is("OFFSET")) return 0;
+  cursor.nesting.notePullOnly("OFFSET", cursor.next().at);
+  const offset = cursor.integer("the offset");
+  cursor.acceptOneOf("ROWS", "ROW");
+  return offset;
 }
 
 /** Such as `5 MINUTES`. */
@@ -64,7 +105,9 @@ function rejectUnsupported(cursor: Cursor): void {
 function readAlias(cursor: Cursor): string | null {
   if (cursor.accept("AS")) return cursor.name("an alias").name;
   rejectUnsupported(cursor);
-  return cursor.isName() && !cursor.is("BY", 1) ? cursor.name("an alias").name : null;
+  const isClause =
+    cursor.is("BY", 1) || cursor.is("CROSS") || (cursor.is("OFFSET") && cursor.peek(1).kind === "number");
+  return cursor.isName() && !isClause ? cursor.name("an alias").name : null;
 }
 
 function readItem(cursor: Cursor): SelectItem {
@@ -83,9 +126,18 @@ function readItem(cursor: Cursor): SelectItem {
 }
 
 function readRelation(cursor: Cursor): Relation {
-  if (cursor.is("(")) cursor.unsupported("a subquery", "create a stream or table for it, and select from that");
-  const relation = { ...cursor.topicName("a stream, table or topic"), alias: readAlias(cursor) };
-  if (cursor.is(",")) cursor.unsupported("a list of sources", "use JOIN ... ON");
+  const { at, nesting } = cursor;
+  const named = cursor.is("(")
+    ? { name: "", written: "", at, query: readSubquery(cursor) }
+    : cursor.topicName("a stream, table or topic");
+  const relation: Relation = { ...named, alias: readAlias(cursor) };
+  if (cursor.is(",")) cursor.unsupported("a list of sources", "use JOIN ... ON, or CROSS JOIN");
+  const common = nesting.commonTables.findLast(({ name }) => name === relation.name);
+  if (common !== undefined) {
+    nesting.countSubqueries(common.subqueries, at);
+    return { ...relation, query: common.query };
+  }
+  if (relation.query === undefined) nesting.sources.push(relation);
   return relation;
 }
 
@@ -93,6 +145,8 @@ function readJoins(cursor: Cursor): Join[] {
   const joins: Join[] = [];
   for (;;) {
     const { at } = cursor;
+    const isCross = cursor.is("CROSS") && cursor.is("JOIN", 1);
+    if (isCross) cursor.nesting.notePullOnly("CROSS JOIN", cursor.next().at);
     const type = cursor.accept("JOIN") ? null : cursor.acceptOneOf("INNER", "LEFT", "RIGHT", "FULL", "OUTER");
     if (type === undefined) return joins;
     if (type !== null && type !== "INNER" && type !== "OUTER") cursor.accept("OUTER");
@@ -101,12 +155,12 @@ function readJoins(cursor: Cursor): Join[] {
     const relation = readRelation(cursor);
     const within = cursor.accept("WITHIN") ? readJoinWindow(cursor) : null;
     rejectUnsupported(cursor);
-    cursor.expect("ON");
+    if (!isCross) cursor.expect("ON");
     joins.push({
       type: type === "OUTER" ? "FULL" : (type ?? "INNER"),
       relation,
       within,
-      on: readExpression(cursor),
+      on: isCross ? { kind: "boolean", value: true, at } : readExpression(cursor),
       at,
     });
     if (cursor.is("WITHIN")) throw new SqlError("WITHIN is misplaced; move it before ON", cursor.at);
@@ -186,6 +240,7 @@ function isListInParentheses(cursor: Cursor): boolean {
 }
 
 function readOrderItem(cursor: Cursor): OrderItem {
+  cursor.nesting.notePullOnly("ORDER BY", cursor.at);
   const expression = readExpression(cursor);
   const isDescending = cursor.acceptOneOf("ASC", "DESC") === "DESC";
   return { expression, isDescending, nulls: cursor.accept("NULLS") ? cursor.expectOneOf("FIRST", "LAST") : null };

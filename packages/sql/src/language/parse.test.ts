@@ -114,7 +114,7 @@ const EXPRESSIONS = [
   ["case a when 1 then end else date '2024-01-01' end", "CASE A WHEN 1 THEN END ELSE CAST('2024-01-01' AS DATE) END"],
   ["reduce(x, 0, (s, x) => s + x + t.x) + x", "REDUCE(X, 0, (S, X) => (S + X) + T.X) + X"],
   ["map('a' := array[], k := struct(f := true))", "MAP('a' := ARRAY[], K := STRUCT(F := TRUE))"],
-  ["dateadd(day, count(distinct days), count(*))", "DATEADD(DAYS, COUNT_DISTINCT(DAYS), COUNT(*))"],
+  ["dateadd(day, count(distinct days), count(*))", "DATEADD(DAYS, COUNT(DISTINCT DAYS), COUNT(*))"],
 ] as const;
 
 describe("the parser", () => {
@@ -166,9 +166,9 @@ describe("the parser", () => {
     ["CREATE STREAM s (a INT, A INT)", "line 1:25: column A appears twice"],
     ["CREATE STREAM s (a DECIMAL(2, 3))", "the scale 3 exceeds the precision"],
     ["CREATE STREAM s (a INT) WITH (format='a', FORMAT='b')", "line 1:43: property FORMAT appears twice"],
-    ["SELECT DISTINCT a FROM s", "SELECT DISTINCT is not supported; use GROUP BY"],
+    ["WITH RECURSIVE r AS (SELECT 1) SELECT 1", "WITH RECURSIVE is not supported"],
     ["SELECT a FROM s UNION SELECT a FROM t", "line 1:17: UNION is not supported"],
-    ["SELECT a FROM (SELECT 1)", "a subquery is not supported"],
+    ["SELECT a FROM (SELECT a FROM s EMIT CHANGES)", "a subquery cannot have EMIT"],
     ["SELECT SUM(a) OVER (PARTITION BY b) FROM s", "OVER is not supported"],
     ["SELECT s.a.b FROM s", "write column->field"],
     ["DELETE FROM t", "DELETE is not supported"],

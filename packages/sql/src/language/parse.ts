@@ -45,7 +45,6 @@ const UNSUPPORTED = new Map([
   ["UPDATE", "insert the whole row again with INSERT INTO ... VALUES"],
   ["DELETE", "produce a record with the row's key and a null value"],
   ["TRUNCATE", "drop the stream or table with DELETE TOPIC, and create it again"],
-  ["WITH", "create a stream or table for each common table expression"],
   ["SPOOL", "redirect the output of vitrine sql to a file"],
 ]);
 
@@ -118,7 +117,7 @@ function parseAll<Tree>(text: string, at: Position, context: ParseContext, read:
 
 function readStatement(cursor: Cursor, textFrom: (at: Position) => string): Statement {
   const { kind, value, at } = cursor.peek();
-  if (cursor.is("SELECT")) return { kind: "select", query: readQuery(cursor), at };
+  if (cursor.is("SELECT") || cursor.is("WITH")) return { kind: "select", query: readQuery(cursor), at };
   const fix = kind === "word" ? UNSUPPORTED.get(value) : undefined;
   if (fix !== undefined) cursor.unsupported(value, fix);
   // Tried only so that an error lists it first.
@@ -142,7 +141,7 @@ function readStatement(cursor: Cursor, textFrom: (at: Position) => string): Stat
     case "DESCRIBE":
       return readDescribe(cursor, at);
     case "EXPLAIN": {
-      if (!["SELECT", "CREATE", "INSERT"].some((first) => cursor.is(first)))
+      if (!["SELECT", "WITH", "CREATE", "INSERT"].some((first) => cursor.is(first)))
         return { kind: "explainQuery", name: cursor.topicName("a query or its id"), at };
       return { kind: "explain", text: textFrom(cursor.at), statement: readStatement(cursor, textFrom), at };
     }

@@ -37,6 +37,8 @@ export type SelectItem = { readonly at: Position } & (
 
 export interface Relation extends Name {
   readonly alias: string | null;
+  /** For a name from WITH, and for a subquery, whose name is empty. */
+  readonly query?: Query;
 }
 
 export interface JoinWindow {
@@ -76,6 +78,7 @@ export interface OrderItem {
 
 /** A clause that is absent is null or empty. */
 export interface Query {
+  readonly isDistinct: boolean;
   readonly items: readonly SelectItem[];
   /** Null in `SELECT 1 + 1`. */
   readonly from: Relation | null;
@@ -88,6 +91,11 @@ export interface Query {
   readonly orderBy: readonly OrderItem[];
   readonly emit: { readonly mode: "CHANGES" | "FINAL"; readonly at: Position } | null;
   readonly limit: { readonly count: number; readonly at: Position } | null;
+  readonly offset: number;
+  /** The streams, tables and topics that its text names, including those in WITH and subqueries. */
+  readonly sources: readonly Relation[];
+  /** The first feature of the statement that needs the input to end. */
+  readonly pullOnly: { readonly feature: string; readonly at: Position } | null;
   readonly at: Position;
 }
 

@@ -35,7 +35,7 @@ export interface PlannedQuery {
 
 const SINGLE_GROUP: Expression = { kind: "number", text: "1" };
 
-/** Plans a push query, or a pull query over a stream. */
+/** Plans a push query. */
 export function planTransient(query: Query, catalog: Catalog): TransientPlan {
   const { scope, stage, columns } = planQuery(query, catalog, false);
   const keyColumns = stage.keyParts.map(({ selectors }) => selecting(selectors, columns)[0]);
@@ -48,11 +48,6 @@ export function planTransient(query: Query, catalog: Catalog): TransientPlan {
     root: buildResult(stage, columns),
     columns: columns.map((column) => ({ name: column.name, type: column.type, fromKey: fromKey(column) })),
     limit: query.limit?.count ?? null,
-    isTotal:
-      query.groupBy.length === 0 &&
-      query.window === null &&
-      query.having === null &&
-      columns.some(({ expression }) => callsIn("aggregate", [expression]).length > 0),
   };
 }
 
@@ -112,13 +107,13 @@ export function planQuery(query: Query, catalog: Catalog, isPersistent: boolean)
   return { scope, stage, columns: selected.map((column, index) => ({ ...column, computed: computed[index]! })) };
 }
 
-function checkClauses({ from, orderBy, emit, window, at }: Query): void {
+function checkClauses({ from, pullOnly, emit, window, at }: Query): void {
   if (from === null) throw new SqlError("a streaming query needs a source; add FROM and a stream or table", at);
-  if (orderBy.length > 0)
+  if (pullOnly !== null)
     throw new SqlError(
-      "ORDER BY is supported only in pull queries over tables; create a table with CREATE TABLE ... AS SELECT, and " +
-        "query it without EMIT CHANGES",
-      orderBy[0]!.expression.at,
+      `${pullOnly.feature} is supported only in pull queries; use it in a SELECT without EMIT, which can also read ` +
+        "the result of CREATE ... AS SELECT",
+      pullOnly.at,
     );
   if (emit?.mode === "FINAL" && window === null)
     throw new SqlError("EMIT FINAL needs a windowed aggregation; add a WINDOW clause, or use EMIT CHANGES", emit.at);

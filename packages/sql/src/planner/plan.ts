@@ -101,6 +101,4 @@ export interface TransientPlan {
   readonly root: Step;
   readonly columns: readonly ResultColumn[];
   readonly limit: number | null;
-  /** It aggregates without GROUP BY, WINDOW or HAVING, so its final result is one row even without input. */
-  readonly isTotal: boolean;
 }

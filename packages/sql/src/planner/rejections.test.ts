@@ -78,7 +78,7 @@ test.each([
   ["XP19", "SELECT ^MAX(city) FROM users EMIT CHANGES", "cannot aggregate a table"],
   ["XP20", "SELECT ^EXPLODE(ARRAY[city]) FROM users EMIT CHANGES", "needs a stream"],
   ["XP20", "SELECT ^EXPLODE(tags), COUNT(*) FROM s GROUP BY tags", "not allowed in a query that aggregates"],
-  ["XP17", "SELECT * FROM s ORDER BY ^n", "pull queries over tables"],
+  ["XP17", "SELECT * FROM s ORDER BY ^n", "only in pull queries"],
   ["XP21", "CREATE STREAM o (v INT) WITH (^KAFKA_TOPIK='o')", "did you mean KAFKA_TOPIC?"],
   ["XP21", "CREATE STREAM ^o (v INT) WITH (FORMAT='JSON')", "add WITH (KAFKA_TOPIC"],
   ["XP21", "CREATE STREAM ^o (v INT) WITH (KAFKA_TOPIC='o')", "add VALUE_FORMAT"],

@@ -13,6 +13,8 @@ const ROW_COLUMNS: readonly PseudoColumn[] = ["ROWTIME", "ROWPARTITION", "ROWOFF
 export const WINDOW_BOUNDS = ["WINDOWSTART", "WINDOWEND"] as const;
 export const PSEUDO_COLUMNS: ReadonlySet<string> = new Set([...ROW_COLUMNS, ...WINDOW_BOUNDS]);
 const NON_COMPARISONS: ReadonlySet<string> = new Set(["+", "-", "*", "/", "%", "||", "AND", "OR"]);
+/** Functions that need no parentheses. They are not reserved, so a column with such a name comes first. */
+const CLOCK_KEYWORDS: ReadonlySet<string> = new Set(["CURRENT_TIMESTAMP", "CURRENT_DATE"]);
 
 export interface ScopeRelation {
   /** The alias, or else the source's name. */
@@ -131,6 +133,8 @@ export class Scope {
     const own = named.filter((column) => column.relation === relation);
     const matches = own.length > 0 ? own : named.filter((column) => relation === null || column.relation === null);
     const [match, other] = matches;
+    if (match === undefined && source === null && CLOCK_KEYWORDS.has(name))
+      return this.resolve({ kind: "call", name, args: [] });
     if (match === undefined) {
       const where = relation === null ? "" : ` in ${formatName(relation.alias)}`;
       throw new SqlError(`column ${formatName(name)} does not exist${where}; ${this.#fixFor(name, relation)}`, at);

@@ -31,6 +31,11 @@ export interface Notice {
   readonly count: number | null;
 }
 
+/** Whether the result lacks records or values that the query asked for (XQ10). */
+export function isLoss({ reason }: Notice): boolean {
+  return ["unreadable", "null_key", "invalid_timestamp", "late", "error"].includes(reason);
+}
+
 export type QueryEvent =
   | { readonly type: "rows"; readonly rows: readonly ResultRow[] }
   | { readonly type: "notice"; readonly notice: Notice };
@@ -45,6 +50,8 @@ export interface QueryResult {
    * end of a pull query or after `close`, and throws a `SqlError` if the query fails.
    */
   readonly events: AsyncIterable<QueryEvent>;
+  /** What a pull query has skipped so far. Its notices follow only after the last row. */
+  readonly skipped?: (() => readonly Notice[]) | undefined;
   /** Releases the query, also while `events` is waiting or if it was never read. It can be called again. */
   close(): void;
 }

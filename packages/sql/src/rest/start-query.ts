@@ -9,6 +9,9 @@ import { badRequest, StatementError, toSqlError } from "./errors.ts";
 import { startPrint } from "./print.ts";
 import { awaitSequenceNumber, configureSession, type Fields, requiredText } from "./request-body.ts";
 
+/** A longer scan starts its response without a row, so that proxies do not give up. */
+const FIRST_EVENT_WAIT_MS = 45_000;
+
 export interface StartedQuery {
   readonly result: QueryResult;
   /** The result has one column, with a line of text for each record. */
@@ -53,10 +56,17 @@ export async function startKsqlQuery(context: RestContext, fields: Fields, sessi
 /** A pull query that fails before its first row must get an error status, so its response waits for that row. */
 async function afterFirstEvent(result: QueryResult): Promise<QueryResult> {
   const events = result.events[Symbol.asyncIterator]();
-  let first: IteratorResult<QueryEvent> | null = await events.next().catch((error: unknown) => {
+  let first: Promise<IteratorResult<QueryEvent>> | null = events.next();
+  const timeout = Promise.withResolvers<void>();
+  const timer = setTimeout(timeout.resolve, FIRST_EVENT_WAIT_MS);
+  try {
+    await Promise.race([first, timeout.promise]);
+  } catch (error) {
     result.close();
     throw error;
-  });
+  } finally {
+    clearTimeout(timer);
+  }
   const next = async () => {
     const held = first;
     first = null;
@@ -66,6 +76,6 @@ async function afterFirstEvent(result: QueryResult): Promise<QueryResult> {
     result.close();
     void events.return?.().catch(() => {});
   };
-  const { id, kind, columns } = result;
-  return { id, kind, columns, close, events: { [Symbol.asyncIterator]: () => ({ next }) } };
+  const { id, kind, columns, skipped } = result;
+  return { id, kind, columns, skipped, close, events: { [Symbol.asyncIterator]: () => ({ next }) } };
 }

@@ -4,9 +4,9 @@ import type { Catalog, SourceDefinition, TopicLayout } from "../catalog/definiti
 import { inferLayout } from "../formats/infer-topic.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { Query } from "../language/statement.ts";
-import type { TransientPlan } from "../planner/plan.ts";
 import { planTransient } from "../planner/plan-query.ts";
-import { relationsOf, requireSource } from "../planner/sources.ts";
+import { requireSource } from "../planner/sources.ts";
+import { planPull, type PullPlan } from "../pull/plan-pull.ts";
 import { accessTo, requireAccess } from "./authorization.ts";
 import { CATALOG_TIMEOUT_MS, SAMPLE_BYTES_MAX, SAMPLE_RECORDS_MAX } from "./limits.ts";
 import type { ReadRequest } from "./open-reads.ts";
@@ -15,13 +15,13 @@ import type { StatementContext } from "./statement-context.ts";
 import { lookUpTopic } from "./topics.ts";
 import { rejectMisspelledTopic, topicNamed } from "./undeclared-topics.ts";
 
-/** The request has no plan if the query is a pull query over tables. */
+/** A push query has its plan in the request, and a pull query in `pull`. Subqueries are authorized too (XQ9). */
 export async function planSelect(
   query: Query,
   sql: string,
   context: StatementContext,
-): Promise<{ request: ReadRequest; catalog: Catalog }> {
-  const relations = relationsOf(query);
+): Promise<{ request: ReadRequest; catalog: Catalog; pull: PullPlan | null; inferred: ReadonlySet<string> }> {
+  const relations = query.sources;
   const inferred = new Map<string, SourceDefinition>();
   let blankTopic: string | null = null;
   for (const relation of relations) {
@@ -38,20 +38,20 @@ export async function planSelect(
   }
   const catalog = await planningCatalog(context, { read: relations, inferred });
   const sources = relations.map((relation) => requireSource(relation, catalog));
-  const isOverTables = query.emit === null && sources.every(({ kind }) => kind === "TABLE");
   const request: ReadRequest = {
     kind: query.emit === null ? "pull" : "push",
     sql,
     sources: sources.map(({ name }) => name),
     access: sources.flatMap((source) => accessTo(source, "READ")),
-    plan: isOverTables ? null : planOverTopics(query, catalog, blankTopic),
+    plan: query.emit && explainingBlank(blankTopic, () => planTransient(query, catalog)),
   };
-  return { request, catalog };
+  const pull = query.emit === null ? explainingBlank(blankTopic, () => planPull(query, catalog)) : null;
+  return { request, catalog, pull, inferred: new Set(inferred.keys()) };
 }
 
-function planOverTopics(query: Query, catalog: Catalog, blankTopic: string | null): TransientPlan {
+function explainingBlank<Plan>(blankTopic: string | null, plan: () => Plan): Plan {
   try {
-    return planTransient(query, catalog);
+    return plan();
   } catch (error) {
     if (blankTopic === null || !(error instanceof SqlError)) throw error;
     const cause = `Topic ${blankTopic} has no records or schema to infer columns from`;

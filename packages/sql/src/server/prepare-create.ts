@@ -8,7 +8,7 @@ import type { Name, StatementOf } from "../language/statement.ts";
 import { alterSource, columnsToInfer, defineSource } from "../planner/define-source.ts";
 import { planCreateAs, planInsertSelect, schemasToCheck } from "../planner/plan-persistent.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
-import { relationsOf, sourcesOf } from "../planner/sources.ts";
+import { sourcesOf } from "../planner/sources.ts";
 import { checkReplacement, checkUpgrade } from "../planner/upgrade.ts";
 import { accessTo, isCreator, requireAccess, requireOwnership, requireWriter, subjectsOf } from "./authorization.ts";
 import { withLateTopic } from "./late-topic.ts";
@@ -89,7 +89,7 @@ export async function prepareCreateAs(
   const { state, session } = context;
   const existing = checkName(statement, context);
   if (existing !== undefined && "unchanged" in existing) return existing;
-  const catalog = await planningCatalog(context, { read: relationsOf(statement.query) });
+  const catalog = await planningCatalog(context, { read: statement.query.sources });
   const settings = planSettingsOf(context.properties);
   const { plan, topicSettings } = planCreateAs(statement, catalog, {}, settings);
   checkWritable(plan.sink.topic, at);
@@ -117,7 +117,7 @@ export async function prepareCreateAs(
 
 export async function prepareInsertSelect(statement: StatementOf<"insertSelect">, context: StatementContext) {
   const { name } = statement;
-  const catalog = await planningCatalog(context, { read: relationsOf(statement.query), written: name });
+  const catalog = await planningCatalog(context, { read: statement.query.sources, written: name });
   const { plan, queryId } = planInsertSelect(statement, catalog);
   checkWritable(plan.sink.topic, name.at);
   if (queryId !== null && context.state.queries.has(queryId))

@@ -7,7 +7,7 @@ import { explainPlan } from "../planner/explain.ts";
 import type { ResultColumn } from "../planner/plan.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { buildPersistent } from "../topology/build.ts";
-import { planPull } from "../views/pull/plan-pull.ts";
+import { explainPull } from "../pull/explain.ts";
 import { type Access, mayChange, maySeeQuery, missingAccess, shownCreator } from "./authorization.ts";
 import type { OpenRead, OpenReads, ReadRequest } from "./open-reads.ts";
 import { planSelect } from "./plan-select.ts";
@@ -128,15 +128,11 @@ export async function explainStatement(
 ): Promise<QueryDescription> {
   const { session } = context;
   if (statement.kind === "select") {
-    const { request, catalog } = await planSelect(statement.query, sql, context);
+    const { request, pull } = await planSelect(statement.query, sql, context);
     const description = describeRead({ ...request, id: "", session });
-    if (request.plan !== null) return description;
-    const columns = columnsOfResult(planPull(statement.query, catalog).columns);
-    return {
-      ...description,
-      columns,
-      executionPlan: `Pull query on this server's copy of: ${request.sources.join(", ")}`,
-    };
+    if (pull === null) return description;
+    const executionPlan = ["Pull query", ...explainPull(pull)].join("\n");
+    return { ...description, columns: columnsOfResult(pull.columns), executionPlan };
   }
   if (statement.kind !== "createAs" && statement.kind !== "insertSelect")
     throw new SqlError("EXPLAIN needs a query id, or a statement with a SELECT", statement.at);

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { Admin, Backoff, Producer } from "@vitrine/kafka-client";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { StatementOf, StatementText } from "../language/statement.ts";
-import { relationsOf } from "../planner/sources.ts";
 import { isAdministrator } from "@vitrine/security";
 import { isCreator } from "./authorization.ts";
 import type { Caller, Session } from "./caller.ts";
@@ -129,8 +128,7 @@ class Service implements SqlService {
       this.checkProperties(session.properties);
       // A lookup by key must not wait for the broker, so the followed catalog suffices if it has the names.
       const { state, hasLoaded } = this.#commands;
-      if (!hasLoaded || relationsOf(statement.query).some(({ name }) => !state.sources.has(name)))
-        await this.#refresh();
+      if (!hasLoaded || statement.query.sources.some(({ name }) => !state.sources.has(name))) await this.#refresh();
       return this.#transient.start(statement.query, text, this.#contextOf(session));
     });
   }

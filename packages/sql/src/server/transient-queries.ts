@@ -7,7 +7,7 @@ import type { RegistryAccess } from "../formats/registry-access.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Query } from "../language/statement.ts";
-import { relationsOf } from "../planner/sources.ts";
+import { PullQueries } from "../pull/pull-queries.ts";
 import type { Notice, QueryEvent, QueryResult } from "../queries/query-result.ts";
 import { runTransient } from "../transient/run.ts";
 import { TableViews } from "../views/table-views.ts";
@@ -28,20 +28,22 @@ interface TransientHost {
 
 export class TransientQueries {
   readonly views: TableViews;
+  readonly #pulls: PullQueries;
   readonly #host: TransientHost;
   readonly #reads: OpenReads;
   #sources: readonly SourceDefinition[] = [];
 
   constructor(host: TransientHost, reads: OpenReads) {
     this.views = new TableViews(host);
+    this.#pulls = new PullQueries({ ...host, views: this.views });
     this.#host = host;
     this.#reads = reads;
   }
 
   async start(query: Query, sql: string, context: QueryContext): Promise<QueryResult> {
     const { state, session, properties } = context;
-    const declared = relationsOf(query).flatMap(({ name }) => state.sources.get(name)?.definition ?? []);
-    const { request, catalog } = await planSelect(query, sql, context);
+    const declared = query.sources.flatMap(({ name }) => state.sources.get(name)?.definition ?? []);
+    const { request, catalog, pull: plan, inferred } = await planSelect(query, sql, context);
     // `reconcile` ends only the queries that have a lease.
     for (const source of declared) if (wasDropped(source, state)) throw droppedError(source);
     const lease = this.#reads.open(request, session, properties);
@@ -49,18 +51,16 @@ export class TransientQueries {
     const explainEmpty = () => noticesOfWriters(request.sources, context);
     try {
       if (request.plan === null)
-        return leased(await this.views.pull(query, catalog, { id, signal }), lease, explainEmpty);
-      const isPull = request.kind === "pull";
+        return leased(await this.#pulls.start(query, catalog, { id, signal, plan, inferred }), lease, explainEmpty);
       const from = properties.text("auto.offset.reset") === "earliest" ? "earliest" : "latest";
       const result = await runTransient(request.plan, {
         ...this.#host,
         id,
-        from: isPull ? "earliest" : from,
-        until: isPull ? "end" : "never",
+        from,
         cacheMaxBytes: properties.number("statestore.cache.max.bytes")!,
         idleTimeoutMs: properties.number("idle.timeout.ms"),
       });
-      return leased(isPull && result.kind === "stream" ? { ...result, kind: "pull" } : result, lease, explainEmpty);
+      return leased(result, lease, explainEmpty);
     } catch (error) {
       lease.release();
       throw error;
@@ -140,5 +140,6 @@ function leased(
   }
   if (signal.aborted) result.close();
   else signal.addEventListener("abort", () => result.close(), { once: true });
-  return { id: result.id, kind: result.kind, columns: result.columns, events: events(), close: release };
+  const { id, kind, columns, skipped } = result;
+  return { id, kind, columns, skipped, events: events(), close: release };
 }

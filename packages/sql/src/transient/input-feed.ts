@@ -4,27 +4,20 @@ import type { InputBatch, InputPartition, TopicReader } from "./topic-reader.ts"
 
 export class InputFeed {
   readonly #reader: TopicReader;
-  readonly #stopsAtEnd: boolean;
   /** The task gets only the records that existed at the start. It begins this way if it must load tables. */
   #isBounded: boolean;
   /** Newer records that arrived meanwhile. Their partitions are paused. */
   readonly #held = new Map<InputPartition, InputRecord[]>();
   readonly #queues = new Map<InputPartition, InputQueue>();
 
-  constructor(reader: TopicReader, { stopsAtEnd, loadsTables }: { stopsAtEnd: boolean; loadsTables: boolean }) {
+  constructor(reader: TopicReader, { loadsTables }: { loadsTables: boolean }) {
     this.#reader = reader;
-    this.#stopsAtEnd = stopsAtEnd;
-    this.#isBounded = stopsAtEnd || loadsTables;
+    this.#isBounded = loadsTables;
   }
 
   /** The records from before the start only build up state, and their results are not returned. */
   get isLoading(): boolean {
-    return this.#isBounded && !this.#stopsAtEnd;
-  }
-
-  /** The task has all the records that it may see. */
-  get isExhausted(): boolean {
-    return this.#isBounded && !this.hasLag;
+    return this.#isBounded;
   }
 
   get hasLag(): boolean {

@@ -1,9 +1,6 @@
-import type { Step, TransientPlan } from "../planner/plan.ts";
+import type { TransientPlan } from "../planner/plan.ts";
 import type { ResultRow } from "../queries/query-result.ts";
-import { Aggregator } from "../topology/aggregator.ts";
-import { columnsOfKey, isWindowed, nullRow, type RowKey } from "../topology/flows.ts";
-import type { OnProblem } from "../topology/problems.ts";
-import { projectionOf } from "../topology/row-functions.ts";
+import { columnsOfKey, isWindowed, type RowKey } from "../topology/flows.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
 import type { Row, Value } from "../values/value.ts";
 
@@ -23,14 +20,4 @@ export function resultRowsOf({ root, columns }: TransientPlan): (key: RowKey | n
       return fromKey === "WINDOWSTART" ? key.window.startMs : key.window.endMs;
     });
   return (key, row) => ({ values: row ?? tombstoneOf(key!), key: textOf(key!), isDeleted: row === null });
-}
-
-/** The row of a plan with `isTotal` that has had no input, such as a count of 0. */
-export function emptyTotalOf(step: Step, onProblem: OnProblem): Row {
-  if (step.kind === "project") return projectionOf(step, onProblem, [])(emptyTotalOf(step.input, onProblem));
-  if (step.kind !== "aggregate") throw new Error(`a total cannot end with a ${step.kind} step`);
-  const aggregator = new Aggregator(step.calls, onProblem);
-  const row = [...nullRow(step.groupBy.length)];
-  aggregator.appendResults(aggregator.initial(), row);
-  return [...row, null];
 }

@@ -1,4 +1,4 @@
-/** Runs a push query, or a pull query over a stream, in this process: without a group, and without internal topics. */
+/** Runs a push query in this process: without a group, and without internal topics. */
 import { setImmediate, setTimeout } from "node:timers/promises";
 import type { Engine } from "@vitrine/engine";
 import { StreamsError } from "@vitrine/streams";
@@ -16,7 +16,7 @@ import { InputFeed } from "./input-feed.ts";
 import { inputNotices } from "./input-notices.ts";
 import { PENDING_ROWS_MAX, STATE_BYTES_MAX } from "./limits.ts";
 import { queryError } from "./query-error.ts";
-import { emptyTotalOf, resultRowsOf } from "./result-rows.ts";
+import { resultRowsOf } from "./result-rows.ts";
 import { newStatePath } from "./state-files.ts";
 import { TopicReader } from "./topic-reader.ts";
 
@@ -44,8 +44,6 @@ export interface TransientOptions {
   readonly engine: Engine;
   readonly registry: RegistryAccess;
   readonly from: "earliest" | "latest";
-  /** "end" is the end of the input when the query starts. */
-  readonly until: "end" | "never";
   /** With 0, every update of a table is emitted. */
   readonly cacheMaxBytes: number;
   /** After this long without input, event time follows the wall clock, so that windows close. */
@@ -61,7 +59,7 @@ export async function runTransient(plan: TransientPlan, options: TransientOption
   const requests = sources.map(({ topic, kind }) => ({
     topic,
     // XT10.
-    from: kind === "TABLE" && isStateful && options.until === "never" ? "earliest" : options.from,
+    from: kind === "TABLE" && isStateful ? "earliest" : options.from,
   }));
   await awaitRegistryStart(options.registry, sources);
   const reader = await TopicReader.open(options.engine, requests);
@@ -98,11 +96,11 @@ class TransientQuery {
   #noticesAtMs = performance.now() + NOTICE_INTERVAL_MS;
 
   constructor(plan: TransientPlan, options: TransientOptions, reader: TopicReader, loadsTables: boolean) {
-    const { registry, from, until, cacheMaxBytes, idleTimeoutMs = null, stateDir } = options;
+    const { registry, from, cacheMaxBytes, idleTimeoutMs = null, stateDir } = options;
     this.#plan = plan;
     this.#options = options;
     this.#reader = reader;
-    this.#feed = new InputFeed(reader, { stopsAtEnd: until === "end", loadsTables });
+    this.#feed = new InputFeed(reader, { loadsTables });
     this.#notices = new QueryNotices(plan.root);
     this.#remainingRows = plan.limit ?? Infinity;
     const sources = sourcesOf(plan.root);
@@ -137,18 +135,13 @@ class TransientQuery {
         const startMs = performance.now();
         const hasWork = this.#runSlice();
         const sliceMs = performance.now() - startMs;
-        const isAtEnd = !hasWork && this.#feed.isExhausted && !this.#feed.isLoading;
-        const notices = this.#dueNotices(isAtEnd);
+        const notices = this.#dueNotices();
         const rows = this.#rows;
         this.#rows = [];
         for (let at = 0; at < rows.length && !reader.isClosed; at += ROWS_PER_EVENT_MAX)
           yield { type: "rows", rows: rows.slice(at, at + ROWS_PER_EVENT_MAX) };
         for (const notice of notices) if (!reader.isClosed) yield { type: "notice", notice };
-        if (isAtEnd && !this.#hasRows && this.#plan.isTotal && !reader.isClosed) {
-          const values = emptyTotalOf(this.#plan.root, this.#notices.onProblem);
-          yield { type: "rows", rows: [{ values, key: "[1]", isDeleted: false }] };
-        }
-        if (isAtEnd || reader.isClosed || this.#remainingRows === 0) return;
+        if (reader.isClosed || this.#remainingRows === 0) return;
         // A poll that finds prefetched records does not reach the event loop.
         await (sliceMs > SLOW_SLICE_MS ? setTimeout(sliceMs, undefined, { ref: false }) : setImmediate());
         if (!hasWork && !reader.isClosed) await this.#readInput();
@@ -180,7 +173,7 @@ class TransientQuery {
     }
     if (this.#needsCheckpoint && nowMs >= this.#checkpointAtMs) this.#checkpoint(nowMs);
     if (hasWork) return true;
-    if (feed.isLoading && feed.isExhausted) {
+    if (feed.isLoading && !feed.hasLag) {
       feed.finishLoading();
       return true;
     }
@@ -225,10 +218,10 @@ class TransientQuery {
   }
 
   /** Those that have changed since they were last sent. */
-  #dueNotices(isAtEnd: boolean): Notice[] {
+  #dueNotices(): Notice[] {
     this.#hasRows ||= this.#rows.length > 0;
     const nowMs = performance.now();
-    if (!isAtEnd && nowMs < this.#noticesAtMs) return [];
+    if (this.#remainingRows > 0 && nowMs < this.#noticesAtMs) return [];
     this.#noticesAtMs = nowMs + NOTICE_INTERVAL_MS;
     const all = this.#notices.list(this.#task.metrics());
     const notices = this.#hasRows

@@ -1,6 +1,6 @@
 /** Reads all partitions of some topics, without a group, from offsets that are fixed when it is opened. */
 import type { Engine } from "@vitrine/engine";
-import { Consumer, findTopic, KafkaError, startPositions } from "@vitrine/kafka-client";
+import { Consumer, type ConsumerBatch, findTopic, KafkaError, startPositions } from "@vitrine/kafka-client";
 import { readBinaryStringRecords, type StoredRecord } from "@vitrine/protocol";
 import { SqlError } from "../language/errors.ts";
 import { queryError } from "./query-error.ts";
@@ -12,6 +12,9 @@ const FETCH_LIMITS = {
   fetchMaxBytes: 256 << 10,
   prefetchBytes: 1 << 20,
 };
+/** A scan never waits for new records. */
+const SCAN_LIMITS = { ...FETCH_LIMITS, fetchMaxWaitMs: 20 };
+const BULK_SCAN_LIMITS = { ...SCAN_LIMITS, fetchMaxBytes: 1 << 20, prefetchBytes: 4 << 20 };
 const POLL_RECORDS_MAX = 2_000;
 const POLL_BYTES_MAX = 1 << 20;
 
@@ -37,17 +40,31 @@ export interface InputBatch {
   readonly input: InputPartition;
   /** Keys and values have one character per byte. */
   readonly records: readonly StoredRecord<string>[];
+  readonly reset: ConsumerBatch["reset"];
 }
 
-async function partitionsOf(engine: Engine, { topic: name, from }: TopicRequest): Promise<InputPartition[]> {
+async function offsetQuery(engine: Engine, name: string) {
   const topic = await findTopic(engine, name);
   const partitions = topic.partitions.map(({ partition }) => partition);
-  const query = { topic, partitions, isolation: "committed", deadline: performance.now() + START_TIMEOUT_MS } as const;
+  return { topic, partitions, isolation: "committed", deadline: performance.now() + START_TIMEOUT_MS } as const;
+}
+
+/** By partition, the first record at or after the time, or else the end. */
+export async function offsetsAtTime(
+  engine: Engine,
+  topic: string,
+  timestampMs: number,
+): Promise<ReadonlyMap<number, { readonly offset: number }>> {
+  return startPositions(engine, { ...(await offsetQuery(engine, topic)), start: { from: "timestamp", timestampMs } });
+}
+
+export async function partitionsOf(engine: Engine, { topic: name, from }: TopicRequest): Promise<InputPartition[]> {
+  const query = await offsetQuery(engine, name);
   const [firsts, ends] = await Promise.all([
     startPositions(engine, { ...query, start: { from: "earliest" } }),
     startPositions(engine, { ...query, start: { from: "latest" } }),
   ]);
-  return partitions.map((partition) => {
+  return query.partitions.map((partition) => {
     const [firstOffset, endOffset] = [firsts.get(partition)!.offset, ends.get(partition)!.offset];
     const position = from === "earliest" ? firstOffset : endOffset;
     return { topic: name, partition, firstOffset, endOffset, position, logEnd: endOffset, isPaused: false };
@@ -64,10 +81,10 @@ export class TopicReader {
   readonly #topics: ReadonlyMap<string, InputPartition[]>;
   readonly #closing = new AbortController();
 
-  private constructor(engine: Engine, inputs: readonly InputPartition[]) {
+  private constructor(engine: Engine, inputs: readonly InputPartition[], limits = FETCH_LIMITS) {
     this.#engine = engine;
     this.#consumer = new Consumer(engine, {
-      ...FETCH_LIMITS,
+      ...limits,
       offsetReset: "latest",
       readBatch: readBinaryStringRecords,
     });
@@ -83,6 +100,11 @@ export class TopicReader {
       },
     );
     return new TopicReader(engine, inputs.flat());
+  }
+
+  /** `inputs` are all partitions of a topic. With `isBulk`, it fetches more at a time. */
+  static forScan(engine: Engine, inputs: readonly InputPartition[], { isBulk }: { isBulk: boolean }): TopicReader {
+    return new TopicReader(engine, inputs, isBulk ? BULK_SCAN_LIMITS : SCAN_LIMITS);
   }
 
   /** It grows when a topic gets more partitions. */
@@ -115,7 +137,7 @@ export class TopicReader {
     }
     return batches.map(({ topic, partition, records, reset }) => {
       if (reset?.reason === "topic_recreated") throw deletedError(topic);
-      return { input: this.input(topic, partition), records };
+      return { input: this.input(topic, partition), records, reset };
     });
   }
 

@@ -73,6 +73,7 @@ function reading(result: QueryResult) {
   return {
     result,
     notices,
+    until,
     rows: (count = Infinity) => until(() => rows.length >= count).then(() => rows.splice(0)),
     notice: (reason: Notice["reason"]) => until(() => notices.has(reason)).then(() => notices.get(reason)),
   };
@@ -82,11 +83,11 @@ const parse = (sql: string) => parseStatement(splitScript(sql)[0]!);
 
 async function start(sql: string, options: Partial<TransientOptions> = {}) {
   const plan = planTransient((parse(sql) as StatementOf<"select">).query, definitions.catalog);
-  const defaults = { id: "q", registry: null, from: "latest", until: "never", cacheMaxBytes: 0, stateDir } as const;
+  const defaults = { id: "q", registry: null, from: "latest", cacheMaxBytes: 0, stateDir } as const;
   return reading(await runTransient(plan, { ...defaults, engine: broker.engine, ...options }));
 }
 
-const ALL = { from: "earliest", until: "end" } as const;
+const ALL = { from: "earliest" } as const;
 
 test("a push query sees exactly the records after its start, also in new partitions, up to its LIMIT", async () => {
   await create("STREAM", "pushed", [["old", { n: 0 }]]);
@@ -107,7 +108,7 @@ test("a push query sees exactly the records after its start, also in new partiti
   expect(await (await start("SELECT id FROM pushed EMIT CHANGES LIMIT 0;")).rows()).toEqual([]);
 });
 
-test("XT12: partitions are merged by timestamp, so no record is late, and the query ends where it started", async () => {
+test("XT12: partitions are merged by timestamp, so no record is late", async () => {
   await create("STREAM", "merged", [], 3);
   for (const partition of [0, 1])
     await write(
@@ -117,10 +118,9 @@ test("XT12: partitions are merged by timestamp, so no record is late, and the qu
     );
   const query = await start(
     `SELECT WINDOWSTART, COUNT(*) FROM merged
-    WINDOW TUMBLING (SIZE 2 SECONDS, GRACE PERIOD 0 SECONDS) GROUP BY v EMIT FINAL;`,
+    WINDOW TUMBLING (SIZE 2 SECONDS, GRACE PERIOD 0 SECONDS) GROUP BY v EMIT FINAL LIMIT 2;`,
     { ...ALL, cacheMaxBytes: 1 << 20 },
   );
-  await write("merged", [[null, { v: "x" }, 9_000]]);
   expect(await query.rows()).toEqual(["0,2000", "2000,2000"]);
   expect(query.notices.get("late")).toBeUndefined();
   expect(readdirSync(join(stateDir, "push-queries"))).toEqual([]);
@@ -133,7 +133,7 @@ test("the cache is flushed when the input pauses, and without it every update is
     ["a", {}],
   ]);
   const sql = "SELECT id, COUNT(*) FROM counted GROUP BY id EMIT CHANGES;";
-  expect(await (await start(sql, ALL)).rows()).toEqual(["a,1", "a,2", "a,3"]);
+  expect(await (await start(sql, ALL)).rows(3)).toEqual(["a,1", "a,2", "a,3"]);
   const cached = await start(sql, { from: "earliest", cacheMaxBytes: 1 << 20 });
   await write("counted", [["b", {}]]);
   const rows: string[] = [];
@@ -175,30 +175,35 @@ test("an empty result explains itself", async () => {
   ]);
   await create("STREAM", "nothing");
   await create("TABLE", "keyless", [[null, {}]]);
-  const reasons = async (sql: string) => {
+  const expectNotices = async (sql: string, ...expected: string[]) => {
     const query = await start(sql, ALL);
-    expect(await query.rows()).toEqual([]);
-    // A slow machine also sends notices before the end, so their order varies.
-    return new Set(Array.from(query.notices.values(), ({ reason, count }) => `${reason} ${count}`));
+    const seen = () => new Set(Array.from(query.notices.values(), ({ reason, count }) => `${reason} ${count}`));
+    await query.until(() => expected.every((notice) => seen().has(notice)));
+    expect([await query.rows(0), seen()]).toEqual([[], new Set(expected)]);
   };
   const bad = ["unreadable 1", "null_value 1"];
-  expect(await reasons("SELECT * FROM nothing;")).toEqual(new Set(["empty_input null"]));
-  expect(await reasons("SELECT * FROM odd WHERE n > 1;")).toEqual(new Set([...bad, "filtered 2"]));
-  expect(await reasons("SELECT * FROM odd o JOIN keyless k ON o.id = k.id EMIT CHANGES;")).toEqual(
-    new Set(["unreadable 1", "null_key 1", "null_value 1", "no_join_match 2"]),
-  );
-  expect(await reasons("SELECT * FROM odd o JOIN nothing n WITHIN 1 HOUR ON o.id = n.id EMIT CHANGES;")).toEqual(
-    new Set(["empty_input null", ...bad, "no_join_match 2"]),
-  );
-  expect(
-    await reasons(
-      `SELECT COUNT(*) FROM odd
-    WINDOW TUMBLING (SIZE 1 SECOND, GRACE PERIOD 1 SECOND) GROUP BY id EMIT FINAL;`,
+  await Promise.all([
+    expectNotices("SELECT * FROM nothing EMIT CHANGES;", "empty_input null"),
+    expectNotices("SELECT * FROM odd WHERE n > 1 EMIT CHANGES;", ...bad, "filtered 2"),
+    expectNotices(
+      "SELECT * FROM odd o JOIN keyless k ON o.id = k.id EMIT CHANGES;",
+      ...bad,
+      "null_key 1",
+      "no_join_match 2",
     ),
-  ).toEqual(new Set([...bad, "late 1", "window_open 2"]));
-  const total = await start("SELECT COUNT(*) + 1, COUNT(n) FROM odd WHERE n > 1;", ALL);
-  expect(await total.rows()).toEqual(["1,0"]);
-  expect(await reasons("SELECT COUNT(*) FROM nothing GROUP BY 1;")).toEqual(new Set(["empty_input null"]));
+    expectNotices(
+      "SELECT * FROM odd o JOIN nothing n WITHIN 1 HOUR ON o.id = n.id EMIT CHANGES;",
+      ...bad,
+      "empty_input null",
+      "no_join_match 2",
+    ),
+    expectNotices(
+      "SELECT COUNT(*) FROM odd WINDOW TUMBLING (SIZE 1 SECOND, GRACE PERIOD 1 SECOND) GROUP BY id EMIT FINAL;",
+      ...bad,
+      "late 1",
+      "window_open 2",
+    ),
+  ]);
   const expired = { topic: "t", partition: 0, firstOffset: 3, endOffset: 3, position: 3, logEnd: 3, isPaused: false };
   expect(inputNotices([expired], new Set(), "")[0]!.message).toContain("Retention uses record timestamps");
   const notice = await (await start("SELECT * FROM odd EMIT CHANGES;")).notice("started_at_latest");

@@ -17,10 +17,19 @@ export const SLOT_TIMEOUT_MS = 15_000;
 export const SLOT_TAKEOVER_MS = 7_000;
 /** Processing time of one pull query, without the time that it waits for other work or for its client. */
 export const PULL_BUSY_MAX_MS = 30_000;
+/** Added for each record that is read from a topic, so that a scan of any length can finish. */
+export const PULL_BUSY_PER_RECORD_MS = 1;
+export const SCAN_STALL_MAX_MS = 30_000;
+/** The rows, keys and groups that one pull query holds in memory. */
+export const PULL_MEMORY_BYTES = 48 * 1024 ** 2;
+/** How far a query over undeclared topics runs ahead of its response. The gateway waits 330 s for one to begin. */
+export const TYPE_CHECK_ROWS_MAX = 1_000_000;
+export const TYPE_CHECK_MAX_MS = 240_000;
+export const WIDENINGS_MAX = 32;
 /** How long a client may stop reading the result of a pull query. */
 export const PULL_UNREAD_MAX_MS = 60_000;
 /** Disk space of one pull query for sorting, grouping and joining. */
-export const SCRATCH_BYTES_MAX = 1024 ** 3;
+export const SCRATCH_BYTES_MAX = 2 * 1024 ** 3;
 
 /** Of one server. They do not count as push queries. */
 export const SUBSCRIPTIONS_MAX = 10_000;

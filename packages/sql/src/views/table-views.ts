@@ -3,16 +3,11 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { Engine } from "@vitrine/engine";
-import type { Catalog, SourceDefinition } from "../catalog/definitions.ts";
+import type { SourceDefinition } from "../catalog/definitions.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import { SqlError } from "../language/errors.ts";
-import type { Query } from "../language/statement.ts";
-import type { QueryResult } from "../queries/query-result.ts";
 import { ChangeFeed, type ChangeEvent } from "./changes/change-feed.ts";
 import { VIEW_FILE_UNUSED_MS, VIEW_IDLE_MS, VIEWS_OPEN_MAX } from "./limits.ts";
-import { planPull } from "./pull/plan-pull.ts";
-import { PullResult } from "./pull/pull-result.ts";
-import { ScanScheduler } from "./pull/scan-scheduler.ts";
 import { TableView } from "./table-view.ts";
 import { deleteViewFile } from "./view-store.ts";
 
@@ -31,7 +26,6 @@ export class TableViews {
   readonly #directory: string;
   readonly #views = new Map<string, TableView>();
   readonly #feeds = new WeakMap<TableView, ChangeFeed>();
-  readonly #scheduler = new ScanScheduler();
   readonly #timer = setInterval(() => this.#closeIdle(), IDLE_CHECK_MS).unref();
   #closedBy: SqlError | null = null;
 
@@ -45,27 +39,6 @@ export class TableViews {
     }
   }
 
-  /** Runs a query without EMIT over tables, or without FROM. Resolves once the views are current. */
-  async pull(query: Query, catalog: Catalog, options: { id: string; signal: AbortSignal }): Promise<QueryResult> {
-    const { id, signal } = options;
-    const plan = planPull(query, catalog);
-    const views: TableView[] = [];
-    let releaseSlot: (() => void) | null = null;
-    const release = () => {
-      releaseSlot?.();
-      for (const view of views) this.#release(view);
-    };
-    try {
-      for (const source of plan.sources) views.push(this.#acquire(source));
-      const inputs = await Promise.all(views.map(async (view) => ({ view, store: await view.current(signal) })));
-      if (plan.isComplex) releaseSlot = await this.#scheduler.acquire(signal);
-      return new PullResult({ id, plan, inputs, signal, scheduler: this.#scheduler, release });
-    } catch (error) {
-      release();
-      throw error;
-    }
-  }
-
   /**
    * The table's columns, its rows (or its changes since the cursor), and then its changes. The first event follows once
    * the view is current. It ends when the signal is aborted, and throws if that has a `SqlError` as its reason.
@@ -73,14 +46,14 @@ export class TableViews {
   async *subscribe(source: SourceDefinition, cursor: string | null, signal: AbortSignal): AsyncGenerator<ChangeEvent> {
     if (source.kind !== "TABLE")
       throw new SqlError(`${source.name} is a stream, not a table; use SELECT * FROM ${source.name} EMIT CHANGES`);
-    const view = this.#acquire(source);
+    const view = this.acquire(source);
     try {
       // A cursor may come from a server that was further ahead.
       await view.current(signal, 0);
       if (!this.#feeds.has(view)) this.#feeds.set(view, new ChangeFeed(view));
       yield* this.#feeds.get(view)!.read(cursor, signal);
     } finally {
-      this.#release(view);
+      this.release(view);
     }
   }
 
@@ -101,7 +74,8 @@ export class TableViews {
     for (const name of this.#views.keys()) this.#close(name, this.#closedBy);
   }
 
-  #acquire(source: SourceDefinition): TableView {
+  /** The view stays open until it is released. */
+  acquire(source: SourceDefinition): TableView {
     if (this.#closedBy !== null) throw this.#closedBy;
     const known = this.#views.get(source.name)?.source ?? source;
     if (known !== source && JSON.stringify(known) !== JSON.stringify(source)) this.drop(source.name);
@@ -110,7 +84,7 @@ export class TableViews {
     return view;
   }
 
-  #release(view: TableView): void {
+  release(view: TableView): void {
     view.users--;
     view.usedAtMs = performance.now();
   }

@@ -14,8 +14,9 @@ import type { Notice } from "../queries/query-result.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
 import { formatCursor, parseCursor } from "./changes/state/cursor.ts";
 import { CATCH_UP_TIMEOUT_MS, PULL_BUSY_MAX_MS, PULL_UNREAD_MAX_MS, SLOT_TAKEOVER_MS, SLOTS_MAX } from "./limits.ts";
-import { planPull } from "./pull/plan-pull.ts";
-import { PullResult } from "./pull/pull-result.ts";
+import { planPull } from "../pull/plan-pull.ts";
+import { PullQueries } from "../pull/pull-queries.ts";
+import { PullResult } from "../pull/pull-result.ts";
 import { TableViews } from "./table-views.ts";
 import { ViewStore } from "./view-store.ts";
 
@@ -31,6 +32,7 @@ const catalog: Catalog = {
 };
 const { signal } = new AbortController();
 const opened: TableViews[] = [];
+const queries = new Map<TableViews, PullQueries>();
 let broker: OneBroker;
 let admin: Admin;
 let views: TableViews;
@@ -61,8 +63,13 @@ async function write(topic: string, records: readonly Written[], producer = new 
   for (const each of opened) each.noteWrite(topic);
 }
 
+function pull(sql: string, on = views) {
+  if (!queries.has(on)) queries.set(on, new PullQueries({ engine: broker.engine, registry: null, views: on }));
+  return queries.get(on)!.start(queryOf(sql), catalog, { id: "q", signal });
+}
+
 async function run(sql: string, on = views) {
-  const { columns, events } = await on.pull(queryOf(sql), catalog, { id: "q", signal });
+  const { columns, events } = await pull(sql, on);
   const writers = columns.map(({ type }) => jsonWriterFor(type));
   const rows: string[] = [];
   const notices: Notice[] = [];
@@ -184,7 +191,7 @@ describe("pull queries", () => {
     ["SELECT id FROM users HAVING n > 1", "HAVING needs an aggregation"],
     ["SELECT id FROM users WHERE COUNT(*) > 1", "not allowed in WHERE"],
     ["SELECT ROWOFFSET FROM users", "ROWOFFSET is not available"],
-    ["SELECT EXPLODE(ARRAY[1]) FROM users", "table function EXPLODE"],
+    ["SELECT EXPLODE(ARRAY[1]), COUNT(*) FROM users", "table function EXPLODE"],
     ["SELECT COUNT(*) FROM users WINDOW TUMBLING (SIZE 1 DAY) GROUP BY id", "WINDOW is not supported"],
     ["SELECT id FROM users JOIN cities ON v = size JOIN pairs ON a = n", "before its table is joined"],
   ])("rejects %s", (sql, message) => expect(() => planPull(queryOf(sql), catalog)).toThrow(message));
@@ -206,7 +213,7 @@ describe("pull queries", () => {
     );
     expect(await rowsOf("SELECT v FROM many ORDER BY v DESC LIMIT 2")).toBe("1199 1198");
     expect(await rowsOf("SELECT COUNT(*), MIN(b.k) FROM many a FULL JOIN many b ON a.v = b.v + 1")).toBe("1201,k0");
-    const scan = () => views.pull(queryOf("SELECT * FROM many ORDER BY v"), catalog, { id: "q", signal });
+    const scan = () => pull("SELECT * FROM many ORDER BY v");
     const running = await Promise.all(Array.from({ length: SLOTS_MAX }, scan));
     // On a loaded host, the waiting query could otherwise take a slot over.
     vi.spyOn(PullResult.prototype, "unreadMs").mockReturnValue(0);
@@ -221,7 +228,7 @@ describe("pull queries", () => {
   test("XV8 a scan returns each lasting key once while all rows change", async () => {
     await create("moving");
     await write("moving", numbered(1_200, 0));
-    const { events } = await views.pull(queryOf("SELECT k, v FROM moving"), catalog, { id: "q", signal });
+    const { events } = await pull("SELECT k, v FROM moving");
     const rows: (readonly unknown[])[] = [];
     for await (const event of events) {
       if (event.type !== "rows") continue;
@@ -237,7 +244,7 @@ describe("pull queries", () => {
   test("XV9 a query that waits for a slot takes that of the slowest reader", async () => {
     const sql = "SELECT id FROM users ORDER BY n";
     const unread = [];
-    while (unread.length < SLOTS_MAX) unread.push(await views.pull(queryOf(sql), catalog, { id: "q", signal }));
+    while (unread.length < SLOTS_MAX) unread.push(await pull(sql));
     const timers = vi.spyOn(globalThis, "setInterval");
     const takeover = () => timers.mock.calls.find(([, delayMs]) => delayMs === SLOT_TAKEOVER_MS)?.[0];
     const waiting = rowsOf(sql);
@@ -252,13 +259,12 @@ describe("pull queries", () => {
   });
 
   test("a query ends when it takes too long, or is not read", async () => {
-    const start = (sql: string) => views.pull(queryOf(sql), catalog, { id: "q", signal });
     const timers = vi.spyOn(globalThis, "setTimeout");
-    const unread = await start("SELECT * FROM users");
+    const unread = await pull("SELECT * FROM users");
     timers.mock.calls.find(([, delayMs]) => delayMs === PULL_UNREAD_MAX_MS)![0]();
     await expect(Array.fromAsync(unread.events)).rejects.toThrow("was not read for 60 seconds");
 
-    const slow = await start("SELECT COUNT(*) FROM users a JOIN users b ON a.n < b.n");
+    const slow = await pull("SELECT COUNT(*) FROM users a JOIN users b ON a.n < b.n");
     // The clock jumps within one slice and then returns, so that the broker does not notice.
     const now = performance.now.bind(performance);
     vi.spyOn(ViewStore.prototype, "readRows").mockImplementationOnce(() => {

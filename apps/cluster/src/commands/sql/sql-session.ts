@@ -126,7 +126,7 @@ export class SqlSession {
       }
     } finally {
       await query?.end(isComplete);
-      if (signal.aborted && !isComplete && !["SELECT", "PRINT"].includes(keyword))
+      if (signal.aborted && !isComplete && !["SELECT", "WITH", "PRINT"].includes(keyword))
         warn("The statement was interrupted, but the server may still complete it.");
     }
     if (isComplete) return;

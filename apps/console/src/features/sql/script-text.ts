@@ -67,7 +67,8 @@ export function textToRun(script: string, from: number, to: number): string {
 /** The script's query with its variables and settings, without the statements that must not run twice. */
 export function rerunText(script: string): string {
   const isKept = (text: string) =>
-    /^(?:SELECT|PRINT|SET|UNSET|DEFINE|UNDEFINE)\b/i.test(text) && !/^SET\s+'[\w.]*auto\.offset\.reset'/i.test(text);
+    /^(?:SELECT|WITH|PRINT|SET|UNSET|DEFINE|UNDEFINE)\b/i.test(text) &&
+    !/^SET\s+'[\w.]*auto\.offset\.reset'/i.test(text);
   return splitScript(script)
     .flatMap(({ text }) => (isKept(text) ? [text] : []))
     .join("\n");

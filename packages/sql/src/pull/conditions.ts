@@ -1,15 +1,16 @@
 /** Finds the parts of WHERE and ON that narrow a search. The whole condition is still applied to each row (XV6). */
-import { compileExpression } from "../../expressions/compile.ts";
-import { findFunction } from "../../functions/registry.ts";
-import { SqlError, ValueError } from "../../language/errors.ts";
-import { type Expression, findNodes } from "../../language/expression.ts";
-import { BIGINT, type SqlType, TIMESTAMP } from "../../language/types.ts";
-import { slotsIn } from "../../planner/stage.ts";
-import { commonType } from "../../values/cast.ts";
-import type { Value } from "../../values/value.ts";
-import type { RowLayout } from "../row-layout.ts";
-import { AFTER_ALL, sortKeyFor } from "../sort-key.ts";
-import { ALL_KEYS, type KeyRange } from "../view-store.ts";
+import { compileExpression } from "../expressions/compile.ts";
+import { findFunction } from "../functions/registry.ts";
+import { SqlError, ValueError } from "../language/errors.ts";
+import { type Expression, findNodes } from "../language/expression.ts";
+import { BIGINT, type SqlType, TIMESTAMP } from "../language/types.ts";
+import type { PseudoColumn } from "../planner/plan.ts";
+import { slotsIn } from "../planner/stage.ts";
+import { commonType } from "../values/cast.ts";
+import type { Value } from "../values/value.ts";
+import type { RowLayout } from "../views/row-layout.ts";
+import { AFTER_ALL, sortKeyFor } from "../views/sort-key.ts";
+import { ALL_KEYS, type KeyRange } from "../views/view-store.ts";
 
 /** With more combinations of key values, only the leading columns are used. */
 const KEY_RANGES_MAX = 100_000;
@@ -41,17 +42,18 @@ export function joinKeysOf(condition: Expression, firstRightSlot: number): JoinK
   });
 }
 
-/** The ranges, in order, outside which no row of the first table matches. `isLookup`: they name whole keys. */
+/** The ranges, in order, outside which no row matches. `slots` are those of the layout's columns in the condition. */
 export function keyRangesOf(
   condition: Expression | null,
   layout: RowLayout,
+  slots: readonly number[],
   windowSizeMs: number | null,
 ): { readonly ranges: readonly KeyRange[]; readonly isLookup: boolean } {
   let prefixes = [""];
   let columns = 0;
   for (; condition !== null && columns < layout.keyCount; columns++) {
     const type = layout.types[columns]!;
-    const values = possibleValues(condition, columns, type);
+    const values = possibleValues(condition, slots[columns]!, type);
     if (values === null || values.length * prefixes.length > KEY_RANGES_MAX) break;
     const keys = [...new Set(values.map(sortKeyFor(type)))].toSorted();
     prefixes = prefixes.flatMap((prefix) => keys.map((key) => prefix + key));
@@ -59,11 +61,13 @@ export function keyRangesOf(
   if (condition === null || columns === 0) return { ranges: [ALL_KEYS], isLookup: false };
   const isLookup = columns === layout.keyCount;
   const { from, to } =
-    isLookup && layout.windowStart !== null ? windowRange(condition, layout.windowStart, windowSizeMs) : ALL_KEYS;
+    isLookup && layout.windowStart !== null
+      ? windowRange(condition, slots[layout.windowStart]!, windowSizeMs)
+      : ALL_KEYS;
   return { ranges: prefixes.map((prefix) => ({ from: prefix + from, to: prefix + to })), isLookup };
 }
 
-function comparedType(first: SqlType, second: SqlType): SqlType | null {
+export function comparedType(first: SqlType, second: SqlType): SqlType | null {
   const isPair = (a: string, b: string) =>
     [first, second]
       .map(({ kind }) => kind)
@@ -74,7 +78,7 @@ function comparedType(first: SqlType, second: SqlType): SqlType | null {
   return commonType(first, second);
 }
 
-function conjunctsOf(node: Expression): Expression[] {
+export function conjunctsOf(node: Expression): Expression[] {
   return node.kind === "binary" && node.operator === "AND"
     ? [...conjunctsOf(node.left), ...conjunctsOf(node.right)]
     : [node];
@@ -82,7 +86,9 @@ function conjunctsOf(node: Expression): Expression[] {
 
 function isVolatile(root: Expression): boolean {
   const calls = findNodes(root, (node) => {
-    const definition = node.kind === "call" ? findFunction(node.name) : undefined;
+    // UNIX_TIMESTAMP and UNIX_DATE read the clock only without an argument.
+    if (node.kind !== "call" || (node.name.startsWith("UNIX_") && node.args.length > 0)) return false;
+    const definition = findFunction(node.name);
     return definition?.kind === "scalar" && definition.isVolatile === true;
   });
   return calls.length > 0;
@@ -100,8 +106,11 @@ function isSlot(node: Expression, index: number): boolean {
 function constantAs(node: Expression, type: SqlType): Value | undefined {
   if (!isConstant(node)) return undefined;
   try {
+    const { kind } = compileExpression(node).type;
     // Many integers and decimals equal the same DOUBLE.
-    if (type.kind !== "DOUBLE" && compileExpression(node).type.kind === "DOUBLE") return undefined;
+    if (type.kind !== "DOUBLE" && kind === "DOUBLE") return undefined;
+    if (type.kind === "BIGINT" && (kind === "TIMESTAMP" || kind === "DATE"))
+      return compileExpression({ kind: "cast", operand: node, type: TIMESTAMP }).evaluate([]);
     return compileExpression(node, type).evaluate([]);
   } catch (error) {
     if (error instanceof SqlError || error instanceof ValueError) return undefined;
@@ -125,15 +134,41 @@ function possibleValues(node: Expression, slot: number, type: SqlType): Value[] 
   return values.every((value) => value !== undefined) ? values : null;
 }
 
-/** The keys of the window starts that the bounds allow. A session's size is null. */
-function windowRange(condition: Expression, startSlot: number, sizeMs: number | null): KeyRange {
-  let [lowMs, highMs] = [-Infinity, Infinity];
+/** The integers that a condition allows in a column. Both bounds are inclusive. */
+export interface Bounds {
+  readonly low: number;
+  readonly high: number;
+  /** Null unless the condition lists them. */
+  readonly values: readonly Value[] | null;
+}
+
+export interface ScanBounds {
+  readonly partitions: Bounds;
+  readonly offsets: Bounds;
+  readonly timesMs: Bounds;
+}
+
+/** XQ3. */
+export function scanBoundsOf(condition: Expression | null, slotOf: (name: PseudoColumn) => number): ScanBounds {
+  return {
+    partitions: boundsOf(condition, slotOf("ROWPARTITION")),
+    offsets: boundsOf(condition, slotOf("ROWOFFSET")),
+    timesMs: boundsOf(condition, slotOf("ROWTIME")),
+  };
+}
+
+function boundsOf(condition: Expression | null, slot: number): Bounds {
+  if (condition === null) return { low: -Infinity, high: Infinity, values: null };
+  const values = possibleValues(condition, slot, BIGINT);
+  const listed = values?.map(Number).toSorted((a, b) => a - b);
+  let [low, high] = [listed?.[0] ?? -Infinity, listed?.at(-1) ?? Infinity];
   const narrow = (column: Expression, operator: string, other: Expression) => {
-    const isEnd = isSlot(column, startSlot + 1);
-    const boundMs = isEnd || isSlot(column, startSlot) ? constantAs(other, BIGINT) : undefined;
-    if (typeof boundMs !== "number") return;
-    if (!operator.startsWith(">")) highMs = Math.min(highMs, boundMs);
-    if (!operator.startsWith("<")) lowMs = Math.max(lowMs, boundMs - (isEnd ? (sizeMs ?? Infinity) : 0));
+    const isConverted = column.kind === "call" && column.name === "FROM_UNIXTIME";
+    if (!isSlot(isConverted ? column.args[0]! : column, slot)) return;
+    const bound = constantAs(other, isConverted && other.kind === "string" ? TIMESTAMP : BIGINT);
+    if (typeof bound !== "number") return;
+    if (!operator.startsWith(">")) high = Math.min(high, bound - Number(operator === "<"));
+    if (!operator.startsWith("<")) low = Math.max(low, bound + Number(operator === ">"));
   };
   for (const node of conjunctsOf(condition)) {
     if (node.kind === "between" && !node.isNegated) {
@@ -144,6 +179,14 @@ function windowRange(condition: Expression, startSlot: number, sizeMs: number | 
       narrow(node.right, MIRRORED.get(node.operator)!, node.left);
     }
   }
+  return { low, high, values };
+}
+
+/** The keys of the window starts that the bounds allow. A session's size is null. */
+function windowRange(condition: Expression, startSlot: number, sizeMs: number | null): KeyRange {
+  const [start, end] = [boundsOf(condition, startSlot), boundsOf(condition, startSlot + 1)];
+  const lowMs = Math.max(start.low, end.low - (sizeMs ?? Infinity));
+  const highMs = Math.min(start.high, end.high);
   const encode = sortKeyFor(BIGINT);
   return {
     from: Number.isSafeInteger(lowMs) ? encode(lowMs) : "",

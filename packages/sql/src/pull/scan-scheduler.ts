@@ -1,8 +1,8 @@
 /** Limits the queries that need temporary space, and lets only one scan run per turn of the event loop (XV8). */
 import { setImmediate } from "node:timers/promises";
-import { SqlError } from "../../language/errors.ts";
-import { SLOT_TAKEOVER_MS, SLOT_TIMEOUT_MS, SLOTS_MAX } from "../limits.ts";
-import { cancellationOf } from "../table-view.ts";
+import { SqlError } from "../language/errors.ts";
+import { SLOT_TAKEOVER_MS, SLOT_TIMEOUT_MS, SLOTS_MAX } from "../views/limits.ts";
+import { cancellationOf } from "../views/table-view.ts";
 
 export interface SlotHolder {
   /** The total time for which it has waited for its client; 0 while it is not waiting. */

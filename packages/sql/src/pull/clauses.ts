@@ -1,0 +1,107 @@
+/** Resolves and checks the expressions of one SELECT. */
+import { SqlError } from "../language/errors.ts";
+import { type Expression, rewrite } from "../language/expression.ts";
+import type { Join, OrderItem, Query } from "../language/statement.ts";
+import { formatType } from "../language/types.ts";
+import { requireCondition, requireScalar, typeOf, callsIn } from "../planner/expression-checks.ts";
+import type { FunctionCall } from "../planner/plan.ts";
+import { isWindowBound } from "../planner/scope.ts";
+import { expandSelectList, type SelectedColumn } from "../planner/select-list.ts";
+import { slotsIn } from "../planner/stage.ts";
+import { isCompound } from "../values/compare.ts";
+import { defineJoinKey } from "./plan-from.ts";
+import type { Column, QueryScope } from "./query-scope.ts";
+
+export interface Clauses {
+  readonly joins: readonly Join[];
+  readonly where: Expression | null;
+  readonly groupBy: readonly Expression[];
+  readonly partitionBy: readonly Expression[];
+  readonly columns: readonly SelectedColumn[];
+  readonly orderBy: readonly OrderItem[];
+  /** The expressions of `columns`, `orderBy`, and then HAVING if there is one. */
+  readonly outputs: readonly Expression[];
+  readonly aggregates: readonly FunctionCall[];
+  readonly isGrouped: boolean;
+  /** Every reference to a column. */
+  readonly used: readonly Column[];
+}
+
+export function resolveClauses(query: Query, scope: QueryScope): Clauses {
+  const scalar = (written: Expression, clause: string) => {
+    requireScalar(written, clause);
+    const expression = scope.resolve(written);
+    if (clause.endsWith(" BY")) typeOf(expression);
+    else requireCondition(expression, clause);
+    return expression;
+  };
+  const joins = query.joins.map((join) => ({ ...join, on: scalar(join.on, "ON") }));
+  if (joins.length > 0) defineJoinKey(scope, joins.at(-1)!);
+  const where = query.where && scalar(query.where, "WHERE");
+  const partitionBy = query.partitionBy.map((written) => scalar(written, "PARTITION BY"));
+  const columns = expandSelectList(query, scope);
+  const groupBy = query.groupBy
+    .map((written) => scalar(groupedAs(written, columns, scope), "GROUP BY"))
+    .filter((expression) => {
+      // WINDOW groups by its bounds anyway.
+      const column = scope.columnOf(expression);
+      return column?.relation !== null || !isWindowBound(column);
+    });
+  const having = query.having === null ? [] : [scope.resolve(withAliases(query.having, columns, scope))];
+  for (const condition of having) requireCondition(condition, "HAVING");
+  const orderBy = query.orderBy.map((item) => ({ ...item, expression: resolveOrder(item.expression, columns, scope) }));
+
+  const outputs = [...[...columns, ...orderBy].map(({ expression }) => expression), ...having];
+  const subqueryInputs = [...scope.subqueries.values()].flatMap(({ parameters, comparison }) =>
+    comparison === null ? parameters : [...parameters, comparison.left],
+  );
+  const aggregates = callsIn("aggregate", [...outputs, ...subqueryInputs]);
+  const isGrouped = query.groupBy.length > 0 || aggregates.length > 0;
+  checkCombination(query, scope, isGrouped);
+  const conditions = [...joins.map(({ on }) => on), ...(where === null ? [] : [where])];
+  const used = [...conditions, ...groupBy, ...outputs, ...subqueryInputs].flatMap((expression) => slotsIn(expression));
+  return { joins, where, groupBy, partitionBy, columns, orderBy, outputs, aggregates, isGrouped, used };
+}
+
+function checkCombination({ having, window, partitionBy: [key] }: Query, scope: QueryScope, isGrouped: boolean): void {
+  if (having !== null && !isGrouped)
+    throw new SqlError("HAVING needs an aggregation; add GROUP BY, or use WHERE", having.at);
+  if (window !== null && !isGrouped)
+    throw new SqlError("WINDOW needs an aggregation; add GROUP BY, or remove WINDOW", window.at);
+  if (key !== undefined && (isGrouped || scope.relations[0]?.source.kind !== "STREAM"))
+    throw new SqlError("PARTITION BY needs a stream that is not aggregated; remove it", key.at);
+}
+
+function selectedAs(node: Expression, columns: readonly SelectedColumn[]): Expression | undefined {
+  if (node.kind === "number") return /^\d+$/.test(node.text) ? columns[Number(node.text) - 1]?.expression : undefined;
+  if (node.kind !== "column" || node.source !== null) return undefined;
+  return columns.find(({ name }) => name === node.name)?.expression;
+}
+
+/** The sources' columns come first. Resolving leaves the slots of the inserted expressions as they are. */
+function withAliases(written: Expression, columns: readonly SelectedColumn[], scope: QueryScope): Expression {
+  return rewrite(written, (node) =>
+    node.kind === "column" && scope.columnsNamed(node.name).length === 0 ? selectedAs(node, columns) : undefined,
+  );
+}
+
+/** `SELECT COUNT(*) ... GROUP BY 1` is ksqlDB's way to write one group, so that number stays a constant. */
+function groupedAs(written: Expression, columns: readonly SelectedColumn[], scope: QueryScope): Expression {
+  if (written.kind !== "number") return withAliases(written, columns, scope);
+  const selected = selectedAs(written, columns);
+  return selected === undefined || callsIn("aggregate", [selected]).length > 0 ? written : selected;
+}
+
+/** A name alone is a result column if there is one. */
+function resolveOrder(written: Expression, columns: readonly SelectedColumn[], scope: QueryScope): Expression {
+  const selected = selectedAs(written, columns);
+  if (written.kind === "number" && selected === undefined)
+    throw new SqlError(`ORDER BY ${written.text} is not a result column; use 1 to ${columns.length}`, written.at);
+  if (written.kind === "string")
+    throw new SqlError("ORDER BY a string literal has no effect; write a column name without quotes", written.at);
+  const expression = selected ?? scope.resolve(withAliases(written, columns, scope));
+  const type = typeOf(expression);
+  if (isCompound(type))
+    throw new SqlError(`${formatType(type)} values have no order; order by one of their elements`, written.at);
+  return expression;
+}

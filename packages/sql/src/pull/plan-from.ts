@@ -1,0 +1,140 @@
+/** Plans the scans and joins of one SELECT (XQ3, XQ5). */
+import { SqlError } from "../language/errors.ts";
+import type { Expression } from "../language/expression.ts";
+import { formatName } from "../language/names.ts";
+import type { Join } from "../language/statement.ts";
+import { BIGINT } from "../language/types.ts";
+import { isWindowBound, type ScopeColumn } from "../planner/scope.ts";
+import { rowLayoutOf } from "../views/row-layout.ts";
+import { joinKeysOf, keyRangesOf, scanBoundsOf } from "./conditions.ts";
+import type { Scan, SelectPlan } from "./plan.ts";
+import type { Column, QueryScope } from "./query-scope.ts";
+import { localizeIn, type StepBuilder } from "./step-builder.ts";
+
+/** Its expressions are resolved. */
+interface FromClause {
+  readonly joins: readonly Join[];
+  readonly where: Expression | null;
+  /** For each relation, its plan if it is a subquery. */
+  readonly derived: readonly (SelectPlan | undefined)[];
+  readonly used: readonly Column[];
+  readonly isOrdered: boolean;
+}
+
+interface Side {
+  readonly scan: Scan;
+  readonly columns: readonly ScopeColumn[];
+}
+
+export interface PlannedFrom {
+  readonly from: Scan | null;
+  /** Null for a subquery that does not select ROWTIME. */
+  readonly time: Column | null;
+  /** The columns that restore the order of the records, which a table's copy does not keep. */
+  readonly arrival: readonly Column[];
+}
+
+const columnOf = ({ index, type }: ScopeColumn): Column => ({ kind: "slot", index, type });
+
+function named({ columns }: Side, wanted: string): Column | null {
+  const column = columns.find(({ name, type }) => name === wanted && type.kind === "BIGINT");
+  return column === undefined ? null : columnOf(column);
+}
+
+export function planFrom(builder: StepBuilder, clause: FromClause): PlannedFrom {
+  const { scope } = builder;
+  const [first, ...others] = scope.relations.map((_, position) => sideOf(scope, position, clause));
+  if (first === undefined) return { from: null, time: null, arrival: [] };
+  builder.row = first.columns.map(columnOf);
+  let time = named(first, "ROWTIME");
+  for (const [position, right] of others.entries()) {
+    const { type, within, on, at } = clause.joins[position]!;
+    const isEnrichment = first.scan.kind === "topic" && right.scan.kind === "table";
+    const times = [time, isEnrichment ? null : named(right, "ROWTIME")].filter((column) => column !== null);
+    if (within !== null && (times.length < 2 || first.scan.kind === "table" || right.scan.kind === "table"))
+      throw new SqlError("WITHIN applies only to a join of two streams; remove it", at);
+    const added = right.columns.map(columnOf);
+    const row = [...builder.row, ...added];
+    const condition = localizeIn(row, withSameWindow(on, first, right), (column) => {
+      const reason = scope.columnOf(column)
+        ? "this column is not available before its table is joined; reorder the joins"
+        : "ON cannot use a subquery or a column of the outer query; move this condition to WHERE";
+      return new SqlError(reason, column.at);
+    });
+    const keys = joinKeysOf(condition, builder.row.length);
+    const timeSlots = times.map(({ index }) => row.findIndex((column) => column.index === index));
+    const rightTypes = added.map((column) => column.type);
+    const joined = right === others.at(-1) ? columnOf(scope.columnsNamed("ROWTIME").at(-1)!) : scope.newColumn(BIGINT);
+    builder.add(
+      { kind: "join", type, right: right.scan, rightTypes, condition, keys, within, timeSlots },
+      ...added,
+      joined,
+    );
+    time = times.length > 0 ? joined : null;
+  }
+  const arrival = first.scan.kind === "table" ? [time, named(first, "ROWOFFSET")] : [];
+  return { from: first.scan, time, arrival: arrival.filter((column) => column !== null) };
+}
+
+/** The window is part of a windowed stream's key (XP15). */
+function withSameWindow(on: Expression, left: Side, right: Side): Expression {
+  const [own, other] = [left.columns.filter(isWindowBound), right.columns.filter(isWindowBound)];
+  if (left.scan.kind !== "topic" || own.length !== other.length) return on;
+  return own.reduce<Expression>((all, bound, at) => {
+    const same: Expression = { kind: "binary", operator: "=", left: columnOf(bound), right: columnOf(other[at]!) };
+    return { kind: "binary", operator: "AND", left: all, right: same };
+  }, on);
+}
+
+function sideOf(scope: QueryScope, position: number, { derived, where, used, isOrdered }: FromClause): Side {
+  const relation = scope.relations[position]!;
+  const { source } = relation;
+  const own = scope.columns.filter((column) => column.relation === relation);
+  const reject = (isMissing: (column: ScopeColumn) => boolean, reason: string) => {
+    for (const column of own.filter(isMissing)) {
+      const use = used.find(({ index }) => index === column.index);
+      if (use !== undefined) throw new SqlError(`${column.name} is not available ${reason}`, use.at);
+    }
+  };
+  const pseudoColumn = (name: string) => own.find(({ origin }) => origin === name);
+  const declared = own.slice(0, source.columns.length);
+  const plan = derived[position];
+  if (plan !== undefined) {
+    reject(({ origin }) => typeof origin !== "number", `in ${formatName(relation.alias)}; select it in the subquery`);
+    return { scan: { kind: "select", plan }, columns: declared };
+  }
+  if (source.kind === "STREAM") {
+    const ids = new Set(used.map(({ index }) => index));
+    const columns = own.filter((column) => ids.has(column.index) || column.name === "ROWTIME" || isWindowBound(column));
+    const bounds = scanBoundsOf(where, (name) => pseudoColumn(name)?.index ?? -1);
+    const origins = columns.map(({ origin }) => origin);
+    return {
+      scan: { kind: "topic", source, columns: origins, bounds, isOrdered: isOrdered && position === 0 },
+      columns,
+    };
+  }
+  const hasOffset = scope.relations[0]!.source.kind === "STREAM";
+  reject(
+    ({ origin }) => origin === "ROWPARTITION" || (origin === "ROWOFFSET" && !hasOffset),
+    "in a pull query over a table; add EMIT CHANGES",
+  );
+  const layout = rowLayoutOf(source);
+  // A declared column can hide a pseudo-column, which still has its position in the row.
+  const pseudoColumns = layout.pseudoColumns.map(
+    (name) => pseudoColumn(name) ?? { name, origin: name, relation, type: BIGINT, index: scope.reserveIds(1) },
+  );
+  const columns = [...declared, ...pseudoColumns];
+  const ids = columns.map(({ index }) => index);
+  const access = keyRangesOf(where, layout, ids, source.window?.sizeMs ?? null);
+  return { scan: { kind: "table", source, ...access }, columns };
+}
+
+/** Defines ROWKEY for the joins that have it in a push query (XP14). */
+export function defineJoinKey(scope: QueryScope, { type, within, on }: Join): void {
+  const [first, last] = [scope.relations[0]!.source, scope.relations.at(-1)!.source];
+  if (first.kind === "TABLE" || (within === null && last.kind === "STREAM")) return;
+  if (on.kind !== "binary" || on.operator !== "=") return;
+  const hasColumn = on.left.kind === "slot" || on.right.kind === "slot";
+  if (!hasColumn || (type === "FULL" && within !== null))
+    scope.defineSyntheticKey({ kind: "call", name: "COALESCE", args: [on.left, on.right] });
+}

@@ -1,0 +1,103 @@
+/** The plan of a pull query. It is never stored. A slot is a position in the input row of its step. */
+import type { SourceDefinition } from "../catalog/definitions.ts";
+import type { Expression, ExpressionOf } from "../language/expression.ts";
+import type { JoinType, JoinWindow, WindowClause } from "../language/statement.ts";
+import type { SqlType } from "../language/types.ts";
+import type { FunctionCall, PseudoColumn, ResultColumn } from "../planner/plan.ts";
+import type { KeyRange } from "../views/view-store.ts";
+import type { JoinKey, ScanBounds } from "./conditions.ts";
+
+export interface TopicScan {
+  readonly kind: "topic";
+  readonly source: SourceDefinition;
+  readonly columns: readonly (number | PseudoColumn)[];
+  readonly bounds: ScanBounds;
+  /** The partitions are merged by timestamp. */
+  readonly isOrdered: boolean;
+}
+
+export type Scan =
+  | TopicScan
+  | {
+      readonly kind: "table";
+      readonly source: SourceDefinition;
+      readonly ranges: readonly KeyRange[];
+      /** `ranges` name whole keys. */
+      readonly isLookup: boolean;
+    }
+  | { readonly kind: "select"; readonly plan: SelectPlan };
+
+export interface SortColumn {
+  readonly slot: number;
+  readonly isDescending?: boolean;
+  readonly isNullFirst?: boolean;
+}
+
+export type Operation =
+  | { readonly kind: "filter"; readonly clause: "WHERE" | "HAVING"; readonly conditions: readonly Expression[] }
+  /** Appends the right row, and the ROWTIME of the result. */
+  | {
+      readonly kind: "join";
+      readonly type: JoinType;
+      readonly right: Scan;
+      readonly rightTypes: readonly SqlType[];
+      readonly condition: Expression;
+      readonly keys: readonly JoinKey[];
+      readonly within: JoinWindow | null;
+      /** The timestamps that count, in the joined row. With `within`, the left and the right one. */
+      readonly timeSlots: readonly number[];
+    }
+  /** Appends the values. */
+  | { readonly kind: "extend"; readonly expressions: readonly Expression[] }
+  /** Appends the row's number. */
+  | { readonly kind: "number" }
+  /** Appends the values of the outer query that a subquery refers to. */
+  | { readonly kind: "parameters" }
+  /** Appends the subquery's value. */
+  | ({ readonly kind: "subquery" } & Subquery)
+  /** Appends a column for each table function. */
+  | { readonly kind: "explode"; readonly calls: readonly FunctionCall[] }
+  /** Repeats the row for each of its windows, and appends the bounds. */
+  | { readonly kind: "window"; readonly window: WindowClause; readonly timeSlot: number }
+  /** Appends the start of the session. The input is sorted by `slots` and time. */
+  | { readonly kind: "session"; readonly gapMs: number; readonly slots: readonly number[]; readonly timeSlot: number }
+  /** Appends the value of the last slot, or NULL if an earlier row had the same values in all `slots`. */
+  | { readonly kind: "firstOccurrence"; readonly slots: readonly number[] }
+  /** The output has the values of `slots`, and then the results of `calls`. */
+  | { readonly kind: "group"; readonly slots: readonly number[]; readonly calls: readonly FunctionCall[] }
+  | { readonly kind: "project"; readonly expressions: readonly Expression[]; readonly names: readonly string[] }
+  | { readonly kind: "distinct" }
+  /** Only the first `count` rows are needed. */
+  | { readonly kind: "sort"; readonly by: readonly SortColumn[]; readonly count: number }
+  | { readonly kind: "limit"; readonly offset: number; readonly count: number };
+
+/** `types` are those of its input. */
+export type Step = Operation & { readonly types: readonly SqlType[] };
+export type StepOf<Kind extends Step["kind"]> = Extract<Step, { kind: Kind }>;
+
+export interface Subquery {
+  readonly form: ExpressionOf<"subquery">["form"];
+  readonly plan: SelectPlan;
+  readonly parameters: readonly Expression[];
+  /** For IN: `left` is over the outer row, and `right` over the subquery's. */
+  readonly comparison: JoinKey | null;
+}
+
+export interface SelectPlan {
+  /** Null without FROM. */
+  readonly from: Scan | null;
+  /** Those before the first "parameters" step do not depend on the outer row. */
+  readonly steps: readonly Step[];
+  /** The equalities between the input of that step (`left`) and the parameters (`right`). */
+  readonly correlation: readonly JoinKey[];
+  readonly columns: readonly ResultColumn[];
+}
+
+export function scansOf({ from, steps }: SelectPlan): Scan[] {
+  return [...(from === null ? [] : [from]), ...steps.flatMap((step) => (step.kind === "join" ? step.right : []))];
+}
+
+/** The plan, and those of its subqueries at any depth. */
+export function selectsOf(plan: SelectPlan): SelectPlan[] {
+  return [plan, ...[...scansOf(plan), ...plan.steps].flatMap((part) => ("plan" in part ? selectsOf(part.plan) : []))];
+}

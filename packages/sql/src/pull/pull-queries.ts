@@ -1,0 +1,85 @@
+/** Starts the queries that end: those without EMIT. See SPEC.md. */
+import type { Engine } from "@vitrine/engine";
+import type { Catalog } from "../catalog/definitions.ts";
+import { awaitRegistryStart, type RegistryAccess } from "../formats/registry-access.ts";
+import type { Query } from "../language/statement.ts";
+import type { QueryResult } from "../queries/query-result.ts";
+import { queryError } from "../transient/query-error.ts";
+import { partitionsOf } from "../transient/topic-reader.ts";
+import { PULL_MEMORY_BYTES } from "../views/limits.ts";
+import type { TableView } from "../views/table-view.ts";
+import type { TableViews } from "../views/table-views.ts";
+import { widener } from "./inferred-types.ts";
+import { planPull, type PullPlan } from "./plan-pull.ts";
+import { PullResult } from "./pull-result.ts";
+import { ScanScheduler } from "./scan-scheduler.ts";
+
+interface PullHost {
+  readonly engine: Engine;
+  readonly registry: RegistryAccess;
+  readonly views: TableViews;
+  /** Of each query. */
+  readonly memoryBytes?: number;
+}
+
+interface PullRequest {
+  readonly id: string;
+  readonly signal: AbortSignal;
+  /** The names of the undeclared topics. */
+  readonly inferred?: ReadonlySet<string>;
+  /** If the query is already planned. */
+  readonly plan?: PullPlan | null;
+}
+
+export class PullQueries {
+  readonly #host: PullHost;
+  readonly #scheduler = new ScanScheduler();
+
+  constructor(host: PullHost) {
+    this.#host = host;
+  }
+
+  /** Resolves once the tables' copies are current, and the topics' end offsets and the result's types are fixed. */
+  async start(query: Query, catalog: Catalog, request: PullRequest): Promise<QueryResult> {
+    const { engine, registry, views, memoryBytes = PULL_MEMORY_BYTES } = this.#host;
+    const { id, signal, inferred = new Set<string>() } = request;
+    const plan = request.plan ?? planPull(query, catalog);
+    const streams = plan.sources.filter(({ kind }) => kind === "STREAM");
+    const acquired: TableView[] = [];
+    let releaseSlot: (() => void) | null = null;
+    const release = () => {
+      releaseSlot?.();
+      for (const view of acquired) views.release(view);
+    };
+    let result: PullResult;
+    try {
+      for (const source of plan.sources) if (source.kind === "TABLE") acquired.push(views.acquire(source));
+      const [tables, partitions] = await Promise.all([
+        Promise.all(
+          acquired.map(async (view) => [view.source.name, { view, store: await view.current(signal) }] as const),
+        ),
+        Promise.all(
+          streams.map(async ({ topic }) => [topic, await partitionsOf(engine, { topic, from: "earliest" })] as const),
+        ),
+        awaitRegistryStart(registry, streams),
+      ]);
+      if (plan.isComplex) releaseSlot = await this.#scheduler.acquire(signal);
+      const onUnreadable = widener(query, catalog, inferred);
+      const inputs = {
+        engine,
+        registry,
+        memoryBytes,
+        inferred,
+        onUnreadable,
+        tables: new Map(tables),
+        partitions: new Map(partitions),
+      };
+      result = new PullResult({ id, plan, inputs, signal, scheduler: this.#scheduler, release });
+    } catch (error) {
+      release();
+      throw queryError(error);
+    }
+    if (inferred.size > 0) await result.settleTypes();
+    return result;
+  }
+}

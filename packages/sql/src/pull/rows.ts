@@ -1,0 +1,84 @@
+/** What the operators of a pull query exchange. */
+import type { Engine } from "@vitrine/engine";
+import type { SourceDefinition } from "../catalog/definitions.ts";
+import { compileExpression } from "../expressions/compile.ts";
+import type { RegistryAccess } from "../formats/registry-access.ts";
+import type { Expression } from "../language/expression.ts";
+import { guarded, type OnProblem } from "../topology/problems.ts";
+import type { InputPartition, TopicReader } from "../transient/topic-reader.ts";
+import type { Evaluator, Row } from "../values/value.ts";
+import type { TableView } from "../views/table-view.ts";
+import type { KeyRange, ViewStore } from "../views/view-store.ts";
+import type { Scratch } from "./scratch.ts";
+
+/**
+ * An operator yields null for work that produced no row, and passes on each null of its input at once, so that the
+ * query can be paused anywhere (XV8).
+ */
+export type Rows = Iterable<Row | null>;
+
+/** In a correlated subquery, it is called once per outer row, with that row's `parameters`. */
+export type Operator = (input: Rows, parameters: Row) => Rows;
+
+export interface TableInput {
+  readonly view: TableView;
+  readonly store: ViewStore;
+}
+
+export interface Inputs {
+  readonly engine: Engine;
+  readonly registry: RegistryAccess;
+  readonly memoryBytes: number;
+  /** By name. */
+  readonly tables: ReadonlyMap<string, TableInput>;
+  /** By topic, as they were when the query started. */
+  readonly partitions: ReadonlyMap<string, readonly InputPartition[]>;
+  /** The names of the undeclared topics. */
+  readonly inferred: ReadonlySet<string>;
+  /** Called before a record is skipped. It throws if the query should start again with wider types (XQ8). */
+  onUnreadable(source: SourceDefinition, part: "key" | "value", bytes: Uint8Array): void;
+}
+
+export interface Context extends Inputs {
+  readonly scratch: Scratch;
+  readonly onProblem: OnProblem;
+  readonly readers: Set<TopicReader>;
+  /** The records that were read from topics, and the rows that each clause rejected. */
+  readonly counts: { records: number; tombstones: number; WHERE: number; HAVING: number };
+  /** The query does not continue until it has settled. */
+  pending: Promise<unknown> | null;
+}
+
+/** The `await` of operators. */
+export function* waitFor<Result>(context: Context, promise: Promise<Result>): Generator<null, Result> {
+  let result: Result;
+  context.pending = promise.then((value) => (result = value));
+  yield null;
+  return result!;
+}
+
+export function* scanTable({ view, store }: TableInput, ranges: readonly KeyRange[]): Rows {
+  for (const range of ranges) {
+    for (let rest: KeyRange | null = range; rest !== null;) {
+      const remaining: KeyRange = rest;
+      const page = view.read(store, () => store.readRows(remaining));
+      yield* page.rows;
+      rest = page.rest;
+    }
+    yield null;
+  }
+}
+
+export function* mapRows(input: Rows, convert: (row: Row) => Row | null): Rows {
+  for (const row of input) yield row && convert(row);
+}
+
+export function valueOf(expression: Expression, { onProblem }: Context, effect: string): Evaluator {
+  const { evaluate } = compileExpression(expression);
+  return expression.kind === "slot" ? evaluate : guarded(evaluate, onProblem, effect);
+}
+
+export function conditionOf(expression: Expression, context: Context): (row: Row) => boolean {
+  const evaluate = valueOf(expression, context, "a condition was treated as FALSE");
+  return (row) => evaluate(row) === true;
+}

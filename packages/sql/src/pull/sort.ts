@@ -1,0 +1,61 @@
+/** ORDER BY, and the removal of duplicates (XV7). */
+import type { Row } from "../values/value.ts";
+import { orderKeyFor, rowKeyFor } from "../views/sort-key.ts";
+import type { StepOf } from "./plan.ts";
+import type { Context, Operator } from "./rows.ts";
+import { KeySet, RowIndex } from "./scratch.ts";
+
+/** The rows in memory are sorted without a pause. */
+const SORT_BYTES_MAX = 4 * 1024 ** 2;
+const TOP_SLACK_ROWS = 200;
+
+export function sortOperator({ by, count, types }: StepOf<"sort">, { scratch }: Context): Operator {
+  const parts = by.map(({ slot, isDescending = false, isNullFirst = false }) => ({
+    slot,
+    encode: orderKeyFor(types[slot]!, isDescending, isNullFirst),
+  }));
+  return function* (input) {
+    let index = new RowIndex(scratch, types, SORT_BYTES_MAX);
+    /** Rows from this key on cannot be among the first `count`. */
+    let cutoff: string | null = null;
+    try {
+      for (const row of input) {
+        yield null;
+        if (row === null) continue;
+        let key = "";
+        for (const { slot, encode } of parts) key += encode(row[slot]!);
+        if (cutoff === null || key < cutoff) index.add(key, row);
+        if (index.size < 2 * count + TOP_SLACK_ROWS) continue;
+        const first = new RowIndex(scratch, types, SORT_BYTES_MAX);
+        for (const entry of index.sorted()) {
+          if (first.size === count) break;
+          first.add((cutoff = entry.key), entry.row);
+          yield null;
+        }
+        index.drop();
+        index = first;
+      }
+      for (const { row } of index.sorted()) yield row;
+    } finally {
+      index.drop();
+    }
+  };
+}
+
+export function distinctOperator(step: StepOf<"distinct" | "firstOccurrence">, { scratch }: Context): Operator {
+  const slots = step.kind === "distinct" ? [...step.types.keys()] : step.slots;
+  const keyOf = rowKeyFor(step.types, slots);
+  const last = slots.at(-1)!;
+  const resultOf =
+    step.kind === "distinct"
+      ? (row: Row, isNew: boolean) => (isNew ? row : null)
+      : (row: Row, isNew: boolean) => [...row, isNew ? row[last]! : null];
+  return function* (input) {
+    const seen = new KeySet(scratch);
+    try {
+      for (const row of input) yield row && resultOf(row, seen.add(keyOf(row)));
+    } finally {
+      seen.drop();
+    }
+  };
+}

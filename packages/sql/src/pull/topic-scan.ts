@@ -1,0 +1,162 @@
+/** Reads the records that a topic had when the query started (XQ2, XQ3). */
+import { errorMessageOf } from "@vitrine/core";
+import type { StoredRecord } from "@vitrine/protocol";
+import { type Serde, StreamsError } from "@vitrine/streams";
+import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
+import { SqlError } from "../language/errors.ts";
+import { sourceRows } from "../topology/source-rows.ts";
+import { type InputPartition, offsetsAtTime, TopicReader } from "../transient/topic-reader.ts";
+import type { Row } from "../values/value.ts";
+import { SCAN_STALL_MAX_MS } from "../views/limits.ts";
+import type { TopicScan } from "./plan.ts";
+import { type Context, type Rows, waitFor } from "./rows.ts";
+
+/** A poll does not return for a transaction marker, which may be all that remains. */
+const POLL_MS = 50;
+
+/** One partition's progress. */
+interface Queue {
+  readonly input: InputPartition;
+  records: readonly StoredRecord<string>[];
+  next: number;
+  /** The decoded record that is returned next, and its ROWTIME. */
+  row: Row | null;
+  timeMs: number;
+}
+
+const isEmpty = ({ records, next, row }: Queue) => row === null && next === records.length;
+const isFetched = ({ input }: Queue) => input.position >= input.endOffset;
+
+export function* scanTopic(scan: TopicScan, context: Context): Rows {
+  const inputs = yield* waitFor(context, rangesOf(scan, context));
+  const all = inputs.map((input): Queue => ({ input, records: [], next: 0, row: null, timeMs: 0 }));
+  let queues = all.filter((queue) => !isFetched(queue));
+  if (queues.length === 0) return;
+  const decodeNext = decoderOf(scan, context);
+  const reader = TopicReader.forScan(context.engine, inputs, { isBulk: !scan.isOrdered });
+  context.readers.add(reader);
+  try {
+    for (; queues.length > 0; queues = queues.filter((queue) => !isEmpty(queue) || !isFetched(queue))) {
+      if (queues.some(isEmpty)) yield* waitFor(context, refill(reader, all, scan, context));
+      if (scan.isOrdered) yield* merge(queues, decodeNext);
+      else for (const queue of queues) while (!isEmpty(queue)) yield decodeNext(queue);
+    }
+  } finally {
+    context.readers.delete(reader);
+    reader.close();
+  }
+}
+
+/** Returns rows by timestamp until a partition runs out. */
+function* merge(queues: readonly Queue[], decodeNext: (queue: Queue) => Row | null): Rows {
+  for (;;) {
+    let first = queues[0]!;
+    for (const queue of queues) {
+      while (queue.row === null) {
+        if (isEmpty(queue)) return;
+        queue.row = decodeNext(queue);
+        if (queue.row === null) yield null;
+      }
+      if (queue.timeMs < first.timeMs) first = queue;
+    }
+    yield first.row;
+    first.row = null;
+  }
+}
+
+/** Every partition, with the offsets to read from `position` to `endOffset`. */
+async function rangesOf({ source, bounds }: TopicScan, context: Context): Promise<InputPartition[]> {
+  const { partitions, offsets, timesMs } = bounds;
+  const isSelected = (partition: number) =>
+    partition >= partitions.low && partition <= partitions.high && partitions.values?.includes(partition) !== false;
+  // The broker's index has the records' own timestamps.
+  const canSeek = source.timestamp === null && Number.isSafeInteger(timesMs.low) && timesMs.low > 0;
+  const starts = canSeek ? await offsetsAtTime(context.engine, source.topic, timesMs.low) : null;
+  return context.partitions.get(source.topic)!.map((input) => {
+    const start = Math.max(input.firstOffset, offsets.low, starts?.get(input.partition)?.offset ?? 0);
+    const endOffset = isSelected(input.partition) ? Math.min(input.endOffset, offsets.high + 1) : 0;
+    return { ...input, position: Math.min(start, input.endOffset), endOffset };
+  });
+}
+
+/** Resolves once one of the empty partitions has advanced. */
+async function refill(
+  reader: TopicReader,
+  queues: readonly Queue[],
+  { source }: TopicScan,
+  { onProblem, registry }: Context,
+): Promise<void> {
+  const progress = () => queues.reduce((sum, { input }) => sum + input.position, 0);
+  const [before, deadlineMs] = [progress(), performance.now() + SCAN_STALL_MAX_MS];
+  while (progress() === before && !reader.isClosed) {
+    for (const input of reader.inputs) {
+      const queue = queues[input.partition];
+      reader.setPaused(input, queue === undefined || !isEmpty(queue) || isFetched(queue));
+    }
+    if (performance.now() > deadlineMs) {
+      const { topic, partition } = reader.inputs.find(({ isPaused }) => !isPaused)!;
+      const reason = `partition ${partition} of topic ${topic} returned nothing for ${SCAN_STALL_MAX_MS / 1_000} seconds`;
+      throw new SqlError(`${reason}; retry when its leader is available`, undefined, "notReady");
+    }
+    for (const { input, records, reset } of await reader.read(POLL_MS)) {
+      const { topic, partition, endOffset } = input;
+      const queue = queues[partition];
+      if (queue === undefined) continue;
+      if (reset !== null && reset.from.offset < endOffset) {
+        if (reset.reason !== "retention")
+          throw new SqlError(`partition ${partition} of topic ${topic} was truncated; retry`, undefined, "notReady");
+        const at = { topic, partition, offset: reset.from.offset };
+        onProblem({ reason: "error", message: "records were deleted before the query had read them", at });
+      }
+      const wanted = input.position > endOffset ? records.filter(({ offset }) => offset < endOffset) : records;
+      await prefetchSchemas(registry, source, wanted);
+      queue.records = isEmpty(queue) ? wanted : [...queue.records.slice(queue.next), ...wanted];
+      queue.next = 0;
+    }
+  }
+}
+
+/** The function takes a queue's next record, and sets `timeMs`. It returns null for a record that is skipped. */
+function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (queue: Queue) => Row | null {
+  const { topic } = source;
+  const { counts, onProblem } = context;
+  const { timestampOf, rowOf, ...serdes } = sourceRows(source, columns, context.registry);
+  const readerOf = <Data>(serde: Serde<Data>, isKey: boolean) =>
+    serde.fromBinaryString?.bind(serde) ??
+    ((bytes: string, { headers }: StoredRecord<string>) =>
+      serde.deserialize(Buffer.from(bytes, "latin1"), { topic, isKey, headers }));
+  const [readKey, readValue] = [readerOf(serdes.key, true), readerOf(serdes.value, false)];
+  const needsKey =
+    !context.inferred.has(source.name) ||
+    columns.some((at) => typeof at === "number" && source.columns[at]!.role === "key");
+  const { low, high } = bounds.timesMs;
+  return (queue) => {
+    const record = queue.records[queue.next++]!;
+    const { offset, headers } = record;
+    const { partition } = queue.input;
+    counts.records++;
+    if (timestampOf === null && (record.timestampMs < low || record.timestampMs > high)) {
+      counts.WHERE++;
+      return null;
+    }
+    let part: "key" | "value" | null = "key";
+    try {
+      const key = record.key !== null && needsKey ? readKey(record.key, record) : null;
+      part = "value";
+      const value = record.value === null ? null : readValue(record.value, record);
+      if (value === null) {
+        counts.tombstones++;
+        return null;
+      }
+      part = null;
+      queue.timeMs = timestampOf?.(key, value, record.timestampMs) ?? record.timestampMs;
+      return rowOf({ key, value, timestampMs: queue.timeMs, headers }, { partition, offset });
+    } catch (error) {
+      if (error instanceof StreamsError) throw error;
+      if (part !== null) context.onUnreadable(source, part, Buffer.from(record[part]!, "latin1"));
+      const reason = part === null ? "invalid_timestamp" : "unreadable";
+      onProblem({ reason, message: errorMessageOf(error), at: { topic, partition, offset } });
+      return null;
+    }
+  };
+}
