@@ -1,5 +1,6 @@
 /** The HTTP API of the SQL service, on its own port and through the gateway. */
 import { once } from "node:events";
+import { type IncomingMessage, request as httpRequest } from "node:http";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
@@ -79,6 +80,28 @@ test.each(
   const response = await post(cluster, url, body);
   expect(await response.json()).toMatchObject(error);
   expect(response.status).toBeGreaterThanOrEqual(400);
+});
+
+test("XQ10 every format shows that a result is incomplete", async () => {
+  const sql = "SELECT id, 1 / (n + 2) AS q FROM orders;";
+  const csv = await post(cluster, "/sql?format=csv", sql);
+  expect(await csv.text()).toMatch(/"b",\r\n"# Incomplete result: [^\r]*division by zero[^\r]*",\r\n$/);
+  const messages = await post(cluster, "/sql/query", { ksql: sql }, { headers: { accept: KSQL_JSON } });
+  expect(await messages.text()).toMatch(/,\n{"finalMessage":"Incomplete result: .*"}]\n$/);
+
+  const sorted = await post(cluster, "/sql/query-stream", { sql: sql.replace(";", " ORDER BY id;") });
+  expect(sorted.headers.get("vitrine-incomplete")).toBe("error");
+  await sorted.text();
+  // The last of many rows fails after the headers were sent.
+  const late = "SELECT 1 / (EXPLODE(GENERATE_SERIES(1, 1500)) - 1500);";
+  const sent = httpRequest(sorted.url, { method: "POST" }).end(JSON.stringify({ sql: late }));
+  const [response] = (await once(sent, "response")) as [IncomingMessage];
+  await once(response.resume(), "end");
+  expect(response.trailers).toEqual({ "vitrine-incomplete": "error" });
+
+  const query = new URLSearchParams({ request: JSON.stringify({ ksql: sql }) }).toString();
+  const closed = await once(new WebSocket(`${ksql.replace("http", "ws")}/ws/query?${query}`), "close");
+  expect(closed.map(String)).toEqual(["1000", "Incomplete result: error"]);
 });
 
 test("a push query streams through the gateway, and ends when its client disconnects", async () => {

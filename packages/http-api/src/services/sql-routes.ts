@@ -16,7 +16,14 @@ const RESPONSE_MS = 330_000;
 /** How long a client may take to read the last event of a revoked stream. */
 const FINAL_OUTPUT_MS = 2_000;
 const REQUEST_HEADERS = ["last-event-id", "cache-control"] as const;
-const RESPONSE_HEADERS = ["content-type", "content-length", "cache-control", "retry-after", "allow"] as const;
+const RESPONSE_HEADERS = [
+  "content-type",
+  "content-length",
+  "cache-control",
+  "retry-after",
+  "allow",
+  "vitrine-incomplete",
+] as const;
 const LF = 0x0a;
 
 const permission = { checkedBy: "the SQL service authorizes each topic and subject that a statement uses" };
@@ -118,6 +125,8 @@ function relay(response: IncomingMessage, reply: FastifyReply): void {
   if (isStream) reply.header("x-accel-buffering", "no");
   reply.hijack();
   raw.writeHead(response.statusCode ?? 502, reply.getHeaders() as Record<string, string>);
+  // A result that turns out to be incomplete says so in a trailer.
+  response.once("end", () => raw.addTrailers(response.trailers));
   response.pipe(raw);
   if (!isStream) return void response.once("error", () => raw.destroy());
   raw.flushHeaders();

@@ -4,7 +4,7 @@ import { formatType } from "../language/types.ts";
 import type { QueryResult, ResultRow } from "../queries/query-result.ts";
 import { fieldInfo } from "./entities.ts";
 import { ksqlError } from "./errors.ts";
-import { type ResultEncoding, rowWriterFor } from "./result-encoding.ts";
+import { incompleteMessage, type ResultEncoding, rowWriterFor } from "./result-encoding.ts";
 
 export const KSQL_JSON = "application/vnd.ksql.v1+json";
 export const DELIMITED = "application/vnd.ksqlapi.delimited.v1";
@@ -31,7 +31,7 @@ export function arrayEncoding(result: QueryResult): ResultEncoding {
   };
 }
 
-/** The array of `/query`: a header, rows, and for a push query a final message. */
+/** The array of `/query`: a header, rows, and for a push query or an incomplete result a final message. */
 export function messageEncoding(result: QueryResult, limit: number | null): ResultEncoding {
   const { id, kind, columns } = result;
   const schema = columns.map(({ name, type, fromKey }) => {
@@ -46,7 +46,10 @@ export function messageEncoding(result: QueryResult, limit: number | null): Resu
   return {
     header: `[${header}${after}`,
     rows: (rows) => rows.map((row) => before + write(row) + after),
-    end: (rowCount) => (kind === "pull" ? "]\n" : `{"finalMessage":"${finalMessage(rowCount)}"}]\n`),
+    end(rowCount, losses) {
+      if (kind !== "pull") return `{"finalMessage":"${finalMessage(rowCount)}"}]\n`;
+      return `${losses.length === 0 ? "" : before + JSON.stringify({ finalMessage: incompleteMessage(losses) })}]\n`;
+    },
     error: ({ message }) => `${before}${JSON.stringify({ errorMessage: message })}]\n`,
   };
 }

@@ -10,6 +10,7 @@ export interface StreamOptions {
   readonly heartbeat?: string;
 }
 
+const INCOMPLETE_HEADER = "vitrine-incomplete";
 const FLUSH_CHARS = 64 * 1024;
 const HEARTBEAT_MS = 15_000;
 /** How long a client whose session was aborted may take to read the rest. */
@@ -60,6 +61,12 @@ export class ResponseStream {
       for (const message of messages) this.#write(message);
     }
     while (this.#isFull && !this.#signal.aborted) await new Promise<void>((resolve) => (this.#wake = resolve));
+  }
+
+  /** For the encodings that have no place for notices. After the response has begun, the header is a trailer. */
+  markIncomplete(reasons: string): void {
+    if (!this.#hasStarted) this.#reply.header(INCOMPLETE_HEADER, reasons);
+    else if (!this.#isClosed) this.#raw.addTrailers({ [INCOMPLETE_HEADER]: reasons });
   }
 
   end(last = ""): void {

@@ -1,7 +1,7 @@
 /** Sends the result of a query in some encoding. */
 import type { SqlError } from "../language/errors.ts";
 import type { Field } from "../language/types.ts";
-import type { Notice, QueryResult, ResultRow } from "../queries/query-result.ts";
+import { isLoss, type Notice, type QueryResult, type ResultRow } from "../queries/query-result.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
 import { sizeOf } from "../values/size.ts";
 import type { Row } from "../values/value.ts";
@@ -13,12 +13,17 @@ export interface ResultEncoding {
   readonly header: string;
   rows(rows: readonly ResultRow[]): readonly string[];
   notice?(notice: Notice, rowCount: number): string;
-  end(rowCount: number): string;
+  /** `losses` has the latest notice of each reason for which the result is incomplete. */
+  end(rowCount: number, losses: readonly Notice[]): string;
   /** Absent if the encoding cannot express an error. The response is then broken off. */
   error?(error: SqlError): string;
 }
 
-export type ResultSink = Pick<ResponseStream, "send" | "end" | "breakOff">;
+export type ResultSink = Pick<ResponseStream, "send" | "end" | "breakOff" | "markIncomplete">;
+
+export function incompleteMessage(losses: readonly Notice[]): string {
+  return `Incomplete result: ${losses.map(({ message }) => message).join(" ")}`;
+}
 
 /** Limits the text that is held for a slow reader, whatever the size of the query's batches. */
 const ROWS_PER_SEND_MAX = 500;
@@ -39,11 +44,20 @@ export async function sendResult(
   { signal, onError }: { readonly signal: AbortSignal; readonly onError: (error: unknown) => void },
 ): Promise<void> {
   let rowCount = 0;
+  const losses = new Map<Notice["reason"], Notice>();
+  const note = (notice: Notice) => {
+    if (!isLoss(notice)) return;
+    losses.set(notice.reason, notice);
+    sink.markIncomplete([...losses.keys()].join(", "));
+  };
   try {
+    for (const notice of result.skipped?.() ?? []) note(notice);
     await sink.send([encoding.header]);
     for await (const event of result.events) {
-      if (event.type === "notice") await sink.send([encoding.notice?.(event.notice, rowCount) ?? ""]);
-      else
+      if (event.type === "notice") {
+        note(event.notice);
+        await sink.send([encoding.notice?.(event.notice, rowCount) ?? ""]);
+      } else
         for (let at = 0; at < event.rows.length;) {
           signal.throwIfAborted();
           const rows = event.rows.slice(at, endOfSend(event.rows, at));
@@ -53,7 +67,7 @@ export async function sendResult(
         }
     }
     signal.throwIfAborted();
-    sink.end(encoding.end(rowCount));
+    sink.end(encoding.end(rowCount, [...losses.values()]));
   } catch (error) {
     const failure = toSqlError(signal.aborted ? signal.reason : error, onError);
     if (encoding.error === undefined) sink.breakOff();

@@ -2,12 +2,12 @@
 import { csvTextCell } from "@vitrine/core";
 import { formatType, type SqlType } from "../language/types.ts";
 import type { ResultColumn } from "../planner/plan.ts";
-import type { QueryResult, ResultRow } from "../queries/query-result.ts";
+import { isLoss, type Notice, type QueryResult, type ResultRow } from "../queries/query-result.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
 import type { Value } from "../values/value.ts";
 import { problemOf } from "./errors.ts";
 import type { StreamOptions } from "./response-stream.ts";
-import { type ResultEncoding, rowWriterFor } from "./result-encoding.ts";
+import { incompleteMessage, type ResultEncoding, rowWriterFor } from "./result-encoding.ts";
 
 export const SSE_STREAM: StreamOptions = { type: "text/event-stream", heartbeat: ":\n\n" };
 
@@ -59,7 +59,14 @@ export function csvEncoding({ kind, columns }: QueryResult): ResultEncoding {
     const cells = writers.map((write, index) => (values[index] === null ? "" : write(values[index]!)));
     return `${cells.join(",")}${isTable ? `,${isDeleted}` : ""}\r\n`;
   };
-  return { header: `\uFEFF${names.join(",")}\r\n`, rows: (rows) => rows.map(line), end: () => "" };
+  const reported = new Set<string>();
+  // It has as many cells as a row, so that strict parsers still read the file.
+  const notice = (loss: Notice) => {
+    if (!isLoss(loss) || (kind !== "pull" && reported.has(loss.reason))) return "";
+    reported.add(loss.reason);
+    return `${csvTextCell(`# ${incompleteMessage([loss])}`)}${",".repeat(names.length - 1)}\r\n`;
+  };
+  return { header: `\uFEFF${names.join(",")}\r\n`, rows: (rows) => rows.map(line), notice, end: () => "" };
 }
 
 function columnInfo({ name, type, fromKey }: ResultColumn) {

@@ -78,6 +78,7 @@ export function queryRoutes(app: FastifyInstance, context: RestContext): void {
 
 function webSocketSink(socket: WebSocket, signal: AbortSignal): ResultSink {
   let wake = () => {};
+  let closeReason = "";
   signal.addEventListener("abort", () => wake());
   return {
     async send(messages) {
@@ -90,8 +91,9 @@ function webSocketSink(socket: WebSocket, signal: AbortSignal): ResultSink {
     // Only an error has a last message.
     end(last = "") {
       if (last !== "") socket.send(last);
-      socket.close(last === "" ? NORMAL_CLOSURE : INTERNAL_ERROR);
+      socket.close(last === "" ? NORMAL_CLOSURE : INTERNAL_ERROR, closeReason);
     },
+    markIncomplete: (reasons) => void (closeReason = `Incomplete result: ${reasons}`),
     breakOff: () => socket.terminate(),
   };
 }
