@@ -2,6 +2,7 @@
 import type { Bench, BenchOptions, BenchRow, Measured } from "../result.ts";
 import { PARTITIONS } from "../streams/bench-cluster.ts";
 import { COMMIT_INTERVAL_MS, NO_CPU, setUp } from "../streams/set-up.ts";
+import { groupedPull } from "./grouped-pull.ts";
 import { loadCustomers, loadOrders } from "./inputs.ts";
 import { lookups, pushToBrowser } from "./latency.ts";
 import { compare, GUARANTEE, QUERIES, ROUNDS } from "./throughput.ts";
@@ -15,7 +16,7 @@ const SIZE_MIN = 20;
 export const sql: Bench = {
   name: "sql",
   title: "Streaming SQL",
-  shapes: [...QUERIES.map(({ name }) => name), "lookup", "push"],
+  shapes: [...QUERIES.map(({ name }) => name), "pull", "lookup", "push"],
   isScalable: true,
   run,
 };
@@ -34,8 +35,9 @@ async function run(options: BenchOptions): Promise<Measured> {
   if (isSelected("lookup")) latencies.push(...(await lookups(stage, customers, scaled(LOOKUPS))));
   if (isSelected("push")) latencies.push(await pushToBrowser(stage, scaled(PUSHED_RECORDS)));
   for (const { shape, figures } of latencies) options.say(`  ${shape}: ${figures["p50 ms"]} ms at p50`);
-  if (queries.length > 0) await loadOrders(stage, orders, customers);
+  if (queries.length > 0 || isSelected("pull")) await loadOrders(stage, orders, customers);
   const rows: BenchRow[] = [];
+  const pulls = isSelected("pull") ? [await groupedPull(stage, orders, options)] : [];
   for (const query of queries)
     rows.push(await compare(stage, query, orders + (query.readsCustomers ? customers : 0), options));
   const method =
@@ -44,8 +46,9 @@ async function run(options: BenchOptions): Promise<Measured> {
     `${shown(CUSTOMERS)} customers. Both use exactly-once, commit every ${COMMIT_INTERVAL_MS[GUARANTEE]} ms, and have ` +
     "a 10 MiB record cache and the same heap settings. After a warm-up round they alternate for " +
     `${options.repeat ?? ROUNDS} rounds; rates are medians of input records, from the first commit to the last. ` +
+    "Grouped pull query: a count and a sum per customer over the same orders, from the request to the last row. " +
     `Key lookup: ${shown(LOOKUPS)} pull queries for random customers, one at a time on one HTTP connection. Produce to ` +
     `browser: ${shown(PUSHED_RECORDS)} records, from before the HTTP produce request until a page in headless ` +
     "Chromium has parsed the row of a push query through the gateway. `wrong` counts differing outputs and wrong rows.";
-  return { method, cpuSeconds: NO_CPU, rows: [...rows, ...latencies] };
+  return { method, cpuSeconds: NO_CPU, rows: [...rows, ...pulls, ...latencies] };
 }
