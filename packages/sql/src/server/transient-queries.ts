@@ -19,6 +19,7 @@ import { noticesOfWriters, type QueryContext } from "./query-descriptions.ts";
 import type { ReadLease, TableSubscription } from "./service.ts";
 import { findSource, unknownName, visibleSources } from "./statement-context.ts";
 import { toSqlError } from "./to-sql-error.ts";
+import { plansOf, upstreamQueriesOf } from "./upstream-queries.ts";
 
 interface TransientHost {
   readonly engine: Engine;
@@ -59,6 +60,8 @@ export class TransientQueries {
         from,
         cacheMaxBytes: properties.number("statestore.cache.max.bytes")!,
         idleTimeoutMs: properties.number("idle.timeout.ms"),
+        maxTimestampAheadMs: properties.number("max.timestamp.ahead.ms")!,
+        upstream: plansOf(upstreamQueriesOf(request.plan.root, state), this.#host.registry),
       });
       return leased(result, lease, explainEmpty);
     } catch (error) {

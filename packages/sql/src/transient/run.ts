@@ -2,7 +2,7 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import type { Engine } from "@vitrine/engine";
 import { StreamsError } from "@vitrine/streams";
-import { SingleTask } from "@vitrine/streams/embedding";
+import { SingleTask, type Upstream } from "@vitrine/streams/embedding";
 import { awaitRegistryStart, type RegistryAccess } from "../formats/registry-access.ts";
 import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
 import { SqlError } from "../language/errors.ts";
@@ -48,6 +48,8 @@ export interface TransientOptions {
   readonly cacheMaxBytes: number;
   /** After this long without input, event time follows the wall clock, so that windows close. */
   readonly idleTimeoutMs?: number | null | undefined;
+  readonly maxTimestampAheadMs?: number;
+  readonly upstream?: Upstream;
   /** Used by only one process. */
   readonly stateDir: string;
 }
@@ -97,6 +99,7 @@ class TransientQuery {
 
   constructor(plan: TransientPlan, options: TransientOptions, reader: TopicReader, loadsTables: boolean) {
     const { registry, from, cacheMaxBytes, idleTimeoutMs = null, stateDir } = options;
+    const { engine, upstream, maxTimestampAheadMs = Infinity } = options;
     this.#plan = plan;
     this.#options = options;
     this.#reader = reader;
@@ -120,11 +123,13 @@ class TransientQuery {
       config: {
         ...exceptionHandlers(onProblem),
         statestoreCacheMaxBytes: cacheMaxBytes,
+        maxTimestampAheadMs,
         ...(idleTimeoutMs !== null && { idleTimeoutMs }),
       },
       inputs: reader.inputs,
       statePath: newStatePath(stateDir),
       lag: this.#feed.lag,
+      upstream: upstream && { ...upstream, engine },
     });
   }
 
@@ -206,7 +211,7 @@ class TransientQuery {
   }
 
   async #readInput(): Promise<void> {
-    const isTimed = this.#needsFlush || (this.#options.idleTimeoutMs ?? null) !== null;
+    const isTimed = this.#needsFlush || this.#task.awaitsWatermark || (this.#options.idleTimeoutMs ?? null) !== null;
     const waitMs = isTimed ? IDLE_WAIT_MS : Math.max(0, this.#noticesAtMs - performance.now());
     this.#feed.pauseWaitingInputs();
     const batches = await this.#reader.read(waitMs);
@@ -215,6 +220,10 @@ class TransientQuery {
         if (input.topic === source.topic) await prefetchSchemas(this.#options.registry, source, records);
     if (this.#reader.isClosed) return;
     for (const batch of batches) this.#feed.add(batch, this.#task.input(batch.input.topic, batch.input.partition));
+    // A position also passes transaction markers, and the start of a query that skips earlier records.
+    if (this.#task.awaitsWatermark && !this.#feed.isLoading)
+      for (const { topic, partition, position } of this.#reader.inputs)
+        this.#task.input(topic, partition).add([], position);
   }
 
   /** Those that have changed since they were last sent. */

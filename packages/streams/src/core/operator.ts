@@ -129,7 +129,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     // Operators are initialized children first.
     this.task.deadlineChecks.unshift(check);
     this.task.idleListeners.push(check);
-    this.task.watermarkListeners.unshift({ emits: false, follow: () => check(this.task.streamTimeMs) });
+    this.task.watermarkListeners.unshift({ operator: this, emits: false, follow: () => check(this.task.streamTimeMs) });
   }
 
   /**
@@ -149,7 +149,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
       const timeMs = Math.min(heldMs, clock.watermarkMs);
       if (timeMs >= 0) this.#punctuate(timeMs, listener);
     };
-    watermarkListeners.unshift({ emits, follow });
+    watermarkListeners.unshift({ operator: this, emits, follow });
     return (timestampMs) => {
       if (clock.isFuture(timestampMs)) return -1;
       if (timestampMs <= clock.watermarkMs) return timestampMs;

@@ -16,6 +16,13 @@ export interface OperatorCounters {
   readonly dropped: Map<DropReason, { count: number; last: RecordMetadata | null }>;
 }
 
+interface WatermarkListener {
+  readonly operator: { readonly forwarded: number };
+  /** Whether it may release results. */
+  readonly emits: boolean;
+  readonly follow: () => void;
+}
+
 export class TaskState {
   readonly id: string;
   readonly host: TaskHost;
@@ -29,7 +36,7 @@ export class TaskState {
     () => this.host.nowMs() + (this.host.config.maxTimestampAheadMs ?? Infinity),
   );
   /** Run when the watermark has risen, parents first (SM6). */
-  readonly watermarkListeners: { readonly emits: boolean; readonly follow: () => void }[] = [];
+  readonly watermarkListeners: WatermarkListener[] = [];
   /** Run before each record, parents first (ST11). */
   readonly deadlineChecks: ((streamTimeMs: number) => void)[] = [];
   /** Run when `flush` has emptied the caches, parents first. Each returns whether it had anything to emit. */

@@ -12,6 +12,9 @@ import type { OperatorMetrics } from "../status/report.ts";
 import { MemoryStorage } from "../stores/memory-storage.ts";
 import { merged } from "../testing/local-run.ts";
 import type { Topology } from "../topology.ts";
+import { WatermarkPoller } from "../runtime/watermark-poller.ts";
+import { FlowGraph, type Upstream } from "../watermarks/flow-graph.ts";
+import type { Engine } from "@vitrine/engine";
 
 const APPLICATION_ID = "local";
 
@@ -23,6 +26,8 @@ export interface SingleTaskOptions {
   readonly statePath: string;
   /** How many offsets of an input have not been added to its queue yet. */
   readonly lag: (topic: string, partition: number) => number;
+  /** With it, the task follows the applications that write its inputs. `process` may then have work at any time. */
+  readonly upstream?: (Upstream & { readonly engine: Engine }) | undefined;
 }
 
 interface InternalTopic {
@@ -35,16 +40,21 @@ export class SingleTask {
   readonly #task: Task;
   readonly #database: TaskDatabase | null;
   readonly #internalTopics = new Map<string, InternalTopic>();
+  readonly #closing = new AbortController();
   readonly #internalQueues: InputQueue[];
 
-  constructor(topology: Topology, { config, inputs, statePath, lag }: SingleTaskOptions) {
+  constructor(topology: Topology, { config, inputs, statePath, lag, upstream }: SingleTaskOptions) {
     const graph = graphOf(topology);
     const plan = graph.plan(APPLICATION_ID);
     const subtopology = merged(plan.subtopologies, [...graph.nodes.keys()]);
     const topics = this.#internalTopics;
     for (const topic of plan.repartitionTopics.keys()) topics.set(topic, { pending: [], endOffset: 0 });
     this.#database = subtopology.stores.length === 0 ? null : openTaskDatabase(statePath);
+    const flows = new FlowGraph({ ...plan, subtopologies: [] }, upstream);
+    // Only queries of tables have internal topics, and those need no watermark.
+    const reader = topics.size > 0 ? null : flows.readerPlan(subtopology, () => undefined);
     const host: TaskHost = {
+      timing: { reader, peers: [], isFollowed: () => false },
       applicationId: APPLICATION_ID,
       config,
       storage: this.#database ?? new MemoryStorage(),
@@ -69,6 +79,14 @@ export class SingleTask {
     }
     this.#internalQueues = this.#task.inputs.filter(({ topic }) => topics.has(topic));
     for (const queue of this.#internalQueues) queue.hasPriority = true;
+    if (reader === null) return;
+    const tasks = { running: () => [this.#task], standby: () => [], stopped: this.#closing.signal };
+    void new WatermarkPoller({ ...host, ...tasks, engine: upstream!.engine, flows, warn: () => undefined }).run();
+  }
+
+  /** Whether windows or records wait for upstream applications. */
+  get awaitsWatermark(): boolean {
+    return this.#task.watermark?.needsRound === true;
   }
 
   /** A partition that the task does not have yet is added. */
@@ -116,6 +134,7 @@ export class SingleTask {
   }
 
   close(): void {
+    this.#closing.abort();
     try {
       this.#task.close();
     } finally {

@@ -6,6 +6,8 @@ import type { TaskWatermark } from "./task-watermark.ts";
 /** A watermark can jump by weeks. Each step covers a part of what remains, so few results are due at once. */
 const STEP_FRACTION = 1 / 32;
 const STEP_MIN_MS = 5_000;
+/** The shortest step adapts until it releases about this many results. */
+const STEP_RESULTS = 1_000;
 
 export class WatermarkAdvance {
   readonly #state: TaskState;
@@ -14,6 +16,7 @@ export class WatermarkAdvance {
   /** The first listener that has not followed yet; null between steps. */
   #nextListener: number | null = null;
   #hasMoreSteps = false;
+  #stepMinMs = STEP_MIN_MS;
 
   /** Create it before the operators. `drain` empties the caches, and returns false while records are suspended. */
   constructor(state: TaskState, watermark: TaskWatermark | null, drain: () => boolean) {
@@ -37,14 +40,22 @@ export class WatermarkAdvance {
   step(): boolean {
     const { suspendedCount, watermarkListeners, stores } = this.#state;
     if (suspendedCount > 0 || (this.#nextListener === null && !this.#raise())) return false;
-    for (; this.#nextListener! < watermarkListeners.length;) {
-      watermarkListeners[this.#nextListener!++]!.follow();
+    while (this.#nextListener! < watermarkListeners.length) {
+      const { operator, follow } = watermarkListeners[this.#nextListener!++]!;
+      const { forwarded } = operator;
+      follow();
+      this.#adaptStep(operator.forwarded - forwarded);
       if (!this.#drain()) return true;
     }
     this.#nextListener = null;
     for (const store of stores.values()) store.expire?.();
     this.#publish();
     return true;
+  }
+
+  #adaptStep(resultCount: number): void {
+    if (resultCount > 2 * STEP_RESULTS) this.#stepMinMs = Math.max(STEP_MIN_MS, this.#stepMinMs / 2);
+    else if (resultCount > 0 && resultCount < STEP_RESULTS && this.#hasMoreSteps) this.#stepMinMs *= 2;
   }
 
   #raise(): boolean {
@@ -56,8 +67,8 @@ export class WatermarkAdvance {
     this.#hasMoreSteps = targetMs > fromMs || historyMs > clock.historyFromMs;
     if (!this.#hasMoreSteps || !this.#drain()) return false;
     const remainingMs = Math.min(targetMs, clock.heldMs) - fromMs;
-    this.#hasMoreSteps = remainingMs > STEP_MIN_MS && watermarkListeners.some(({ emits }) => emits);
-    const stepMs = Math.max(STEP_MIN_MS, Math.floor(remainingMs * STEP_FRACTION));
+    this.#hasMoreSteps = remainingMs > this.#stepMinMs && watermarkListeners.some(({ emits }) => emits);
+    const stepMs = Math.max(this.#stepMinMs, Math.floor(remainingMs * STEP_FRACTION));
     clock.watermarkMs = this.#hasMoreSteps ? fromMs + stepMs : targetMs;
     // Results that are still held may be joined with a table.
     if (!this.#hasMoreSteps) clock.historyFromMs = historyMs;
