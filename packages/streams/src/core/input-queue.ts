@@ -28,6 +28,8 @@ export class InputQueue {
   caughtUpSinceMs: number | null = null;
   /** Its records are processed before those of other inputs, whatever their timestamps (ST12). */
   hasPriority = false;
+  /** Its records do not advance stream time (SM7). */
+  isReadAhead = false;
   readonly #plan: SourcePlan;
   readonly #batches: (readonly InputRecord[])[] = [];
   #index = 0;

@@ -14,6 +14,7 @@ import { checkedDuration } from "../api/windows.ts";
 import { snapshot } from "../bursts/snapshot.ts";
 import type { OperatorCounters, TaskState } from "./task-state.ts";
 import { lateRecordOf } from "./dead-letters.ts";
+import { heldKey } from "../watermarks/marks.ts";
 
 type AnyRecord = StreamRecord<unknown, unknown>;
 type AnyProcessor = Processor<unknown, unknown, unknown, unknown>;
@@ -123,13 +124,13 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
   /** Calls `listener` whenever stream time has reached `deadline.dueMs`, before the next record is processed (ST11). */
   onDeadline(deadline: { readonly dueMs: number }, listener: (streamTimeMs: number) => void): void {
     const check = (streamTimeMs: number) => {
-      const timeMs = Math.min(streamTimeMs, this.task.clock.watermarkMs);
+      const timeMs = this.task.clock.limit(streamTimeMs);
       if (deadline.dueMs <= timeMs) this.#punctuate(timeMs, listener);
     };
     // Operators are initialized children first.
     this.task.deadlineChecks.unshift(check);
     this.task.idleListeners.push(check);
-    this.task.watermarkListeners.unshift({ operator: this, emits: false, follow: () => check(this.task.streamTimeMs) });
+    this.task.watermarkListeners.unshift({ operator: this, follow: () => check(this.task.streamTimeMs) });
   }
 
   /**
@@ -138,18 +139,19 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
    */
   holdBackTime(name: string, emits: boolean, listener: (timeMs: number) => void): (timestampMs: number) => number {
     const { clock, metadata, watermarkListeners } = this.task;
-    const key = `${name}:held`;
+    const key = heldKey(name);
     let heldMs = metadata.get(key) ?? -1;
     const hold = (timeMs: number) => {
       metadata.set(key, (heldMs = timeMs));
       if (timeMs > clock.heldMs) clock.heldMs = timeMs;
+      if (emits && timeMs > clock.heldResultsMs) clock.heldResultsMs = timeMs;
     };
     if (clock.watermarkMs < Infinity) hold(heldMs);
     const follow = () => {
       const timeMs = Math.min(heldMs, clock.watermarkMs);
       if (timeMs >= 0) this.#punctuate(timeMs, listener);
     };
-    watermarkListeners.unshift({ operator: this, emits, follow });
+    watermarkListeners.unshift({ operator: this, follow });
     return (timestampMs) => {
       if (clock.isFuture(timestampMs)) return -1;
       if (timestampMs <= clock.watermarkMs) return timestampMs;

@@ -14,16 +14,23 @@ export class Sink {
   readonly #host: TaskHost;
   readonly #task: TaskState;
   readonly #writtenKey: string;
-  /** The largest timestamp that it has written (SM2); Infinity if no reader follows it. */
-  #writtenMs = Infinity;
+  readonly #isFollowed: boolean;
+  /** The timestamps of its last two records. */
+  #lastMs: number;
+  #previousMs: number;
 
   constructor(plan: SinkPlan, task: TaskState) {
     this.#plan = plan;
     this.#host = task.host;
     this.#task = task;
     this.#writtenKey = writtenKey(plan.name);
-    if (typeof plan.topic === "string" && task.host.timing?.isFollowed(plan.topic) === true)
-      task.metadata.set(this.#writtenKey, (this.#writtenMs = task.metadata.get(this.#writtenKey) ?? -1));
+    this.#isFollowed = typeof plan.topic === "string" && task.host.timing?.isFollowed(plan.topic) === true;
+    this.#lastMs = this.#previousMs = task.metadata.get(this.#writtenKey) ?? -1;
+  }
+
+  /** SM2. */
+  publishTime(): void {
+    if (this.#isFollowed) this.#task.metadata.set(this.#writtenKey, Math.min(this.#lastMs, this.#previousMs));
   }
 
   process(record: StreamRecord<unknown, unknown>): void {
@@ -33,8 +40,9 @@ export class Sink {
     const value = serialize(plan.value, record.value, topic, false);
     const { timestampMs, headers } = record;
     this.#host.send(topic, this.#choice(topic, record, key), { key, value, timestampMs, headers });
-    if (timestampMs > this.#writtenMs && !this.#task.clock.isFuture(timestampMs))
-      this.#task.metadata.set(this.#writtenKey, (this.#writtenMs = timestampMs));
+    if (this.#task.clock.isFuture(timestampMs)) return;
+    this.#previousMs = this.#lastMs;
+    this.#lastMs = timestampMs;
   }
 
   #choice(topic: string, record: StreamRecord<unknown, unknown>, key: RecordBytes | null): PartitionChoice | null {

@@ -18,8 +18,6 @@ export interface OperatorCounters {
 
 interface WatermarkListener {
   readonly operator: { readonly forwarded: number };
-  /** Whether it may release results. */
-  readonly emits: boolean;
   readonly follow: () => void;
 }
 

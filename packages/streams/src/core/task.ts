@@ -9,7 +9,7 @@ import type { TaskStore } from "./state.ts";
 import type { TaskHost } from "./task-host.ts";
 import { TaskState } from "./task-state.ts";
 import { LeadLimit } from "../watermarks/lead-limit.ts";
-import { HISTORY_KEY, SEEN_KEY, WATERMARK_KEY } from "../watermarks/marks.ts";
+import { HISTORY_KEY, LATEST_KEY, SEEN_KEY, WATERMARK_KEY } from "../watermarks/marks.ts";
 import { TaskWatermark } from "../watermarks/task-watermark.ts";
 import { WatermarkAdvance } from "../watermarks/watermark-advance.ts";
 
@@ -39,6 +39,7 @@ export class Task {
   readonly watermark: TaskWatermark | null;
   readonly leadLimit: LeadLimit | null;
   readonly #state: TaskState;
+  readonly #sinks: Sink[] = [];
   #advance!: WatermarkAdvance;
   /** When the task ran out of input, and its stream time then; null while it has input. */
   #idleSince: { readonly nowMs: number; readonly streamTimeMs: number } | null = null;
@@ -59,7 +60,8 @@ export class Task {
   }
 
   get progress(): TaskProgress {
-    if (this.watermark !== null) this.#state.metadata.set(SEEN_KEY, this.#state.clock.heldMs);
+    if (this.watermark !== null) this.#state.metadata.set(SEEN_KEY, this.#state.clock.heldResultsMs);
+    for (const sink of this.#sinks) sink.publishTime();
     return { streamTimeMs: this.#state.streamTimeMs, metadata: this.#state.metadata };
   }
 
@@ -92,7 +94,7 @@ export class Task {
     for (const [name, value] of progress?.metadata ?? []) state.metadata.set(name, value);
     this.limitRestore(progress);
     for (const store of state.stores.values()) store.expire?.();
-    state.clock.mayHaveFutureRows = false;
+    state.clock.isRestoring = false;
     this.#advance = new WatermarkAdvance(state, this.watermark, () => this.#drain());
     const { nodes } = this.subtopology;
     const byName = new Map(nodes.map((node) => [node.name, this.#createOperator(node)]));
@@ -134,16 +136,18 @@ export class Task {
     const state = this.#state;
     const { cursor } = state;
     const resumed = this.#resume() + Number(this.#advance.step());
-    if (this.#advance.blocksInput || this.leadLimit?.isReached === true) return resumed;
+    if (this.#advance.blocksInput || this.leadLimit?.isReached) return resumed;
     if (this.watermark !== null) this.watermark.isWaiting = false;
     let count = 0;
+    let latestMs = -1;
     for (; count < maxRecords && state.blockedCount === 0; count++) {
       const queue = this.#nextInput(preferred);
       // Reading another input may have blocked the task, and that record may be the earliest.
       if (queue === null || state.blockedCount > 0) break;
       const { source, record, timeMs } = queue.peek()!;
       if (timeMs > queue.partitionTimeMs) queue.partitionTimeMs = timeMs;
-      if (timeMs > state.streamTimeMs) state.streamTimeMs = timeMs;
+      if (timeMs > state.streamTimeMs && !queue.isReadAhead) state.streamTimeMs = timeMs;
+      latestMs = timeMs;
       for (const check of state.deadlineChecks) check(state.streamTimeMs);
       cursor.source = source;
       queue.source.emit(record);
@@ -153,9 +157,12 @@ export class Task {
     }
     cursor.source = null;
     if (count > 0) this.#idleSince = null;
-    this.leadLimit?.onProcessed(count, state.streamTimeMs);
-    // Its peers may be waiting for its progress too.
-    if (this.leadLimit?.isReached === true) state.isCommitRequested = true;
+    if (count > 0 && this.leadLimit !== null) {
+      state.metadata.set(LATEST_KEY, latestMs);
+      this.leadLimit.onProcessed(count, latestMs);
+      // Its peers may be waiting for its progress too.
+      state.isCommitRequested ||= this.leadLimit.isReached;
+    }
     return resumed + count;
   }
 
@@ -296,7 +303,8 @@ export class Task {
       case "processor":
         return new Operator(node.name, state, node.supplier(), node.stores);
       case "sink":
-        return new Operator(node.name, state, new Sink(node, state), [], true);
+        this.#sinks.push(new Sink(node, state));
+        return new Operator(node.name, state, this.#sinks.at(-1)!, [], true);
     }
   }
 

@@ -11,6 +11,7 @@ import { decodeProgress } from "./commit-metadata.ts";
 const INTERVAL_MS = 400;
 /** While a record waits for a round, and not only a window. */
 const URGENT_INTERVAL_MS = 100;
+const BACKOFF_MAX_MS = 1_000;
 const STANDBY_INTERVAL_MS = 5_000;
 const REQUEST_TIMEOUT_MS = 5_000;
 const STALL_WARNING_MS = 60_000;
@@ -31,6 +32,8 @@ export class WatermarkPoller {
   readonly #admin: Admin;
   readonly #progress: UpstreamProgress;
   #lastRoundMs = 0;
+  /** A number that changes whenever a record arrives or is processed, and when it last did. */
+  #activity = { sum: 0, atMs: 0 };
   #lastWarningMs = performance.now();
 
   constructor(host: PollerHost) {
@@ -52,10 +55,22 @@ export class WatermarkPoller {
 
   #intervalMs(): number {
     const tasks = this.#host.running();
-    if (tasks.some(({ watermark, leadLimit }) => watermark?.isWaiting || leadLimit?.isReached)) return 0;
-    if (tasks.some(({ watermark, leadLimit }) => watermark?.needsRound || leadLimit?.needsRound)) return INTERVAL_MS;
+    if (tasks.some(({ watermark, leadLimit }) => watermark?.isWaiting || leadLimit?.isReached))
+      return this.#backoffMs(tasks);
+    if (tasks.some(({ watermark, leadLimit }) => watermark?.needsRound || leadLimit?.needsRound))
+      return Math.max(INTERVAL_MS, this.#backoffMs(tasks));
     this.#lastWarningMs = performance.now();
     return this.#host.standby().some(({ subtopology }) => usesEventTime(subtopology)) ? STANDBY_INTERVAL_MS : Infinity;
+  }
+
+  /** Grows while nothing is processed, as when an upstream query is paused. */
+  #backoffMs(tasks: readonly Task[]): number {
+    const nowMs = performance.now();
+    const sum = tasks
+      .flatMap(({ inputs }) => inputs)
+      .reduce((total, { position, size }) => total + 2 * (position ?? 0) + size, 0);
+    if (sum !== this.#activity.sum) this.#activity = { sum, atMs: nowMs };
+    return Math.min((nowMs - this.#activity.atMs) / 10, BACKOFF_MAX_MS);
   }
 
   async #round(): Promise<void> {
@@ -109,10 +124,14 @@ export class WatermarkPoller {
   }
 
   async #endOffsetsOf(name: string): Promise<number[]> {
-    const topic = await findTopic(this.#host.engine, name);
+    const { engine, flows } = this.#host;
+    // A deleted source has no records to wait for, but an upstream query may be about to create its internal topic.
+    const mayBeDeleted = engine.topic(name) === undefined && !flows.isDerived(name);
+    if (mayBeDeleted && (await this.#admin.topicError(name)) === "UNKNOWN_TOPIC_OR_PARTITION") return [];
+    const topic = await findTopic(engine, name);
     const partitions = [...topic.partitions.keys()];
     // One writer's committed records may follow another's open transaction.
-    const isolation = this.#host.flows.isDerived(name) ? "uncommitted" : "committed";
+    const isolation = flows.isDerived(name) ? "uncommitted" : "committed";
     const query = { partitions, timestamp: LATEST, isolation, timeoutMs: REQUEST_TIMEOUT_MS } as const;
     const listed = await this.#admin.listOffsets(topic, query);
     return partitions.map((partition) => {

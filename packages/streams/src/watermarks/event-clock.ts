@@ -4,10 +4,12 @@ export class EventClock {
   watermarkMs = Infinity;
   /** Lookup tables retain the rows that were replaced after this time (SM7). */
   historyFromMs = Infinity;
-  /** The largest timestamp that an operator has been held back from. */
+  /** The largest timestamp that an operator or a store has been held back from. */
   heldMs = -1;
-  /** True while the task restores, and again once it has seen a record from the future. */
-  mayHaveFutureRows = true;
+  /** The same, of the operators that release results. */
+  heldResultsMs = -1;
+  isRestoring = true;
+  #hasFutureRows = false;
   readonly #task: { readonly streamTimeMs: number };
   readonly #latestMsNow: () => number;
   #latestMs = -1;
@@ -19,12 +21,20 @@ export class EventClock {
 
   isFuture(timeMs: number): boolean {
     if (timeMs <= this.#latestMs || timeMs <= (this.#latestMs = this.#latestMsNow())) return false;
-    return (this.mayHaveFutureRows = true);
+    return (this.#hasFutureRows = true);
+  }
+
+  limit(timeMs: number): number {
+    if (timeMs <= this.watermarkMs) return timeMs;
+    if (timeMs > this.heldMs) this.heldMs = timeMs;
+    return this.watermarkMs;
   }
 
   /** The time by which a store with a row of this time expires its other rows. */
   expiryTimeOf(rowTimeMs: number): number {
-    return this.mayHaveFutureRows ? this.settledTimeOf(rowTimeMs) : Math.min(rowTimeMs, this.watermarkMs);
+    if (this.isRestoring ? this.isFuture(rowTimeMs) : this.#hasFutureRows && rowTimeMs > this.#task.streamTimeMs)
+      return -1;
+    return this.isRestoring ? Math.min(rowTimeMs, this.watermarkMs) : this.limit(rowTimeMs);
   }
 
   /** The same for a row that may be from the future. */

@@ -28,6 +28,8 @@ export interface DerivedInput {
 /** What a task needs to keep a watermark. */
 export interface ReaderPlan {
   readonly derivedInputs: ReadonlyMap<string, DerivedInput>;
+  /** Whether a processor may replace timestamps, so that stream time says nothing about the operators. */
+  readonly replacesTime: boolean;
   /** The topics and the stores of SM7. */
   readonly lookupTopics: ReadonlySet<string>;
   readonly historyStores: ReadonlySet<string>;
@@ -101,7 +103,8 @@ export class FlowGraph {
       for (const topic of source.topics)
         if (this.isDerived(topic)) derivedInputs.set(topic, { keepsTime, isCircular: this.feeds(reader, [topic]) });
     }
-    return derivedInputs.size === 0 ? null : { derivedInputs, ...lookupsOf(reader) };
+    const replacesTime = reader.nodes.some((node) => setsTimeOf(reader, node, timed));
+    return derivedInputs.size === 0 ? null : { derivedInputs, replacesTime, ...lookupsOf(reader) };
   }
 }
 
@@ -133,11 +136,13 @@ function timedNodes({ nodes, stores }: Subtopology): NodePlan[] {
   return nodes.filter((node) => isLookup(node) || storesOf(node).some((store) => timed.has(store)));
 }
 
+function setsTimeOf(subtopology: Subtopology, node: NodePlan, targets: readonly NodePlan[]): boolean {
+  if (node.kind !== "processor" || node.timeRole !== "sets-timestamps") return false;
+  return descendants(subtopology, node).some((later) => later !== node && targets.includes(later));
+}
+
 function keepsTimeUntil(subtopology: Subtopology, source: SourcePlan, targets: readonly NodePlan[]): boolean {
-  const setsTime = (node: NodePlan) =>
-    node.kind === "processor" &&
-    node.timeRole === "sets-timestamps" &&
-    descendants(subtopology, node).some((later) => later !== node && targets.includes(later));
+  const setsTime = (node: NodePlan) => setsTimeOf(subtopology, node, targets);
   return source.timestampExtractor === null && !descendants(subtopology, source).some(setsTime);
 }
 
@@ -155,7 +160,7 @@ function sinksOf({ applicationId: group, subtopologies }: TopologyPlan): SinkFlo
   );
 }
 
-function lookupsOf(reader: Subtopology): Omit<ReaderPlan, "derivedInputs"> {
+function lookupsOf(reader: Subtopology): Pick<ReaderPlan, "lookupTopics" | "historyStores"> {
   const lookups = reader.nodes.filter(isLookup).map(storesOf);
   const historyStores = new Set(
     reader.stores.flatMap(({ definition: { name, canKeepHistory = false } }) =>

@@ -2,6 +2,7 @@
 import type { Subtopology } from "../core/plan.ts";
 import type { Observation } from "./upstream-progress.ts";
 import type { InputQueue } from "../core/input-queue.ts";
+import { LATEST_KEY } from "./marks.ts";
 
 const CHECKPOINT_RECORDS = 8_192;
 const CHECKPOINTS = 16;
@@ -10,8 +11,9 @@ const BACKLOG_RECORDS = 10_000;
 
 export class LeadLimit {
   readonly peers: readonly Subtopology[];
-  /** The task's stream time at its latest checkpoints. */
+  /** The timestamps at its latest checkpoints. Unlike stream time, they recover from an outlier. */
   readonly #timesMs: number[] = [];
+  #latestMs = -1;
   #recordCount = 0;
   #earliestPeerMs = Infinity;
   #hasMoved = false;
@@ -21,18 +23,19 @@ export class LeadLimit {
   }
 
   get isReached(): boolean {
-    return this.#timesMs.length > CHECKPOINTS && this.#timesMs[0]! > this.#earliestPeerMs;
+    return this.#timesMs.length > CHECKPOINTS && Math.min(this.#timesMs[0]!, this.#latestMs) > this.#earliestPeerMs;
   }
 
   get needsRound(): boolean {
     return this.#hasMoved || this.isReached;
   }
 
-  onProcessed(count: number, streamTimeMs: number): void {
+  onProcessed(count: number, latestMs: number): void {
+    this.#latestMs = latestMs;
     if ((this.#recordCount += count) < CHECKPOINT_RECORDS) return;
     this.#recordCount = 0;
     this.#hasMoved = true;
-    if (this.#timesMs.push(streamTimeMs) > CHECKPOINTS + 1) this.#timesMs.shift();
+    if (this.#timesMs.push(latestMs) > CHECKPOINTS + 1) this.#timesMs.shift();
   }
 
   onRound({ committed, endOffsets }: Observation, group: string, own: readonly InputQueue[]): void {
@@ -42,9 +45,9 @@ export class LeadLimit {
     this.#earliestPeerMs = Infinity;
     for (const topic of this.peers.flatMap(({ sourceTopics }) => sourceTopics))
       for (const [partition, endOffset] of endOffsets.get(topic)!.entries()) {
-        const { offset = 0, streamTimeMs = -1 } = committed(group, topic, partition) ?? {};
+        const { offset = 0, streamTimeMs = -1, metadata } = committed(group, topic, partition) ?? {};
         if (endOffset - offset > BACKLOG_RECORDS && !isOwn(topic, partition))
-          this.#earliestPeerMs = Math.min(this.#earliestPeerMs, streamTimeMs);
+          this.#earliestPeerMs = Math.min(this.#earliestPeerMs, metadata?.get(LATEST_KEY) ?? streamTimeMs);
       }
   }
 }

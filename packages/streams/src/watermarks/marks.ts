@@ -1,4 +1,5 @@
 /** What is known about the records that a topic has yet to get (SM3 to SM5). */
+import { partitionOfBytes } from "@vitrine/protocol";
 
 const PENDING_MAX = 256;
 
@@ -9,7 +10,7 @@ export interface Round {
   nextStartMs: number;
   /** By topic and partition. */
   readonly endOffsets: ReadonlyMap<string, readonly number[]>;
-  /** By derived topic: the largest timestamp that any writer had committed. */
+  /** By derived topic: the latest time that any writer had committed. */
   readonly writtenMs: Map<string, number>;
 }
 
@@ -50,4 +51,8 @@ export class MarkQueue {
 export const WATERMARK_KEY = "~watermark";
 export const HISTORY_KEY = "~history";
 export const SEEN_KEY = "~seen";
-export const writtenKey = (sink: string): string => `>${sink}`;
+export const LATEST_KEY = "~latest";
+/** Hashed, because the metadata is limited to 4 KiB. */
+const shortName = (name: string) => partitionOfBytes(name, 2 ** 31 - 1).toString(36);
+export const writtenKey = (sink: string): string => `>${shortName(sink)}`;
+export const heldKey = (store: string): string => `<${shortName(store)}`;

@@ -49,7 +49,13 @@ const TOPOLOGIES: [string, (builder: StreamsBuilder) => { to(topic: string): voi
   ["final windows", (b) => flat(finals(b))],
   [
     "suppressed windows",
-    (b) => flat(grouped(b).windowedBy(minutes(5)).count().suppress(Suppressed.untilWindowCloses())),
+    (b) =>
+      flat(
+        grouped(b)
+          .windowedBy(minutes(5))
+          .count()
+          .suppress(Suppressed.untilWindowCloses({ maxRecords: 2 * KEY_COUNT })),
+      ),
   ],
   [
     "sliding windows",
@@ -162,4 +168,18 @@ test.each(TOPOLOGIES)("SM1 to SM8: replaying equals processing live, for %s", (_
     expect(expected.length).toBeGreaterThan(3);
     expect(rowsOf(PARTITIONS.flatMap((partition) => replay.log("out", partition))), `seed ${seed}`).toEqual(expected);
   }
+});
+
+test("SM2: one record that is far ahead of a backlog makes no other record late", () => {
+  const builder = new StreamsBuilder();
+  flat(grouped(builder).windowedBy(minutes(5)).count())
+    .mapValues((count) => count)
+    .to("out");
+  const conditions = { seed: 1, partitionCount: 2, cacheBytes: 0, commitRecords: 3, raceRecords: 5, directory: null };
+  const replay = new SimulatedRun(builder.build(), conditions);
+  for (let index = 0; index < RECORD_COUNT; index++)
+    replay.append("left", 0, { key: "k", value: "0", timestampMs: index === 9 ? END_MS : index * 20_000, headers: [] });
+  replay.run();
+  const counts = rowsOf([0, 1].flatMap((partition) => replay.log("out", partition))).map((row) => row.split(" ")[1]);
+  expect(counts.reduce((sum, count) => sum + Number(count), 0)).toBe(RECORD_COUNT);
 });

@@ -29,7 +29,7 @@ export class TaskWatermark {
   readonly #state: TaskState;
   readonly #derived: Input[] = [];
   readonly #plainStreams: InputQueue[] = [];
-  readonly #streams: InputQueue[] = [];
+  readonly #queues: InputQueue[] = [];
   readonly #seenBefore = new WeakMap<Round, SeenTimes>();
   #round: Round | null = null;
 
@@ -40,8 +40,8 @@ export class TaskWatermark {
 
   get seen(): SeenTimes {
     let streamsMs = this.#state.clock.heldMs;
-    for (const { partitionTimeMs } of this.#streams) streamsMs = Math.max(streamsMs, partitionTimeMs);
-    return { streamsMs, allMs: Math.max(streamsMs, this.#state.streamTimeMs) };
+    if (!this.plan.replacesTime) streamsMs = Math.max(streamsMs, this.#state.streamTimeMs);
+    return { streamsMs, allMs: Math.max(streamsMs, ...this.#queues.map(({ partitionTimeMs }) => partitionTimeMs)) };
   }
 
   /** False while no time and no record is held back. */
@@ -61,8 +61,8 @@ export class TaskWatermark {
   addInput(queue: InputQueue): void {
     const isLookup = this.plan.lookupTopics.has(queue.topic);
     const derived = this.plan.derivedInputs.get(queue.topic);
-    if (isLookup) queue.hasPriority = true;
-    else this.#streams.push(queue);
+    if (isLookup) queue.hasPriority = queue.isReadAhead = true;
+    this.#queues.push(queue);
     if (derived !== undefined) this.#derived.push({ ...derived, queue, marks: new MarkQueue(), isLookup });
     else if (!isLookup) this.#plainStreams.push(queue);
   }

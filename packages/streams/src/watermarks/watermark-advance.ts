@@ -60,14 +60,14 @@ export class WatermarkAdvance {
 
   #raise(): boolean {
     if (this.#watermark === null) return false;
-    const { clock, watermarkListeners } = this.#state;
+    const { clock } = this.#state;
     const fromMs = clock.watermarkMs;
     const targetMs = Math.max(fromMs, this.#watermark.targetMs());
     const historyMs = Math.max(clock.historyFromMs, this.#watermark.historyTargetMs());
     this.#hasMoreSteps = targetMs > fromMs || historyMs > clock.historyFromMs;
     if (!this.#hasMoreSteps || !this.#drain()) return false;
-    const remainingMs = Math.min(targetMs, clock.heldMs) - fromMs;
-    this.#hasMoreSteps = remainingMs > this.#stepMinMs && watermarkListeners.some(({ emits }) => emits);
+    const remainingMs = Math.min(targetMs, clock.heldResultsMs) - fromMs;
+    this.#hasMoreSteps = remainingMs > this.#stepMinMs;
     const stepMs = Math.max(this.#stepMinMs, Math.floor(remainingMs * STEP_FRACTION));
     clock.watermarkMs = this.#hasMoreSteps ? fromMs + stepMs : targetMs;
     // Results that are still held may be joined with a table.

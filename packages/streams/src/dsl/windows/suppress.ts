@@ -59,7 +59,8 @@ class SuppressProcessor implements BuiltInProcessor<unknown, Change<unknown>, un
     this.#emitDue();
     if (!this.#isFull()) return;
     if (this.#rule.emitsEarly) buffer.evict(this.#isFull, this.#emit);
-    else throw this.#fullError();
+    // The results that wait only for the watermark are on disk, and their number depends on scheduling.
+    else if (buffer.earliestMs > this.#operator.task.clock.heldMs - this.#rule.waitMs) throw this.#fullError();
   }
 
   #emitDue(): void {

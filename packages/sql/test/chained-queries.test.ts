@@ -1,0 +1,45 @@
+/** Queries that read the results of other queries, on a real broker. */
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
+import { rowsOf, startService, until } from "./service-harness.ts";
+
+vi.setConfig({ testTimeout: 60_000 });
+
+let cluster: OneBroker;
+
+beforeAll(async () => void (cluster = await startBroker({ "offsets.topic.num.partitions": "1" })));
+afterAll(() => cluster.stop());
+
+const EARLIEST = "SET 'auto.offset.reset' = 'earliest';";
+const stream = (name: string) =>
+  `CREATE STREAM ${name} (k STRING KEY, v INT) WITH (KAFKA_TOPIC='${name}', VALUE_FORMAT='JSON', PARTITIONS=2);`;
+const startMs = Math.floor(Date.now() / 60_000 - 30) * 60_000;
+const insert = (name: string, minute: number) =>
+  `INSERT INTO ${name} (ROWTIME, k, v) VALUES (${startMs + minute * 60_000}, 'a', ${minute});`;
+
+test("XC20 windows of persistent and push queries wait for a paused upstream query", async () => {
+  const { client } = startService(cluster.engine, "paused");
+  const select = "SELECT k, SUM(v) AS total FROM merged WINDOW TUMBLING (SIZE 10 MINUTES) GROUP BY k EMIT FINAL";
+  await client.run(`${EARLIEST} ${["fast", "slow", "merged"].map(stream).join(" ")}
+    CREATE TABLE totals AS ${select};
+    INSERT INTO merged SELECT * FROM fast;
+    INSERT INTO merged WITH (QUERY_ID = 'SLOW') SELECT * FROM slow;
+    PAUSE SLOW; ${insert("slow", 1)} ${insert("fast", 1)} ${insert("fast", 20)}`);
+  const pushed = rowsOf(await client.query(`${select} LIMIT 1`));
+  await until(async () => expect(await client.rows("SELECT v FROM merged")).toHaveLength(2));
+  await client.run("RESUME SLOW");
+  expect(await pushed).toEqual([["a", 2]]);
+  await until(async () => expect(await client.rows("SELECT total FROM totals")).toEqual([[2]]));
+});
+
+test("XC20 a join waits for the query that writes its table", async () => {
+  const { client } = startService(cluster.engine, "lookup");
+  const select = "SELECT o.k, p.price FROM orders o LEFT JOIN prices p ON o.k = p.k EMIT CHANGES";
+  await client.run(`${["orders", "quotes"].map(stream).join(" ")} SET 'commit.interval.ms' = '500';
+    CREATE TABLE prices AS SELECT k, MAX(v) AS price FROM quotes GROUP BY k;
+    CREATE STREAM priced AS ${select};`);
+  const pushed = rowsOf(await client.query(`${select} LIMIT 1`));
+  await client.run(insert("quotes", 1) + insert("orders", 2));
+  expect(await pushed).toEqual([["a", 1]]);
+  await until(async () => expect(await client.rows("SELECT price FROM priced")).toEqual([[1]]));
+});
