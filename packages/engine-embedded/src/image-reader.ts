@@ -2,6 +2,7 @@
 import { isInternalTopic, type NodeId, type Uuid } from "@vitrine/core";
 import {
   clientEndpointOf,
+  effectiveTopicValue,
   endpointOf,
   internalEndpointOf,
   minIsrOf,
@@ -58,8 +59,14 @@ export class ImageReader {
     const known = this.#topics.get(topic);
     if (known?.image === image) return known.info;
     const config = image.configs.get(`topic:${topic.name}`) ?? NO_CONFIG;
-    const minInsyncReplicas = minIsrOf(image, topic.name, { brokerId: null, staticConfigs: this.#properties });
-    if (known && known.info.config === config && known.info.minInsyncReplicas === minInsyncReplicas) {
+    const node = { brokerId: null, staticConfigs: this.#properties };
+    const minInsyncReplicas = minIsrOf(image, topic.name, node);
+    const maxMessageBytes = Number(effectiveTopicValue(image, topic.name, "max.message.bytes", node));
+    if (
+      known?.info.config === config &&
+      known.info.minInsyncReplicas === minInsyncReplicas &&
+      known.info.maxMessageBytes === maxMessageBytes
+    ) {
       this.#topics.set(topic, { image, info: known.info });
       return known.info;
     }
@@ -73,7 +80,15 @@ export class ImageReader {
       elr: state.elr,
     }));
     const internal = isInternalTopic(topic.name);
-    const info = { topicId: topic.id, name: topic.name, internal, partitions, config, minInsyncReplicas };
+    const info = {
+      topicId: topic.id,
+      name: topic.name,
+      internal,
+      partitions,
+      config,
+      minInsyncReplicas,
+      maxMessageBytes,
+    };
     this.#topics.set(topic, { image, info });
     return info;
   }

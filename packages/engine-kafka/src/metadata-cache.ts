@@ -10,10 +10,9 @@ import { TopicIdentities } from "./topic-identities.ts";
 type ReportedTopic = MetadataResponse["topics"][number];
 type ReportedPartition = ReportedTopic["partitions"][number];
 
-/** A topic's config overrides and its effective `min.insync.replicas`. */
-export interface TopicConfig {
+/** A topic's config overrides, and the effective values that clients need. */
+export interface TopicConfig extends Pick<TopicInfo, "minInsyncReplicas" | "maxMessageBytes"> {
   readonly own: ReadonlyMap<string, string>;
-  readonly minInsyncReplicas: number;
 }
 
 const DEFAULT_CONFIG: TopicConfig = { own: new Map(), minInsyncReplicas: 1 };
@@ -109,7 +108,8 @@ export class MetadataCache {
     this.#configs.set(name, config);
     const topic = this.#topics.get(name);
     if (topic === undefined) return false;
-    const changed = { ...topic, config: config.own, minInsyncReplicas: config.minInsyncReplicas };
+    const { own, ...effective } = config;
+    const changed = { ...topic, config: own, ...effective };
     // In place: a changed default of the cluster is a change of every topic.
     this.#topics.set(name, changed);
     this.#byId.set(topic.topicId, changed);
@@ -183,7 +183,7 @@ export class MetadataCache {
     const known = held?.topicId === topicId ? held : undefined;
     // Without an ID, it cannot be distinguished from a recreated topic, whose epochs restart.
     const hasId = reported.topicId !== ZERO_UUID;
-    const { own: config, minInsyncReplicas } = this.#configs.get(name) ?? DEFAULT_CONFIG;
+    const { own: config, ...effective } = this.#configs.get(name) ?? DEFAULT_CONFIG;
     const partitions = reported.partitions
       .toSorted((a, b) => a.partitionIndex - b.partitionIndex)
       .map((partition) => {
@@ -193,12 +193,13 @@ export class MetadataCache {
     const isSame =
       known !== undefined &&
       known.config === config &&
-      known.minInsyncReplicas === minInsyncReplicas &&
+      known.minInsyncReplicas === effective.minInsyncReplicas &&
+      known.maxMessageBytes === effective.maxMessageBytes &&
       known.partitions.length === partitions.length &&
       partitions.every((partition, index) => partition === known.partitions[index]);
     if (isSame) return known;
     const substitute = topicId === reported.topicId ? {} : ({ hasSubstituteId: true } as const);
-    return { topicId, ...substitute, name, internal: reported.isInternal, partitions, config, minInsyncReplicas };
+    return { topicId, ...substitute, name, internal: reported.isInternal, partitions, config, ...effective };
   }
 }
 
@@ -251,6 +252,7 @@ function isSameSet(known: readonly NodeId[], reported: readonly NodeId[]): boole
 function isSameConfig(known: TopicConfig, reported: TopicConfig): boolean {
   return (
     known.minInsyncReplicas === reported.minInsyncReplicas &&
+    known.maxMessageBytes === reported.maxMessageBytes &&
     known.own.size === reported.own.size &&
     [...reported.own].every(([key, value]) => known.own.get(key) === value)
   );

@@ -28,7 +28,9 @@ export async function* readConfigs(
         configSource === DYNAMIC_TOPIC_CONFIG && value !== null ? [[name, value] as const] : [],
       );
       const minIsr = Number(configs.find(({ name }) => name === MIN_ISR)?.value ?? 1);
-      yield [resourceName, { own: new Map(own), minInsyncReplicas: minIsr }];
+      const limit = configs.find(({ name }) => name === "max.message.bytes")?.value ?? null;
+      const maxMessageBytes = limit === null ? undefined : Number(limit);
+      yield [resourceName, { own: new Map(own), minInsyncReplicas: minIsr, maxMessageBytes }];
     }
   }
 }

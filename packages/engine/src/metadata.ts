@@ -25,6 +25,8 @@ export interface TopicInfo {
   readonly config: ReadonlyMap<string, string>;
   /** `min.insync.replicas` in effect: the topic's own, else the cluster's. */
   readonly minInsyncReplicas: number;
+  /** `max.message.bytes` in effect: the topic's own, else the broker's. Unknown without DESCRIBE_CONFIGS. */
+  readonly maxMessageBytes?: number | undefined;
 }
 
 export interface BrokerInfo {

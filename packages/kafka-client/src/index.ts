@@ -3,7 +3,7 @@
 // Producer
 export { BufferBudget } from "./produce/buffer-budget.ts";
 export { type Acks, isRecordFailure, type ProduceOutcome } from "./produce/delivery.ts";
-export { batchCapacity, type NewRecord, sizeOf, splitBySize } from "./produce/new-record.ts";
+export { batchCapacity, maxMessageBytesOf, type NewRecord, sizeOf, splitBySize } from "./produce/new-record.ts";
 export type { ProducerRecord } from "./produce/partitioning.ts";
 export { Producer, type ProducerOptions } from "./produce/producer.ts";
 export { recordCheck } from "./produce/record-check.ts";

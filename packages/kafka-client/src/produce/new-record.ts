@@ -18,6 +18,7 @@ export type AnyNewRecord = NewRecord<RecordBytes>;
 
 /** The batch header, with a margin. */
 const BATCH_OVERHEAD_BYTES = 128;
+/** Kafka's default for `message.max.bytes`. */
 const BATCH_BYTES_MAX = 1_048_588;
 
 /** An upper bound of a record's size in a batch: its bytes and the varints around them. */
@@ -33,10 +34,14 @@ export function sizeOf(records: readonly AnyNewRecord[]): number {
   return bytes;
 }
 
+/** The size of the largest batch that the topic accepts; Kafka's default if the engine cannot read its configs. */
+export function maxMessageBytesOf({ config, maxMessageBytes }: TopicInfo): number {
+  return maxMessageBytes ?? Number(config.get("max.message.bytes") ?? BATCH_BYTES_MAX);
+}
+
 /** The largest `sizeOf` that fits one batch of the topic. */
-export function batchCapacity({ config }: TopicInfo): number {
-  const limit = Number(config.get("max.message.bytes") ?? BATCH_BYTES_MAX);
-  return Math.max(1, Math.min(limit, BATCH_BYTES_MAX) - BATCH_OVERHEAD_BYTES);
+export function batchCapacity(topic: TopicInfo): number {
+  return Math.max(1, Math.min(maxMessageBytesOf(topic), BATCH_BYTES_MAX) - BATCH_OVERHEAD_BYTES);
 }
 
 /** Splits records into runs within the limits. A record above `bytesMax` forms a run of its own. */

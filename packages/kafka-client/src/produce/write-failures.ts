@@ -4,6 +4,7 @@ import type { PartitionInfo } from "@vitrine/engine";
 import { type Failure, type FailureDetails, type FailureFacts, failureOf } from "../failure.ts";
 import { userOf } from "../metadata/authorization.ts";
 import type { ClusterMetadata, Delivery } from "./delivery.ts";
+import { maxMessageBytesOf } from "./new-record.ts";
 
 /** Brokers contact the gateway every second. One that has not for this long is reported as not responding. */
 const SILENT_MS = 1_500;
@@ -127,7 +128,7 @@ export function rejectedAfterUnknown(
 export function batchTooLarge(cluster: ClusterMetadata, delivery: Delivery, error: ErrorName, bytes: number): Failure {
   const { topic, partition } = delivery;
   const detail = `the batch for ${topic.name}-${partition} has about ${bytes} bytes, more than max.message.bytes of the topic allows`;
-  const maxMessageBytes = Number(cluster.topic(topic.name)?.config.get("max.message.bytes") ?? 1_048_588);
+  const maxMessageBytes = maxMessageBytesOf(cluster.topic(topic.name) ?? topic);
   return about(cluster, delivery, error, detail, { reason: { kind: "batch-too-large" }, maxMessageBytes });
 }
 
