@@ -99,6 +99,41 @@ export function testConsumer(target: () => Target): void {
     expect(new Set(offsets).difference(new Set([50]))).toEqual(new Set([0, 100]));
   });
 
+  test.concurrent("CO15 a backlog beside an idle partition does not starve another topic", async () => {
+    // Each broker leads two partitions of the archive.
+    await using archive = await setUp(target(), { partitions: 6 });
+    await using bookings = await setUp(target());
+    const { engine } = archive;
+    await engine.loadTopics([archive.topic, bookings.topic]);
+    const { leader } = engine.topic(bookings.topic)!.partitions[0]!;
+    const busy = engine.topic(archive.topic)!.partitions.find((at) => at.leader === leader)!.partition;
+    // A response has room for one of these.
+    const large = ["x".repeat(40_000)];
+    for (let count = 0; count < 12; count++) await archive.write(large, busy);
+    for (let count = 0; count < 3; count++) await bookings.write(large);
+    for (const prefetchBytes of [0, 1 << 20]) {
+      const consumer = archive.assign({ prefetchBytes, fetchMaxBytes: 1 << 16 });
+      consumer.assign([...archive.partitions, bookings.first]);
+      for (const at of consumer.assignment()) consumer.seek(at, 0);
+      const topics = (await read(consumer, 15, 1)).map(({ topic }) => topic);
+      expect(topics.lastIndexOf(bookings.topic)).toBeLessThan(8);
+      await consumer.close();
+    }
+  });
+
+  test.concurrent("the coordinator is looked up once, and sees the client id", async () => {
+    const [topic, groupId] = [await target().createTopic("named"), target().uniqueName("named")];
+    const engine = await target().openEngine({ clientId: "billing" });
+    await using stack = new AsyncDisposableStack();
+    stack.adopt(new Consumer(engine, { groupId }), (opened) => opened.close()).subscribe([topic]);
+    const admin = new Admin(await target().openEngine());
+    const member = await waitFor(async () => (await admin.describeGroup(groupId)).members[0], { what: "the member" });
+    expect(member.clientId).toBe("billing");
+    const call = vi.spyOn(admin.engine, "call");
+    for (let count = 0; count < 3; count++) await admin.fetchOffsets(groupId);
+    expect(call.mock.calls.filter(([apiKey]) => apiKey === ApiKey.FindCoordinator).length).toBeLessThanOrEqual(1);
+  });
+
   test.concurrent("CO3 seek discards the buffer, and can start inside a compressed batch", async () => {
     await using t = await setUp(target());
     await t.send(

@@ -1,11 +1,12 @@
 /** The metadata requests of an engine, counted on its connections. */
 import type { KafkaEngine } from "@vitrine/engine-kafka";
+import { maxMessageBytesOf } from "@vitrine/kafka-client";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { apiName, buildBatch } from "@vitrine/protocol";
 import { ApiKey, type MetadataRequest, newProduceRequest, type ProduceRequest } from "@vitrine/protocol/types";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { waitFor } from "../fixtures/cluster.ts";
-import type { Target } from "./target.ts";
+import { MESSAGE_MAX_BYTES, type Target } from "./target.ts";
 
 /** Returns a function that lists the other requests of the engine that produced to a topic, since its first Produce. */
 function recordRequests(): (topic: string) => readonly string[] {
@@ -54,7 +55,15 @@ export function testMetadata(target: () => Target): void {
     }
     expect(count(full)).toBeLessThanOrEqual(Math.ceil((performance.now() - startedMs) / 1_000) + triggers);
     const others = new Set(requests(topic)).difference(new Set([full, `Metadata ${topic}`, "DescribeConfigs"]));
-    expect([...others].toSorted()).toEqual(tracksCluster ? ["DescribeCluster", "DescribeQuorum"] : ["DescribeQuorum"]);
+    expect([...others].toSorted()).toEqual(tracksCluster ? ["DescribeCluster", "DescribeQuorum"] : []);
+  });
+
+  test("MD9: a topic's size limit is its own, or else the broker's", async () => {
+    const own = await target().createTopic("own", { configs: { "max.message.bytes": "5000" } });
+    const topics = [own, await target().createTopic("inherited")];
+    const engine = await target().openEngine();
+    await engine.loadTopics(topics);
+    expect(topics.map((name) => maxMessageBytesOf(engine.topic(name)!))).toEqual([5_000, MESSAGE_MAX_BYTES]);
   });
 
   test("MD4: an error from a broker that is not the leader refreshes that topic alone", async () => {

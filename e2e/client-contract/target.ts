@@ -6,8 +6,10 @@ import { untilKnown } from "../clients/ask.ts";
 import { startCluster, waitFor } from "../fixtures/cluster.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";
 
+export const MESSAGE_MAX_BYTES = 2_000_000;
 /** Shorter delays than the defaults, so that rebalances and compaction take less than a second. */
 const SETTINGS = {
+  "message.max.bytes": String(MESSAGE_MAX_BYTES),
   "group.initial.rebalance.delay.ms": "0",
   "group.min.session.timeout.ms": "1000",
   "group.consumer.min.heartbeat.interval.ms": "200",

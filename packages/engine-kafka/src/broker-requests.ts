@@ -5,16 +5,14 @@
 import type { NodeId } from "@vitrine/core";
 import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
 import type { TcpPeerNetwork } from "@vitrine/kafka-connections";
-import { ApiKey, type FindCoordinatorRequest, isServed, type Lane, newestVersion } from "@vitrine/protocol/types";
+import { ApiKey, type FindCoordinatorRequest, isServed, type Lane } from "@vitrine/protocol/types";
 import { earlierForm } from "./earlier-versions.ts";
 import { isRead, missingCoordinators } from "./read-only.ts";
 import type { ServedVersions } from "./served-versions.ts";
 
-/** The client ID of all requests; the same as with Vitrine's brokers. */
-export const CLIENT_ID = "vitrine-http";
-
 interface Parts {
   readonly engine: Engine;
+  readonly clientId: string;
   readonly network: TcpPeerNetwork;
   readonly versions: ServedVersions;
   /** Called for each response, before its caller receives it. */
@@ -35,7 +33,7 @@ export class BrokerRequests {
     const serves = await versions.of(node, timeoutMs);
     // The request itself was not sent, whatever happened to the ApiVersions request before it.
     if (!serves.ok) return { ok: false, reason: serves.reason === "refused" ? "refused" : "not-sent" };
-    const apiVersion = options.version ?? newestVersion(serves.versions, apiKey);
+    const apiVersion = options.version ?? versions.newest(serves.versions, apiKey);
     if (apiVersion === null || !isServed(serves.versions, apiKey, apiVersion)) return { ok: false, reason: "unserved" };
     if (engine.isReadOnly === true) {
       if (!isRead(apiKey, apiVersion, body)) return { ok: false, reason: "unserved" };
@@ -63,7 +61,8 @@ export class BrokerRequests {
     timeoutMs: number,
   ): Promise<CallResult<Body>> {
     const { promise, resolve } = Promise.withResolvers<CallResult<Body>>();
-    this.#parts.network.request(node, lane, { ...request, clientId: CLIENT_ID }, timeoutMs, (result) => {
+    const { network, clientId } = this.#parts;
+    network.request(node, lane, { ...request, clientId }, timeoutMs, (result) => {
       if (result.ok) this.#parts.onResponse(node);
       resolve(result.ok ? { ok: true, body: result.body as Body, servedBy: node } : result);
     });

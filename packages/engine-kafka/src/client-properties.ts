@@ -13,6 +13,7 @@ import { type GetSetting, hasCredentials, readCredentials, readMechanism, Settin
 export interface ClientProperties {
   readonly auth: ChannelAuth;
   readonly tls: TlsChoice;
+  readonly clientId?: string;
 }
 
 /** The settings of a server whose users connect to the cluster with their own credentials. */
@@ -28,6 +29,8 @@ export type ReadProperties<Value = ClientProperties> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly sentence: string };
 
+/** Every request carries it, and member ids start with it. */
+const CLIENT_ID_CHARS_MAX = 1_000;
 const PORT_MAX = 65_535;
 const PORT_DEFAULT = 9092;
 const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
@@ -94,7 +97,11 @@ function readProtocol(get: GetSetting): string {
 
 function readClient(get: GetSetting): ClientProperties {
   const protocol = readProtocol(get);
+  const clientId = get("client.id");
+  if (clientId.length > CLIENT_ID_CHARS_MAX)
+    throw new SettingError(`client.id must have at most ${CLIENT_ID_CHARS_MAX} characters, not ${clientId.length}.`);
   return {
+    ...(clientId !== "" && { clientId }),
     auth: protocol.startsWith("SASL_") ? readCredentials(get) : null,
     tls: protocol.endsWith("SSL") ? { ...trusted(get), ...identity(get), ...nameCheck(get) } : null,
   };

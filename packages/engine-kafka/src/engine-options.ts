@@ -15,10 +15,12 @@ export interface KafkaEngineOptions {
   readonly tls?: TlsChoice | (() => TlsChoice);
   /** Sends only requests that change nothing in the cluster. Default false. */
   readonly readOnly?: boolean;
-  /** Tracks all topics and brokers, for live views. Default: only the topics in use. */
+  /** Tracks all topics, the brokers and the controller quorum, for live views. Default: only the topics in use. */
   readonly tracksCluster?: boolean;
   /** Default: "vitrine" and its version. */
   readonly software?: Software;
+  /** `client.id`, which brokers use for quotas, logs and member ids. Default: the software's name. */
+  readonly clientId?: string;
   /** Default: logs nothing. */
   readonly logger?: Logger;
   /** Contains errors thrown by metadata listeners. Default: they are reported to `logger`. */

@@ -33,7 +33,7 @@ import {
   type ResponseOf,
 } from "@vitrine/protocol/types";
 import { inPreferredOrder } from "./broker-order.ts";
-import { BrokerRequests, CLIENT_ID } from "./broker-requests.ts";
+import { BrokerRequests } from "./broker-requests.ts";
 import { describeConnectionError } from "./connection-errors.ts";
 import type { KafkaEngineOptions } from "./engine-options.ts";
 import { isBlankMetadata } from "./metadata-cache.ts";
@@ -104,14 +104,15 @@ class AttachedEngine implements KafkaEngine {
 
   constructor(options: KafkaEngineOptions) {
     const { auth = null, tls = null, logger = () => {}, tracksCluster = false } = options;
+    const { software = { name: "vitrine", version: VERSION }, clientId = software.name } = options;
     this.#options = options;
     this.#errors = options.errors ?? new ContainedErrors({ nowMs: () => performance.now(), logger });
     this.isReadOnly = options.readOnly === true;
     this.#network = new TcpPeerNetwork({
-      clientId: CLIENT_ID,
+      clientId,
       auth,
       tls,
-      software: options.software ?? { name: "vitrine", version: VERSION },
+      software,
       advertised: GATEWAY_SPEAKS,
       connectTimeoutMs: CONNECT_MS,
       logger,
@@ -122,6 +123,7 @@ class AttachedEngine implements KafkaEngine {
     const versions = new ServedVersions(this.#network);
     this.#requests = new BrokerRequests({
       engine: this,
+      clientId,
       network: this.#network,
       versions,
       onResponse: (node) => this.#heardMs.set(node, performance.now()),
@@ -193,8 +195,9 @@ class AttachedEngine implements KafkaEngine {
     return this.#metadata.controller.id;
   }
 
+  /** A client does not watch the quorum (MD11). */
   hasQuorum(): boolean {
-    return this.#metadata.controller.hasQuorum();
+    return this.#options.tracksCluster !== true || this.#metadata.controller.hasQuorum();
   }
 
   /** Clients cannot see the metadata log offset, so this counts the changes seen since attaching. */
@@ -278,7 +281,7 @@ class AttachedEngine implements KafkaEngine {
   /** KRaft brokers forward controller requests (KIP-590). With ZooKeeper, the controller is itself a broker. */
   #controllerProxy(): NodeId | null {
     const live = this.#liveBrokers();
-    return live.find((id) => id === this.controllerId()) ?? live[0] ?? null;
+    return live.find((id) => id === this.#metadata.controllerHint) ?? live[0] ?? null;
   }
 
   /** Tries the known brokers, then the bootstrap servers, because all brokers may have moved. */

@@ -1,5 +1,5 @@
 /** Keeps the metadata cache current: reports events to the refresh schedule, and runs the refreshes that it decides. */
-import { isInternalTopic } from "@vitrine/core";
+import { isInternalTopic, type NodeId } from "@vitrine/core";
 import type { CallResult, TopicInfo } from "@vitrine/engine";
 import {
   ApiKey,
@@ -48,6 +48,7 @@ export class MetadataRefresher {
   #described: { readonly cluster: DescribeClusterResponse | null; readonly brokerIds: string } | null = null;
   #timer: NodeJS.Timeout | undefined;
   #timerDueMs = Number.POSITIVE_INFINITY;
+  #reportedControllerId: NodeId = -1;
   #workMs = 0;
   #refreshed = Promise.withResolvers<void>();
   #isDescribingQuorum = false;
@@ -56,6 +57,11 @@ export class MetadataRefresher {
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#schedule = new RefreshSchedule(parts.tracksCluster);
+  }
+
+  /** The preferred node for controller requests. Metadata names the controller with ZooKeeper, or else any broker. */
+  get controllerHint(): NodeId {
+    return this.#parts.tracksCluster ? this.controller.id : this.#reportedControllerId;
   }
 
   /** Runs the first refresh. Later ones follow the schedule. */
@@ -138,9 +144,10 @@ export class MetadataRefresher {
     const response = await this.#requestMetadata(names);
     if (response === null) return false;
     this.clusterId = response.clusterId ?? this.clusterId;
+    this.#reportedControllerId = response.controllerId;
     const cluster = await this.#describeCluster(response, isFull);
     this.#parts.onBrokers(response.brokers);
-    const isNewController = isFull && (await this.#refreshController(response));
+    const isNewController = isFull && this.#parts.tracksCluster && (await this.#refreshController(response));
     // Before a topic is published, or every new topic would appear to be reconfigured right after its creation.
     const unknown = new Set(this.cache.unknownConfigs(response));
     const hasNewConfigs = await this.#readConfigs([...unknown]);

@@ -7,6 +7,7 @@ import {
   type ApiVersionsResponse,
   GATEWAY_SPEAKS,
   newApiVersionsRequest,
+  newestVersion,
 } from "@vitrine/protocol/types";
 
 export type Served =
@@ -15,6 +16,12 @@ export type Served =
 
 /** Version 3 is as old as Kafka 2.4, and every later broker supports it. */
 const API_VERSIONS_VERSION = 3;
+
+/** Later versions of these APIs select transaction version 2 (MD17). */
+const TRANSACTION_V1_MAX = new Map<number, number>([
+  [ApiKey.EndTxn, 4],
+  [ApiKey.TxnOffsetCommit, 4],
+]);
 
 /** Allows for a new connection and the response. A caller with a shorter timeout stops waiting earlier. */
 const TIMEOUT_MS = 15_000;
@@ -27,6 +34,7 @@ export class ServedVersions {
   readonly #network: Pick<TcpPeerNetwork, "request">;
   readonly #known = new Map<NodeId, Served>();
   readonly #inFlight = new Map<NodeId, Promise<Served>>();
+  #features = { epoch: -1, transactionVersion: 0 };
 
   constructor(network: Pick<TcpPeerNetwork, "request">) {
     this.#network = network;
@@ -42,6 +50,13 @@ export class ServedVersions {
       resolve(served);
     });
     return promise;
+  }
+
+  /** The newest of a broker's versions that the cluster's features allow; null if it does not serve the API. */
+  newest(versions: Advertised, apiKey: number): number | null {
+    const newest = newestVersion(versions, apiKey);
+    if (newest === null || this.#features.transactionVersion >= 2) return newest;
+    return Math.min(newest, TRANSACTION_V1_MAX.get(apiKey) ?? newest);
   }
 
   forget(node: NodeId): void {
@@ -71,8 +86,11 @@ export class ServedVersions {
     return new Promise((resolve) =>
       this.#network.request(node, "control", request, TIMEOUT_MS, (result) => {
         if (!result.ok) return resolve(result);
+        const { apiKeys, finalizedFeatures, finalizedFeaturesEpoch: epoch } = result.body as ApiVersionsResponse;
+        const level = finalizedFeatures.find(({ name }) => name === "transaction.version")?.maxVersionLevel ?? 0;
+        if (epoch > this.#features.epoch) this.#features = { epoch, transactionVersion: level };
         const versions = new Map<number, { readonly min: number; readonly max: number }>();
-        for (const { apiKey, minVersion, maxVersion } of (result.body as ApiVersionsResponse).apiKeys) {
+        for (const { apiKey, minVersion, maxVersion } of apiKeys) {
           const ours = GATEWAY_SPEAKS.get(apiKey);
           if (ours === undefined) continue;
           const span = { min: Math.max(ours.min, minVersion), max: Math.min(ours.max, maxVersion) };

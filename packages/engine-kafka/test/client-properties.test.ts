@@ -85,3 +85,8 @@ describe("client.properties", () => {
     expect(readClientProperties(text)).toEqual({ ok: false, sentence: expect.stringMatching(sentence) });
   });
 });
+
+test("client.id is read, and its length is limited", () => {
+  expect(readClientProperties("client.id=billing")).toMatchObject({ value: { clientId: "billing" } });
+  expect(readClientProperties(`client.id=${"x".repeat(40_000)}`)).toMatchObject({ ok: false });
+});

@@ -66,7 +66,7 @@ test("MD13, MD14, MD15: requests that wait for a frozen controller delay neither
     responses.set(ApiKey.Metadata, newMetadataResponse({ brokers, clusterId: "cluster", controllerId: 1 }));
   };
   list(live, frozen);
-  const engine = await openKafkaEngine({ bootstrap: [live] });
+  const engine = await openKafkaEngine({ bootstrap: [live], tracksCluster: true });
   onTestFinished(() => engine.close());
 
   responses.delete(ApiKey.DescribeQuorum);

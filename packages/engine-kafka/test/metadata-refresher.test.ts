@@ -66,7 +66,7 @@ test("MD1: the successor of a frozen leader is found within a second, without an
 });
 
 test("MD14: a frozen controller does not delay the discovery of new leaders", async () => {
-  const { cluster, load, leader } = await start(["a"]);
+  const { cluster, load, leader } = await start(["a"], true);
   await load(["a"]);
   cluster.isControllerFrozen = true;
   for (const leaderId of [2, 1]) {
@@ -92,8 +92,13 @@ test("MD9: a topic that was only listed has its configs at its first lookup", as
   expect(refresher.topic("a")?.config.get("max.message.bytes")).toBe("1000");
 });
 
-test("MD11: a client knows the active controller, and notices a lost quorum", async () => {
-  const { cluster, refresher } = await start([]);
+test("MD11: a client sends controller requests to the broker that Metadata names", async () => {
+  const { refresher } = await start([]);
+  expect([refresher.controller.id, refresher.controllerHint]).toEqual([-1, 1]);
+});
+
+test("MD11: a gateway knows the active controller, and notices a lost quorum", async () => {
+  const { cluster, refresher } = await start([], true);
   expect([refresher.controller.id, refresher.controller.hasQuorum()]).toEqual([3, true]);
   cluster.hasQuorum = false;
   await vi.advanceTimersByTimeAsync(5_000);

@@ -84,7 +84,7 @@ export interface Engine {
   brokers(): readonly BrokerInfo[];
   /** Returns null if a broker responds. Absent if the engine does not track outages. */
   outage?(): Outage | null;
-  /** -1 while none is known. */
+  /** -1 while none is known, and always for a client's engine, which does not watch the controllers. */
   controllerId(): NodeId;
   /** False while a majority of the controllers is unreachable, as far as this node can tell. */
   hasQuorum(): boolean;

@@ -71,7 +71,7 @@ function noController(engine: Engine, isResponseLost: boolean): Failure {
     (!engine.hasQuorum()
       ? "the controller quorum is lost; metadata cannot be changed until a majority of the controllers is available"
       : engine.controllerId() === -1
-        ? "no controller is active yet"
+        ? "no active controller has responded; check that a majority of the controllers is available"
         : `the active controller ${engine.controllerId()} is not responding`);
   return failureOf(isResponseLost ? "REQUEST_TIMED_OUT" : "NOT_CONTROLLER", why, {
     controller: engine.controllerId(),
