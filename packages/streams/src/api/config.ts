@@ -9,6 +9,8 @@ export interface StreamsConfig extends ProcessingConfig, QueryServerConfig {
   readonly applicationId: string;
   /** `HOST:PORT`, several with commas or as an array. */
   readonly bootstrapServers: string | readonly string[];
+  /** Identifies the instance in the brokers' quotas, logs and group descriptions. Default: `applicationId`. */
+  readonly clientId?: string;
   /** Java client properties for TLS and SASL, such as `security.protocol` and `sasl.jaas.config`. */
   readonly clientProperties?: Readonly<Record<string, string>>;
   /** Default: `vitrine-streams-UID` in the system's temporary directory, accessible only to this user. */

@@ -1,14 +1,12 @@
 /** Collects the output of all tasks by partition, and rejects the records that a broker would (SU10, SU11). */
 import { errorMessageOf } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { Admin, checkName, type Failure, untilMetadata } from "@vitrine/kafka-client";
+import { Admin, checkName, type Failure, maxMessageBytesOf, untilMetadata } from "@vitrine/kafka-client";
 import { partitionOfBytes, sizeOfBytes } from "@vitrine/protocol";
 import { RetriableError, StreamsError } from "../api/errors.ts";
 import type { OutputRecord, PartitionChoice } from "../core/task-host.ts";
 import { BrokerRejections } from "./broker-rejections.ts";
 
-/** Kafka's default for `max.message.bytes`. */
-const BATCH_BYTES_DEFAULT = 1_048_588;
 /** A batch header, and the most that a record and a header need besides their contents. */
 const BATCH_OVERHEAD_BYTES = 61 + 20;
 const HEADER_OVERHEAD_BYTES = 6;
@@ -203,7 +201,7 @@ export class RecordCollector {
 }
 
 export function newBuffer(topic: TopicInfo, partition: number): PartitionBuffer {
-  const bytesMax = Number(topic.config.get("max.message.bytes") ?? BATCH_BYTES_DEFAULT);
+  const bytesMax = maxMessageBytesOf(topic);
   return { topic, partition, bytesMax, records: [], nextOffset: null };
 }
 

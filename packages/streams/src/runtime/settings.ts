@@ -38,6 +38,7 @@ const RULES = new Map(
   Object.entries({
     applicationId: NAME,
     bootstrapServers: either(TEXT, { expected: "an array of them", accepts: Array.isArray }),
+    clientId: NAME,
     clientProperties: {
       expected: "a plain object of strings",
       accepts: (value) =>
@@ -129,7 +130,8 @@ export function settingsOf(config: StreamsConfig): Settings {
 }
 
 /** Reads the certificate files that the client properties name. */
-export function connectionOf({ bootstrapServers, clientProperties = {} }: StreamsConfig): KafkaEngineOptions {
+export function connectionOf(config: StreamsConfig): KafkaEngineOptions {
+  const { bootstrapServers, clientProperties = {}, clientId = config.applicationId } = config;
   const servers = [bootstrapServers].flat().join(",");
   const bootstrap = parseServers(servers);
   if (bootstrap === null)
@@ -144,7 +146,7 @@ export function connectionOf({ bootstrapServers, clientProperties = {} }: Stream
   }
   const read = clientPropertiesOf(new Map(Object.entries(clientProperties)));
   if (!read.ok) throw new TopologyError(`invalid clientProperties: ${read.sentence}`);
-  return { bootstrap, ...read.value };
+  return { bootstrap, clientId, ...read.value };
 }
 
 function hintFor(name: string): string {
