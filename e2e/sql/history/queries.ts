@@ -74,8 +74,6 @@ export const QUERIES: readonly Query[] = [
         FROM (SELECT *, ts - lag(ts) OVER (PARTITION BY customer ORDER BY ts) AS gap FROM orders)
       ) GROUP BY customer, visit`,
   },
-  paid("INNER"),
-  paid("LEFT"),
   {
     name: "ENRICHED",
     kind: "STREAM",
@@ -93,6 +91,9 @@ export const QUERIES: readonly Query[] = [
   },
   LARGE,
   hourly("LARGE_HOURLY", "large", "CHANGES"),
+  // The slowest queries start last, so that a backlog remains for the kill even on a fast machine.
+  paid("INNER"),
+  paid("LEFT"),
 ];
 
 /** Created when `LARGE` has written all its records. */
