@@ -58,13 +58,13 @@ export class Scratch {
     const replace = database.prepare<Stored>(`INSERT OR REPLACE INTO ${name} VALUES (?, ?, ?)`);
     const insertKey = database.prepare<[string]>(`INSERT OR IGNORE INTO ${name} VALUES (?, 0, '')`);
     const find = database.prepare<[string]>(`SELECT 1 FROM ${name} WHERE key = ?`).pluck();
-    // SQLite would compile the statement again for each value of a plain LIMIT parameter.
+    // SQLite would compile the statement again for each value of a plain parameter in LIMIT or a range.
     const select = (where: string) =>
       database
         .prepare<[string, number, number], Stored>(`SELECT * FROM ${name} WHERE ${where} ORDER BY key, id LIMIT ? + 0`)
         .raw();
     const after = select("(key, id) > (?, ?)");
-    const equal = select("key = ? AND id > ?");
+    const equal = select("key = concat(?) AND id > ? + 0");
     let largestBytes = 1;
     return {
       put(key, id, row) {
