@@ -10,7 +10,9 @@ import type { StepOf } from "./plan.ts";
 import type { Context, Operator, Rows } from "./rows.ts";
 import type { DiskTable } from "./scratch.ts";
 
-const GROUP_OVERHEAD_BYTES = 200;
+/** An array that has grown has room for 16 more elements. */
+const GROUP_OVERHEAD_BYTES = 320;
+const CALL_OVERHEAD_BYTES = 96;
 /** Their states have a bounded size, although some are arrays. */
 const SUMS = new Set(["SUM", "SUM_LIST", "AVG"]);
 
@@ -68,7 +70,7 @@ export function groupOperator({ slots, calls, types }: StepOf<"group">, { scratc
           if (group === undefined) {
             group = { values: slots.map((slot) => row[slot]!), state: aggregator.initial(), rows: 0, stateBytes: 0 };
             groups.set(key, group);
-            hold(GROUP_OVERHEAD_BYTES + 3 * sizeOf(group.values));
+            hold(GROUP_OVERHEAD_BYTES + CALL_OVERHEAD_BYTES * calls.length + 3 * sizeOf(group.values));
           }
           aggregator.add(group.state, row, ++added);
           if (group.rows++ === 0 || growing.length > 0) {

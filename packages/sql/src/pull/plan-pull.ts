@@ -32,8 +32,6 @@ export function planPull(query: Query, catalog: Catalog): PullPlan {
   const { plan } = new Planner(catalog).plan(query, null);
   const selects = selectsOf(plan);
   const steps = selects.flatMap((select) => select.steps);
-  if (steps.length > STEPS_MAX)
-    throw new SqlError(`the query has over ${STEPS_MAX} steps; use fewer joins and DISTINCT aggregates`, query.at);
   const sources = selects.flatMap(scansOf).flatMap((scan) => (scan.kind === "select" ? [] : scan.source));
   return { ...plan, sources: [...new Set(sources)], isComplex: steps.some(({ kind }) => !STATELESS.has(kind)) };
 }
@@ -51,7 +49,14 @@ class Planner {
   readonly plan = (query: Query, outer: QueryScope | null): ReturnType<Environment["plan"]> => {
     const derived = relationsOf(query).map((relation) => relation.query && this.#planDerived(relation.query));
     const scope = this.#scopeOf(query, derived, outer);
-    return { plan: planSelect(query, scope, derived), parameters: scope.parameters.map((one) => one.outer) };
+    const plan = planSelect(query, scope, derived);
+    // An alias can repeat a subquery, which doubles the steps at each level of nesting.
+    if (selectsOf(plan).flatMap(({ steps }) => steps).length > STEPS_MAX)
+      throw new SqlError(
+        `the query has over ${STEPS_MAX} steps; use fewer subqueries and DISTINCT aggregates`,
+        query.at,
+      );
+    return { plan, parameters: scope.parameters.map((one) => one.outer) };
   };
 
   #planDerived(query: Query): SelectPlan {

@@ -230,6 +230,7 @@ test.each([
   ["not a valid interval", "SELECT NOW() + INTERVAL '1.5 months'"],
   ["100 subqueries", `WITH ${DOUBLING.join()} SELECT * FROM w30`],
   ["100 subqueries", "SELECT * FROM (".repeat(5_000)],
+  ["over 1000 steps", `SELECT ${"(SELECT ".repeat(50)}1${" AS x HAVING SUM(x) > 0)".repeat(50)}`],
   ["nested over 500", `SELECT ${"(SELECT ".repeat(50)}1${`${"+1".repeat(400)})`.repeat(50)}`],
 ])("rejects a query with: %s", (message, sql) => expect(run(sql)).rejects.toThrow(message));
 
