@@ -1,6 +1,6 @@
 /** The Streams application of a persistent query. */
 import type { Engine } from "@vitrine/engine";
-import { Admin } from "@vitrine/kafka-client";
+import { Admin, maxMessageBytesOf } from "@vitrine/kafka-client";
 import { KafkaStreams, type LogLevel } from "@vitrine/streams";
 import { configOnEngine } from "@vitrine/streams/shared-engine";
 import type { QueryDefinition } from "../catalog/command.ts";
@@ -61,5 +61,10 @@ export function createApplication(
     plansOf(upstream, registry),
   );
   const latestTimeMs = futureMaxMs === undefined ? undefined : () => Date.now() + futureMaxMs;
-  return new KafkaStreams(buildPersistent(plan, { registry, onProblem, latestTimeMs }), config);
+  const changelogBytesMax = (store: string) => {
+    const topic = engine.topic(`${applicationId}-${store}-changelog`);
+    // A guess could discard a state that fits.
+    return topic === undefined ? Infinity : maxMessageBytesOf(topic);
+  };
+  return new KafkaStreams(buildPersistent(plan, { registry, onProblem, latestTimeMs, changelogBytesMax }), config);
 }
