@@ -86,6 +86,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "schema-registry/formats",
     "security",
     "streams",
+    "streams/calendar",
     "streams/embedding",
     "streams/shared-engine",
     "streams/shared-serdes",

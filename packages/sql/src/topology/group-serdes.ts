@@ -1,5 +1,5 @@
 /** The serdes of an aggregation's store, which hold each group within the size of a changelog record (XT19). */
-import type { Serde } from "@vitrine/streams";
+import type { Serde, SerdeContext } from "@vitrine/streams";
 import { internalSerde } from "../formats/internal.ts";
 import { ValueError } from "../language/errors.ts";
 import type { StepOf } from "../planner/plan.ts";
@@ -40,6 +40,7 @@ export function groupSerdes(
     const hasShrunk = aggregator.failLargest(state, (part) => states.toBinaryString([part]).length, error);
     return hasShrunk ? toBinaryString(state) : bytes;
   };
-  const serialize = (state: GroupState) => Buffer.from(toBinaryString(state), "latin1");
+  const serialize = (state: GroupState, context: SerdeContext) =>
+    states.serialize(states.fromBinaryString(toBinaryString(state)), context);
   return { key, value: { ...(states as Serde<GroupState>), toBinaryString, serialize } };
 }

@@ -9,6 +9,8 @@ import { jsonWriterFor } from "../values/json-text.ts";
 import type { Row } from "../values/value.ts";
 import { columnsOfKey, type RowKey } from "./flows.ts";
 
+const encoder = new TextEncoder();
+
 /** The operators that drop late rows, by a pattern of their names, with the steps that give their keys and rows. */
 function windowedInputsOf(root: Step): { operators: RegExp; step: Step; input: Step }[] {
   return stepsOf(root).flatMap<{ operators: RegExp; step: Step; input: Step }>((step) => {
@@ -55,7 +57,10 @@ export function lateRowSettings({ root, lateTopic }: PersistentPlan): Processing
     lateRecordTopic: lateTopic,
     lateRecordMapper({ key, value }, operator) {
       const { writeKey, writeRow } = writers.find(({ operators }) => operators.test(operator))!;
-      return { key: Buffer.from(writeKey(columnsOfKey(key as RowKey))), value: Buffer.from(writeRow(value as Row)) };
+      return {
+        key: encoder.encode(writeKey(columnsOfKey(key as RowKey))),
+        value: encoder.encode(writeRow(value as Row)),
+      };
     },
   };
 }
