@@ -309,7 +309,7 @@ describe("tidy", () => {
     expect(wrong).toEqual([]);
   });
 
-  test("better-sqlite3 is imported only by log-sqlite, the JDBC connector, stream state, table views and tests", () => {
+  test("better-sqlite3 is imported only by log-sqlite, the JDBC connector, stream state, SQL queries and tests", () => {
     const wrong = sources.filter(
       (path) =>
         importsOf(text(path)).includes("better-sqlite3") &&
@@ -317,6 +317,7 @@ describe("tidy", () => {
         !path.startsWith("packages/connectors/src/jdbc/") &&
         !path.startsWith("packages/streams/src/state/") &&
         !path.startsWith("packages/sql/src/views/") &&
+        path !== "packages/sql/src/pull/scratch.ts" &&
         !path.startsWith("e2e/"),
     );
     expect(wrong).toEqual([]);

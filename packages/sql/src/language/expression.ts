@@ -1,6 +1,5 @@
 /** The syntax tree of expressions. Query plans store it as JSON, without positions, so its shape is permanent. */
 import type { Position } from "./errors.ts";
-import type { Query } from "./statement.ts";
 import type { SqlType } from "./types.ts";
 
 export type ArithmeticOperator = "+" | "-" | "*" | "/" | "%";
@@ -75,7 +74,8 @@ export type Expression = { readonly at?: Position } & (
       readonly kind: "subquery";
       readonly form: "scalar" | "exists" | "in";
       readonly operand: Expression | null;
-      readonly query: Query;
+      /** Into the `subqueries` of the enclosing query. */
+      readonly index: number;
     }
   | { readonly kind: "field"; readonly operand: Expression; readonly name: string }
   | { readonly kind: "subscript"; readonly operand: Expression; readonly index: Expression }

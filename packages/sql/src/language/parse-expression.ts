@@ -156,8 +156,8 @@ class ExpressionParser {
 
   #subquery(form: "scalar" | "exists" | "in", operand: Expression | null = null): Expression {
     const { at, nesting } = this.#cursor;
-    const query = nesting.readSubquery?.() ?? this.#cursor.unsupported("a subquery outside SELECT", "write its value");
-    return { kind: "subquery", form, operand, query, at };
+    const index = nesting.readSubquery?.() ?? this.#cursor.unsupported("a subquery outside SELECT", "write its value");
+    return { kind: "subquery", form, operand, index, at };
   }
 
   #postfixed(): Expression {

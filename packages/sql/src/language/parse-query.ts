@@ -22,7 +22,9 @@ export function readQuery(cursor: Cursor): Query {
   const { at } = cursor;
   const { nesting } = cursor;
   const [firstSource, outerTables] = [nesting.sources.length, nesting.commonTables.length];
-  nesting.readSubquery ??= () => readSubquery(cursor);
+  const outerReader = nesting.readSubquery;
+  const subqueries: Query[] = [];
+  nesting.readSubquery = () => subqueries.push(readSubquery(cursor)) - 1;
   if (cursor.is("WITH")) readCommonTables(cursor);
   cursor.expect("SELECT");
   const isDistinct = cursor.is("DISTINCT");
@@ -49,8 +51,16 @@ export function readQuery(cursor: Cursor): Query {
     throw new SqlError(`${cursor.peek().value} is misplaced; the order of clauses is ${order}`, cursor.at);
   }
   nesting.commonTables.length = outerTables;
+  nesting.readSubquery = outerReader;
   const clauses = { isDistinct, items, from, joins, window, where, groupBy, partitionBy, having, orderBy, emit, limit };
-  return { ...clauses, offset, sources: nesting.sources.slice(firstSource), pullOnly: nesting.pullOnly, at };
+  return {
+    ...clauses,
+    offset,
+    subqueries,
+    sources: nesting.sources.slice(firstSource),
+    pullOnly: nesting.pullOnly,
+    at,
+  };
 }
 
 function readSubquery(cursor: Cursor): Query {

@@ -14,8 +14,8 @@ export class QueryNesting {
   readonly sources: Relation[] = [];
   /** The names from WITH that are in scope; the innermost is last. */
   readonly commonTables: { readonly name: string; readonly query: Query; readonly subqueries: number }[] = [];
-  /** Reads a query in parentheses. Null outside queries. */
-  readSubquery: (() => Query) | null = null;
+  /** Reads a query in parentheses, and returns its index in the current query. Null outside queries. */
+  readSubquery: (() => number) | null = null;
 
   notePullOnly(feature: string, at: Position): void {
     this.pullOnly ??= { feature, at };

@@ -92,6 +92,8 @@ export interface Query {
   readonly emit: { readonly mode: "CHANGES" | "FINAL"; readonly at: Position } | null;
   readonly limit: { readonly count: number; readonly at: Position } | null;
   readonly offset: number;
+  /** Those in its own expressions. */
+  readonly subqueries: readonly Query[];
   /** The streams, tables and topics that its text names, including those in WITH and subqueries. */
   readonly sources: readonly Relation[];
   /** The first feature of the statement that needs the input to end. */

@@ -77,7 +77,7 @@ function timeRulesOf({ within, timeSlots: [leftSlot, rightSlot] }: Join) {
   return {
     bucketOf: (right: Row) => bucketAt(timeOf(right, rightSlot)),
     bucketsFor: (left: Row) => new Set([-beforeMs, afterMs].map((ms) => bucketAt(timeOf(left, leftSlot) + ms))),
-    isWithin(joined: Row) {
+    isWithin: (joined: Row) => {
       const laterMs = timeOf(joined, rightSlot) - timeOf(joined, leftSlot);
       return laterMs >= -beforeMs && laterMs <= afterMs;
     },

@@ -27,7 +27,7 @@ export type Scan =
     }
   | { readonly kind: "select"; readonly plan: SelectPlan };
 
-export interface SortColumn {
+interface SortColumn {
   readonly slot: number;
   readonly isDescending?: boolean;
   readonly isNullFirst?: boolean;

@@ -24,12 +24,14 @@ export class QueryScope extends Scope {
   readonly parameters: { readonly inner: Column; readonly outer: Expression }[] = [];
   /** By the id of the column that has its value. */
   readonly subqueries = new Map<number, Subquery>();
-  readonly #resolved = new Map<Query, Column>();
+  readonly #resolved = new Map<number, Column>();
+  readonly #written: readonly Query[];
   readonly #environment: Environment;
   #nextId = this.columns.length;
 
   constructor(query: Query, catalog: Catalog, environment: Environment) {
     super(query, catalog);
+    this.#written = query.subqueries;
     this.#environment = environment;
   }
 
@@ -51,8 +53,8 @@ export class QueryScope extends Scope {
   override resolve(node: Expression): Expression {
     const { outer, nowMs } = this.#environment;
     if (node.kind === "subquery") {
-      if (!this.#resolved.has(node.query)) this.#resolved.set(node.query, this.#planSubquery(node));
-      return { ...this.#resolved.get(node.query)!, ...(node.at && { at: node.at }) };
+      if (!this.#resolved.has(node.index)) this.#resolved.set(node.index, this.#planSubquery(node));
+      return { ...this.#resolved.get(node.index)!, ...(node.at && { at: node.at }) };
     }
     if (node.kind === "column" && outer !== null && !this.#has(node) && outer.#sees(node))
       return { ...this.#parameterFor(outer.resolve(node)), ...(node.at && { at: node.at }) };
@@ -78,8 +80,8 @@ export class QueryScope extends Scope {
     return inner;
   }
 
-  #planSubquery({ form, query, operand, at }: ExpressionOf<"subquery">): Column {
-    const { plan, parameters } = this.#environment.plan(query, this);
+  #planSubquery({ form, index, operand, at }: ExpressionOf<"subquery">): Column {
+    const { plan, parameters } = this.#environment.plan(this.#written[index]!, this);
     if (form !== "exists" && plan.columns.length !== 1)
       throw new SqlError(`this subquery returns ${plan.columns.length} columns; select exactly one`, at);
     if (operand === null) return this.addSubquery({ form, plan, parameters, comparison: null });

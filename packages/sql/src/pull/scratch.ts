@@ -100,7 +100,7 @@ export class Scratch {
 /** A collection whose first items are in memory, and whose later ones are on disk. */
 abstract class Spilling {
   size = 0;
-  protected disk: DiskTable | null = null;
+  disk: DiskTable | null = null;
   readonly #scratch: Scratch;
   readonly #types: readonly SqlType[];
   readonly #bytesMax: number;
@@ -119,7 +119,7 @@ abstract class Spilling {
   }
 
   /** Returns null if it has reserved the memory for an item of this size. */
-  protected diskFor(bytes: number): DiskTable | null {
+  diskFor(bytes: number): DiskTable | null {
     if (this.disk !== null || this.#bytes + bytes > this.#bytesMax || bytes > this.#scratch.freeBytes / 2)
       return (this.disk ??= this.#scratch.createTable(this.#types));
     this.#bytes += bytes;

@@ -5,18 +5,11 @@ import { formatName } from "../language/names.ts";
 import type { StepOf } from "../planner/plan.ts";
 import { countOutputRow, ExplosionLimit } from "../queries/output-limits.ts";
 import { ELEMENT_SIZE, SIZE_MAX, sizeOf, tooLarge } from "../values/size.ts";
-import type { Evaluator, Row, Value } from "../values/value.ts";
+import type { Evaluator, Row } from "../values/value.ts";
 import { timeLimited } from "../values/work.ts";
 import { nullRow } from "./flows.ts";
 import { guarded, type OnProblem, reportError } from "./problems.ts";
 
-export function evaluateAll(evaluators: readonly Evaluator[], row: Row): Value[] {
-  const values: Value[] = [];
-  for (let at = 0; at < evaluators.length; at++) values.push(evaluators[at]!(row));
-  return values;
-}
-
-/** As `evaluateAll`, but it allocates less. */
 export function rowFunctionOf(evaluators: readonly Evaluator[]): (row: Row) => Row {
   const empty = nullRow(evaluators.length);
   return (row) => {
