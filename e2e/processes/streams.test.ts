@@ -2,10 +2,10 @@
 import { readFileSync } from "node:fs";
 import { parseProperties } from "@vitrine/core";
 import { clientPropertiesOf, openKafkaEngine, parseServers } from "@vitrine/engine-kafka";
-import { afterAll, beforeAll } from "vitest";
+import { afterAll, beforeAll, test } from "vitest";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { testRuntime } from "../streams-runtime/runtime-tests.ts";
-import type { Target } from "../streams-runtime/scenario.ts";
+import { scenariosOn, type Target } from "../streams-runtime/scenario.ts";
 
 let cluster: RunningCluster;
 let target: Target;
@@ -18,6 +18,7 @@ beforeAll(async () => {
     ...(["CREATE", "READ", "WRITE", "DELETE"] as const).map((operation) => ({ ...topics, operation })),
     { ...prefix, resource_type: "GROUP", operation: "READ" } as const,
     { ...prefix, resource_type: "TRANSACTIONAL_ID", operation: "WRITE" } as const,
+    { ...topics, resource_name: "app-denied-streams-topology", operation: "ALL", permission: "DENY" } as const,
   ];
   const { username, password } = await cluster.createUser("streams", { acls });
   const properties = parseProperties(readFileSync(cluster.security.client_properties, "utf8"));
@@ -41,3 +42,12 @@ afterAll(async () => {
 });
 
 testRuntime(() => target);
+
+const scenario = scenariosOn(() => target, test.concurrent);
+
+scenario("SY1: an application runs without access to its topology topic", async (s, expect) => {
+  await s.start(s.wordCount(), { applicationId: "app-denied" });
+  await s.produce({ value: "a" });
+  await expect.poll(() => s.latest()).toEqual(["a=1"]);
+  await expect.poll(() => s.logs.join()).toContain("grant CREATE, READ and WRITE on that topic");
+});

@@ -86,6 +86,19 @@ test("XC10 XC11 XC13 a query starts at the end, resumes after a restart, and lea
   expect(work).toEqual([false, true]);
 });
 
+test("SY4 a query whose offsets were lost reports that, and does not add its input again", async () => {
+  const first = startService(cluster.engine, "lost");
+  await first.client.run(`${stream("deposits")}
+    CREATE TABLE balances AS SELECT k, SUM(v) AS total FROM deposits GROUP BY k; INSERT INTO deposits VALUES ('a', 1)`);
+  await until(async () => expect(await first.client.rows("SELECT * FROM balances")).toEqual([["a", 1]]));
+  await first.service.close();
+  await admin.deleteGroup((await resourcesOf("lost"))[0]!);
+  const { client } = startService(cluster.engine, "lost");
+  const advice = /offsets of topic deposits have expired.*terminate the query/;
+  await until(async () => expect(JSON.stringify(await client.queries())).toMatch(advice));
+  expect(await client.rows("SELECT * FROM balances")).toEqual([["a", 1]]);
+});
+
 test("XC1 XC2 two servers write concurrently, and lost responses apply nothing twice", async () => {
   let losesResponses = false;
   const lossy = intercepted(cluster.engine, async (apiKey, send) => {
