@@ -36,6 +36,17 @@ const BURSTS: [string, Define][] = [
     },
   ],
   [
+    "a fan-out of shared objects, which are compared and changed downstream",
+    (input) => {
+      const shared = { count: 0 };
+      return input
+        .flatMapValues(function* () {
+          for (const reused = { shared, index: 0 }; reused.index < 20; reused.index++) yield reused;
+        })
+        .mapValues((value) => [value.index, value.shared === shared, value.shared.count++]);
+    },
+  ],
+  [
     "a generator that reuses its object",
     (input) =>
       input.flatMapValues(function* () {
@@ -104,7 +115,7 @@ test("SB4: beyond the limit, the oldest steps run at once", () => {
   const task = { host: { wake: () => undefined }, suspendedCount: 0, blockedCount: 0 };
   const work = new DeferredWork(task);
   const done: number[] = [];
-  for (const step of [1, 2, 3, 4]) work.add(() => done.push(step), 400_000);
+  for (const step of [1, 2, 3, 4]) work.add(() => done.push(step), { objectCount: 400_000, settle: () => undefined });
   expect([done, task.suspendedCount]).toEqual([[1, 2], 1]);
   work.resume();
   expect([done, task.suspendedCount]).toEqual([[1, 2, 3, 4], 0]);

@@ -4,8 +4,14 @@
 const EMITS_PER_CHECK = 8;
 const WEIGHT_MAX = 1_000_000;
 
+interface Data {
+  readonly objectCount: number;
+  settle(): unknown;
+}
+
 interface Step {
   readonly run: () => void;
+  readonly data: Data | undefined;
   readonly weight: number;
   next: Step | null;
 }
@@ -40,11 +46,12 @@ export class DeferredWork {
     return !this.#isOverflowing && this.#task.host.isTurnOver?.() === true;
   }
 
-  /** `weight` is the number of objects that `run` retains. */
-  add(run: () => void, weight = 1): void {
+  /** `data` is the snapshot that `run` retains. */
+  add(run: () => void, data?: Data): void {
+    const weight = Math.max(1, data?.objectCount ?? 0);
     if (this.#first === null) this.#hold(1);
     const newest = this.#newest;
-    const step = { run, weight, next: newest === null ? this.#first : newest.next };
+    const step = { run, data, weight, next: newest === null ? this.#first : newest.next };
     if (newest === null) this.#first = step;
     else newest.next = step;
     this.#newest = step;
@@ -61,6 +68,9 @@ export class DeferredWork {
   resume(): number {
     if (!this.isDeferring) return 0;
     this.isDeferring = false;
+    // The emitters have finished. From here on, changes come from downstream, and later records must see them.
+    if (this.#newest !== null)
+      for (let step = this.#first; step !== this.#newest.next; step = step!.next) step!.data?.settle();
     this.#newest = null;
     this.#weight = 0;
     let count = 0;

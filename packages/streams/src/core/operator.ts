@@ -11,7 +11,7 @@ import type {
 import { NO_HEADERS, type RecordMetadata, type StreamRecord } from "../api/record.ts";
 import type { StoreBuilder } from "../api/stores.ts";
 import { checkedDuration } from "../api/windows.ts";
-import { snapshot } from "../bursts/snapshot.ts";
+import { Snapshot } from "../bursts/snapshot.ts";
 import type { OperatorCounters, TaskState } from "./task-state.ts";
 import { lateRecordOf } from "./dead-letters.ts";
 import { heldKey } from "../watermarks/marks.ts";
@@ -213,10 +213,10 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
   #defer(record: AnyRecord, children: readonly Operator[]): void {
     const { task } = this;
     const { source } = task.cursor;
-    const copies = new Map<unknown, unknown>();
-    const copy = snapshot(record, copies);
+    const { timestampMs, headers } = record;
+    const snapshot = new Snapshot(record);
     for (const child of children)
-      task.deferred.add(() => task.at(source, copy.timestampMs, copy.headers, () => child.receive(copy)), copies.size);
+      task.deferred.add(() => task.at(source, timestampMs, headers, () => child.receive(snapshot.settle())), snapshot);
   }
 
   #punctuate(timeMs: number, punctuator: (timeMs: number) => void): void {
