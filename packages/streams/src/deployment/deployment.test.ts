@@ -61,12 +61,18 @@ test("SY4: only inputs that were read before, and would be added again, need off
   const lost = (start: Start, replayed = ["a", "b"]) =>
     lostOffsets(start, new Set(replayed)).map(({ evidence }) => evidence[1]!.topic);
   const both = count(["a", "b"]);
-  expect(lost(startOf(both, both, ["a"]))).toEqual(["b"]);
+  const neverCommitted = startOf(both, both, ["a"]);
+  expect(lost(neverCommitted)).toEqual([]);
+  const restarted = (start: Start): Start => ({
+    ...start,
+    previous: { ...start.next, sources: start.next.sources.map((source) => ({ ...source, hadOffsets: true })) },
+  });
+  expect(lost(restarted(neverCommitted))).toEqual(["b"]);
   expect(lost(startOf(both, both), ["a"])).toEqual(["a"]);
   expect(lost(startOf(count(["a"]), both, ["a"]))).toEqual([]);
   expect(lost(startOf(null, both, ["a"]))).toEqual([]);
   expect(lost(startOf(null, both))).toEqual(["a", "b"]);
-  expect(lost(startOf(regrouped, regrouped, ["app-n-repartition"]))).toEqual(["a"]);
+  expect(lost(restarted(startOf(regrouped, regrouped, ["app-n-repartition"])))).toEqual(["a"]);
   expect(lost(startOf(join, join))).toEqual([]);
 });
 

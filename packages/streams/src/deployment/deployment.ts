@@ -8,8 +8,8 @@ import { ownershipOf } from "../reset/topic-ownership.ts";
 import { isRecoverable } from "../runtime/failures.ts";
 import type { Application } from "../runtime/instance-context.ts";
 import { resetPolicyOf } from "../runtime/start-offsets.ts";
-import { identityTopicOf, readIdentity, writeIdentity } from "./identity-topic.ts";
-import { identityOf, type TopicIdentity, type TopologyIdentity } from "./identity.ts";
+import { readIdentity, writeIdentity } from "./identity-topic.ts";
+import { identityOf, identityTopicOf, type TopicIdentity, type TopologyIdentity } from "./identity.ts";
 import { scanRecords } from "./scan-records.ts";
 import {
   changedStores,
@@ -32,6 +32,7 @@ export class Deployment {
   readonly #admin: Admin;
   readonly #signal: AbortSignal;
   #stored: TopologyIdentity | null = null;
+  #committed: readonly Committed[] = [];
 
   constructor(host: Host, signal: AbortSignal) {
     this.#host = host;
@@ -52,7 +53,13 @@ export class Deployment {
 
   async #store(): Promise<void> {
     const { engine, plan, settings, log } = this.#host;
-    const identity = identityOf(plan, this.#topicIdOf);
+    const current = identityOf(plan, this.#topicIdOf);
+    const offsets = Map.groupBy(this.#committed, ({ topic }) => topic);
+    const sources = current.sources.map((source) => ({
+      ...source,
+      hadOffsets: (offsets.get(source.topic)?.length ?? 0) === engine.topic(source.topic)?.partitions.length,
+    }));
+    const identity = { ...current, sources };
     if (this.#stored === null && identity.stores.length === 0) return;
     if (JSON.stringify(identity) === JSON.stringify(this.#stored)) return;
     try {
@@ -72,6 +79,7 @@ export class Deployment {
     const { applicationId } = plan;
     if (plan.subtopologies.length === 0) return;
     const start = await this.#read();
+    this.#committed = start.committed;
     const hazards = await this.#lostOffsets(start);
     if (!isEngineShared)
       hazards.push(...orphanedTopics(start, await this.#earlierTopics(start)), ...changedStores(start));

@@ -1,12 +1,10 @@
 /** Reads and writes `APPLICATION_ID-streams-topology` (SY1). */
 import type { Engine } from "@vitrine/engine";
 import { Admin, Producer } from "@vitrine/kafka-client";
-import { parseIdentity, type TopologyIdentity } from "./identity.ts";
+import { identityTopicOf, parseIdentity, type TopologyIdentity } from "./identity.ts";
 import { scanRecords } from "./scan-records.ts";
 
 const DELIVERY_TIMEOUT_MS = 10_000;
-
-export const identityTopicOf = (applicationId: string) => `${applicationId}-streams-topology`;
 
 /** Null if none is stored. The engine must have loaded the topic. */
 export async function readIdentity(

@@ -19,11 +19,19 @@ export interface StoreIdentity extends TopicIdentity {
   readonly inputs: readonly string[];
 }
 
+interface SourceIdentity extends TopicIdentity {
+  readonly isRepartition: boolean;
+  /** Whether all its partitions had committed offsets when the instance started. */
+  readonly hadOffsets?: boolean;
+}
+
 export interface TopologyIdentity {
   readonly version: 1;
-  readonly sources: readonly (TopicIdentity & { readonly isRepartition: boolean })[];
+  readonly sources: readonly SourceIdentity[];
   readonly stores: readonly StoreIdentity[];
 }
+
+export const identityTopicOf = (applicationId: string) => `${applicationId}-streams-topology`;
 
 export function identityOf(plan: TopologyPlan, topicIdOf: (topic: string) => string | null): TopologyIdentity {
   const nodes = plan.subtopologies.flatMap((subtopology) => subtopology.nodes);

@@ -2,7 +2,7 @@
 import type { Committed } from "@vitrine/kafka-client";
 import type { TopologyPlan } from "../core/plan.ts";
 import { internalNameOf } from "../reset/topic-ownership.ts";
-import type { StoreIdentity, TopologyIdentity } from "./identity.ts";
+import { identityTopicOf, type StoreIdentity, type TopologyIdentity } from "./identity.ts";
 
 const GENERATED_NAME = /-\d{10}(?:-|$)/;
 
@@ -57,6 +57,7 @@ export function changedStores(start: Start): Hazard[] {
   const layoutOf = ({ kind, windowSizeMs }: StoreIdentity) =>
     `a ${kind} store${windowSizeMs === null ? "" : ` with windows of ${windowSizeMs} ms`}`;
   const roleOf = ({ operator, inputs }: StoreIdentity) => `the ${operator} of ${inputs.join(", ")}`;
+  const keep = `; if the state is still valid, delete topic ${identityTopicOf(start.plan.applicationId)} to keep it`;
   return start.next.stores.flatMap((store) => {
     const { name, topic, operator, inputs } = store;
     const old = start.previous?.stores.find((other) => other.topic === topic);
@@ -68,7 +69,7 @@ export function changedStores(start: Start): Hazard[] {
     return {
       evidence: [whole(start, topic)],
       problem: `store ${name} holds the state of ${describe(old)}, but would become ${describe(store)}`,
-      fix: `undo that change of the topology, or delete topic ${topic} to discard its state`,
+      fix: `undo that change of the topology, or delete topic ${topic} to discard its state${isReused ? keep : ""}`,
     };
   });
 }
@@ -83,7 +84,8 @@ export function lostOffsets(start: Start, replayed: ReadonlySet<string>): Hazard
       stores.some(({ changelogTopic }) => changelogTopic === changelog),
     )!;
     const wasRead = (input: string) =>
-      previous?.sources.some(({ topic }) => topic === input) ?? !inputs.some((topic) => committed.has(topic));
+      previous?.sources.some(({ topic, hadOffsets }) => topic === input && (hadOffsets || committed.size === 0)) ??
+      !inputs.some((topic) => committed.has(topic));
     return inputs.flatMap((topic) => {
       // Before a repartition topic, a single partition without an offset may just be new.
       const isDirect = sourceTopics.includes(topic);
