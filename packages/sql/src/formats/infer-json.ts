@@ -10,6 +10,9 @@ const DEPTH_MAX = 32;
 /** A nested object with more names than this probably has data in them. */
 const NESTED_FIELDS_MAX = 200;
 
+/** The STRING that stands in where the sample has only nulls or empty collections. It is compared by identity. */
+export const UNSAMPLED: SqlType = { kind: "STRING" };
+
 export function isJsonObject(json: unknown): json is object {
   return typeof json === "object" && json !== null && !Array.isArray(json) && !SOURCE_JSON.isRawJSON(json);
 }
@@ -46,7 +49,8 @@ function objectType(objects: readonly object[], depth: number): SqlType {
 /** `samples` come from `parseWithSource`, so that `1.0` is not taken for an integer. */
 export function inferJsonType(samples: readonly unknown[], depth = 0): SqlType {
   const values = samples.filter((json) => json !== null);
-  if (values.length === 0 || depth > DEPTH_MAX) return STRING;
+  if (depth > DEPTH_MAX) return STRING;
+  if (values.length === 0) return UNSAMPLED;
   if (values.every((json) => typeof json === "boolean")) return BOOLEAN;
   if (values.every((json) => typeof json === "number" || SOURCE_JSON.isRawJSON(json))) return numberType(values);
   if (values.every((json) => Array.isArray(json))) return arrayType(inferJsonType(values.flat(), depth + 1));

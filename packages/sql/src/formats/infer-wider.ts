@@ -1,37 +1,66 @@
 /** Widens inferred types so that they also hold a record from outside the sample. */
 import type { TopicLayout } from "../catalog/definitions.ts";
 import { BYTES, DOUBLE, type Field, type SqlType, STRING } from "../language/types.ts";
+import type { Row, Value } from "../values/value.ts";
 import { matchNames } from "./field-names.ts";
-import { inferJsonType, isJsonObject } from "./infer-json.ts";
+import { inferJsonType, isJsonObject, UNSAMPLED } from "./infer-json.ts";
 import { jsonIn, textIn } from "./sniff.ts";
 
-/** The types stay as they are if they come from a schema, or if the bytes are not in the topic's format. */
-export function widenLayout(layout: TopicLayout, part: "key" | "value", bytes: Uint8Array): TopicLayout {
+/**
+ * The types stay as they are if they come from a schema, or if the bytes are not in the topic's format. With
+ * `unsampled`, only the column with that index changes, and its `UNSAMPLED` parts take the record's types.
+ */
+export function widenLayout(
+  layout: TopicLayout,
+  part: "key" | "value",
+  bytes: Uint8Array,
+  unsampled?: number,
+): TopicLayout {
+  const resolves = unsampled !== undefined;
   const format = part === "key" ? layout.keyFormat : layout.valueFormat;
   const own = layout.columns.filter(({ role }) => role === part);
   const json = format.name === "JSON" ? jsonIn(textIn(bytes)) : undefined;
   let types: readonly SqlType[] = [];
   if (format.name === "KAFKA") types = [BYTES];
-  else if (!format.isWrapped) types = own.map(({ type }) => widen(type, json));
-  else if (isJsonObject(json)) types = widenFields(own, json).map(({ type }) => type);
-  const columns = layout.columns.map((column) => ({ ...column, type: types[own.indexOf(column)] ?? column.type }));
+  else if (!format.isWrapped) types = own.map(({ type }) => widen(type, json, resolves));
+  else if (isJsonObject(json)) types = widenFields(own, json, resolves).map(({ type }) => type);
+  const columns = layout.columns.map((column, at) =>
+    resolves && at !== unsampled ? column : { ...column, type: types[own.indexOf(column)] ?? column.type },
+  );
   return { ...layout, columns };
 }
 
-function widenFields(fields: readonly Field[], json: object): Field[] {
+function widenFields(fields: readonly Field[], json: object, resolves: boolean): Field[] {
   const values: unknown[] = Object.values(json);
   const matches = matchNames(fields, Object.keys(json));
-  return fields.map(({ name, type }, at) => ({ name, type: widen(type, values[matches[at]!]) }));
+  return fields.map(({ name, type }, at) => ({ name, type: widen(type, values[matches[at]!], resolves) }));
 }
 
 /** A STRING holds any JSON value. */
-function widen(type: SqlType, json: unknown): SqlType {
-  if (json === null || json === undefined || type.kind === "STRING") return type;
-  if (type.kind === "ARRAY" && Array.isArray(json)) return { ...type, item: json.reduce<SqlType>(widen, type.item) };
-  if (type.kind === "STRUCT" && isJsonObject(json)) return { ...type, fields: widenFields(type.fields, json) };
+function widen(type: SqlType, json: unknown, resolves: boolean): SqlType {
+  if (json === null || json === undefined) return type;
+  if (type === UNSAMPLED && resolves) return Array.isArray(json) || isJsonObject(json) ? STRING : inferJsonType([json]);
+  if (type.kind === "STRING") return type;
+  const add = (known: SqlType, item: unknown) => widen(known, item, resolves);
+  if (type.kind === "ARRAY" && Array.isArray(json)) return { ...type, item: json.reduce<SqlType>(add, type.item) };
+  if (type.kind === "STRUCT" && isJsonObject(json))
+    return { ...type, fields: widenFields(type.fields, json, resolves) };
   if (type.kind === "MAP" && isJsonObject(json))
-    return { ...type, value: Object.values(json).reduce<SqlType>(widen, type.value) };
+    return { ...type, value: Object.values(json).reduce<SqlType>(add, type.value) };
   const { kind } = inferJsonType([json]);
   if (kind === type.kind) return type;
   return [kind, type.kind].every((one) => one === "BIGINT" || one === "DOUBLE") ? DOUBLE : STRING;
+}
+
+/** For each `UNSAMPLED` part of the type, a test of whether a value has data there. */
+export function unsampledTests(type: SqlType): ((value: Value) => boolean)[] {
+  if (type === UNSAMPLED) return [(value) => value !== null];
+  if (type.kind === "STRUCT")
+    return type.fields.flatMap((field, at) =>
+      unsampledTests(field.type).map((test) => (value: Value) => value !== null && test((value as Row)[at]!)),
+    );
+  if (type.kind !== "ARRAY" && type.kind !== "MAP") return [];
+  return unsampledTests(type.kind === "ARRAY" ? type.item : type.value).map(
+    (test) => (value) => value !== null && [...(value as Row | ReadonlyMap<Value, Value>).values()].some(test),
+  );
 }

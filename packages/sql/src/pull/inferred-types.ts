@@ -19,24 +19,29 @@ export class TypesWidened extends Error {
   }
 }
 
-export function widener(query: Query, catalog: Catalog, inferred: ReadonlySet<string>): Inputs["onUnreadable"] {
+export function widener(query: Query, catalog: Catalog, inferred: ReadonlySet<string>): Inputs["onTypeMismatch"] {
   const widened = new Map<string, SourceDefinition>();
-  let count = 0;
-  return (source, part, bytes) => {
-    if (!inferred.has(source.name) || count === WIDENINGS_MAX) return;
-    const wider = { ...source, ...widenLayout(source, part, bytes) };
+  // Counted separately, so that many sparse fields cannot cause records to be skipped.
+  const counts = { unreadable: 0, unsampled: 0 };
+  return (source, part, bytes, unsampled) => {
+    const reason = unsampled === undefined ? "unreadable" : "unsampled";
+    if (!inferred.has(source.name) || counts[reason] === WIDENINGS_MAX) return;
+    const wider = { ...source, ...widenLayout(source, part, bytes, unsampled) };
     const changed = wider.columns.filter(({ type }, at) => !isSameType(type, source.columns[at]!.type));
     if (changed.length === 0) return;
-    count++;
+    counts[reason]++;
     let plan: PullPlan;
     try {
-      plan = planPull(query, withSources(catalog, widened.set(source.name, wider)));
+      plan = planPull(query, withSources(catalog, new Map(widened).set(source.name, wider)));
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;
+      // The query uses the field as text, which loses nothing.
+      if (reason === "unsampled") return;
       const types = changed.map(({ name, type }) => `${formatName(name)} ${formatType(type)}`).join(", ");
       const cause = `The records of topic ${source.topic} have mixed types, which only fit ${types}`;
       throw new SqlError(`${error.reason}. ${cause}; use CAST, or declare the types with CREATE STREAM`, error.at);
     }
+    widened.set(source.name, wider);
     throw new TypesWidened(plan);
   };
 }

@@ -64,13 +64,13 @@ export class PullQueries {
         awaitRegistryStart(registry, streams),
       ]);
       if (plan.isComplex) releaseSlot = await this.#scheduler.acquire(signal);
-      const onUnreadable = widener(query, catalog, inferred);
+      const onTypeMismatch = widener(query, catalog, inferred);
       const inputs = {
         engine,
         registry,
         memoryBytes,
         inferred,
-        onUnreadable,
+        onTypeMismatch,
         tables: new Map(tables),
         partitions: new Map(partitions),
       };

@@ -109,8 +109,9 @@ export class PullResult implements QueryResult, SlotHolder {
 
   #execute(plan: PullPlan): Execution {
     const { inputs, scheduler } = this.#options;
-    const onUnreadable: Inputs["onUnreadable"] = (...args) => void (this.#mayWiden && inputs.onUnreadable(...args));
-    return new Execution(plan, { ...inputs, onUnreadable }, scheduler);
+    const onTypeMismatch: Inputs["onTypeMismatch"] = (...args) =>
+      void (this.#mayWiden && inputs.onTypeMismatch(...args));
+    return new Execution(plan, { ...inputs, onTypeMismatch }, scheduler);
   }
 
   #restart(plan: PullPlan): void {

@@ -242,6 +242,15 @@ test.each(["DISTINCT k FROM s", "SUM(DISTINCT n) FROM s", "k FROM (SELECT k FROM
     ),
 );
 
+test("XQ8 a field without a value in the sample takes the type of its values", async () => {
+  const early = [9, 10, 2.5].map((n): Written => [null, { n, code: n, deep: { items: [n], map: { n } } }]);
+  await write("sparse", [...early, ...list(200, () => [null, { n: null, code: null, deep: { items: [], map: {} } }])]);
+  const { client } = startService(broker.engine, "sparse");
+  const select = async (items: string) => read(await client.query(`SELECT ${items} FROM sparse`));
+  expect(await select("MAX(n), MAX(deep->items[1]), MAX(deep->map['n'])")).toBe("10.0,10.0,10.0");
+  expect(await select("MIN(n), MAX(LEN(code))")).toBe("2.5,3");
+});
+
 test("XQ8 inferred types widen, also after many rows", async () => {
   const usual = (): Written => [null, { fare: 2, trip: { legs: [1] }, code: 1 }];
   const unusual: Written[] = [

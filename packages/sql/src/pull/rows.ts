@@ -35,8 +35,11 @@ export interface Inputs {
   readonly partitions: ReadonlyMap<string, readonly InputPartition[]>;
   /** The names of the undeclared topics. */
   readonly inferred: ReadonlySet<string>;
-  /** Called before a record is skipped. It throws if the query should start again with wider types (XQ8). */
-  onUnreadable(source: SourceDefinition, part: "key" | "value", bytes: Uint8Array): void;
+  /**
+   * Called before a record is skipped, or with a column's index for the first value of a part that the sample lacks.
+   * It throws if the query should start again with other types (XQ8).
+   */
+  onTypeMismatch(source: SourceDefinition, part: "key" | "value", bytes: Uint8Array, unsampled?: number): void;
 }
 
 export interface Context extends Inputs {

@@ -2,6 +2,7 @@
 import { errorMessageOf } from "@vitrine/core";
 import type { StoredRecord } from "@vitrine/protocol";
 import { type Serde, StreamsError } from "@vitrine/streams";
+import { unsampledTests } from "../formats/infer-wider.ts";
 import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
 import { SqlError } from "../language/errors.ts";
 import { sourceRows } from "../topology/source-rows.ts";
@@ -32,7 +33,7 @@ export function* scanTopic(scan: TopicScan, context: Context): Rows {
   const all = inputs.map((input): Queue => ({ input, records: [], next: 0, row: null, timeMs: 0 }));
   let queues = all.filter((queue) => !isFetched(queue));
   if (queues.length === 0) return;
-  const decodeNext = decoderOf(scan, context);
+  const decodeNext = watchingUnsampled(decoderOf(scan, context), scan, context);
   const reader = TopicReader.forScan(context.engine, inputs, { isBulk: !scan.isOrdered });
   context.readers.add(reader);
   try {
@@ -116,6 +117,29 @@ async function refill(
   }
 }
 
+/** Reports the first value of each field without a sampled type, so that numbers do not compare as text (XQ8). */
+function watchingUnsampled(decodeNext: (queue: Queue) => Row | null, { source, columns }: TopicScan, context: Context) {
+  const watched = new Set(
+    columns.flatMap((column, slot) =>
+      typeof column === "number"
+        ? unsampledTests(source.columns[column]!.type).map((hasData) => ({ column, slot, hasData }))
+        : [],
+    ),
+  );
+  if (watched.size === 0) return decodeNext;
+  return (queue: Queue) => {
+    const { value } = queue.records[queue.next]!;
+    const row = decodeNext(queue);
+    if (row === null) return null;
+    for (const part of watched) {
+      if (!part.hasData(row[part.slot]!)) continue;
+      watched.delete(part);
+      context.onTypeMismatch(source, "value", Buffer.from(value!, "latin1"), part.column);
+    }
+    return row;
+  };
+}
+
 /** The function takes a queue's next record, and sets `timeMs`. It returns null for a record that is skipped. */
 function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (queue: Queue) => Row | null {
   const { topic } = source;
@@ -153,7 +177,7 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
       return rowOf({ key, value, timestampMs: queue.timeMs, headers }, { partition, offset });
     } catch (error) {
       if (error instanceof StreamsError) throw error;
-      if (part !== null) context.onUnreadable(source, part, Buffer.from(record[part]!, "latin1"));
+      if (part !== null) context.onTypeMismatch(source, part, Buffer.from(record[part]!, "latin1"));
       const reason = part === null ? "invalid_timestamp" : "unreadable";
       onProblem({ reason, message: errorMessageOf(error), at: { topic, partition, offset } });
       return null;
