@@ -3,7 +3,7 @@ import { SqlError } from "../language/errors.ts";
 import { type Expression, rewrite } from "../language/expression.ts";
 import type { Join, OrderItem, Query } from "../language/statement.ts";
 import { formatType } from "../language/types.ts";
-import { requireCondition, requireScalar, typeOf, callsIn } from "../planner/expression-checks.ts";
+import { requireCondition, requireScalar, typeOf, callsIn, isCallOf } from "../planner/expression-checks.ts";
 import type { FunctionCall } from "../planner/plan.ts";
 import { isWindowBound } from "../planner/scope.ts";
 import { expandSelectList, type SelectedColumn } from "../planner/select-list.ts";
@@ -12,12 +12,17 @@ import { isCompound } from "../values/compare.ts";
 import { defineJoinKey } from "./plan-from.ts";
 import type { Column, QueryScope } from "./query-scope.ts";
 
+interface OutputColumn extends SelectedColumn {
+  /** ID for `o.id`, as in standard SQL, unless that name is selected twice. ORDER BY and outer queries use it. */
+  readonly plainName: string;
+}
+
 export interface Clauses {
   readonly joins: readonly Join[];
   readonly where: Expression | null;
   readonly groupBy: readonly Expression[];
   readonly partitionBy: readonly Expression[];
-  readonly columns: readonly SelectedColumn[];
+  readonly columns: readonly OutputColumn[];
   readonly orderBy: readonly OrderItem[];
   /** The expressions of `columns`, `orderBy`, and then HAVING if there is one. */
   readonly outputs: readonly Expression[];
@@ -39,7 +44,7 @@ export function resolveClauses(query: Query, scope: QueryScope): Clauses {
   if (joins.length > 0) defineJoinKey(scope, joins.at(-1)!);
   const where = query.where && scalar(query.where, "WHERE");
   const partitionBy = query.partitionBy.map((written) => scalar(written, "PARTITION BY"));
-  const columns = expandSelectList(query, scope);
+  const columns = withPlainNames(expandSelectList(query, scope), query, scope);
   const groupBy = query.groupBy
     .map((written) => scalar(groupedAs(written, columns, scope), "GROUP BY"))
     .filter((expression) => {
@@ -47,7 +52,7 @@ export function resolveClauses(query: Query, scope: QueryScope): Clauses {
       const column = scope.columnOf(expression);
       return column?.relation !== null || !isWindowBound(column);
     });
-  const having = query.having === null ? [] : [scope.resolve(withAliases(query.having, columns, scope))];
+  const having = query.having === null ? [] : [resolveHaving(query.having, groupBy, columns, scope)];
   for (const condition of having) requireCondition(condition, "HAVING");
   const orderBy = query.orderBy.map((item) => ({ ...item, expression: resolveOrder(item.expression, columns, scope) }));
 
@@ -61,6 +66,38 @@ export function resolveClauses(query: Query, scope: QueryScope): Clauses {
   const conditions = [...joins.map(({ on }) => on), ...(where === null ? [] : [where])];
   const used = [...conditions, ...groupBy, ...outputs, ...subqueryInputs].flatMap((expression) => slotsIn(expression));
   return { joins, where, groupBy, partitionBy, columns, orderBy, outputs, aggregates, isGrouped, used };
+}
+
+function withPlainNames(columns: readonly SelectedColumn[], { items }: Query, scope: QueryScope): OutputColumn[] {
+  const aliases = new Set(items.map((item) => (item.kind === "expression" ? item.alias : null)));
+  const taken = new Set(columns.map(({ name }) => name));
+  const names = columns.map(({ name, expression }) =>
+    aliases.has(name) ? name : (scope.columnOf(expression)?.name ?? name),
+  );
+  const uses = Map.groupBy(names, (name) => name);
+  return columns.map((column, at) => {
+    const name = names[at]!;
+    return { ...column, plainName: taken.has(name) || uses.get(name)!.length > 1 ? column.name : name };
+  });
+}
+
+/** After `SUM(n) AS n`, the source's N is only valid in an aggregate or if it is grouped. Elsewhere, N is the alias. */
+function resolveHaving(
+  written: Expression,
+  groupBy: readonly Expression[],
+  columns: readonly SelectedColumn[],
+  scope: QueryScope,
+): Expression {
+  const grouped = new Set(groupBy.flatMap((key) => slotsIn(key)).map(({ index }) => index));
+  const aliased = rewrite(written, (node) => {
+    if (node.kind === "call" && isCallOf("aggregate", node)) return withAliases(node, columns, scope);
+    if (node.kind !== "column") return undefined;
+    const isAvailable = scope
+      .columnsNamed(node.name)
+      .some(({ index, origin }) => grouped.has(index) || typeof origin !== "number");
+    return isAvailable ? node : selectedAs(node, columns);
+  });
+  return scope.resolve(aliased);
 }
 
 function checkCombination({ having, window, partitionBy: [key] }: Query, scope: QueryScope, isGrouped: boolean): void {
@@ -93,8 +130,10 @@ function groupedAs(written: Expression, columns: readonly SelectedColumn[], scop
 }
 
 /** A name alone is a result column if there is one. */
-function resolveOrder(written: Expression, columns: readonly SelectedColumn[], scope: QueryScope): Expression {
-  const selected = selectedAs(written, columns);
+function resolveOrder(written: Expression, columns: readonly OutputColumn[], scope: QueryScope): Expression {
+  // A join has a ROWTIME of its own.
+  const name = written.kind === "column" && written.source === null && written.name !== "ROWTIME" ? written.name : null;
+  const selected = selectedAs(written, columns) ?? columns.find(({ plainName }) => plainName === name)?.expression;
   if (written.kind === "number" && selected === undefined)
     throw new SqlError(`ORDER BY ${written.text} is not a result column; use 1 to ${columns.length}`, written.at);
   if (written.kind === "string")

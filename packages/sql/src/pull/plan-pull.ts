@@ -46,10 +46,10 @@ class Planner {
     this.#catalog = catalog;
   }
 
-  readonly plan = (query: Query, outer: QueryScope | null): ReturnType<Environment["plan"]> => {
+  readonly plan = (query: Query, outer: QueryScope | null, isDerived = false): ReturnType<Environment["plan"]> => {
     const derived = relationsOf(query).map((relation) => relation.query && this.#planDerived(relation.query));
     const scope = this.#scopeOf(query, derived, outer);
-    const plan = planSelect(query, scope, derived);
+    const plan = planSelect(query, scope, derived, isDerived);
     // An alias can repeat a subquery, which doubles the steps at each level of nesting.
     if (selectsOf(plan).flatMap(({ steps }) => steps).length > STEPS_MAX)
       throw new SqlError(
@@ -60,7 +60,7 @@ class Planner {
   };
 
   #planDerived(query: Query): SelectPlan {
-    if (!this.#derived.has(query)) this.#derived.set(query, this.plan(withPlainNames(query), null).plan);
+    if (!this.#derived.has(query)) this.#derived.set(query, this.plan(query, null, true).plan);
     return this.#derived.get(query)!;
   }
 
@@ -93,21 +93,12 @@ function sourceOf(name: string, plan: SelectPlan): SourceDefinition {
   return { ...layout, name, kind: "STREAM", isReadOnly: true };
 }
 
-/** The outer query knows `o.id` as ID, as in standard SQL, unless that name is selected twice. */
-function withPlainNames(query: Query): Query {
-  const names = query.items.map((item) =>
-    item.kind === "expression"
-      ? (item.alias ?? (item.expression.kind === "column" ? item.expression.name : null))
-      : null,
-  );
-  const isUnique = (at: number) => names.indexOf(names[at]!) === names.lastIndexOf(names[at]!);
-  const items = query.items.map((item, at) =>
-    item.kind === "expression" && isUnique(at) ? { ...item, alias: names[at] ?? null } : item,
-  );
-  return { ...query, items };
-}
-
-function planSelect(query: Query, scope: QueryScope, derived: readonly (SelectPlan | undefined)[]): SelectPlan {
+function planSelect(
+  query: Query,
+  scope: QueryScope,
+  derived: readonly (SelectPlan | undefined)[],
+  isDerived: boolean,
+): SelectPlan {
   const clauses = resolveClauses(query, scope);
   const { isGrouped, groupBy } = clauses;
   const builder = new StepBuilder(scope);
@@ -122,8 +113,8 @@ function planSelect(query: Query, scope: QueryScope, derived: readonly (SelectPl
     : planTableFunctions(builder, clauses.outputs);
   if (query.having !== null) builder.filter("HAVING", [outputs.pop()!]);
   planResult(builder, query, clauses, outputs);
-  const columns = clauses.columns.map(({ name, type, expression }) => ({
-    name,
+  const columns = clauses.columns.map(({ name, plainName, type, expression }) => ({
+    name: isDerived ? plainName : name,
     type,
     fromKey: keyShownBy(expression, scope, clauses),
   }));
