@@ -49,11 +49,12 @@ function* lookupJoin(left: Rows, right: TableInput, step: Join, context: Context
   const matches = conditionOf(step.condition, context);
   const keyOf = keyFunction(step.keys, "left", context);
   const { view, store } = right;
-  const noRight = store.layout.types.map(() => null);
+  const noRight = nullRow(step.rightTypes.length);
+  const hasPartition = step.right.kind === "table" && step.right.hasPartition;
   const candidatesOf = (key: string): Rows =>
-    store.layout.windowStart === null
+    store.layout.windowStart === null && !hasPartition
       ? [view.read(store, () => store.readRow(key))]
-      : scanTable(right, [{ from: key, to: key + AFTER_ALL }]);
+      : scanTable(right, [{ from: key, to: key + AFTER_ALL }], hasPartition);
   for (const row of left) {
     let isMatched = false;
     const key = row && keyOf(row);

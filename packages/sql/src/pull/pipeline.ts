@@ -31,7 +31,7 @@ export function pipeline({ from, steps, correlation }: SelectPlan, context: Cont
 }
 
 function rowsOf(scan: Scan, context: Context): Rows {
-  if (scan.kind === "table") return scanTable(context.tables.get(scan.source.name)!, scan.ranges);
+  if (scan.kind === "table") return scanTable(context.tables.get(scan.source.name)!, scan.ranges, scan.hasPartition);
   return scan.kind === "topic" ? scanTopic(scan, context) : subqueryRows(scan.plan, context);
 }
 

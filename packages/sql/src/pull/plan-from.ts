@@ -113,9 +113,9 @@ function sideOf(scope: QueryScope, position: number, { derived, where, used, isO
       columns,
     };
   }
-  const hasOffset = scope.relations[0]!.source.kind === "STREAM";
+  const isOverStream = scope.relations[0]!.source.kind === "STREAM";
   reject(
-    ({ origin }) => origin === "ROWPARTITION" || (origin === "ROWOFFSET" && !hasOffset),
+    ({ origin }) => !isOverStream && (origin === "ROWPARTITION" || origin === "ROWOFFSET"),
     "in a pull query over a table; add EMIT CHANGES",
   );
   const layout = rowLayoutOf(source);
@@ -123,10 +123,12 @@ function sideOf(scope: QueryScope, position: number, { derived, where, used, isO
   const pseudoColumns = layout.pseudoColumns.map(
     (name) => pseudoColumn(name) ?? { name, origin: name, relation, type: BIGINT, index: scope.reserveIds(1) },
   );
-  const columns = [...declared, ...pseudoColumns];
+  const partition = pseudoColumn("ROWPARTITION");
+  const hasPartition = partition !== undefined && used.some(({ index }) => index === partition.index);
+  const columns = [...declared, ...pseudoColumns, ...(hasPartition ? [partition] : [])];
   const ids = columns.map(({ index }) => index);
   const access = keyRangesOf(where, layout, ids, source.window?.sizeMs ?? null);
-  return { scan: { kind: "table", source, ...access }, columns };
+  return { scan: { kind: "table", source, hasPartition, ...access }, columns };
 }
 
 /** Defines ROWKEY for the joins that have it in a push query (XP14). */

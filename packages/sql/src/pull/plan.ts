@@ -24,6 +24,8 @@ export type Scan =
       readonly ranges: readonly KeyRange[];
       /** `ranges` name whole keys. */
       readonly isLookup: boolean;
+      /** Each row ends with its ROWPARTITION, which costs a further lookup. */
+      readonly hasPartition: boolean;
     }
   | { readonly kind: "select"; readonly plan: SelectPlan };
 

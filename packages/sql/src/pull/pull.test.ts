@@ -82,7 +82,7 @@ beforeAll(async () => {
     [null, {}, 9_000, 1],
   ]);
   await create("TABLE", "t", [
-    ["a", { n: 2 }, 8_000],
+    ["a", { n: 2 }, 8_000, 2],
     ["c", { n: 7 }, 8_000],
   ]);
   await create(
@@ -143,6 +143,8 @@ test.each([
     "SELECT WINDOWSTART, WINDOWEND, COLLECT_LIST(n) FROM s WINDOW SESSION (2 SECONDS) ORDER BY 1",
     "1000,5000,[1,2,2,4] 9000,9000,[null]",
   ],
+  ["XQ5", "SELECT t.ROWPARTITION, ROWTIME FROM s LEFT JOIN t ON s.k = t.k LIMIT 2", "2,1000 null,2000"],
+  ["XQ5", "SELECT DISTINCT t.k, t.ROWPARTITION FROM s RIGHT JOIN t ON s.n = t.n", "a,2 c,0"],
   ["XQ5", "SELECT ROWTIME, t.n FROM s LEFT JOIN t ON s.k = t.k LIMIT 2", "1000,2 2000,null"],
   ["XQ5", "SELECT t.k, COUNT(s.n) FROM t LEFT JOIN s ON s.k = t.k GROUP BY 1 ORDER BY 1", "a,3 c,0"],
   [

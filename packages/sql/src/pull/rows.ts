@@ -60,12 +60,12 @@ export function* waitFor<Result>(context: Context, promise: Promise<Result>): Ge
   return result!;
 }
 
-export function* scanTable({ view, store }: TableInput, ranges: readonly KeyRange[]): Rows {
+export function* scanTable({ view, store }: TableInput, ranges: readonly KeyRange[], hasPartition: boolean): Rows {
   for (const range of ranges) {
     for (let rest: KeyRange | null = range; rest !== null;) {
       const remaining: KeyRange = rest;
       const page = view.read(store, () => store.readRows(remaining));
-      yield* page.rows;
+      yield* hasPartition ? view.read(store, () => page.rows.map((row) => store.withPartition(row))) : page.rows;
       rest = page.rest;
     }
     yield null;

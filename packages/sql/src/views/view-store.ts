@@ -155,6 +155,11 @@ export class ViewStore {
     return stored === undefined ? null : this.#serde.fromBinaryString(stored);
   }
 
+  /** Appends ROWPARTITION to a row that has just been read. */
+  withPartition(row: Row): Row {
+    return [...row, this.#statements.partition.get(this.#keyOf(row))!];
+  }
+
   hasRows(): boolean {
     return this.#statements.range.get(ALL_KEYS.from, ALL_KEYS.to, this.#state.expiredBeforeMs) !== undefined;
   }
@@ -217,6 +222,7 @@ function prepareStatements(database: Database.Database) {
       .prepare<[number], [number, number]>("DELETE FROM rows WHERE tombstone <= ? RETURNING part, offs")
       .raw(),
     get: database.prepare<[string], string>("SELECT row FROM rows WHERE key = ? AND tombstone IS NULL").pluck(),
+    partition: database.prepare<[string], number>("SELECT part FROM rows WHERE key = ?").pluck(),
     range: database
       .prepare<[string, string, number | null], string>(
         `SELECT row FROM rows WHERE key >= ? AND key < ? AND tombstone IS NULL AND (window_ms < ?) IS NOT TRUE
