@@ -27,7 +27,7 @@ export class PullResult implements QueryResult, SlotHolder {
   readonly kind = "pull";
   readonly events = this.#run();
   readonly #options: PullOptions;
-  readonly #unread: NodeJS.Timeout;
+  readonly #unread: NodeJS.Timeout | undefined;
   #execution: Execution;
   /** The first rows, if `settleTypes` has computed them. */
   #held: ResultRow[] = [];
@@ -42,11 +42,13 @@ export class PullResult implements QueryResult, SlotHolder {
     this.id = options.id;
     this.#options = options;
     this.#execution = this.#execute(options.plan);
-    this.#unread = setTimeout(() => {
-      if (this.#unreadSinceMs === null) return;
-      const seconds = PULL_UNREAD_MAX_MS / 1_000;
-      this.fail(new SqlError(`the result was not read for ${seconds} seconds; read it faster, or add a LIMIT`));
-    }, PULL_UNREAD_MAX_MS).unref();
+    // The export of a topic may pause for any time. If it holds a slot, a waiting query can take that over.
+    if (options.plan.sources.every(({ kind }) => kind === "TABLE"))
+      this.#unread = setTimeout(() => {
+        if (this.#unreadSinceMs === null) return;
+        const seconds = PULL_UNREAD_MAX_MS / 1_000;
+        this.fail(new SqlError(`the result was not read for ${seconds} seconds; read it faster, or add a LIMIT`));
+      }, PULL_UNREAD_MAX_MS).unref();
     if (options.plan.isComplex) options.scheduler.holders.add(this);
     options.signal.addEventListener("abort", this.#onAbort);
     if (options.signal.aborted) this.#onAbort();
@@ -124,7 +126,7 @@ export class PullResult implements QueryResult, SlotHolder {
   async #next(): Promise<ResultRow[]> {
     [this.#unreadMs, this.#unreadSinceMs] = [this.unreadMs(), null];
     const rows = await this.#execution.next();
-    this.#unread.refresh();
+    this.#unread?.refresh();
     this.#unreadSinceMs = performance.now();
     return rows;
   }

@@ -12,7 +12,7 @@ import type { QueryResult } from "../queries/query-result.ts";
 import { SqlTestDriver } from "../testing/index.ts";
 import { TopicReader } from "../transient/topic-reader.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
-import { PULL_MEMORY_BYTES } from "../views/limits.ts";
+import { PULL_MEMORY_BYTES, PULL_UNREAD_MAX_MS } from "../views/limits.ts";
 import { TableViews } from "../views/table-views.ts";
 import { explainPull } from "./explain.ts";
 import { planPull } from "./plan-pull.ts";
@@ -194,6 +194,13 @@ test.each([
   expect(await run(`SELECT COUNT(*) FROM many WHERE ${condition}`)).toBe(String(count));
   const batches = reads.mock.settledResults.flatMap((result) => (result.type === "fulfilled" ? result.value : []));
   expect(batches.flatMap(({ records }) => records)).toHaveLength(count);
+});
+
+test("XV9 the export of a topic waits for a client that has stopped reading", async () => {
+  const timers = vi.spyOn(globalThis, "setTimeout");
+  const result = await start("SELECT n FROM s LIMIT 2");
+  for (const [expire, delayMs] of timers.mock.calls) if (delayMs === PULL_UNREAD_MAX_MS) expire();
+  expect(await read(result)).toBe("1 2");
 });
 
 test("XQ3 EXPLAIN shows the range", () => {

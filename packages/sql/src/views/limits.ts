@@ -26,7 +26,7 @@ export const PULL_MEMORY_BYTES = 48 * 1024 ** 2;
 export const TYPE_CHECK_ROWS_MAX = 1_000_000;
 export const TYPE_CHECK_MAX_MS = 240_000;
 export const WIDENINGS_MAX = 32;
-/** How long a client may stop reading the result of a pull query. */
+/** How long a client may stop reading the result of a pull query that reads only tables. */
 export const PULL_UNREAD_MAX_MS = 60_000;
 /** Disk space of one pull query for sorting, grouping and joining. */
 export const SCRATCH_BYTES_MAX = 2 * 1024 ** 3;
