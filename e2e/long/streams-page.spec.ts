@@ -12,6 +12,7 @@ test("two instances: drops appear on their operators, and a killed instance's ta
 
   await application.createInput();
   const survivor = application.startInstance();
+  await application.sendLateOrder();
   await page.getByTestId("application-order-stats").click();
   await expect(page.getByTestId("operator-read-orders")).toContainText("1 dropped");
   await expect(page.getByTestId("operator-with-customer")).toContainText("2 dropped");

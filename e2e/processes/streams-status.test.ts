@@ -15,6 +15,7 @@ test("an application's topology, drops, tasks and shutdown are reported, without
 
   await application.createInput();
   const instance = application.startInstance();
+  await application.sendLateOrder();
   const detailWhen = (isReady: (detail: StreamsDetail) => boolean) => {
     let detail: StreamsDetail;
     return waitFor(async () => isReady((detail = await cluster.json("/v1/streams/order-stats"))) && detail, {
@@ -29,9 +30,9 @@ test("an application's topology, drops, tasks and shutdown are reported, without
     .flatMap(({ name, dropped }) => dropped.map(({ reason, count, last }) => [name, reason, count, last]));
   const order = (offset: number) => ({ topic: "orders", partition: 0, offset });
   expect(drops).toEqual([
-    ["read-orders", "unreadable", 1, order(4)],
-    ["with-customer", "no_join_match", 1, order(3)],
-    ["with-customer", "null_key", 1, order(2)],
+    ["read-orders", "unreadable", 1, order(3)],
+    ["with-customer", "no_join_match", 1, order(2)],
+    ["with-customer", "null_key", 1, order(1)],
     ["count-per-minute", "late", 1, expect.objectContaining({ topic: "order-stats-by-city-repartition", offset: 1 })],
   ]);
   expect(detail.instances).toMatchObject([{ pid: instance.child.pid, status: "live", active_tasks: 4 }]);

@@ -9,7 +9,7 @@ const BASE_CENTS = 1234567890123456789n;
 /** Only the first events have large units, so that no sum overflows. */
 const LARGE_IDS = 100;
 
-/** The grace periods outlast any run, because a stalled task's records reach the next query late. */
+/** The grace periods outlast any run, because a broker failure delays the load's partitions unevenly. */
 export const QUERIES = `
   CREATE STREAM IF NOT EXISTS events (k STRING KEY, id INT, user STRING, amount INT)
     WITH (KAFKA_TOPIC = '${TOPIC_PREFIX}.events', VALUE_FORMAT = 'JSON');

@@ -6,7 +6,7 @@ import { JoinWindows, KafkaStreams, StreamsBuilder, TimeWindows } from "@vitrine
 import { type InstanceOptions, type InstanceReport, SESSION_TIMEOUT_MS, TRANSACTION_TIMEOUT_MS } from "./instance.ts";
 import { type Event, type Total, WINDOW_MS } from "./workload.ts";
 
-/** Longer than any run, because a stalled task's records reach the repartition topic late. */
+/** Longer than any run, because a broker failure delays the load's partitions unevenly. */
 const GRACE_MS = 86_400_000;
 
 // A killed process would not write it.
