@@ -12,7 +12,8 @@ import type { FromService, ServiceStart, ToService } from "./service-messages.ts
 
 /** Connections that wait for a process that is loading; more are refused. */
 const WAITING_MAX = 1_000;
-const READY_WITHIN_MS = 30_000;
+/** A start needs two seconds of CPU time, which an overloaded machine supplies slowly. The gateway waits for 90 s. */
+const READY_WITHIN_MS = 80_000;
 const STOP_WITHIN_MS = 3_000;
 /** For the last words to a caller that does not read. */
 const FINAL_OUTPUT_MS = 2_000;
