@@ -6,6 +6,7 @@ import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { findPython } from "../clients/python.ts";
 import { ANALYST_QUERIES, analystSources } from "../comparisons/sql-pull/analyst-queries.ts";
+import { asOfCase } from "../comparisons/sql-pull/as-of-queries.ts";
 import { COLUMNS, literalOf, randomQuery, TABLES } from "../comparisons/sql-pull/random-queries.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
@@ -23,7 +24,7 @@ const canonical = (digits: string) => ({
 });
 
 describeWith(findPython(), "pull queries compared with DuckDB", ({ program }) => {
-  test("XV6 XV7 XQ1 XQ6 XQ7 filters, joins, groups, orders and subqueries", async () => {
+  test("XV6 XV7 XQ1 XQ6 XQ7 XQ11 filters, joins, groups, orders and subqueries", async () => {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     const post = async (path: string, body: string, headers = {}) => {
       const response = await cluster.fetch(path, { method: "POST", body, headers });
@@ -68,6 +69,13 @@ describeWith(findPython(), "pull queries compared with DuckDB", ({ program }) =>
       setup.push(`CREATE TABLE ${name} (${columns})`, `INSERT INTO ${name} VALUES ${tuples.join(",")}`);
     }
     queries.push(...ANALYST_QUERIES.map((sql) => ({ ours: sql, duckdb: sql, isOrdered: true })));
+    const asOf = asOfCase(random);
+    for (const { name, definition, records } of asOf.sources) {
+      await post("/sql", `CREATE ${definition} WITH (kafka_topic = '${name}', value_format = 'JSON', partitions = 3)`);
+      await post(`/topics/${name}/records`, JSON.stringify(records), { "content-type": "application/json" });
+    }
+    setup.push(...asOf.setup);
+    queries.push(...asOf.queries);
     const input = JSON.stringify({ setup, queries: queries.map(({ duckdb }) => duckdb) });
     const script = join(import.meta.dirname, "../comparisons/sql-pull/run-duckdb.py");
     const duckdb = promisify(execFile)(program, [script], { maxBuffer: 1 << 28 });

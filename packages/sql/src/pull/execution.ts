@@ -42,6 +42,7 @@ export class Execution {
         void this.#problems.set(last.reason, { last, count: (this.#problems.get(last.reason)?.count ?? 0) + 1 }),
       readers: new Set(),
       counts: { records: 0, tombstones: 0, WHERE: 0, HAVING: 0 },
+      nullKeys: new Map(),
       pending: null,
     };
   }
@@ -73,8 +74,9 @@ export class Execution {
 
   /** The records and values that have been skipped so far. */
   skipped(): Notice[] {
-    const { tables, counts } = this.#context;
+    const { tables, counts, nullKeys } = this.#context;
     const notices = [...tables.values()].flatMap(({ store }) => store.state.skipped);
+    notices.push(...nullKeys.values());
     for (const { last, count } of this.#problems.values()) notices.push(problemNotice(last, count));
     if (counts.tombstones === 0) return notices;
     const message =

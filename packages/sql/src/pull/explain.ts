@@ -4,7 +4,10 @@ import type { Scan, SelectPlan } from "./plan.ts";
 /** One line for each scan and step, in the order in which rows pass through them. */
 export function explainPull({ from, steps }: SelectPlan): string[] {
   const lines = steps.flatMap((step) => {
-    if (step.kind === "join") return [`${step.type} JOIN`, ...indented(explainScan(step.right))];
+    if (step.kind === "join") {
+      const time = step.versionTimeSlot === null ? "" : " as of each record's time";
+      return [`${step.type} JOIN${time}`, ...indented(explainScan(step.right))];
+    }
     if (step.kind === "subquery") return [`${step.form.toUpperCase()} SUBQUERY`, ...indented(explainPull(step.plan))];
     return step.kind === "filter" ? step.clause : step.kind.replace(/[A-Z]/, " $&").toUpperCase();
   });

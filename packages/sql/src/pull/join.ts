@@ -8,6 +8,7 @@ import type { JoinKey } from "./conditions.ts";
 import type { StepOf } from "./plan.ts";
 import { conditionOf, type Context, mapRows, type Rows, scanTable, type TableInput, valueOf } from "./rows.ts";
 import { RowIndex } from "./scratch.ts";
+import { TableVersions } from "./table-versions.ts";
 
 type Join = StepOf<"join">;
 
@@ -18,8 +19,10 @@ const UNMATCHABLE = AFTER_ALL;
 export function join(left: Rows, right: Rows, step: Join, context: Context): Rows {
   const table = step.right.kind === "table" ? context.tables.get(step.right.source.name)! : null;
   const keys = table && primaryKeyOf(table, step);
-  const joined =
-    table && keys ? lookupJoin(left, table, { ...step, keys }, context) : indexJoin(left, right, step, context);
+  let joined: Rows;
+  if (step.versionTimeSlot !== null) joined = asOfJoin(left, right, step, context);
+  else if (table && keys) joined = lookupJoin(left, table, { ...step, keys }, context);
+  else joined = indexJoin(left, right, step, context);
   return mapRows(joined, (row) => {
     let timeMs = -Infinity;
     for (const slot of step.timeSlots) timeMs = Math.max(timeMs, Number(row[slot] ?? -Infinity));
@@ -67,6 +70,25 @@ function* lookupJoin(left: Rows, right: TableInput, step: Join, context: Context
       }
     yield row !== null && !isMatched && step.type === "LEFT" ? [...row, ...noRight] : null;
   }
+}
+
+/** XQ11. */
+function* asOfJoin(left: Rows, changes: Rows, step: Join, context: Context): Rows {
+  const matches = conditionOf(step.condition, context);
+  const [leftKeyOf, rightKeyOf] = [keyFunction(step.keys, "left", context), keyFunction(step.keys, "right", context)];
+  const [noLeft, noRight] = [nullRow(step.types.length), nullRow(step.rightTypes.length)];
+  const versions = new TableVersions(context.scratch, step.rightTypes);
+  yield* versions.load(changes, (row) => rightKeyOf([...noLeft, ...row]), step.versionTimeSlot!);
+  yield* mapRows(left, (row) => {
+    const key = leftKeyOf(row);
+    // After an outer join, a row can lack a record, and so a time.
+    const timeMs = Number(row[step.timeSlots[0]!] ?? Number.MAX_SAFE_INTEGER);
+    const version = key === null ? null : versions.rowAt(key, timeMs);
+    const joined = version && [...row, ...version];
+    if (joined !== null && matches(joined)) return joined;
+    return step.type === "LEFT" ? [...row, ...noRight] : null;
+  });
+  versions.drop();
 }
 
 /** With WITHIN, a key ends with a time bucket as long as the window, so a row is compared with two buckets at most. */

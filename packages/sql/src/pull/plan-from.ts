@@ -1,4 +1,4 @@
-/** Plans the scans and joins of one SELECT (XQ3, XQ5). */
+/** Plans the scans and joins of one SELECT (XQ3, XQ5, XQ11). */
 import { SqlError } from "../language/errors.ts";
 import type { Expression } from "../language/expression.ts";
 import { formatName } from "../language/names.ts";
@@ -6,7 +6,7 @@ import type { Join } from "../language/statement.ts";
 import { BIGINT } from "../language/types.ts";
 import { isWindowBound, type ScopeColumn } from "../planner/scope.ts";
 import { rowLayoutOf } from "../views/row-layout.ts";
-import { joinKeysOf, keyRangesOf, scanBoundsOf } from "./conditions.ts";
+import { type JoinKey, joinKeysOf, keyRangesOf, scanBoundsOf } from "./conditions.ts";
 import type { Scan, SelectPlan } from "./plan.ts";
 import type { Column, QueryScope } from "./query-scope.ts";
 import { localizeIn, type StepBuilder } from "./step-builder.ts";
@@ -47,26 +47,34 @@ export function planFrom(builder: StepBuilder, clause: FromClause): PlannedFrom 
   if (first === undefined) return { from: null, time: null, arrival: [] };
   builder.row = first.columns.map(columnOf);
   let time = named(first, "ROWTIME");
-  for (const [position, right] of others.entries()) {
+  for (const [position, side] of others.entries()) {
     const { type, within, on, at } = clause.joins[position]!;
-    const isEnrichment = first.scan.kind === "topic" && right.scan.kind === "table";
-    const times = [time, isEnrichment ? null : named(right, "ROWTIME")].filter((column) => column !== null);
-    if (within !== null && (times.length < 2 || first.scan.kind === "table" || right.scan.kind === "table"))
+    const isEnrichment = first.scan.kind === "topic" && side.scan.kind === "table";
+    const times = [time, isEnrichment ? null : named(side, "ROWTIME")].filter((column) => column !== null);
+    if (within !== null && (times.length < 2 || first.scan.kind === "table" || side.scan.kind === "table"))
       throw new SqlError("WITHIN applies only to a join of two streams; remove it", at);
-    const added = right.columns.map(columnOf);
-    const row = [...builder.row, ...added];
-    const condition = localizeIn(row, withSameWindow(on, first, right), (column) => {
-      const reason = scope.columnOf(column)
-        ? "this column is not available before its table is joined; reorder the joins"
-        : "ON cannot use a subquery or a column of the outer query; move this condition to WHERE";
-      return new SqlError(reason, column.at);
-    });
-    const keys = joinKeysOf(condition, builder.row.length);
+    const fullOn = withSameWindow(on, first, side);
+    const changes =
+      isEnrichment && time !== null && (type === "INNER" || type === "LEFT") ? changesOf(side, clause) : null;
+    const primaryKey = changes && primaryKeyIn(matchOf(builder, changes, fullOn).keys, changes, builder.row.length);
+    const right = changes !== null && primaryKey !== null ? changes : side;
+    const { added, row, condition, keys } = matchOf(builder, right, fullOn);
+    const versionTimeSlot = primaryKey && right.columns.findIndex(({ origin }) => origin === "ROWTIME");
     const timeSlots = times.map(({ index }) => row.findIndex((column) => column.index === index));
     const rightTypes = added.map((column) => column.type);
-    const joined = right === others.at(-1) ? columnOf(scope.columnsNamed("ROWTIME").at(-1)!) : scope.newColumn(BIGINT);
+    const joined = side === others.at(-1) ? columnOf(scope.columnsNamed("ROWTIME").at(-1)!) : scope.newColumn(BIGINT);
     builder.add(
-      { kind: "join", type, right: right.scan, rightTypes, condition, keys, within, timeSlots },
+      {
+        kind: "join",
+        type,
+        right: right.scan,
+        rightTypes,
+        condition,
+        keys: primaryKey ?? keys,
+        versionTimeSlot,
+        within,
+        timeSlots,
+      },
       ...added,
       joined,
     );
@@ -74,6 +82,45 @@ export function planFrom(builder: StepBuilder, clause: FromClause): PlannedFrom 
   }
   const arrival = first.scan.kind === "table" ? [time, named(first, "ROWOFFSET")] : [];
   return { from: first.scan, time, arrival: arrival.filter((column) => column !== null) };
+}
+
+/** The joined row, and ON over that row. */
+function matchOf(builder: StepBuilder, right: Side, on: Expression) {
+  const added = right.columns.map(columnOf);
+  const row = [...builder.row, ...added];
+  const condition = localizeIn(row, on, (column) => {
+    const reason = builder.scope.columnOf(column)
+      ? "this column is not available before its table is joined; reorder the joins"
+      : "ON cannot use a subquery or a column of the outer query; move this condition to WHERE";
+    return new SqlError(reason, column.at);
+  });
+  const keys = joinKeysOf(condition, builder.row.length);
+  return { added, row, condition, keys };
+}
+
+function isInKey(column: ScopeColumn): boolean {
+  const { origin, relation } = column;
+  return typeof origin === "number" ? relation!.source.columns[origin]!.role === "key" : isWindowBound(column);
+}
+
+/** Reads a table's topic instead of its copy. WHERE cannot bound the scan: a rejected version still replaces a row. */
+function changesOf(table: Side, { used }: FromClause): Side {
+  const ids = new Set(used.map(({ index }) => index));
+  const columns = table.columns.filter(
+    (column) => ids.has(column.index) || column.origin === "ROWTIME" || isInKey(column),
+  );
+  const { source } = columns[0]!.relation!;
+  const origins = columns.map(({ origin }) => origin);
+  const bounds = scanBoundsOf(null, () => -1);
+  return { scan: { kind: "topic", source, columns: origins, bounds, isOrdered: true }, columns };
+}
+
+/** An equality for each part of the table's key, or null if one has none. */
+function primaryKeyIn(keys: readonly JoinKey[], table: Side, firstSlot: number): JoinKey[] | null {
+  const found = table.columns.flatMap((column, at) =>
+    isInKey(column) ? [keys.find(({ right }) => right.kind === "slot" && right.index === firstSlot + at)] : [],
+  );
+  return found.every((key) => key !== undefined) ? found : null;
 }
 
 /** The window is part of a windowed stream's key (XP15). */

@@ -22,8 +22,9 @@ const STEPS_MAX = 1_000;
 const STATELESS: ReadonlySet<Step["kind"]> = new Set(["filter", "explode", "project", "limit"]);
 
 export interface PullPlan extends SelectPlan {
-  /** Including those of subqueries, each once. */
-  readonly sources: readonly SourceDefinition[];
+  /** The sources that are read from their topics, and from copies. Both include those of subqueries, each once. */
+  readonly scanned: readonly SourceDefinition[];
+  readonly copied: readonly SourceDefinition[];
   /** It holds rows, for which it needs a slot. */
   readonly isComplex: boolean;
 }
@@ -32,8 +33,10 @@ export function planPull(query: Query, catalog: Catalog): PullPlan {
   const { plan } = new Planner(catalog).plan(query, null);
   const selects = selectsOf(plan);
   const steps = selects.flatMap((select) => select.steps);
-  const sources = selects.flatMap(scansOf).flatMap((scan) => (scan.kind === "select" ? [] : scan.source));
-  return { ...plan, sources: [...new Set(sources)], isComplex: steps.some(({ kind }) => !STATELESS.has(kind)) };
+  const scans = selects.flatMap(scansOf);
+  const scanned = [...new Set(scans.flatMap((scan) => (scan.kind === "topic" ? scan.source : [])))];
+  const copied = [...new Set(scans.flatMap((scan) => (scan.kind === "table" ? scan.source : [])))];
+  return { ...plan, scanned, copied, isComplex: steps.some(({ kind }) => !STATELESS.has(kind)) };
 }
 
 class Planner {

@@ -7,6 +7,7 @@ import type { FunctionCall, PseudoColumn, ResultColumn } from "../planner/plan.t
 import type { KeyRange } from "../views/view-store.ts";
 import type { JoinKey, ScanBounds } from "./conditions.ts";
 
+/** For a table, it returns every change, with a further column that is TRUE for a tombstone. */
 export interface TopicScan {
   readonly kind: "topic";
   readonly source: SourceDefinition;
@@ -45,6 +46,8 @@ export type Operation =
       readonly rightTypes: readonly SqlType[];
       readonly condition: Expression;
       readonly keys: readonly JoinKey[];
+      /** Set if `right` has a table's changes: their ROWTIME in the right row. `keys` are then its key (XQ11). */
+      readonly versionTimeSlot: number | null;
       readonly within: JoinWindow | null;
       /** The timestamps that count, in the joined row. With `within`, the left and the right one. */
       readonly timeSlots: readonly number[];

@@ -44,7 +44,7 @@ export class PullQueries {
     const { engine, registry, views, memoryBytes = PULL_MEMORY_BYTES } = this.#host;
     const { id, signal, inferred = new Set<string>() } = request;
     const plan = request.plan ?? planPull(query, catalog);
-    const streams = plan.sources.filter(({ kind }) => kind === "STREAM");
+    const { scanned, copied } = plan;
     const acquired: TableView[] = [];
     let releaseSlot: (() => void) | null = null;
     const release = () => {
@@ -53,15 +53,15 @@ export class PullQueries {
     };
     let result: PullResult;
     try {
-      for (const source of plan.sources) if (source.kind === "TABLE") acquired.push(views.acquire(source));
+      for (const source of copied) acquired.push(views.acquire(source));
       const [tables, partitions] = await Promise.all([
         Promise.all(
           acquired.map(async (view) => [view.source.name, { view, store: await view.current(signal) }] as const),
         ),
         Promise.all(
-          streams.map(async ({ topic }) => [topic, await partitionsOf(engine, { topic, from: "earliest" })] as const),
+          scanned.map(async ({ topic }) => [topic, await partitionsOf(engine, { topic, from: "earliest" })] as const),
         ),
-        awaitRegistryStart(registry, streams),
+        awaitRegistryStart(registry, scanned),
       ]);
       if (plan.isComplex) releaseSlot = await this.#scheduler.acquire(signal);
       const onTypeMismatch = widener(query, catalog, inferred);

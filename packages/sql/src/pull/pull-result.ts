@@ -43,7 +43,7 @@ export class PullResult implements QueryResult, SlotHolder {
     this.#options = options;
     this.#execution = this.#execute(options.plan);
     // The export of a topic may pause for any time. If it holds a slot, a waiting query can take that over.
-    if (options.plan.sources.every(({ kind }) => kind === "TABLE"))
+    if (options.plan.scanned.length === 0)
       this.#unread = setTimeout(() => {
         if (this.#unreadSinceMs === null) return;
         const seconds = PULL_UNREAD_MAX_MS / 1_000;

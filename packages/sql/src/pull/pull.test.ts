@@ -100,6 +100,31 @@ beforeAll(async () => {
     ["a", "{"],
     ["a", null],
   ]);
+  await create("TABLE", "prices", [
+    ["a", { n: 10 }, 1_500],
+    ["a", null, 3_000],
+    ["a", { n: 20 }, 5_000],
+    ["a", { n: 30 }, 5_000],
+    ["a", { n: 40 }, 6_000],
+    ["b", { n: 50 }, 1_900],
+    ["b", { n: 60 }, 1_800],
+  ]);
+  await create(
+    "TABLE",
+    "dated",
+    [
+      ["a", { n: 900 }],
+      ["a", { n: 4_000 }],
+      ["a", "{"],
+      [null, { n: 1 }],
+    ],
+    ", TIMESTAMP='n'",
+  );
+  await create(
+    "TABLE",
+    "hot",
+    list(3_000, (n) => ["k", { n }, 2 * n]),
+  );
   await create("STREAM", "nothing", []);
   await create(
     "STREAM",
@@ -165,6 +190,17 @@ test.each([
     "2 null",
   ],
   ["XQ7", "WITH s AS (SELECT s.n FROM s JOIN t ON s.k = t.k) SELECT SUM(a.n * b.n) FROM s a CROSS JOIN s b", "49"],
+  ["XQ11", "SELECT p.n FROM s LEFT JOIN prices p ON s.k = p.k", "10 60 30 null null"],
+  ["XQ11", "SELECT p.n FROM s JOIN prices p ON s.k = p.k WHERE p.ROWTIME < 2000", "10 60"],
+  ["XQ11", "SELECT p.n FROM s JOIN prices p ON s.k = p.k AND s.n * 10 = p.n", "10"],
+  ["XQ11", "SELECT p.n FROM s JOIN t ON s.k = t.k JOIN prices p ON t.k = p.k", "10 30"],
+  [
+    "XQ11",
+    "SELECT p.n FROM many m JOIN s WITHIN 1 HOUR ON m.n = s.n JOIN prices p ON s.k = p.k ORDER BY 1",
+    "10 30 60",
+  ],
+  ["XQ11", "SELECT p.n FROM s JOIN (SELECT * FROM prices) p ON s.k = p.k", "40 60 40 40"],
+  ["XQ11", "SELECT SUM(d.n) FROM s JOIN dated d ON s.k = d.k", "5800 null_key:1 unreadable:1"],
   ["XQ10", "SELECT * FROM odd WHERE n > 1", "unreadable:1 null_value:1 filtered:1"],
 ])("%s %s, in memory and on disk", async (_rule, sql, expected) => {
   expect(await Promise.all([run(sql), run(sql, 0)])).toEqual([expected, expected]);
@@ -172,6 +208,7 @@ test.each([
 
 test.each([
   ["SELECT k, COUNT(*), LATEST_BY_OFFSET(n) FROM many GROUP BY k ORDER BY SUM(n) DESC LIMIT 1", "k499,12,5999"],
+  ["SELECT COUNT(*) FROM many m JOIN hot h ON SUBSTRING(m.k, 1, 1) = h.k WHERE h.n = m.n / 2", "6000"],
   ["SELECT COUNT(DISTINCT n / 2) FROM many", "3000"],
   ["SELECT n FROM many ORDER BY k LIMIT 2 OFFSET 5987", "5598 99"],
   ["SELECT COUNT(*) FROM many a FULL JOIN many b ON a.n = b.n + 1", "6001"],

@@ -4,6 +4,7 @@ import type { SourceDefinition } from "../catalog/definitions.ts";
 import { compileExpression } from "../expressions/compile.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { Expression } from "../language/expression.ts";
+import type { Notice } from "../queries/query-result.ts";
 import { guarded, type OnProblem } from "../topology/problems.ts";
 import type { InputPartition, TopicReader } from "../transient/topic-reader.ts";
 import type { Evaluator, Row } from "../values/value.ts";
@@ -48,6 +49,8 @@ export interface Context extends Inputs {
   readonly readers: Set<TopicReader>;
   /** The records that were read from topics, and the rows that each clause rejected. */
   readonly counts: { records: number; tombstones: number; WHERE: number; HAVING: number };
+  /** By topic, the records of a table that were skipped for lack of a key. */
+  readonly nullKeys: Map<string, Notice>;
   /** The query does not continue until it has settled. */
   pending: Promise<unknown> | null;
 }

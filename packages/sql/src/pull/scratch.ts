@@ -15,6 +15,8 @@ const SETUP = `
   PRAGMA cache_size = -8192;
   PRAGMA max_page_count = ${SCRATCH_BYTES_MAX / PAGE_BYTES};
   BEGIN;`;
+/** The rows in memory are sorted without a pause. */
+export const SORT_BYTES_MAX = 4 * 1024 ** 2;
 const READ_ROWS = 200;
 const READ_BYTES = 256 * 1024;
 const ENTRY_OVERHEAD_BYTES = 240;
@@ -37,6 +39,7 @@ export interface DiskTable {
   has(key: string): boolean;
   /** All entries, or those with this key, ordered by key and id. */
   entries(key?: string): Iterable<Entry>;
+  firstAfter(key: string): Entry | undefined;
   drop(): void;
 }
 
@@ -86,6 +89,10 @@ export class Scratch {
           }
           if (page.length < count) return;
         }
+      },
+      firstAfter(key) {
+        const stored = after.get(key, Number.MAX_SAFE_INTEGER, 1);
+        return stored && { key: stored[0], id: stored[1], row: serde.fromBinaryString(stored[2]) };
       },
       // A full database rolls the transaction back, and the table with it.
       drop: () => void (database.inTransaction && database.exec(`DROP TABLE ${name}`)),
@@ -172,6 +179,28 @@ export class RowIndex extends Spilling {
       yield entry;
     }
     while (at < keys.length) yield* this.#entries.get(keys[at++]!)!;
+  }
+}
+
+/** Rows that are appended in the order of their keys. */
+export class SortedRows extends Spilling {
+  readonly #entries: Entry[] = [];
+
+  append(key: string, row: Row): void {
+    const id = this.size++;
+    const disk = this.disk ?? this.diskFor(ENTRY_OVERHEAD_BYTES + key.length + 2 * sizeOf(row));
+    if (disk === null) this.#entries.push({ key, id, row });
+    else disk.put(key, id, row);
+  }
+
+  firstAfter(key: string): Entry | undefined {
+    let [low, high] = [0, this.#entries.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#entries[middle]!.key > key) high = middle;
+      else low = middle + 1;
+    }
+    return this.#entries[low] ?? this.disk?.firstAfter(key);
   }
 }
 

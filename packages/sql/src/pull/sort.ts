@@ -3,10 +3,8 @@ import type { Row } from "../values/value.ts";
 import { orderKeyFor, rowKeyFor } from "../views/sort-key.ts";
 import type { StepOf } from "./plan.ts";
 import type { Context, Operator } from "./rows.ts";
-import { KeySet, RowIndex } from "./scratch.ts";
+import { KeySet, RowIndex, SORT_BYTES_MAX } from "./scratch.ts";
 
-/** The rows in memory are sorted without a pause. */
-const SORT_BYTES_MAX = 4 * 1024 ** 2;
 const TOP_SLACK_ROWS = 200;
 
 export function sortOperator({ by, count, types }: StepOf<"sort">, { scratch }: Context): Operator {

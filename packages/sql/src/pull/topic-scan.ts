@@ -5,9 +5,11 @@ import { type Serde, StreamsError } from "@vitrine/streams";
 import { unsampledTests } from "../formats/infer-wider.ts";
 import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
 import { SqlError } from "../language/errors.ts";
+import { nullRow } from "../topology/flows.ts";
 import { sourceRows } from "../topology/source-rows.ts";
 import { type InputPartition, offsetsAtTime, TopicReader } from "../transient/topic-reader.ts";
 import type { Row } from "../values/value.ts";
+import { nullKeyNotice } from "../views/change-reader.ts";
 import { SCAN_STALL_MAX_MS } from "../views/limits.ts";
 import type { TopicScan } from "./plan.ts";
 import { type Context, type Rows, waitFor } from "./rows.ts";
@@ -154,6 +156,8 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
     !context.inferred.has(source.name) ||
     columns.some((at) => typeof at === "number" && source.columns[at]!.role === "key");
   const { low, high } = bounds.timesMs;
+  const isTable = source.kind === "TABLE";
+  const noValue = nullRow(source.columns.length);
   return (queue) => {
     const record = queue.records[queue.next++]!;
     const { offset, headers } = record;
@@ -166,15 +170,23 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
     let part: "key" | "value" | null = "key";
     try {
       const key = record.key !== null && needsKey ? readKey(record.key, record) : null;
+      if (isTable && key === null) {
+        context.nullKeys.set(
+          topic,
+          nullKeyNotice((context.nullKeys.get(topic)?.count ?? 0) + 1, topic, partition, offset),
+        );
+        return null;
+      }
       part = "value";
       const value = record.value === null ? null : readValue(record.value, record);
-      if (value === null) {
+      if (value === null && !isTable) {
         counts.tombstones++;
         return null;
       }
       part = null;
       queue.timeMs = timestampOf?.(key, value, record.timestampMs) ?? record.timestampMs;
-      return rowOf({ key, value, timestampMs: queue.timeMs, headers }, { partition, offset });
+      const row = rowOf({ key, value: value ?? noValue, timestampMs: queue.timeMs, headers }, { partition, offset });
+      return isTable ? [...row, value === null] : row;
     } catch (error) {
       if (error instanceof StreamsError) throw error;
       if (part !== null) context.onTypeMismatch(source, part, Buffer.from(record[part]!, "latin1"));

@@ -54,7 +54,7 @@ export function changeReader(source: SourceDefinition, registry: RegistryAccess)
   };
 }
 
-function nullKeyNotice(count: number, topic: string, partition: number, offset: number): Notice {
+export function nullKeyNotice(count: number, topic: string, partition: number, offset: number): Notice {
   const message =
     `Skipped ${counted(count, "record")} with a NULL key (topic ${topic}, partition ${partition}, offset ${offset}). ` +
     "A table's primary key is the record key. Produce records with keys, or declare the topic as a stream.";
