@@ -47,20 +47,42 @@ function widen(type: SqlType, json: unknown, resolves: boolean): SqlType {
     return { ...type, fields: widenFields(type.fields, json, resolves) };
   if (type.kind === "MAP" && isJsonObject(json))
     return { ...type, value: Object.values(json).reduce<SqlType>(add, type.value) };
-  const { kind } = inferJsonType([json]);
+  // Next to a fraction, an integer that a DOUBLE would round is inferred as a STRING.
+  const { kind } = inferJsonType(type.kind === "DOUBLE" ? [json, 0.5] : [json]);
   if (kind === type.kind) return type;
   return [kind, type.kind].every((one) => one === "BIGINT" || one === "DOUBLE") ? DOUBLE : STRING;
 }
 
+type ValueTest = (value: Value) => boolean;
+
 /** For each `UNSAMPLED` part of the type, a test of whether a value has data there. */
-export function unsampledTests(type: SqlType): ((value: Value) => boolean)[] {
-  if (type === UNSAMPLED) return [(value) => value !== null];
+export function unsampledTests(type: SqlType): ValueTest[] {
+  return testsOfParts(
+    type,
+    (part) => part === UNSAMPLED,
+    (value) => value !== null,
+  );
+}
+
+/** For each DOUBLE in the type, a test of whether a value there is so large that it may be a rounded integer. */
+export function roundingTests(type: SqlType): ValueTest[] {
+  return testsOfParts(
+    type,
+    ({ kind }) => kind === "DOUBLE",
+    (value) => Math.abs(Number(value)) > Number.MAX_SAFE_INTEGER,
+  );
+}
+
+function testsOfParts(type: SqlType, isTested: (part: SqlType) => boolean, partTest: ValueTest): ValueTest[] {
+  if (isTested(type)) return [partTest];
   if (type.kind === "STRUCT")
     return type.fields.flatMap((field, at) =>
-      unsampledTests(field.type).map((test) => (value: Value) => value !== null && test((value as Row)[at]!)),
+      testsOfParts(field.type, isTested, partTest).map(
+        (test) => (value: Value) => value !== null && test((value as Row)[at]!),
+      ),
     );
   if (type.kind !== "ARRAY" && type.kind !== "MAP") return [];
-  return unsampledTests(type.kind === "ARRAY" ? type.item : type.value).map(
+  return testsOfParts(type.kind === "ARRAY" ? type.item : type.value, isTested, partTest).map(
     (test) => (value) => value !== null && [...(value as Row | ReadonlyMap<Value, Value>).values()].some(test),
   );
 }

@@ -319,3 +319,16 @@ test("XQ8 inferred types widen, also after many rows", async () => {
   expect([rows.length, rows[15_000]]).toEqual([303 * 150, [7.5, 1]]);
   expect(await client.failure("SELECT SUM(code) FROM fares")).toContain("only fit CODE STRING; use CAST");
 });
+
+test("XQ8 widening keeps the digits of long integers", async () => {
+  const early: Written[] = [
+    [null, '{"n":9007199254740993,"items":[-9007199254740993],"x":1e30}'],
+    [null, { n: 0.5, items: [0.5], x: 0.5 }],
+  ];
+  await write("digits", [...early, ...list(200, () => [null, { n: 1, items: [1], x: 1 }])]);
+  const { client } = startService(broker.engine, "digits");
+  expect(await client.rows("SELECT n, items[1], x FROM digits LIMIT 2")).toEqual([
+    ["9007199254740993", "-9007199254740993", 1e30],
+    ["0.5", "0.5", 0.5],
+  ]);
+});

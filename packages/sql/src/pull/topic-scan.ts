@@ -2,9 +2,10 @@
 import { errorMessageOf } from "@vitrine/core";
 import type { StoredRecord } from "@vitrine/protocol";
 import { type Serde, StreamsError } from "@vitrine/streams";
-import { unsampledTests } from "../formats/infer-wider.ts";
+import { roundingTests, unsampledTests, widenLayout } from "../formats/infer-wider.ts";
 import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
-import { SqlError } from "../language/errors.ts";
+import { SqlError, ValueError } from "../language/errors.ts";
+import { isSameType } from "../language/types.ts";
 import { nullRow } from "../topology/flows.ts";
 import { sourceRows } from "../topology/source-rows.ts";
 import { type InputPartition, offsetsAtTime, TopicReader } from "../transient/topic-reader.ts";
@@ -142,6 +143,23 @@ function watchingUnsampled(decodeNext: (queue: Queue) => Row | null, { source, c
   };
 }
 
+/** The tests of whether an inferred DOUBLE has rounded an integer. Only large values are parsed again (XQ8). */
+function roundingChecksOf({ source, columns }: Pick<TopicScan, "source" | "columns">) {
+  return columns.flatMap((column, slot) => {
+    if (typeof column !== "number") return [];
+    const { name, type, role } = source.columns[column]!;
+    const part: "key" | "value" = role === "key" ? "key" : "value";
+    if ((part === "key" ? source.keyFormat : source.valueFormat).name !== "JSON") return [];
+    const fits = (bytes: string) =>
+      isSameType(type, widenLayout(source, part, Buffer.from(bytes, "latin1")).columns[column]!.type);
+    return roundingTests(type).map((isLarge) => ({
+      name,
+      part,
+      isRounded: (row: Row, record: StoredRecord<string>) => isLarge(row[slot]!) && !fits(record[part]!),
+    }));
+  });
+}
+
 /** The function takes a queue's next record, and sets `timeMs`. It returns null for a record that is skipped. */
 function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (queue: Queue) => Row | null {
   const { topic } = source;
@@ -156,6 +174,7 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
     !context.inferred.has(source.name) ||
     columns.some((at) => typeof at === "number" && source.columns[at]!.role === "key");
   const { low, high } = bounds.timesMs;
+  const roundingChecks = context.inferred.has(source.name) ? roundingChecksOf({ source, columns }) : [];
   const isTable = source.kind === "TABLE";
   const noValue = nullRow(source.columns.length);
   return (queue) => {
@@ -186,6 +205,11 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
       part = null;
       queue.timeMs = timestampOf?.(key, value, record.timestampMs) ?? record.timestampMs;
       const row = rowOf({ key, value: value ?? noValue, timestampMs: queue.timeMs, headers }, { partition, offset });
+      for (const check of roundingChecks) {
+        if (!check.isRounded(row, record)) continue;
+        part = check.part;
+        throw new ValueError(`${check.name} has an integer that DOUBLE would round; declare it with CREATE STREAM`);
+      }
       return isTable ? [...row, value === null] : row;
     } catch (error) {
       if (error instanceof StreamsError) throw error;
