@@ -332,3 +332,13 @@ test("XQ8 widening keeps the digits of long integers", async () => {
     ["0.5", "0.5", 0.5],
   ]);
 });
+
+test("XQ11 EXPLAIN shows a pull query, and a join as of each record's time on the whole key only", async () => {
+  const { client } = startService(broker.engine, "explaining");
+  const settings = "PARTITIONS=1, FORMAT='JSON', WINDOW_TYPE='TUMBLING', WINDOW_SIZE='1 HOUR'";
+  await client.run(`CREATE STREAM ws (a INT KEY, b INT KEY, n INT) WITH (KAFKA_TOPIC='ws', ${settings});
+    CREATE TABLE wt (x INT PRIMARY KEY, y INT PRIMARY KEY, m INT) WITH (KAFKA_TOPIC='wt', ${settings});`);
+  const explain = async (on: string) => JSON.stringify(await client.run(`EXPLAIN SELECT m FROM ws JOIN wt ON ${on}`));
+  expect(await explain("b = y AND a = x")).toMatch(/"type":"PULL".*JOIN as of/);
+  expect(await explain("a = x")).toContain("copy of WT");
+});

@@ -132,7 +132,7 @@ export async function explainStatement(
     const description = describeRead({ ...request, id: "", session });
     if (pull === null) return description;
     const executionPlan = ["Pull query", ...explainPull(pull)].join("\n");
-    return { ...description, columns: columnsOfResult(pull.columns), executionPlan };
+    return { ...description, type: "PULL", columns: columnsOfResult(pull.columns), executionPlan };
   }
   if (statement.kind !== "createAs" && statement.kind !== "insertSelect")
     throw new SqlError("EXPLAIN needs a query id, or a statement with a SELECT", statement.at);

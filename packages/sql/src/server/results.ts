@@ -21,7 +21,7 @@ export interface QueryError {
 export interface QuerySummary {
   readonly id: string;
   readonly sql: string;
-  readonly type: "PERSISTENT" | "PUSH";
+  readonly type: "PERSISTENT" | "PUSH" | "PULL";
   /** The user as whom it runs, such as `User:alice`. Null unless the caller is that user or may list the users. */
   readonly creator: string | null;
   /** On this server. A query that is starting or rebalancing is "RUNNING". */
