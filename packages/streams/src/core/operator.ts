@@ -31,6 +31,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
   readonly #processor: AnyProcessor;
   readonly #stores: readonly string[];
   readonly #stage: "processing" | "production";
+  readonly #copiesLateRecords: boolean;
   /** The record in `receive`, until it is reported as late: it may be late for several windows. */
   #current: AnyRecord | null = null;
 
@@ -39,6 +40,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     this.task = task;
     this.#processor = processor;
     this.#stores = stores;
+    this.#copiesLateRecords = task.host.config.lateRecordTopic !== undefined;
     this.#stage = isSink ? "production" : "processing";
   }
 
@@ -60,7 +62,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
 
   receive(record: AnyRecord): void {
     this.processed++;
-    this.#current = record;
+    if (this.#copiesLateRecords) this.#current = record;
     try {
       // An asynchronous processor would forward after its input was committed.
       const result: unknown = this.#processor.process(record, this as Operator);

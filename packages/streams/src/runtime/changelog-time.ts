@@ -13,7 +13,8 @@ export function stampedForBroker(record: OutputRecord, kind: StoreKind, nowMs: n
   if (!mayExpire && timestampMs <= nowMs + AHEAD_MAX_MS) return record;
   const time = Buffer.allocUnsafe(8);
   time.writeDoubleBE(timestampMs);
-  return { key, value, timestampMs: nowMs, headers: [...headers, { key: HEADER, value: time }] };
+  const header = { key: HEADER, value: time };
+  return { key, value, timestampMs: nowMs, headers: headers.length === 0 ? [header] : [...headers, header] };
 }
 
 export function eventTimeOf({ timestampMs, headers }: OutputRecord): number {

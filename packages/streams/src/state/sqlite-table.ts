@@ -23,6 +23,8 @@ export class SqliteTable implements ByteTable {
   committedRowCount: number | null = null;
   readonly #session: Session;
   #buffer = new Map<BinaryString, BinaryString | null>();
+  /** The buffered keys that may have no row in the file. */
+  readonly #unknownKeys = new Set<BinaryString>();
 
   constructor(session: Session, id: number, rowCount: number) {
     this.#session = session;
@@ -40,7 +42,8 @@ export class SqliteTable implements ByteTable {
     }
   }
 
-  put(key: BinaryString, value: BinaryString | null): void {
+  put(key: BinaryString, value: BinaryString | null, isUpdate = false): void {
+    if (!isUpdate) this.#unknownKeys.add(key);
     const previous = this.#buffer.get(key);
     this.#buffer.set(key, value);
     const addedBytes = previous === undefined ? ENTRY_OVERHEAD_BYTES + key.length : -(previous?.length ?? 0);
@@ -77,19 +80,29 @@ export class SqliteTable implements ByteTable {
     try {
       const statements = this.#session.statements();
       const rows: RowParameters = [];
-      for (const [key, value] of this.#buffer)
+      const updates: RowParameters = [];
+      // In key order, consecutive writes use the same pages.
+      for (const key of [...this.#buffer.keys()].toSorted()) {
+        const value = this.#buffer.get(key) ?? null;
         if (value === null) this.rowCount -= statements.delete.run(this.id, key).changes;
-        else if (rows.push(this.id, key, value) === BULK_ROWS * 3) this.#write(statements.writeBulk, rows.splice(0));
+        else if (this.#unknownKeys.has(key)) {
+          if (rows.push(this.id, key, value) === BULK_ROWS * 3) this.#write(statements.writeBulk, rows.splice(0));
+        } else if (updates.push(this.id, key, value) === BULK_ROWS * 3)
+          statements.writeBulk.replace.run(...updates.splice(0));
+      }
       for (let at = 0; at < rows.length; at += 3) this.#write(statements.writeOne, rows.slice(at, at + 3));
+      for (let at = 0; at < updates.length; at += 3) statements.writeOne.replace.run(...updates.slice(at, at + 3));
     } catch (error) {
       throw this.#session.failed(error);
     } finally {
       this.#buffer = new Map();
+      this.#unknownKeys.clear();
     }
   }
 
   rollback(): void {
     this.#buffer.clear();
+    this.#unknownKeys.clear();
     this.rowCount = this.committedRowCount ?? 0;
   }
 

@@ -53,7 +53,7 @@ describe.each([
         [...model].filter(([key]) => key >= from && (to === null || key < to)).toSorted(([a], [b]) => (a < b ? -1 : 1));
       for (const { action, key, other, limit, isReverse } of steps) {
         if (action === "put") {
-          table.put(key, other);
+          table.put(key, other, isReverse && model.has(key));
           model.set(key, other);
         } else if (action === "delete") {
           table.put(key, null);

@@ -20,8 +20,8 @@ export class TypedKeyValueStore<K, V> implements KeyValueStore<K, V>, TaskStore<
     const table = host.table();
     const logged: Rows = {
       get: (key) => table.get(key),
-      put(key, value) {
-        table.put(key, value);
+      put(key, value, isUpdate) {
+        table.put(key, value, isUpdate);
         values.log(key, value);
       },
       scan: (from, to, limit, isReverse) => table.scan(from, to, limit, isReverse),

@@ -21,6 +21,8 @@ class Entry {
   readonly key: BinaryString;
   value: BinaryString | null = null;
   sizeBytes = 0;
+  /** Whether the key is known to have a row below. */
+  isStored = false;
   /** The position of the last write in the flush order; zero while the entry is clean. */
   sequence = 0;
   topic: string | null = null;
@@ -93,7 +95,9 @@ export class RecordCache implements Rows {
     }
     const value = this.#below.get(key);
     if (value === null || this.#isWindowed || this.#isFlushing) return value;
-    this.#setValue(this.#add(key), value, 0);
+    const added = this.#add(key);
+    added.isStored = true;
+    this.#setValue(added, value, 0);
     this.#evict();
     return value;
   }
@@ -197,15 +201,17 @@ export class RecordCache implements Rows {
     cursor.timestampMs = entry.timestampMs;
     cursor.headers = entry.headers;
     entry.sequence = 0;
+    const { isStored } = entry;
+    entry.isStored = true;
     if (value === null) this.#remove(entry);
-    this.#write(key, value);
+    this.#write(key, value, isStored);
   }
 
-  #write(key: BinaryString, value: BinaryString | null): void {
-    if (this.#listener === null) return this.#below.put(key, value);
+  #write(key: BinaryString, value: BinaryString | null, isStored = false): void {
+    if (this.#listener === null) return this.#below.put(key, value, isStored);
     const oldValue = value === null || this.#sendsOldValues ? this.#below.get(key) : null;
     if (value === null && oldValue === null) return;
-    this.#below.put(key, value);
+    this.#below.put(key, value, isStored);
     this.#listener(key, value, this.#sendsOldValues ? oldValue : null);
   }
 

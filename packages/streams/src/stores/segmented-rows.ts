@@ -114,8 +114,8 @@ export class SegmentedRows implements Rows {
     return this.timeOf(rowKey) < this.liveFromMs ? null : this.#table.get(rowKey);
   }
 
-  put(rowKey: BinaryString, value: BinaryString | null): void {
-    this.#write(rowKey, value);
+  put(rowKey: BinaryString, value: BinaryString | null, isUpdate = false): void {
+    this.#write(rowKey, value, isUpdate);
     this.#values.log(this.keyOf(rowKey) + rowKey.slice(-8 - this.#suffixBytes), value);
   }
 
@@ -160,11 +160,11 @@ export class SegmentedRows implements Rows {
     this.#mayHaveExpiredRows ||= this.liveFromMs !== previousLiveMs;
   }
 
-  #write(rowKey: BinaryString, value: BinaryString | null): void {
+  #write(rowKey: BinaryString, value: BinaryString | null, isUpdate = false): void {
     const timeMs = this.timeOf(rowKey);
     this.#observe(timeMs, this.#eventClock?.expiryTimeOf(timeMs) ?? timeMs);
     const { liveFromMs } = this;
-    if (timeMs >= liveFromMs) this.#table.put(rowKey, value);
+    if (timeMs >= liveFromMs) this.#table.put(rowKey, value, isUpdate);
     if (!this.#mayHaveExpiredRows) return;
     const hasMoreIndexed = this.timeIndex !== null && purge(this.timeIndex, int64String(liveFromMs));
     this.#mayHaveExpiredRows = purge(this.#table, int64String(this.segmentOf(liveFromMs))) || hasMoreIndexed;
