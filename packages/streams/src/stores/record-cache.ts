@@ -207,7 +207,7 @@ export class RecordCache implements Rows {
     this.#write(key, value, isStored);
   }
 
-  #write(key: BinaryString, value: BinaryString | null, isStored = false): void {
+  #write(key: BinaryString, value: BinaryString | null, isStored: boolean): void {
     if (this.#listener === null) return this.#below.put(key, value, isStored);
     const oldValue = value === null || this.#sendsOldValues ? this.#below.get(key) : null;
     if (value === null && oldValue === null) return;

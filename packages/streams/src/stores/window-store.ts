@@ -48,8 +48,11 @@ export class TypedWindowStore<K, V> extends SegmentedStore<K, V> implements Wind
 
   /** With duplicates, null does nothing. */
   putEncoded(key: BinaryString, value: V | null, startMs: number): void {
+    this.putBytes(key, this.values.encode(value), startMs);
+  }
+
+  putBytes(key: BinaryString, bytes: BinaryString | null, startMs: number): void {
     checkedTime("the window start", startMs);
-    const bytes = this.values.encode(value);
     if (this.#clock === null) return this.putRow(this.#rowKey(key, startMs), startMs, bytes);
     if (bytes === null) return;
     this.#sequence = (this.#sequence + 1) & 0x7fffffff;

@@ -1,11 +1,15 @@
-/** One side's window store. Scans dominate a join's cost, so a filter avoids most that would find nothing. */
+/** One side's window store. Scans dominate a join's cost, so most that would find at most one record are avoided. */
+import type { Row } from "../../core/state.ts";
 import type { BinaryString } from "../../serdes/binary-string.ts";
 import type { TypedWindowStore } from "../../stores/window-store.ts";
 
 export type SideRows = TypedWindowStore<unknown, unknown>;
 
-/** 128 KB per store. With more keys than this in a window, the filter only becomes less effective. */
+/** 256 KB per store. With more keys than this in a window, the filter only becomes less effective. */
 const SLOT_BITS = 14;
+/** Of each of the two generations of recent records. */
+const RECENT_BYTES_MAX = 384 << 10;
+const RECENT_OVERHEAD_BYTES = 100;
 const NOTHING: readonly [timestampMs: number, value: unknown][] = [];
 const sideStores = new WeakMap<SideRows, SideStore>();
 
@@ -20,10 +24,17 @@ export class SideStore {
   readonly #rows: SideRows;
   /** No key of a slot has a newer record. Restored records can be in any slot. */
   readonly #newestMs: Float64Array;
+  /** The same, without the slot's newest record. */
+  readonly #secondNewestMs: Float64Array;
+  /** The newest record of recently written slots. */
+  #recent = new Map<number, Row>();
+  #lessRecent = new Map<number, Row>();
+  #recentBytes = 0;
 
   private constructor(rows: SideRows) {
     this.#rows = rows;
     this.#newestMs = new Float64Array(1 << SLOT_BITS).fill(rows.segments.newestMs);
+    this.#secondNewestMs = this.#newestMs.slice();
   }
 
   /** The same instance for the processors that write and read a store. Call it in `init`, after the restore. */
@@ -38,13 +49,30 @@ export class SideStore {
 
   put(key: unknown, value: unknown, timestampMs: number): void {
     const bytes = this.#rows.keys.encode(key);
+    const encoded = this.#rows.values.encode(value);
+    if (encoded === null) return;
+    this.#rows.putBytes(bytes, encoded, timestampMs);
     const slot = slotOf(bytes);
-    if (timestampMs > this.#newestMs[slot]!) this.#newestMs[slot] = timestampMs;
-    this.#rows.putEncoded(bytes, value, timestampMs);
+    const newestMs = this.#newestMs[slot]!;
+    this.#secondNewestMs[slot] = Math.max(this.#secondNewestMs[slot]!, Math.min(newestMs, timestampMs));
+    if (timestampMs <= newestMs) return;
+    this.#newestMs[slot] = timestampMs;
+    this.#recent.set(slot, [bytes, encoded]);
+    if ((this.#recentBytes += RECENT_OVERHEAD_BYTES + bytes.length + encoded.length) <= RECENT_BYTES_MAX) return;
+    this.#lessRecent = this.#recent;
+    this.#recent = new Map();
+    this.#recentBytes = 0;
   }
 
   fetch(key: unknown, fromMs: number, toMs: number): Iterable<[timestampMs: number, value: unknown]> {
     const bytes = this.#rows.keys.encode(key);
-    return this.#newestMs[slotOf(bytes)]! < fromMs ? NOTHING : this.#rows.fetchEncoded(bytes, fromMs, toMs);
+    const slot = slotOf(bytes);
+    const newestMs = this.#newestMs[slot]!;
+    if (newestMs < fromMs) return NOTHING;
+    const isAlone = this.#secondNewestMs[slot]! < fromMs;
+    const only = isAlone ? (this.#recent.get(slot) ?? this.#lessRecent.get(slot)) : undefined;
+    if (only === undefined) return this.#rows.fetchEncoded(bytes, fromMs, toMs);
+    if (only[0] !== bytes || newestMs > toMs || this.isExpired(newestMs)) return NOTHING;
+    return [[newestMs, this.#rows.values.decode(only[1])]];
   }
 }
