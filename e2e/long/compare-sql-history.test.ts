@@ -42,7 +42,9 @@ async function check(python: string): Promise<void> {
   await using resources = new AsyncDisposableStack();
   const directory = mkdtempSync(join(tmpdir(), "sql-history-"));
   resources.defer(() => rmSync(directory, { recursive: true, force: true }));
-  const { bootstrapServers } = resources.use(await startCluster({ args: ["--brokers", "1"] }));
+  // A task that moves restores from changelogs that have been compacted.
+  const env = { VITRINE_SET_LOG_CLEANER_BACKOFF_MS: "500" };
+  const { bootstrapServers } = resources.use(await startCluster({ args: ["--brokers", "1"], env }));
   const engine = await openKafkaEngine({ bootstrap: parseServers(bootstrapServers)! });
   resources.defer(() => engine.close());
   const servers = resources.adopt(new Servers(new Admin(engine), bootstrapServers, PROPERTIES), (all) => all.close());

@@ -37,6 +37,11 @@ interface Slot {
   uncommitted: (readonly [topic: string, partition: number, record: OutputRecord])[];
 }
 
+function compacted(log: readonly InputRecord[]): InputRecord[] {
+  const latest = new Map(log.map((record) => [toBinaryString(record.key!), record]));
+  return [...latest.values()].filter(({ value }) => value !== null).toSorted((a, b) => a.offset - b.offset);
+}
+
 export class SimulatedRun {
   readonly #conditions: Conditions;
   readonly #random;
@@ -193,9 +198,13 @@ export class SimulatedRun {
     });
     if (mustRestore) {
       if (partition % 2 === 0) task.limitRestore(slot.progress);
-      for (const { definition, changelogTopic } of subtopology.stores)
-        for (const { key, value, timestampMs } of this.log(changelogTopic, partition))
+      for (const { definition, changelogTopic } of subtopology.stores) {
+        const log = this.log(changelogTopic, partition);
+        // The changelog of a versioned store has a compaction lag.
+        const isCompacted = definition.kind !== "versioned" && this.#below(2) === 0;
+        for (const { key, value, timestampMs } of isCompacted ? compacted(log) : log)
           task.stores.get(definition.name)!.restore(toBinaryString(key!), value && toBinaryString(value), timestampMs);
+      }
       slot.database?.commit([]);
     }
     task.start(

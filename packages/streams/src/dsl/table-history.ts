@@ -1,11 +1,11 @@
 /**
- * Adds the replaced rows to the store of a table that is read ahead of the streams that join it (SM7). They have no
- * changelog of their own: each is written to the table's changelog, even if the cache would have merged it.
+ * Adds the replaced rows to the store of a table that is read ahead of the streams that join it (SM7). Each has its own
+ * key in the table's changelog, because compaction keeps only the latest row of the table's key (SM12).
  */
 import type { ValueAndTimestamp } from "../api/stores.ts";
 import type { ByteTable, StoreHost, TaskStore } from "../core/state.ts";
 import { type BinaryString, int64At, int64String } from "../serdes/binary-string.ts";
-import { delimited, prefixEnd } from "../stores/key-ranges.ts";
+import { delimited, prefixEnd, REPLACED_ROW_PREFIX } from "../stores/key-ranges.ts";
 import type { TypedKeyValueStore } from "../stores/key-value-store.ts";
 import { RowIterator } from "../stores/row-iterator.ts";
 import { decodeOrNull } from "../stores/store-codecs.ts";
@@ -13,7 +13,11 @@ import { decodeOrNull } from "../stores/store-codecs.ts";
 type Row = ValueAndTimestamp<unknown>;
 export type PlainRows = TypedKeyValueStore<unknown, Row>;
 
-const DELETED = "";
+/** Shorter than any row. */
+const DELETED = "\0";
+
+/** An entry is the time at which a row was replaced, and then its key. */
+const keyFirst = (entry: BinaryString) => delimited(entry.slice(8)) + entry.slice(0, 8);
 
 export class TableHistory implements TaskStore<PlainRows> {
   readonly api: PlainRows;
@@ -29,6 +33,8 @@ export class TableHistory implements TaskStore<PlainRows> {
     this.#host = host;
     this.#byKey = host.table("replaced-by-key");
     this.#byTime = host.table("replaced-by-time");
+    // Earlier releases restore replaced rows as rows of the table.
+    host.table().deleteRange(REPLACED_ROW_PREFIX, prefixEnd(REPLACED_ROW_PREFIX)!);
     const [newest] = this.#byTime.scan("", null, 1, true);
     this.#newestMs = newest === undefined ? -1 : int64At(newest[0], 0);
   }
@@ -45,23 +51,31 @@ export class TableHistory implements TaskStore<PlainRows> {
   put(key: BinaryString, value: unknown, timestampMs: number): void {
     const { rows, values } = this.api;
     const row = values.encode(value === null ? null : { value, timestampMs });
-    const replaced = this.#retain(key, row, timestampMs);
-    if (replaced !== null) values.log(key, replaced);
-    if (replaced !== null && row === null) values.log(key, null);
+    const replaced = this.#rowToRetain(key, row, timestampMs);
+    if (replaced !== null) {
+      const entry = int64String(timestampMs) + key;
+      this.#retain(entry, replaced);
+      this.#host.log(REPLACED_ROW_PREFIX + entry, replaced, timestampMs);
+    }
     rows.put(key, row);
   }
 
   restore(key: BinaryString, value: BinaryString | null, timestampMs: number): void {
-    this.#retain(key, this.api.values.restored(value, timestampMs), timestampMs);
-    this.api.restore(key, value, timestampMs);
+    if (!key.startsWith(REPLACED_ROW_PREFIX)) return this.api.restore(key, value, timestampMs);
+    const entry = key.slice(REPLACED_ROW_PREFIX.length);
+    // Without transactions a tombstone can be ahead of the committed offsets, so only the committed time expires a row.
+    if (value !== null && int64At(entry, 0) > this.#host.clock!.historyFromMs) this.#retain(entry, value);
   }
 
   expire(): void {
     if (this.#newestMs < 0) return;
-    const untilMs = Math.min(this.#host.clock!.historyFromMs, this.#newestMs);
+    const { historyFromMs, isRestoring } = this.#host.clock!;
+    const untilMs = Math.min(historyFromMs, this.#newestMs);
     const end = int64String(untilMs + 1);
-    for (const [entry] of new RowIterator(this.#byTime, "", end))
-      this.#byKey.put(delimited(entry.slice(8)) + entry.slice(0, 8), null);
+    for (const [entry] of new RowIterator(this.#byTime, "", end)) {
+      this.#byKey.put(keyFirst(entry), null);
+      if (!isRestoring) this.#host.log(REPLACED_ROW_PREFIX + entry, null, int64At(entry, 0));
+    }
     this.#byTime.deleteRange("", end);
     if (untilMs === this.#newestMs) this.#newestMs = -1;
   }
@@ -80,18 +94,20 @@ export class TableHistory implements TaskStore<PlainRows> {
     return this.#byKey.scan(prefix + int64String(timeMs + 1), prefixEnd(prefix), 1)[0]?.[1];
   }
 
-  /** Returns the row that `row` replaces, if it is retained. */
-  #retain(key: BinaryString, row: BinaryString | null, timestampMs: number): BinaryString | null {
+  /** What `row` replaces; null if no stream can need that, or if it is retained already. */
+  #rowToRetain(key: BinaryString, row: BinaryString | null, timestampMs: number): BinaryString | null {
     const clock = this.#host.clock!;
     if (timestampMs <= clock.historyFromMs || clock.isFuture(timestampMs)) return null;
     const old = this.api.rows.get(key);
     if (old === row || (old !== null && int64At(old, 0) >= timestampMs)) return null;
-    if (old === null && this.#firstReplacedAfter(key, -1) === undefined) return null;
-    const time = int64String(timestampMs);
-    if (this.#byTime.get(time + key) !== null) return null;
-    this.#byKey.put(delimited(key) + time, old ?? DELETED);
-    this.#byTime.put(time + key, "");
-    this.#newestMs = Math.max(this.#newestMs, timestampMs);
-    return old;
+    const [prefix, time] = [delimited(key), int64String(timestampMs)];
+    const isFirst = old === null && (this.#newestMs < 0 || this.#byKey.scan(prefix, prefix + time, 1).length === 0);
+    return isFirst || this.#byTime.get(time + key) !== null ? null : (old ?? DELETED);
+  }
+
+  #retain(entry: BinaryString, replaced: BinaryString): void {
+    this.#byKey.put(keyFirst(entry), replaced);
+    this.#byTime.put(entry, "");
+    this.#newestMs = Math.max(this.#newestMs, int64At(entry, 0));
   }
 }

@@ -1,6 +1,9 @@
 /** Bounds of key ranges, and keys that consist of a user's key and a suffix. */
 import type { BinaryString } from "../serdes/binary-string.ts";
 
+/** Begins the changelog keys of a table's replaced rows (SM12). It is not UTF-8, and longer than a number or a UUID. */
+export const REPLACED_ROW_PREFIX = "\xFF\0vitrine-replaced\0";
+
 /** The smallest key that is greater than `key`. */
 export function keyAfter(key: BinaryString): BinaryString {
   return `${key}\0`;

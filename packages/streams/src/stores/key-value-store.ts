@@ -1,7 +1,7 @@
 import type { Entries, KeyValueStore } from "../api/stores.ts";
 import type { ByteTable, StoreHost, TaskStore } from "../core/state.ts";
 import type { BinaryString } from "../serdes/binary-string.ts";
-import { keyAfter, prefixEnd } from "./key-ranges.ts";
+import { keyAfter, prefixEnd, REPLACED_ROW_PREFIX } from "./key-ranges.ts";
 import { type FlushListener, RecordCache, type Rows } from "./record-cache.ts";
 import { DecodingIterator, RowIterator } from "./row-iterator.ts";
 import { decodeOrNull, decodingListener, type KeyCodec, type ValueCodec } from "./store-codecs.ts";
@@ -96,6 +96,8 @@ export class TypedKeyValueStore<K, V> implements KeyValueStore<K, V>, TaskStore<
   }
 
   restore(key: BinaryString, value: BinaryString | null, timestampMs: number): void {
+    // An earlier topology may have joined this table.
+    if (key.startsWith(REPLACED_ROW_PREFIX)) return;
     this.#cache?.clear();
     this.#table.put(key, this.values.restored(value, timestampMs));
   }
