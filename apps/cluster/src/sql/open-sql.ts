@@ -47,6 +47,7 @@ export async function openSql(start: SqlStart): Promise<HttpInstance> {
     stateDir,
     properties: queryPropertiesIn(settings),
     permissionsOf: security?.permissionsOf ?? anonymousPermissions,
+    appliesUserQuotas: security !== undefined,
     onWork,
     log: logProblems,
   });

@@ -22,7 +22,8 @@ interface PullHost {
   readonly memoryBytes?: number;
 }
 
-interface PullRequest {
+/** An engine or a registry that is bound to the caller replaces the host's. */
+interface PullRequest extends Partial<Pick<PullHost, "engine" | "registry">> {
   readonly id: string;
   readonly signal: AbortSignal;
   /** The names of the undeclared topics. */
@@ -41,7 +42,7 @@ export class PullQueries {
 
   /** Resolves once the tables' copies are current, and the topics' end offsets and the result's types are fixed. */
   async start(query: Query, catalog: Catalog, request: PullRequest): Promise<QueryResult> {
-    const { engine, registry, views, memoryBytes = PULL_MEMORY_BYTES } = this.#host;
+    const { engine, registry, views, memoryBytes = PULL_MEMORY_BYTES } = { ...this.#host, ...request };
     const { id, signal, inferred = new Set<string>() } = request;
     const plan = request.plan ?? planPull(query, catalog);
     const { scanned, copied } = plan;
@@ -61,7 +62,7 @@ export class PullQueries {
         Promise.all(
           scanned.map(async ({ topic }) => [topic, await partitionsOf(engine, { topic, from: "earliest" })] as const),
         ),
-        awaitRegistryStart(registry, scanned),
+        awaitRegistryStart(this.#host.registry, scanned),
       ]);
       if (plan.isComplex) releaseSlot = await this.#scheduler.acquire(signal);
       const onTypeMismatch = widener(query, catalog, inferred);

@@ -88,15 +88,17 @@ async function refill(
   reader: TopicReader,
   queues: readonly Queue[],
   { source }: TopicScan,
-  { onProblem, registry }: Context,
+  { engine, onProblem, registry }: Context,
 ): Promise<void> {
   const progress = () => queues.reduce((sum, { input }) => sum + input.position, 0);
-  const [before, deadlineMs] = [progress(), performance.now() + SCAN_STALL_MAX_MS];
+  const before = progress();
+  let deadlineMs = performance.now() + SCAN_STALL_MAX_MS;
   while (progress() === before && !reader.isClosed) {
     for (const input of reader.inputs) {
       const queue = queues[input.partition];
       reader.setPaused(input, queue === undefined || !isEmpty(queue) || isFetched(queue));
     }
+    if ((engine.quota("fetch")?.waitMs ?? 0) > 0) deadlineMs = performance.now() + SCAN_STALL_MAX_MS;
     if (performance.now() > deadlineMs) {
       const { topic, partition } = reader.inputs.find(({ isPaused }) => !isPaused)!;
       const reason = `partition ${partition} of topic ${topic} returned nothing for ${SCAN_STALL_MAX_MS / 1_000} seconds`;

@@ -9,11 +9,11 @@ import type { RestContext } from "./context.ts";
 export async function startPrint(
   statement: StatementOf<"print">,
   sql: string,
-  { service, engine, registry }: RestContext,
+  { service, registry }: RestContext,
   session: Session,
 ): Promise<QueryResult> {
   const lease = service.leaseTopic(statement.topic.written, sql, session);
-  const { id, signal } = lease;
+  const { id, signal, engine } = lease;
   const result = await runPrint(statement, { id, engine, registry }).catch((error: unknown) => {
     lease.release();
     throw error;

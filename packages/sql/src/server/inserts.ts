@@ -55,6 +55,11 @@ async function encoderFor(
   });
 }
 
+function awaitQuota(records: readonly ProducerRecord[], { host, session }: StatementContext): Promise<void> {
+  const sizeBytes = () => records.reduce((sum, { key, value }) => sum + (key?.length ?? 0) + (value?.length ?? 0), 0);
+  return host.quotas.admitInsert(session.caller.principal, sizeBytes, session.signal);
+}
+
 /** Returns the number of rows. If any row is invalid, none is written. */
 export async function insertValues(
   statement: StatementOf<"insertValues">,
@@ -63,7 +68,9 @@ export async function insertValues(
 ) {
   const { target, rows } = await prepareInsert(statement, context);
   const encode = await encoderFor(target, context);
-  const { failures } = await producer.produceAll(rows.map((row) => encode(row)));
+  const records = rows.map((row) => encode(row));
+  await awaitQuota(records, context);
+  const { failures } = await producer.produceAll(records);
   onWritten(target.topic);
   const [failure] = failures.values();
   if (failure === undefined) return rows.length;
@@ -83,12 +90,17 @@ export async function openInserts(
   const readRow = rowReaderFor(target);
   const encode = await encoderFor(target, context);
   const access = accessTo(target, "WRITE");
+  /** Keeps throttled rows in order. */
+  let admitted = Promise.resolve();
   return async (json) => {
     try {
       requireAccess(context.session.caller, access);
       if (currentState().sources.get(target.name)?.definition !== target)
         throw new SqlError(`${formatName(target.name)} was dropped or changed; send a new request`);
-      await producer.produce(encode(readRow(json)));
+      const record = encode(readRow(json));
+      admitted = admitted.then(() => awaitQuota([record], context));
+      await admitted;
+      await producer.produce(record);
       onWritten(target.topic);
     } catch (error) {
       throw toSqlError(error);

@@ -6,6 +6,7 @@ import { configOnEngine } from "@vitrine/streams/shared-engine";
 import type { QueryDefinition } from "../catalog/command.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import { stepsOf } from "../planner/sources.ts";
+import type { UserQuotas } from "../quotas/user-quotas.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { lateRowSettings } from "../topology/late-rows.ts";
 import { exceptionHandlers, type OnProblem } from "../topology/problems.ts";
@@ -16,6 +17,7 @@ export interface ApplicationHost {
   readonly serviceId: string;
   readonly engine: Engine;
   readonly registry: RegistryAccess;
+  readonly quotas: UserQuotas;
   /** It has one directory for each application. */
   readonly stateDir: string;
   readonly log: (level: LogLevel, message: string) => void;

@@ -112,12 +112,12 @@ export class QueryRunner {
 
   /** Returns when the query is stopped or loses a permission or a topic, and throws when it fails. */
   async #run(): Promise<void> {
-    const { definition } = this.#query;
+    const { definition, creator } = this.#query;
     this.#notices ??= new QueryNotices(definition.plan.root);
     const futureMaxMs = await futureMaxMsOf(this.#host, definition);
     const registry = await this.#unlessStopped(withoutBlocking(this.#host.registry, definition.plan.sink));
     if (this.#stopping.signal.aborted) return;
-    const host = { ...this.#host, registry };
+    const host = { ...this.#host, registry, engine: this.#host.quotas.engineFor(creator) };
     const streams = createApplication(
       host,
       definition,

@@ -24,7 +24,9 @@ export interface SqlServiceOptions {
   readonly properties?: ReadonlyMap<string, string> | undefined;
   /** Null if the user no longer exists. Rejects if the authorizer is unreachable. */
   readonly permissionsOf: (principal: Principal) => Promise<Permissions | null>;
-  /** How often running queries are authorized again. Default: 2,000. */
+  /** Set it if callers are authenticated. Otherwise the brokers apply the quotas. */
+  readonly appliesUserQuotas?: boolean | undefined;
+  /** How often running queries are authorized again, and quotas are read. Default: 2,000. */
   readonly permissionCheckIntervalMs?: number | undefined;
   /** Whether persistent queries exist. Called once the command topic has been read, and after each change. */
   readonly onWork?: ((hasWork: boolean) => void) | undefined;
@@ -76,7 +78,7 @@ export interface SqlService {
   /** A table's rows and then its changes, from the cursor if there is one. */
   subscribe(table: string, cursor: string | null, session: Session): Promise<TableSubscription>;
   /** Authorizes a long read of a topic, such as PRINT, and applies the limit on push queries. */
-  leaseTopic(topic: string, text: string, session: Session): ReadLease;
+  leaseTopic(topic: string, text: string, session: Session): ReadLease & { readonly engine: Engine };
   /** Closes a push query of this server. */
   closeQuery(id: string, caller: Caller): void;
   /**

@@ -2,9 +2,10 @@
 import { setMaxListeners } from "node:events";
 import { join } from "node:path";
 import { Admin, Backoff, Producer } from "@vitrine/kafka-client";
+import { isAdministrator } from "@vitrine/security";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { StatementOf, StatementText } from "../language/statement.ts";
-import { isAdministrator } from "@vitrine/security";
+import { UserQuotas } from "../quotas/user-quotas.ts";
 import { isCreator } from "./authorization.ts";
 import type { Caller, Session } from "./caller.ts";
 import { CatalogWriter } from "./catalog-writer.ts";
@@ -70,7 +71,9 @@ class Service implements SqlService {
     const { signal } = this.#closing;
     setMaxListeners(0, signal);
     const stateDir = join(options.stateDir, `service-${serviceId}`);
-    const host = { serviceId, engine, registry, log, stateDir: join(stateDir, "queries") };
+    const quotas = new UserQuotas(engine, signal);
+    if (options.appliesUserQuotas === true) void quotas.follow(permissionCheckIntervalMs, (text) => log("warn", text));
+    const host = { serviceId, engine, registry, quotas, log, stateDir: join(stateDir, "queries") };
     this.serviceId = serviceId;
     this.#host = host;
     this.#admin = new Admin(engine);
@@ -142,7 +145,8 @@ class Service implements SqlService {
 
   leaseTopic(topic: string, sql: string, session: Session) {
     const request = { kind: "push", sql, sources: [], access: [["READ", "TOPIC", topic]], plan: null } as const;
-    return this.#reads.open(request, session, this.#defaults);
+    const engine = this.#host.quotas.engineFor(session.caller.principal);
+    return { ...this.#reads.open(request, session, this.#defaults), engine };
   }
 
   closeQuery(id: string, caller: Caller): void {

@@ -49,13 +49,20 @@ export class TransientQueries {
     for (const source of declared) if (wasDropped(source, state)) throw droppedError(source);
     const lease = this.#reads.open(request, session, properties);
     const { id, signal } = lease;
-    const explainEmpty = () => noticesOfWriters(request.sources, context);
+    const { principal } = session.caller;
+    const { quotas } = context.host;
+    const asCaller = { engine: quotas.engineFor(principal) };
+    const serve = (result: QueryResult) => {
+      const events = quotas.paced(principal, result.events, signal);
+      return leased(result, events, lease, () => noticesOfWriters(request.sources, context));
+    };
     try {
       if (request.plan === null)
-        return leased(await this.#pulls.start(query, catalog, { id, signal, plan, inferred }), lease, explainEmpty);
+        return serve(await this.#pulls.start(query, catalog, { ...asCaller, id, signal, plan, inferred }));
       const from = properties.text("auto.offset.reset") === "earliest" ? "earliest" : "latest";
       const result = await runTransient(request.plan, {
         ...this.#host,
+        ...asCaller,
         id,
         from,
         cacheMaxBytes: properties.number("statestore.cache.max.bytes")!,
@@ -63,7 +70,7 @@ export class TransientQueries {
         maxTimestampAheadMs: properties.number("max.timestamp.ahead.ms")!,
         upstream: plansOf(upstreamQueriesOf(request.plan.root, state), this.#host.registry),
       });
-      return leased(result, lease, explainEmpty);
+      return serve(result);
     } catch (error) {
       lease.release();
       throw error;
@@ -92,7 +99,8 @@ export class TransientQueries {
       plan: null,
     } as const;
     const lease = this.#reads.open(request, session, properties);
-    return { ...lease, events: this.views.subscribe(source, cursor, lease.signal) };
+    const events = this.views.subscribe(source, cursor, lease.signal);
+    return { ...lease, events: context.host.quotas.paced(session.caller.principal, events, lease.signal) };
   }
 
   /** Ends the queries on sources that were dropped, and deletes the copies of dropped and redefined tables. */
@@ -124,12 +132,13 @@ function droppedError({ name, kind }: SourceDefinition): SqlError {
 
 function leased(
   result: QueryResult,
+  paced: AsyncIterable<QueryEvent>,
   { signal, release }: ReadLease,
   explainEmpty: () => readonly Notice[],
 ): QueryResult {
   async function* events(): AsyncGenerator<QueryEvent> {
     try {
-      for await (const event of result.events) {
+      for await (const event of paced) {
         yield event;
         if (event.type === "notice" && event.notice.reason === "empty_input")
           for (const notice of explainEmpty()) yield { type: "notice", notice };
