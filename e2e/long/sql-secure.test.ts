@@ -115,6 +115,56 @@ test("a persistent query stops when its creator is deleted, although every user 
   await expect.poll(queries).toMatchObject([{ state: "ERROR", error: expect.stringContaining("creator") }]);
 });
 
+test("XF18 a record with the id of another user's schema reveals none of its fields", async () => {
+  await runSql(
+    cluster,
+    "CREATE STREAM staff (salary INT) WITH (KAFKA_TOPIC = 'staff', VALUE_FORMAT = 'AVRO', PARTITIONS = 1)",
+  );
+  const own = { resource_name: "own", pattern_type: "PREFIXED", operation: "ALL" } as const;
+  const acls = (["TOPIC", "SUBJECT"] as const).map((type) => ({ ...own, resource_type: type }));
+  const user = await cluster.createUser("curious", { acls });
+  const layout = "salary INT, n INT) WITH (KAFKA_TOPIC = 'own', VALUE_FORMAT = 'AVRO', PARTITIONS = 1);";
+  await runSql(
+    user,
+    `CREATE STREAM guess (k STRING KEY, ${layout} CREATE TABLE guesses (k STRING PRIMARY KEY, ${layout}
+    CREATE STREAM raw (k STRING KEY, v BYTES) WITH (KAFKA_TOPIC = 'own', FORMAT = 'KAFKA');
+    CREATE STREAM guessed WITH (KAFKA_TOPIC = 'own-copy') AS SELECT * FROM guess`,
+  );
+  const { id } = await cluster.json<{ id: number }>(`${cluster.ready.schema_registry}/subjects/staff-value/versions/1`);
+  const crafted = Buffer.from([0, 0, 0, 0, id, 2, 14]).toString("hex");
+  await runSql(user, `INSERT INTO raw VALUES ('crafted', TO_BYTES('${crafted}', 'hex'))`);
+  // The administrator goes first, and so fills the server's cache.
+  for (const script of ["PRINT own FROM BEGINNING LIMIT 1", "SELECT * FROM own"]) {
+    expect(JSON.stringify(await runSql(cluster, script)), script).toContain("SALARY");
+    expect(JSON.stringify(await runSql(user, script)), script).not.toContain("SALARY");
+  }
+  await runSql(user, "INSERT INTO guess VALUES ('honest', 1, 1)");
+  for (const source of ["guess", "guesses", "guess EMIT CHANGES LIMIT 1", "guessed EMIT CHANGES LIMIT 1"]) {
+    const lines = await runSql(user, `SELECT k, salary FROM ${source}`, "/sql?from=earliest");
+    expect(
+      lines.filter((line) => "K" in line),
+      source,
+    ).toEqual([{ K: "honest", SALARY: 1 }]);
+  }
+  await runSql(cluster, `CREATE TABLE known (k STRING PRIMARY KEY, ${layout}`);
+  expect(await runSql(cluster, "SELECT salary FROM known WHERE k = 'crafted'")).toEqual([{ SALARY: 7 }]);
+  await runSql(user, "DROP STREAM guessed");
+});
+
+test("XF18 joins read keys and values with their topics' own schemas", async () => {
+  const avro = (topic: string) => `WITH (KAFKA_TOPIC = '${topic}', FORMAT = 'AVRO', PARTITIONS = 2);`;
+  const joined = "SELECT p.id, COUNT(name) AS n FROM visits v JOIN people p ON v.person = p.id GROUP BY p.id";
+  await runSql(
+    cluster,
+    `CREATE TABLE people (id INT PRIMARY KEY, name STRING) ${avro("people")}
+    CREATE STREAM visits (k INT KEY, person INT) ${avro("visits")} CREATE TABLE counts AS ${joined};
+    INSERT INTO people VALUES (1, 'Ann'); INSERT INTO visits VALUES (5, 1)`,
+  );
+  for (const query of [joined, `${joined} EMIT CHANGES LIMIT 1`, "SELECT * FROM counts EMIT CHANGES LIMIT 1"])
+    expect(await runSql(cluster, query, "/sql?from=earliest"), query).toContainEqual(expect.objectContaining({ N: 1 }));
+  await runSql(cluster, "DROP TABLE counts");
+});
+
 test("wildcard ACLs do not reach the service's topics and groups", async () => {
   const operator = await cluster.createUser("operator", { role: "operator" });
   const responses = await Promise.all([
@@ -153,6 +203,7 @@ test("attach --secure authorizes each user by the permissions that Kafka reports
     ]);
     for (const script of ["PRINT payroll", createStream("denied")])
       expect(await errorOf(reader, script, url), script).toMatchObject({ status: 403 });
+    expect(await runSql(reader, "SELECT * FROM shop", url)).toEqual([{ N: 1 }]);
     expect(await runSql(cluster, createStream("allowed"), url)).toMatchObject([{ "@type": "currentStatus" }]);
   } finally {
     await attached.stop();

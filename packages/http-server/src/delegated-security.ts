@@ -90,7 +90,7 @@ class Delegation {
     // Without its address, a caller would escape the ACLs that deny a host.
     if (address === null) return unavailable("the connection is closed");
     const asserted = secret === null ? null : principalOfNodeAuthorization(secret, authorization ?? "");
-    if (asserted?.type === NODE_PRINCIPAL.type && asserted.scope === undefined) return NODE;
+    if (asserted?.type === NODE_PRINCIPAL.type) return nodeIdentity(asserted);
     // Each assertion has its own expiry time, so its text never repeats.
     const caller = asserted === null ? [address, authorization] : [principalKey(asserted)];
     const key = createHmac("sha256", this.#hashKey).update(JSON.stringify(caller)).digest("base64");
@@ -195,6 +195,13 @@ class Delegation {
       this.#reports--;
     }
   }
+}
+
+/** A service may limit its own rights with a scope. No ACL applies to it, so the cluster need not be asked. */
+function nodeIdentity(principal: Principal): Identity {
+  if (principal.scope === undefined) return NODE;
+  const authorizer = authorizerOfRules(principal, { isSuperUser: true, allowIfNoAcl: false, acls: [] });
+  return { ...NODE, principal, permissions: permissionsOf(principal, () => authorizer) };
 }
 
 function unauthorized(hasCredentials: boolean): Unauthenticated {

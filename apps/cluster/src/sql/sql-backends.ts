@@ -33,7 +33,13 @@ export function sqlBackends(
 function ownRegistry(url: string | null, cluster: SecuredCluster | undefined): Backends["registry"] {
   if (url === null) return null;
   if (cluster === undefined) return { url };
-  return { url, authorization: () => nodeAuthorization(cluster.secret), tls: cluster.tls };
+  const { secret, tls } = cluster;
+  return {
+    url,
+    tls,
+    authorization: () => nodeAuthorization(secret),
+    authorizationFor: (principal) => nodeAuthorization(secret, principal),
+  };
 }
 
 function connectAt(url: string | null, cluster: SecuredCluster | undefined): Backends["connect"] {

@@ -4,12 +4,14 @@ import { type FetchedSchema, fetchLatest, fetchSchema } from "@vitrine/schema-re
 import type { Header } from "@vitrine/streams";
 import { formats } from "@vitrine/streams/shared-serdes";
 import type { Format, FormatName, TopicLayout } from "../catalog/definitions.ts";
+import { SqlError } from "../language/errors.ts";
 import { BIGINT, BYTES, type Field, INTEGER, type SqlType, STRING } from "../language/types.ts";
 import { checkFormat } from "./check-format.ts";
 import { withoutSystemNames } from "./field-names.ts";
 import { inferJsonType, isJsonObject } from "./infer-json.ts";
 import { type RegistryAccess, type RegistryAddress, run } from "./registry/connection.ts";
 import { typeOfSchema } from "./registry/infer-columns.ts";
+import { fetchRecordSchema } from "./registry/record-schema.ts";
 import { subjectOf } from "./registry/schema-format.ts";
 import { optional, parseSchema, schemaFormatOf } from "./registry/schemas.ts";
 import { formatOfPayload, jsonIn, textIn } from "./sniff.ts";
@@ -74,6 +76,11 @@ function guessFromSchema(schema: FetchedSchema, payload: Uint8Array | null, isKe
   }
 }
 
+function nullIfForbidden(error: unknown): null {
+  if (error instanceof SqlError && error.code === "forbiddenKafkaAccess") return null;
+  throw error;
+}
+
 async function guessFromRegistry(registry: RegistryAddress, topic: string, samples: readonly Sample[], isKey: boolean) {
   if (samples.length === 0) {
     const latest = await run(registry, optional(fetchLatest(subjectOf({ topic, isKey }))));
@@ -85,7 +92,7 @@ async function guessFromRegistry(registry: RegistryAddress, topic: string, sampl
   // The highest id is the newest schema, even if a producer with an older one wrote last.
   const newest = frames.reduce((a, b) => (Number(a.schema) > Number(b.schema) ? a : b));
   for (const frame of new Set([newest, frames.at(-1)!])) {
-    const schema = await run(registry, optional(fetchSchema(frame.schema)));
+    const schema = await fetchRecordSchema(registry, () => optional(fetchSchema(frame.schema))).catch(nullIfForbidden);
     const guess = schema && guessFromSchema(schema, frame.payload, isKey);
     if (guess !== null) return guess;
   }

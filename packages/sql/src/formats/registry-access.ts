@@ -50,8 +50,9 @@ const firstResponses = new WeakMap<RegistryAddress, Promise<unknown>>();
  */
 export async function awaitRegistryStart(registry: RegistryAccess, layouts: readonly TopicLayout[]): Promise<void> {
   if (registry === null || layouts.every((layout) => registryPartsOf(layout).length === 0)) return;
-  const response = firstResponses.get(registry) ?? run(registry, fetchSchema(1)).catch(() => null);
-  firstResponses.set(registry, response);
+  const { shared = registry } = registry;
+  const response = firstResponses.get(shared) ?? run(shared, fetchSchema(1)).catch(() => null);
+  firstResponses.set(shared, response);
   await response;
 }
 
@@ -61,7 +62,7 @@ export async function withoutBlocking(registry: RegistryAccess, sink: TopicLayou
   const writers = new Map<string, SchemaWriter>();
   for (const part of sink === null ? [] : registryPartsOf(sink))
     writers.set(subjectOf(part), await run(registry, chooseWriter(part, wrappingOf(part.format, part.columns).type)));
-  return { ...registry, nonBlocking: { shared: registry, writers } };
+  return { ...registry, shared: registry.shared ?? registry, nonBlocking: { writers } };
 }
 
 /**

@@ -62,7 +62,7 @@ export class PullQueries {
         Promise.all(
           scanned.map(async ({ topic }) => [topic, await partitionsOf(engine, { topic, from: "earliest" })] as const),
         ),
-        awaitRegistryStart(this.#host.registry, scanned),
+        awaitRegistryStart(registry, scanned),
       ]);
       if (plan.isComplex) releaseSlot = await this.#scheduler.acquire(signal);
       const onTypeMismatch = widener(query, catalog, inferred);

@@ -1,4 +1,5 @@
 /** Runs PRINT under a lease, so that it is authorized, limited and terminated like a push query. */
+import { readingForCaller } from "../formats/registry/record-schema.ts";
 import { SqlError } from "../language/errors.ts";
 import type { StatementOf } from "../language/statement.ts";
 import type { QueryEvent, QueryResult } from "../queries/query-result.ts";
@@ -14,7 +15,8 @@ export async function startPrint(
 ): Promise<QueryResult> {
   const lease = service.leaseTopic(statement.topic.written, sql, session);
   const { id, signal, engine } = lease;
-  const result = await runPrint(statement, { id, engine, registry }).catch((error: unknown) => {
+  const options = { id, engine, registry: readingForCaller(registry, session.caller.principal) };
+  const result = await runPrint(statement, options).catch((error: unknown) => {
     lease.release();
     throw error;
   });

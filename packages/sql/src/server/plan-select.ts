@@ -2,6 +2,7 @@
 import { findTopic, KafkaError, type LogRecord, openRecordTail } from "@vitrine/kafka-client";
 import type { Catalog, SourceDefinition, TopicLayout } from "../catalog/definitions.ts";
 import { inferLayout } from "../formats/infer-topic.ts";
+import { readingForCaller } from "../formats/registry/record-schema.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { Query } from "../language/statement.ts";
 import { planTransient } from "../planner/plan-query.ts";
@@ -73,7 +74,7 @@ async function sampleLayout(
   requireAccess(caller, [["READ", "TOPIC", topic]], at);
   if ((await lookUpTopic(context, topic)) === null) throw new SqlError(`topic ${topic} does not exist`, at, "notFound");
   const sample = await sampleOf(topic, context);
-  const layout = await inferLayout(topic, sample, context.host.registry);
+  const layout = await inferLayout(topic, sample, readingForCaller(context.host.registry, caller.principal));
   requireAccess(caller, accessTo(layout, "READ"), at);
   return { layout, isBlank: sample.length === 0 && layout.valueFormat.name === "KAFKA" };
 }

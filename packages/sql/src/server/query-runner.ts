@@ -6,7 +6,8 @@ import type { KafkaStreams, StreamsMetrics } from "@vitrine/streams";
 import { resetAdvice } from "@vitrine/streams/embedding";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
 import { withoutBlocking } from "../formats/registry-access.ts";
-import { topicsOfPlan } from "../planner/sources.ts";
+import { readingForTopics } from "../formats/registry/record-schema.ts";
+import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { QueryNotices } from "../topology/notices.ts";
 import { accessOfPlan, missingAccess } from "./authorization.ts";
@@ -115,7 +116,9 @@ export class QueryRunner {
     const { definition, creator } = this.#query;
     this.#notices ??= new QueryNotices(definition.plan.root);
     const futureMaxMs = await futureMaxMsOf(this.#host, definition);
-    const registry = await this.#unlessStopped(withoutBlocking(this.#host.registry, definition.plan.sink));
+    const sourceTopics = sourcesOf(definition.plan.root).map(({ topic }) => topic);
+    const limited = readingForTopics(this.#host.registry, sourceTopics, creator);
+    const registry = await this.#unlessStopped(withoutBlocking(limited, definition.plan.sink));
     if (this.#stopping.signal.aborted) return;
     const host = { ...this.#host, registry, engine: this.#host.quotas.engineFor(creator) };
     const streams = createApplication(

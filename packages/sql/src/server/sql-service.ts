@@ -86,7 +86,8 @@ class Service implements SqlService {
     this.#cleanup = new Cleanup(host, this.#commands, this.#supervisor, signal);
     this.#writer = new CatalogWriter(host, this.#commands, this.#supervisor, this.#cleanup);
     this.#reads = new OpenReads(permissionCheckIntervalMs);
-    this.#transient = new TransientQueries({ engine, registry, stateDir }, this.#reads);
+    const creatorOf = (source: string) => this.#commands.state.sources.get(source)?.creator;
+    this.#transient = new TransientQueries({ engine, registry, stateDir, creatorOf }, this.#reads);
     void this.#commands.follow();
   }
 

@@ -1,9 +1,11 @@
 /** Starts push and pull queries, and ends them with their lease. */
 import { isDeepStrictEqual } from "node:util";
+import type { Principal } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { CatalogState } from "../catalog/catalog-state.ts";
 import type { SourceDefinition } from "../catalog/definitions.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
+import { readingForCaller } from "../formats/registry/record-schema.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Query } from "../language/statement.ts";
@@ -25,6 +27,7 @@ interface TransientHost {
   readonly engine: Engine;
   readonly registry: RegistryAccess;
   readonly stateDir: string;
+  readonly creatorOf: (source: string) => Principal | undefined;
 }
 
 export class TransientQueries {
@@ -51,7 +54,10 @@ export class TransientQueries {
     const { id, signal } = lease;
     const { principal } = session.caller;
     const { quotas } = context.host;
-    const asCaller = { engine: quotas.engineFor(principal) };
+    const asCaller = {
+      engine: quotas.engineFor(principal),
+      registry: readingForCaller(this.#host.registry, principal),
+    };
     const serve = (result: QueryResult) => {
       const events = quotas.paced(principal, result.events, signal);
       return leased(result, events, lease, () => noticesOfWriters(request.sources, context));

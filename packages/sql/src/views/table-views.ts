@@ -2,9 +2,11 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import type { Principal } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { SourceDefinition } from "../catalog/definitions.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
+import { readingForTopics } from "../formats/registry/record-schema.ts";
 import { SqlError } from "../language/errors.ts";
 import { ChangeFeed, type ChangeEvent } from "./changes/change-feed.ts";
 import { VIEW_FILE_UNUSED_MS, VIEW_IDLE_MS, VIEWS_OPEN_MAX } from "./limits.ts";
@@ -19,6 +21,7 @@ interface TableViewsOptions {
   readonly registry: RegistryAccess;
   /** The files go into its folder `views`, which no other server may use. */
   readonly stateDir: string;
+  readonly creatorOf?: (table: string) => Principal | undefined;
 }
 
 export class TableViews {
@@ -96,7 +99,8 @@ export class TableViews {
       if (oldest === undefined) throw new SqlError(`${limit}; retry later`, undefined, "tooManyRequests");
       this.#close(oldest.source.name);
     }
-    const { engine, registry } = this.#options;
+    const { engine, creatorOf } = this.#options;
+    const registry = readingForTopics(this.#options.registry, [source.topic], creatorOf?.(source.name));
     const view = new TableView({ engine, registry, source, path: this.#pathOf(source.name) });
     this.#views.set(source.name, view);
     return view;

@@ -1,6 +1,7 @@
 /** Requests to the Schema Registry: blocking ones while a record is processed, and asynchronous ones for statements. */
 import { request as requestHttp, type IncomingMessage } from "node:http";
 import { request as requestHttps } from "node:https";
+import type { Principal } from "@vitrine/core";
 import {
   type Exchange,
   readResponse,
@@ -18,8 +19,14 @@ export interface RegistryAddress {
   /** Returns the `Authorization` header. It is called for each request, because a node's credentials expire. */
   readonly authorization?: (() => string) | undefined;
   readonly tls?: { readonly ca: string; readonly servername?: string } | undefined;
-  /** Set by `withoutBlocking`: the address whose cache this one uses, and the writers by subject. */
-  readonly nonBlocking?: { readonly shared: RegistryAddress; readonly writers: ReadonlyMap<string, SchemaWriter> };
+  /** The same as `authorization`, for acting as another principal. Absent if the registry has no ACLs of the cluster. */
+  readonly authorizationFor?: ((principal: Principal) => string) | undefined;
+  /** Who asks for the schemas that records name, in order, and their key in the cache (XF18). */
+  readonly readers?: { readonly principals: readonly Principal[]; readonly key: string };
+  /** The address that this one is derived from, and whose cache it uses. */
+  readonly shared?: RegistryAddress;
+  /** Set by `withoutBlocking`: the writers by subject. */
+  readonly nonBlocking?: { readonly writers: ReadonlyMap<string, SchemaWriter> };
 }
 
 /** Null if the service has no registry. Schemas are cached for each object, so share one. */
@@ -27,6 +34,15 @@ export type RegistryAccess = RegistryAddress | null;
 
 /** A statement may have to wait for the registry's process to start. */
 const STATEMENT_TIMEOUT_MS = 30_000;
+
+export class DeniedError extends SqlError {
+  readonly status: 401 | 403;
+
+  constructor(reason: string, status: 401 | 403) {
+    super(reason, undefined, "serverError");
+    this.status = status;
+  }
+}
 
 export function requireRegistry(registry: RegistryAccess, purpose: string): RegistryAddress {
   if (registry !== null) return registry;
@@ -50,16 +66,16 @@ const BLOCKED_MIN_MS = 1_000;
 const outages = new WeakMap<RegistryAddress, { readonly error: StreamsError; readonly untilMs: number }>();
 
 function sendBlocking(registry: RegistryAddress, request: RegistryRequest): SchemaBody {
-  const { url, authorization, tls } = registry;
+  const { url, authorization, tls, shared = registry } = registry;
   const startMs = performance.now();
-  const outage = outages.get(registry);
+  const outage = outages.get(shared);
   if (outage !== undefined && startMs < outage.untilMs) throw outage.error;
   try {
     return new RegistryClient({ url, authorization, ...(tls && { tls }) }).run(single(request));
   } catch (error) {
     const nowMs = performance.now();
     if (error instanceof StreamsError && nowMs - startMs > BLOCKED_MIN_MS)
-      outages.set(registry, { error, untilMs: nowMs + OUTAGE_PAUSE_FACTOR * (nowMs - startMs) });
+      outages.set(shared, { error, untilMs: nowMs + OUTAGE_PAUSE_FACTOR * (nowMs - startMs) });
     throw error;
   }
 }
@@ -107,6 +123,7 @@ async function bodyOf(registry: RegistryAddress, request: RegistryRequest): Prom
 export function unexpected({ url }: RegistryAddress, status: number, text: string): SqlError {
   const response = readResponse(url, status, text);
   const reason = "message" in response ? response.message : `the schema registry at ${url} responded ${status}`;
+  if (status === 401 || status === 403) return new DeniedError(reason, status);
   return new SqlError(reason, undefined, "serverError");
 }
 

@@ -6,6 +6,7 @@ import type { Value } from "../../values/value.ts";
 import type { RowCodec } from "../codec.ts";
 import type { Wrapping } from "../wrapping.ts";
 import { type RegistryAccess, requireRegistry, runBlocking } from "./connection.ts";
+import type { RecordSchema } from "./record-schema.ts";
 import { cache, lookUpSchema, type SchemaId } from "./schema-cache.ts";
 import { type SchemaWriter, subjectOf, type TopicPart } from "./schema-format.ts";
 import { chooseWriter, parseSchema, schemaFormatOf } from "./schemas.ts";
@@ -26,6 +27,18 @@ export function registryCodec(access: RegistryAccess, part: TopicPart, wrapping:
 
   function readerOf(id: SchemaId): (payload: Uint8Array) => Value {
     const schema = lookUpSchema(registry, id);
+    const read = readerFor(schema);
+    if (schema.isConfidential !== true) return read;
+    return (payload) => {
+      try {
+        return read(payload);
+      } catch {
+        throw new ValueError("it belongs to another topic, so the reason is not shown; check the record with PRINT");
+      }
+    };
+  }
+
+  function readerFor(schema: RecordSchema): (payload: Uint8Array) => Value {
     try {
       return schemaFormatOf(format).reader(parseSchema(schema, format), type, wanted);
     } catch (error) {

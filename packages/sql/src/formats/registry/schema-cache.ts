@@ -1,18 +1,20 @@
 /** The schemas that records name. All queries share one thread, so none may block it for a lookup (XF17). */
 import { schemaIdHeader } from "@vitrine/core";
-import type { FetchedSchema } from "@vitrine/schema-registry/client-protocol";
 import type { Header } from "@vitrine/streams";
 import { formats, PendingError, RetriableError, StreamsError } from "@vitrine/streams/shared-serdes";
 import type { TopicLayout } from "../../catalog/definitions.ts";
 import { SqlError } from "../../language/errors.ts";
 import { usesRegistry } from "../check-format.ts";
-import { type RegistryAccess, type RegistryAddress, run, runBlocking } from "./connection.ts";
+import { type RegistryAccess, type RegistryAddress, runBlocking } from "./connection.ts";
+import { fetchRecordSchema, type RecordSchema } from "./record-schema.ts";
 import { schemaWithId } from "./schemas.ts";
 
 export type SchemaId = number | string;
 
 /** Entries of each cache. The records of a topic share a few schemas. */
 const CACHED_MAX = 1_000;
+/** More than the keys and values of one poll, each of which may name another id. */
+const PREFETCHED_MAX = 50_000;
 /** The lookup of an unknown id is not repeated for each record. */
 const FAILURE_CACHED_MS = 10_000;
 /** Long enough for the queries that waited to see the error. */
@@ -20,24 +22,29 @@ const OUTAGE_CACHED_MS = 1_000;
 /** A magic byte, and an id or a GUID. */
 const [ID_PREFIX_BYTES, GUID_PREFIX_BYTES] = [5, 17];
 
-type Outcome = { readonly schema: FetchedSchema } | { readonly error: unknown; readonly expiresMs: number };
+type Outcome = { readonly schema: RecordSchema } | { readonly error: unknown; readonly expiresMs: number };
 
 const lookups = new WeakMap<RegistryAddress, Map<SchemaId, Outcome | Promise<Outcome>>>();
 
-export function cache<Entry>(entries: Map<SchemaId, Entry>, id: SchemaId, entry: Entry): Entry {
-  if (entries.size >= CACHED_MAX && !entries.has(id)) entries.delete(entries.keys().next().value!);
+/** By the address of one query, so that other queries evict nothing that it has yet to decode. */
+const lastOutcomes = new WeakMap<RegistryAddress, Map<SchemaId, Outcome>>();
+
+export function cache<Entry>(entries: Map<SchemaId, Entry>, id: SchemaId, entry: Entry, sizeMax = CACHED_MAX): Entry {
+  if (!entries.delete(id) && entries.size >= sizeMax) entries.delete(entries.keys().next().value!);
   entries.set(id, entry);
   return entry;
 }
 
 function lookupsOf(registry: RegistryAddress) {
-  const shared = registry.nonBlocking?.shared ?? registry;
+  const shared = registry.shared ?? registry;
   if (!lookups.has(shared)) lookups.set(shared, new Map());
   return lookups.get(shared)!;
 }
 
+const keyOf = ({ readers }: RegistryAddress, id: SchemaId) => (readers === undefined ? id : `${id} ${readers.key}`);
+
 function knownLookup(registry: RegistryAddress, id: SchemaId): Outcome | Promise<Outcome> | undefined {
-  const known = lookupsOf(registry).get(id);
+  const known = lookupsOf(registry).get(keyOf(registry, id));
   return known !== undefined && "error" in known && performance.now() >= known.expiresMs ? undefined : known;
 }
 
@@ -51,18 +58,26 @@ function failureOf(cause: unknown): Outcome {
 
 /** Queries that need the same schema share one request. */
 function load(registry: RegistryAddress, id: SchemaId): Outcome | Promise<Outcome> {
-  const remember = (lookup: Outcome | Promise<Outcome>) => cache(lookupsOf(registry), id, lookup);
+  const remember = (lookup: Outcome | Promise<Outcome>) => cache(lookupsOf(registry), keyOf(registry, id), lookup);
   return (
     knownLookup(registry, id) ??
     remember(
-      run(registry, schemaWithId(id))
+      fetchRecordSchema(registry, () => schemaWithId(id))
         .then((schema) => ({ schema }), failureOf)
         .then(remember),
     )
   );
 }
 
+/** A blocking request cannot act as the readers. Their lookups were prefetched, and count even if they have expired. */
+function prefetched(registry: RegistryAddress, id: SchemaId): Outcome {
+  const outcome = lastOutcomes.get(registry)?.get(id);
+  if (outcome === undefined) throw new RetriableError(`schema ${id} is no longer cached; retry the query`);
+  return outcome;
+}
+
 function loadBlocking(registry: RegistryAddress, id: SchemaId): Outcome | Promise<Outcome> {
+  if (registry.readers !== undefined) return prefetched(registry, id);
   const known = knownLookup(registry, id);
   if (known !== undefined && !(known instanceof Promise)) return known;
   try {
@@ -77,7 +92,7 @@ function loadBlocking(registry: RegistryAddress, id: SchemaId): Outcome | Promis
  * If the schema is not cached, it throws a `PendingError` with a non-blocking address, and blocks with any other.
  * It throws a `StreamsError` in an outage, and another error if there is no such schema.
  */
-export function lookUpSchema(registry: RegistryAddress, id: SchemaId): FetchedSchema {
+export function lookUpSchema(registry: RegistryAddress, id: SchemaId): RecordSchema {
   const lookup = registry.nonBlocking === undefined ? loadBlocking(registry, id) : load(registry, id);
   if (lookup instanceof Promise) throw new PendingError(`schema ${id} is being looked up`, lookup);
   if ("error" in lookup) throw lookup.error;
@@ -119,5 +134,8 @@ export async function prefetchSchemas(
   for (const id of [...keyIds, ...(usesRegistry(valueFormat) ? idsIn(records, "value") : [])]) {
     const outcome = await load(registry, id);
     if ("error" in outcome && outcome.error instanceof StreamsError) throw outcome.error;
+    if (registry.readers === undefined) continue;
+    if (!lastOutcomes.has(registry)) lastOutcomes.set(registry, new Map());
+    cache(lastOutcomes.get(registry)!, id, outcome, PREFETCHED_MAX);
   }
 }
