@@ -1,5 +1,5 @@
 /** Throttles SQL by its callers' quotas. The brokers cannot, because they see only the service's connections (XC21). */
-import { errorMessageOf, type Principal, principalText } from "@vitrine/core";
+import { errorMessageOf, type Principal, principalText, type Uuid } from "@vitrine/core";
 import { type CallOptions, type CallResult, type Engine, sharedCluster } from "@vitrine/engine";
 import { Admin, sleep } from "@vitrine/kafka-client";
 import { ApiKey, type FetchRequest, type FetchResponse, type ProduceRequest } from "@vitrine/protocol/types";
@@ -47,7 +47,11 @@ export class UserQuotas {
     const call = async (apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<unknown>> => {
       if (apiKey === ApiKey.Produce) {
         const { topicData } = body as ProduceRequest;
-        this.#charge(name, "produce", () => recordBytes(topicData.flatMap((topic) => topic.partitionData)));
+        this.#charge(name, "produce", () =>
+          recordBytes(
+            topicData.flatMap((topic) => (this.#isCharged(topic.name, topic.topicId) ? topic.partitionData : [])),
+          ),
+        );
         hasProduced = true;
       }
       if (apiKey !== ApiKey.Fetch) return this.#engine.call(apiKey, body, options);
@@ -108,7 +112,13 @@ export class UserQuotas {
     if (options.signal?.aborted === true) return { ok: false, reason: "timeout" } as const;
     const result = await this.#engine.call<FetchResponse>(ApiKey.Fetch, { ...request, maxBytes }, options);
     if (result.ok)
-      this.#charge(user, "fetch", () => recordBytes(result.body.responses.flatMap((topic) => topic.partitions)));
+      this.#charge(user, "fetch", () =>
+        recordBytes(
+          result.body.responses.flatMap(({ topic, topicId, partitions }) =>
+            this.#isCharged(topic, topicId) ? partitions : [],
+          ),
+        ),
+      );
     return result;
   }
 
@@ -120,6 +130,11 @@ export class UserQuotas {
       if (leftMs <= 0) return;
       await sleep(Math.min(leftMs, RECHECK_MS), signal);
     }
+  }
+
+  /** A throttled query must still be able to start, and to restore its state. */
+  #isCharged(name: string, topicId: Uuid): boolean {
+    return !(this.#engine.topicById(topicId)?.name ?? name).startsWith("_vitrine-sql-");
   }
 
   #waitMs(user: string, traffic: Traffic): number {
