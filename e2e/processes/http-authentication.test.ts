@@ -1,19 +1,24 @@
 /** Authentication on the gateway's and the brokers' HTTP ports of a secured cluster, with a real OIDC provider. */
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { readdirSync, readFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { type CreatedApiToken, type SessionReply, WS_SUBPROTOCOL } from "@vitrine/api";
+import { createAuthority, issueCertificate } from "@vitrine/certificates/issue";
+import kafkajs from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { WebSocket } from "ws";
-import { type RunningCluster, startCluster, type UserClient, waitFor } from "../fixtures/cluster.ts";
+import { type RunningCluster, startCluster, trustCertificates, type UserClient, waitFor } from "../fixtures/cluster.ts";
+import { commandLine } from "../fixtures/command-line.ts";
 import { installed } from "../fixtures/installed.ts";
 import { type OidcProvider, startOidcProvider } from "../fixtures/oidc-provider.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 
 type Headers = Record<string, string>;
 
+const directory = mkdtempSync(join(tmpdir(), "vitrine-oidc-"));
 let provider: OidcProvider;
 let cluster: RunningCluster;
 let alice: UserClient;
@@ -22,8 +27,23 @@ let ports: string[];
 const secrets: string[] = [];
 
 beforeAll(async () => {
-  provider = await startOidcProvider(["billing", "admin"]);
-  cluster = await startCluster({ secure: true, env: provider.env });
+  const authority = await createAuthority("Company root");
+  const { key, certificate: cert } = await issueCertificate(authority, { commonName: "sso", hosts: ["localhost"] });
+  const caFile = join(directory, "ca.pem");
+  writeFileSync(caFile, authority.certificate);
+  trustCertificates(caFile);
+  const groups = new Map(["deploy", "erin"].map((name) => [name, ["platform"]]));
+  provider = await startOidcProvider(["billing", "admin", "deploy"], {
+    groups,
+    tls: { key, cert },
+    requiresBasic: true,
+  });
+  const env = {
+    ...provider.env,
+    VITRINE_SET_VITRINE_OIDC_SSL_TRUSTSTORE_LOCATION: caFile,
+    VITRINE_SET_VITRINE_OIDC_OPERATOR_GROUPS: "platform",
+  };
+  cluster = await startCluster({ secure: true, env });
   ports = [cluster.url, ...cluster.ready.brokers.map(({ http }) => http)];
   for (const topic of ["orders", "payroll"])
     await cluster.fetch(`/topics/${topic}/values`, { method: "POST", body: "a" });
@@ -34,6 +54,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await cluster?.stop();
   await provider?.stop();
+  rmSync(directory, { recursive: true });
 });
 
 async function send(method: string, path: string, headers: Headers, body?: object) {
@@ -175,6 +196,60 @@ test("OIDC sign-in succeeds once, in the browser that began it, and not as the a
   expect(await outcome(carol.callback, carol.browser)).toEqual(failed);
   expect(await outcome(dave.callback, dave.browser)).toEqual(["/", "User:dave"]);
   expect(await outcome(admin.callback, admin.browser)).toEqual(failed);
+});
+
+test("AC17: a JWT's group gives its role on the Kafka ports", async () => {
+  const createTopic = async (client: string) => {
+    const admin = new kafkajs.Kafka({
+      brokers: cluster.ready.brokers.map(({ kafka }) => kafka),
+      ssl: true,
+      sasl: {
+        mechanism: "oauthbearer",
+        oauthBearerProvider: async () => ({ value: await provider.accessToken(client) }),
+      },
+      connectionTimeout: 30_000,
+      logLevel: kafkajs.logLevel.NOTHING,
+    }).admin();
+    await admin.connect();
+    return admin
+      .createTopics({ topics: [{ topic: client }], waitForLeaders: false, timeout: 30_000 })
+      .finally(() => admin.disconnect());
+  };
+  expect(await createTopic("deploy")).toBe(true);
+  await expect(createTopic("billing")).rejects.toMatchObject({ errors: [{ type: "TOPIC_AUTHORIZATION_FAILED" }] });
+});
+
+test("HA12: an SSO user's tokens have its group's role on every port, in a service and in the CLI", async () => {
+  const begun = await send("GET", "/oidc/login", {});
+  const callback = await provider.signIn(begun.headers.get("location")!, "erin");
+  const { session } = await send("GET", callback, { cookie: begun.session.cookie });
+  expect((await send("POST", "/tokens", session, { name: "cli", expires_in_days: 31 })).status).toBe(422);
+  const created = JSON.parse((await send("POST", "/tokens", session, { name: "cli" })).text) as CreatedApiToken;
+  secrets.push(created.token);
+  expect(created.expires_ms - created.created_ms).toBe(30 * 86_400_000);
+  const api = { authorization: `Bearer ${created.token}` };
+  const page = {
+    authorization: (await issue("/page-tokens", api.authorization, { topics: ["orders"] })).authorization,
+  };
+  for (const headers of [api, page]) await everywhere("/topics/orders/records", headers, 200);
+  await everywhere("/topics/payroll/records", page, 403);
+  expect((await send("POST", "/tokens", api, { name: "renewed" })).status).toBe(403);
+  expect((await send("PUT", "/users/erin", api, { role: "admin" })).status).toBe(403);
+
+  const register = (base: string, headers: Headers) =>
+    send(
+      "POST",
+      `${base}/subjects/erin/versions`,
+      { ...headers, "content-type": "application/json" },
+      { schema: '"int"' },
+    );
+  expect((await register("/services/schema_registry", session)).status).toBe(200);
+  expect((await register(cluster.ready.schema_registry, api)).status).toBe(200);
+
+  const env = { VITRINE_URL: cluster.url, VITRINE_CA_FILE: cluster.security.ca_file, VITRINE_TOKEN: created.token };
+  const { run } = await commandLine(() => ({ cwd: directory, env }));
+  expect(await run(["tokens", "revoke", created.id])).toMatchObject({ code: 0 });
+  for (const headers of [api, page]) await everywhere("/topics/orders", headers, 401);
 });
 
 test("without a controller quorum, an administrator can sign in and restore it", async () => {

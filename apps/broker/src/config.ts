@@ -6,6 +6,7 @@ import { hasNoEffect, parseStaticProperties } from "@vitrine/broker";
 import type { HostPort, PeerEndpoint, Roles } from "@vitrine/broker";
 import { ListenerSettingError } from "./listener-settings.ts";
 import { type NodeListeners, nodeListeners } from "./node-listeners.ts";
+import { PROVIDER_SETTINGS } from "./security/provider-settings.ts";
 
 export interface NodeConfig extends NodeListeners {
   readonly nodeId: number;
@@ -58,7 +59,7 @@ const OWN_NAMES: ReadonlySet<string> = new Set([
 
 /** Settings without a definition of Kafka's. DescribeConfigs never returns them. */
 function isOwnName(name: string): boolean {
-  return OWN_NAMES.has(name) || name.startsWith("vitrine.oidc.");
+  return OWN_NAMES.has(name) || PROVIDER_SETTINGS.has(name);
 }
 
 export type ConfigResult =

@@ -24,6 +24,7 @@ import { ClusterLab } from "@vitrine/lab";
 import { MemoryLogStore } from "@vitrine/log";
 import { GATEWAY_SPEAKS } from "@vitrine/protocol/types";
 import type { ProcessControl } from "@vitrine/operations";
+import { ROLE_GROUP_SETTINGS } from "@vitrine/security";
 import { type AttachedCluster, engineOptions, serveAttached } from "./attach/attached-cluster.ts";
 import { OWN_COLOUR, OWN_NAME } from "./attach/attached-specs.ts";
 import type { GatewayStart } from "./supervisor/control-messages.ts";
@@ -86,7 +87,7 @@ export async function openGateway({
       incarnationId: uniqueUuid(),
       properties: new Map([
         ["min.insync.replicas", String(spec.minInsyncReplicas)],
-        ...[...properties].filter(([name]) => AUTHORIZER_SETTINGS.has(name)),
+        ...[...properties].filter(([name]) => AUTHORIZER_SETTINGS.has(name) || ROLE_GROUP_SETTINGS.includes(name)),
       ]),
     },
     clock: realClock,

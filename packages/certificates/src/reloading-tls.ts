@@ -5,7 +5,7 @@
 import { readFileSync, type Stats, statSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import type { SecureContextOptions } from "node:tls";
-import { type LoadedTls, loadTls, type StoreFiles } from "./stores.ts";
+import { type LoadedTls, loadTls, loadTrustStore, type StoreFiles } from "./stores.ts";
 import { TlsSettingError, type TlsSettings } from "./tls-settings.ts";
 import type { TlsSource } from "./tls-source.ts";
 
@@ -122,6 +122,11 @@ export class ReloadingTls implements TlsSource {
   #expiry(): string {
     return new Date(this.expiresMs).toISOString();
   }
+}
+
+/** Reads `ssl.truststore.*` as PEM, for a client; null without a trust store. Throws TlsSettingError. */
+export function trustedCertificates(settings: TlsSettings): string | null {
+  return loadTrustStore(settings, readFiles(settings));
 }
 
 function readFiles(settings: TlsSettings): StoreFiles {

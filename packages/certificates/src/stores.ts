@@ -29,13 +29,12 @@ export function loadTls(settings: TlsSettings, files: StoreFiles): LoadedTls {
   const key = readKey(encodedKey, settings("ssl.key.password") ?? settings("ssl.keystore.password"), own.origin);
   const certificate = own.certificates.find((candidate) => candidate.checkPrivateKey(key));
   if (certificate === undefined) throw new TlsSettingError(`${own.origin} has no certificate for its private key`);
-  const trusted = readStore("truststore", settings, files, ["ssl.truststore.certificates"]);
-  if (trusted?.certificates.length === 0) throw new TlsSettingError(`${trusted.origin} has no certificates`);
+  const ca = loadTrustStore(settings, files);
   const options: SecureContextOptions = {
     ...protocolOptions(settings),
     key: key.export({ type: "pkcs8", format: "pem" }),
     cert: pemOf([certificate, ...own.certificates.filter((other) => other !== certificate)]),
-    ...(trusted && { ca: pemOf(trusted.certificates) }),
+    ...(ca !== null && { ca }),
   };
   try {
     createSecureContext(options);
@@ -43,6 +42,13 @@ export function loadTls(settings: TlsSettings, files: StoreFiles): LoadedTls {
     throw new TlsSettingError(`${own.origin} cannot be used: ${error instanceof Error ? error.message : "unknown"}`);
   }
   return { options, certificate };
+}
+
+/** PEM; null without a trust store. Throws TlsSettingError. */
+export function loadTrustStore(settings: TlsSettings, files: StoreFiles): string | null {
+  const trusted = readStore("truststore", settings, files, ["ssl.truststore.certificates"]);
+  if (trusted?.certificates.length === 0) throw new TlsSettingError(`${trusted.origin} has no certificates`);
+  return trusted && pemOf(trusted.certificates);
 }
 
 interface Store {

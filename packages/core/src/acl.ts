@@ -71,6 +71,14 @@ export interface AclCodes<Text = string> {
   readonly permissionType: number;
 }
 
+/** What an identity provider stated about a user, besides its name. */
+export interface SsoClaims {
+  /** Only those that the cluster's settings name. */
+  readonly groups: readonly string[];
+  /** The name that earlier releases gave to the user's JWTs. Its ACLs still apply. */
+  readonly formerName?: string;
+}
+
 /** A long-lived credential for HTTP. Only a hash of its secret is stored. */
 export interface ApiToken {
   readonly id: string;
@@ -85,6 +93,8 @@ export interface ApiToken {
   readonly expiresMs: number;
   /** null: all of the owner's permissions. */
   readonly scope: readonly Grant[] | null;
+  /** Present if it was created after an OIDC sign-in. Such a token does not depend on a password. */
+  readonly sso?: SsoClaims;
 }
 
 const ANY = 1;

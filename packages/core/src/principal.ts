@@ -1,4 +1,4 @@
-import type { Grant } from "./acl.ts";
+import type { Grant, SsoClaims } from "./acl.ts";
 
 /** The identity of a requester, in Kafka's format: `User:alice`. */
 export interface Principal {
@@ -9,6 +9,8 @@ export interface Principal {
   readonly host?: string;
   /** Set by a limited token: an operation must be in the scope, and the ACLs must allow it too. */
   readonly scope?: readonly Grant[];
+  /** Adds the ACLs of a role or a former name. */
+  readonly sso?: SsoClaims;
   /** Names the requester's own connections to an attached cluster, which that cluster has authenticated. */
   readonly loginId?: string;
 }
@@ -25,8 +27,9 @@ export function isNode(principal: Principal): boolean {
 
 /** Equal for principals that have the same permissions. Use it to key anything that is shared between requests. */
 export function principalKey(principal: Principal): string {
-  const { host, scope, loginId } = principal;
+  const { host, scope, loginId, sso } = principal;
   const text = principalText(principal);
+  if (sso !== undefined) return JSON.stringify([text, host, scope, loginId, sso.groups, sso.formerName]);
   if (loginId !== undefined) return JSON.stringify([text, host, scope, loginId]);
   return host === undefined && scope === undefined ? text : JSON.stringify([text, host, scope]);
 }
@@ -40,4 +43,9 @@ export function principalText({ type, name }: Principal): string {
 export function readPrincipal(text: string): Principal | null {
   const colon = text.indexOf(":");
   return colon < 1 ? null : { type: text.slice(0, colon), name: text.slice(colon + 1) };
+}
+
+/** Every name whose ACLs apply to a user. */
+export function userNames(name: string, sso: SsoClaims | undefined): string[] {
+  return sso?.formerName === undefined ? [name] : [name, sso.formerName];
 }

@@ -9,7 +9,6 @@ import { afterEach, expect, test, vi } from "vitest";
 import { Cookie } from "../src/security/cookies.ts";
 import { administratorsOnly } from "../src/security/create-security.ts";
 import { localPath } from "../src/security/oidc-routes.ts";
-import { oidcSettingsOf } from "../src/security/oidc-settings.ts";
 import { ENTRIES_PER_USER_MAX, SESSION_IDLE_MS, SESSION_MS } from "../src/security/sessions.ts";
 import { serve, TOKEN } from "./harness.ts";
 import { memoryAccounts, memorySecurity, SECRET } from "./memory-accounts.ts";
@@ -229,16 +228,13 @@ test("HA12: a provider's user shares a local user's ACLs but not its password, a
   expect(await status(page.headers)).toBe(401);
 });
 
-test("HA13: sign-in returns only to this server, and the provider needs https beyond loopback", () => {
+test("HA13: sign-in returns only to this server", () => {
   const paths = fc.array(fc.constantFrom("/", "\\", "\t", "\n", " ", ".", "@", ":", "https:", "other.test", "%2f"));
   fc.assert(
     fc.property(paths, (parts) => new URL(localPath(parts.join("")), "https://own.test").host === "own.test"),
     { numRuns: 2_000 },
   );
   expect(localPath("/c/topics?q=a")).toBe("/c/topics?q=a");
-  const settings = (url: string) => () => oidcSettingsOf(new Map([["vitrine.oidc.issuer.url", url]]));
-  expect(settings("http://login.test")).toThrow("must be an https URL");
-  expect(settings("https://login.test")).toThrow("vitrine.oidc.client.id");
 });
 
 test("HA14: a forwarded request asserts the principal, and ends with the caller's token", async () => {

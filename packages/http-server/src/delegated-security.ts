@@ -156,13 +156,16 @@ class Delegation {
   }
 
   #identityOf(user: SessionUser): Identity {
-    const { host, scope, method, expires_ms: expiresMs } = user;
+    const { host, scope, sso, method, expires_ms: expiresMs } = user;
     const name = readPrincipal(user.principal);
     if (name === null) throw new TypeError("the session has an invalid principal");
     const principal: Principal = {
       ...name,
       ...(host !== null && { host }),
       ...(scope !== null && { scope: scope.map(grantOfRow) }),
+      ...(sso && {
+        sso: { groups: sso.groups, ...(sso.former_name !== undefined && { formerName: sso.former_name }) },
+      }),
     };
     const rules = { isSuperUser: user.super_user, allowIfNoAcl: user.allow_if_no_acl, acls: user.acls.map(aclOfRow) };
     const reserved = user.reserved?.map((row) => ({

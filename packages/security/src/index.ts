@@ -1,4 +1,5 @@
 /** Authorization and authentication rules, without I/O. */
+export * from "./acl/group-roles.ts";
 export * from "./acl/acl-filter.ts";
 export * from "./acl/authorizer.ts";
 export * from "./acl/denial-log.ts";

@@ -41,7 +41,7 @@ export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSec
         "openssl rand -base64 32, and put it in every node's vitrine.cluster.secret.file",
     );
   }
-  const [{ createApiSecurity, oidcSettingsOf }, { nodeAccounts }] = await Promise.all([
+  const [{ createApiSecurity }, { nodeAccounts }] = await Promise.all([
     import("@vitrine/http-api/security"),
     import("./node-accounts.ts"),
   ]);
@@ -59,22 +59,14 @@ export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSec
     tls,
     nodeTls: nodeSecurity.tlsOf(PEER_LISTENER),
     limiter: nodeSecurity.limiter,
-    jwt: nodeSecurity.jwt,
-    oidc: asSettingError(() => oidcSettingsOf(properties)),
+    jwt: requiresAuthentication ? nodeSecurity.provider.jwtOf() : null,
+    oidc: nodeSecurity.provider.signIn(),
     startupTicket: ticket === null || user === null ? undefined : { ticket, user },
     clusterId: parts.clusterId,
     secret: parts.secret,
     pathPrefix: parts.pathPrefix,
     logger,
   });
-}
-
-function asSettingError<Value>(read: () => Value): Value {
-  try {
-    return read();
-  } catch (error) {
-    throw new ListenerSettingError((error as Error).message, { cause: error });
-  }
 }
 
 /** null if the file is missing or invalid. The start-up ticket then signs no one in. */

@@ -1,12 +1,12 @@
 /** Builds the security of a node's Kafka listeners from its settings. */
-import { jwtValidator, type StoredPassword } from "@vitrine/authentication";
+import type { StoredPassword } from "@vitrine/authentication";
 import { authorizerSettings, type Logger, type NamedEndpoint } from "@vitrine/broker";
 import { INTERNAL_LISTENER, isLoopback, NODE_PRINCIPAL, PEER_LISTENER } from "@vitrine/core";
 import { clientSecurity, clusterSecurity, userAuthenticator } from "@vitrine/kafka-listener";
 import type { ListenerSecurity, ListenerTls, SaslAuthenticator } from "@vitrine/kafka-listener";
 import { parsePrincipalMapping, SASL_SERVER_MECHANISMS, type SaslMechanismName } from "@vitrine/security";
 import type { NodeConfig } from "../config.ts";
-import { readJwtSettings } from "./jwt-settings.ts";
+import { jaasOptions } from "./jaas-options.ts";
 import type { NodeSecurity } from "./node-security.ts";
 import { hasAuthorizer, isSecured, itemsOf, ListenerSettingError, listenerSettings } from "./protocols.ts";
 import { configuredName, overrideOf, protocolOf, usesSasl } from "./protocols.ts";
@@ -100,29 +100,29 @@ function readSasl({ name, host }: NamedEndpoint, isEncrypted: boolean, parts: Se
     else if (!isEncrypted && !mechanism.startsWith("SCRAM") && !isLoopback(host))
       logger("warn", `listener ${name} accepts ${mechanism} without TLS, which exposes credentials; use SASL_SSL`);
   }
-  const jwt = enabled.includes("OAUTHBEARER") ? readJwtSettings(settings("OAUTHBEARER")) : undefined;
-  if (jwt === null) throw invalid(name, "OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url");
+  const jwt = enabled.includes("OAUTHBEARER") ? nodeSecurity.provider.jwtOf(name) : undefined;
+  if (jwt === null)
+    throw invalid(
+      name,
+      "OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url or vitrine.oidc.issuer.url, and an audience",
+    );
   return userAuthenticator({
     mechanisms: new Map(enabled.map((mechanism) => [mechanism, integer("connections.max.reauth.ms", 0, mechanism)])),
     failureDelayMs: integer("connection.failed.authentication.delay.ms", 100),
     frameBytesMax: integer("sasl.server.max.receive.size", 524_288),
     credentialsOf: parts.credentialsOf,
     plainUsers: jaasUsers(overrideOf(config.properties, `${name}.PLAIN`, "sasl.jaas.config") ?? ""),
-    jwt: jwt ? jwtValidator(jwt) : null,
+    jwt: jwt ?? null,
     superUsers: authorizerSettings(config.properties).superUsers,
     limiter: nodeSecurity.limiter,
     clusterSecret: parts.secret,
   });
 }
 
-/** The `user_NAME="password"` options of a JAAS entry. Every option is matched, so that values are not searched. */
+/** The `user_NAME="password"` options of a JAAS entry. */
 export function jaasUsers(entry: string): Map<string, string> {
-  const word = String.raw`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[^\s"'=;]+`;
-  const unquoted = (text: string) => (/^["']/.test(text) ? text.slice(1, -1).replaceAll(/\\(.)/g, "$1") : text);
-  const users = new Map<string, string>();
-  for (const [, key, value] of entry.matchAll(new RegExp(String.raw`(${word})\s*=\s*(${word})`, "g")))
-    if (unquoted(key!).startsWith("user_")) users.set(unquoted(key!).slice("user_".length), unquoted(value!));
-  return users;
+  const users = [...jaasOptions(entry)].filter(([key]) => key.startsWith("user_"));
+  return new Map(users.map(([key, password]) => [key.slice("user_".length), password]));
 }
 
 function isSupported(mechanism: string): mechanism is SaslMechanismName {

@@ -2,13 +2,12 @@
  * The certificates, JWT validator and login limit of one process. Needs only the security settings, so the gateway and
  * the services use it too. Without such settings it reads no file and starts no timer.
  */
-import { type JwtValidator, jwtValidator } from "@vitrine/authentication";
 import { commonNameOf, type LoadedTls, ReloadingTls, subjectOf } from "@vitrine/certificates";
 import { TlsSettingError, type TlsSource } from "@vitrine/certificates";
 import { INTERNAL_SERVER_NAME, isReservedListener, PEER_LISTENER } from "@vitrine/core";
 import type { Logger, TlsChoice } from "@vitrine/kafka-connections";
 import { LoginLimiter } from "@vitrine/security";
-import { readJwtSettings } from "./jwt-settings.ts";
+import { IdentityProvider } from "./identity-provider.ts";
 import { configuredName, ListenerSettingError, listenerSettings, overrideOf } from "./protocols.ts";
 import { type Properties, protocolOf, usesTls } from "./protocols.ts";
 
@@ -19,8 +18,7 @@ export interface NodeSecurity {
   readonly tlsOf: (listenerName: string) => TlsSource | undefined;
   /** The current options for connections to peer and internal listeners; null if they do not use TLS. */
   readonly peerTls: () => TlsChoice;
-  /** null unless `sasl.oauthbearer.jwks.endpoint.url` is set. */
-  readonly jwt: JwtValidator | null;
+  readonly provider: IdentityProvider;
   /** Shared by the Kafka and HTTP listeners. */
   readonly limiter: LoginLimiter;
   /** When the certificate of each listener in use expires, by the wall clock. */
@@ -51,12 +49,12 @@ export function openNodeSecurity(properties: Properties, logger: Logger): NodeSe
       throw new ListenerSettingError(`listener ${name}: ${error.message}`);
     }
   };
-  const jwtSettings = readJwtSettings((name) => properties.get(name));
+  const provider = new IdentityProvider(properties, logger);
   const peer = tlsOf(PEER_LISTENER);
   return {
     tlsOf,
     peerTls: () => (peer ? { ...peer.options, servername: INTERNAL_SERVER_NAME } : null),
-    jwt: jwtSettings && jwtValidator(jwtSettings),
+    provider,
     limiter: new LoginLimiter(),
     certificates: () => [...sources].map(([listener, { expiresMs }]) => ({ listener, expiresMs })),
     reconfigure(dynamic) {
@@ -73,6 +71,7 @@ export function openNodeSecurity(properties: Properties, logger: Logger): NodeSe
       }
     },
     close() {
+      provider.close();
       for (const source of sources.values()) source.close();
     },
   };

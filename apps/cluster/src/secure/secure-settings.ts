@@ -1,5 +1,6 @@
 /** The broker settings of a secured cluster, and how they combine with the user's own settings. No I/O. */
-import { listenerSettings } from "@vitrine/app-broker/protocols";
+import { ListenerSettingError, listenerSettings } from "@vitrine/app-broker/protocols";
+import { readJwtSettings } from "@vitrine/app-broker/provider-settings";
 import {
   DEFAULT_CLIENT_LISTENER,
   HTTP_LISTENER,
@@ -109,9 +110,16 @@ export function planSecureSettings(given: Properties, worker: Properties = new M
     warnings.push(`${ALLOW_EVERYONE} is true, so every user has full access to resources that have no ACL.`);
   if (superUsers.includes("User:ANONYMOUS"))
     warnings.push(`${SUPER_USERS} includes User:ANONYMOUS, so clients that do not authenticate may do everything.`);
+  const mechanisms = ["SCRAM-SHA-256", "SCRAM-SHA-512"];
+  try {
+    if (readJwtSettings(given) !== null) mechanisms.push("OAUTHBEARER");
+  } catch (error) {
+    if (!(error instanceof ListenerSettingError)) throw error;
+    return refused(`${error.message}.`);
+  }
   const settings = {
     [PROTOCOL_MAP]: [...entries, ...[...own].map((name) => `${name}:SSL`)].join(","),
-    "sasl.enabled.mechanisms": given.get("sasl.enabled.mechanisms") ?? "SCRAM-SHA-256,SCRAM-SHA-512",
+    "sasl.enabled.mechanisms": given.get("sasl.enabled.mechanisms") ?? mechanisms.join(","),
     [SUPER_USERS]: [...new Set([`User:${ADMIN_USERNAME}`, ...superUsers])].join(";"),
     [RESERVED]: [...new Set([...serviceResources(worker), ...listOf(given.get(RESERVED), ",")])].join(","),
     ...ENFORCED,

@@ -122,6 +122,15 @@ export const SessionUser = Type.Object({
   method: literals(SIGN_IN_METHODS),
   expires_ms: Nullable(TimeMs),
   has_password: Type.Boolean({ description: "a user of this cluster, who can change it and create API tokens" }),
+  sso: Type.Optional(
+    Type.Object({
+      groups: Type.Array(Type.String(), { description: "the caller's provider groups that the settings name" }),
+      former_name: Type.Optional(Type.String({ description: "the JWT's sub claim, whose ACLs apply too" })),
+    }),
+  ),
+  api_token_max_days: Type.Optional(
+    Type.Integer({ description: "after an OIDC sign-in: the longest lifetime of a new API token; 0 allows none" }),
+  ),
   role: Nullable(RoleSchema),
   super_user: Type.Boolean(),
   allow_if_no_acl: Type.Boolean(),
@@ -173,7 +182,13 @@ const GRANTS_MAX = 50;
 
 export const CreateApiTokenBody = strictObject({
   name: Type.String({ minLength: 1, maxLength: 100, description: "a label, such as the program that uses it" }),
-  expires_in_days: Type.Optional(Type.Integer({ minimum: 1, maximum: 3_650, description: "default 90" })),
+  expires_in_days: Type.Optional(
+    Type.Integer({
+      minimum: 1,
+      maximum: 3_650,
+      description: "default 90; after an OIDC sign-in, at most vitrine.oidc.api.token.max.days",
+    }),
+  ),
   scope: Type.Optional(Type.Array(GrantBody, { minItems: 1, maxItems: GRANTS_MAX })),
 });
 export type CreateApiTokenBody = Static<typeof CreateApiTokenBody>;

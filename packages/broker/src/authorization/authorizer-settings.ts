@@ -1,6 +1,6 @@
 /** The settings of the authorizer. Only start-up settings count (BA10). */
 import { readPrincipal } from "@vitrine/core";
-import type { AuthorizerSettings } from "@vitrine/security";
+import { type AuthorizerSettings, groupRolesIn } from "@vitrine/security";
 
 const STANDARD_AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 const RESERVED = "vitrine.admin.resources";
@@ -14,10 +14,12 @@ export function hasAuthorizer(properties: Properties): boolean {
 
 export function authorizerSettings(properties: Properties): AuthorizerSettings {
   const reserved = listSetting(properties, RESERVED, ",").flatMap((entry) => readResource(entry) ?? []);
+  const groupRoles = groupRolesIn(properties);
   return {
     superUsers: new Set(listSetting(properties, "super.users", ";")),
     allowIfNoAcl: setting(properties, "allow.everyone.if.no.acl.found").toLowerCase() === "true",
     ...(reserved.length > 0 && { reserved }),
+    ...(groupRoles.size > 0 && { groupRoles }),
   };
 }
 

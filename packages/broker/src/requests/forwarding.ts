@@ -3,9 +3,9 @@
  * version of every request has. Kafka wraps such requests in an Envelope. Vitrine's peers trust each other, and this
  * avoids another copy of a large write.
  *
- * The client id is a series of optional fields, each with its length: `for:10:User:alice`, `with:` (host and token
- * scope; present for a user if the sender has an authorizer), `by:` (the actor). The sender's own id follows. A client's
- * id always comes after `client:`, so that it is never read as a field (BA11).
+ * The client id is a series of optional fields, each with its length: `for:10:User:alice`, `with:` (host, token
+ * scope and SSO claims; present for a user if the sender has an authorizer), `by:` (the actor). The sender's own id
+ * follows. A client's id always comes after `client:`, so that it is never read as a field (BA11).
  */
 import { ANONYMOUS, type Actor, isNode, type Principal, principalText, readPrincipal } from "@vitrine/core";
 import { type ApiRequest, HTTP_CLIENT_ID, type RequestContext } from "../ports.ts";
@@ -24,9 +24,9 @@ export const ORIGIN_PREFIX = "client:";
 export function onBehalf(request: ApiRequest, principal: Principal, hasAuthorizer = false): ApiRequest {
   const text = principalText(principal);
   if (!hasAuthorizer && (isNode(principal) || text === principalText(ANONYMOUS))) return request;
-  const { host, scope } = principal;
+  const { host, scope, sso } = principal;
   const hasLimits = hasAuthorizer && (!isNode(principal) || scope !== undefined);
-  const limits = hasLimits ? field("with", JSON.stringify({ host, scope })) : "";
+  const limits = hasLimits ? field("with", JSON.stringify({ host, scope, sso })) : "";
   return { ...request, clientId: `${field("for", text)}${limits}${request.clientId ?? ""}` };
 }
 
@@ -48,7 +48,7 @@ export function received(request: ApiRequest, from: RequestContext): readonly [A
   const isForCaller = author !== null || acting !== null || rest === HTTP_CLIENT_ID || rest.startsWith(ORIGIN_PREFIX);
   if (!isForCaller) return [request, from];
   const named = (author && readPrincipal(author.text)) ?? ANONYMOUS;
-  const principal = limits ? { ...(JSON.parse(limits.text) as Pick<Principal, "host" | "scope">), ...named } : named;
+  const principal = limits ? { ...(JSON.parse(limits.text) as Partial<Principal>), ...named } : named;
   return [
     rest === clientId ? request : { ...request, clientId: rest },
     {

@@ -10,6 +10,7 @@ import { actorOf } from "../access/caller.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { passwordLoginOf } from "../security/accounts.ts";
+import type { Authenticator } from "../security/authenticator.ts";
 import { INVALID_TOKEN } from "../security/rejections.ts";
 import {
   authenticatorOf,
@@ -156,16 +157,18 @@ function sessionReply(context: HttpContext, caller: Pick<FastifyRequest, "header
   const { authenticator, local } = context.security ?? {};
   if (authenticator === undefined && local?.isEnabled !== true) return { control };
   const methods = authenticator?.oidc ? (["password", "oidc"] as const) : (["password"] as const);
-  const user = identity === SIGNED_OUT ? null : sessionUser(identity, authenticator?.accounts.tokens !== undefined);
+  const user = identity === SIGNED_OUT ? null : sessionUser(identity, authenticator);
   return { control, security: { sign_in: authenticator === undefined ? [] : [...methods], user } };
 }
 
-function sessionUser(identity: Identity, managesAccounts: boolean): SessionUser {
+function sessionUser(identity: Identity, authenticator: Authenticator | undefined): SessionUser {
+  const managesAccounts = authenticator?.accounts.tokens !== undefined;
+  const tokenMaxDays = authenticator?.ssoTokenMaxDays(identity) ?? null;
   const { principal, method, expiresMs } = identity;
   const { acls, isSuperUser, allowIfNoAcl, reserved } = identity.permissions.rules();
   const text = principalText(principal);
   // A page token is given to strangers, who must not learn the names of its creator's other resources.
-  const { scope } = principal;
+  const { scope, sso } = principal;
   const shown = scope === undefined ? acls : acls.filter((acl) => affectsScope(acl, scope));
   const shownReserved = reserved
     ?.filter((one) => scope === undefined || affectsScope({ ...reservedPattern(one), operation: "ALL" }, scope))
@@ -176,6 +179,10 @@ function sessionUser(identity: Identity, managesAccounts: boolean): SessionUser 
     method,
     expires_ms: expiresMs,
     has_password: managesAccounts && passwordLoginOf(identity) !== null,
+    ...(sso && {
+      sso: { groups: [...sso.groups], ...(sso.formerName !== undefined && { former_name: sso.formerName }) },
+    }),
+    ...(tokenMaxDays !== null && { api_token_max_days: tokenMaxDays }),
     role: roleOf(shown, text),
     super_user: isSuperUser,
     allow_if_no_acl: allowIfNoAcl,

@@ -1,5 +1,5 @@
 /** Where a server's users come from: this cluster's metadata, or an attached Apache Kafka cluster. */
-import type { Actor, ApiToken, Principal } from "@vitrine/core";
+import type { Actor, ApiToken, Principal, SsoClaims } from "@vitrine/core";
 import type { Identity } from "@vitrine/http-server";
 import type { Permissions } from "@vitrine/security";
 
@@ -40,6 +40,7 @@ export interface Login {
   /** null if the identity provider authenticated the user, even if the name also has a password (HA12). */
   readonly fingerprint: string | null;
   readonly apiTokenId?: string;
+  readonly sso?: SsoClaims;
 }
 
 /** The identity of a user whose credentials this process has verified. */

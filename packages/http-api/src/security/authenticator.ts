@@ -2,17 +2,16 @@
 import { hash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import type { SignInMethod } from "@vitrine/api";
-import { type JwtResult, type JwtValidator, principalOfNodeAuthorization } from "@vitrine/authentication";
-import { ANONYMOUS, canonicalAddress, type Grant, NODE_PRINCIPAL } from "@vitrine/core";
-import type { Authentication, Credentials, Unauthenticated } from "@vitrine/http-server";
+import { admitsGroups, type JwtResult, type JwtValidator, principalOfNodeAuthorization } from "@vitrine/authentication";
+import { ANONYMOUS, canonicalAddress, type Grant, NODE_PRINCIPAL, type SsoClaims, userNames } from "@vitrine/core";
+import type { Authentication, Credentials, Identity, Unauthenticated } from "@vitrine/http-server";
 import type { LoginLimiter } from "@vitrine/security";
 import type { FastifyRequest } from "fastify";
-import type { Accounts, Login, UserIdentity } from "./accounts.ts";
+import { type Accounts, type Login, loginOf, type UserIdentity } from "./accounts.ts";
 import { Cookie, type CookieSite, mayUseSessionCookie } from "./cookies.ts";
 import { type FailureLog, failureLog, type Logger } from "./failure-log.ts";
 import { JwtChecks } from "./jwt-checks.ts";
-import type { OidcSettings } from "./oidc-settings.ts";
-import { OidcSignIn } from "./oidc-sign-in.ts";
+import { type OidcSettings, OidcSignIn } from "./oidc-sign-in.ts";
 import { PasswordChecks } from "./password-checks.ts";
 import * as rejections from "./rejections.ts";
 import { SESSION_MS, Sessions } from "./sessions.ts";
@@ -114,8 +113,9 @@ export class Authenticator {
     const check = this.#jwts.check(token);
     if (check === null) return rejections.unavailable("too many tokens are waiting to be validated; retry");
     return andThen(check, (result: JwtResult) => {
+      if (!result.ok && result.isRetriable) return rejections.unavailable(result.reason);
       if (!result.ok) return reject(`invalid JWT: ${result.reason}`);
-      const login = this.providerLogin(result.subject);
+      const login = this.providerLogin(result.subject, result.sso);
       if (login === null) return reject(`the JWT's subject ${result.subject} is reserved for a local user`);
       const identity = this.identityOf(request, login, "oidc", result);
       return identity.isValid() ? identity : reject("invalid JWT: it has expired");
@@ -126,11 +126,18 @@ export class Authenticator {
     return this.#passwords.check({ user, password, address: this.addressOf(request), connection: request.socket });
   }
 
-  /** HA12: null if the name is reserved. */
-  providerLogin(user: string): Login | null {
+  /** HA12: null if a name is reserved. */
+  providerLogin(user: string, sso?: SsoClaims): Login | null {
     const { accounts } = this;
-    const isLocalSuperUser = accounts.isSuperUser?.(user) !== false && accounts.fingerprintOf(user) !== null;
-    return user === ANONYMOUS.name || isLocalSuperUser ? null : { user, fingerprint: null };
+    const isReserved = (name: string) =>
+      name === ANONYMOUS.name || (accounts.isSuperUser?.(name) !== false && accounts.fingerprintOf(name) !== null);
+    return userNames(user, sso).some(isReserved) ? null : { user, fingerprint: null, ...(sso && { sso }) };
+  }
+
+  /** HA12: the longest lifetime of the caller's API tokens; null unless it has a session from an OIDC sign-in. */
+  ssoTokenMaxDays(identity: Identity): number | null {
+    const isSsoSession = identity.method === "session" && loginOf(identity)?.fingerprint === null;
+    return isSsoSession ? (this.oidc?.settings.apiTokenMaxDays ?? null) : null;
   }
 
   /** HA17: false only if nothing could authenticate this user. An attached cluster has no list of tokens or users. */
@@ -144,16 +151,26 @@ export class Authenticator {
 
   identityOf(request: AuthenticatedRequest, login: Login, method: SignInMethod, limits: Limits = {}): UserIdentity {
     const { accounts } = this;
-    const { user, fingerprint, apiTokenId } = login;
+    const { user, fingerprint, apiTokenId, sso } = login;
     const { scope, expiresMs = null, isOpen } = limits;
-    const principal = { type: "User", name: user, host: this.addressOf(request), ...(scope && { scope }) };
+    const principal = {
+      type: "User",
+      name: user,
+      host: this.addressOf(request),
+      ...(scope && { scope }),
+      ...(sso && { sso }),
+    };
+    // A token may be older than the list of allowed groups.
+    const isAdmitted = () => this.oidc === null || admitsGroups(this.oidc.settings.claims, sso?.groups ?? []);
+    // An API token outlives a password change. Deleting the user revokes it.
     const isSameAccount = () =>
-      fingerprint === null ? this.providerLogin(user) !== null : accounts.fingerprintOf(user) === fingerprint;
+      fingerprint === null
+        ? this.providerLogin(user, sso) !== null && isAdmitted()
+        : method === "api-token" || accounts.fingerprintOf(user) === fingerprint;
     const isValid = () =>
       (expiresMs === null || Date.now() < expiresMs) &&
       (apiTokenId === undefined || accounts.tokens?.all().has(apiTokenId) === true) &&
-      // An API token outlives a password change. Deleting the user revokes it.
-      (method === "api-token" || isSameAccount()) &&
+      isSameAccount() &&
       isOpen?.() !== false;
     return { principal, method, permissions: accounts.permissionsOf(principal), expiresMs, isValid, login };
   }

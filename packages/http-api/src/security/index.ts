@@ -2,6 +2,6 @@
 export type { Accounts, TokenStore } from "./accounts.ts";
 export { administratorsOnly, type ApiSecurityOptions, createApiSecurity } from "./create-security.ts";
 export { nodeSocket } from "./node-socket.ts";
-export { oidcSettingsOf } from "./oidc-settings.ts";
+export type { OidcSettings } from "./oidc-sign-in.ts";
 export { andThen } from "./authenticator.ts";
 export * as rejections from "./rejections.ts";

@@ -42,15 +42,20 @@ export function oidcRoutes(app: FastifyInstance, context: HttpContext): void {
       const { authenticator, oidc } = enabled();
       if (!authenticator.accounts.isLoaded()) rejectUnauthenticated(NOT_LOADED);
       reply.headers({ "set-cookie": oidc.cookie.clear(request.headers), "cache-control": "no-store" });
+      const fail = (reason: string, fragment = "oidc-failed") => {
+        authenticator.logFailure(`OIDC sign-in failed: ${reason}`, authenticator.addressOf(request));
+        // The console explains the fragment.
+        return reply.redirect(`/#${fragment}`, 303);
+      };
       try {
         const { user, next } = await oidc.finish(request.headers, new URL(request.url, "http://x").search);
-        const login = authenticator.providerLogin(user);
-        if (login === null) throw new Error(`${user} is reserved for a local user, who must sign in with a password`);
+        if (!user.ok) return fail(user.reason, user.isOutsideGroups && "oidc-not-allowed");
+        const login = authenticator.providerLogin(user.subject, user.sso);
+        if (login === null)
+          return fail(`${user.subject} is reserved for a local user, who must sign in with a password`);
         return reply.header("set-cookie", authenticator.signIn(request, login).cookie).redirect(next, 303);
       } catch (error) {
-        authenticator.logFailure(`OIDC sign-in failed: ${reasonOf(error)}`, authenticator.addressOf(request));
-        // The console explains the fragment.
-        return reply.redirect("/#oidc-failed", 303);
+        return fail(reasonOf(error));
       }
     },
   });

@@ -4,10 +4,27 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import { type Expiring, signClaims, verifyClaims } from "@vitrine/authentication";
-import { ownValue } from "@vitrine/core";
-import type { Configuration } from "openid-client";
+import { checkClaims, claimAt, type ClaimResult, type ClaimRules, type Claims } from "@vitrine/authentication";
+import type { ClientAuth, Configuration } from "openid-client";
 import { Cookie, type CookieSite } from "./cookies.ts";
-import type { OidcSettings } from "./oidc-settings.ts";
+
+export interface OidcSettings {
+  readonly issuerUrl: URL;
+  readonly clientId: string;
+  /** null for a public client. */
+  readonly clientSecret: string | null;
+  /** null: `/oidc/callback` at the address that the browser used. */
+  readonly redirectUrl: URL | null;
+  /** null: `profile` and `email`, and `groups` if it is needed and the provider offers it. */
+  readonly scopes: readonly string[] | null;
+  readonly claims: ClaimRules;
+  readonly apiTokenMaxDays: number;
+  /** Trusts the provider's CA. */
+  readonly fetch: typeof fetch;
+}
+
+/** One for each way to send the client secret, the most promising first. */
+type Configurations = readonly [Configuration, Configuration?];
 
 interface Flow extends Expiring {
   readonly verifier: string;
@@ -24,15 +41,15 @@ const EXCHANGES_MAX = 50;
 export class OidcSignIn {
   /** Lax, because a Strict cookie is not sent when the provider redirects back. */
   readonly cookie: Cookie;
-  readonly #settings: OidcSettings;
+  readonly settings: OidcSettings;
   readonly #site: CookieSite;
   readonly #secret: string;
-  #configuration: Promise<Configuration> | null = null;
+  #configurations: Promise<Configurations> | null = null;
   #exchanges = 0;
 
   constructor(settings: OidcSettings, site: CookieSite, secret: string) {
     this.cookie = new Cookie("vitrine_oidc", "Lax", site);
-    this.#settings = settings;
+    this.settings = settings;
     this.#site = site;
     this.#secret = secret;
   }
@@ -47,9 +64,15 @@ export class OidcSignIn {
       next,
       expiresMs: Date.now() + FLOW_MS,
     };
-    const location = client.buildAuthorizationUrl(await this.#discover(), {
+    const [configuration] = await this.#discover();
+    const { scopes, claims } = this.settings;
+    // Providers reject a scope that they do not know.
+    const usesGroups =
+      claims.knownGroups.length > 0 && configuration.serverMetadata().scopes_supported?.includes("groups");
+    const requested = scopes ?? ["profile", "email", ...(usesGroups ? ["groups"] : [])];
+    const location = client.buildAuthorizationUrl(configuration, {
       redirect_uri: this.#redirectUrl(headers).href,
-      scope: this.#settings.scope,
+      scope: [...new Set(["openid", ...requested])].join(" "),
       state: flow.state,
       nonce: flow.nonce,
       code_challenge: await client.calculatePKCECodeChallenge(flow.verifier),
@@ -60,7 +83,7 @@ export class OidcSignIn {
   }
 
   /** `query` is that of the callback request. Rejects unless the provider confirms this browser's sign-in. */
-  async finish(headers: IncomingHttpHeaders, query: string): Promise<{ user: string; next: string }> {
+  async finish(headers: IncomingHttpHeaders, query: string): Promise<{ user: ClaimResult; next: string }> {
     const flow = verifyClaims(this.#secret, PURPOSE, this.cookie.read(headers) ?? "") as Flow | null;
     if (flow === null) throw new Error("this browser has not started a sign-in in the last 10 minutes");
     if (this.#exchanges >= EXCHANGES_MAX) throw new Error("too many sign-ins are in progress");
@@ -74,46 +97,64 @@ export class OidcSignIn {
     }
   }
 
-  async #exchange(callback: URL, flow: Flow): Promise<string> {
+  async #exchange(callback: URL, flow: Flow): Promise<ClaimResult> {
     const client = await import("openid-client");
-    const configuration = await this.#discover();
-    const tokens = await client.authorizationCodeGrant(configuration, callback, {
-      pkceCodeVerifier: flow.verifier,
-      expectedState: flow.state,
-      expectedNonce: flow.nonce,
+    const [preferred, other] = await this.#discover();
+    const checks = { pkceCodeVerifier: flow.verifier, expectedState: flow.state, expectedNonce: flow.nonce };
+    // Discovery lists the provider's methods, but not the one for which this client is registered.
+    const tokens = await client.authorizationCodeGrant(preferred, callback, checks).catch(async (error: unknown) => {
+      if (other === undefined || !isClientRejected(error)) throw error;
+      const granted = await client.authorizationCodeGrant(other, callback, checks);
+      this.#configurations = Promise.resolve([other, preferred]);
+      return granted;
     });
-    const { usernameClaim } = this.#settings;
+    const rules = this.settings.claims;
     const idToken = tokens.claims()!;
+    const lacks = (claim: string) => claimAt(idToken, claim) === undefined;
+    const isIncomplete = lacks(rules.usernameClaim) || (rules.knownGroups.length > 0 && lacks(rules.groupsClaim));
+    if (!isIncomplete || preferred.serverMetadata().userinfo_endpoint === undefined) return checkClaims(idToken, rules);
     // Some providers return profile claims only from their UserInfo endpoint.
-    const claims: Readonly<Record<string, unknown>> = Object.hasOwn(idToken, usernameClaim)
-      ? idToken
-      : await client.fetchUserInfo(configuration, tokens.access_token, idToken.sub);
-    const user = ownValue(claims, usernameClaim);
-    if (typeof user !== "string" || user.trim() === "")
-      throw new Error(`the provider returned no "${usernameClaim}" claim; check vitrine.oidc.username.claim`);
-    if (usernameClaim === "email" && String(claims["email_verified"]) === "false")
-      throw new Error("the provider has not verified the email address");
-    return user;
+    const profile: Claims = await client.fetchUserInfo(preferred, tokens.access_token, idToken.sub);
+    // The source of the name takes precedence, so that `email_verified` describes the same address.
+    return checkClaims(lacks(rules.usernameClaim) ? { ...idToken, ...profile } : { ...profile, ...idToken }, rules);
   }
 
   /** A failure is not cached, so the provider may start later than this server. */
-  #discover(): Promise<Configuration> {
-    const { issuerUrl, clientId, clientSecret } = this.#settings;
-    return (this.#configuration ??= import("openid-client")
-      .then((client) => {
-        // The settings allow http only on loopback.
-        const insecure = issuerUrl.protocol === "http:" ? [client.allowInsecureRequests] : [];
-        const options = { timeout: TIMEOUT_SECONDS, execute: [...insecure, client.enableNonRepudiationChecks] };
-        return client.discovery(issuerUrl, clientId, clientSecret ?? undefined, undefined, options);
-      })
-      .catch((error: unknown) => {
-        this.#configuration = null;
-        throw error;
-      }));
+  #discover(): Promise<Configurations> {
+    return (this.#configurations ??= discover(this.settings).catch((error: unknown) => {
+      this.#configurations = null;
+      throw error;
+    }));
   }
 
   #redirectUrl({ host = "" }: IncomingHttpHeaders): URL {
     const { isHttps, pathPrefix } = this.#site;
-    return new URL(this.#settings.redirectUrl ?? `${isHttps ? "https" : "http"}://${host}${pathPrefix}/oidc/callback`);
+    return new URL(this.settings.redirectUrl ?? `${isHttps ? "https" : "http"}://${host}${pathPrefix}/oidc/callback`);
   }
+}
+
+async function discover({ issuerUrl, clientId, clientSecret, fetch }: OidcSettings): Promise<Configurations> {
+  const client = await import("openid-client");
+  // The settings allow http only on loopback.
+  const insecure = issuerUrl.protocol === "http:" ? [client.allowInsecureRequests] : [];
+  const configure = (authentication: ClientAuth) =>
+    client.discovery(issuerUrl, clientId, undefined, authentication, {
+      timeout: TIMEOUT_SECONDS,
+      execute: [...insecure, client.enableNonRepudiationChecks],
+      [client.customFetch]: (url, options) => fetch(url, options as RequestInit),
+    });
+  if (clientSecret === null) return [await configure(client.None())];
+  // The library also escapes `-`, `_` and `.`, which fails with providers that do not decode the header.
+  const credentials = btoa(`${encodeURIComponent(clientId)}:${encodeURIComponent(clientSecret)}`);
+  const [post, basic] = await Promise.all([
+    configure(client.ClientSecretPost(clientSecret)),
+    configure((_server, _client, _body, headers) => headers.set("authorization", `Basic ${credentials}`)),
+  ]);
+  const offersPost = post.serverMetadata().token_endpoint_auth_methods_supported?.includes("client_secret_post");
+  return offersPost ? [post, basic] : [basic, post];
+}
+
+function isClientRejected(failure: unknown): boolean {
+  const { status, error } = failure as { readonly status?: unknown; readonly error?: unknown };
+  return status === 401 || (status === 400 && error !== "invalid_grant");
 }

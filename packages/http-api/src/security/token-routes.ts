@@ -22,8 +22,9 @@ import type { HttpContext } from "../options.ts";
 import { addRoute } from "../routes/add-route.ts";
 import { ListQuery, page } from "../routes/page.ts";
 import { bodies, replies } from "../routes/schemas.ts";
-import { loginOf, type TokenStore } from "./accounts.ts";
-import { authenticatorOf, rejectMethod, requirePasswordLogin, requireScopes, unsupported } from "./requirements.ts";
+import { loginOf, passwordLoginOf, type TokenStore } from "./accounts.ts";
+import { CREDENTIALS_ENDED } from "./rejections.ts";
+import { authenticatorOf, rejectMethod, rejectUnauthenticated, requireScopes, unsupported } from "./requirements.ts";
 import { checkedScope, pageTokenScope } from "./token-scope.ts";
 import { newApiToken } from "./tokens.ts";
 
@@ -53,7 +54,7 @@ export function tokenRoutes(app: FastifyInstance, context: HttpContext): void {
   });
 
   addRoute(app, "POST", "/tokens", {
-    permission: { checkedBy: "requires a password; the token has at most the caller's permissions" },
+    permission: { checkedBy: "requires a password or a session; the token has at most the caller's permissions" },
     tags: ["security"],
     operationId: "createToken",
     summary: "Create an API token with your permissions, or with some of them",
@@ -62,12 +63,12 @@ export function tokenRoutes(app: FastifyInstance, context: HttpContext): void {
     async handler(request, reply) {
       const tokens = store();
       const body = await readJson(request.raw, CreateApiTokenBody, bodyLimits);
-      const { user: owner } = requirePasswordLogin(request.identity, "create an API token");
+      const { days, ...creator } = tokenTerms(context, request.identity, body.expires_in_days);
       if (body.scope !== undefined) requireScopes(context);
       const scope = body.scope === undefined ? null : checkedScope(body.scope.map(grantOfRow));
       const createdMs = Date.now();
-      const expiresMs = createdMs + (body.expires_in_days ?? API_TOKEN_DAYS) * DAY_MS;
-      const { text, stored } = newApiToken({ owner, name: body.name, createdMs, expiresMs, scope });
+      const expiresMs = createdMs + days * DAY_MS;
+      const { text, stored } = newApiToken({ ...creator, name: body.name, createdMs, expiresMs, scope });
       await tokens.change(stored.id, stored, actorOf(request));
       const created: CreatedApiToken = { ...tokenRow(stored), token: text };
       return reply.code(201).header("cache-control", "no-store").send(created);
@@ -117,6 +118,25 @@ export function tokenRoutes(app: FastifyInstance, context: HttpContext): void {
       return reply.code(201).header("cache-control", "no-store").send(created);
     },
   });
+}
+
+/** HA10, HA12. Call it after reading the body, which a caller can delay until its credentials have been revoked. */
+function tokenTerms(
+  context: HttpContext,
+  identity: Identity,
+  requestedDays: number | undefined,
+): Pick<ApiToken, "owner" | "sso"> & { readonly days: number } {
+  if (!identity.isValid()) rejectUnauthenticated(CREDENTIALS_ENDED);
+  const { name: owner, sso = { groups: [] } } = identity.principal;
+  if (passwordLoginOf(identity) !== null) return { owner, days: requestedDays ?? API_TOKEN_DAYS };
+  const maxDays = authenticatorOf(context).ssoTokenMaxDays(identity);
+  if (maxDays === null)
+    rejectMethod("a token cannot create an API token; use a password, or sign in to the console and create it there");
+  if (maxDays === 0) rejectMethod("SSO users cannot create API tokens, because vitrine.oidc.api.token.max.days is 0");
+  const days = requestedDays ?? Math.min(API_TOKEN_DAYS, maxDays);
+  if (days <= maxDays) return { owner, sso, days };
+  const detail = `expires_in_days is ${days}, but an SSO user may choose at most ${maxDays} (vitrine.oidc.api.token.max.days)`;
+  return rejectRequest({ status: 422, slug: "token-lifetime", title: "Token lifetime too long", detail });
 }
 
 /** A limited API token manages only itself, and a page token nothing. */

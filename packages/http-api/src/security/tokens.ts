@@ -8,7 +8,7 @@ import {
   unpackScope,
   verifyClaims,
 } from "@vitrine/authentication";
-import type { ApiToken, Grant } from "@vitrine/core";
+import type { ApiToken, Grant, SsoClaims } from "@vitrine/core";
 import type { Accounts, Login } from "./accounts.ts";
 
 export interface VerifiedToken {
@@ -21,6 +21,7 @@ interface PageClaims extends Expiring {
   readonly user: string;
   readonly stamp: string;
   readonly parent?: string;
+  readonly sso?: SsoClaims;
   readonly scope: PackedScope;
 }
 
@@ -44,9 +45,11 @@ export function verifyApiToken(accounts: Accounts, text: string): VerifiedToken 
   if (token === undefined || token.expiresMs <= Date.now()) return null;
   const expected = Buffer.from(token.secretHash, "base64url");
   const given = hash("sha256", secret, "buffer");
-  const fingerprint = accounts.fingerprintOf(token.owner);
-  if (expected.length !== given.length || !timingSafeEqual(expected, given) || fingerprint === null) return null;
-  return { login: { user: token.owner, fingerprint, apiTokenId: id }, scope: token.scope, expiresMs: token.expiresMs };
+  if (expected.length !== given.length || !timingSafeEqual(expected, given)) return null;
+  const { owner: user, sso, scope, expiresMs } = token;
+  const fingerprint = sso ? null : accounts.fingerprintOf(user);
+  if (!sso && fingerprint === null) return null;
+  return { login: { user, fingerprint, apiTokenId: id, ...(sso && { sso }) }, scope, expiresMs };
 }
 
 export function newPageToken(secret: string, login: Login, scope: readonly Grant[], expiresMs: number): string {
@@ -54,6 +57,7 @@ export function newPageToken(secret: string, login: Login, scope: readonly Grant
     user: login.user,
     stamp: stampOf(secret, login.fingerprint),
     ...(login.apiTokenId !== undefined && { parent: login.apiTokenId }),
+    ...(login.sso && { sso: login.sso }),
     scope: packScope(scope),
     expiresMs,
   };
@@ -64,11 +68,11 @@ export function newPageToken(secret: string, login: Login, scope: readonly Grant
 export function verifyPageToken(secret: string, accounts: Accounts, text: string): VerifiedToken | null {
   const claims = verifyClaims(secret, PAGE_PURPOSE, text.slice(PAGE_TOKEN_PREFIX.length)) as PageClaims | null;
   if (claims === null) return null;
-  const { user, stamp, parent, scope, expiresMs } = claims;
+  const { user, stamp, parent, sso, scope, expiresMs } = claims;
   // A token that a user of the identity provider created does not depend on a password.
   const fingerprint = stamp === "" ? null : accounts.fingerprintOf(user);
   if (stamp !== stampOf(secret, fingerprint)) return null;
-  const login = { user, fingerprint, ...(parent !== undefined && { apiTokenId: parent }) };
+  const login = { user, fingerprint, ...(parent !== undefined && { apiTokenId: parent }), ...(sso && { sso }) };
   return { login, scope: unpackScope(scope), expiresMs };
 }
 

@@ -4,7 +4,7 @@ import { ApiKey, apiName, decodeRequest, encodeResponseParts, type RequestNumber
 import { newApiVersionsResponse, newSaslAuthenticateResponse, newSaslHandshakeResponse } from "@vitrine/protocol";
 import type { SaslAuthenticateRequest, SaslHandshakeRequest } from "@vitrine/protocol";
 import { type SaslRequestKind, SaslSession, type SaslStep } from "@vitrine/security";
-import type { SaslAuthenticator, SaslConnection } from "./listener-security.ts";
+import type { Login, SaslAuthenticator, SaslConnection } from "./listener-security.ts";
 
 type Frame = readonly Uint8Array[];
 
@@ -31,7 +31,7 @@ export class SaslGate {
   readonly #authenticator: SaslAuthenticator;
   readonly #host: SaslGateHost;
   readonly #session: SaslSession;
-  #isCurrent: (() => boolean) | undefined;
+  #login: Login | undefined;
 
   constructor(authenticator: SaslAuthenticator, host: SaslGateHost) {
     this.#authenticator = authenticator;
@@ -45,7 +45,7 @@ export class SaslGate {
 
   /** Whether the password that this connection authenticated with was changed or deleted. */
   get isRevoked(): boolean {
-    return this.#isCurrent?.() === false;
+    return this.#login?.isCurrent?.() === false;
   }
 
   /** Handles a frame that is only a token. Such an exchange cannot report errors. */
@@ -114,7 +114,10 @@ export class SaslGate {
       const reason = `failed to authenticate: ${step.message}${step.detail === undefined ? "" : ` (${step.detail})`}`;
       return host.reject(reason, authenticator.failureDelayMs, () => respond(step));
     }
-    if (step.type === "authenticated") host.authenticated(authenticator.principalOf(step.user, host.host));
+    if (step.type === "authenticated") {
+      const sso = this.#login?.type === "accepted" && this.#login.sso;
+      host.authenticated({ ...authenticator.principalOf(step.user, host.host), ...(sso && { sso }) });
+    }
     if (step.type !== "verify") return respond(step);
     authenticator
       .verify(step.claim, host)
@@ -122,7 +125,7 @@ export class SaslGate {
         if (host.isClosed()) return;
         // Clients retry after a close, but not after an authentication error.
         if (login === null) return host.reject("could not authenticate, because too many logins are waiting");
-        this.#isCurrent = login.isCurrent;
+        this.#login = login;
         this.#advance(this.#session.verified(login, performance.now()), respond);
       })
       .catch((error: unknown) => host.crashed(error));

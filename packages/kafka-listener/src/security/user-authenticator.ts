@@ -1,5 +1,6 @@
 /** Verifies the users of a SASL client listener, within the login limit (SA40 to SA44). */
 import { type JwtValidator, type StoredPassword, verifyPassword } from "@vitrine/authentication";
+import { userNames } from "@vitrine/core";
 import { type LoginLimiter, OAuthBearerServer, PLAIN_SERVER, ScramServer } from "@vitrine/security";
 import type { SaslClaim, SaslMechanismName, ServerMechanism } from "@vitrine/security";
 import { shortText } from "../connected-client.ts";
@@ -98,11 +99,12 @@ async function verifyToken(token: string, options: UserAuthenticatorOptions): Pr
   const result = (await options.jwt?.(token)) ?? { ok: false, reason: "no JWKS URL is configured" };
   const invalid = (detail: string): Login => ({ type: "invalid", message: "invalid token", detail: shortText(detail) });
   if (!result.ok) return invalid(result.reason);
-  const { subject: user, expiresMs } = result;
+  const { subject: user, expiresMs, sso } = result;
   // A provider's user called `admin` must not become this cluster's administrator (SA44).
-  const isCurrent = () => !options.superUsers.has(`User:${user}`) || !hasPassword(user, options);
+  const isCurrent = () =>
+    userNames(user, sso).every((name) => !options.superUsers.has(`User:${name}`) || !hasPassword(name, options));
   if (!isCurrent()) return invalid(`the subject ${user} is reserved for a local user`);
-  return { type: "accepted", user, validForMs: expiresMs - Date.now(), isCurrent };
+  return { type: "accepted", user, validForMs: expiresMs - Date.now(), isCurrent, sso };
 }
 
 function hasPassword(user: string, { credentialsOf, plainUsers }: UserAuthenticatorOptions): boolean {

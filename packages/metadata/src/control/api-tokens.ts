@@ -26,8 +26,8 @@ export function removeApiTokens(draft: Draft, isRemoved: (token: ApiToken) => bo
   draft.add(removed.map(({ id }) => apiTokenRecord({ id, token: null })));
 }
 
-function rejectionOf(image: MetadataImage, { owner }: ApiToken): Refusal | null {
-  if (!hasScramCredential(image, owner))
+function rejectionOf(image: MetadataImage, { owner, sso }: ApiToken): Refusal | null {
+  if (sso === undefined && !hasScramCredential(image, owner))
     return refuse("INVALID_REQUEST", `Only users with a password can have API tokens, and ${owner} has none.`);
   const count = [...image.apiTokens.values()].filter((token) => token.owner === owner).length;
   if (count < TOKENS_PER_USER_MAX) return null;

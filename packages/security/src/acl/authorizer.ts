@@ -8,9 +8,11 @@ import {
   isNode,
   type Principal,
   principalText,
+  userNames,
 } from "@vitrine/core";
 import { AclIndex, type IndexedAcl } from "./acl-index.ts";
 import { covers, coversAll, includesOperation, isInScope, topicOfSubject } from "./patterns.ts";
+import { aclsOfRole, hasRole, type Role, ROLES } from "./roles.ts";
 
 export type Resource = Pick<Grant, "resourceType" | "resourceName">;
 
@@ -21,6 +23,8 @@ export interface AuthorizerSettings {
   readonly allowIfNoAcl: boolean;
   /** `vitrine.admin.resources` (AC16). A name that ends with `*` is a prefix. */
   readonly reserved?: readonly Resource[] | undefined;
+  /** The roles of an identity provider's groups (AC17). */
+  readonly groupRoles?: ReadonlyMap<string, Role>;
 }
 
 export interface Decision {
@@ -61,16 +65,22 @@ export class Authorizer {
   readonly #index: AclIndex;
   readonly #settings: AuthorizerSettings;
   readonly #reserved: readonly Omit<Grant, "operation">[];
+  /** The roles that groups have, highest first. */
+  readonly #roles: readonly { readonly role: Role; readonly index: AclIndex }[];
+  /** Only principals that have ACLs are cached, which bounds it. */
+  readonly #hasAdminAcls = new Map<string, boolean>();
 
   constructor(acls: Iterable<Acl>, settings: AuthorizerSettings) {
     this.#index = new AclIndex(acls);
     this.#settings = settings;
     this.#reserved = settings.reserved?.map(reservedPattern) ?? [];
+    const roles = settings.groupRoles?.size ? ROLES.toReversed() : [];
+    this.#roles = roles.map((role) => ({ role, index: new AclIndex(aclsOfRole(role, ALL_USERS)) }));
   }
 
   /** AC1. A token's scope still limits a super user. */
   isSuperUser(principal: Principal): boolean {
-    return isNode(principal) || this.#settings.superUsers.has(principalText(principal));
+    return isNode(principal) || textsOf(principal).some((text) => this.#settings.superUsers.has(text));
   }
 
   decide(principal: Principal, operation: AclOperation, type: AclResourceType, name: string): Decision {
@@ -157,13 +167,15 @@ export class Authorizer {
 
   #decideByAcls(principal: Principal, operation: AclOperation, type: AclResourceType, name: string): Decision {
     const patterns = this.#index.covering(type, name);
-    const text = principalText(principal);
+    const role = this.#groupRoleOf(principal);
+    if (role !== undefined) patterns.push(...role.covering(type, name));
+    const texts = [...textsOf(principal), ALL_USERS];
     let allowing: Acl | null = null;
     for (const pattern of patterns)
-      for (const entries of [pattern.get(text), pattern.get(ALL_USERS)])
-        for (const entry of entries ?? []) {
+      for (const text of texts)
+        for (const entry of pattern.get(text) ?? []) {
           if (!isForHost(entry, principal)) continue;
-          const { acl } = entry;
+          const acl = role?.ofPrincipal(ALL_USERS).includes(entry) ? assignedTo(principal, entry.acl) : entry.acl;
           if (acl.permission === "ALLOW") allowing ??= includesOperation(acl.operation, operation) ? acl : null;
           else if (namesOperation(acl, operation)) return { isAllowed: false, reason: "acl", acl };
         }
@@ -174,10 +186,40 @@ export class Authorizer {
     return this.#settings.allowIfNoAcl && patterns.length === 0 ? ALLOWED_BY_DEFAULT : DENIED_BY_DEFAULT;
   }
 
+  /** Those of a group or a former name become the principal's own, so that a reader of the rules needs no settings. */
   #aclsOf(principal: Principal): Acl[] {
-    const entries = [...this.#index.ofPrincipal(principalText(principal)), ...this.#index.ofPrincipal(ALL_USERS)];
-    return entries.filter((entry) => isForHost(entry, principal)).map(({ acl }) => acl);
+    const applying = (index: AclIndex | undefined, text: string) =>
+      (index?.ofPrincipal(text) ?? []).filter((entry) => isForHost(entry, principal)).map(({ acl }) => acl);
+    const [own = [], former = []] = textsOf(principal).map((text) => applying(this.#index, text));
+    const inherited = [...former, ...applying(this.#groupRoleOf(principal), ALL_USERS)];
+    return [...own, ...inherited.map((acl) => assignedTo(principal, acl)), ...applying(this.#index, ALL_USERS)];
   }
+
+  /** AC17. The DENYs of a lower role must not restrict a user who was assigned the admin role. */
+  #groupRoleOf(principal: Principal): AclIndex | undefined {
+    const groups = principal.sso?.groups;
+    if (groups === undefined || textsOf(principal).some((text) => this.#isAssignedAdmin(text))) return undefined;
+    return this.#roles.find(({ role }) => groups.some((group) => this.#settings.groupRoles?.get(group) === role))
+      ?.index;
+  }
+
+  #isAssignedAdmin(text: string): boolean {
+    const entries = this.#index.ofPrincipal(text);
+    if (entries.length > 0 && !this.#hasAdminAcls.has(text)) {
+      const acls = entries.map(({ acl }) => acl);
+      this.#hasAdminAcls.set(text, hasRole(acls, text, "admin"));
+    }
+    return this.#hasAdminAcls.get(text) === true;
+  }
+}
+
+/** AC18. */
+function textsOf({ type, name, sso }: Principal): string[] {
+  return userNames(name, sso).map((one) => principalText({ type, name: one }));
+}
+
+function assignedTo(principal: Principal, acl: Acl): Acl {
+  return { ...acl, principal: principalText(principal) };
 }
 
 function isForHost({ host }: IndexedAcl, principal: Principal): boolean {

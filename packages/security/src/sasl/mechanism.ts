@@ -1,4 +1,5 @@
 /** The server side of a SASL mechanism. Messages are text, because all supported mechanisms use UTF-8. */
+import type { SsoClaims } from "@vitrine/core";
 
 export const SASL_SERVER_MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"] as const;
 export type SaslMechanismName = (typeof SASL_SERVER_MECHANISMS)[number];
@@ -18,7 +19,12 @@ export interface SaslRejection {
 
 export type SaslVerification =
   /** `validForMs` is what remains of a token's lifetime, and may be negative. */
-  | { readonly type: "accepted"; readonly user: string; readonly validForMs?: number }
+  | {
+      readonly type: "accepted";
+      readonly user: string;
+      readonly validForMs?: number;
+      readonly sso?: SsoClaims | undefined;
+    }
   /** "limited": the claim was not checked, because of earlier failures. */
   | ({ readonly type: "invalid" | "limited" } & SaslRejection);
 

@@ -1,4 +1,5 @@
 /** OAUTHBEARER (RFC 7628), SA25 and SA26. */
+import { userNames } from "@vitrine/core";
 import { concluded, malformed, type MechanismStep, OTHER_IDENTITY, readSaslName } from "./mechanism.ts";
 import type { SaslVerification, ServerMechanism } from "./mechanism.ts";
 
@@ -33,7 +34,8 @@ export class OAuthBearerServer implements ServerMechanism {
       return { type: "challenge", message: '{"status":"invalid_token"}' };
     }
     const isOther =
-      verification.type === "accepted" && (this.#authorizationId ?? verification.user) !== verification.user;
+      verification.type === "accepted" &&
+      !userNames(verification.user, verification.sso).includes(this.#authorizationId ?? verification.user);
     return isOther ? OTHER_IDENTITY : concluded(verification);
   }
 }

@@ -42,27 +42,27 @@ export default function UserMenu({ user }: { user: SessionUser }) {
               <Radix.Description className="text-xs text-ink-3" data-testid="user-menu-role">
                 {roleText(user)}
               </Radix.Description>
+              {user.sso !== undefined && (
+                <p className="text-xs wrap-anywhere text-ink-3" data-testid="user-menu-groups">
+                  Groups: {user.sso.groups.join(", ")}
+                </p>
+              )}
             </div>
             {user.has_password && (
-              <>
-                <button
-                  type="button"
-                  className={item}
-                  onClick={() => setOpen("password")}
-                  data-testid="change-password"
-                >
-                  <RectangleEllipsis aria-hidden size={15} /> Change password
-                </button>
-                <Link
-                  to="/c/$id/security"
-                  params={{ id }}
-                  search={{ tab: "tokens" }}
-                  className={item}
-                  onClick={() => setOpen(null)}
-                >
-                  <KeyRound aria-hidden size={15} /> API tokens
-                </Link>
-              </>
+              <button type="button" className={item} onClick={() => setOpen("password")} data-testid="change-password">
+                <RectangleEllipsis aria-hidden size={15} /> Change password
+              </button>
+            )}
+            {(user.has_password || user.api_token_max_days !== undefined) && (
+              <Link
+                to="/c/$id/security"
+                params={{ id }}
+                search={{ tab: "tokens" }}
+                className={item}
+                onClick={() => setOpen(null)}
+              >
+                <KeyRound aria-hidden size={15} /> API tokens
+              </Link>
             )}
             {user.method !== "none" && (
               <button type="button" className={item} onClick={leave} data-testid="sign-out">

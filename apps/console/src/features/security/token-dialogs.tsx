@@ -1,5 +1,6 @@
 import type { ApiTokenRow, CreatedApiToken } from "@vitrine/api";
 import { useState } from "react";
+import { useUser } from "../../access/use-access.ts";
 import { curl } from "../../rest/curl.ts";
 import { useAct } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
@@ -15,15 +16,18 @@ import { FormError } from "./request-state.tsx";
 import { RuleList } from "./rule-list.tsx";
 import { SECURITY_QUERIES, send } from "./security-http.ts";
 
-const EXPIRY_DAYS = { min: 1, max: 3_650 };
+const DEFAULT_DAYS = 90;
+const MAX_DAYS = 3_650;
 
 /** Creates a token of the signed-in user, then shows its secret until the dialog closes. */
 export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
+  const user = useUser();
+  const maxDays = user?.api_token_max_days ?? MAX_DAYS;
   const [name, setName] = useState("");
-  const [daysText, setDaysText] = useState("90");
+  const [daysText, setDaysText] = useState(String(Math.min(DEFAULT_DAYS, maxDays)));
   const [reach, setReach] = useState<"all" | "limited">("all");
   const [form, setForm] = useState(blankGrantForm);
-  const days = wholeNumber(daysText.trim(), EXPIRY_DAYS);
+  const days = wholeNumber(daysText.trim(), { min: 1, max: maxDays });
   const scope = reach === "limited" ? grantsOf(form) : null;
   const json = { name: name.trim(), expires_in_days: days ?? undefined, ...(scope !== null && { scope }) };
   const request = { method: "POST", path: "/tokens", json };
@@ -35,7 +39,7 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
     showsErrorInline: true,
   });
   if (create.data !== undefined) return <TokenSecret token={create.data} onClose={onClose} />;
-  const daysError = days === null ? `Enter a number from ${EXPIRY_DAYS.min} to ${EXPIRY_DAYS.max}.` : null;
+  const daysError = days === null ? `Enter a number from 1 to ${maxDays}.` : null;
   const blocked = json.name === "" ? "Enter a name." : (daysError ?? (scope === null ? null : grantFormError(form)));
   return (
     <FormDialog
@@ -88,7 +92,7 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
         </>
       )}
       <FormError error={create.error} />
-      {blocked === null && <CommandLine command={curl(request)} />}
+      {blocked === null && user?.has_password && <CommandLine command={curl(request)} />}
     </FormDialog>
   );
 }
@@ -108,7 +112,7 @@ function TokenSecret({ token, onClose }: { token: CreatedApiToken; onClose: () =
     >
       <CommandLine label="Token" command={token.token} testId="token-secret" />
       <CommandLine
-        label="To use it, set VITRINE_TOKEN to the token"
+        label="To use it with curl or the vitrine command, set VITRINE_TOKEN to the token"
         command={curl({ method: "GET", path: "/topics", apiToken: true })}
       />
     </Dialog>

@@ -21,7 +21,8 @@ import { CreateTokenDialog, RevokeTokenDialog } from "./token-dialogs.tsx";
 export function TokensTab() {
   const list = useList<ApiTokenRow>("/tokens", 10_000);
   const isAdministrator = useDenial(ADMINISTRATOR) === null;
-  const hasPassword = useUser()?.has_password === true;
+  const user = useUser();
+  const mayCreate = user?.has_password === true || (user?.api_token_max_days ?? 0) > 0;
   const [dialog, setDialog] = useState<"create" | ApiTokenRow | null>(null);
   const tokens = list.data?.data;
   const rows = useMemo(() => new Map(tokens?.map((token) => [token.id, token])), [tokens]);
@@ -43,7 +44,7 @@ export function TokensTab() {
             act
             tone="primary"
             icon={<Plus aria-hidden size={15} />}
-            disabledReason={hasPassword ? null : "Only users with a password on this cluster can create API tokens."}
+            disabledReason={mayCreate ? null : "Only users with a password on this cluster can create API tokens."}
             onClick={() => setDialog("create")}
             data-testid="create-token"
           >
