@@ -106,7 +106,7 @@ test("BA14 configuring dead letters needs WRITE on their topic, and stores the r
     const { operation, resourceType, resourceName, patternType } = acl(text);
     return { operation, resourceType, resourceName, patternType };
   });
-  const token = { ...ALICE, scope };
+  const token = { ...ALICE, scope, sso: { groups: ["staff"], formerName: "7f3a" } };
   const set = (values: Record<string, string>) => cluster.as(token, () => admin.set(GROUP, "q", values));
   expect(admin.set(GROUP, "q", { [DEAD_LETTER_TOPIC]: "theirs" })).toBe("NONE");
   for (const name of ["theirs", " theirs\n", "unscoped"])

@@ -1,7 +1,10 @@
 import { generateKeyPairSync, randomUUID, sign } from "node:crypto";
 import { once } from "node:events";
+import { rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { pathToFileURL } from "node:url";
 import { createAuthority, issueCertificate } from "@vitrine/certificates/issue";
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { unknownVariables } from "../config.ts";
@@ -104,6 +107,15 @@ test.each([
   const { provider, log } = open(settings);
   expect(await provider.jwtOf()!(jwt())).toMatchObject({ ok: false, isRetriable: true });
   expect(log).toEqual([expect.stringContaining(fix)]);
+});
+
+test("the keys may be in a file", async () => {
+  const { kid, publicKey } = state.key;
+  const file = pathToFileURL(`${tmpdir()}/vitrine-keys-${kid}.json`);
+  writeFileSync(file, JSON.stringify({ keys: [{ ...publicKey.export({ format: "jwk" }), kid }] }));
+  onTestFinished(() => rmSync(file));
+  const { provider } = open({ "sasl.oauthbearer.jwks.endpoint.url": file.href });
+  expect(await provider.jwtOf()!(jwt())).toMatchObject({ ok: true });
 });
 
 test("a listener's JAAS trust store verifies the provider for HTTP too", async () => {
