@@ -19,7 +19,7 @@ import { type NodeLogger, openLogger } from "./logger.ts";
 import { realClock, realRandom, realScheduler, uniqueUuid } from "./real-time.ts";
 import type { SecuredListeners } from "./security/listener-security.ts";
 import type { NodeSecurity } from "./security/node-security.ts";
-import { followDynamicStores, openSecurity } from "./security/open-security.ts";
+import { followDynamicStores, followPasswordChanges, openSecurity } from "./security/open-security.ts";
 import { ListenerSettingError } from "./security/protocols.ts";
 import { compileTopicRegex } from "./topic-regex.ts";
 
@@ -109,6 +109,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     },
   });
   followDynamicStores(broker, nodeSecurity);
+  followPasswordChanges(broker, nodeSecurity);
   const openHttpListener = (await httpListener)?.openHttpListener ?? null;
   const { embeddedGateway = null } = options;
   // A gateway looks for a broker's HTTP as soon as that has registered. Where there is none, election and registration go on while HTTP opens.

@@ -29,6 +29,7 @@ async function start({
 }: Partial<ListenerOptions> & { sessionMaxMs?: number; failureDelayMs?: number } = {}) {
   const users = new Map([["alice", await stored(PASSWORD)]]);
   const superUsers = new Set<string>();
+  const limiter = new LoginLimiter();
   const handler = new Inbox();
   handler.auto = ({ request, reply }) =>
     reply(request.apiKey === ApiKey.ApiVersions ? newApiVersionsResponse() : cluster("c"));
@@ -42,11 +43,11 @@ async function start({
         ? { ok: false, reason: "wrong signature" }
         : { ok: true, subject: "carol", expiresMs: Date.now() + (token === "stale" ? -5_000 : 600_000) },
     superUsers,
-    limiter: new LoginLimiter(),
+    limiter,
     clusterSecret: "secret",
   });
   const listener = await opened.listen({ handler, security: clientSecurity({ sasl }), ...options });
-  return { listener, handler, users, superUsers, peer: () => new SaslPeer(listener.port) };
+  return { limiter, listener, handler, users, superUsers, peer: () => new SaslPeer(listener.port) };
 }
 
 const isServed = async (peer: SaslPeer) => (await peer.request(ApiKey.DescribeCluster, 0, ask)) !== null;
@@ -176,11 +177,24 @@ test("SA42 the queue is bounded, and skips cancelled work", async () => {
   expect((await Promise.all(results)).filter((result) => result === null)).toHaveLength(2);
 });
 
-test("SA41 repeated failures are rejected unchecked, with error 58", async () => {
+test.each(["PLAIN", "SCRAM-SHA-256"])("SA41 %s guesses are rejected unchecked, with error 58", async (mechanism) => {
   const { peer } = await start();
-  const responses = await Promise.all(Array.from({ length: 40 }, () => peer().logIn("SCRAM-SHA-256", "alice", "x")));
+  const guesses = Array.from({ length: 40 }, async (_, guess) => {
+    const response = await peer().logIn(mechanism, "alice", `guess${guess}`);
+    expect(response?.errorMessage).toMatch(/too many failed logins; retry in \d s/);
+    return response;
+  });
+  // Some other responses are held for up to 20 s (AC23).
+  expect(await Promise.any(guesses)).toMatchObject({ errorCode: 58 });
+});
+
+test.each(["PLAIN", "SCRAM-SHA-256"])("AC22 AC24 an old %s password does not block the new one", async (mechanism) => {
+  const { peer, users, limiter } = await start();
+  users.set("alice", await stored("new"));
+  limiter.passwordChanged("alice", performance.now());
+  const responses = await Promise.all(Array.from({ length: 40 }, () => peer().logIn(mechanism, "alice", PASSWORD)));
   expect(new Set(responses.map((response) => response?.errorCode))).toEqual(new Set([58]));
-  expect(responses.map((response) => response?.errorMessage).join()).toMatch(/too many failed logins; retry in \d s/);
+  expect(await peer().logIn(mechanism, "alice", "new")).toMatchObject({ errorCode: 0 });
 });
 
 test("SA43 a changed password or a deleted user closes that user's connections only", async () => {

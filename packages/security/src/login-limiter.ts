@@ -13,6 +13,18 @@ interface Limit {
 const PER_USER_AND_ADDRESS: Limit = { burst: 10, refillMs: 2_000 };
 const PER_ADDRESS: Limit = { burst: 100, refillMs: 200 };
 const PER_USER: Limit = { burst: 100, refillMs: 1_000 };
+const AFTER_ROTATION: Limit = { burst: 100, refillMs: 50 };
+
+/** About as many as PER_USER allows in a day. */
+const ROTATION_FAILURES = 100_000;
+const ROTATION_MS = 86_400_000;
+/** Below the 30 s that Kafka clients wait for a response. */
+const HOLD_MS_MAX = 20_000;
+
+type Limits = readonly (readonly [key: string, Limit])[];
+
+/** `waitMs`: the proof's result must not be revealed. `holdMs`: it may be, after this delay. */
+type ProofDecision = { readonly waitMs: number } | { readonly holdMs: number };
 
 /** Beyond this, the least recently used are forgotten. */
 const KEYS_MAX = 20_000;
@@ -23,37 +35,98 @@ export class LoginLimiter {
   readonly #clearAtMs = new Map<string, number>();
   /** Pairs of user and address that have logged in. */
   readonly #known = new Map<string, true>();
+  /** Passwords that have been counted as a failure, by `repeatKey`. */
+  readonly #counted = new Map<string, true>();
+  readonly #rotations = new Map<string, { readonly untilMs: number; failuresLeft: number }>();
 
-  /** Returns 0 and counts the attempt, or returns how long the caller must wait and counts nothing. */
-  begin(user: string, address: string, nowMs: number): number {
-    const limits = this.#limitsOf(user, address);
-    const debtMs = (key: string) => Math.max(0, (this.#clearAtMs.get(key) ?? nowMs) - nowMs);
-    const waitMs = Math.max(0, ...limits.map(([key, { burst, refillMs }]) => debtMs(key) - (burst - 1) * refillMs));
-    if (waitMs === 0)
-      for (const [key, { refillMs }] of limits) setLatest(this.#clearAtMs, key, nowMs + debtMs(key) + refillMs);
+  /**
+   * Returns 0 and counts the attempt, or returns how long the caller must wait and counts nothing. `passwordId` is a
+   * keyed hash of the user, the presented password and the stored credential.
+   */
+  begin(user: string, address: string, nowMs: number, passwordId = ""): number {
+    const repeat = repeatKey(address, passwordId);
+    // A repeat is not a guess, but verifying it still costs CPU time or a connection (AC22).
+    const limits: Limits = this.#counted.has(repeat)
+      ? [
+          [repeat, PER_USER_AND_ADDRESS],
+          [`repeats ${address}`, PER_ADDRESS],
+        ]
+      : this.#limitsOf(user, address);
+    const waitMs = this.#waitMs(limits, nowMs);
+    if (waitMs === 0) this.#count(limits, nowMs);
     return waitMs;
   }
 
   /** Call after `begin` returned 0 and the credentials were correct. */
-  succeeded(user: string, address: string): void {
-    for (const [key, { refillMs }] of this.#limitsOf(user, address)) {
+  succeeded(user: string, address: string, passwordId = ""): void {
+    const wasRepeat = this.#counted.delete(repeatKey(address, passwordId));
+    for (const [key, { refillMs }] of wasRepeat ? [] : this.#limitsOf(user, address)) {
       const clearAtMs = this.#clearAtMs.get(key);
       if (clearAtMs !== undefined) this.#clearAtMs.set(key, clearAtMs - refillMs);
     }
     setLatest(this.#known, pairKey(user, address), true);
   }
 
-  #limitsOf(user: string, address: string): (readonly [string, Limit])[] {
+  /** Call after `begin` returned 0 and the password was not accepted. */
+  failed(address: string, passwordId: string): void {
+    setLatest(this.#counted, repeatKey(address, passwordId), true);
+  }
+
+  /** Decides on a SCRAM proof. Wrong proofs all differ, so an old password cannot be told from a guess (AC23). */
+  proof(user: string, address: string, isCorrect: boolean, nowMs: number): ProofDecision {
+    const rotation = this.#rotations.get(userKey(user));
+    const allowance: Limits = [[`rotation ${userKey(user)}`, AFTER_ROTATION]];
+    const isAllowed =
+      rotation !== undefined &&
+      rotation.failuresLeft > 0 &&
+      nowMs < rotation.untilMs &&
+      this.#waitMs(allowance, nowMs) <= HOLD_MS_MAX;
+    const limits: Limits = isAllowed
+      ? allowance
+      : this.#limitsOf(user, address).map(([key, limit]) => [`proof ${key}`, limit]);
+    const holdMs = this.#waitMs(limits, nowMs);
+    if (holdMs > HOLD_MS_MAX) return { waitMs: holdMs - HOLD_MS_MAX };
+    if (isCorrect) {
+      setLatest(this.#known, pairKey(user, address), true);
+      return { holdMs: 0 };
+    }
+    if (isAllowed) rotation.failuresLeft--;
+    this.#count(limits, nowMs);
+    return { holdMs };
+  }
+
+  /** Call when a user's SCRAM credential was replaced or deleted (AC24). */
+  passwordChanged(user: string, nowMs: number): void {
+    setLatest(this.#rotations, userKey(user), { untilMs: nowMs + ROTATION_MS, failuresLeft: ROTATION_FAILURES });
+  }
+
+  #debtMs(key: string, nowMs: number): number {
+    return Math.max(0, (this.#clearAtMs.get(key) ?? nowMs) - nowMs);
+  }
+
+  #waitMs(limits: Limits, nowMs: number): number {
+    return Math.max(
+      0,
+      ...limits.map(([key, { burst, refillMs }]) => this.#debtMs(key, nowMs) - (burst - 1) * refillMs),
+    );
+  }
+
+  #count(limits: Limits, nowMs: number): void {
+    for (const [key, { refillMs }] of limits)
+      setLatest(this.#clearAtMs, key, nowMs + this.#debtMs(key, nowMs) + refillMs);
+  }
+
+  #limitsOf(user: string, address: string): Limits {
     const pair = [pairKey(user, address), PER_USER_AND_ADDRESS] as const;
     // Failures of other users or from other addresses must not lock out a client that has logged in before.
     if (this.#known.has(pair[0])) return [pair];
-    return [pair, [`address ${address}`, PER_ADDRESS], [`user ${user.slice(0, USER_CHARACTERS_MAX)}`, PER_USER]];
+    return [pair, [`address ${address}`, PER_ADDRESS], [userKey(user), PER_USER]];
   }
 }
 
-function pairKey(user: string, address: string): string {
-  return `pair ${address} ${user.slice(0, USER_CHARACTERS_MAX)}`;
-}
+const userKey = (user: string) => `user ${user.slice(0, USER_CHARACTERS_MAX)}`;
+const pairKey = (user: string, address: string) => `pair ${address} ${userKey(user)}`;
+const repeatKey = (address: string, passwordId: string) => `repeat ${address} ${passwordId}`;
 
 function setLatest<Value>(map: Map<string, Value>, key: string, value: Value): void {
   map.delete(key);

@@ -45,3 +45,17 @@ export function followDynamicStores(broker: Broker, nodeSecurity: NodeSecurity):
     nodeSecurity.reconfigure(applied);
   });
 }
+
+/** Clients retry the old password until they are redeployed, which must not lock out the new one (AC24). */
+export function followPasswordChanges(broker: Broker, { limiter }: NodeSecurity): void {
+  let known = broker.image.scramCredentials;
+  broker.onDelta(({ after }) => {
+    if (after.scramCredentials === known) return;
+    for (const [key, { user, storedKey }] of known) {
+      const current = after.scramCredentials.get(key)?.storedKey;
+      const isSame = current === storedKey || (current !== undefined && Buffer.compare(current, storedKey) === 0);
+      if (!isSame) limiter.passwordChanged(user, performance.now());
+    }
+    known = after.scramCredentials;
+  });
+}

@@ -67,3 +67,14 @@ test("HA3: the log names neither a password nor an unknown user", async () => {
   await status("alice-password", "");
   expect(log).toEqual(["wrong password for alice", "wrong user name or password"]);
 });
+
+test("AC22: retries of the new password before a change, and of the old one after it, block no login", async () => {
+  const { status, passwords } = setUp();
+  for (let retry = 0; retry < 50; retry++) expect(await status("alice", "new")).not.toBe(200);
+  expect(await status("alice", "alice-password")).toBe(200);
+  passwords.set("alice", "new");
+  for (let retry = 0; retry < 50; retry++) {
+    expect(await status("alice", "alice-password")).not.toBe(200);
+    expect(await status("alice", "new")).toBe(200);
+  }
+});

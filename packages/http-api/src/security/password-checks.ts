@@ -58,13 +58,17 @@ export class PasswordChecks {
     const shared = this.#pending.get(pendingKey);
     if (shared !== undefined) return shared.then(remember);
     const cached = this.#cached(key);
+    // Clients may have been given the new password before it was set.
+    const passwordId = isRepeated ? "" : `${key} ${this.#accounts.fingerprintOf(user)}`;
     // The limit applies before the cache does. Otherwise a blocked caller could test guesses against the cache.
     if (!isRepeated) {
-      const waitMs = this.#limiter.begin(user, address, performance.now());
+      const waitMs = this.#limiter.begin(user, address, performance.now(), passwordId);
       if (waitMs > 0) return tooManyFailures(waitMs);
     }
     const finish = (result: Result) => {
-      if (!isRepeated && !("problem" in result)) this.#limiter.succeeded(user, address);
+      if (isRepeated) return remember(result);
+      if ("problem" in result) this.#limiter.failed(address, passwordId);
+      else this.#limiter.succeeded(user, address, passwordId);
       return remember(result);
     };
     if (cached !== null) return finish(cached);

@@ -45,6 +45,8 @@ export interface SaslConnection {
 export type Login = SaslVerification & {
   /** False once the user was deleted or the password has changed. */
   readonly isCurrent?: () => boolean;
+  /** Added to the delay of a failure's response (AC23). */
+  readonly holdMs?: number;
 };
 
 /** The listener's `security.protocol`. */

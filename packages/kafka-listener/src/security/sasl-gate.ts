@@ -108,11 +108,11 @@ export class SaslGate {
     else this.#advance(failure, () => respond(response));
   }
 
-  #advance(step: SaslStep, respond: (step: Exclude<SaslStep, { type: "verify" }>) => void): void {
+  #advance(step: SaslStep, respond: (step: Exclude<SaslStep, { type: "verify" }>) => void, holdMs = 0): void {
     const [authenticator, host] = [this.#authenticator, this.#host];
     if (step.type === "failed") {
       const reason = `failed to authenticate: ${step.message}${step.detail === undefined ? "" : ` (${step.detail})`}`;
-      return host.reject(reason, authenticator.failureDelayMs, () => respond(step));
+      return host.reject(reason, authenticator.failureDelayMs + holdMs, () => respond(step));
     }
     if (step.type === "authenticated") {
       const sso = this.#login?.type === "accepted" && this.#login.sso;
@@ -126,7 +126,7 @@ export class SaslGate {
         // Clients retry after a close, but not after an authentication error.
         if (login === null) return host.reject("could not authenticate, because too many logins are waiting");
         this.#login = login;
-        this.#advance(this.#session.verified(login, performance.now()), respond);
+        this.#advance(this.#session.verified(login, performance.now()), respond, login.holdMs);
       })
       .catch((error: unknown) => host.crashed(error));
   }

@@ -1,4 +1,5 @@
 /** Verifies the users of a SASL client listener, within the login limit (SA40 to SA44). */
+import { createHmac, randomBytes } from "node:crypto";
 import { type JwtValidator, type StoredPassword, verifyPassword } from "@vitrine/authentication";
 import { userNames } from "@vitrine/core";
 import { type LoginLimiter, OAuthBearerServer, PLAIN_SERVER, ScramServer } from "@vitrine/security";
@@ -23,6 +24,8 @@ export interface UserAuthenticatorOptions extends Pick<SaslAuthenticator, "failu
   readonly limiter: LoginLimiter;
   readonly clusterSecret: string;
 }
+
+const PASSWORD_ID_KEY = randomBytes(32);
 
 export function userAuthenticator(options: UserAuthenticatorOptions): SaslAuthenticator {
   const { mechanisms, failureDelayMs, frameBytesMax } = options;
@@ -62,18 +65,32 @@ async function verifyLimited(
   const { limiter } = options;
   // A token's subject is not known before it is verified.
   const key = claim.type === "token" ? `token ${digest(claim.token).toString("base64")}` : detached(claim.user);
-  const waitMs = limiter.begin(key, host, performance.now());
-  if (waitMs > 0)
-    return { type: "limited", message: `too many failed logins; retry in ${Math.ceil(waitMs / 1_000)} s` };
-  // A proof is refunded in the same tick, so any number of them can arrive together.
+  if (claim.type === "proof") {
+    const login = loginWith(claim.user, claim.isCorrect ? [claim.storedKey] : [], options);
+    const decision = limiter.proof(key, host, login.type === "accepted", performance.now());
+    return "waitMs" in decision ? limited(decision.waitMs) : { ...login, ...decision };
+  }
+  const passwordId = claim.type === "password" ? passwordIdOf(claim.user, claim.password, options) : undefined;
+  const waitMs = limiter.begin(key, host, performance.now(), passwordId);
+  if (waitMs > 0) return limited(waitMs);
   const login =
-    claim.type === "proof"
-      ? loginWith(claim.user, claim.isCorrect ? [claim.storedKey] : [], options)
-      : claim.type === "password"
-        ? await verifyPlain(claim.user, claim.password, options)
-        : await verifyToken(claim.token, options);
-  if (login.type === "accepted") limiter.succeeded(key, host);
+    claim.type === "password"
+      ? await verifyPlain(claim.user, claim.password, options)
+      : await verifyToken(claim.token, options);
+  if (login.type === "accepted") limiter.succeeded(key, host, passwordId);
+  else if (passwordId !== undefined) limiter.failed(host, passwordId);
   return login;
+}
+
+function limited(waitMs: number): Login {
+  return { type: "limited", message: `too many failed logins; retry in ${Math.ceil(waitMs / 1_000)} s` };
+}
+
+/** Includes the stored credentials, because clients may have been given the new password before it was set. */
+function passwordIdOf(user: string, password: string, { credentialsOf }: UserAuthenticatorOptions): string {
+  const hmac = createHmac("sha256", PASSWORD_ID_KEY).update(JSON.stringify([user, password]));
+  for (const { storedKey } of credentialsOf(user)) hmac.update(storedKey);
+  return hmac.digest("base64");
 }
 
 async function verifyPlain(user: string, password: string, options: UserAuthenticatorOptions): Promise<Login> {
