@@ -192,19 +192,23 @@ test("the administrator does see the planted names", async () => {
     await expect.poll(async () => (await admin.fetch(path)).text(), { message: path }).toMatch(PLANTED);
 });
 
-test("a page token sees no other topic of its group, and DESCRIBE on the cluster shows no topic or group", async () => {
+test("a limited token sees no other topic of its group, and DESCRIBE on the cluster shows no topic or group", async () => {
   await send(admin, "PUT", "/topics/shown", { partitions: 1 });
   await send(admin, "POST", "/groups/mixed/members", { topics: ["shown", "planted-topic"], member: "both" });
   await send(admin, "PUT", "/groups/mixed/offsets", { shown: { 0: 0 }, "planted-topic": { 0: 0 } });
-  const created = await send(admin, "POST", "/page-tokens", { topics: ["shown"], groups: ["mixed"] });
-  const page = `Bearer ${(JSON.parse(created) as { token: string }).token}`;
+  const scope = [
+    { resource_type: "TOPIC", resource_name: "shown", operation: "READ" },
+    { resource_type: "GROUP", resource_name: "mixed", operation: "READ" },
+  ];
+  const created = await send(admin, "POST", "/tokens", { name: "limited", scope });
+  const limited = `Bearer ${(JSON.parse(created) as { token: string }).token}`;
   const acl = { resource_type: "CLUSTER", resource_name: "kafka-cluster", operation: "DESCRIBE" } as const;
   const monitor = await cluster.createUser("monitor", { acls: [acl] });
   const lists =
     "/topics /metadata /groups /queues /transactions /cluster/events /cluster/history /live?view=groups".split(" ");
   const ofGroup = ["", "/members", "/lag", "/offsets"].map((path) => `/groups/mixed${path}`);
   const requests = [
-    ...[...lists, ...ofGroup, "/actions", "/live?view=group:mixed"].map((path) => [page, path] as const),
+    ...[...lists, ...ofGroup, "/actions", "/live?view=group:mixed"].map((path) => [limited, path] as const),
     ...[...lists, "/metrics", "/live?view=node"].map((path) => [monitor.authorization, path] as const),
   ];
   await mapRoutes(requests, async ([authorization, path]) => {

@@ -3,7 +3,7 @@
  * (WebSocket, views) and the console's files.
  */
 import { ContainedErrors, VERSION } from "@vitrine/core";
-import { guardRequests, lingerBeforeClose } from "@vitrine/http-server";
+import { guardRequests, lingerBeforeClose, PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import { watchUploads } from "./access/revocation.ts";
 import { breakFailedStreams, RouteTable, sendProblem, setErrorReplies } from "./errors/error-reply.ts";
@@ -89,6 +89,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   guardRequests(app, {
     access: options.guard,
     security: options.security,
+    pageTokenRoutes: PAGE_TOKEN_ROUTES.api,
     hasStartupToken: (headers) => context.guard.mayControl(headers),
     reject: sendProblem,
     rejectWrite: cluster.internal.isReadOnly === true ? rejectWrite : undefined,

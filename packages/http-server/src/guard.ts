@@ -7,6 +7,8 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { firstDenial } from "./authorize-route.ts";
 import { corsHeaders, preflightHeaders } from "./cors.ts";
 import { type AccessOptions, accessRules, checkHostAndOrigin } from "./host-and-origin.ts";
+import { pageTokenRouteDenial } from "./page-tokens.ts";
+import { READ_METHODS } from "./route-name.ts";
 import type { Authentication, HttpSecurity, Identity, RoutePermission, Unauthenticated } from "./security.ts";
 import { PROCESS_CONTROL, UNSECURED } from "./security.ts";
 
@@ -32,6 +34,8 @@ export interface GuardOptions {
   readonly access: AccessOptions;
   /** Absent: every caller is `User:ANONYMOUS` and may do everything. */
   readonly security?: HttpSecurity | undefined;
+  /** This server's entry of `PAGE_TOKEN_ROUTES`. Absent: page tokens reach only public routes. */
+  readonly pageTokenRoutes?: ReadonlySet<string>;
   /** Set on a server with process control. The token is accepted only by routes that declare `PROCESS_CONTROL`. */
   readonly hasStartupToken?: (headers: IncomingHttpHeaders) => boolean;
   /** Sends a rejection in the server's error format. */
@@ -78,8 +82,6 @@ const UNDECLARED = httpProblem({
   detail: "this route declares no permission, so a secured server does not serve it; please report this as a bug",
 });
 
-const READ_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
-
 /** Applies to all routes of the instance and to unknown paths, before the request body is read. */
 export function guardRequests(app: FastifyInstance, options: GuardOptions): void {
   const { security, reject, rejectWrite, offersWebSocket, hasStartupToken } = options;
@@ -99,7 +101,7 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
     if (isRejected) request.authenticationFailure = result;
     request.identity = isRejected ? SIGNED_OUT : result;
     request.principal = request.identity.principal;
-    const denial = security === undefined ? null : routeDenial(request);
+    const denial = security === undefined ? null : routeDenial(request, options);
     if (denial !== null) return reject(reply, denial);
     if (rejectWrite !== undefined && isWrite(request)) return rejectWrite(request, reply);
     done();
@@ -121,10 +123,12 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
   });
 }
 
-function routeDenial(request: FastifyRequest): Problem | null {
+function routeDenial(request: FastifyRequest, { pageTokenRoutes }: GuardOptions): Problem | null {
   const { permission } = request.routeOptions.config;
   if (permission === undefined) return request.is404 ? null : UNDECLARED;
-  return permission === "public" || "checkedBy" in permission ? null : firstDenial(request, permission);
+  if (permission === "public") return null;
+  const denial = pageTokenRouteDenial(request, pageTokenRoutes);
+  return denial ?? ("checkedBy" in permission ? null : firstDenial(request, permission));
 }
 
 /** A request without a route is not a write, so that it gets its 404 or 405. */

@@ -8,7 +8,7 @@ import { createServer, HEADER_BYTES_MAX, KEEP_ALIVE_MS } from "./server.ts";
 /** Who may call a service. */
 export type ServiceAccess = Pick<GuardOptions, "access" | "security">;
 
-interface ServiceServerOptions extends ServiceAccess, Pick<GuardOptions, "rejectWrite"> {
+interface ServiceServerOptions extends ServiceAccess, Pick<GuardOptions, "rejectWrite" | "pageTokenRoutes"> {
   /** The `error_code` of the guard's rejections, by HTTP status. Default: the status. */
   readonly errorCodes?: ReadonlyMap<number, number>;
   readonly bodyBytesMax: number;

@@ -1,7 +1,7 @@
 /** Proxies a request to another process unchanged and relays the response. */
 import { type ClientRequest, type IncomingMessage, request as httpRequest, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
-import { discardRest } from "@vitrine/http-server";
+import { discardRest, pageTokenHeaders } from "@vitrine/http-server";
 import { ProblemError } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { CREDENTIALS_ENDED } from "../security/rejections.ts";
@@ -64,12 +64,17 @@ export async function passOn(request: FastifyRequest, reply: FastifyReply, onwar
  * and never the caller's credentials, so this process must end it when those become invalid (HA14).
  */
 export function requestAsCaller(
-  { identity, context }: FastifyRequest,
+  request: FastifyRequest,
   options: Omit<RequestOptions, "headers"> & { readonly headers: Readonly<Record<string, string>> },
-  isHttps = context.security?.nodeCalls?.isHttps === true,
+  isHttps = request.context.security?.nodeCalls?.isHttps === true,
 ): ClientRequest {
+  const { identity, context } = request;
   const calls = context.security?.nodeCalls;
-  const headers = { ...options.headers, ...(calls && { authorization: calls.authorization(identity.principal) }) };
+  const headers = {
+    ...options.headers,
+    ...pageTokenHeaders(request),
+    ...(calls && { authorization: calls.authorization(identity.principal) }),
+  };
   const outgoing = isHttps
     ? httpsRequest({ ...options, ...calls?.tlsOptions(), headers })
     : httpRequest({ ...options, headers });

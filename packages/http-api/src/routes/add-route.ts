@@ -1,5 +1,5 @@
 /** Registers a route whose handler is typed by its own parameter schemas. */
-import type { RoutePermission } from "@vitrine/http-server";
+import { PAGE_TOKEN_ROUTES, routeName, type RoutePermission } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyReply, FastifyRequest, FastifySchema, RouteShorthandOptions } from "fastify";
 import type { Static, TSchema } from "typebox";
 import { permissionText } from "../access/permissions.ts";
@@ -26,7 +26,8 @@ export function addRoute<Params extends TSchema, Query extends TSchema>(
   { permission, options, handler, ...schema }: Route<Params, Query>,
 ): void {
   const config = { ...options?.config, permission };
-  const needs = `Permission on a secured cluster: ${permissionText(permission)}.`;
+  const forPages = PAGE_TOKEN_ROUTES.api.has(routeName(method, url)) ? " Page tokens are accepted." : "";
+  const needs = `Permission on a secured cluster: ${permissionText(permission)}.${forPages}`;
   const description = schema.description === undefined ? needs : `${schema.description}\n\n${needs}`;
   app.route<{ Params: Static<Params>; Querystring: Static<Query> }>({
     ...options,

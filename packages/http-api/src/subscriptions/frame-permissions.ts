@@ -1,6 +1,6 @@
 /** The permission of each client frame. A new frame type does not compile without an entry. */
 import { type CLIENT_FRAMES, type ClientFrame, parseView, type Problem } from "@vitrine/api";
-import { denialOf, type Identity } from "@vitrine/http-server";
+import { denialOf, type Identity, pageTokenLiveDenial } from "@vitrine/http-server";
 import type { Static } from "typebox";
 import { topicsDenial } from "../access/permissions.ts";
 import { viewDenial } from "../live/view-permissions.ts";
@@ -56,7 +56,8 @@ export const FRAME_PERMISSIONS: {
 /** null if the caller may send the frame. */
 export function frameDenial(identity: Identity, frame: ClientFrame): Problem | null {
   const name = frame.t === "sub" ? subSchemaName(frame) : frame.t;
-  return (FRAME_PERMISSIONS[name] as FramePermission<ClientFrame>).denial(identity, frame);
+  const denial = pageTokenLiveDenial(identity, `frame ${name}`);
+  return denial ?? (FRAME_PERMISSIONS[name] as FramePermission<ClientFrame>).denial(identity, frame);
 }
 
 export function subSchemaName(frame: object): Extract<FrameName, `sub_${string}`> {

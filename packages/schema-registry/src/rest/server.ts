@@ -3,6 +3,7 @@ import {
   allowedMethods,
   createServiceServer,
   isBodyTooLarge,
+  PAGE_TOKEN_ROUTES,
   requestPath,
   type ServiceAccess,
 } from "@vitrine/http-server";
@@ -31,6 +32,7 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
     access,
     security,
     rejectWrite: isReadOnly ? rejectWrite : undefined,
+    pageTokenRoutes: PAGE_TOKEN_ROUTES.registry,
     errorCodes: GUARD_ERROR_CODES,
     bodyBytesMax: BODY_BYTES_MAX,
     // Older clients reject a response whose type is plain application/json.

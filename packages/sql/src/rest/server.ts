@@ -9,6 +9,7 @@ import {
   guardRequests,
   type HttpSecurity,
   lingerBeforeClose,
+  PAGE_TOKEN_ROUTES,
 } from "@vitrine/http-server";
 import { acceptHttp2, HTTP2_ALPN } from "@vitrine/http-server/http2";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
@@ -77,7 +78,7 @@ export async function createSqlServer({
   app.server.removeAllListeners("clientError");
   acceptHttp2(app);
   await app.register(websocket, { options: { perMessageDeflate: false, maxPayload: WEBSOCKET_PAYLOAD_BYTES_MAX } });
-  guardRequests(app, { access, security, offersWebSocket, reject });
+  guardRequests(app, { access, security, offersWebSocket, reject, pageTokenRoutes: PAGE_TOKEN_ROUTES.sql });
   leaveBodiesToRoutes(app);
   lingerBeforeClose(app);
   app.setErrorHandler((error, request, reply) =>

@@ -1,0 +1,143 @@
+/**
+ * Everything that a page token may use (HS1 to HS3). Strangers hold these tokens, and a scope alone allows too much:
+ * WRITE on a topic also registers its schemas, and READ on a group also resets its offsets or purges its queue.
+ */
+import { type CLIENT_FRAMES, httpProblem, type Problem, type ViewSpec } from "@vitrine/api";
+import type { FastifyRequest } from "fastify";
+import { routeName } from "./route-name.ts";
+import type { Identity } from "./security.ts";
+
+const KSQL_ROUTES = [
+  "GET /info",
+  "POST /query",
+  "POST /query-stream",
+  "GET /ws/query",
+  "POST /close-query",
+  "POST /inserts-stream",
+  "POST /ksql",
+];
+
+/** The SQL service rejects the statements that change its catalog (XC18). */
+const SQL_ROUTES = [
+  "POST /sql",
+  "POST /sql/check",
+  "GET /sql/catalog",
+  "GET /sql/topics/:topic/columns",
+  "GET /sql/tables/:name/changes",
+];
+
+/** By server. Kafka Connect has none. */
+export const PAGE_TOKEN_ROUTES: Readonly<Record<"api" | "registry" | "sql", ReadonlySet<string>>> = {
+  api: new Set([
+    "GET /ws",
+    "GET /live",
+    "GET /topics",
+    "GET /topics/:topic",
+    "GET /topics/:topic/records",
+    "GET /topics/:topic/values",
+    "POST /topics/:topic/records",
+    "POST /topics/:topic/values",
+    "POST /topics/:topic/records/read",
+    "POST /topics/:topic/values/read",
+    "GET /topics/:topic/search",
+    "POST /topics/:topic/search",
+    "POST /topics/:topic/decode",
+    "POST /topics/:topic/encode",
+    "GET /topics/:topic/partitions/:partition/records",
+    "GET /topics/:topic/partitions/:partition/values",
+    "POST /topics/:topic/partitions/:partition/records",
+    "POST /topics/:topic/partitions/:partition/values",
+    "GET /topics/:topic/partitions/:partition/records/:offset",
+    "GET /topics/:topic/partitions/:partition/records/:offset/value",
+    "GET /groups",
+    "GET /groups/:group",
+    "GET /groups/:group/lag",
+    "GET /groups/:group/offsets",
+    "GET /groups/:group/members",
+    "POST /groups/:group/members",
+    "GET /groups/:group/members/:member/records",
+    "POST /groups/:group/members/:member/commit",
+    "PUT /groups/:group/members/:member/commit",
+    "DELETE /groups/:group/members/:member",
+    "POST /queues/:queue/receive",
+    "POST /queues/:queue/acknowledge",
+    "POST /queues/:queue/jobs/:receipt/accept",
+    "POST /queues/:queue/jobs/:receipt/release",
+    "POST /queues/:queue/jobs/:receipt/reject",
+    "POST /queues/:queue/jobs/:receipt/extend",
+    ...SQL_ROUTES,
+    // Proxies: the service applies its own list.
+    "GET /services/:name/*",
+    "GET /sql/*",
+    "POST /sql/*",
+  ]),
+  registry: new Set([
+    "GET /schemas/ids/:id",
+    "GET /schemas/ids/:id/schema",
+    "GET /schemas/guids/:guid",
+    "GET /subjects/:subject/versions",
+    "GET /subjects/:subject/versions/:version",
+    "GET /subjects/:subject/versions/:version/schema",
+  ]),
+  sql: new Set([...SQL_ROUTES, ...KSQL_ROUTES, ...KSQL_ROUTES.map((route) => route.replace(" ", " /sql"))]),
+};
+
+type LiveFeature = `frame ${keyof typeof CLIENT_FRAMES}` | `view ${ViewSpec["kind"]}`;
+
+const LIVE_FEATURES: ReadonlySet<LiveFeature> = new Set<LiveFeature>([
+  "frame hello",
+  "frame auth",
+  "frame pong",
+  "frame sub_records",
+  "frame sub_group",
+  "frame sub_view",
+  "frame credit",
+  "frame seek",
+  "frame pause",
+  "frame resume",
+  "frame unsub",
+  "frame ack",
+  "frame receive",
+  "frame cancel",
+  "frame acknowledge",
+  "view clusters",
+  "view cluster",
+  "view topics",
+  "view all-topics",
+  "view topic",
+  "view partition",
+  "view groups",
+  "view group",
+]);
+
+/** Marks a forwarded request, which no longer has its token. It only removes access, so any sender may set it. */
+const FORWARDED_HEADER = "vitrine-page-token";
+
+function hasPageToken({ identity, headers }: FastifyRequest): boolean {
+  return identity.method === "page-token" || headers[FORWARDED_HEADER] !== undefined;
+}
+
+/** For a request to another process on behalf of this one's caller. */
+export function pageTokenHeaders(request: FastifyRequest): Readonly<Record<string, string>> {
+  return hasPageToken(request) ? { [FORWARDED_HEADER]: "1" } : {};
+}
+
+export function pageTokenRouteDenial(request: FastifyRequest, allowed?: ReadonlySet<string>): Problem | null {
+  if (!hasPageToken(request)) return null;
+  const route = routeName(request.method, request.routeOptions.url ?? "");
+  return allowed?.has(route) === true ? null : notForPages(route);
+}
+
+export function pageTokenLiveDenial({ method }: Identity, feature: LiveFeature): Problem | null {
+  return method !== "page-token" || LIVE_FEATURES.has(feature) ? null : notForPages(`the ${feature}`);
+}
+
+function notForPages(feature: string): Problem {
+  return httpProblem({
+    status: 403,
+    slug: "credential-not-allowed",
+    title: "Not allowed with these credentials",
+    detail: `a page token cannot use ${feature}`,
+    hint: "send this request from your backend, with an API token",
+  });
+}
