@@ -5,15 +5,16 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CLIENT_FRAMES, WS_BEARER_PREFIX, WS_SUBPROTOCOL } from "@vitrine/api";
+import { type ActionList, CLIENT_FRAMES, WS_BEARER_PREFIX, WS_SUBPROTOCOL } from "@vitrine/api";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type RunningCluster, startCluster, type UserClient } from "../fixtures/cluster.ts";
 import { LiveClient, upgradeStatus } from "../fixtures/live-client.ts";
+import { CHANGES, FOR_PAGES, NOT_ADMINISTRATIVE, NOT_EXERCISED, SECRET } from "../fixtures/route-expectations.ts";
 
 interface Route {
   readonly method: string;
   readonly url: string;
-  readonly config: { readonly permission?: unknown };
+  readonly config: { readonly permission?: unknown; readonly hasDefaultAudit?: true };
 }
 
 const HEALTH = ["/livez", "/healthy", "/readyz", "/ready", "/status/ready"].map((path) => `GET ${path}`);
@@ -144,6 +145,19 @@ async function mapRoutes<Item, Result>(items: readonly Item[], run: (item: Item)
   return results;
 }
 
+/** The list is checked before the scope, so a token for an unused topic tests it without side effects. */
+async function pageToken(): Promise<{ authorization: string }> {
+  const created = await send(admin, "POST", "/page-tokens", { topics: ["unused"], operations: ["READ", "WRITE"] });
+  return { authorization: `Bearer ${(JSON.parse(created) as { token: string }).token}` };
+}
+
+/** Where the gateway forwards a service's routes. */
+const PROXIES = new Map<ServerName, string>([
+  ["Schema Registry", "/services/schema_registry"],
+  ["Connect", "/services/connect"],
+  ["SQL", "/sql"],
+]);
+
 describe.each(SERVERS)("$name", ({ name: server, open }) => {
   test("every route declares a permission, and only the listed ones are public", () => {
     const routes = routesOf(server);
@@ -161,6 +175,35 @@ describe.each(SERVERS)("$name", ({ name: server, open }) => {
       return response.status === 401 ? [] : [`${route.method} ${route.url}: ${response.status}`];
     });
     expect(served.flat()).toEqual([]);
+  });
+
+  test("HS1 HS3 exactly the listed routes accept a page token, also through the gateway", async () => {
+    const headers = await pageToken();
+    const proxy = PROXIES.get(server);
+    // A response to HEAD does not say why it is a 403.
+    const routes = routesOf(server).filter(({ method, config }) => method !== "HEAD" && config.permission !== "public");
+    const wrong = await mapRoutes(routes, async (route) => {
+      const bases = proxy === undefined || route.url.startsWith("/sql") ? [] : [cluster.url + proxy];
+      for (const base of [urlOf(server), ...bases]) {
+        const path = pathOf(route).replace("connect/connectors", "schema_registry/schemas/ids/1");
+        const response = await fetch(base + path, { method: route.method, headers });
+        const isRejected = (await response.text()).includes("a page token cannot use") && response.status === 403;
+        if (isRejected === FOR_PAGES.includes(nameOf(route))) return `${nameOf(route)} at ${base}: ${response.status}`;
+      }
+      return [];
+    });
+    expect(wrong.flat()).toEqual([]);
+  });
+
+  test("HS4 every administrative route has the default audit entry, or a request in the audit test", () => {
+    const requests = [...CHANGES.values()].flat().flatMap(([request, actions]) => (actions === "" ? [] : request));
+    const isExercised = (name: string) => {
+      const pattern = new RegExp(`^${name.replaceAll(/:\w+/g, "[^/?]+")}(?:\\?|$)`);
+      return requests.some((request) => pattern.test(request));
+    };
+    const names = routesOf(server).flatMap((route) => (route.config.hasDefaultAudit ? [] : nameOf(route)));
+    const known = [...NOT_ADMINISTRATIVE, ...NOT_EXERCISED];
+    expect(names.filter((name) => !name.startsWith("GET ") && !known.includes(name) && !isExercised(name))).toEqual([]);
   });
 
   test("no GET route or view shows a planted name to a user without ACLs", async () => {
@@ -303,4 +346,36 @@ test("removing an ACL or a user ends the open streams on the gateway and on a br
     expect((await client.next("error")).problem).toMatchObject({ status: 403, required: { operation: "READ" } });
   await admin.fetch("/users/reader", { method: "DELETE" });
   expect(await Promise.all(clients.map((client) => client.closed()))).toEqual([4401, 4401]);
+});
+
+test("HS2 a page token opens only the listed views", async () => {
+  const client = await LiveClient.open(cluster.url, { headers: await pageToken() });
+  client.send(VIEWS.map((view, id) => ({ t: "sub", id, view })));
+  await expect.poll(() => VIEWS.every((_view, id) => client.of(id).length > 0)).toBe(true);
+  client.terminate();
+  const closed = VIEWS.filter((_view, id) => JSON.stringify(client.of(id)).includes("a page token cannot use"));
+  expect(closed.join(" ")).toBe("metrics events quorum clients transactions node client-metrics:planted-client");
+});
+
+// Last, because it stops a broker.
+test.each([...CHANGES])("HS4 HS6 each change of %s is in the audit log with its caller", async (name, steps) => {
+  const user = await cluster.createUser(`auditor-${name}`, { role: "admin" });
+  const headers = { "content-type": "application/json", "user-agent": "audit-test" };
+  const entries = async () => (await admin.json<ActionList>(`/actions?by=User:auditor-${name}`)).data;
+  let responses = JSON.stringify({ password: user.password });
+  const filled = (text: string) =>
+    text.replaceAll(/\$(\w+)/g, (_match, field) => new RegExp(`"${field}":"(.*?)"`).exec(responses)![1]!);
+  for (const [request, actions, body] of steps) {
+    const lastId = (await entries())[0]?.id ?? -1;
+    const [method, path] = filled(request).split(" ") as [string, string];
+    const response = await user.fetch(path, { method, headers, body: body ? filled(JSON.stringify(body)) : null });
+    const text = await response.text();
+    expect(response.ok, `${request}: ${text}`).toBe(true);
+    responses = text + responses;
+    const added = async () =>
+      (await entries()).flatMap(({ id, action, software }) => (id > lastId && software === "audit-test" ? action : []));
+    if (actions !== "")
+      await expect.poll(added, { message: request }).toEqual(expect.arrayContaining(actions.split(" ")));
+  }
+  expect(await (await admin.fetch("/actions")).text()).not.toContain(SECRET);
 });

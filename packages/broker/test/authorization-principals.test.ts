@@ -2,6 +2,8 @@
 import { actionNote, apiTokenRequest, type ChannelResult, onBehalf, parseStaticProperties } from "@vitrine/broker";
 import { ANONYMOUS, errorFromCode, NODE_PRINCIPAL, type Principal } from "@vitrine/core";
 import {
+  ACTION_TAG,
+  ACTOR_TAG,
   ApiKey,
   type CreateTopicsResponse,
   DENIALS_TAG,
@@ -100,6 +102,35 @@ test("BA7 only the cluster's own code writes audit log entries and API tokens", 
   for (const request of requests)
     callController(cluster, cluster.follower, ApiKey.IncrementalAlterConfigs, request, ALICE);
   expect(written()).toEqual([1, 1]);
+});
+
+test("HS7 a reported entry needs CLUSTER_ACTION, names a reporting user and changes nothing else", () => {
+  const cluster = new SecuredCluster();
+  cluster.client.ask(1, ApiKey.AlterUserScramCredentials, 0, password("alice"));
+  const token = { id: "1", owner: "alice", name: "ci", secretHash: "h", createdMs: 0, expiresMs: 1, scope: null };
+  const actor = { principal: "User:dana", via: "http", address: null, software: null };
+  const report = (principal: Principal, note: unknown) => {
+    const unknownTags = [
+      jsonTag(ACTION_TAG, note),
+      ...apiTokenRequest({ id: "1", token }).unknownTags!,
+      jsonTag(ACTOR_TAG, actor),
+    ];
+    const request = newIncrementalAlterConfigsRequest({ unknownTags });
+    const send = () => cluster.client.ask(cluster.follower, ApiKey.IncrementalAlterConfigs, 1, request);
+    return cluster.as(principal, send).responses.map(errorOf);
+  };
+  const change = { of: "subject", name: "s", field: "mode", before: null, after: "x".repeat(5_000) };
+  const note = { action: "alter-schemas", changes: [change, null, { of: 1 }] };
+  expect(report(ALICE, note)).toEqual(["CLUSTER_AUTHORIZATION_FAILED"]);
+  for (const invalid of [null, 1, { ...note, action: "dance" }, { ...note, changes: "x" }])
+    expect(report(ADMIN, invalid)).toEqual(["INVALID_REQUEST"]);
+  expect([...report(NODE_PRINCIPAL, note), ...report(ADMIN, note)]).toEqual([]);
+  const { actions, apiTokens } = cluster.broker(cluster.controllerId).image;
+  expect(apiTokens.size).toBe(0);
+  expect(actions.filter(({ type }) => type === "alter-schemas")).toMatchObject([
+    { by: actor, changes: [{ name: "s", isCut: true }] },
+    { by: { ...actor, software: "reported by User:admin" } },
+  ]);
 });
 
 test("BA7 a user's request is never taken for an administrator file", () => {

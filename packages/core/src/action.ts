@@ -22,6 +22,10 @@ export const ACTION_TYPES = [
   "redrive-queue",
   "abort-transaction",
   "control-process",
+  "alter-connectors",
+  "alter-schemas",
+  "alter-sql",
+  "http-request",
 ] as const;
 export type ActionType = (typeof ACTION_TYPES)[number];
 
@@ -48,6 +52,8 @@ export interface ActionChange {
   readonly after: string | null;
   /** A value was truncated or is secret, so it cannot be restored from this entry. */
   readonly isCut?: true;
+  /** The topic of a SQL stream, table or query. The change is hidden from users who may not describe it. */
+  readonly topic?: string;
 }
 
 export interface Action {

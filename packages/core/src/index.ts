@@ -1,5 +1,6 @@
 export * from "./acl.ts";
 export * from "./action.ts";
+export * from "./reported-action.ts";
 export type { BatchFacts } from "./batch-facts.ts";
 export type { Brand } from "./brand.ts";
 export * from "./chosen-names.ts";

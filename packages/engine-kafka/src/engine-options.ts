@@ -17,6 +17,8 @@ export interface KafkaEngineOptions {
   readonly readOnly?: boolean;
   /** Tracks all topics, the brokers and the controller quorum, for live views. Default: only the topics in use. */
   readonly tracksCluster?: boolean;
+  /** Reports the actors and entries of `actingFor` handles to the audit log of a Vitrine cluster. Default false. */
+  readonly reportsActions?: boolean;
   /** Default: "vitrine" and its version. */
   readonly software?: Software;
   /** `client.id`, which brokers use for quotas, logs and member ids. Default: the software's name. */

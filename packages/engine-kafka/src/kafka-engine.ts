@@ -4,6 +4,8 @@
  */
 import {
   type Action,
+  type ActionChange,
+  type ActionType,
   CLUSTER_COLOUR,
   CLUSTER_NAME,
   ContainedErrors,
@@ -32,6 +34,7 @@ import {
   type RequestOf,
   type ResponseOf,
 } from "@vitrine/protocol/types";
+import { AuditReports, withActor } from "./audit-reports.ts";
 import { inPreferredOrder } from "./broker-order.ts";
 import { BrokerRequests } from "./broker-requests.ts";
 import { describeConnectionError } from "./connection-errors.ts";
@@ -90,6 +93,7 @@ class AttachedEngine implements KafkaEngine {
   readonly #network: TcpPeerNetwork;
   readonly #requests: BrokerRequests;
   readonly #metadata: MetadataRefresher;
+  readonly #audit: AuditReports | null;
   readonly #listeners = new Set<() => void>();
   readonly #heardMs = new Map<NodeId, number>();
   /** The broker that last returned metadata. */
@@ -107,6 +111,7 @@ class AttachedEngine implements KafkaEngine {
     const { software = { name: "vitrine", version: VERSION }, clientId = software.name } = options;
     this.#options = options;
     this.#errors = options.errors ?? new ContainedErrors({ nowMs: () => performance.now(), logger });
+    this.#audit = options.reportsActions === true ? new AuditReports(this, logger) : null;
     this.isReadOnly = options.readOnly === true;
     this.#network = new TcpPeerNetwork({
       clientId,
@@ -224,7 +229,9 @@ class AttachedEngine implements KafkaEngine {
     return [];
   }
 
-  noteAction(): void {}
+  noteAction(action: ActionType, changes: readonly ActionChange[], caller?: Caller): void {
+    if (caller?.actor !== undefined) this.#audit?.add(caller.actor, action, changes);
+  }
 
   /** Apache Kafka has no configs for a cluster's name and colour, so they come from the command line. */
   clusterSetting(name: string): string | null {
@@ -249,7 +256,8 @@ class AttachedEngine implements KafkaEngine {
     const node = to === "controller" ? this.#controllerProxy() : to === "self" ? null : to.node;
     if (node === null) return { ok: false, reason: to === "controller" ? "no-controller" : "not-sent" };
     if (signal?.aborted === true) return { ok: false, reason: "timeout" };
-    const sent = this.#requests.send<Body>(node, apiKey, body, options).then((result) => {
+    const request = this.#audit && to === "controller" && caller?.actor ? withActor(body, caller.actor) : body;
+    const sent = this.#requests.send<Body>(node, apiKey, request, options).then((result) => {
       this.#metadata.observe(apiKey, body, result);
       return result;
     });
@@ -270,6 +278,7 @@ class AttachedEngine implements KafkaEngine {
 
   close(): void {
     this.#isClosed = true;
+    this.#audit?.close();
     this.#metadata.close();
     this.#network.close();
   }

@@ -6,6 +6,7 @@ import {
   type Actor,
   type NodeId,
   type Principal,
+  NODE_PRINCIPAL,
   principalText,
   type Uuid,
 } from "@vitrine/core";
@@ -38,6 +39,11 @@ export interface SharedEngine extends Engine {
 /** A cluster in which all callers share one engine. */
 export function sharedCluster(engine: SharedEngine): Cluster {
   return { internal: engine, engineFor: (caller) => new BoundEngine(engine, caller) };
+}
+
+/** A service's own engine, with its own permissions, whose changes the audit log attributes to `actor`. */
+export function actingFor(engine: SharedEngine, actor: Actor | undefined): Engine {
+  return actor === undefined ? engine : new BoundEngine(engine, { principal: NODE_PRINCIPAL, actor });
 }
 
 /** `Required` makes it a compile error to leave out a new optional member. The omitted ones serve only live feeds. */

@@ -5,7 +5,7 @@ import type { Action, ActionChange, ActionType } from "@vitrine/core";
  * "transaction" is named by its transactional id. "records" is what only a consumer of the topic learns, such as
  * timestamps and producers.
  */
-export type ResourceType = "topic" | "topic-config" | "records" | "group" | "group-config" | "transaction";
+export type ResourceType = "topic" | "topic-config" | "records" | "group" | "group-config" | "transaction" | "subject";
 
 /** A change of permissions yields a new object. Subscribers with the same object share their live frames. */
 export interface Visibility {
@@ -34,7 +34,9 @@ export function visibleActions(visibility: Visibility, viewer: string, actions: 
   });
 }
 
-function isChangeVisible(visibility: Visibility, type: ActionType, { of, name, field }: ActionChange): boolean {
+function isChangeVisible(visibility: Visibility, type: ActionType, change: ActionChange): boolean {
+  const { of, name, field } = change;
+  if (change.topic !== undefined && !visibility.canSee("topic", change.topic)) return false;
   switch (of) {
     case "topic": {
       // A topic's creation and deletion list its configs too. Unlike the other fields, their names have no spaces.
@@ -48,7 +50,8 @@ function isChangeVisible(visibility: Visibility, type: ActionType, { of, name, f
       return visibility.canSee("group", name) && (type !== "alter-configs" || visibility.canSee("group-config", name));
     }
     case "transaction":
-      return visibility.canSee("transaction", name);
+    case "subject":
+      return visibility.canSee(of, name);
     default: {
       const isConfig = type === "alter-configs" || type === "alter-client-quotas";
       return visibility.seesCluster && (!isConfig || visibility.seesClusterConfig);

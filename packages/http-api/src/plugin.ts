@@ -2,9 +2,10 @@
  * The Fastify plugin. Registers, in order: the access guard, the routes at `/` and `/v1`, the live endpoints
  * (WebSocket, views) and the console's files.
  */
-import { ContainedErrors, VERSION } from "@vitrine/core";
-import { guardRequests, lingerBeforeClose, PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
+import { ContainedErrors, NODE_PRINCIPAL, VERSION } from "@vitrine/core";
+import { auditRoutes, guardRequests, lingerBeforeClose, PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
+import { AUDIT_EXEMPTIONS } from "./access/audit-exemptions.ts";
 import { watchUploads } from "./access/revocation.ts";
 import { breakFailedStreams, RouteTable, sendProblem, setErrorReplies } from "./errors/error-reply.ts";
 import { createControlGuard } from "./access/control-guard.ts";
@@ -108,6 +109,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     closing.abort();
     done();
   });
+  auditRoutes(app, (actor) => cluster.engineFor({ principal: NODE_PRINCIPAL, actor }), AUDIT_EXEMPTIONS);
   lingerBeforeClose(app);
   instrument(app, context);
   if (options.brokerMetrics !== undefined) brokerMetrics(context.registry, options.brokerMetrics, context.errors);

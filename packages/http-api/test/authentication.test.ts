@@ -48,7 +48,7 @@ const cookieOf = ({ headers }: { headers: Record<string, unknown> }) => ({
 });
 const signIn = async (username: string) =>
   cookieOf(await ask("POST", "/session", { username, password: passwords.get(username) }));
-const status = async (headers: Headers) => (await ask("GET", "/tokens", undefined, headers)).status;
+const status = async (headers: Headers) => (await ask("GET", "/topics", undefined, headers)).status;
 const userOf = async (headers: Headers) =>
   ((await ask("GET", "/session", undefined, headers)).json as unknown as SessionReply).security?.user;
 const issue = async (path: string, body: object, headers: Headers) => {

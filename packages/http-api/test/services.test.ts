@@ -28,7 +28,7 @@ test("a service beside the cluster is reached through its gateway, with method, 
         method: "PUT",
         url: "/connectors/a%2Fb/config?x=1",
         body: '{"a":"1"}',
-        names: ["connection", "content-length", "content-type", "host"],
+        names: ["connection", "content-length", "content-type", "host", "vitrine-actor"],
       },
     });
   expect((await h.ask("GET", "/services/connect/")).json).toMatchObject({ method: "GET", url: "/", body: "" });

@@ -1,5 +1,7 @@
 /** What all HTTP servers share: limits, the guard and authentication. */
 export type { FastifyInstance as HttpInstance } from "fastify";
+export { actorHeaders, actorOf } from "./actor.ts";
+export { type AuditLog, auditRoutes, recordChanges } from "./audit.ts";
 export { denialOf, firstDenial } from "./authorize-route.ts";
 export { challengeFor, cookieValue, type Credentials, credentialsIn } from "./credentials.ts";
 export { guardRequests, SIGNED_OUT } from "./guard.ts";

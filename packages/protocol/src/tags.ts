@@ -13,6 +13,9 @@ export const DUPLICATE_TAG = FIRST_PRIVATE_TAG + 1;
 /** On a NoOpRecord of the metadata log, and on a request that alters no configs: an audit log entry. */
 export const ACTION_TAG = FIRST_PRIVATE_TAG + 2;
 
+/** On a request to the controller: the user for whom a service sends it, for the audit log. */
+export const ACTOR_TAG = FIRST_PRIVATE_TAG + 52;
+
 /** On ListOffsets: a preview of what different retention settings would delete. */
 export const RETENTION_TAG = FIRST_PRIVATE_TAG + 3;
 

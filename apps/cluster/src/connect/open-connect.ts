@@ -28,6 +28,7 @@ export async function openConnect(start: ConnectStart): Promise<HttpInstance> {
     bootstrap: start.bootstrap,
     ...start.client,
     software: { name: "vitrine-connect", version: VERSION },
+    reportsActions: true,
     logger: log,
   });
   const worker = await openConnectWorker({

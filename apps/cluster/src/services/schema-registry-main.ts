@@ -3,6 +3,7 @@
  * the cluster.
  */
 import { VERSION } from "@vitrine/core";
+import { actingFor } from "@vitrine/engine";
 import { openKafkaEngine } from "@vitrine/engine-kafka";
 import { SchemaRegistry } from "@vitrine/schema-registry";
 import { createRegistryServer } from "@vitrine/schema-registry/rest";
@@ -16,6 +17,7 @@ runService(async (start) => {
     bootstrap,
     ...client,
     readOnly,
+    reportsActions: true,
     software: { name: "vitrine-schema-registry", version: VERSION },
     logger: logProblems,
   });
@@ -26,6 +28,7 @@ runService(async (start) => {
     access,
     security,
     isReadOnly: readOnly,
+    auditLog: (actor) => actingFor(engine, actor),
   });
   return server.addHook("onClose", async () => engine.close());
 });

@@ -37,7 +37,14 @@ export async function openSql(start: SqlStart): Promise<HttpInstance> {
   // It holds copies of topics.
   mkdirSync(stateDir, { recursive: true, mode: 0o700 });
   const software = { name: "vitrine-sql", version: VERSION };
-  const engine = await openKafkaEngine({ bootstrap, ...client, readOnly, software, logger: logProblems });
+  const engine = await openKafkaEngine({
+    bootstrap,
+    ...client,
+    readOnly,
+    software,
+    reportsActions: true,
+    logger: logProblems,
+  });
   const { registry, connect } = sqlBackends(settings, start.ownServices, cluster);
   const security = cluster && sqlSecurity(cluster);
   const service = openSqlService({

@@ -12,6 +12,7 @@ export const ActionChangeRow = Type.Object({
     description: "null: no previous value, or the default for a setting",
   }),
   after: Nullable(Type.String()),
+  topic: Type.Optional(Type.String({ description: "the topic of a SQL stream, table or query" })),
   is_cut: Type.Boolean({ description: "the values are secret, or too long to store in full" }),
 });
 export type ActionChangeRow = Static<typeof ActionChangeRow>;

@@ -6,7 +6,7 @@
  * - In `__consumer_offsets` the group coordinator writes the markers, because they make the transaction's offsets take
  *   effect.
  */
-import { errorCode, type ErrorName } from "@vitrine/core";
+import { type ActionChange, errorCode, type ErrorName } from "@vitrine/core";
 import {
   newWriteTxnMarkersResponse,
   type WriteTxnMarkersRequest,
@@ -16,12 +16,16 @@ import type { Partition } from "@vitrine/replication";
 import type { TransactionMarker } from "../coordinators/coordinator-machine.ts";
 import { OFFSETS_TOPIC } from "../groups/group-log.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
+import { noteAction } from "./audit.ts";
 
-export const writeTxnMarkers: Handler = (parts, request, _from, reply) => {
+export const writeTxnMarkers: Handler = (parts, request, from, reply) => {
   const { markers } = request.body as WriteTxnMarkersRequest;
+  const changes: ActionChange[] = [];
   let open = 1;
   const settled = () => {
-    if (--open === 0) reply(newWriteTxnMarkersResponse({ markers: answers }));
+    if (--open > 0) return;
+    if (changes.length > 0) noteAction(parts, request, from, { action: "abort-transaction", changes });
+    reply(newWriteTxnMarkersResponse({ markers: answers }));
   };
   const answers = markers.map((marker) => ({
     producerId: marker.producerId,
@@ -32,6 +36,11 @@ export const writeTxnMarkers: Handler = (parts, request, _from, reply) => {
         open += 1;
         write(parts, name, partitionIndex, markerOf(marker), (error) => {
           answer.errorCode = errorCode(error);
+          if (error === "NONE" && from.listener === "client") {
+            const field = `transaction of producer ${marker.producerId} in partition ${partitionIndex}`;
+            const after = marker.transactionResult ? "committed" : "aborted";
+            changes.push({ of: "topic", name, field, before: "open", after });
+          }
           settled();
         });
         return answer;

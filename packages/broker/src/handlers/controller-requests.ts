@@ -5,7 +5,7 @@
  * chose this node. So does an in-process request, whose caller reports the error rather than making the user wait.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
-import { ApiKey } from "@vitrine/protocol/types";
+import { ACTION_TAG, ACTOR_TAG, ApiKey, tagData } from "@vitrine/protocol/types";
 import { notControllerReply, originOf, type ChannelResult } from "../controller/controller-channel.ts";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 import type { MutationBudget } from "../quotas/client-quotas.ts";
@@ -13,6 +13,7 @@ import { quotaUser } from "../quotas/request-meter.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { actorOf } from "./audit.ts";
 import { refusalOf } from "./controller-refusals.ts";
+import { recordReport, reportedActor, reportError } from "./reported-actions.ts";
 
 /** How long a forwarded request may take where the request does not say. */
 const DEFAULT_TIMEOUT_MS = 30_000;
@@ -39,6 +40,17 @@ const CLIENT_KEYS: ReadonlySet<number> = new Set<number>([
 ]);
 
 export const controllerRequest: Handler = (parts, request, from, reply) => {
+  const actor = reportedActor(parts, request, from);
+  const isReport =
+    from.listener === "client" && hasEntry(request) && tagData(request.body as object, ACTOR_TAG) !== null;
+  (isReport ? recordReport : sendToController)(parts, request, actor === null ? from : { ...from, actor }, reply);
+};
+
+function hasEntry({ apiKey, body }: ApiRequest): boolean {
+  return apiKey === ApiKey.IncrementalAlterConfigs && tagData(body as object, ACTION_TAG) !== null;
+}
+
+const sendToController: Handler = (parts, request, from, reply) => {
   const { apiKey, body } = request;
   const isClientKey = CLIENT_KEYS.has(apiKey);
   if (!isClientKey && from.listener === "client") {
@@ -46,6 +58,7 @@ export const controllerRequest: Handler = (parts, request, from, reply) => {
     return;
   }
   const refuse = (error: ErrorName, message: string) => {
+    if (hasEntry(request)) return reply(reportError(error, message));
     const answer = isClientKey ? refusalOf(apiKey, body, error, message) : notControllerReply(apiKey);
     reply(answer === null ? "close" : (answer as object));
   };

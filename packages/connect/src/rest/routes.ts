@@ -5,6 +5,7 @@ import type { FastifyInstance, FastifyPluginCallback, FastifyReply } from "fasti
 import type { ConnectWorker } from "../worker/connect-worker.ts";
 import { ConnectorOffsets } from "../worker/connector-offsets.ts";
 import { Connectors, type ConnectorStatus } from "../worker/connectors.ts";
+import { beginConfigChange, recordOperation } from "./audit.ts";
 import type { LogLevels } from "./log-levels.ts";
 import { readConfig, readCreation, readFlag, readLogLevel, readOffsets, readPatch, readTaskId } from "./requests.ts";
 import {
@@ -42,7 +43,7 @@ export const connectRoutes: FastifyPluginCallback<ConnectRoutesOptions> = (app, 
     reply.code(503);
     return { status: "starting", message: "this worker is joining the worker group" };
   });
-  connectorRoutes(app, connectors);
+  connectorRoutes(app, connectors, worker);
   lifecycleRoutes(app, connectors);
   taskRoutes(app, connectors);
   topicRoutes(app, connectors, worker);
@@ -52,34 +53,45 @@ export const connectRoutes: FastifyPluginCallback<ConnectRoutesOptions> = (app, 
   done();
 };
 
-function connectorRoutes(app: FastifyInstance, connectors: Connectors): void {
+function connectorRoutes(app: FastifyInstance, connectors: Connectors, worker: ConnectWorker): void {
   app.get<Path>("/connectors", ({ query }) => {
     const expansions = query.getAll("expand");
     if (expansions.length === 0) return connectors.names;
     return objectOf(connectors.names.map((name) => [name, expanded(connectors, name, expansions)]));
   });
-  app.post("/connectors", async ({ body }, reply) => {
-    const { name, config, initialState } = readCreation(body);
+  app.post("/connectors", async (request, reply) => {
+    const { name, config, initialState } = readCreation(request.body);
+    const record = beginConfigChange(request, worker, name);
     const result = unwrap(await connectors.configure(name, config, { mustBeNew: true, initialState }));
+    record();
     setCreated(reply, name);
     return configuredBody(result);
   });
   app.get<Path<"name">>("/connectors/:name", ({ params }) => infoBody(unwrap(connectors.info(params.name))));
-  app.delete<Path<"name">>("/connectors/:name", async ({ params }, reply) => {
-    unwrap(await connectors.remove(params.name));
+  app.delete<Path<"name">>("/connectors/:name", async (request, reply) => {
+    const record = beginConfigChange(request, worker, request.params.name);
+    unwrap(await connectors.remove(request.params.name));
+    record();
     return reply.code(204).send();
   });
   app.get<Path<"name">>("/connectors/:name/config", ({ params }) =>
     objectOf(unwrap(connectors.info(params.name)).config),
   );
-  app.put<Path<"name">>("/connectors/:name/config", async ({ params: { name }, body }, reply) => {
-    const result = unwrap(await connectors.configure(name, readConfig(body), { mustBeNew: false, initialState: null }));
+  app.put<Path<"name">>("/connectors/:name/config", async (request, reply) => {
+    const { name } = request.params;
+    const record = beginConfigChange(request, worker, name);
+    const config = readConfig(request.body);
+    const result = unwrap(await connectors.configure(name, config, { mustBeNew: false, initialState: null }));
+    record();
     if (result.created) setCreated(reply, name);
     return configuredBody(result);
   });
-  app.patch<Path<"name">>("/connectors/:name/config", async ({ params, body }) =>
-    configuredBody(unwrap(await connectors.patch(params.name, readPatch(body)))),
-  );
+  app.patch<Path<"name">>("/connectors/:name/config", async (request) => {
+    const record = beginConfigChange(request, worker, request.params.name);
+    const result = unwrap(await connectors.patch(request.params.name, readPatch(request.body)));
+    record();
+    return configuredBody(result);
+  });
   app.get<Path<"name">>("/connectors/:name/status", ({ params }) => statusBody(unwrap(connectors.status(params.name))));
 }
 
@@ -89,14 +101,17 @@ function lifecycleRoutes(app: FastifyInstance, connectors: Connectors): void {
     ["resume", "RUNNING", 202],
     ["stop", "STOPPED", 204],
   ] as const)
-    app.put<Path<"name">>(`/connectors/:name/${action}`, async ({ params }, reply) => {
-      unwrap(await connectors.aim(params.name, state));
+    app.put<Path<"name">>(`/connectors/:name/${action}`, async (request, reply) => {
+      unwrap(await connectors.aim(request.params.name, state));
+      recordOperation(request, "state", state.toLowerCase());
       return reply.code(status).send();
     });
-  app.post<Path<"name">>("/connectors/:name/restart", async ({ params, query }, reply) => {
+  app.post<Path<"name">>("/connectors/:name/restart", async (request, reply) => {
+    const { params, query } = request;
     const [includeTasks, onlyFailed] = [readFlag(query, "includeTasks"), readFlag(query, "onlyFailed")];
     const before = unwrap(connectors.status(params.name));
     unwrap(await connectors.restart(params.name, { includeTasks, onlyFailed }));
+    recordOperation(request, "state", "restarted");
     if (!includeTasks && !onlyFailed) return reply.code(204).send();
     return reply.code(202).send(statusBody(restarting(before, includeTasks, onlyFailed)));
   });
@@ -114,8 +129,10 @@ function taskRoutes(app: FastifyInstance, connectors: Connectors): void {
     if (task === undefined) throw new RestError(404, `connector ${name} has no task ${id}`);
     return taskBody(task, id);
   });
-  app.post<Path<"name" | "task">>("/connectors/:name/tasks/:task/restart", async ({ params }, reply) => {
-    unwrap(await connectors.restartTask(params.name, readTaskId(params.task)));
+  app.post<Path<"name" | "task">>("/connectors/:name/tasks/:task/restart", async (request, reply) => {
+    const task = readTaskId(request.params.task);
+    unwrap(await connectors.restartTask(request.params.name, task));
+    recordOperation(request, `task ${task}`, "restarted");
     return reply.code(204).send();
   });
 }
@@ -129,11 +146,12 @@ function topicRoutes(app: FastifyInstance, connectors: Connectors, worker: Conne
     requireTracking();
     return objectOf([[name, { topics: unwrap(connectors.topics(name)) }]]);
   });
-  app.put<Path<"name">>("/connectors/:name/topics/reset", async ({ params }, reply) => {
+  app.put<Path<"name">>("/connectors/:name/topics/reset", async (request, reply) => {
     requireTracking();
     if (!worker.config["topic.tracking.allow.reset"])
       throw new RestError(403, "topic tracking reset is disabled: topic.tracking.allow.reset is false");
-    unwrap(await connectors.forgetTopics(params.name));
+    unwrap(await connectors.forgetTopics(request.params.name));
+    recordOperation(request, "active topics", "reset");
     return reply.code(202).send();
   });
 }
@@ -142,12 +160,16 @@ function offsetRoutes(app: FastifyInstance, offsets: ConnectorOffsets): void {
   app.get<Path<"name">>("/connectors/:name/offsets", async ({ params }) => ({
     offsets: unwrap(await offsets.of(params.name)),
   }));
-  app.patch<Path<"name">>("/connectors/:name/offsets", async ({ params: { name }, body }) => {
-    unwrap(await offsets.alter(name, readOffsets(body)));
+  app.patch<Path<"name">>("/connectors/:name/offsets", async (request) => {
+    const { name } = request.params;
+    unwrap(await offsets.alter(name, readOffsets(request.body)));
+    recordOperation(request, "offsets", "altered");
     return { message: `the offsets of ${name} were altered; resume the connector to continue from them` };
   });
-  app.delete<Path<"name">>("/connectors/:name/offsets", async ({ params: { name } }) => {
+  app.delete<Path<"name">>("/connectors/:name/offsets", async (request) => {
+    const { name } = request.params;
     unwrap(await offsets.reset(name));
+    recordOperation(request, "offsets", "reset");
     return { message: `the offsets of ${name} were reset; resume the connector to start from the beginning` };
   });
 }

@@ -1,7 +1,9 @@
 /** The HTTP server of a worker: path and body parsing, and errors as `{"error_code":...,"message":...}`. */
 import { objectOf } from "@vitrine/core";
+import { actingFor } from "@vitrine/engine";
 import {
   allowedMethods,
+  auditRoutes,
   createServiceServer,
   isBodyTooLarge,
   requestPath,
@@ -13,6 +15,7 @@ import { RestError } from "./rest-error.ts";
 import { connectRoutes, type ConnectRoutesOptions } from "./routes.ts";
 
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
+const NOT_AUDITED = new Set(["PUT /connector-plugins/:plugin/config/validate"]);
 
 export interface ConnectServerOptions extends ConnectRoutesOptions, ServiceAccess {
   /** Receives unexpected errors. The client gets status 500 with the error's message. */
@@ -38,6 +41,7 @@ export function createConnectServer(options: ConnectServerOptions): FastifyInsta
     request.body = parseBody(request.body, security !== undefined);
     done();
   });
+  auditRoutes(app, (actor) => actingFor(worker.engine, actor), NOT_AUDITED);
   app.setNotFoundHandler(sendNoRoute);
   app.setErrorHandler((error, request, reply) => {
     if (request.is404) return sendNoRoute(request, reply);

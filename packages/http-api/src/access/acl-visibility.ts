@@ -12,6 +12,7 @@ const REQUIRED: Readonly<Record<ResourceType, readonly [AclOperation, AclResourc
   group: ["DESCRIBE", "GROUP"],
   "group-config": ["DESCRIBE_CONFIGS", "GROUP"],
   transaction: ["DESCRIBE", "TRANSACTIONAL_ID"],
+  subject: ["DESCRIBE", "SUBJECT"],
 };
 
 /** Beyond this, the cache is emptied, and callers share fewer frames for a while. */
@@ -43,7 +44,9 @@ export function aclVisibility(
 function visibilityOf(permissions: Permissions): Visibility | undefined {
   const seesCluster = permissions.allows("DESCRIBE", "CLUSTER", CLUSTER_RESOURCE);
   const seesClusterConfig = permissions.allows("DESCRIBE_CONFIGS", "CLUSTER", CLUSTER_RESOURCE);
-  const seesAll = (required: (typeof REQUIRED)[ResourceType]) => permissions.allowsAll(...required);
+  // A reader of all topics can read the subjects in `_schemas`.
+  const seesAll = (required: (typeof REQUIRED)[ResourceType]) =>
+    required === REQUIRED.subject || permissions.allowsAll(...required);
   if (seesCluster && seesClusterConfig && Object.values(REQUIRED).every(seesAll)) return undefined;
   return { seesCluster, seesClusterConfig, canSee: (type, name) => permissions.allows(...REQUIRED[type], name) };
 }

@@ -1,7 +1,7 @@
 /** Gives each request the handles that are bound to its principal. Routes reach the cluster only through these. */
-import { type Actor, NODE_PRINCIPAL, principalText } from "@vitrine/core";
+import { NODE_PRINCIPAL } from "@vitrine/core";
 import type { Caller, Cluster, Engine } from "@vitrine/engine";
-import { isFromOwnPage } from "@vitrine/http-server";
+import { actorOf } from "@vitrine/http-server";
 import { Admin } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { HttpContext, RequestContext } from "../options.ts";
@@ -30,7 +30,7 @@ declare module "fastify" {
   }
 }
 
-const SOFTWARE_CHARACTERS_MAX = 200;
+export { actorOf };
 
 export function bindCallers(
   app: FastifyInstance,
@@ -63,13 +63,4 @@ export function bindCallers(
     engine,
     schemas: schemas && (async () => authorizedSchemas(await schemas(), identity)),
   }));
-}
-
-export function actorOf({ principal, headers, socket }: FastifyRequest): Actor {
-  return {
-    principal: principalText(principal),
-    via: isFromOwnPage(headers) ? "console" : "http",
-    address: socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, "") ?? null,
-    software: headers["user-agent"]?.slice(0, SOFTWARE_CHARACTERS_MAX) ?? null,
-  };
 }

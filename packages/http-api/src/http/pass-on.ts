@@ -1,7 +1,7 @@
 /** Proxies a request to another process unchanged and relays the response. */
 import { type ClientRequest, type IncomingMessage, request as httpRequest, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
-import { discardRest, pageTokenHeaders } from "@vitrine/http-server";
+import { actorHeaders, actorOf, discardRest, pageTokenHeaders } from "@vitrine/http-server";
 import { ProblemError } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { CREDENTIALS_ENDED } from "../security/rejections.ts";
@@ -73,6 +73,7 @@ export function requestAsCaller(
   const headers = {
     ...options.headers,
     ...pageTokenHeaders(request),
+    ...actorHeaders(actorOf(request)),
     ...(calls && { authorization: calls.authorization(identity.principal) }),
   };
   const outgoing = isHttps

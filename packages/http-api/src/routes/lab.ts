@@ -83,6 +83,9 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
       const { hindrance } = theLab().prognosis(name, request.engine);
       if (hindrance !== null) refuse(cannot(name, hindrance));
       if (outlook.under_load.length > 0 && request.query.disturb !== true) refuse(wouldDisturb(outlook));
+      request.engine.noteAction("control-process", [
+        { of: "lab", name, field: "scenario", before: null, after: "started" },
+      ]);
       return play(context, theLab(), name, request, reply);
     },
   });

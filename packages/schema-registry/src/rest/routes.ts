@@ -1,9 +1,10 @@
 /** Confluent's REST API as a Fastify plugin. */
 import { ownValue, VERSION } from "@vitrine/core";
-import { requestPath } from "@vitrine/http-server";
+import { recordChanges, requestPath, routeName } from "@vitrine/http-server";
 import type { FastifyPluginCallback, FastifyReply, FastifyRequest } from "fastify";
 import { budgeted } from "../budget/budgeted-registry.ts";
 import { Refusal } from "../refusal.ts";
+import { audited } from "./audit.ts";
 import { type Call, PlainText, type RegistryAccess, type Route } from "./exchange.ts";
 import { parsePath } from "./path.ts";
 import {
@@ -92,6 +93,10 @@ const ROUTES: readonly (readonly [method: Method, path: string, handler: Route, 
   ["GET", "/v1/metadata/version", () => ({ version: VERSION, commitId: "vitrine" }), AUTHENTICATED],
 ];
 
+export const READ_ONLY_ROUTES: ReadonlySet<string> = new Set(
+  ROUTES.flatMap(([method, path, route]) => (READ_ONLY_POSTS.has(route) ? routeName(method, path) : [])),
+);
+
 export const registryRoutes: FastifyPluginCallback<RegistryRoutesOptions> = (app, options, done) => {
   for (const [method, url, route, rule] of ROUTES)
     app.route<RegistryRequest>({
@@ -123,7 +128,9 @@ function callOf(request: FastifyRequest<RegistryRequest>, { registry, clusterId 
   const part = (name: string) => ownValue(params, name) ?? "";
   return {
     access: new SubjectAccess(identity),
-    registry: budgeted(registry, `subject ${part("subject")}`),
+    registry: audited(budgeted(registry, `subject ${part("subject")}`), (changes) =>
+      recordChanges(request, "alter-schemas", changes),
+    ),
     clusterId,
     query,
     acceptsUnknownProperties: headers["confluent-accept-unknown-properties"] === "true",

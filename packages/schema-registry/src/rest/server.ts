@@ -1,6 +1,8 @@
 /** The registry's HTTP server, with errors in Confluent's format. */
 import {
   allowedMethods,
+  type AuditLog,
+  auditRoutes,
   createServiceServer,
   isBodyTooLarge,
   PAGE_TOKEN_ROUTES,
@@ -11,7 +13,7 @@ import { KafkaError } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Refusal, refusals } from "../refusal.ts";
 import { parsePath } from "./path.ts";
-import { registryRoutes, type RegistryRoutesOptions, sendRefusal } from "./routes.ts";
+import { READ_ONLY_ROUTES, registryRoutes, type RegistryRoutesOptions, sendRefusal } from "./routes.ts";
 
 const BODY_BYTES_MAX = 8 * 1024 * 1024;
 /** Confluent's codes for failed authentication and rate limits. */
@@ -23,6 +25,8 @@ const GUARD_ERROR_CODES: ReadonlyMap<number, number> = new Map([
 export interface RegistryServerOptions extends RegistryRoutesOptions, ServiceAccess {
   /** Requests that would write to `_schemas` are rejected with 403. */
   readonly isReadOnly?: boolean;
+  /** Absent for a registry without a cluster. */
+  readonly auditLog?: AuditLog;
 }
 
 /** The server is not listening yet. */
@@ -40,6 +44,7 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
     serialize: (body) => JSON.stringify(body),
     routedPath: (path) => parsePath(path).route,
   });
+  if (options.auditLog !== undefined) auditRoutes(app, options.auditLog, READ_ONLY_ROUTES);
   app.setNotFoundHandler(sendNoRoute);
   app.setErrorHandler((error, request, reply) => {
     if (isBodyTooLarge(error))

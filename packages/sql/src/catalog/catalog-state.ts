@@ -1,5 +1,5 @@
 /** Applies the command topic's records (XC1 to XC7). */
-import type { Principal } from "@vitrine/core";
+import type { Actor, Principal } from "@vitrine/core";
 import type { SqlType } from "../language/types.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { type Command, parseCommand, type QueryDefinition } from "./command.ts";
@@ -46,7 +46,8 @@ export class CatalogState {
   readonly systemProperties = new Map<string, string>();
   readonly commands = new Map<string, CommandRecord>();
   readonly retiredApplicationIds = new Set<string>();
-  readonly deletedTopicIds = new Set<string>();
+  /** With the user who dropped each, for the audit log. */
+  readonly deletedTopicIds = new Map<string, Actor | undefined>();
   /** The topics that any query has written, even one that has ended. */
   readonly writtenTopics = new Set<string>();
   #revision = 0;
@@ -60,7 +61,7 @@ export class CatalogState {
     for (const [id, query] of this.queries) copy.queries.set(id, query);
     for (const [name, type] of this.types) copy.types.set(name, type);
     for (const [name, value] of this.systemProperties) copy.systemProperties.set(name, value);
-    for (const topicId of this.deletedTopicIds) copy.deletedTopicIds.add(topicId);
+    for (const [topicId, actor] of this.deletedTopicIds) copy.deletedTopicIds.set(topicId, actor);
     for (const topic of this.writtenTopics) copy.writtenTopics.add(topic);
     copy.#revision = this.#revision;
     return copy;
@@ -132,7 +133,7 @@ export class CatalogState {
     return { sources: [...sources], queries: [...queries] };
   }
 
-  #change({ change, sql, creator }: Command): Summary {
+  #change({ change, sql, creator, actor }: Command): Summary {
     switch (change.kind) {
       case "create":
       case "alter": {
@@ -156,7 +157,7 @@ export class CatalogState {
         const [name = ""] = change.sources;
         const kind = this.sources.get(name)?.definition.kind ?? "STREAM";
         for (const source of change.sources) this.sources.delete(source);
-        this.#end(change.queries, change.deletedTopicIds);
+        this.#end(change.queries, change.deletedTopicIds, actor);
         return [commandIdOf({ kind, name }, "drop"), `Dropped ${change.sources.join(", ")}`];
       }
       case "createType":
@@ -181,19 +182,19 @@ export class CatalogState {
         this.systemProperties.set(change.name, change.value);
         return [`cluster/${change.name}/alter`, `Property ${change.name} set to ${change.value}`];
       case "terminateCluster":
-        this.#end([...this.queries.keys()], change.deletedTopicIds);
+        this.#end([...this.queries.keys()], change.deletedTopicIds, actor);
         this.#isTerminated = true;
         return ["cluster/ALL/terminate", "Cluster terminated"];
     }
   }
 
-  #end(queryIds: readonly string[], deletedTopicIds: readonly string[]): void {
+  #end(queryIds: readonly string[], deletedTopicIds: readonly string[], actor?: Actor): void {
     for (const id of queryIds) {
       const query = this.queries.get(id);
       if (query !== undefined) this.retiredApplicationIds.add(query.definition.applicationId);
       this.queries.delete(id);
     }
-    for (const topicId of deletedTopicIds) this.deletedTopicIds.add(topicId);
+    for (const topicId of deletedTopicIds) this.deletedTopicIds.set(topicId, actor);
   }
 }
 

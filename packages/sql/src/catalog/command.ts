@@ -1,5 +1,5 @@
 /** The records of the command topic. Their JSON is permanent (XC4). */
-import type { Principal } from "@vitrine/core";
+import type { Actor, Principal } from "@vitrine/core";
 import { jsonWithoutPositions } from "../language/expression.ts";
 import type { SqlType } from "../language/types.ts";
 import { PLAN_VERSION, type PersistentPlan } from "../planner/plan.ts";
@@ -46,6 +46,8 @@ export interface Command {
   readonly revision: number;
   readonly sql: string;
   readonly creator: Principal;
+  /** Set if the command deletes topics, which any server may do. Earlier releases neither write nor read it. */
+  readonly actor?: Actor;
   readonly change: Change;
 }
 

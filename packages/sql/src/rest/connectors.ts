@@ -1,5 +1,6 @@
 /** The connector statements. Kafka Connect authorizes them, because they reach its REST API as the caller. */
 import { errorMessageOf, objectOf } from "@vitrine/core";
+import { actorHeaders } from "@vitrine/http-server";
 import { type ErrorCode, type Position, SqlError } from "../language/errors.ts";
 import type { Listing, StatementOf } from "../language/statement.ts";
 import type { Session } from "../server/caller.ts";
@@ -125,11 +126,12 @@ export class ConnectorStatements {
     if (connect === null)
       throw new SqlError("this SQL server has no Kafka Connect worker; set ksql.connect.url in its settings", this.#at);
     const signal = AbortSignal.any([this.#session.signal, AbortSignal.timeout(RESPONSE_MS)]);
-    const json = body && { headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+    const headers = { ...actorHeaders(this.#session.actor), ...(body && { "content-type": "application/json" }) };
+    const init = { method, signal, headers, ...(body && { body: JSON.stringify(body) }) };
     let response: Response;
     let parsed: unknown;
     try {
-      response = await connect(this.#session.caller.principal, path, { method, signal, redirect: "manual", ...json });
+      response = await connect(this.#session.caller.principal, path, { ...init, redirect: "manual" });
       parsed = JSON.parse((await response.text()) || "{}");
     } catch (error) {
       this.#session.signal.throwIfAborted();

@@ -2,9 +2,11 @@
 import type { IncomingMessage } from "node:http";
 import websocket from "@fastify/websocket";
 import type { Problem } from "@vitrine/api";
+import { actingFor } from "@vitrine/engine";
 import {
   type AccessOptions,
   allowedMethods,
+  auditRoutes,
   createServer,
   guardRequests,
   type HttpSecurity,
@@ -79,6 +81,8 @@ export async function createSqlServer({
   acceptHttp2(app);
   await app.register(websocket, { options: { perMessageDeflate: false, maxPayload: WEBSOCKET_PAYLOAD_BYTES_MAX } });
   guardRequests(app, { access, security, offersWebSocket, reject, pageTokenRoutes: PAGE_TOKEN_ROUTES.sql });
+  // Queries and inserts are not administrative, and the catalog records the statements that change it.
+  auditRoutes(app, (actor) => actingFor(options.engine, actor), PAGE_TOKEN_ROUTES.sql);
   leaveBodiesToRoutes(app);
   lingerBeforeClose(app);
   app.setErrorHandler((error, request, reply) =>

@@ -2,7 +2,7 @@
 import type { EventEmitter } from "node:events";
 import { setMaxListeners } from "node:events";
 import { isNode, type Principal } from "@vitrine/core";
-import type { HttpSecurity } from "@vitrine/http-server";
+import { actorOf, type HttpSecurity } from "@vitrine/http-server";
 import type { Permissions } from "@vitrine/security";
 import type { FastifyRequest } from "fastify";
 import { SqlError } from "../language/errors.ts";
@@ -53,7 +53,7 @@ export class Sessions {
       this.#watched.delete(entry);
       controller.abort(CLOSED);
     });
-    return { caller, properties: new Map(), variables: new Map(), signal: controller.signal };
+    return { caller, actor: actorOf(request), properties: new Map(), variables: new Map(), signal: controller.signal };
   }
 
   close(): void {

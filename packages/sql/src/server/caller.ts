@@ -1,4 +1,4 @@
-import type { Principal } from "@vitrine/core";
+import type { Actor, Principal } from "@vitrine/core";
 import type { Permissions } from "@vitrine/security";
 
 /** Who sends a statement. The service uses its own Kafka connections, so it authorizes each access itself. */
@@ -10,6 +10,8 @@ export interface Caller {
 /** The settings and variables of one request. SET and DEFINE change them for the statements that follow. */
 export interface Session {
   readonly caller: Caller;
+  /** The caller as the audit log names it. */
+  readonly actor?: Actor;
   readonly properties: Map<string, string>;
   readonly variables: Map<string, string>;
   /** Aborted when the client disconnects. */

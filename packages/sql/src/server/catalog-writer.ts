@@ -1,11 +1,14 @@
 /** Validates a change against the current catalog, performs its side effects and appends its command (XC1, XC11). */
 import { randomUUID } from "node:crypto";
-import { errorMessageOf } from "@vitrine/core";
+import { type Actor, errorMessageOf } from "@vitrine/core";
+import { actingFor } from "@vitrine/engine";
+import { actorHeaders } from "@vitrine/http-server";
 import { Admin, Backoff, findTopic, startPositions } from "@vitrine/kafka-client";
 import type { CommandRecord } from "../catalog/catalog-state.ts";
 import { type Change, type Command, COMMAND_VERSION } from "../catalog/command.ts";
-import { deleteSubjects, registerSchemas } from "../formats/registry-access.ts";
+import { deleteSubjects, registerSchemas, type RegistryAccess } from "../formats/registry-access.ts";
 import { SqlError } from "../language/errors.ts";
+import { auditedChanges } from "./audit.ts";
 import { subjectsOf } from "./authorization.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { type CommandLog, encodeCommand } from "./command-log.ts";
@@ -18,7 +21,8 @@ import type { Supervisor } from "./supervisor.ts";
 export function commandOf(change: Change, sql: string, { state, session }: StatementContext): Command {
   // A login ends with the request's session, and a query outlives it.
   const { loginId: _loginId, ...creator } = session.caller.principal;
-  return { version: COMMAND_VERSION, id: randomUUID(), revision: state.revision, sql, creator, change };
+  const actor = "deletedTopicIds" in change && session.actor && { actor: session.actor };
+  return { version: COMMAND_VERSION, id: randomUUID(), revision: state.revision, sql, creator, ...actor, change };
 }
 
 export class CatalogWriter {
@@ -73,10 +77,12 @@ export class CatalogWriter {
       const command = commandOf(draft.change, sql, context);
       // The topic is never shortened, and any user may send TERMINATE ALL.
       const isEmpty = "isAll" in draft.change && draft.change.queries.length === 0;
-      const record = isEmpty ? context.state.apply(-1, command) : await this.#write(command, draft);
+      const { actor } = context.session;
+      const record = isEmpty ? context.state.apply(-1, command) : await this.#write(command, draft, actor);
       if (record === null) continue;
+      actingFor(this.#host.engine, actor).noteAction("alter-sql", auditedChanges(draft.change, context.state));
       const { commandId, offset: sequenceNumber, message, queryId } = record;
-      const warnings = await this.#finish(draft);
+      const warnings = await this.#finish(draft, actor);
       return { kind: "command", commandId, sequenceNumber, status: "SUCCESS", message, queryId, warnings };
     } while (await backoff.wait(Math.random() * 20));
     throw new SqlError("other servers keep changing the catalog; retry later", undefined, "notReady");
@@ -91,14 +97,15 @@ export class CatalogWriter {
       throw new SqlError("the cluster is attached read-only, so only queries can run", undefined, "forbidden");
   }
 
-  async #write(command: Command, { newTopic, registered }: Draft): Promise<CommandRecord | null> {
+  async #write(command: Command, { newTopic, registered }: Draft, actor?: Actor): Promise<CommandRecord | null> {
     const value = encodeCommand(command);
     if (registered !== undefined && subjectsOf(registered).length > 0) {
       if (newTopic !== undefined) await this.#admin.createTopic(newTopic, { validateOnly: true });
-      await registerSchemas(this.#host.registry, registered, command.change.kind === "query");
+      await registerSchemas(this.#registryFor(actor), registered, command.change.kind === "query");
     }
+    const admin = new Admin(actingFor(this.#host.engine, actor));
     // If another client was faster, its topic must be validated like any existing one.
-    if (newTopic !== undefined && !(await this.#admin.createTopic(newTopic))) return null;
+    if (newTopic !== undefined && !(await admin.createTopic(newTopic))) return null;
     if (command.change.kind !== "query" || command.change.query.latestTopics.length === 0)
       return this.#commands.append(command, value);
     const { applicationId, latestTopics } = command.change.query;
@@ -107,6 +114,11 @@ export class CatalogWriter {
     // If this fails, the unused offsets expire.
     if (record === null) await this.#admin.deleteGroup(applicationId).catch(() => undefined);
     return record;
+  }
+
+  #registryFor(actor: Actor | undefined): RegistryAccess {
+    const { registry } = this.#host;
+    return registry && { ...registry, headers: actorHeaders(actor) };
   }
 
   async #commitEndOffsets(groupId: string, topics: readonly string[]): Promise<void> {
@@ -129,7 +141,7 @@ export class CatalogWriter {
   }
 
   /** The command is applied, so failures are only warnings. */
-  async #finish({ deleted = [] }: Draft): Promise<string[]> {
+  async #finish({ deleted = [] }: Draft, actor?: Actor): Promise<string[]> {
     await this.#supervisor.settled();
     const warnings: string[] = [];
     const warn = (what: string) => (error: unknown) => warnings.push(`cannot delete ${what}: ${errorMessageOf(error)}`);
@@ -138,7 +150,7 @@ export class CatalogWriter {
       const { topic } = layout;
       if (this.#host.engine.topic(topic)?.hasSubstituteId) await this.#admin.deleteTopic(topic).catch(warn(topic));
       if (subjectsOf(layout).length > 0)
-        await deleteSubjects(this.#host.registry, layout).catch(warn(`the schemas of topic ${topic}`));
+        await deleteSubjects(this.#registryFor(actor), layout).catch(warn(`the schemas of topic ${topic}`));
     }
     return warnings;
   }

@@ -2,6 +2,7 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { errorMessageOf } from "@vitrine/core";
+import { actingFor } from "@vitrine/engine";
 import { Admin, Backoff, KafkaError } from "@vitrine/kafka-client";
 import type { CatalogState } from "../catalog/catalog-state.ts";
 import type { CommandLog } from "./command-log.ts";
@@ -80,7 +81,12 @@ export class Cleanup {
     const { engine } = this.#host;
     await engine.loadTopics?.(null);
     const dropped = [...engine.topics()].filter(({ topicId }) => deletedTopicIds.has(topicId));
-    await this.#admin.deleteTopicsById(dropped.map(({ topicId }) => topicId)).catch(async (error: unknown) => {
+    const byActor = Map.groupBy(
+      dropped.map(({ topicId }) => topicId),
+      (topicId) => deletedTopicIds.get(topicId),
+    );
+    const deletions = Array.from(byActor, ([actor, ids]) => new Admin(actingFor(engine, actor)).deleteTopicsById(ids));
+    await Promise.all(deletions).catch(async (error: unknown) => {
       // Another server may have been faster.
       const isGone = () => dropped.every(({ topicId }) => engine.topicById(topicId) === undefined);
       if (!(await this.#admin.awaitMetadata(isGone))) throw error;

@@ -24,6 +24,10 @@ export const actionLabels: ReadonlyMap<string, string> = new Map([
   ["alter-group-offsets", "Group offsets changed"],
   ["abort-transaction", "Transactions aborted"],
   ["control-process", "Process control"],
+  ["alter-connectors", "Connectors changed"],
+  ["alter-schemas", "Schemas changed"],
+  ["alter-sql", "SQL catalog changed"],
+  ["http-request", "Other request"],
 ]);
 
 export function actionTitle({ action }: Pick<ActionRow, "action">): string {

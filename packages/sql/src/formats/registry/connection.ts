@@ -18,6 +18,8 @@ export interface RegistryAddress {
   readonly url: string;
   /** Returns the `Authorization` header. It is called for each request, because a node's credentials expire. */
   readonly authorization?: (() => string) | undefined;
+  /** Added to the requests of a statement. */
+  readonly headers?: Readonly<Record<string, string>>;
   readonly tls?: { readonly ca: string; readonly servername?: string } | undefined;
   /** The same as `authorization`, for acting as another principal. Absent if the registry has no ACLs of the cluster. */
   readonly authorizationFor?: ((principal: Principal) => string) | undefined;
@@ -128,12 +130,13 @@ export function unexpected({ url }: RegistryAddress, status: number, text: strin
 }
 
 export async function send(
-  { url, authorization, tls }: RegistryAddress,
+  { url, authorization, tls, headers: added }: RegistryAddress,
   method: string,
   path: string,
   body?: object,
 ): Promise<{ readonly status: number; readonly text: string }> {
   const headers = {
+    ...added,
     Accept: "application/json",
     ...(body && { "Content-Type": "application/json" }),
     ...(authorization && { Authorization: authorization() }),

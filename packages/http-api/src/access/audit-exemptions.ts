@@ -1,0 +1,55 @@
+/** The routes that do not get the default audit log entry (HS4). */
+import { PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
+
+/** They use records, jobs or sessions. Page tokens are not stored, and a backend creates one for each visitor. */
+const NOT_ADMINISTRATIVE = [
+  ...PAGE_TOKEN_ROUTES.api,
+  "POST /transactions::run",
+  "PUT /groups/:group/offsets",
+  "POST /session",
+  "DELETE /session",
+  "POST /tickets",
+  "POST /page-tokens",
+  "POST /denials",
+];
+
+/** The controller, the handler or the service behind the route records the values that changed. */
+const RECORDED_IN_DETAIL = [
+  "PUT /topics/:topic",
+  "PATCH /topics/:topic",
+  "DELETE /topics/:topic",
+  "PATCH /topics/:topic/config",
+  "DELETE /topics/:topic/records",
+  "DELETE /topics/:topic/partitions/:partition/records",
+  "POST /topics/:topic/partitions/:partition/accept-loss",
+  "POST /topics/:topic/partitions/:partition/producers/:producer/abort",
+  "POST /transactions/:transaction/abort",
+  "DELETE /groups/:group",
+  "DELETE /groups/:group/offsets",
+  "POST /groups/:group/offsets/reset",
+  "PUT /queues/:queue",
+  "PATCH /queues/:queue",
+  "DELETE /queues/:queue",
+  "POST /queues/:queue/purge",
+  "POST /queues/:queue/redrive",
+  "PATCH /cluster",
+  "POST /reassignments",
+  "DELETE /reassignments",
+  "POST /elections",
+  "POST /brokers/:id/:verb",
+  "POST /controllers/:id/:verb",
+  "POST /lab/:scenario",
+  "PUT /users/:name",
+  "DELETE /users/:name",
+  "PUT /session/password",
+  "POST /acls",
+  "DELETE /acls",
+  "POST /tokens",
+  "DELETE /tokens/:id",
+  "POST /services/:name/*",
+  "PUT /services/:name/*",
+  "PATCH /services/:name/*",
+  "DELETE /services/:name/*",
+];
+
+export const AUDIT_EXEMPTIONS: ReadonlySet<string> = new Set([...NOT_ADMINISTRATIVE, ...RECORDED_IN_DETAIL]);

@@ -1,0 +1,57 @@
+/** Describes a command for the audit log. Its text is omitted, because a literal may be a secret. */
+import type { ActionChange } from "@vitrine/core";
+import type { CatalogState } from "../catalog/catalog-state.ts";
+import type { Change, QueryDefinition } from "../catalog/command.ts";
+import type { SourceDefinition } from "../catalog/definitions.ts";
+
+const OUTCOMES = { terminate: "terminated", pause: "paused", resume: "resumed" };
+
+/** `state` is the catalog before the change. */
+export function auditedChanges(change: Change, state: CatalogState): ActionChange[] {
+  const ofQueries = (ids: readonly string[], outcome: string) =>
+    ids.map((id) => ofQuery(state.queries.get(id)!.definition, outcome));
+  const declared = (source: SourceDefinition) =>
+    ofSource(source, state.sources.has(source.name) ? "replaced" : "created");
+  switch (change.kind) {
+    case "create":
+      return [declared(change.source)];
+    case "alter":
+      return [ofSource(change.source, "altered")];
+    case "query": {
+      const { query } = change;
+      const started = ofQuery(query, state.queries.has(query.id) ? "replaced" : "created");
+      return query.createsSink ? [declared(query.plan.sink), started] : [started];
+    }
+    case "drop":
+      return [
+        ...change.sources.map((name) => ofSource(state.sources.get(name)!.definition, "dropped")),
+        ...ofQueries(change.queries, "terminated"),
+      ];
+    case "createType":
+      return [stateChange("type", change.name, "created")];
+    case "dropType":
+      return [stateChange("type", change.name, "dropped")];
+    case "terminate":
+    case "pause":
+    case "resume":
+      return ofQueries(change.queries, OUTCOMES[change.kind]);
+    case "alterSystem": {
+      const before = state.systemProperties.get(change.name) ?? null;
+      return [{ of: "service", name: "SQL", field: change.name, before, after: change.value }];
+    }
+    case "terminateCluster":
+      return [stateChange("service", "SQL", "terminated"), ...ofQueries([...state.queries.keys()], "terminated")];
+  }
+}
+
+function ofSource({ kind, name, topic }: SourceDefinition, outcome: string): ActionChange {
+  return { ...stateChange(kind.toLowerCase(), name, outcome), topic };
+}
+
+function ofQuery({ id, plan }: QueryDefinition, outcome: string): ActionChange {
+  return { ...stateChange("query", id, outcome), topic: plan.sink.topic };
+}
+
+function stateChange(of: string, name: string, after: string): ActionChange {
+  return { of, name, field: "state", before: null, after };
+}
