@@ -50,6 +50,9 @@ export function actionSentence({ action, changes, more }: Pick<ActionRow, "actio
     const rest = changes.length - 1 + more;
     return `${first.after ?? first.before}${rest === 0 ? "" : ` and ${formatInteger(rest)} more`}`;
   }
+  if (action === "http-request") return first.name;
+  if ((action === "alter-sql" || action === "alter-connectors") && first.field === "state")
+    return `${thingOf(first)} ${first.after}${others === 0 ? "" : ` and ${formatInteger(others + more)} more`}`;
   if (changes.length === 1 && more === 0) return `${thingOf(first)}: ${changeSentence(first)}`;
   if (others === 0) return `${thingOf(first)}: ${changes.map(({ field }) => field).join(", ")}`;
   const shown = names.slice(0, 3).join(", ");
