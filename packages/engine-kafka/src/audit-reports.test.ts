@@ -20,8 +20,10 @@ test("HS8 entries are retried in order, and each unconfirmed one is counted and 
     .poll(() => warnings, { timeout: 20_000 })
     .toEqual([expect.stringMatching(/1 so far.*User:dana.*alter-schemas/)]);
   expect(sent).toMatchObject([{ action: "alter-sql" }, { action: "alter-sql" }, { action: "alter-schemas" }]);
-  for (let count = 0; count < 1_001; count++) reports.add(actor, "alter-sql", []);
+  for (let count = 0; count < 1_001; count++) reports.add({ ...actor, software: `${count}` }, "alter-sql", []);
+  const merged = { of: "type", name: "MERGED", field: "state", before: null, after: "created" };
+  reports.add({ ...actor, software: "999" }, "alter-sql", [merged]);
   expect(warnings.at(-1)).toMatch(/2 so far.*already waiting/);
   reports.close();
-  expect(warnings.at(-1)).toMatch(/1002 so far.*stopping/);
+  expect(warnings.at(-1)).toMatch(/1002 so far.*stopping.*MERGED/);
 });

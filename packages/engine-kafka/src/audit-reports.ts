@@ -1,5 +1,6 @@
 /** Sends a service's audit log entries to the cluster (HS8). Apache Kafka ignores their private tags. */
 import { setTimeout as delay } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import { type ActionChange, type ActionType, type Actor, errorCode, readActionChange } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { Logger } from "@vitrine/kafka-connections";
@@ -13,6 +14,10 @@ import {
 } from "@vitrine/protocol/types";
 
 const WAITING_MAX = 1_000;
+/** The registry writes changes in batches, so a bulk import is faster than one request for each entry. */
+const MERGE_FROM_WAITING = 100;
+/** The controller stores this many changes of an entry. */
+const MERGED_CHANGES_MAX = 100;
 const RETRY_MS = 500;
 const DELIVERY_MS = 60_000;
 /** Version 1 is the first with tags. Its own connection keeps other requests from waiting behind a burst. */
@@ -21,7 +26,7 @@ const CALL = { to: "controller", timeoutMs: 15_000, version: 1, connection: "aud
 interface Entry {
   readonly actor: Actor;
   readonly action: ActionType;
-  readonly changes: readonly ActionChange[];
+  readonly changes: ActionChange[];
 }
 
 export function withActor<Body>(body: Body, actor: Actor): Body {
@@ -34,6 +39,7 @@ export class AuditReports {
   readonly #logger: Logger;
   readonly #waiting = new Set<Entry>();
   #last = Promise.resolve();
+  #newest: Entry | undefined;
   #dropped = 0;
 
   constructor(engine: Pick<Engine, "call">, logger: Logger) {
@@ -43,9 +49,12 @@ export class AuditReports {
 
   add(actor: Actor, action: ActionType, changes: readonly ActionChange[]): void {
     const entry = { actor, action, changes: changes.flatMap((change) => readActionChange(change) ?? []) };
+    if (this.#waiting.size >= MERGE_FROM_WAITING && canMerge(this.#newest!, entry))
+      return void this.#newest!.changes.push(...entry.changes);
     if (this.#waiting.size >= WAITING_MAX) return this.#drop(entry, `${WAITING_MAX} entries are already waiting`);
     const deadlineMs = performance.now() + DELIVERY_MS;
     this.#waiting.add(entry);
+    this.#newest = entry;
     this.#last = this.#last.then(async () => {
       const error = await this.#deliver(entry, deadlineMs).catch(String);
       if (this.#waiting.delete(entry) && error !== null) this.#drop(entry, error);
@@ -77,4 +86,9 @@ export class AuditReports {
     const count = `${++this.#dropped} so far`;
     this.#logger("warn", `an audit log entry was not confirmed (${count}): ${reason}: ${JSON.stringify(entry)}`);
   }
+}
+
+function canMerge(first: Entry, second: Entry): boolean {
+  const fits = first.changes.length + second.changes.length <= MERGED_CHANGES_MAX;
+  return fits && first.action === second.action && isDeepStrictEqual(first.actor, second.actor);
 }
