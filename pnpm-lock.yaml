@@ -956,6 +956,9 @@ importers:
 
   packages/engine-kafka:
     dependencies:
+      '@vitrine/certificates':
+        specifier: workspace:*
+        version: link:../certificates
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core

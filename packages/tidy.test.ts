@@ -56,7 +56,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     (name) => `@vitrine/${name}`,
   ),
   "packages/move": ["core", "engine", "engine-kafka", "kafka-client"].map((name) => `@vitrine/${name}`),
-  "packages/engine-kafka": ["core", "engine", "kafka-connections", "protocol", "protocol/types"].map(
+  "packages/engine-kafka": ["certificates", "core", "engine", "kafka-connections", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
   "packages/kafka-client": ["core", "engine", "group-member", "protocol", "protocol/types"].map(

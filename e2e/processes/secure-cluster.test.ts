@@ -147,6 +147,7 @@ test("logs, output, errors, events, the audit log and metrics contain no secret"
   texts.set("the output of up", cluster.output).set("broker.json", read("broker-1", "broker.json"));
   texts.set("status", (await run(["status", "--json", "--data-dir", cluster.dataDir])).stdout);
   expect(texts.get("status")).toContain(cluster.url);
+  expect(texts.get("status")).toMatch(/"subject":"CN=node-1","expires":"\d{4}-/);
 
   // JSON errors quote only the first characters of their input.
   secret("the start of the unquoted password", secrets.get("unquoted")!.slice(0, 10));

@@ -2,10 +2,10 @@
  * A listener's certificates, reloaded when their files or settings change. The files are polled and compared by
  * content, because watching misses replaced symbolic links, which is how Kubernetes and certbot renew them.
  */
-import { readFileSync, type Stats, statSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import type { SecureContextOptions } from "node:tls";
-import { type LoadedTls, loadTls, loadTrustStore, type StoreFiles } from "./stores.ts";
+import { isStoreFile } from "./store-content.ts";
+import { type LoadedTls, loadTls, readFiles } from "./stores.ts";
 import { TlsSettingError, type TlsSettings } from "./tls-settings.ts";
 import type { TlsSource } from "./tls-source.ts";
 
@@ -22,7 +22,6 @@ export interface ReloadingTlsOptions {
 const POLL_MS = 1_000;
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
 const WARN_EVERY_MS = 86_400_000;
-const FILE_BYTES_MAX = 4 * 1024 * 1024;
 const STORES = ["keystore", "truststore"] as const;
 
 export class ReloadingTls implements TlsSource {
@@ -124,36 +123,12 @@ export class ReloadingTls implements TlsSource {
   }
 }
 
-/** Reads `ssl.truststore.*` as PEM, for a client; null without a trust store. Throws TlsSettingError. */
-export function trustedCertificates(settings: TlsSettings): string | null {
-  return loadTrustStore(settings, readFiles(settings));
-}
-
-function readFiles(settings: TlsSettings): StoreFiles {
-  const read = (setting: string) => {
-    const path = settings(setting);
-    try {
-      if (!path) return null;
-      if (isStoreFile(statSync(path))) return readFileSync(path);
-    } catch (error) {
-      throw new TlsSettingError(`${setting} ${path} cannot be read (${(error as NodeJS.ErrnoException).code})`);
-    }
-    throw new TlsSettingError(`${setting} ${path} must be a regular file of at most ${FILE_BYTES_MAX} bytes`);
-  };
-  return { keystore: read("ssl.keystore.location"), truststore: read("ssl.truststore.location") };
-}
-
 async function tryRead(path: string): Promise<Buffer | null> {
   try {
     return isStoreFile(await stat(path)) ? await readFile(path) : null;
   } catch {
     return null;
   }
-}
-
-/** Reading a pipe or a device might never end. */
-function isStoreFile(stats: Stats): boolean {
-  return stats.isFile() && stats.size <= FILE_BYTES_MAX;
 }
 
 function contentOf(files: readonly (Buffer | null)[]): string {

@@ -1,5 +1,5 @@
 /** Reads the connection settings from a Kafka client properties file (`--command-config`), as Kafka's tools do. */
-import { readFileSync } from "node:fs";
+import { clientIdentity, TlsSettingError, trustedCertificates } from "@vitrine/certificates";
 import { errorMessageOf, parseProperties } from "@vitrine/core";
 import {
   type ChannelAuth,
@@ -85,6 +85,7 @@ function attempt<Value>(
     return { ok: true, value: read((name, missing = "") => properties.get(name)?.trim() ?? missing) };
   } catch (error) {
     if (error instanceof SettingError) return { ok: false, sentence: error.message };
+    if (error instanceof TlsSettingError) return { ok: false, sentence: `${error.message}.` };
     return { ok: false, sentence: `A file named in the client properties cannot be read: ${errorMessageOf(error)}.` };
   }
 }
@@ -103,53 +104,15 @@ function readClient(get: GetSetting): ClientProperties {
   return {
     ...(clientId !== "" && { clientId }),
     auth: protocol.startsWith("SASL_") ? readCredentials(get) : null,
-    tls: protocol.endsWith("SSL") ? { ...trusted(get), ...identity(get), ...nameCheck(get) } : null,
+    tls: protocol.endsWith("SSL") ? { ...trusted(get), ...clientIdentity(get), ...nameCheck(get) } : null,
   };
 }
 
 function trusted(get: GetSetting): { readonly ca?: string } {
-  const certificates = get("ssl.truststore.certificates");
-  if (certificates !== "") return { ca: withLineBreaks(certificates) };
-  const file = get("ssl.truststore.location");
-  if (file === "") return get("ssl.ca.location") === "" ? {} : { ca: readFileSync(get("ssl.ca.location"), "utf8") };
-  if (get("ssl.truststore.type") !== "PEM")
-    throw new SettingError(
-      `The truststore ${file} must be a PEM file, with ssl.truststore.type=PEM. To export a certificate from a Java ` +
-        `keystore, run: keytool -exportcert -rfc -alias ALIAS -keystore ${file}`,
-    );
-  return { ca: readFileSync(file, "utf8") };
-}
-
-/** In a properties file, PEM is continued with backslashes and so becomes one line, which OpenSSL cannot read. */
-function withLineBreaks(pem: string): string {
-  return pem.replaceAll(
-    /(-----BEGIN [A-Z0-9 ]+-----)([^-]*)(-----END [A-Z0-9 ]+-----)\s*/g,
-    (_block, begin: string, body: string, end: string) =>
-      `${[begin, ...(body.replaceAll(/\s/g, "").match(/.{1,64}/g) ?? []), end].join("\n")}\n`,
-  );
-}
-
-function identity(get: GetSetting): {
-  readonly cert?: string;
-  readonly key?: string;
-  readonly pfx?: Buffer;
-  readonly passphrase?: string;
-} {
-  const passphrase = get("ssl.key.password") || get("ssl.keystore.password");
-  const secret = passphrase === "" ? {} : { passphrase };
-  const chain = get("ssl.keystore.certificate.chain");
-  if (chain !== "") return { cert: withLineBreaks(chain), key: withLineBreaks(get("ssl.keystore.key")), ...secret };
-  const file = get("ssl.keystore.location");
-  if (file === "") return {};
-  const type = get("ssl.keystore.type");
-  if (type === "PKCS12") return { pfx: readFileSync(file), ...secret };
-  if (type !== "PEM")
-    throw new SettingError(
-      `The keystore ${file} must be PEM or PKCS12, with ssl.keystore.type set to match. To convert a Java keystore, ` +
-        `run: keytool -importkeystore -srckeystore ${file} -destkeystore client.p12 -deststoretype PKCS12`,
-    );
-  const pem = readFileSync(file, "utf8");
-  return { cert: pem, key: pem, ...secret };
+  // The second name is librdkafka's.
+  const location = get("ssl.truststore.location") || get("ssl.ca.location");
+  const ca = trustedCertificates((name) => (name === "ssl.truststore.location" ? location : get(name)));
+  return ca === null ? {} : { ca };
 }
 
 /** An empty value disables host name verification; the certificate chain is still verified. */

@@ -1,12 +1,17 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createAuthority } from "@vitrine/certificates/issue";
 import { parseProperties } from "@vitrine/core";
 import { afterAll, describe, expect, test } from "vitest";
 import { clientPropertiesOf, readClientProperties } from "../src/client-properties.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "vitrine-properties-"));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
+
+const { certificate } = await createAuthority("Test CA");
+const JKS = join(dir, "store.jks");
+writeFileSync(JKS, "feedfeed00000002", "hex");
 
 const JAAS = "org.apache.kafka.common.security.scram.ScramLoginModule required";
 
@@ -56,7 +61,7 @@ describe("client.properties", () => {
 
   test("a PEM truststore and the end of the check of names", () => {
     const file = join(dir, "ca.pem");
-    writeFileSync(file, "CERTIFICATE");
+    writeFileSync(file, certificate);
     const lines = [
       "security.protocol=ssl",
       "ssl.truststore.type=PEM",
@@ -64,7 +69,7 @@ describe("client.properties", () => {
       "ssl.endpoint.identification.algorithm=",
     ];
     const read = readClientProperties(lines.join("\n"));
-    expect(read).toMatchObject({ ok: true, value: { auth: null, tls: { ca: "CERTIFICATE" } } });
+    expect(read).toMatchObject({ ok: true, value: { auth: null, tls: { ca: certificate } } });
     expect(read.ok && read.value.tls?.checkServerIdentity?.("any", {} as never)).toBeUndefined();
     const checked = readClientProperties(lines.slice(0, 3).join("\n"));
     expect(checked.ok && Object.keys(checked.value.tls ?? {})).toEqual(["ca"]);
@@ -74,8 +79,8 @@ describe("client.properties", () => {
     ["an unknown protocol", "security.protocol=TLS", /PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL/],
     ["Kerberos", "security.protocol=SASL_SSL", /GSSAPI is not supported; use one of PLAIN/],
     ["no password", `security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=${JAAS};`, /password="..."/],
-    ["a keystore of Java", "security.protocol=SSL\nssl.keystore.location=/k.jks", /keytool -importkeystore/],
-    ["a truststore of Java", "security.protocol=SSL\nssl.truststore.location=/t.jks", /keytool -exportcert/],
+    ["a keystore of Java", `security.protocol=SSL\nssl.keystore.location=${JKS}`, /keytool -importkeystore/],
+    ["a truststore of Java", `security.protocol=SSL\nssl.truststore.location=${JKS}`, /keytool -importkeystore/],
     [
       "a file that is not there",
       "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=/none.pem",

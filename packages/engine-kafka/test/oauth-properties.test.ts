@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { pathToFileURL } from "node:url";
+import { createAuthority } from "@vitrine/certificates/issue";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readClientProperties, readSignInProperties } from "../src/client-properties.ts";
 import { CachedTokens } from "../src/token-sources.ts";
@@ -113,14 +114,21 @@ test("a token is shared, refreshed before it expires, and reused while the endpo
   expect(await at(182_000)).toBe("t6");
 });
 
+const [{ certificate: ca }, { certificate: cert, key }] = [
+  await createAuthority("CA"),
+  await createAuthority("client"),
+];
+
 describe("sign-in settings", () => {
   const TLS = [
     "security.protocol=SASL_SSL",
     "sasl.mechanism=PLAIN",
-    "ssl.truststore.certificates=CA",
-    "ssl.keystore.certificate.chain=CERTIFICATE",
-    "ssl.keystore.key=KEY",
-  ].join("\n");
+    `ssl.truststore.certificates=${ca}`,
+    `ssl.keystore.certificate.chain=${cert}`,
+    `ssl.keystore.key=${key}`,
+  ]
+    .map((line) => line.replaceAll("\n", " "))
+    .join("\n");
 
   test("users get the truststore, and not the configured user's certificate", () => {
     expect(readSignInProperties(`${TLS}\nsasl.username=gateway\nsasl.password=p`)).toEqual({
@@ -128,10 +136,10 @@ describe("sign-in settings", () => {
       value: {
         configured: {
           auth: { mechanism: "PLAIN", user: "gateway", secret: "p" },
-          tls: { ca: "CA", cert: "CERTIFICATE", key: "KEY" },
+          tls: { ca, cert, key },
         },
         passwordMechanism: "PLAIN",
-        userTls: { ca: "CA" },
+        userTls: { ca },
       },
     });
   });

@@ -83,9 +83,11 @@ export function parseAttachOptions(clusters: readonly string[], raw: RawAttachOp
 
 function parseSecurity(raw: RawAttachOptions): Outcome<AttachSecurity | null> {
   if (raw.secure !== true) {
-    const isGiven = [raw.tlsDir, raw.tlsCert, raw.tlsKey, raw.tlsCa].some((value) => value !== undefined);
+    const isGiven = [raw.tlsDir, raw.tlsCert, raw.tlsKey, raw.tlsCa, raw.tlsPasswordFile].some(
+      (value) => value !== undefined,
+    );
     return isGiven
-      ? refused("--tls-dir, --tls-cert, --tls-key and --tls-ca apply only with --secure; add it.")
+      ? refused("--tls-dir, --tls-cert, --tls-key, --tls-ca and --tls-password-file apply only with --secure; add it.")
       : { ok: true, value: null };
   }
   const parsed = parseSecureOptions(raw, false);

@@ -4,6 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { askLock, livingOf, type LockFile } from "../data-directory/cluster-lock.ts";
 import { commandFor } from "../command-name.ts";
 import { errorCodeOf, failCommand, type Outcome } from "../outcome.ts";
+import { expiryLines, readExpiry } from "../secure/certificate-expiry.ts";
 import { isAlive } from "../supervisor/process-identity.ts";
 import { withoutSecrets } from "../up/ready-file.ts";
 
@@ -40,7 +41,9 @@ export function status(options: { readonly dataDir: string; readonly json?: bool
   const { dataDir, state, lock } = found.value;
   process.exitCode = state === "running" ? 0 : 1;
   const say = (text: string) => process.stdout.write(`${text}\n`);
-  if (options.json) return void say(JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)) }));
+  const expiry = lock?.ready?.security ? readExpiry(dataDir, Date.now()) : null;
+  if (options.json)
+    return void say(JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)), ...expiry }));
   if (lock === null) return void say(`No cluster is running in ${dataDir}.`);
   if (lock.ready === null) return void say(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
   const { gateway, brokers, schema_registry: schemas, connect, ksql, security } = lock.ready;
@@ -51,6 +54,7 @@ export function status(options: { readonly dataDir: string; readonly json?: bool
   if (connect) say(`  Connect    ${connect}`);
   if (ksql) say(`  SQL        ${ksql}`);
   if (security) say(`  Secured    certificates and client files are in ${dirname(security.ca_file)}`);
+  if (expiry) for (const line of expiryLines(expiry)) say(`  Expires    ${line}`);
   say(`  To stop    ${commandFor("down", dataDir)}`);
 }
 

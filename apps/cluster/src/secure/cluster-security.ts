@@ -65,7 +65,7 @@ async function open(request: SecurityRequest): Promise<ClusterSecurity> {
   const files = securityFiles(directory.path);
   const advertised = listeners?.clients.map(({ advertisedHost }) => advertisedHost) ?? [options.host];
   const ownPaths = ownPathsOf(options, files, wasSecured);
-  const own = ownPaths && loadOwnCertificate(ownPaths, advertised);
+  const own = ownPaths && (await loadOwnCertificate(ownPaths, advertised));
   const password = chosenPassword(options.adminPasswordFile);
 
   makeSecurityDirectory(files);
@@ -97,7 +97,7 @@ async function open(request: SecurityRequest): Promise<ClusterSecurity> {
   if (ownPaths === null) removeFile(files.ownPaths);
   else {
     writePrivate(files.ownPaths, `${JSON.stringify(ownPaths, null, 2)}\n`);
-    watchOwnCertificate(ownPaths, () => install(loadOwnCertificate(ownPaths, advertised)), warn);
+    watchOwnCertificate(ownPaths, () => loadOwnCertificate(ownPaths, advertised).then(install), warn);
   }
 
   const ownListeners = own === null ? [] : [...plan.clientListeners, HTTP_LISTENER];
@@ -134,29 +134,30 @@ export function hostNamesOf(bound: string[]): string[] {
  */
 export function watchOwnCertificate(
   paths: OwnCertificatePaths,
-  reload: () => void,
+  reload: () => Promise<void>,
   warn: (message: string) => void,
 ): void {
   const contentOf = (path: string | null) => {
     try {
-      return path !== null && statSync(path).isFile() ? readFileSync(path, "utf8") : "";
+      return path !== null && statSync(path).isFile() ? readFileSync(path, "latin1") : "";
     } catch {
       return "";
     }
   };
-  const read = () => [paths.cert, paths.key, paths.ca].map(contentOf).join();
+  const read = () => [paths.cert, paths.key, paths.ca, paths.passwordFile ?? null].map(contentOf).join();
   let loaded = read();
   let previous = loaded;
+  let isReloading = false;
   setInterval(() => {
+    if (isReloading) return;
     const current = read();
     const isSettled = current === previous && current !== loaded;
     previous = current;
     if (!isSettled) return;
     loaded = current;
-    try {
-      reload();
-    } catch (error) {
-      warn(`The previous certificate stays in use. ${errorMessageOf(error)}`);
-    }
+    isReloading = true;
+    void reload()
+      .catch((error) => warn(`The previous certificate stays in use. ${errorMessageOf(error)}`))
+      .finally(() => (isReloading = false));
   }, OWN_CERTIFICATE_CHECK_MS).unref();
 }

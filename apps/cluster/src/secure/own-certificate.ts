@@ -1,16 +1,16 @@
 /** Validates the certificate of `--tls-cert`, `--tls-key` and `--tls-ca`. */
-import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { createSecureContext, getCACertificates } from "node:tls";
+import { X509Certificate } from "node:crypto";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { getCACertificates } from "node:tls";
+import { certificatesOf, parseStore, privateKeyOf, readStoreFile, verifyServerChain } from "@vitrine/certificates";
 import { errorMessageOf } from "@vitrine/core";
-import { errorCodeOf } from "../outcome.ts";
 import { isValidFor } from "./node-certificates.ts";
 import type { OwnCertificatePaths } from "./secure-options.ts";
 
 export interface OwnCertificate {
   /** The key and the chain. */
   readonly keyStore: string;
-  /** The root certificate with which clients verify it. */
+  /** The root certificates with which clients verify it; a cross-signed chain can have several. */
   readonly root: string;
   readonly leaf: X509Certificate;
 }
@@ -18,13 +18,15 @@ export interface OwnCertificate {
 const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 
 /** `hosts`: the names that brokers advertise. Throws a message for the user. */
-export function loadOwnCertificate(paths: OwnCertificatePaths, hosts: readonly string[]): OwnCertificate {
-  const given = readCertificates("--tls-cert", paths.cert);
-  const leaf = given[0]!;
-  const key = readKey(paths.key);
+export async function loadOwnCertificate(
+  paths: OwnCertificatePaths,
+  hosts: readonly string[],
+): Promise<OwnCertificate> {
+  const { given, key, authorities } = readFiles(paths);
   const subject = `The certificate ${paths.cert}`;
-  if (!leaf.checkPrivateKey(key))
-    throw new Error(`${subject} does not match the key ${paths.key}; the server's certificate must come first.`);
+  const leaf = given.find((one) => one.checkPrivateKey(key));
+  if (leaf === undefined)
+    throw new Error(`${subject} does not match the key ${paths.key}; pass its key with --tls-key.`);
   // Node's types promise an array, but a certificate without the extension has none.
   if ((leaf.keyUsage as string[] | undefined)?.includes(SERVER_AUTH) === false)
     throw new Error(`${subject} is not for servers; use one with the extended key usage serverAuth.`);
@@ -34,75 +36,46 @@ export function loadOwnCertificate(paths: OwnCertificatePaths, hosts: readonly s
       `${subject} is not valid for ${missing}, which brokers advertise to clients. Its names are: ` +
         `${leaf.subjectAltName ?? "none"}. Set --advertised-host to one of them, or use another certificate.`,
     );
-  const chain = chainOf(leaf, [...given, ...(paths.ca === null ? [] : readCertificates("--tls-ca", paths.ca))]);
-  if (chain === null)
+  const known = [...given, ...authorities];
+  let chain = await verifyServerChain(key, leaf, known);
+  // Parsing the public CAs takes longer than a handshake.
+  if (!chain.ok)
+    chain = await verifyServerChain(key, leaf, [
+      ...known,
+      ...getCACertificates().map((pem) => new X509Certificate(pem)),
+    ]);
+  if (chain.ok) return { keyStore: chain.keyStore, root: chain.roots, leaf };
+  if (chain.outdated === undefined)
     throw new Error(
-      `${subject} cannot be verified with ${paths.ca ?? "this machine's public CAs"}. Append any intermediate ` +
-        "certificates to it, and pass its root certificate with --tls-ca.",
+      `${subject} cannot be verified with ${paths.ca ?? "this machine's public CAs"}: ${chain.reason}. Append any ` +
+        "intermediate certificates to it, and pass its root certificate with --tls-ca.",
     );
-  for (const { validFromDate: from, validToDate: to, subject: name } of chain) {
-    if (from.getTime() <= Date.now() && Date.now() < to.getTime()) continue;
-    throw new Error(
-      `${subject} cannot be used: ${name?.replaceAll("\n", ", ")} is valid only from ${from.toISOString()} to ` +
-        `${to.toISOString()}. Renew it.`,
-    );
-  }
-  const sent = chain.slice(0, Math.max(1, chain.length - 1));
-  const keyStore = key.export({ type: "pkcs8", format: "pem" }).toString() + sent.join("");
-  try {
-    createSecureContext({ key: keyStore, cert: keyStore });
-  } catch (error) {
-    throw new Error(`${subject} cannot be used for TLS: ${errorMessageOf(error)}.`, { cause: error });
-  }
-  return { keyStore, root: chain.at(-1)!.toString(), leaf };
+  const { validFromDate: from, validToDate: to, subject: name } = chain.outdated;
+  throw new Error(
+    `${subject} cannot be used: ${name?.replaceAll("\n", ", ")} is valid only from ${from.toISOString()} to ` +
+      `${to.toISOString()}. Renew it.`,
+  );
 }
 
-const isIssuer = (issuer: X509Certificate, of: X509Certificate) =>
-  of.issuer === issuer.subject && of.verify(issuer.publicKey);
-
-/** From the leaf to a self-signed certificate; null if there is no such chain. */
-function chainOf(leaf: X509Certificate, given: readonly X509Certificate[]): X509Certificate[] | null {
-  const chain = [leaf];
-  for (let last = leaf; !isIssuer(last, last); last = chain.at(-1)!) {
-    const isNext = (one: X509Certificate) => one.ca && !chain.includes(one) && isIssuer(one, last);
-    const next = given.find(isNext) ?? publicRoots().find(isNext);
-    if (next === undefined) return null;
-    chain.push(next);
-  }
-  return chain;
-}
-
-let roots: readonly X509Certificate[] | undefined;
-const publicRoots = () => (roots ??= getCACertificates().map((pem) => new X509Certificate(pem)));
-
-function readCertificates(flag: string, path: string): X509Certificate[] {
-  const blocks = readText(flag, path).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
+function readFiles({ cert, key, ca, passwordFile }: OwnCertificatePaths) {
   try {
-    return (blocks ?? [""]).map((block) => new X509Certificate(block));
+    const name = "--tls-password-file";
+    const password = { name, value: passwordFile && contentOf(name, passwordFile).toString().split(/\r?\n/)[0] };
+    const read = (flag: string, path: string) => parseStore(contentOf(flag, path), flag, path, password);
+    const own = read("--tls-cert", cert);
+    if (key === cert && own.keys.length === 0) throw new Error(`${own.origin} has no private key; add --tls-key`);
+    return {
+      given: certificatesOf(own),
+      key: privateKeyOf(key === cert ? own : read("--tls-key", key), password),
+      authorities: ca === null ? [] : certificatesOf(read("--tls-ca", ca)),
+    };
   } catch (error) {
-    throw new Error(`${flag} ${path} is not a PEM file of certificates.`, { cause: error });
+    const alternative = "To use generated certificates instead, omit --tls-cert; for `vitrine up`, pass --no-tls-cert.";
+    throw new Error(`${errorMessageOf(error)}. ${alternative}`, { cause: error });
   }
 }
 
-function readKey(path: string): KeyObject {
-  const text = readText("--tls-key", path);
-  if (text.includes("ENCRYPTED"))
-    throw new Error(`--tls-key ${path} is encrypted; decrypt it with: openssl pkey -in ${path} -out NEW-FILE`);
-  try {
-    return createPrivateKey(text);
-  } catch (error) {
-    throw new Error(`--tls-key ${path} is not a PEM file with a private key.`, { cause: error });
-  }
-}
-
-function readText(flag: string, path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch (error) {
-    throw new Error(
-      `Cannot read ${flag} ${path} (${errorCodeOf(error)}); pass another file, or use the cluster's own ` +
-        "certificates with --no-tls-cert.",
-      { cause: error },
-    );
-  }
+/** Unlike a setting, a flag may name a pipe, as in `--tls-key <(decrypt key)`. */
+function contentOf(flag: string, path: string): Buffer {
+  return existsSync(path) && statSync(path).isFIFO() ? readFileSync(path) : readStoreFile(flag, path);
 }

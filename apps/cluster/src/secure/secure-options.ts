@@ -9,6 +9,7 @@ export interface RawSecureOptions {
   readonly tlsCert?: string | false;
   readonly tlsKey?: string;
   readonly tlsCa?: string;
+  readonly tlsPasswordFile?: string;
   readonly adminPasswordFile?: string;
 }
 
@@ -17,6 +18,7 @@ export interface OwnCertificatePaths {
   readonly cert: string;
   readonly key: string;
   readonly ca: string | null;
+  readonly passwordFile?: string;
 }
 
 export interface SecureOptions {
@@ -28,7 +30,7 @@ export interface SecureOptions {
 
 /** `wasSecured`: the data directory is marked as secured. */
 export function parseSecureOptions(raw: RawSecureOptions, wasSecured: boolean): Outcome<SecureOptions> {
-  const { tlsCert, tlsKey, tlsCa, adminPasswordFile = null } = raw;
+  const { tlsCert, tlsKey, tlsCa, tlsPasswordFile, adminPasswordFile = null } = raw;
   const secure = raw.secure ?? (wasSecured || null);
   if (secure && raw.insecure) {
     return refused(
@@ -39,11 +41,16 @@ export function parseSecureOptions(raw: RawSecureOptions, wasSecured: boolean): 
   }
   if (!secure && (tlsCert || tlsKey || tlsCa || adminPasswordFile))
     return refused("--tls-cert, --tls-key, --tls-ca and --admin-password-file apply only with --secure; add it.");
-  if (tlsCert && tlsKey) {
-    const ownCertificate = { cert: resolve(tlsCert), key: resolve(tlsKey), ca: tlsCa ? resolve(tlsCa) : null };
+  if (tlsCert) {
+    const ownCertificate = {
+      cert: resolve(tlsCert),
+      key: resolve(tlsKey || tlsCert),
+      ca: tlsCa ? resolve(tlsCa) : null,
+      ...(tlsPasswordFile && { passwordFile: resolve(tlsPasswordFile) }),
+    };
     return { ok: true, value: { secure, ownCertificate, adminPasswordFile } };
   }
-  if (tlsCert || tlsKey || tlsCa)
-    return refused("Your own certificate needs both --tls-cert and --tls-key; they may name the same file.");
+  if (tlsKey || tlsCa || tlsPasswordFile)
+    return refused("--tls-key, --tls-ca and --tls-password-file apply only with --tls-cert; add it.");
   return { ok: true, value: { secure, ownCertificate: tlsCert === false ? "none" : "as-before", adminPasswordFile } };
 }

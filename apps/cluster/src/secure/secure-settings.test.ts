@@ -68,5 +68,6 @@ test("a public host needs --secure, a secured directory or --insecure, and the f
   expect(parseUpOptions({ host, ephemeral: true }, () => true).ok).toBe(false);
   expect(parseUpOptions({ secure: true, insecure: true }).ok).toBe(false);
   expect(parseUpOptions({ tlsCert: "a", tlsKey: "b" }).ok).toBe(false);
-  expect(parseUpOptions({ secure: true, tlsCert: "a" }).ok).toBe(false);
+  expect(parseUpOptions({ secure: true, tlsKey: "b" }).ok).toBe(false);
+  expect(parseUpOptions({ secure: true, tlsCert: "a.p12" }).ok).toBe(true);
 });

@@ -43,7 +43,7 @@ async function prepare(
   warn: (message: string) => void,
 ): Promise<GatewayTls> {
   const files = securityFiles(directory);
-  const own = ownPaths && loadOwnCertificate(ownPaths, []);
+  const own = ownPaths && (await loadOwnCertificate(ownPaths, []));
   makeSecurityDirectory(files);
   // The services verify the gateway with this CA, even if users are shown another certificate.
   const authority = await openAuthority(files, `attach ${randomBytes(6).toString("hex")}`);
@@ -60,7 +60,7 @@ async function prepare(
     writePrivate(files.trust, authority.certificate + (certificate?.root ?? ""));
   };
   install(own);
-  if (ownPaths !== null) watchOwnCertificate(ownPaths, () => install(loadOwnCertificate(ownPaths, [])), warn);
+  if (ownPaths !== null) watchOwnCertificate(ownPaths, () => loadOwnCertificate(ownPaths, []).then(install), warn);
   const { "vitrine.admin.file": _admin, ...stores } = fileSettings(files, GATEWAY_NAME, own ? [HTTP_LISTENER] : []);
   const local = reachable(host);
   return {
