@@ -29,6 +29,7 @@ interface Service {
   /** Where this topic is, the service has had work: it goes on with the cluster, and not when somebody calls. */
   readonly workTopic?: (request: ServicesRequest) => string;
   readonly halfOfYoungMib?: number;
+  readonly supportsHttp2?: true;
   /** It can serve a read-only cluster. */
   readonly supportsReadOnly?: true;
 }
@@ -58,6 +59,7 @@ const SERVICES: readonly Service[] = [
     entry: new URL("./sql-main.ts", import.meta.url),
     workTopic: ({ sqlConfig }) => commandTopicOf(orDefaults(readSqlProperties(sqlConfig))),
     halfOfYoungMib: 64,
+    supportsHttp2: true,
     supportsReadOnly: true,
   },
 ];
@@ -131,6 +133,7 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
       outputFile,
       tls,
       nodeTls,
+      supportsHttp2: service.supportsHttp2 ?? false,
       ...(halfOfYoungMib === undefined ? {} : { halfOfYoungMib }),
     });
     const wanted = request.port === 0 ? 0 : request.port + portAt;

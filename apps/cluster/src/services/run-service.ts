@@ -3,7 +3,7 @@ import { enableCompileCache } from "node:module";
 import type { Socket } from "node:net";
 import { CONNECTIONS_MAX, type HttpInstance } from "@vitrine/http-server";
 import { KafkaError } from "@vitrine/kafka-client";
-import type { FromService, ServiceStart, ToService } from "./service-messages.ts";
+import type { FromService, RelayedClient, ServiceStart, ToService } from "./service-messages.ts";
 
 enableCompileCache();
 
@@ -42,7 +42,7 @@ export function runService(
       setImmediate(() => process.exit(1));
     }
   };
-  const accept = (socket: Socket) => {
+  const accept = (socket: Socket, relayed: RelayedClient | undefined) => {
     // Node applies `maxConnections` only to connections that the server accepts itself.
     if (app === null || connections.size >= CONNECTIONS_MAX) {
       socket.destroy();
@@ -50,6 +50,12 @@ export function runService(
     }
     connections.add(socket);
     socket.once("close", () => connections.delete(socket));
+    if (relayed !== undefined) {
+      for (const [name, value] of Object.entries({ ...relayed, encrypted: true }))
+        Object.defineProperty(socket, name, { value });
+      app.server.emit("secureConnection", socket);
+      return;
+    }
     app.server.emit("connection", socket);
     // The parent accepted it paused, so that no bytes are lost in the transfer. TLS reads from the handle itself.
     if (!isTls) socket.resume();
@@ -62,7 +68,7 @@ export function runService(
         void start(message.start);
         return;
       case "connection":
-        if (socket !== undefined) accept(socket);
+        if (socket !== undefined) accept(socket, message.relayed);
         send({ type: "taken", id: message.id });
         return;
       case "stop":

@@ -35,10 +35,16 @@ export interface ServiceStart {
   readonly apiUrls?: readonly string[];
 }
 
+/** The client of a connection that the parent decrypts. Host ACLs and login limits need its real address. */
+export interface RelayedClient {
+  readonly remoteAddress: string;
+  readonly alpnProtocol: string | false | null;
+}
+
 export type ToService =
   | { readonly type: "start"; readonly start: ServiceStart }
   /** Its socket comes with it; `taken` says that it has come. */
-  | { readonly type: "connection"; readonly id: number }
+  | { readonly type: "connection"; readonly id: number; readonly relayed: RelayedClient | undefined }
   | { readonly type: "stop" };
 
 export type FromService =

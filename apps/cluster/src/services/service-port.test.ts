@@ -1,8 +1,15 @@
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { Agent, request } from "node:http";
+import { connect as connectHttp2 } from "node:http2";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text as textOf } from "node:stream/consumers";
+import { connect } from "node:tls";
 import { nodeFetch, tlsFetch } from "@vitrine/authentication";
 import { createAuthority, issueCertificate } from "@vitrine/certificates/issue";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, onTestFinished, test } from "vitest";
 import { isAlive } from "../supervisor/process-identity.ts";
 import { ServicePort } from "./service-port.ts";
 
@@ -98,14 +105,46 @@ test("a secured service that cannot start responds over TLS, without the reason"
     outputFile: "/dev/null",
     env: process.env,
     tls: await sourceFor("127.0.0.1"),
+    supportsHttp2: true,
     nodeTls: await sourceFor(INTERNAL_SERVER_NAME),
   });
   ports.push(port);
   const { port: number } = (await port.listen(0, "127.0.0.1")) as { port: number };
   const ca = authority.certificate;
+  const overHttp2 = textOf(connectHttp2(`https://127.0.0.1:${number}`, { ca }).request());
   const clients = [tlsFetch({ ca }), nodeFetch({ ca, secret: "secret" })];
   for (const response of await Promise.all(clients.map((send) => send(`https://127.0.0.1:${number}`))))
     expect(await response.json()).toEqual({ error_code: 503, message: "Echo: failed to start: see its log" });
+  expect(await overHttp2).toContain("failed to start: see its log");
+});
+
+test("TLS handshakes finish before the service is ready, and it sees the client's address", async () => {
+  const dir = mkdtempSync(join(tmpdir(), "vitrine-service-"));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const authority = await createAuthority("Test CA");
+  const { key, certificate } = await issueCertificate(authority, { commonName: "test", hosts: ["127.0.0.1"] });
+  const port = new ServicePort({
+    title: "Slow",
+    entry: new URL("../../test/slow-tls-service.ts", import.meta.url),
+    start: { bootstrap: [], commandConfig: null, connectConfig: null, schemaRegistry: null, access: {}, security: {} },
+    outputFile: null,
+    env: { ...process.env, READY_FILE: join(dir, "ready") },
+    tls: { options: { key, cert: certificate }, onChange: () => () => {} },
+    supportsHttp2: true,
+  });
+  ports.push(port);
+  const { port: number } = (await port.listen(0, "127.0.0.1")) as { port: number };
+  // macOS has only one loopback address.
+  const localAddress = process.platform === "darwin" ? "127.0.0.1" : "127.0.0.2";
+  const options = { ca: authority.certificate, localAddress };
+  const [http1, http2] = [connect(number, "127.0.0.1", options), connectHttp2(`https://127.0.0.1:${number}`, options)];
+  await Promise.all([once(http1, "secureConnect"), once(http2, "connect")]);
+  expect((await call(`http://127.0.0.1:${number}`)).text).toContain("This port uses TLS");
+  http1.write("GET / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n");
+  const responses = Promise.all([textOf(http1), textOf(http2.request())]);
+  writeFileSync(join(dir, "ready"), "");
+  expect(await responses).toEqual([expect.stringContaining(`\r\n\r\n${localAddress}`), localAddress]);
+  http2.destroy();
 });
 
 const pidIn = ({ text }: Echo) => (JSON.parse(text) as { pid: number }).pid;

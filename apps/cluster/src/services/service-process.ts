@@ -3,12 +3,11 @@ import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, fstatSync, mkdirSync, openSync } from "node:fs";
 import type { Socket } from "node:net";
 import { dirname } from "node:path";
-import type { SecureContextOptions } from "node:tls";
-import { INTERNAL_SERVER_NAME } from "@vitrine/core";
 import type { HttpSecurity } from "@vitrine/http-server";
 import { exitReason } from "../supervisor/exit-reason.ts";
 import { heapFlags } from "../supervisor/heap-flags.ts";
-import type { FromService, ServiceStart, ToService } from "./service-messages.ts";
+import { acceptTls, relay } from "./early-tls.ts";
+import type { FromService, RelayedClient, ServiceStart, ToService } from "./service-messages.ts";
 
 /** Connections that wait for a process that is loading; more are refused. */
 const WAITING_MAX = 1_000;
@@ -18,6 +17,9 @@ const STOP_WITHIN_MS = 3_000;
 /** For the last words to a caller that does not read. */
 const FINAL_OUTPUT_MS = 2_000;
 
+/** Shared by all runs, because a socket that one run did not take goes to the next. */
+const RELAYED = new WeakMap<Socket, RelayedClient>();
+
 export class ServiceProcess {
   readonly #plan: ServicePlan;
   readonly #child: ChildProcess;
@@ -25,6 +27,7 @@ export class ServiceProcess {
   readonly #timer: NodeJS.Timeout;
   /** null: it is ready. */
   #waiting: Socket[] | null = [];
+  #handshakes = 0;
   #ended = false;
   /** null: it has not said. */
   #hasWork: boolean | null = null;
@@ -93,8 +96,10 @@ export class ServiceProcess {
 
   take(socket: Socket): void {
     if (this.#waiting === null) this.#handOver(socket);
-    else if (this.#waiting.length < WAITING_MAX) this.#waiting.push(socket);
-    else void this.#refuse(socket, "too many connections are waiting for the service to start; retry shortly");
+    else if (this.#waiting.length + this.#handshakes >= WAITING_MAX)
+      void this.#refuse(socket, "too many connections are waiting for the service to start; retry shortly");
+    else if (this.#isEncrypted(socket)) void this.#takeDecrypted(socket);
+    else this.#waiting.push(socket);
   }
 
   /** Resolves when it is gone; a process that does not go is killed. */
@@ -104,6 +109,25 @@ export class ServiceProcess {
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), STOP_WITHIN_MS);
     await this.#gone;
     clearTimeout(timer);
+  }
+
+  #isEncrypted(socket: Socket): boolean {
+    return this.#plan.tls !== undefined && !RELAYED.has(socket);
+  }
+
+  async #takeDecrypted(connection: Socket): Promise<void> {
+    const { tls, nodeTls, supportsHttp2 } = this.#plan;
+    const { remoteAddress } = connection;
+    if (remoteAddress === undefined) return void connection.destroy();
+    const ALPNProtocols = supportsHttp2 ? ["h2", "http/1.1"] : ["http/1.1"];
+    this.#handshakes++;
+    const client = await acceptTls(connection, { ...tls?.options, ALPNProtocols }, nodeTls?.options).catch(() => null);
+    const socket = client && (await relay(client).catch(() => null));
+    this.#handshakes--;
+    if (client === null || socket === null) return void (client ?? connection).destroy();
+    RELAYED.set(socket, { remoteAddress, alpnProtocol: client.alpnProtocol });
+    if (this.#ended) await this.#refuse(socket, "failed to start: see its log");
+    else this.take(socket);
   }
 
   #hear(message: FromService): void {
@@ -130,7 +154,7 @@ export class ServiceProcess {
   #handOver(socket: Socket): void {
     const id = ++this.#connections;
     this.#handed.set(id, socket);
-    this.#say({ type: "connection", id }, socket);
+    this.#say({ type: "connection", id, relayed: RELAYED.get(socket) }, socket);
   }
 
   #say(message: ToService, socket?: Socket): void {
@@ -152,27 +176,30 @@ export class ServiceProcess {
   async #refuse(connection: Socket, why: string): Promise<void> {
     const { tls, nodeTls } = this.#plan;
     setTimeout(() => connection.destroy(), FINAL_OUTPUT_MS).unref();
-    const socket = tls === undefined ? connection : await acceptTls(connection, tls.options, nodeTls?.options);
+    const socket = this.#isEncrypted(connection)
+      ? await acceptTls(connection, tls!.options, nodeTls?.options)
+      : connection;
+    if (socket === null) return;
     const body = `${JSON.stringify({ error_code: 503, message: `${this.#plan.title}: ${why}` })}\n`;
+    if (RELAYED.get(socket)?.alpnProtocol === "h2") {
+      const { performServerHandshake } = await import("node:http2");
+      if (socket.destroyed) return;
+      // A session does not start to read from a socket that was accepted paused.
+      socket.read(0);
+      const session = performServerHandshake(socket).on("error", () => socket.destroy());
+      session.on("stream", (stream) => {
+        if (stream.on("error", () => socket.destroy()).closed) return;
+        stream.respond({ ":status": 503, "content-type": "application/json", "retry-after": "1" });
+        stream.resume().end(body);
+        session.close();
+      });
+      return;
+    }
     const head = `HTTP/1.1 503 Service Unavailable\r\ncontent-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}`;
     // What the caller sent has to be read, or the system throws the answer away with it.
     socket.resume();
     socket.end(`${head}\r\nretry-after: 1\r\nconnection: close\r\n\r\n${body}`);
   }
-}
-
-/** Stays pending if the handshake fails. */
-async function acceptTls(
-  connection: Socket,
-  options: SecureContextOptions,
-  ofNode?: SecureContextOptions,
-): Promise<Socket> {
-  const { createServer } = await import("node:tls");
-  return new Promise((resolve) => {
-    const server = createServer(options, (socket) => resolve(socket.on("error", () => socket.destroy())));
-    if (ofNode !== undefined) server.addContext(INTERNAL_SERVER_NAME, ofNode);
-    if (!connection.destroyed) server.emit("connection", connection);
-  });
 }
 
 function openOutput(file: string | null): number | null {
@@ -186,7 +213,7 @@ function openOutput(file: string | null): number | null {
   }
 }
 
-/** The certificates are for the response to callers of a service that cannot start. */
+/** The certificates are for connections that arrive before the service is ready. */
 export interface ServicePlan extends Pick<HttpSecurity, "tls" | "nodeTls"> {
   /** For people: "Schema Registry". */
   readonly title: string;
@@ -198,4 +225,5 @@ export interface ServicePlan extends Pick<HttpSecurity, "tls" | "nodeTls"> {
   readonly env: NodeJS.ProcessEnv;
   /** For one that holds much for moments; by default as every process of a cluster. */
   readonly halfOfYoungMib?: number;
+  readonly supportsHttp2?: boolean;
 }
