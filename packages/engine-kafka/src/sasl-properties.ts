@@ -1,5 +1,5 @@
 /** Reads the SASL settings of a client properties file, under the Java client's names or librdkafka's. */
-import { readFileSync } from "node:fs";
+import { trustedCertificates } from "@vitrine/certificates";
 import { PASSWORD_MECHANISMS, type SaslCredentials } from "@vitrine/kafka-connections";
 import { CachedTokens, fileTokens, requestToken } from "./token-sources.ts";
 
@@ -57,15 +57,13 @@ function readTokenSource(get: GetSetting, jaas: ReadonlyMap<string, string>) {
       `OAUTHBEARER supports only the client credentials grant; set ${setting}, or ${option} in sasl.jaas.config.`,
     );
   };
-  const caFile = jaas.get("ssl.truststore.location") ?? get("https.ca.location");
-  if (jaas.has("ssl.truststore.location") && jaas.get("ssl.truststore.type") !== "PEM")
-    throw new SettingError('The truststore in sasl.jaas.config must be a PEM file, with ssl.truststore.type="PEM".');
+  const trust = new Map([["ssl.truststore.location", get("https.ca.location")], ...jaas]);
   const client = {
     url,
     clientId: required("id", "clientId"),
     clientSecret: required("secret", "clientSecret"),
     scope: get("sasl.oauthbearer.scope") || (jaas.get("scope") ?? ""),
-    ca: caFile === "" ? undefined : readFileSync(caFile, "utf8"),
+    ca: trustedCertificates((name) => trust.get(name)) ?? undefined,
   };
   return new CachedTokens(() => requestToken(client));
 }

@@ -52,10 +52,11 @@ const CLIENT = {
   },
   "ssl.truststore.location": {
     type: "string",
-    doc: "A PEM file with the CA certificate that verifies the brokers.",
+    doc: "A file with the CA certificate that verifies the brokers.",
     default: null,
   },
-  "ssl.truststore.type": { type: "string", doc: "Only PEM is supported.", default: "PEM", ...TLS },
+  "ssl.truststore.type": { type: "string", doc: "PEM or PKCS12.", default: "PEM", ...TLS },
+  "ssl.truststore.password": { type: "password", doc: "The password of a PKCS12 truststore.", default: null, ...TLS },
   "ssl.truststore.certificates": { type: "string", doc: "The CA certificate itself, in PEM.", default: null, ...TLS },
   "ssl.keystore.type": { type: "string", doc: "PEM or PKCS12.", default: "PEM", ...TLS },
   "ssl.keystore.location": {
@@ -224,7 +225,7 @@ export async function openCluster(end: End, config: object): Promise<KafkaEngine
   const value = (name: string) =>
     ownValue(config as Readonly<Record<string, unknown>>, `${end}.cluster.${name}`) ?? null;
   const servers = value("bootstrap.servers") as readonly string[];
-  const settings = new Map([["ssl.truststore.type", "PEM"]]);
+  const settings = new Map<string, string>();
   for (const name of Object.keys(CLIENT))
     if (typeof value(name) === "string") settings.set(name, value(name) as string);
   const properties = clientPropertiesOf(settings);
