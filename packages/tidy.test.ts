@@ -293,6 +293,8 @@ describe("tidy", () => {
     const allowed = [...CLIENT_STACK, "protocol", "core"].map((one) => `@vitrine/${one}`);
     const { dependencies } = JSON.parse(text(`packages/${name}/package.json`)) as { dependencies: object };
     const used = [...Object.keys(dependencies), ...MAY_IMPORT[`packages/${name}`]!];
+    // Client properties name key stores, which the listeners' loader reads.
+    if (name === "engine-kafka") allowed.push("@vitrine/certificates");
     const ours = used.filter((one) => one.startsWith("@vitrine/"));
     expect(ours.filter((one) => !allowed.includes(one.split("/", 2).join("/")))).toEqual([]);
   });
