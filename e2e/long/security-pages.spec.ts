@@ -39,7 +39,19 @@ test("an administrator creates a user, changes its role and password, and delete
   await confirm(page, "user-confirm");
   expect([await write(generated), await write("typed password")]).toEqual([401, 201]);
 
+  await cluster.as(MARKUP, "typed password").fetch("/queues/receipts", { method: "PUT" });
+  for (const status of [401, 201]) {
+    await row.getByTestId("user-action-status").click();
+    await expect(page.getByTestId("user-dependents")).toContainText("Queue receipts");
+    await confirm(page, "user-confirm");
+    await expect(row).toContainText(status === 401 ? "disabled" : "operator");
+    expect(await write("typed password")).toBe(status);
+  }
+
   await row.getByTestId("user-action-delete").click();
+  await page.getByTestId("transfer-to").fill("admin");
+  await page.getByTestId("transfer-confirm").click();
+  await expect(page.getByTestId("user-dependents")).toBeHidden();
   await page.getByTestId("delete-user-typed").fill(MARKUP);
   await confirm(page, "delete-user-confirm");
   await expect(row).toBeHidden();

@@ -95,7 +95,7 @@ test("open streams end when a permission or the password is revoked", async () =
   );
 });
 
-test("a persistent query stops when its creator is deleted, although every user may run it", async () => {
+test("US8 a query that every user may run stops when its creator is deleted, and resumes after a transfer", async () => {
   const everyone = {
     principal: "User:*",
     resource_type: "TOPIC",
@@ -113,6 +113,18 @@ test("a persistent query stops when its creator is deleted, although every user 
   expect(await runSql(creator, "SELECT * FROM copy EMIT CHANGES LIMIT 1")).toEqual([{ N: 5 }]);
   await cluster.fetch("/users/creator", { method: "DELETE" });
   await expect.poll(queries).toMatchObject([{ state: "ERROR", error: expect.stringContaining("creator") }]);
+
+  const owned = { queues: [], queries: [expect.stringContaining("COPY")], warnings: [] };
+  expect(await cluster.json("/users/creator/dependents")).toEqual(owned);
+  const heir = await cluster.createUser("heir");
+  await runSql(heir, "INSERT INTO open VALUES (6)");
+  expect((await heir.fetch("/sql/ownership?user=creator&to=heir", { method: "POST" })).status).toBe(403);
+  const transfer = async (to: string) =>
+    (await cluster.fetch("/users/creator/transfer", { method: "POST", body: JSON.stringify({ to }) })).json();
+  expect(await transfer("stranger")).toMatchObject({ status: 422, detail: expect.stringContaining("does not exist") });
+  expect(await transfer("heir")).toEqual(owned);
+  expect(await runSql(heir, "SELECT * FROM copy WHERE n = 6 EMIT CHANGES LIMIT 1")).toEqual([{ N: 6 }]);
+  expect(await queries()).toMatchObject([{ creator: "User:heir" }]);
 });
 
 test("XF18 a record with the id of another user's schema reveals none of its fields", async () => {

@@ -1,6 +1,6 @@
 /** `vitrine users`, `acls` and `tokens` against a secured cluster, and the routes behind them. */
 import { spawnSync } from "node:child_process";
-import type { AccessCheckReply, AclRow, DenialRow, UserRow } from "@vitrine/api";
+import type { AccessCheckReply, AclRow, DenialRow, QueueDetail, ReceiveReply, UserRow } from "@vitrine/api";
 import { afterAll, expect, test } from "vitest";
 import { Description, type OpenApi } from "../../packages/http-api/test/description.ts";
 import { startCluster } from "../fixtures/cluster.ts";
@@ -89,6 +89,37 @@ test("a role change keeps other ACLs, and is in effect on every broker when it r
   expect(await cluster.json("/acls?principal=dana")).toMatchObject({ data: [deny] });
 });
 
+test("US1 US7 US9 a disabled user is rejected on every port, and its queue reports it until it is transferred", async () => {
+  const morgan = await cluster.createUser("morgan", { role: "operator" });
+  await morgan.fetch("/queues/receipts", { method: "PUT" });
+  expect(vitrine("users delete morgan")).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining("queue receipts"),
+  });
+  const bases = [cluster.url, ...cluster.ready.brokers.map(({ http }) => http)];
+  const statuses = () => Promise.all(bases.map(async (base) => (await morgan.fetch(`${base}/topics`)).status));
+  const queue = () => cluster.json<QueueDetail>("/queues/receipts");
+  expect(vitrine("users disable morgan").stdout).toContain("queue receipts");
+  expect(await statuses()).toEqual([401, 401, 401]);
+  expect((await queue()).dead_letter_error).toContain("morgan, is disabled");
+  await send("POST", "/topics/receipts/values", {});
+  const { jobs } = (await (await send("POST", "/queues/receipts/receive?wait=20s")).json()) as ReceiveReply;
+  await send("POST", `/queues/receipts/jobs/${jobs[0]!.receipt}/reject`);
+
+  const rejected = await send("POST", "/users/morgan/transfer", { to: "stranger" });
+  expect(await rejected.json()).toMatchObject({
+    status: 422,
+    detail: expect.stringContaining("READ on topic receipts"),
+  });
+  expect(vitrine("users delete morgan --transfer-to admin").stdout).toContain("Transferred to admin: queue receipts");
+  await expect.poll(queue).toMatchObject({ dead: 1 });
+  expect(await queue()).not.toHaveProperty("dead_letter_error");
+  await send("PUT", "/users/morgan", { password: morgan.password });
+  expect(await statuses()).toEqual([200, 200, 200]);
+  await send("DELETE", `/topics/${(await queue()).settings.dead_letter_topic}`);
+  expect((await queue()).dead_letter_error).toContain("does not exist");
+});
+
 test("a demotion also removes what remains of an incomplete role", async () => {
   await send("PUT", "/users/fay", { role: "admin" });
   await send("DELETE", "/acls?principal=fay&resource_type=GROUP");
@@ -97,10 +128,14 @@ test("a demotion also removes what remains of an incomplete role", async () => {
   expect(check).toMatchObject({ allowed: false });
 });
 
-test("an administrator who is not a super user is told why it cannot set a super user's password", async () => {
+test("US5 an administrator who is not a super user is told why it cannot set a super user's password", async () => {
   const password = "correct horse";
   await send("PUT", "/users/gil", { password, role: "admin" });
-  for (const init of [{ method: "PUT", body: JSON.stringify({ password }) }, { method: "DELETE" }]) {
+  for (const init of [
+    { method: "PUT", body: JSON.stringify({ password }) },
+    { method: "PUT", body: '{"disabled":true}' },
+    { method: "DELETE" },
+  ]) {
     const response = await cluster.as("gil", password).fetch("/users/admin", init);
     expect(await response.json()).toMatchObject({ status: 403, detail: expect.stringContaining("super.users") });
   }
@@ -113,9 +148,10 @@ test("an invalid ACL rejects the whole request, and mistakes cannot lock the adm
     await send("GET", "/users/erin"),
     await send("DELETE", "/acls"),
     await send("DELETE", "/users/admin"),
+    await send("PUT", "/users/admin", { disabled: true }),
     await send("PUT", "/users/ANONYMOUS", { password: "correct horse" }),
   ];
-  expect(responses.map(({ status }) => status)).toEqual([422, 404, 422, 409, 422]);
+  expect(responses.map(({ status }) => status)).toEqual([422, 404, 422, 409, 409, 422]);
 });
 
 test("the responses of the security routes match /openapi.json", async () => {

@@ -16,5 +16,6 @@ export type { Logger, LogLevel } from "./runtime/runtime.ts";
 export type { RecordListener, RecordMark } from "./write-stages/record-traces.ts";
 export { readSettings, type BrokerSettings } from "./config/settings.ts";
 export { hasNoEffect, parseStaticProperties } from "./config/static-properties.ts";
-export { apiTokenRequest } from "./controller/api-token-requests.ts";
+export { decodeDeadLetterPrincipal, encodeDeadLetterPrincipal } from "./authorization/dead-letter-principal.ts";
+export { apiTokenRequest, userChangeRequest } from "./controller/account-requests.ts";
 export { authorizerSettings } from "./authorization/authorizer-settings.ts";

@@ -37,3 +37,4 @@ export * from "./write-parts.ts";
 export { SCHEMA_ID_HEADERS, schemaIdHeader } from "./schema-id-header.ts";
 export * from "./disk-fault.ts";
 export { describeNoGoodCopy } from "./no-good-copy.ts";
+export * from "./user-state.ts";

@@ -40,6 +40,7 @@ export class Connection implements Receiver {
   readonly #cutter: FrameCutter;
   readonly #outgoing: Outgoing;
   readonly #security: ListenerSecurity;
+  readonly #caller: Accepted["caller"];
   readonly #dispatcher: RequestDispatcher;
   readonly #idleTimer: NodeJS.Timeout;
   readonly #client = new ClientRecord();
@@ -63,6 +64,7 @@ export class Connection implements Receiver {
     const { sasl } = accepted.security;
     this.#settings = settings;
     this.#security = accepted.security;
+    this.#caller = accepted.caller;
     this.#isAuthenticated = sasl === null;
     this.#cutter = new FrameCutter(
       (sizeBytes, apiKey) => settings.frameMemory(sizeBytes, this.#isAuthenticated ? apiKey : -1),
@@ -172,10 +174,10 @@ export class Connection implements Receiver {
     this.#refuse(`was disconnected: ${reason}`, "info");
   }
 
-  /** Closes the connection if its user was deleted or the password has changed. */
+  /** Closes the connection if its user was disabled or deleted, or the password has changed. */
   endIfRevoked(): void {
-    if (!this.#ending && this.#dispatcher.sasl?.isRevoked)
-      this.#refuse("authenticated with a password that has since been changed or deleted", "info");
+    if (!this.#ending && (this.#dispatcher.sasl?.isRevoked || this.#caller.isCurrent?.() === false))
+      this.#refuse("was disconnected: its password was changed, or its user was disabled or deleted", "info");
   }
 
   /** The client's details. */

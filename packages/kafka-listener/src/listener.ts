@@ -175,7 +175,8 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
   const endRevoked = () => {
     for (const connection of connections) connection.endIfRevoked();
   };
-  const hasUsers = listener === "client" && endpoints.some(({ security }) => security.sasl !== null);
+  const hasUsers =
+    listener === "client" && endpoints.some(({ security }) => security.sasl !== null || security.tls !== null);
   const revocationTimer = hasUsers ? setInterval(endRevoked, REVOCATION_CHECK_MS).unref() : undefined;
   /** After `max.connections` was lowered: whoever was quiet longest goes. */
   const endExcess = () => {

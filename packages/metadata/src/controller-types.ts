@@ -13,6 +13,7 @@ import type {
 import type { ApiTokenChange } from "./api-tokens.ts";
 import type { MetadataRecord } from "./image/records.ts";
 import type * as wire from "@vitrine/protocol/types";
+import type { UserChange } from "./user-states.ts";
 
 /** Settings of a controller; names of Kafka's settings in the comments, defaults in `controller-settings.ts`. */
 export interface ControllerSettings {
@@ -136,6 +137,7 @@ export interface CommandTable {
   };
   createAcls: { ask: { request: wire.CreateAclsRequest }; reply: wire.CreateAclsResponse };
   deleteAcls: { ask: { request: wire.DeleteAclsRequest }; reply: wire.DeleteAclsResponse };
+  alterUser: { ask: { change: UserChange }; reply: { errorCode: number; errorMessage: string | null } };
   alterApiToken: { ask: ApiTokenChange; reply: { errorCode: number; errorMessage: string | null } };
   updateFeatures: { ask: { request: wire.UpdateFeaturesRequest }; reply: wire.UpdateFeaturesResponse };
   allocateProducerIds: { ask: { request: wire.AllocateProducerIdsRequest }; reply: wire.AllocateProducerIdsResponse };

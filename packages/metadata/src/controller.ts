@@ -29,6 +29,7 @@ import { allocateProducerIds } from "./control/producer-ids.ts";
 import { alterPartitionReassignments, listPartitionReassignments } from "./control/reassignments.ts";
 import { alterUserScramCredentials } from "./control/scram-credentials.ts";
 import { createPartitions, deleteTopics } from "./control/topics.ts";
+import { alterUser } from "./control/users.ts";
 import type { At, Command, CommandType, ControllerSettings, Decision, ReplyOf } from "./controller-types.ts";
 import type { MetadataImage } from "./image/image.ts";
 import { LogEnds } from "./control/log-ends.ts";
@@ -121,6 +122,7 @@ export class Controller {
     createAcls,
     deleteAcls,
     alterApiToken,
+    alterUser,
     updateFeatures,
     electLeaders,
     allocateProducerIds,

@@ -26,3 +26,4 @@ export { repeated } from "./repeated.ts";
 export { isAdminFileApplied } from "./first-admin.ts";
 export { needsLogEnds } from "./control/log-ends.ts";
 export { type DiskHealthReport, diskReportTag } from "./disk-report.ts";
+export { storedUserStates, type UserChange, userStateOf } from "./user-states.ts";

@@ -25,6 +25,9 @@ export const KEY_SEARCH_TAG = FIRST_PRIVATE_TAG + 4;
 /** On a NoOpRecord of the metadata log, and on a request that alters no configs: a change of API tokens. */
 export const API_TOKEN_TAG = FIRST_PRIVATE_TAG + 5;
 
+/** On a request that alters no configs: disables, enables or deletes a user, or transfers its queues. */
+export const USER_CHANGE_TAG = FIRST_PRIVATE_TAG + 60;
+
 /** On DescribeAcls: the response lists the broker's recent denials instead of ACLs. */
 export const DENIALS_TAG = FIRST_PRIVATE_TAG + 6;
 

@@ -1,7 +1,7 @@
 /** Builds the security of a node's Kafka listeners from its settings. */
 import type { StoredPassword } from "@vitrine/authentication";
 import { authorizerSettings, type Logger, type NamedEndpoint } from "@vitrine/broker";
-import { INTERNAL_LISTENER, isLoopback, NODE_PRINCIPAL, PEER_LISTENER } from "@vitrine/core";
+import { INTERNAL_LISTENER, isLoopback, NODE_PRINCIPAL, PEER_LISTENER, type UserStates } from "@vitrine/core";
 import { clientSecurity, clusterSecurity, userAuthenticator } from "@vitrine/kafka-listener";
 import type { ListenerSecurity, ListenerTls, SaslAuthenticator } from "@vitrine/kafka-listener";
 import { parsePrincipalMapping, SASL_SERVER_MECHANISMS, type SaslMechanismName } from "@vitrine/security";
@@ -16,6 +16,7 @@ export interface SecurityParts {
   readonly secret: string;
   readonly nodeSecurity: NodeSecurity;
   readonly credentialsOf: (user: string) => readonly StoredPassword[];
+  readonly stateOf: UserStates;
   readonly logger: Logger;
 }
 
@@ -60,7 +61,7 @@ function secureClients(endpoint: NamedEndpoint, parts: SecurityParts): ListenerS
   if (tls === null) return clientSecurity();
   const rules = parsePrincipalMapping(listenerSettings(properties, name)("ssl.principal.mapping.rules") ?? "");
   if (!rules.ok) throw invalid(name, `ssl.principal.mapping.rules is invalid: ${rules.message}`);
-  return clientSecurity({ tls, mapping: rules.mapping });
+  return clientSecurity({ tls, mapping: rules.mapping, stateOf: parts.stateOf });
 }
 
 function readTls(name: string, hasSasl: boolean, { config, nodeSecurity, logger }: SecurityParts): ListenerTls | null {
@@ -111,6 +112,7 @@ function readSasl({ name, host }: NamedEndpoint, isEncrypted: boolean, parts: Se
     failureDelayMs: integer("connection.failed.authentication.delay.ms", 100),
     frameBytesMax: integer("sasl.server.max.receive.size", 524_288),
     credentialsOf: parts.credentialsOf,
+    stateOf: parts.stateOf,
     plainUsers: jaasUsers(overrideOf(config.properties, `${name}.PLAIN`, "sasl.jaas.config") ?? ""),
     jwt: jwt ?? null,
     superUsers: authorizerSettings(config.properties).superUsers,

@@ -1,31 +1,38 @@
 /** The users, API tokens and ACLs in a node's metadata image, for HTTP authentication. */
 import { saltPassword, SCRAM_MECHANISMS, verifyPassword } from "@vitrine/authentication";
 import { apiTokenRequest, type Broker } from "@vitrine/broker";
-import { type Actor, NODE_PRINCIPAL } from "@vitrine/core";
+import { type Actor, isBlocked, NODE_PRINCIPAL } from "@vitrine/core";
 import type { Cluster } from "@vitrine/engine";
 import type { Accounts } from "@vitrine/http-api/security";
 import { Admin, check, controllerCall, fail, failureOf } from "@vitrine/kafka-client";
-import { scramKey } from "@vitrine/metadata";
+import { scramKey, userStateOf } from "@vitrine/metadata";
 import { ApiKey } from "@vitrine/protocol/types";
 import { permissionsOf, UNRESTRICTED } from "@vitrine/security";
+import { nodeUsers } from "./node-users.ts";
 
 export function nodeAccounts(broker: Broker, cluster: Cluster): Accounts {
   const { access } = broker;
   const credentialsOf = (user: string) =>
     SCRAM_MECHANISMS.flatMap((mechanism) => broker.image.scramCredentials.get(scramKey(user, mechanism)) ?? []);
-  const fingerprintOf = (user: string) =>
-    credentialsOf(user)
-      .map(({ storedKey }) => Buffer.from(storedKey).toString("base64"))
-      .join(" ") || null;
+  const stateOf = (user: string) => userStateOf(broker.image, user);
+  const fingerprintOf = (user: string) => {
+    const keys = credentialsOf(user).map(({ storedKey }) => Buffer.from(storedKey).toString("base64"));
+    if (keys.length === 0) return null;
+    // Disabling a user ends its logins as a password change does.
+    const state = stateOf(user);
+    return [...keys, ...(state ? [state.status, state.revokedMs] : [])].join(" ");
+  };
   /** Users need no ACL for their own password and tokens, so the node makes the change in their name. */
   const adminFor = (actor: Actor) => new Admin(cluster.engineFor({ principal: NODE_PRINCIPAL, actor }));
   return {
     isLoaded: () => broker.hasCaughtUp,
     fingerprintOf,
+    users: nodeUsers(broker, adminFor),
     isSuperUser: (name) => access.authorizer.isSuperUser({ type: "User", name }),
     async verifyPassword(user, password) {
       const fingerprint = fingerprintOf(user);
-      return (await verifyPassword(password, credentialsOf(user))) ? fingerprint : null;
+      const isEnabled = !isBlocked(stateOf(user));
+      return (await verifyPassword(password, credentialsOf(user))) && isEnabled ? fingerprint : null;
     },
     permissionsOf: (principal) =>
       access.isEnabled

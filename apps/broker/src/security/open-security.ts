@@ -2,7 +2,7 @@
 import { SCRAM_MECHANISMS } from "@vitrine/authentication";
 import type { Broker, Logger } from "@vitrine/broker";
 import { HTTP_LISTENER } from "@vitrine/core";
-import { configOf, type MetadataImage, scramKey } from "@vitrine/metadata";
+import { configOf, type MetadataImage, scramKey, userStateOf } from "@vitrine/metadata";
 import type { NodeConfig } from "../config.ts";
 import { type SecuredListeners, secureListeners } from "./listener-security.ts";
 import { type NodeSecurity, openNodeSecurity } from "./node-security.ts";
@@ -21,13 +21,18 @@ export function openSecurity(parts: {
   readonly image: () => MetadataImage;
 }): OpenedSecurity {
   const { config, logger, image } = parts;
+  const stateOf = (user: string) => userStateOf(image(), user);
   const credentialsOf = (user: string) =>
     SCRAM_MECHANISMS.flatMap((mechanism) => image().scramCredentials.get(scramKey(user, mechanism)) ?? []);
   let nodeSecurity: NodeSecurity | undefined;
   try {
     nodeSecurity = openNodeSecurity(config.properties, logger);
     if (config.listen.http) nodeSecurity.tlsOf(HTTP_LISTENER);
-    return { ok: true, nodeSecurity, kafkaListeners: secureListeners({ ...parts, nodeSecurity, credentialsOf }) };
+    return {
+      ok: true,
+      nodeSecurity,
+      kafkaListeners: secureListeners({ ...parts, nodeSecurity, credentialsOf, stateOf }),
+    };
   } catch (error) {
     nodeSecurity?.close();
     if (!(error instanceof ListenerSettingError)) throw error;

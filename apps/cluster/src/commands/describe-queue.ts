@@ -18,6 +18,7 @@ export async function describeQueue(api: ClusterApi, group: GroupDetail, options
       ["TOTAL-LAG", queue.lag],
       ["OLDEST-WAITING", queue.oldest_age_ms === null ? null : `${Math.round(queue.oldest_age_ms / 1_000)}s`],
       ["DEAD", queue.dead],
+      ...(queue.dead_letter_error === undefined ? [] : [["DEAD-LETTER-ERROR", queue.dead_letter_error]]),
     ],
     [
       ["TOPIC", "PARTITION", "START-OFFSET", ...HEADINGS],

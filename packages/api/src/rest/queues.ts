@@ -75,6 +75,11 @@ export const QueueSummary = Type.Object({
   lag: Count("jobs that are not complete"),
   ...JobCounts,
   dead: Count("jobs in the dead-letter topic that have not been redriven"),
+  dead_letter_error: Type.Optional(
+    Type.String({
+      description: "why failed jobs cannot be written to the dead-letter topic, which eventually stops delivery",
+    }),
+  ),
 });
 export type QueueSummary = Static<typeof QueueSummary>;
 export const QueueList = PageSchema(QueueSummary);

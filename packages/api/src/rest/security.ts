@@ -22,7 +22,7 @@ export const OperationSchema = literals(aclNames(ACL_OPERATION_CODES));
 const PatternTypeSchema = literals(aclNames(ACL_PATTERN_CODES));
 const PermissionSchema = literals(aclNames(ACL_PERMISSION_CODES));
 const RoleSchema = literals(["viewer", "operator", "admin"]);
-const ReasonSchema = literals(["super-user", "acl", "no-acl", "token-scope", "reserved"]);
+const ReasonSchema = literals(["super-user", "acl", "no-acl", "token-scope", "reserved", "disabled"]);
 
 export const GrantRow = Type.Object({
   resource_type: ResourceTypeSchema,
@@ -101,6 +101,7 @@ export const UserRow = Type.Object({
   role: Nullable(RoleSchema),
   super_user: Type.Boolean(),
   acl_count: Type.Integer(),
+  disabled: Type.Boolean({ description: "the user cannot authenticate and is denied everything" }),
 });
 export type UserRow = Static<typeof UserRow>;
 export const UserList = PageSchema(UserRow);
@@ -109,8 +110,21 @@ export type UserList = Static<typeof UserList>;
 export const PutUserBody = strictObject({
   password: Type.Optional(Password),
   role: Type.Optional(Type.Union([RoleSchema, Type.Null()], { description: "null removes the role's ACLs" })),
+  disabled: Type.Optional(Type.Boolean({ description: "true also ends its sessions, tokens and connections" })),
 });
 export type PutUserBody = Static<typeof PutUserBody>;
+
+/** What runs with a user's permissions. Connectors run with the worker's, so they depend on no user. */
+export const UserDependents = Type.Object({
+  queues: Type.Array(Type.String(), { description: "their dead letters are written on behalf of the user" }),
+  queries: Type.Array(Type.String(), { description: "ids of persistent SQL queries" }),
+  warnings: Type.Array(Type.String(), { description: "why the lists may be incomplete" }),
+});
+export type UserDependents = Static<typeof UserDependents>;
+
+export const TransferBody = strictObject({
+  to: Type.String({ minLength: 1, maxLength: 255, description: "the new owner's user name" }),
+});
 
 export const SIGN_IN_METHODS = ["none", "password", "session", "api-token", "page-token", "oidc", "node"] as const;
 /** "none": the server does not authenticate. "node": one of the cluster's own processes. */

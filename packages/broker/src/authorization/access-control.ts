@@ -1,6 +1,6 @@
 /** A node's authorizer, which follows the ACLs in its metadata image, and its log of denials. */
-import { aclText, ANONYMOUS, isNode, NODE_PRINCIPAL, type Principal, principalText } from "@vitrine/core";
-import type { MetadataImage } from "@vitrine/metadata";
+import { aclText, ANONYMOUS, isBlocked, isNode, NODE_PRINCIPAL, type Principal, principalText } from "@vitrine/core";
+import { type MetadataImage, storedUserStates, userStateOf } from "@vitrine/metadata";
 import { Authorizer, type AuthorizerSettings, DenialLog, type DeniedOperation } from "@vitrine/security";
 import type { Runtime } from "../runtime/runtime.ts";
 import { authorizerSettings, hasAuthorizer } from "./authorizer-settings.ts";
@@ -17,7 +17,9 @@ export class AccessControl {
   readonly #runtime: Runtime;
   readonly #image: () => MetadataImage;
   readonly #settings: AuthorizerSettings;
-  #indexed: { readonly acls: MetadataImage["acls"]; readonly authorizer: Authorizer } | null = null;
+  #indexed: { readonly acls: MetadataImage["acls"]; readonly states: object; readonly authorizer: Authorizer } | null =
+    null;
+  #checkedImage: MetadataImage | null = null;
   #logWindow = { endMs: -Infinity, lines: 0 };
   #suppressedLines = 0;
   #hasWarnedAboutMismatch = false;
@@ -51,11 +53,17 @@ export class AccessControl {
     this.#hasWarnedAboutMismatch = true;
   }
 
-  /** The same object until an ACL changes. */
+  /** The same object until an ACL or a user's state changes. */
   get authorizer(): Authorizer {
-    const { acls } = this.#image();
-    if (this.#indexed?.acls !== acls)
-      this.#indexed = { acls, authorizer: new Authorizer(acls.values(), this.#settings) };
+    const image = this.#image();
+    if (image === this.#checkedImage && this.#indexed !== null) return this.#indexed.authorizer;
+    this.#checkedImage = image;
+    const { acls } = image;
+    const states = storedUserStates(image);
+    if (this.#indexed?.acls !== acls || this.#indexed.states !== states) {
+      const blockedUsers = new Set(states.keys().filter((name) => isBlocked(userStateOf(image, name))));
+      this.#indexed = { acls, states, authorizer: new Authorizer(acls.values(), { ...this.#settings, blockedUsers }) };
+    }
     return this.#indexed.authorizer;
   }
 

@@ -18,7 +18,7 @@ import type { AccessControl } from "../authorization/access-control.ts";
 import { serveAuthorized } from "../authorization/authorize.ts";
 import { securityDisabled } from "../handlers/controller-refusals.ts";
 import { versionOf } from "../handlers/request-version.ts";
-import { apiTokenChangeIn } from "./api-token-requests.ts";
+import { accountCommandIn } from "./account-requests.ts";
 import { noteOf } from "./audit-entries.ts";
 import type { ActiveController } from "./active-controller.ts";
 import { actedBy, onBehalf, ORIGIN_PREFIX } from "../requests/forwarding.ts";
@@ -188,11 +188,11 @@ export class ControllerChannel {
     serveAuthorized(this.#runtime, { apiKey, body }, context, respond, execute);
   }
 
-  /** Handles an audit log entry or an API token change from one of our own nodes. False for any other request. */
+  /** Handles an audit log entry or an account change from one of our own nodes. False for any other request. */
   takeNote(apiKey: number, body: unknown, onReply: (body: object | null) => void, asker: Asker): boolean {
-    const change = apiTokenChangeIn(apiKey, body);
-    if (change !== null && this.#active) {
-      this.#active.execute<"alterApiToken">({ type: "alterApiToken", ...change, ...this.#sourceOf(asker) }, (reply) =>
+    const command = accountCommandIn(apiKey, body);
+    if (command !== null && this.#active) {
+      this.#active.execute<typeof command.type>({ ...command, ...this.#sourceOf(asker) }, (reply) =>
         onReply(
           reply && newIncrementalAlterConfigsResponse({ responses: [{ ...reply, resourceType: 0, resourceName: "" }] }),
         ),

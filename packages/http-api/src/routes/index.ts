@@ -2,6 +2,7 @@
 import type { FastifyInstance } from "fastify";
 import type { RouteOptions, HttpContext } from "../options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
+import { dependentRoutes } from "../security/admin/dependent-routes.ts";
 import { acceptLossRoute } from "./accept-loss.ts";
 import { actionRoutes } from "./actions.ts";
 import { brokerRoutes } from "./brokers.ts";
@@ -95,7 +96,8 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   historyRoutes(app);
   clusterLabelRoutes(app, context);
   actionRoutes(app);
-  userRoutes(app, context, options.security?.local);
+  userRoutes(app, context, options.security);
+  dependentRoutes(app, context, options.services ?? (() => ({})));
   aclRoutes(app, context);
   decisionRoutes(app, context, options.security?.local);
   labRoutes(app, context, options);

@@ -19,6 +19,7 @@ import { authorizeTopics, onQueue } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
 import type { HttpContext } from "../options.ts";
+import { withDeadLetterError } from "../queues/dead-letter-error.ts";
 import { deadJobsJson } from "../queues/job-json.ts";
 import { rejectOptionsInBody } from "../queues/reject-body.ts";
 import type { ValueFormat } from "../read/format.ts";
@@ -76,7 +77,9 @@ export function queueRoutes(app: FastifyInstance, context: HttpContext): void {
       if (unavailable.length > 0) reply.header("vitrine-unavailable", unavailable.join(","));
       const matching = groups.filter(({ group }) => group.startsWith(request.query.prefix ?? ""));
       const { data } = pageOf(matching, ({ group }) => group, request.query);
-      const summaries = new Map((await queues.summarize(data)).map((row) => [row.queue, row]));
+      const summaries = new Map(
+        (await queues.summarize(data)).map((row) => [row.queue, withDeadLetterError(request, row)]),
+      );
       const rows = matching.map(({ group }) => summaries.get(group) ?? { queue: group });
       return page(request, reply, rows, ({ queue }) => queue);
     },
@@ -110,7 +113,8 @@ export function queueRoutes(app: FastifyInstance, context: HttpContext): void {
     summary: "Describe a queue: settings, job counts per partition, and Kafka share consumers",
     params: QueueParams,
     response: replies({ 200: QueueDetail }, [404, 409, 422, 501, 503]),
-    handler: async ({ params, services }, reply) => uncached(reply).send(await services.queues.describe(params.queue)),
+    handler: async (request, reply) =>
+      uncached(reply).send(withDeadLetterError(request, await request.services.queues.describe(request.params.queue))),
   });
 
   addRoute(app, "PATCH", "/queues/:queue", {

@@ -1,5 +1,5 @@
 /** Where a server's users come from: this cluster's metadata, or an attached Apache Kafka cluster. */
-import type { Actor, ApiToken, Principal, SsoClaims } from "@vitrine/core";
+import type { Actor, ApiToken, Principal, SsoClaims, UserStates } from "@vitrine/core";
 import type { Identity } from "@vitrine/http-server";
 import type { Permissions } from "@vitrine/security";
 
@@ -25,6 +25,20 @@ export interface Accounts {
   readonly changePassword?: (user: string, password: string, actor: Actor) => Promise<void>;
   /** Absent: there are no API tokens. */
   readonly tokens?: TokenStore;
+  /** Absent: users cannot be disabled. */
+  readonly users?: UserStore;
+}
+
+/** A change resolves with false if the controller runs an earlier release, which ignores it. */
+export interface UserStore {
+  readonly stateOf: UserStates;
+  /** The disabled users and the owners of API tokens, who may have neither a password nor ACLs. */
+  names(): readonly string[];
+  change(name: string, kind: "enable" | "disable" | "delete", actor: Actor): Promise<boolean>;
+  /** A queue's dead-letter topic, and the user on whose behalf it is written; null if there is no such user. */
+  deadLettersOf(queue: string): { readonly topic: string; readonly owner: Principal } | null;
+  queuesOf(name: string): string[];
+  transferQueues(name: string, to: Principal, actor: Actor): Promise<boolean>;
 }
 
 export interface TokenStore {
@@ -39,6 +53,8 @@ export interface Login {
   readonly user: string;
   /** null if the identity provider authenticated the user, even if the name also has a password (HA12). */
   readonly fingerprint: string | null;
+  /** The `loginEpoch` of a login without a fingerprint. Default: 0. */
+  readonly epoch?: number;
   readonly apiTokenId?: string;
   readonly sso?: SsoClaims;
 }

@@ -3,6 +3,7 @@ import type { SecureContextOptions } from "node:tls";
 import type { Principal } from "@vitrine/core";
 import type { Authentication, HttpSecurity } from "@vitrine/http-server";
 import type { Authorizer, Denial, DeniedOperation } from "@vitrine/security";
+import type { UserStore } from "./accounts.ts";
 import type { AuthenticatedRequest, Authenticator } from "./authenticator.ts";
 
 /** The authorizer of the node in this process. */
@@ -27,6 +28,8 @@ export interface NodeCalls {
 export interface ApiSecurity extends HttpSecurity {
   /** `Broker.access`. Absent on an attached cluster. */
   readonly local?: LocalAuthorizer;
+  /** Absent on an attached cluster, and without both authentication and an authorizer. */
+  readonly users?: UserStore;
   /** Absent if callers are not authenticated. */
   readonly authenticator?: Authenticator;
   /** Absent: forwarded requests carry no credentials. */

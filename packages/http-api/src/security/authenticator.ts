@@ -3,7 +3,16 @@ import { hash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import type { SignInMethod } from "@vitrine/api";
 import { admitsGroups, type JwtResult, type JwtValidator, principalOfNodeAuthorization } from "@vitrine/authentication";
-import { ANONYMOUS, canonicalAddress, type Grant, NODE_PRINCIPAL, type SsoClaims, userNames } from "@vitrine/core";
+import {
+  ANONYMOUS,
+  canonicalAddress,
+  type Grant,
+  isBlocked,
+  loginEpoch,
+  NODE_PRINCIPAL,
+  type SsoClaims,
+  userNames,
+} from "@vitrine/core";
 import type { Authentication, Credentials, Identity, Unauthenticated } from "@vitrine/http-server";
 import type { LoginLimiter } from "@vitrine/security";
 import type { FastifyRequest } from "fastify";
@@ -115,8 +124,9 @@ export class Authenticator {
     return andThen(check, (result: JwtResult) => {
       if (!result.ok && result.isRetriable) return rejections.unavailable(result.reason);
       if (!result.ok) return reject(`invalid JWT: ${result.reason}`);
-      const login = this.providerLogin(result.subject, result.sso);
-      if (login === null) return reject(`the JWT's subject ${result.subject} is reserved for a local user`);
+      const login = this.providerLogin(result.subject, result.sso, result.issuedMs);
+      if (login === null)
+        return reject(`the JWT's subject ${result.subject} was disabled or deleted, or is reserved for a local user`);
       const identity = this.identityOf(request, login, "oidc", result);
       return identity.isValid() ? identity : reject("invalid JWT: it has expired");
     });
@@ -126,12 +136,15 @@ export class Authenticator {
     return this.#passwords.check({ user, password, address: this.addressOf(request), connection: request.socket });
   }
 
-  /** HA12: null if a name is reserved. */
-  providerLogin(user: string, sso?: SsoClaims): Login | null {
+  /** HA12: null if a name is reserved, disabled or deleted. `issuedMs` is that of a JWT (US2). */
+  providerLogin(user: string, sso?: SsoClaims, issuedMs?: number): Login | null {
     const { accounts } = this;
     const isReserved = (name: string) =>
       name === ANONYMOUS.name || (accounts.isSuperUser?.(name) !== false && accounts.fingerprintOf(name) !== null);
-    return userNames(user, sso).some(isReserved) ? null : { user, fingerprint: null, ...(sso && { sso }) };
+    const names = userNames(user, sso);
+    const epoch = loginEpoch(accounts.users?.stateOf, names, issuedMs);
+    if (epoch === null || names.some(isReserved)) return null;
+    return { user, fingerprint: null, ...(epoch > 0 && { epoch }), ...(sso && { sso }) };
   }
 
   /** HA12: the longest lifetime of the caller's API tokens; null unless it has a session from an OIDC sign-in. */
@@ -143,6 +156,7 @@ export class Authenticator {
   /** HA17: false only if nothing could authenticate this user. An attached cluster has no list of tokens or users. */
   mayExist(user: string): boolean {
     const { accounts } = this;
+    if (isBlocked(accounts.users?.stateOf(user))) return false;
     if (accounts.fingerprintOf(user) !== null || accounts.tokens === undefined) return true;
     if ((this.oidc !== null || this.#jwts !== null) && this.providerLogin(user) !== null) return true;
     const tokensOfAll = accounts.tokens.all().values();
@@ -162,14 +176,17 @@ export class Authenticator {
     };
     // A token may be older than the list of allowed groups.
     const isAdmitted = () => this.oidc === null || admitsGroups(this.oidc.settings.claims, sso?.groups ?? []);
-    // An API token outlives a password change. Deleting the user revokes it.
+    const isSameEpoch = (current: Login | null) =>
+      current !== null && (apiTokenId !== undefined || current.epoch === login.epoch);
+    // An API token outlives a password change. Disabling or deleting the user revokes it.
     const isSameAccount = () =>
       fingerprint === null
-        ? this.providerLogin(user, sso) !== null && isAdmitted()
+        ? isSameEpoch(this.providerLogin(user, sso)) && isAdmitted()
         : method === "api-token" || accounts.fingerprintOf(user) === fingerprint;
     const isValid = () =>
       (expiresMs === null || Date.now() < expiresMs) &&
       (apiTokenId === undefined || accounts.tokens?.all().has(apiTokenId) === true) &&
+      !isBlocked(accounts.users?.stateOf(user)) &&
       isSameAccount() &&
       isOpen?.() !== false;
     return { principal, method, permissions: accounts.permissionsOf(principal), expiresMs, isValid, login };

@@ -55,6 +55,7 @@ export function createApiSecurity(options: ApiSecurityOptions): ApiSecurity {
     nodeTls,
     ...(local && { local }),
     ...(authenticator && { authenticator }),
+    ...(accounts.users && (authenticator || local?.isEnabled) && { users: accounts.users }),
     nodeCalls: nodeCallsOf(options),
     authenticate: (request) =>
       andThen(identify(request), (result) =>

@@ -1,4 +1,5 @@
 /** /oidc/login and /oidc/callback: console sign-in with an OpenID Connect provider. */
+import { loginEpoch, userNames } from "@vitrine/core";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
@@ -50,6 +51,8 @@ export function oidcRoutes(app: FastifyInstance, context: HttpContext): void {
       try {
         const { user, next } = await oidc.finish(request.headers, new URL(request.url, "http://x").search);
         if (!user.ok) return fail(user.reason, user.isOutsideGroups && "oidc-not-allowed");
+        if (loginEpoch(authenticator.accounts.users?.stateOf, userNames(user.subject, user.sso)) === null)
+          return fail(`${user.subject} is disabled or deleted; run vitrine users enable`, "oidc-disabled");
         const login = authenticator.providerLogin(user.subject, user.sso);
         if (login === null)
           return fail(`${user.subject} is reserved for a local user, who must sign in with a password`);

@@ -20,6 +20,7 @@ export interface VerifiedToken {
 interface PageClaims extends Expiring {
   readonly user: string;
   readonly stamp: string;
+  readonly epoch?: number;
   readonly parent?: string;
   readonly sso?: SsoClaims;
   readonly scope: PackedScope;
@@ -58,6 +59,7 @@ export function newPageToken(secret: string, login: Login, scope: readonly Grant
     stamp: stampOf(secret, login.fingerprint),
     ...(login.apiTokenId !== undefined && { parent: login.apiTokenId }),
     ...(login.sso && { sso: login.sso }),
+    ...(login.epoch !== undefined && { epoch: login.epoch }),
     scope: packScope(scope),
     expiresMs,
   };
@@ -68,11 +70,17 @@ export function newPageToken(secret: string, login: Login, scope: readonly Grant
 export function verifyPageToken(secret: string, accounts: Accounts, text: string): VerifiedToken | null {
   const claims = verifyClaims(secret, PAGE_PURPOSE, text.slice(PAGE_TOKEN_PREFIX.length)) as PageClaims | null;
   if (claims === null) return null;
-  const { user, stamp, parent, sso, scope, expiresMs } = claims;
+  const { user, stamp, epoch, parent, sso, scope, expiresMs } = claims;
   // A token that a user of the identity provider created does not depend on a password.
   const fingerprint = stamp === "" ? null : accounts.fingerprintOf(user);
   if (stamp !== stampOf(secret, fingerprint)) return null;
-  const login = { user, fingerprint, ...(parent !== undefined && { apiTokenId: parent }), ...(sso && { sso }) };
+  const login = {
+    user,
+    fingerprint,
+    ...(epoch !== undefined && { epoch }),
+    ...(parent !== undefined && { apiTokenId: parent }),
+    ...(sso && { sso }),
+  };
   return { login, scope: unpackScope(scope), expiresMs };
 }
 

@@ -20,6 +20,8 @@ export interface ListenerTls {
 
 export interface Caller {
   readonly principal: Principal;
+  /** False once the user of the connection's certificate was disabled or deleted. */
+  readonly isCurrent?: () => boolean;
   /** Returns why this caller must not send a request, or null. */
   readonly checkRequest?: (apiKey: number, body: unknown) => string | null;
 }
@@ -43,7 +45,7 @@ export interface SaslConnection {
 }
 
 export type Login = SaslVerification & {
-  /** False once the user was deleted or the password has changed. */
+  /** False once the user was disabled or deleted, or the password has changed. */
   readonly isCurrent?: () => boolean;
   /** Added to the delay of a failure's response (AC23). */
   readonly holdMs?: number;

@@ -1,7 +1,7 @@
 /** Verifies the users of a SASL client listener, within the login limit (SA40 to SA44). */
 import { createHmac, randomBytes } from "node:crypto";
 import { type JwtValidator, type StoredPassword, verifyPassword } from "@vitrine/authentication";
-import { userNames } from "@vitrine/core";
+import { loginEpoch, userNames, type UserStates } from "@vitrine/core";
 import { type LoginLimiter, OAuthBearerServer, PLAIN_SERVER, ScramServer } from "@vitrine/security";
 import type { SaslClaim, SaslMechanismName, ServerMechanism } from "@vitrine/security";
 import { shortText } from "../connected-client.ts";
@@ -16,6 +16,7 @@ export interface UserAuthenticatorOptions extends Pick<SaslAuthenticator, "failu
   readonly mechanisms: ReadonlyMap<SaslMechanismName, number>;
   /** A user's current SCRAM credentials. */
   readonly credentialsOf: (user: string) => readonly StoredPassword[];
+  readonly stateOf?: UserStates;
   /** Further users of PLAIN, with their passwords. */
   readonly plainUsers: ReadonlyMap<string, string>;
   readonly jwt: JwtValidator | null;
@@ -96,7 +97,7 @@ function passwordIdOf(user: string, password: string, { credentialsOf }: UserAut
 async function verifyPlain(user: string, password: string, options: UserAuthenticatorOptions): Promise<Login> {
   const configured = options.plainUsers.get(user);
   if (isEqual(digest(password), digest(configured ?? "")) && configured !== undefined)
-    return { type: "accepted", user };
+    return whileEnabled({ type: "accepted", user }, options);
   const credentials = options.credentialsOf(user);
   const isCorrect = await verifyPassword(password, credentials);
   return loginWith(user, isCorrect ? credentials.map(({ storedKey }) => storedKey) : [], options);
@@ -106,7 +107,7 @@ async function verifyPlain(user: string, password: string, options: UserAuthenti
 function loginWith(user: string, storedKeys: readonly Uint8Array[], options: UserAuthenticatorOptions): Login {
   const isStored = (key: Uint8Array) => options.credentialsOf(user).some(({ storedKey }) => isEqual(storedKey, key));
   const isCurrent = () => storedKeys.every(isStored);
-  if (storedKeys.length > 0 && isCurrent()) return { type: "accepted", user, isCurrent };
+  if (storedKeys.length > 0 && isCurrent()) return whileEnabled({ type: "accepted", user, isCurrent }, options);
   // An unknown name is not logged, because it may be a password in the wrong field.
   const detail = hasPassword(user, options) ? `user ${shortText(user)}` : "unknown user";
   return { type: "invalid", message: "invalid username or password", detail };
@@ -121,7 +122,22 @@ async function verifyToken(token: string, options: UserAuthenticatorOptions): Pr
   const isCurrent = () =>
     userNames(user, sso).every((name) => !options.superUsers.has(`User:${name}`) || !hasPassword(name, options));
   if (!isCurrent()) return invalid(`the subject ${user} is reserved for a local user`);
-  return { type: "accepted", user, validForMs: expiresMs - Date.now(), isCurrent, sso };
+  const validForMs = expiresMs - Date.now();
+  return whileEnabled({ type: "accepted", user, validForMs, isCurrent, sso }, options, result.issuedMs);
+}
+
+/** Rejects a disabled or deleted user, and ends the login when the user becomes one. */
+function whileEnabled(
+  login: Extract<Login, { type: "accepted" }>,
+  { stateOf }: UserAuthenticatorOptions,
+  issuedMs?: number,
+): Login {
+  const epochOf = () => loginEpoch(stateOf, userNames(login.user, login.sso), issuedMs);
+  const epoch = epochOf();
+  if (epoch !== null) return { ...login, isCurrent: () => epochOf() === epoch && login.isCurrent?.() !== false };
+  // The client must not learn that its password was correct.
+  const message = login.validForMs === undefined ? "invalid username or password" : "invalid token";
+  return { type: "invalid", message, detail: `user ${shortText(login.user)} was disabled or deleted` };
 }
 
 function hasPassword(user: string, { credentialsOf, plainUsers }: UserAuthenticatorOptions): boolean {

@@ -6,6 +6,7 @@ import { quotaEntity } from "../configs/client-quotas.ts";
 import { FIRST_ADMIN_RESOURCE } from "../first-admin.ts";
 import { type MetadataImage, type ResourceType, configOf, quotaKey, scramKey } from "../image/image.ts";
 import { type MetadataRecord, type RecordOf, NO_LEADER_CHANGE, resourceTypeOf } from "../image/records.ts";
+import { parseUserState, USER_STATES_RESOURCE, userStateOf } from "../user-states.ts";
 
 /** Characters of a value that are kept. */
 const VALUE_CHARACTERS_MAX = 1_000;
@@ -40,6 +41,10 @@ function changesOfRecord(before: MetadataImage, record: MetadataRecord): readonl
     case "ConfigRecord": {
       const type = resourceTypeOf(record.resourceType);
       if (type === "broker" && record.resourceName === FIRST_ADMIN_RESOURCE) return [];
+      if (type === "broker" && record.resourceName === USER_STATES_RESOURCE) {
+        const old = userStateOf(before, record.name)?.status ?? "enabled";
+        return [change("user", record.name, "status", old, parseUserState(record.value)?.status ?? null)];
+      }
       return type === null ? [] : [setting(before, type, record)];
     }
     case "PartitionChangeRecord":

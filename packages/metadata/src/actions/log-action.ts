@@ -22,6 +22,7 @@ const ACTIONS: ReadonlyMap<CommandType, ActionType> = new Map<CommandType, Actio
   ["electLeaders", "elect-leaders"],
   ["alterClientQuotas", "alter-client-quotas"],
   ["alterUserScramCredentials", "alter-user-scram-credentials"],
+  ["alterUser", "alter-user-scram-credentials"],
   ["createAcls", "create-acls"],
   ["deleteAcls", "delete-acls"],
   ["alterApiToken", "alter-api-tokens"],
@@ -31,11 +32,18 @@ const ACTIONS: ReadonlyMap<CommandType, ActionType> = new Map<CommandType, Actio
 
 /** `before`: the image without the decision. What changed nothing, because it was refused or so already, is no action. */
 export function logAction(draft: Draft, before: MetadataImage, command: Command, asked: Asked): void {
-  const type = command.type === "noteAction" ? command.action : ACTIONS.get(command.type);
+  const type = actionTypeOf(command);
   if (type === undefined) return;
   const changes = command.type === "noteAction" ? command.changes : changesOf(before, draft.records);
   if (changes.length === 0) return;
   const kept = changes.slice(0, CHANGES_MAX);
   const more = changes.length - kept.length;
   draft.add([actionRecord({ id: draft.endOffset, timeMs: asked.timeMs, type, by: asked.by, changes: kept, more })]);
+}
+
+function actionTypeOf(command: Command): ActionType | undefined {
+  if (command.type === "noteAction") return command.action;
+  return command.type === "alterUser" && command.change.kind === "transfer"
+    ? "alter-configs"
+    : ACTIONS.get(command.type);
 }

@@ -1,8 +1,9 @@
 /** Creates and revokes API tokens. The node that sends the command has checked that the caller may. */
-import type { ApiToken } from "@vitrine/core";
+import { type ApiToken, isBlocked, userNames } from "@vitrine/core";
 import { apiTokenRecord } from "../api-tokens.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { hasScramCredential, type MetadataImage } from "../image/image.ts";
+import { userStateOf } from "../user-states.ts";
 import { type Control, type Draft, errorFields, type Refusal, refuse } from "./draft.ts";
 
 const TOKENS_PER_USER_MAX = 100;
@@ -27,6 +28,8 @@ export function removeApiTokens(draft: Draft, isRemoved: (token: ApiToken) => bo
 }
 
 function rejectionOf(image: MetadataImage, { owner, sso }: ApiToken): Refusal | null {
+  if (userNames(owner, sso).some((name) => isBlocked(userStateOf(image, name))))
+    return refuse("INVALID_REQUEST", `${owner} is disabled or deleted, so it cannot have API tokens.`);
   if (sso === undefined && !hasScramCredential(image, owner))
     return refuse("INVALID_REQUEST", `Only users with a password can have API tokens, and ${owner} has none.`);
   const count = [...image.apiTokens.values()].filter((token) => token.owner === owner).length;

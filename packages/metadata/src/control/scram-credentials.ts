@@ -2,7 +2,7 @@
  * AlterUserScramCredentials (KIP-554). The client sends the salted password, and only the two keys derived from it are
  * stored (RFC 5802).
  */
-import type { ErrorName } from "@vitrine/core";
+import { type ErrorName, isBlocked } from "@vitrine/core";
 import {
   type AlterUserScramCredentialsRequestScramCredentialUpsertion,
   type AlterUserScramCredentialsResponseAlterUserScramCredentialsResult,
@@ -13,9 +13,11 @@ import type { Command, ReplyOf, ScramKeys } from "../controller-types.ts";
 import { adminFileRecords, isAdminFileApplied } from "../first-admin.ts";
 import { hasScramCredential, type MetadataImage, scramKey } from "../image/image.ts";
 import { type MetadataRecord, removeUserScramCredentialRecord, userScramCredentialRecord } from "../image/records.ts";
+import { userStateOf } from "../user-states.ts";
 import { removeApiTokens } from "./api-tokens.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";
 import { errorFields, refuse } from "./draft.ts";
+import { enableUser } from "./users.ts";
 
 /** Fewer are too easy to guess through, more cost each client too much to log in. */
 const ITERATIONS_MIN = 4_096;
@@ -35,7 +37,7 @@ interface Change {
 export function alterUserScramCredentials(
   _control: Control,
   draft: Draft,
-  { request, scramKeys }: Command<"alterUserScramCredentials">,
+  { request, scramKeys, asked }: Command<"alterUserScramCredentials">,
 ): ReplyOf<"alterUserScramCredentials"> {
   const fingerprint = tagJson(request, FIRST_ADMIN_TAG);
   if (typeof fingerprint === "string") {
@@ -51,16 +53,23 @@ export function alterUserScramCredentials(
     });
   for (const upsertion of request.upsertions)
     take(upsertion.name, {
-      refusal: refuseName(upsertion.name, upsertion.mechanism) ?? refuseUpsertion(upsertion, scramKeys),
+      refusal:
+        refuseName(upsertion.name, upsertion.mechanism) ??
+        rejectOwnChange(draft.image, upsertion.name, asked?.by.principal) ??
+        refuseUpsertion(upsertion, scramKeys),
       record: scramKeys && (() => credentialRecord(upsertion, scramKeys)),
     });
   const results: AlterUserScramCredentialsResponseAlterUserScramCredentialsResult[] = [];
   for (const [user, { refusal, record }] of changes) {
     if (!refusal && record) draft.add([record()]);
+    // A password creates a deleted user again, also through Kafka's tools (US3).
+    if (userStateOf(draft.image, user)?.status === "deleted" && hasScramCredential(draft.image, user))
+      enableUser(draft, user);
     results.push({ user, ...errorFields(refusal) });
   }
   // Otherwise a new user with the same name would inherit the tokens.
-  if (request.deletions.length > 0) removeApiTokens(draft, ({ owner }) => !hasScramCredential(draft.image, owner));
+  if (request.deletions.length > 0)
+    removeApiTokens(draft, ({ owner, sso }) => !sso && !hasScramCredential(draft.image, owner));
   return { throttleTimeMs: 0, results };
 }
 
@@ -80,6 +89,7 @@ function applyAdminFile(
   // The previous password may have been stolen and used to create tokens.
   removeApiTokens(draft, ({ owner }) => upsertions.some(({ name }) => name === owner));
   draft.add([...credentials, ...adminFileRecords(draft.image, fingerprint)]);
+  for (const { name } of upsertions) enableUser(draft, name);
 }
 
 const TWICE: Change = {
@@ -90,6 +100,13 @@ const TWICE: Change = {
 function refuseName(name: string, mechanism: number): Refusal | null {
   if (name === "") return refuse("UNACCEPTABLE_CREDENTIAL", "Username must not be empty");
   return MECHANISMS.includes(mechanism) ? null : refuse("UNSUPPORTED_SASL_MECHANISM", "Unknown SCRAM mechanism");
+}
+
+/** A user's own password change may still be in flight when it is deleted, and must not create it again. */
+function rejectOwnChange(image: MetadataImage, name: string, caller: string | undefined): Refusal | null {
+  return caller === `User:${name}` && isBlocked(userStateOf(image, name))
+    ? refuse("UNACCEPTABLE_CREDENTIAL", `${name} is disabled or deleted, so it cannot change its password`)
+    : null;
 }
 
 function refuseUnknown(image: MetadataImage, name: string, mechanism: number): Refusal | null {

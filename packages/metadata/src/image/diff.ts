@@ -4,6 +4,7 @@
  */
 import { ownValue, type NodeId, type PartitionIndex, type Uuid } from "@vitrine/core";
 import { FIRST_ADMIN_RESOURCE } from "../first-admin.ts";
+import { USER_STATES_RESOURCE } from "../user-states.ts";
 import type { BrokerDelta, ConfigDelta, MetadataDelta, PartitionDelta } from "./delta.ts";
 import type { Touched } from "./image-draft.ts";
 import type { MetadataImage, ResourceKey, TopicImage } from "./image.ts";
@@ -64,7 +65,7 @@ export function deltaOf(before: MetadataImage, after: MetadataImage, touched: To
 }
 
 function configDeltas(before: MetadataImage, after: MetadataImage, key: ResourceKey): ConfigDelta[] {
-  if (key === `broker:${FIRST_ADMIN_RESOURCE}`) return [];
+  if (key === `broker:${FIRST_ADMIN_RESOURCE}` || key === `broker:${USER_STATES_RESOURCE}`) return [];
   if (before.configs.get(key) === after.configs.get(key)) return [];
   const old = before.configs.get(key) ?? new Map<string, string>();
   const now = after.configs.get(key) ?? new Map<string, string>();

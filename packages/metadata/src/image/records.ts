@@ -38,7 +38,7 @@ export const TOPIC_RESOURCE = 2;
 export const BROKER_RESOURCE = 4;
 export const BROKER_LOGGER_RESOURCE = 8;
 export const CLIENT_METRICS_RESOURCE = 16;
-const GROUP_RESOURCE = 32;
+export const GROUP_RESOURCE = 32;
 
 const RESOURCE_CODES: Readonly<Record<ResourceType, number>> = {
   topic: TOPIC_RESOURCE,

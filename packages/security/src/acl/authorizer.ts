@@ -25,15 +25,17 @@ export interface AuthorizerSettings {
   readonly reserved?: readonly Resource[] | undefined;
   /** The roles of an identity provider's groups (AC17). */
   readonly groupRoles?: ReadonlyMap<string, Role>;
+  /** The names of disabled and deleted users, who are denied everything, even as super users. */
+  readonly blockedUsers?: ReadonlySet<string>;
 }
 
 export interface Decision {
   readonly isAllowed: boolean;
   /**
    * "no-acl": no ACL matched, so the default applied. "token-scope": the operation is outside the token's scope.
-   * "reserved": no ACL names the reserved resource.
+   * "reserved": no ACL names the reserved resource. "disabled": the user is disabled or deleted.
    */
-  readonly reason: "super-user" | "acl" | "no-acl" | "token-scope" | "reserved";
+  readonly reason: "super-user" | "acl" | "no-acl" | "token-scope" | "reserved" | "disabled";
   /** The deciding ACL. */
   readonly acl: Acl | null;
 }
@@ -49,6 +51,7 @@ const ALL_USERS = "User:*";
 const SUPER_USER: Decision = { isAllowed: true, reason: "super-user", acl: null };
 const OUT_OF_SCOPE: Decision = { isAllowed: false, reason: "token-scope", acl: null };
 const RESERVED: Decision = { isAllowed: false, reason: "reserved", acl: null };
+const DISABLED: Decision = { isAllowed: false, reason: "disabled", acl: null };
 const DENIED_BY_DEFAULT: Decision = { isAllowed: false, reason: "no-acl", acl: null };
 const ALLOWED_BY_DEFAULT: Decision = { isAllowed: true, reason: "no-acl", acl: null };
 /** Kafka checks a resource with this name before it searches the ACLs (AC7). */
@@ -84,6 +87,7 @@ export class Authorizer {
   }
 
   decide(principal: Principal, operation: AclOperation, type: AclResourceType, name: string): Decision {
+    if (this.#isBlocked(principal)) return DISABLED;
     if (principal.scope && !isInScope(principal.scope, operation, type, name)) return OUT_OF_SCOPE;
     const decision = this.isSuperUser(principal) ? SUPER_USER : this.#decideByAcls(principal, operation, type, name);
     if (!decision.isAllowed || !this.#isReserved(type, name)) return decision;
@@ -96,6 +100,7 @@ export class Authorizer {
 
   /** Whether the operation is allowed on at least one resource of the type (AC7). */
   allowsAny(principal: Principal, operation: AclOperation, type: AclResourceType): boolean {
+    if (this.#isBlocked(principal)) return false;
     const { scope } = principal;
     if (scope?.some((grant) => grant.resourceType === type && includesOperation(grant.operation, operation)) === false)
       return false;
@@ -113,6 +118,7 @@ export class Authorizer {
 
   /** True only if the operation is allowed on every resource of the type, so that a list needs no filtering. */
   allowsAll(principal: Principal, operation: AclOperation, type: AclResourceType): boolean {
+    if (this.#isBlocked(principal)) return false;
     const isWildcard = (grant: Grant) =>
       grant.resourceType === type && coversAll(grant) && includesOperation(grant.operation, operation);
     if (principal.scope?.some(isWildcard) === false) return false;
@@ -130,10 +136,17 @@ export class Authorizer {
 
   rulesFor(principal: Principal): PermissionRules {
     const { allowIfNoAcl, reserved } = this.#settings;
+    if (this.#isBlocked(principal)) return { isSuperUser: false, allowIfNoAcl: false, reserved, acls: [] };
     if (this.isSuperUser(principal)) return { isSuperUser: true, allowIfNoAcl, reserved, acls: [] };
     // Any ACL turns the default off for its resources, so the patterns of other principals matter too.
     const others = allowIfNoAcl ? Array.from(this.#index.patterns(), anonymized) : [];
     return { isSuperUser: false, allowIfNoAcl, reserved, acls: [...this.#aclsOf(principal), ...others] };
+  }
+
+  #isBlocked({ type, name, sso }: Principal): boolean {
+    const blocked = this.#settings.blockedUsers;
+    if (!blocked?.size || type !== "User") return false;
+    return userNames(name, sso).some((one) => blocked.has(one));
   }
 
   #isReserved(type: AclResourceType, name: string): boolean {

@@ -74,7 +74,7 @@ export class CatalogWriter {
       const context = { ...current, state: current.state.copy() };
       const draft = await prepare(context);
       if ("unchanged" in draft) return { kind: "unchanged", message: draft.unchanged, warnings: [] };
-      const command = commandOf(draft.change, sql, context);
+      const command = { ...commandOf(draft.change, sql, context), ...(draft.creator && { creator: draft.creator }) };
       // The topic is never shortened, and any user may send TERMINATE ALL.
       const isEmpty = "isAll" in draft.change && draft.change.queries.length === 0;
       const { actor } = context.session;

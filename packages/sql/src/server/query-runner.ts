@@ -191,7 +191,7 @@ export class QueryRunner {
     try {
       const permissions = await Promise.race([this.#host.permissionsOf(principal), giveUp()]);
       if (permissions === null) {
-        const reason = "no longer exists or, with attach --secure, must sign in again";
+        const reason = "is disabled, no longer exists or, with attach --secure, must sign in again";
         return { message: `the query's creator, ${principalText(principal)}, ${reason}`, isDenied: true };
       }
       const missing = missingAccess({ principal, permissions }, needed);

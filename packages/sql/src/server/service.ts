@@ -98,6 +98,8 @@ export interface SqlService {
   overview(caller: Caller): Promise<CatalogOverview>;
   /** The columns and formats of a topic, from its schemas or a sample of its records. */
   inferTopic(topic: string, session: Session): Promise<TopicLayout>;
+  /** The ids of a user's persistent queries, which are transferred if `to` names a user. For administrators. */
+  ownedQueries(user: string, to: string | null, session: Session): Promise<string[]>;
   /** Ends all queries and deletes the command topic, and the sink topics that match one of the patterns. */
   terminateCluster(deleteTopicPatterns: readonly string[], session: Session): Promise<void>;
   close(): Promise<void>;

@@ -16,6 +16,7 @@ import { type InsertOutput, insertValues, openInserts } from "./inserts.ts";
 import { CATALOG_TIMEOUT_MS, COMMAND_WAIT_MS, INSERT_TIMEOUT_MS, PERMISSION_CHECK_INTERVAL_MS } from "./limits.ts";
 import { describeFunction, describeSource, listFunctions, listQueries, listTypes, show } from "./listings.ts";
 import { OpenReads } from "./open-reads.ts";
+import { queriesOf, transferQueries } from "./ownership.ts";
 import { inferTopic } from "./plan-select.ts";
 import { prepareTermination } from "./prepare-control.ts";
 import { isChange, prepare } from "./prepare.ts";
@@ -45,6 +46,7 @@ class Service implements SqlService {
   readonly #admin: Admin;
   readonly #output: InsertOutput;
   readonly #onWork: (hasWork: boolean) => void;
+  readonly #permissionsOf: SqlServiceOptions["permissionsOf"];
   readonly #closing = new AbortController();
   readonly #serverProperties: Properties;
   readonly #commands: CommandLog;
@@ -76,6 +78,7 @@ class Service implements SqlService {
     const host = { serviceId, engine, registry, quotas, log, stateDir: join(stateDir, "queries") };
     this.serviceId = serviceId;
     this.#host = host;
+    this.#permissionsOf = permissionsOf;
     this.#admin = new Admin(engine);
     const producer = new Producer(engine, { deliveryTimeoutMs: INSERT_TIMEOUT_MS });
     this.#output = { producer, onWritten: (topic) => this.#transient.views.noteWrite(topic) };
@@ -212,6 +215,17 @@ class Service implements SqlService {
 
   inferTopic(topic: string, session: Session) {
     return this.#serve(undefined, () => inferTopic(topic, this.#contextOf(session)));
+  }
+
+  ownedQueries(user: string, to: string | null, session: Session) {
+    return this.#serve(undefined, async () => {
+      await this.#commands.sync();
+      const contextOf = () => this.#contextOf(session);
+      const queries = queriesOf(user, contextOf());
+      if (to !== null)
+        await transferQueries(queries, to, { writer: this.#writer, permissionsOf: this.#permissionsOf, contextOf });
+      return queries.map(({ definition }) => definition.id);
+    });
   }
 
   terminateCluster(patterns: readonly string[], session: Session) {

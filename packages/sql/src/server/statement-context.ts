@@ -1,5 +1,5 @@
 /** What one statement is validated against. */
-import { closest } from "@vitrine/core";
+import { closest, type Principal } from "@vitrine/core";
 import type { Admin, TopicSpec } from "@vitrine/kafka-client";
 import type { CatalogState, StoredSource } from "../catalog/catalog-state.ts";
 import type { Change } from "../catalog/command.ts";
@@ -31,6 +31,8 @@ export interface StatementContext {
 /** A validated change and its side effects, none of which has happened yet. */
 export interface Draft {
   readonly change: Change;
+  /** Default: the caller. */
+  readonly creator?: Principal;
   readonly newTopic?: TopicSpec | undefined;
   /** Its schemas are registered. */
   readonly registered?: TopicLayout | undefined;

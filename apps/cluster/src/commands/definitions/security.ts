@@ -33,9 +33,25 @@ function defineUsers(users: Command): void {
     .option("--password-file <file>", PASSWORD_FILE)
     .addOption(new Option("--new-password", "generate and print a new password").conflicts("passwordFile"))
     .action((name, options) => run(options, async (api) => (await load()).setUser(api, name, options)));
-  dataCommand(users, "delete <name>", "delete a user with its ACLs and API tokens").action((name, options) =>
-    run(options, async (api) => (await load()).deleteUser(api, name, options)),
+  const removal = () => import("../security/user-removal.ts");
+  dataCommand(
+    users,
+    "disable <name>",
+    "block a user and end its sessions and tokens; keeps its password and ACLs",
+  ).action((name, options) => run(options, async (api) => (await removal()).disableUser(api, name, options)));
+  dataCommand(users, "enable <name>", "let a disabled or deleted user authenticate again").action((name, options) =>
+    run(options, async (api) => (await removal()).enableUser(api, name, options)),
   );
+  dataCommand(users, "dependents <name>", "list the queues and SQL queries that run with a user's permissions").action(
+    (name, options) => run(options, async (api) => (await removal()).listDependents(api, name, options)),
+  );
+  dataCommand(users, "transfer <name> <to>", "transfer a user's queues and SQL queries to another user").action(
+    (name, to, options) => run(options, async (api) => (await removal()).transferDependents(api, name, to, options)),
+  );
+  dataCommand(users, "delete <name>", "delete a user with its ACLs and API tokens")
+    .option("--transfer-to <user>", "first transfer its queues and SQL queries to this user")
+    .option("--force", "delete it even if queues or SQL queries depend on it")
+    .action((name, options) => run(options, async (api) => (await removal()).deleteUser(api, name, options)));
 }
 
 function defineAcls(acls: Command): void {

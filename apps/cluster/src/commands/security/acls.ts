@@ -22,6 +22,7 @@ interface AclOptions extends CommonOptions, GrantOptions {
 
 const REASONS: Readonly<Record<DenialRow["reason"], string>> = {
   acl: "an ACL denies it",
+  disabled: "the user is disabled or deleted",
   "no-acl": "no ACL allows it",
   reserved: "reserved for administrators",
   "token-scope": "outside the token's scope",

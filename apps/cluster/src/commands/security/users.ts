@@ -1,4 +1,4 @@
-/** `vitrine users list|add|set|delete`. */
+/** `vitrine users list|add|set`. */
 import { readFileSync } from "node:fs";
 import type { PutUserBody, UserRow } from "@vitrine/api";
 import { generatePassword } from "@vitrine/authentication";
@@ -14,7 +14,7 @@ interface UserOptions extends CommonOptions {
   readonly passwordFile?: string;
 }
 
-const userPath = (name: string) => `/users/${pathSegment(name, "user")}`;
+export const userPath = (name: string) => `/users/${pathSegment(name, "user")}`;
 
 export async function listUsers(api: ClusterApi, options: CommonOptions): Promise<void> {
   const users = await api.list<UserRow>("/users");
@@ -23,8 +23,9 @@ export async function listUsers(api: ClusterApi, options: CommonOptions): Promis
     user.super_user ? "super-user" : user.role,
     user.acl_count,
     user.mechanisms.join(),
+    user.disabled ? "disabled" : "enabled",
   ]);
-  await print(options, users, table([["NAME", "ROLE", "ACLS", "MECHANISMS"], ...rows]));
+  await print(options, users, table([["NAME", "ROLE", "ACLS", "MECHANISMS", "STATUS"], ...rows]));
 }
 
 export async function addUser(
@@ -50,11 +51,6 @@ export async function setUser(
   await putUser(api, name, options, { generatesPassword, verb: "Changed" });
 }
 
-export async function deleteUser(api: ClusterApi, name: string, options: CommonOptions): Promise<void> {
-  await api.text("DELETE", userPath(name));
-  await print(options, { name, status: "deleted" }, escapeText(`Deleted user ${name} with its ACLs and API tokens.`));
-}
-
 async function putUser(
   api: ClusterApi,
   name: string,
@@ -71,6 +67,7 @@ async function putUser(
   const user = await api.json<UserRow>("PUT", userPath(name), { json });
   const lines = [`${verb} user ${name}${user.role === null ? "" : ` with the role ${user.role}`}.`];
   if (generated !== undefined) lines.push(`Password (shown only once): ${generated}`);
+  if (user.disabled) lines.push("The user is disabled; enable it with `vitrine users enable`.");
   if (user.acl_count === 0 && !user.super_user) lines.push("The user has no ACLs; add some with `vitrine acls add`.");
   await print(options, { ...user, password: generated }, lines.map(escapeText).join("\n"));
 }

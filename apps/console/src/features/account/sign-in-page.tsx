@@ -14,6 +14,7 @@ import { root } from "../../url/root.ts";
 const notices: ReadonlyMap<string, string> = new Map([
   [SESSION_ENDED_HASH, "Your session has ended. Sign in again to continue."],
   ["#oidc-failed", "SSO sign-in failed. Try again, or ask an administrator to check the server's log."],
+  ["#oidc-disabled", "Your account on this cluster is disabled or deleted. Ask an administrator to enable it."],
   ["#oidc-not-allowed", "Your account is not in a group that may use this cluster. Ask an administrator for access."],
   ["#link-rejected", "This sign-in link was already used or has expired."],
 ]);

@@ -11,6 +11,12 @@ export function QueueSummaryPanel({ detail }: { detail: QueueDetail }) {
   const unreported = partitions.filter(({ lag }) => lag === null).length;
   return (
     <>
+      {detail.dead_letter_error !== undefined && (
+        <Notice tone="warn" testId="queue-dead-letter-error">
+          Failed jobs cannot be moved to the dead-letter topic, and delivery stops as they accumulate:{" "}
+          {detail.dead_letter_error}.
+        </Notice>
+      )}
       {settings.paused && (
         <Notice tone="warn" testId="queue-paused">
           Delivery is paused. Jobs can still be added, and jobs in flight can still be acknowledged.

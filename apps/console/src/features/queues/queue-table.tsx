@@ -25,12 +25,13 @@ const columns: readonly Column<QueueSummary>[] = [
     header: "Queue",
     min: 120,
     grow: 1.5,
-    cell: ({ queue, paused }) => (
+    cell: ({ queue, paused, dead_letter_error }) => (
       <span className="flex min-w-0 items-center gap-2">
         <span className="truncate font-medium text-accent" title={queue}>
           {queue}
         </span>
         {paused === true && <Tag tone="note">Paused</Tag>}
+        {dead_letter_error !== undefined && <Tag tone="warn">Blocked</Tag>}
       </span>
     ),
   },

@@ -130,6 +130,8 @@ function Remedy({ denial: { suggested_acl: suggested, acl, reason }, existing, o
         </>
       ) : reason === "token-scope" ? (
         "The token's scope does not include this operation, so no ACL can allow it."
+      ) : reason === "disabled" ? (
+        "The user is disabled or deleted, so no ACL can allow it."
       ) : reason === "reserved" ? (
         "This resource is reserved for administrators. Other users need an ACL with its exact name."
       ) : reason === "super-user" ? (

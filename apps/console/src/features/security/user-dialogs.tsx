@@ -15,6 +15,7 @@ import { generatePassword, passwordError } from "../account/password.ts";
 import { Choice } from "../settings/choice.tsx";
 import { FormError } from "./request-state.tsx";
 import { SECURITY_QUERIES, send, userPath } from "./security-http.ts";
+import { Dependents, useDependents } from "./user-dependents.tsx";
 import { PasswordField, RoleField } from "./user-fields.tsx";
 
 interface UserDialogProps {
@@ -164,6 +165,28 @@ function PutUserDialog({ confirm, done, name, isNew = false, body, blocked, chil
   );
 }
 
+export function UserStatusDialog({ user: { name, disabled }, onClose }: UserDialogProps) {
+  const verb = disabled ? "Enable" : "Disable";
+  return (
+    <PutUserDialog
+      title={`${verb} user ${name}`}
+      description={
+        disabled
+          ? "The user can authenticate again. Their earlier sessions and tokens stay invalid."
+          : "Ends the user's sessions, tokens and connections, and rejects new ones. The password and ACLs remain."
+      }
+      confirm={`${verb} user`}
+      done={`${verb}d user ${name}`}
+      name={name}
+      body={{ disabled: !disabled }}
+      blocked={null}
+      onClose={onClose}
+    >
+      <Dependents name={name} />
+    </PutUserDialog>
+  );
+}
+
 export function DeleteUserDialog({ user, onClose }: UserDialogProps) {
   const request = { method: "DELETE", path: userPath(user.name) };
   const remove = useAct({
@@ -173,6 +196,7 @@ export function DeleteUserDialog({ user, onClose }: UserDialogProps) {
     onDone: onClose,
     showsErrorInline: true,
   });
+  const dependents = useDependents(user.name);
   const acls = plural(user.acl_count, "ACL");
   return (
     <TypedConfirmDialog
@@ -182,14 +206,16 @@ export function DeleteUserDialog({ user, onClose }: UserDialogProps) {
       description={
         user.mechanisms.length > 0
           ? `Deletes the password, ${acls} and all API tokens of this user, and ends their sessions.`
-          : `Deletes ${acls}. The user can still authenticate with SSO or a certificate, but loses these permissions.`
+          : `Deletes ${acls} and all API tokens of this user. Except on an attached cluster, SSO and certificate logins with this name end until you create it again.`
       }
       confirm="Delete user"
       act={remove}
+      blocked={dependents.isPending ? "Checking what depends on this user." : null}
       command={curl(request)}
       testId="delete-user"
       onClose={onClose}
     >
+      <Dependents name={user.name} />
       <FormError error={remove.error} />
     </TypedConfirmDialog>
   );

@@ -6,7 +6,7 @@ import { useUsers } from "./security-http.ts";
 const SUGGESTIONS_MAX = 1_000;
 
 /** A user name with suggestions. Any name is valid, because OIDC and certificate users have no account here. */
-export function UserInput(input: Omit<ComponentProps<typeof InputField>, "label">) {
+export function UserInput(input: Partial<ComponentProps<typeof InputField>>) {
   const listId = useId();
   const users = useUsers().data?.data ?? [];
   return (

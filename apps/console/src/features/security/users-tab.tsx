@@ -1,6 +1,6 @@
 import { Link } from "@tanstack/react-router";
 import type { UserRow } from "@vitrine/api";
-import { Plus, RectangleEllipsis, Trash2, UserRoundCog } from "lucide-react";
+import { Ban, Plus, RectangleEllipsis, Trash2, UserRoundCog } from "lucide-react";
 import { useMemo, useState } from "react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useUser } from "../../access/use-access.ts";
@@ -15,11 +15,18 @@ import { MapTable } from "../../ui/table/map-table.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { RequestFailure } from "./request-state.tsx";
 import { useUsers } from "./security-http.ts";
-import { ChangeRoleDialog, CreateUserDialog, DeleteUserDialog, SetPasswordDialog } from "./user-dialogs.tsx";
+import {
+  ChangeRoleDialog,
+  CreateUserDialog,
+  DeleteUserDialog,
+  SetPasswordDialog,
+  UserStatusDialog,
+} from "./user-dialogs.tsx";
 
 const actions = [
   { kind: "role", label: "Change role", icon: UserRoundCog, dialog: ChangeRoleDialog },
   { kind: "password", label: "Set password", icon: RectangleEllipsis, dialog: SetPasswordDialog },
+  { kind: "status", label: "Disable or enable", icon: Ban, dialog: UserStatusDialog },
   { kind: "delete", label: "Delete user", icon: Trash2, dialog: DeleteUserDialog },
 ] as const;
 
@@ -101,8 +108,10 @@ function userColumns(onOpen: (open: UserAction) => void): readonly Column<UserRo
       header: "Role",
       min: 76,
       grow: 1,
-      cell: ({ super_user, role }) =>
-        super_user || role !== null ? (
+      cell: ({ super_user, role, disabled }) =>
+        disabled ? (
+          <Tag tone="warn">disabled</Tag>
+        ) : super_user || role !== null ? (
           <Tag tone={super_user || role === "admin" ? "accent" : "quiet"}>{super_user ? "super user" : role}</Tag>
         ) : (
           <span className="text-ink-3">none</span>
@@ -125,7 +134,7 @@ function userColumns(onOpen: (open: UserAction) => void): readonly Column<UserRo
     {
       id: "actions",
       header: <span className="sr-only">Actions</span>,
-      min: 84,
+      min: 112,
       grow: 0.5,
       align: "end",
       cell: (user) => <UserActions user={user} onOpen={onOpen} />,
@@ -150,15 +159,15 @@ function AclCount({ user }: { user: UserRow }) {
 
 function UserActions({ user, onOpen }: { user: UserRow; onOpen: (open: UserAction) => void }) {
   const me = useUser();
+  const removalReason = (verb: string) => {
+    if (me?.principal === user.principal) return `You cannot ${verb} your own user.`;
+    return user.super_user && me?.super_user !== true ? `Only a super user can ${verb} a super user.` : null;
+  };
   const reasons = {
     role: user.super_user ? "ACLs do not apply to a super user (super.users)." : null,
     password: user.super_user && me?.super_user !== true ? "Only a super user can set this password." : null,
-    delete:
-      me?.principal === user.principal
-        ? "You cannot delete your own user."
-        : user.super_user && me?.super_user !== true
-          ? "Only a super user can delete a super user."
-          : null,
+    status: removalReason(user.disabled ? "enable" : "disable"),
+    delete: removalReason("delete"),
   };
   return (
     <span className="inline-flex gap-1">

@@ -170,6 +170,7 @@ function explain({ principal, operation, resourceType, resourceName }: Question,
   const outcome = `${principal} ${decision.isAllowed ? "may" : "may not"} ${operation} ${resource}`;
   if (decision.acl !== null) return `${outcome}, because of the ACL "${aclText(decision.acl)}".`;
   if (decision.reason === "super-user") return `${outcome}, because it is in super.users.`;
+  if (decision.reason === "disabled") return `${outcome}, because it is disabled or deleted.`;
   if (decision.reason === "reserved")
     return `${outcome}, because it is reserved for administrators, and wildcard or prefixed ACLs do not apply to it.`;
   if (!decision.isAllowed) return `${outcome}, because no ACL allows it.`;

@@ -1,8 +1,8 @@
-/** /users. A user is a name with SCRAM credentials, ACLs or both; nothing else is stored. */
+/** /users. A user is a name that has SCRAM credentials, ACLs or API tokens, or is disabled. See SPEC.md. */
 import { PutUserBody, UserList, UserRow } from "@vitrine/api";
 import { saltPassword, SCRAM_MECHANISMS } from "@vitrine/authentication";
-import { type Acl, aclKey, ANONYMOUS, principalText } from "@vitrine/core";
-import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
+import { type Acl, aclKey, ANONYMOUS, isBlocked, type Principal, userNames } from "@vitrine/core";
+import { actorOf, ADMINISTRATOR_ONLY } from "@vitrine/http-server";
 import { type Admin, KafkaError } from "@vitrine/kafka-client";
 import { rejectRequest } from "@vitrine/operations";
 import { aclsOfRole, hasRole, type Role, roleOf, ROLES } from "@vitrine/security";
@@ -14,7 +14,8 @@ import type { HttpContext } from "../../options.ts";
 import { addRoute } from "../../routes/add-route.ts";
 import { ListQuery, page } from "../../routes/page.ts";
 import { bodies, replies } from "../../routes/schemas.ts";
-import type { LocalAuthorizer } from "../api-security.ts";
+import type { UserStore } from "../accounts.ts";
+import type { ApiSecurity } from "../api-security.ts";
 import { cursorKey, DESCRIBE_CLUSTER } from "./acl-routes.ts";
 import { deleteAcls, listAcls } from "./all-acls.ts";
 import { awaitPropagation } from "./propagation.ts";
@@ -28,9 +29,10 @@ interface User {
 
 const USER_TYPE = "User:";
 const NAME_CHARACTERS_MAX = 255;
-const UserParams = Type.Object({ name: Type.String({ description: "user name, without User:" }) });
+export const UserParams = Type.Object({ name: Type.String({ description: "user name, without User:" }) });
 
-export function userRoutes(app: FastifyInstance, context: HttpContext, local: LocalAuthorizer | undefined): void {
+export function userRoutes(app: FastifyInstance, context: HttpContext, security: ApiSecurity | undefined): void {
+  const { local, users: store, authenticator } = security ?? {};
   const isSuperUser = (name: string) =>
     local?.isEnabled === true && local.authorizer.isSuperUser({ type: "User", name });
   const rowOf = ({ name, mechanisms, acls }: User): UserRow => ({
@@ -40,23 +42,33 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, local: Lo
     role: roleOf(acls, USER_TYPE + name),
     super_user: isSuperUser(name),
     acl_count: acls.length,
+    disabled: isBlocked(store?.stateOf(name)),
   });
   /** The controller's error for BA9 would suggest adding an ACL, which cannot help. */
   const explainSuperUser = (name: string) => (error: unknown) => {
     const isDenied = error instanceof KafkaError && error.failure.error === "CLUSTER_AUTHORIZATION_FAILED";
     if (!isDenied || !isSuperUser(name)) throw error;
-    const detail = `${name} is in super.users, so only a super user can change or delete its password, and not with a limited token`;
-    rejectRequest({ status: 403, slug: "super-user-required", title: "Super user required", detail });
+    rejectSuperUser(name);
   };
+  /** US5. The node sends these changes itself, so the controller does not check the caller. */
+  const checkCaller = (caller: Principal, name: string, action: "enable" | "disable" | "delete") => {
+    if (action !== "enable" && caller.type === "User" && userNames(caller.name, caller.sso).includes(name)) {
+      const detail = `you are signed in as ${name}; sign in as another administrator to ${action} this user`;
+      rejectRequest({ status: 409, slug: "own-user", title: `Cannot ${action} your own user`, detail });
+    }
+    if (isSuperUser(name) && (caller.scope !== undefined || !local?.authorizer.isSuperUser(caller)))
+      rejectSuperUser(name);
+  };
+  const readUser = async (admin: Admin, name: string) => (await readUsers(admin, store, name)).get(name);
   addRoute(app, "GET", "/users", {
     permission: DESCRIBE_CLUSTER,
     tags: ["security"],
     operationId: "listUsers",
-    summary: "List the users that have a password or ACLs",
+    summary: "List the users that have a password, ACLs or API tokens, or are disabled",
     querystring: querySchema(ListQuery.properties),
     response: replies({ 200: UserList }, [422, 503]),
     async handler(request, reply) {
-      const users = await readUsers(request.admin);
+      const users = await readUsers(request.admin, store);
       return page(request, reply, Array.from(users.values(), rowOf), ({ name }) => cursorKey(name));
     },
   });
@@ -76,13 +88,18 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, local: Lo
     permission: ADMINISTRATOR_ONLY,
     tags: ["security"],
     operationId: "putUser",
-    summary: "Create a user, or change its password or role",
+    summary: "Create, disable or enable a user, or change its password or role",
     description: "An omitted field is unchanged. With `If-None-Match: *`, an existing user is rejected with 412.",
     params: UserParams,
     body: bodies({ "application/json": PutUserBody }),
-    response: replies({ 200: UserRow, 201: UserRow }, [400, 409, 412, 415, 422, 503]),
-    async handler({ admin, raw, headers, params: { name } }, reply) {
-      const { password, role } = await readJson(raw, PutUserBody, { idleMs: context.limits.closedBodyIdleMs });
+    response: replies({ 200: UserRow, 201: UserRow }, [400, 409, 412, 415, 422, 501, 503]),
+    async handler(request, reply) {
+      const { admin, raw, headers, principal } = request;
+      const { name } = request.params;
+      const actor = actorOf(request);
+      const { password, role, disabled } = await readJson(raw, PutUserBody, {
+        idleMs: context.limits.closedBodyIdleMs,
+      });
       checkName(name, password !== undefined);
       const before = await readUser(admin, name);
       if (before !== undefined && headers["if-none-match"] === "*")
@@ -92,12 +109,18 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, local: Lo
           title: "User exists",
           detail: `user ${name} already exists`,
         });
-      if (before === undefined && password === undefined && !role)
+      const status = store?.stateOf(name)?.status ?? "enabled";
+      const isRecreated = status === "deleted" && disabled === undefined && (password !== undefined || Boolean(role));
+      const enables = isRecreated || (disabled === false && status !== "enabled");
+      if (disabled || enables) checkCaller(principal, name, enables ? "enable" : "disable");
+      if (before === undefined && password === undefined && !role && !disabled && !enables)
         rejectInvalid("a new user needs a password or a role");
       // A cluster without an authorizer rejects this, and then the password must not have been set.
       if (role) await admin.describeAcls({ principal: USER_TYPE + name });
+      if (disabled && !(await store?.change(name, "disable", actor))) rejectUnsupported(store, "disable a user");
       if (password !== undefined) await setPassword(admin, name, password).catch(explainSuperUser(name));
       const acls = role === undefined ? (before?.acls ?? []) : await setRole(admin, name, before?.acls ?? [], role);
+      if (enables && !(await store?.change(name, "enable", actor))) rejectUnsupported(store, "enable a user");
       await awaitPropagation(admin);
       const mechanisms = password === undefined ? (before?.mechanisms ?? []) : [...SCRAM_MECHANISMS];
       return reply.code(before === undefined ? 201 : 200).send(rowOf({ name, mechanisms, acls }));
@@ -107,31 +130,42 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, local: Lo
     permission: ADMINISTRATOR_ONLY,
     tags: ["security"],
     operationId: "deleteUser",
-    summary: "Delete a user with its ACLs and API tokens, and close its connections",
+    summary: "Delete a user with its ACLs and API tokens, and end its sessions and connections",
+    description: "Its queues and queries stop until they are transferred; `GET /users/{name}/dependents` lists them.",
     params: UserParams,
     response: replies({ 204: Type.Null() }, [404, 409, 503]),
-    async handler({ admin, principal, params: { name } }, reply) {
-      const user = (await readUser(admin, name)) ?? rejectUnknown(name);
-      if (principalText(principal) === USER_TYPE + name) {
-        const detail = `you are signed in as ${name}; sign in as another administrator to delete this user`;
-        rejectRequest({ status: 409, slug: "own-user", title: "Cannot delete your own user", detail });
+    async handler(request, reply) {
+      const { admin, principal } = request;
+      const { name } = request.params;
+      const actor = actorOf(request);
+      const user = await readUser(admin, name);
+      if (user === undefined) {
+        // Nothing is stored about an SSO user whose permissions come from its groups.
+        if (store === undefined || authenticator?.mayExist(name) !== true) rejectUnknown(name);
+        checkName(name, false);
       }
-      // Kafka accepts one change per user in a request.
-      for (const mechanism of user.mechanisms)
-        await admin.deleteScramCredentials([{ name, mechanism }]).catch(explainSuperUser(name));
-      if (user.acls.length > 0) await deleteAcls(admin, { principal: USER_TYPE + name });
+      checkCaller(principal, name, "delete");
+      if (!(await store?.change(name, "delete", actor)))
+        await deleteWithKafkaRequests(admin, user ?? rejectUnsupported(store, "delete an SSO user"));
       await awaitPropagation(admin);
       return reply.code(204).send();
     },
   });
 }
 
-async function readUser(admin: Admin, name: string): Promise<User | undefined> {
-  return (await readUsers(admin, name)).get(name);
+/** US6: the name may still authenticate, so the DENYs that limit what all users may do must stay. */
+async function deleteWithKafkaRequests(admin: Admin, { name, mechanisms, acls }: User): Promise<void> {
+  // Kafka accepts one change per user in a request.
+  for (const mechanism of mechanisms) await admin.deleteScramCredentials([{ name, mechanism }]);
+  if (acls.length === 0) return;
+  const principal = USER_TYPE + name;
+  await deleteAcls(admin, { principal, permission: "ALLOW" });
+  const shared = await listAcls(admin, { principal: "User:*", permission: "ALLOW" });
+  if (shared.length === 0) await deleteAcls(admin, { principal });
 }
 
 /** With `only`, other users' ACLs are not read. */
-async function readUsers(admin: Admin, only?: string): Promise<Map<string, User>> {
+async function readUsers(admin: Admin, store: UserStore | undefined, only?: string): Promise<Map<string, User>> {
   const [credentials, acls] = await Promise.all([
     admin.listScramCredentials(),
     listAcls(admin, only === undefined ? {} : { principal: USER_TYPE + only }).catch((error: unknown) => {
@@ -141,6 +175,7 @@ async function readUsers(admin: Admin, only?: string): Promise<Map<string, User>
   ]);
   const users = new Map<string, User>();
   const userOf = (name: string) => users.get(name) ?? users.set(name, { name, mechanisms: [], acls: [] }).get(name)!;
+  for (const name of store?.names() ?? []) userOf(name);
   for (const { name, mechanism } of credentials) userOf(name).mechanisms.push(mechanism);
   for (const acl of acls)
     if (acl.principal.startsWith(USER_TYPE) && acl.principal !== "User:*")
@@ -183,6 +218,18 @@ function checkName(name: string, hasPassword: boolean): void {
     rejectInvalid("ANONYMOUS is the name of unauthenticated clients; choose another");
   if (hasPassword && name.includes(":"))
     rejectInvalid(`HTTP Basic authentication cannot send the user name ${quoted}; choose one without a colon`);
+}
+
+export function rejectUnsupported(store: UserStore | undefined, action: string): never {
+  const detail = store
+    ? `cannot ${action}, because the active controller runs an earlier release; finish the upgrade first`
+    : `cannot ${action} on an attached or unsecured cluster; use DENY ACLs, or vitrine up --secure`;
+  return rejectRequest({ status: 501, slug: "user-states-unsupported", title: "Not supported", detail });
+}
+
+function rejectSuperUser(name: string): never {
+  const detail = `${name} is in super.users, so only a super user can change or delete it, and not with a limited token`;
+  return rejectRequest({ status: 403, slug: "super-user-required", title: "Super user required", detail });
 }
 
 function rejectInvalid(detail: string): never {

@@ -4,7 +4,7 @@ import type { Column, TopicLayout } from "../../catalog/definitions.ts";
 import { formatName, formatString } from "../../language/names.ts";
 import { formatType } from "../../language/types.ts";
 import type { RestContext } from "../context.ts";
-import { sendJson } from "../errors.ts";
+import { badRequest, sendJson } from "../errors.ts";
 
 export function catalogRoutes(app: FastifyInstance, { service, sessions }: RestContext): void {
   app.get("/sql/catalog", async ({ identity }, reply) => {
@@ -35,6 +35,22 @@ export function catalogRoutes(app: FastifyInstance, { service, sessions }: RestC
         }),
       ),
     });
+  });
+
+  // For the gateway's /users/{name}/dependents and /users/{name}/transfer.
+  app.route<{ Querystring: URLSearchParams }>({
+    method: ["GET", "POST"],
+    url: "/sql/ownership",
+    async handler(request, reply) {
+      const session = sessions.open(request, reply.raw);
+      const required = (name: string) => {
+        const value = request.query.get(name);
+        if (!value) throw badRequest(`the query parameter ${name} is missing; set it to a user name`);
+        return value;
+      };
+      const [user, to] = [required("user"), request.method === "POST" ? required("to") : null];
+      return sendJson(reply, { queries: await service.ownedQueries(user, to, session) });
+    },
   });
 
   app.get<{ Params: { topic: string } }>("/sql/topics/:topic/columns", async (request, reply) => {

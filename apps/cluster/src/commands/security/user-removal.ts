@@ -1,0 +1,85 @@
+/** `vitrine users disable|enable|dependents|transfer|delete`. */
+import type { UserDependents, UserRow } from "@vitrine/api";
+import type { ClusterApi } from "../cluster-api.ts";
+import { CommandError } from "../command-error.ts";
+import { type CommonOptions, print } from "../run-command.ts";
+import { escapeText } from "../terminal-text.ts";
+import { userPath } from "./users.ts";
+
+const NONE: UserDependents = { queues: [], queries: [], warnings: [] };
+
+export async function disableUser(api: ClusterApi, name: string, options: CommonOptions): Promise<void> {
+  const isKnown = (await api.find(userPath(name))) !== null;
+  const user = await api.json<UserRow>("PUT", userPath(name), { json: { disabled: true } });
+  const dependents = await dependentsOf(api, name);
+  await printLines(options, { ...user, dependents }, [
+    `Disabled user ${name}, and ended its sessions, tokens and connections.`,
+    ...(isKnown ? [] : ["This name has no password or ACLs; check that it is an SSO or certificate user."]),
+    ...describe("These stop until you enable the user or run `vitrine users transfer`", dependents),
+  ]);
+}
+
+export async function enableUser(api: ClusterApi, name: string, options: CommonOptions): Promise<void> {
+  const user = await api.json<UserRow>("PUT", userPath(name), { json: { disabled: false } });
+  await printLines(options, user, [`Enabled user ${name}.`]);
+}
+
+export async function listDependents(api: ClusterApi, name: string, options: CommonOptions): Promise<void> {
+  const dependents = await api.json<UserDependents>("GET", `${userPath(name)}/dependents`);
+  const lines = describe(`These depend on ${name}`, dependents);
+  await printLines(options, dependents, lines.length > 0 ? lines : [`No queues or queries depend on ${name}.`]);
+}
+
+export async function transferDependents(
+  api: ClusterApi,
+  name: string,
+  to: string,
+  options: CommonOptions,
+): Promise<void> {
+  const transferred = await transfer(api, name, to);
+  const lines = describe(`Transferred to ${to}`, transferred);
+  if (transferred.warnings.length > 0) throw new CommandError(lines.join(" "));
+  await printLines(options, transferred, lines.length > 0 ? lines : [`No queues or queries depend on ${name}.`]);
+}
+
+export async function deleteUser(
+  api: ClusterApi,
+  name: string,
+  options: CommonOptions & { readonly transferTo?: string; readonly force?: boolean },
+): Promise<void> {
+  const { transferTo, force = false } = options;
+  const transferred = transferTo === undefined ? NONE : await transfer(api, name, transferTo);
+  const dependents = await dependentsOf(api, name);
+  const remaining = describe("These depend on it and would stop", dependents);
+  if (remaining.length > 0 && !force)
+    throw new CommandError(
+      `User ${name} was not deleted. ${remaining.join(" ")} Pass --transfer-to USER, or --force to delete it anyway.`,
+    );
+  await api.text("DELETE", userPath(name));
+  const hasDenials = ((await api.find<UserRow>(userPath(name)))?.acl_count ?? 0) > 0;
+  await printLines(options, { name, status: "deleted", transferred, dependents }, [
+    ...describe(`Transferred to ${transferTo}`, transferred),
+    hasDenials
+      ? `Deleted user ${name}. Its DENY ACLs remain, because this cluster cannot block the name.`
+      : `Deleted user ${name} with its ACLs and API tokens.`,
+    ...describe("These stop until you run `vitrine users transfer`", dependents),
+  ]);
+}
+
+/** A server of an earlier release does not have the route. */
+async function dependentsOf(api: ClusterApi, name: string): Promise<UserDependents> {
+  return (await api.find<UserDependents>(`${userPath(name)}/dependents`)) ?? NONE;
+}
+
+function transfer(api: ClusterApi, name: string, to: string): Promise<UserDependents> {
+  return api.json("POST", `${userPath(name)}/transfer`, { json: { to } });
+}
+
+function describe(heading: string, { queues, queries, warnings }: UserDependents): string[] {
+  const names = [...queues.map((queue) => `queue ${queue}`), ...queries.map((id) => `query ${id}`)];
+  return [...(names.length > 0 ? [`${heading}: ${names.join(", ")}.`] : []), ...warnings.map((text) => `${text}.`)];
+}
+
+async function printLines(options: CommonOptions, json: object, lines: readonly string[]): Promise<void> {
+  await print(options, json, lines.map(escapeText).join("\n"));
+}

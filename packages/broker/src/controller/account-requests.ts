@@ -1,0 +1,33 @@
+/**
+ * Kafka has no request for API tokens or user states, so a node sends a change to the controller in a request that
+ * alters no configs and carries a private tag. The response has one row with the result.
+ */
+import type { ApiTokenChange, UserChange } from "@vitrine/metadata";
+import {
+  API_TOKEN_TAG,
+  ApiKey,
+  type IncrementalAlterConfigsRequest,
+  jsonTag,
+  newIncrementalAlterConfigsRequest,
+  tagJson,
+  USER_CHANGE_TAG,
+} from "@vitrine/protocol/types";
+
+export function apiTokenRequest(change: ApiTokenChange): IncrementalAlterConfigsRequest {
+  return newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(API_TOKEN_TAG, change)] });
+}
+
+export function userChangeRequest(change: UserChange): IncrementalAlterConfigsRequest {
+  return newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(USER_CHANGE_TAG, change)] });
+}
+
+/** null for an ordinary request. Call it only for requests that one of the cluster's own nodes built. */
+export function accountCommandIn(apiKey: number, body: unknown) {
+  if (apiKey !== ApiKey.IncrementalAlterConfigs) return null;
+  const request = body as IncrementalAlterConfigsRequest;
+  if (request.resources.length > 0) return null;
+  const token = tagJson(request, API_TOKEN_TAG) as ApiTokenChange | null;
+  if (token !== null) return { type: "alterApiToken", ...token } as const;
+  const change = tagJson(request, USER_CHANGE_TAG) as UserChange | null;
+  return change && ({ type: "alterUser", change } as const);
+}

@@ -1,0 +1,86 @@
+/** Lists and transfers the queues and queries that run with a user's permissions (US7, US8). */
+import { TransferBody, UserDependents } from "@vitrine/api";
+import { errorMessageOf, isBlocked, type Principal } from "@vitrine/core";
+import { actorOf, ADMINISTRATOR_ONLY } from "@vitrine/http-server";
+import { foreseenProblem, rejectRequest, withSideEffects } from "@vitrine/operations";
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import { readJson } from "../../body/read-json.ts";
+import type { HttpContext } from "../../options.ts";
+import { missingDeadLetterAccess } from "../../queues/dead-letter-error.ts";
+import { addRoute } from "../../routes/add-route.ts";
+import { bodies, replies } from "../../routes/schemas.ts";
+import type { ServiceAddresses } from "../../services/service-routes.ts";
+import { ownedQueries } from "./owned-queries.ts";
+import { awaitPropagation } from "./propagation.ts";
+import { rejectUnsupported, UserParams } from "./user-routes.ts";
+
+export function dependentRoutes(app: FastifyInstance, context: HttpContext, addresses: () => ServiceAddresses): void {
+  const store = context.security?.users;
+  const common = {
+    permission: ADMINISTRATOR_ONLY,
+    tags: ["security"],
+    params: UserParams,
+    // An administrator need not be allowed to describe the queues and topics.
+    options: { config: { actsAsNode: true as const } },
+  };
+  /** An unavailable SQL service must not prevent the rest. */
+  const dependentsOf = async (request: FastifyRequest, user: string): Promise<UserDependents> => {
+    const queues = store?.queuesOf(user) ?? [];
+    try {
+      return { queues, queries: await ownedQueries(request, addresses(), { user }), warnings: [] };
+    } catch (error) {
+      const reason = foreseenProblem(error)?.detail ?? errorMessageOf(error);
+      return { queues, queries: [], warnings: [`SQL queries were not checked: ${reason}`] };
+    }
+  };
+  addRoute(app, "GET", "/users/:name/dependents", {
+    ...common,
+    operationId: "listUserDependents",
+    summary: "List the queues and SQL queries that stop if a user is disabled or deleted",
+    response: replies({ 200: UserDependents }, [503]),
+    handler: async (request, reply) =>
+      reply.header("cache-control", "no-store").send(await dependentsOf(request, request.params.name)),
+  });
+  addRoute(app, "POST", "/users/:name/transfer", {
+    ...common,
+    operationId: "transferUserDependents",
+    summary: "Transfer a user's queues and SQL queries to another user, also after its deletion",
+    description: "Nothing is transferred if the new owner lacks a permission. Returns what was transferred.",
+    body: bodies({ "application/json": TransferBody }),
+    response: replies({ 200: UserDependents }, [400, 415, 422, 501, 503]),
+    async handler(request) {
+      const { name: user } = request.params;
+      const actor = actorOf(request);
+      const { to } = await readJson(request.raw, TransferBody, { idleMs: context.limits.closedBodyIdleMs });
+      if (to === user) rejectOwner(`${to} is the current owner; name another user`);
+      if (isBlocked(store?.stateOf(to))) rejectOwner(`${to} is disabled or deleted; name another user`);
+      // Only the caller's own groups are known.
+      const sso = request.identity.principal.name === to ? request.identity.principal.sso : undefined;
+      const owner: Principal = { type: "User", name: to, ...(sso && { sso }) };
+      const found = await dependentsOf(request, user);
+      for (const queue of found.queues) await checkQueue(request, queue, owner);
+      // The SQL service checks all queries before it transfers one, so it goes first.
+      const queries = found.queries.length > 0 ? await ownedQueries(request, addresses(), { user, to }) : [];
+      if (store !== undefined && found.queues.length > 0) {
+        const transfer = store.transferQueues(user, owner, actor);
+        if (!(await withSideEffects("possible", transfer))) rejectUnsupported(store, "transfer queues");
+        await awaitPropagation(request.admin);
+      }
+      return { ...found, queries };
+    },
+  });
+}
+
+async function checkQueue({ context, services }: FastifyRequest, queue: string, owner: Principal): Promise<void> {
+  const { topics } = await services.queues.describe(queue).catch((error: unknown) => {
+    // A group can have settings before it exists as a share group.
+    if (![404, 409].includes(foreseenProblem(error)?.status ?? 0)) throw error;
+    return { topics: [] };
+  });
+  const missing = missingDeadLetterAccess(context.security, { queue, topics }, owner);
+  if (missing !== null) rejectOwner(`${owner.name} lacks ${missing}, which queue ${queue} needs; grant it first`);
+}
+
+function rejectOwner(detail: string): never {
+  return rejectRequest({ status: 422, slug: "invalid-owner", title: "Invalid owner", detail });
+}
