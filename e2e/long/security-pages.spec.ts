@@ -56,6 +56,11 @@ test("an administrator creates a user, changes its role and password, and delete
   await confirm(page, "delete-user-confirm");
   await expect(row).toBeHidden();
   expect(await write("typed password")).toBe(401);
+
+  await page.getByTestId("user-search").fill("contractor");
+  await page.getByTestId("disable-unlisted").click();
+  await confirm(page, "user-confirm");
+  await expect(page.getByTestId("user-row-contractor")).toContainText("disabled");
 });
 
 test("a denial suggests the ACL that allows it, and the access check names that ACL", async ({ ui }) => {

@@ -217,6 +217,17 @@ test("attach --secure authorizes each user by the permissions that Kafka reports
       expect(await errorOf(reader, script, url), script).toMatchObject({ status: 403 });
     expect(await runSql(reader, "SELECT * FROM shop", url)).toEqual([{ N: 1 }]);
     expect(await runSql(cluster, createStream("allowed"), url)).toMatchObject([{ "@type": "currentStatus" }]);
+
+    // US6: an attached cluster cannot block a name, so a deletion must keep the DENY that limits User:*.
+    const lobby = { resource_type: "TOPIC", resource_name: "lobby", operation: "READ" } as const;
+    await cluster.createUser("leaver", {
+      acls: [READ_SHOP, { ...lobby, principal: "User:*" }, { ...lobby, permission: "DENY" }],
+    });
+    const leaver = `${attached.url}/users/leaver`;
+    expect((await cluster.fetch(leaver, { method: "PUT", body: '{"disabled":true}' })).status).toBe(501);
+    expect(await cluster.json(`${leaver}/dependents`)).toEqual({ queues: [], queries: [], warnings: [] });
+    expect((await cluster.fetch(leaver, { method: "DELETE" })).status).toBe(204);
+    await expect.poll(() => cluster.json("/acls?principal=leaver")).toMatchObject({ data: [{ permission: "DENY" }] });
   } finally {
     await attached.stop();
   }

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { ReloadingTls } from "@vitrine/certificates";
 import { createAuthority, issueCertificate, type KeyAndCertificate } from "@vitrine/certificates/issue";
-import { GATEWAY_NODE_ID, NODE_PRINCIPAL } from "@vitrine/core";
+import { GATEWAY_NODE_ID, NODE_PRINCIPAL, type UserState } from "@vitrine/core";
 import * as protocol from "@vitrine/protocol";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { BorrowedReads } from "../src/borrowed-reads.ts";
@@ -39,6 +39,8 @@ const as = (own?: KeyAndCertificate): ConnectionOptions => ({
   ...(own && { key: own.key, cert: own.certificate }),
 });
 
+const userStates = new Map<string, UserState>();
+
 async function start(clientAuth: ListenerTls["clientAuth"], options: Partial<ListenerOptions> = {}) {
   const source = newSource();
   const handler = new Inbox();
@@ -47,7 +49,7 @@ async function start(clientAuth: ListenerTls["clientAuth"], options: Partial<Lis
   const mapping = (subject: string) => (subject === "CN=unmapped" ? null : subject.slice(3));
   const listener = await opened.listen({
     handler,
-    security: clientSecurity({ tls: { source, clientAuth }, mapping }),
+    security: clientSecurity({ tls: { source, clientAuth }, mapping, stateOf: (name) => userStates.get(name) }),
     ...options,
   });
   const userOf = async (tls?: ConnectionOptions) =>
@@ -76,6 +78,18 @@ test("SA30 a certificate that maps to no user, or to ANONYMOUS, is rejected", as
   const { userOf } = await start("required");
   expect([await userOf(as(await issue("unmapped"))), await userOf(as(await issue("ANONYMOUS")))]).toEqual([null, null]);
   await opened.expectLogged(/maps to no user: CN=unmapped/);
+});
+
+test("US1 disabling a certificate's user closes its connection and rejects new ones", async () => {
+  const { listener, userOf } = await start("required");
+  const leaver = as(await issue("leaver"));
+  const open = new SaslPeer(listener.port, leaver);
+  expect(await open.request(ApiKey.DescribeCluster, 0, ask)).not.toBeNull();
+  userStates.set("leaver", { status: "disabled", revokedMs: 1 });
+  await new Promise((resolve) => open.socket.once("close", resolve));
+  expect(await userOf(leaver)).toBeNull();
+  userStates.set("leaver", { status: "enabled", revokedMs: 1 });
+  expect(await userOf(leaver)).toBe("leaver");
 });
 
 test("a reload applies to new connections, whose IP address must be in the SANs (librdkafka issue 3801)", async () => {

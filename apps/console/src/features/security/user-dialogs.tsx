@@ -165,7 +165,13 @@ function PutUserDialog({ confirm, done, name, isNew = false, body, blocked, chil
   );
 }
 
-export function UserStatusDialog({ user: { name, disabled }, onClose }: UserDialogProps) {
+export function UserStatusDialog({
+  user: { name, disabled },
+  onClose,
+}: {
+  user: Pick<UserRow, "name" | "disabled">;
+  onClose: () => void;
+}) {
   const verb = disabled ? "Enable" : "Disable";
   return (
     <PutUserDialog

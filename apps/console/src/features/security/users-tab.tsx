@@ -5,6 +5,7 @@ import { useMemo, useState } from "react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useUser } from "../../access/use-access.ts";
 import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
+import { userName } from "../../format/principal.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Button } from "../../ui/button.tsx";
 import { FilterBar, FilterSearch } from "../../ui/filter-bar.tsx";
@@ -39,9 +40,10 @@ interface UserAction {
 export function UsersTab() {
   const list = useUsers();
   const [search, change] = useViewState();
-  const [open, setOpen] = useState<"create" | UserAction | null>(null);
+  const [open, setOpen] = useState<"create" | "disable-unlisted" | UserAction | null>(null);
   const users = list.data?.data;
   const text = search["q"] ?? "";
+  const typedName = userName(text.trim());
   const rows = useMemo(() => {
     const shown = users?.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()));
     return new Map(shown?.map((user) => [user.name, user]));
@@ -53,6 +55,17 @@ export function UsersTab() {
     <>
       <FilterBar>
         <FilterSearch label="Name contains" value={text} onChange={(q) => change({ q })} testId="user-search" />
+        {/* An SSO user whose role comes from a group has no row. */}
+        {typedName !== "" && users?.every(({ name }) => name !== typedName) && (
+          <Button
+            act
+            requires={ADMINISTRATOR}
+            onClick={() => setOpen("disable-unlisted")}
+            data-testid="disable-unlisted"
+          >
+            Disable as an unlisted user
+          </Button>
+        )}
       </FilterBar>
       <Panel
         flush
@@ -83,6 +96,8 @@ export function UsersTab() {
       </Panel>
       {open === "create" ? (
         <CreateUserDialog users={users ?? []} onClose={close} />
+      ) : open === "disable-unlisted" ? (
+        <UserStatusDialog user={{ name: typedName, disabled: false }} onClose={close} />
       ) : (
         open && <open.action.dialog user={open.user} onClose={close} />
       )}
