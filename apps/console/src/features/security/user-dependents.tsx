@@ -28,6 +28,7 @@ export function Dependents({ name }: { name: string }) {
     refresh: SECURITY_QUERIES,
     act: () => send({ method: "POST", path: `${userPath(name)}/transfer`, json: { to } }),
     done: () => `Transferred the queues and queries of ${name} to ${to}`,
+    onDone: () => setTyped(""),
     showsErrorInline: true,
   });
   if (data === undefined) return <FormError error={error} />;

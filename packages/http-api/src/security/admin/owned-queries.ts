@@ -20,7 +20,7 @@ export async function ownedQueries(
   // A cluster that has never used SQL need not start the service.
   if (![...request.engine.topics()].some(({ name }) => COMMAND_TOPIC.test(name))) return [];
   const method = query.to === undefined ? "GET" : "POST";
-  const path = `/sql/ownership?${new URLSearchParams(query)}`;
+  const path = `/sql/ownership?${new URLSearchParams(query).toString()}`;
   const { status, body } = await callService(request, addresses, "ksql", async ({ isHttps, ...target }) => {
     const options = { ...target, method, path, headers: {}, signal: AbortSignal.timeout(RESPONSE_MS) };
     try {
