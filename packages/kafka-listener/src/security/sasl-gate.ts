@@ -116,7 +116,8 @@ export class SaslGate {
     }
     if (step.type === "authenticated") {
       const sso = this.#login?.type === "accepted" && this.#login.sso;
-      host.authenticated({ ...authenticator.principalOf(step.user, host.host), ...(sso && { sso }) });
+      const principal = authenticator.principalOf(step.user, host.host);
+      host.authenticated(sso ? { ...principal, sso } : principal);
     }
     if (step.type !== "verify") return respond(step);
     authenticator
