@@ -84,7 +84,8 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const random = realRandom();
   let ownEngine: SharedEngine | null = null;
   /** Needed for the HTTP API and for schema validation; most controllers have neither. */
-  const engine = () => (ownEngine ??= embeddedEngine({ broker, peers: network, nowMs: () => realClock.nowMs() }));
+  const engine = () =>
+    (ownEngine ??= embeddedEngine({ broker, logger: logger.write, peers: network, nowMs: () => realClock.nowMs() }));
   const schemas = schemaValuesOnDemand(engine);
   const batchChecks = new CheckThreads({
     allocate: (sizeBytes) => store.allocate(sizeBytes),

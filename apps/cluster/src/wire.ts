@@ -98,7 +98,7 @@ export async function openGateway({
     logger,
     onFatal,
   });
-  const engine = embeddedEngine({ broker, peers, ...(clients && { clients }), nowMs: () => realClock.nowMs() });
+  const engine = embeddedEngine({ broker, logger, peers, ...(clients && { clients }), nowMs: () => realClock.nowMs() });
   const cluster = sharedCluster(engine);
   const security = await openHttpSecurity({
     properties,

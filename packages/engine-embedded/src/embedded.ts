@@ -12,6 +12,7 @@ import {
   type ChannelResult,
   type Lane,
   type PeerEndpoint,
+  type Logger,
   type PeerNetwork,
   type PeerResult,
   type RequestContext,
@@ -50,6 +51,8 @@ export interface EmbeddedEngineOptions {
   /** Connections to the brokers' client listeners; absent on brokers, which use their peers. */
   readonly clients?: PeerNetwork;
   readonly nowMs: () => number;
+  /** Receives the audit log entries that no controller confirmed. */
+  readonly logger?: Logger;
 }
 
 const PRODUCE = 0;
@@ -87,7 +90,7 @@ class EmbeddedEngine implements SharedEngine {
     this.#options = options;
     this.#broker = options.broker;
     this.#internal = { principal: options.broker.access.ownPrincipal };
-    this.#noted = new NotedActions(options.broker);
+    this.#noted = new NotedActions(options.broker, options.logger);
     this.selfId = options.broker.config.roles.broker ? options.broker.config.nodeId : null;
     this.clusterId = options.broker.config.clusterId;
     this.history = embeddedHistory(options.broker);

@@ -1,5 +1,5 @@
 /** Sends audit log entries to the controller for actions that it did not perform itself. */
-import { actionNote, type ActionNote, type Broker, type ChannelResult } from "@vitrine/broker";
+import { actionNote, type ActionNote, type Broker, type ChannelResult, type Logger } from "@vitrine/broker";
 import type { Caller } from "@vitrine/engine";
 
 const INCREMENTAL_ALTER_CONFIGS = 44;
@@ -7,30 +7,49 @@ const TIMEOUT_MS = 5_000;
 const PAUSE_MS = 500;
 /** Long enough for a new controller to record that the previous one was stopped. */
 const ATTEMPTS = 20;
-/** The most entries that wait for a controller; further entries are dropped. */
-const WAITING_MAX = 100;
+/** The most entries that wait for a controller; further entries go to the process's log. */
+const WAITING_MAX = 1_000;
+/** As many as the controller stores. */
+const LOGGED_CHANGES_MAX = 100;
 
 export class NotedActions {
-  readonly #broker: Broker;
+  readonly #broker: Pick<Broker, "callController">;
+  readonly #logger: Logger | undefined;
   #waiting = 0;
+  #dropped = 0;
 
-  constructor(broker: Broker) {
+  constructor(broker: Pick<Broker, "callController">, logger: Logger | undefined) {
     this.#broker = broker;
+    this.#logger = logger;
   }
 
   add(caller: Caller, note: ActionNote): void {
-    if (caller.actor === undefined || this.#waiting >= WAITING_MAX) return;
+    if (caller.actor === undefined) return;
+    if (this.#waiting >= WAITING_MAX) return this.#drop(caller, note, `${WAITING_MAX} entries are already waiting`);
     this.#waiting++;
     this.#send(caller, note, ATTEMPTS);
   }
 
   #send(caller: Caller, note: ActionNote, attempts: number): void {
     const onResult = (result: ChannelResult) => {
+      const failure = failureOf(result);
       // After any other failure it may have been written.
-      const again = !result.ok && (result.reason === "no-controller" || result.reason === "refused") && attempts > 1;
-      if (again) setTimeout(() => this.#send(caller, note, attempts - 1), PAUSE_MS).unref();
-      else this.#waiting--;
+      if ((failure === "no-controller" || failure === "refused") && attempts > 1)
+        return void setTimeout(() => this.#send(caller, note, attempts - 1), PAUSE_MS).unref();
+      this.#waiting--;
+      if (failure !== null) this.#drop(caller, note, failure);
     };
     this.#broker.callController(INCREMENTAL_ALTER_CONFIGS, actionNote(note), TIMEOUT_MS, onResult, caller);
   }
+
+  #drop({ actor }: Caller, { action, changes }: ActionNote, reason: string): void {
+    const entry = JSON.stringify({ actor, action, changes: changes.slice(0, LOGGED_CHANGES_MAX) });
+    this.#logger?.("warn", `an audit log entry was not confirmed (${++this.#dropped} so far): ${reason}: ${entry}`);
+  }
+}
+
+function failureOf(result: ChannelResult) {
+  if (!result.ok) return result.reason;
+  // Only a node that is not the active controller responds with a row.
+  return (result.body as { readonly responses: readonly unknown[] }).responses.length > 0 ? "no-controller" : null;
 }
