@@ -33,6 +33,8 @@ const TRUST = "vitrine.oidc.ssl.truststore.certificates";
 const BY_EMAIL = { "vitrine.oidc.username.claim": "email" };
 const STAFF = { "vitrine.oidc.allowed.groups": "staff", "vitrine.oidc.admin.groups": "ops" };
 const OTHER = { "sasl.oauthbearer.expected.issuer": "other", "sasl.oauthbearer.jwks.endpoint.url": `${issuer}/keys` };
+const STAFF_BY_EMAIL = { ...STAFF, ...BY_EMAIL };
+const groups = ["staff", "ops"];
 const email = "dana@example.org";
 
 function open(settings: Record<string, string> = {}) {
@@ -65,6 +67,10 @@ test.each<[string, Record<string, string>, object, object | string]>([
   ["ID3 a name with dots", { ...STAFF, "vitrine.oidc.groups.claim": "a.b" }, { "a.b": ["staff"] }, { ok: true }],
   ["ID3 outside the groups", STAFF, { groups: ["ops", "staff2"] }, "none of vitrine.oidc.allowed.groups"],
   ["ID3 no claim", STAFF, {}, 'sent no "groups" claim'],
+  ["ID7 a person", STAFF_BY_EMAIL, { groups, email }, { sso: { groups } }],
+  ["ID7 a person without a name", STAFF_BY_EMAIL, { groups, client_id: "cli" }, { sso: { groups: ["staff"] } }],
+  ["ID7 a program", STAFF_BY_EMAIL, { groups, client_id: "7f3a" }, { sso: { groups } }],
+  ["ID7 only role groups", { ...STAFF_BY_EMAIL, "vitrine.oidc.viewer.groups": "staff" }, { groups }, '"email" claim'],
 ])("%s, for HTTP and Kafka", async (_name, settings, claims, expected) => {
   const { provider } = open(settings);
   const result = typeof expected === "string" ? { ok: false, reason: expect.stringContaining(expected) } : expected;

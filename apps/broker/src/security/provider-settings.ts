@@ -82,11 +82,13 @@ export function readSignInSettings(properties: Properties): Omit<OidcSettings, "
 
 function claimRules(properties: Properties): ClaimRules {
   const allowedGroups = groupsIn(textOf(properties, "allowed.groups") ?? "");
+  const roleGroups = [...groupRolesIn(properties).keys()];
   return {
     usernameClaim: textOf(properties, "username.claim") ?? "sub",
     groupsClaim: textOf(properties, "groups.claim") ?? "groups",
     allowedGroups,
-    knownGroups: [...new Set([...allowedGroups, ...groupRolesIn(properties).keys()])],
+    knownGroups: [...new Set([...allowedGroups, ...roleGroups])],
+    roleGroups,
   };
 }
 

@@ -12,6 +12,8 @@ export interface ClaimRules {
   readonly allowedGroups: readonly string[];
   /** Every group that a setting names. A user can have hundreds of others, which would not fit in a header. */
   readonly knownGroups: readonly string[];
+  /** The known groups that have a role. */
+  readonly roleGroups: readonly string[];
 }
 
 export interface ProviderUser {
@@ -22,6 +24,9 @@ export interface ProviderUser {
 export type ClaimResult =
   | ({ readonly ok: true } & ProviderUser)
   | { readonly ok: false; readonly reason: string; readonly isOutsideGroups?: true };
+
+/** In a program's own token, the subject is its client id (RFC 9068). */
+const CLIENT_CLAIMS = ["client_id", "azp", "cid"];
 
 export function checkClaims(claims: Claims, rules: ClaimRules): ClaimResult {
   const { usernameClaim, fallbackClaim = usernameClaim, groupsClaim } = rules;
@@ -34,8 +39,13 @@ export function checkClaims(claims: Claims, rules: ClaimRules): ClaimResult {
     return { ok: false, reason: `the provider has not verified the email address ${subject}` };
   const claimed = claimAt(claims, groupsClaim);
   const memberships = new Set([claimed].flat());
-  const groups = rules.knownGroups.filter((group) => memberships.has(group));
+  const known = rules.knownGroups.filter((group) => memberships.has(group));
+  // ID7: a person can request a token without the username claim, to which its DENYs and a block would not apply.
+  const mayHaveRole = nameClaim === usernameClaim || CLIENT_CLAIMS.some((name) => claimAt(claims, name) === subject);
+  const groups = known.filter((group) => mayHaveRole || !rules.roleGroups.includes(group));
   if (!admitsGroups(rules, groups)) {
+    if (admitsGroups(rules, known))
+      return { ok: false, reason: `the token of ${subject} needs the "${usernameClaim}" claim to use a group's role` };
     const hint = claimed === undefined ? `; the provider sent no "${groupsClaim}" claim` : "";
     return { ok: false, reason: `${subject} is in none of vitrine.oidc.allowed.groups${hint}`, isOutsideGroups: true };
   }
