@@ -120,6 +120,13 @@ test("US1 US7 US9 a disabled user is rejected on every port, and its queue repor
   expect((await queue()).dead_letter_error).toContain("does not exist");
 });
 
+test("enabling a misspelled name is not reported as a failed creation", () => {
+  expect(vitrine("users enable mrogan")).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining("No user named mrogan is disabled"),
+  });
+});
+
 test("a demotion also removes what remains of an incomplete role", async () => {
   await send("PUT", "/users/fay", { role: "admin" });
   await send("DELETE", "/acls?principal=fay&resource_type=GROUP");

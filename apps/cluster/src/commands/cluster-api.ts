@@ -143,7 +143,11 @@ export class ClusterApi {
   #failure(problem: Problem, path: string, cause: string): CommandError {
     const { url } = this.location;
     if (problem.status === 401 && url.startsWith("https:"))
-      return new ApiError(problem, `Authentication failed at ${url}; check --user and VITRINE_PASSWORD, or --token.`);
+      return new ApiError(
+        problem,
+        `Authentication failed at ${url}; check --user and VITRINE_PASSWORD, or --token or VITRINE_TOKEN. ` +
+          "A token may have expired or been revoked, or the user may be disabled.",
+      );
     if (problem.status !== 0 && !isFromElsewhere(problem, path)) return new ApiError(problem);
     if (CERTIFICATE_ERROR.test(cause)) return new CommandError(untrustedText(url, cause), EXIT.unreachable);
     const failure =

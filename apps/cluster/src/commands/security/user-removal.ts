@@ -1,12 +1,15 @@
 /** `vitrine users disable|enable|dependents|transfer|delete`. */
 import type { UserDependents, UserRow } from "@vitrine/api";
-import type { ClusterApi } from "../cluster-api.ts";
+import { ApiError, type ClusterApi } from "../cluster-api.ts";
 import { CommandError } from "../command-error.ts";
 import { type CommonOptions, print } from "../run-command.ts";
 import { escapeText } from "../terminal-text.ts";
 import { userPath } from "./users.ts";
 
 const NONE: UserDependents = { queues: [], queries: [], warnings: [] };
+/** The server accepts any name that could sign in, so a misspelled one would otherwise look like a success. */
+const UNLISTED_WARNING =
+  "This name had no password, ACLs or API tokens. Check that it is the exact name of an SSO or certificate user.";
 
 export async function disableUser(api: ClusterApi, name: string, options: CommonOptions): Promise<void> {
   const isKnown = (await api.find(userPath(name))) !== null;
@@ -14,13 +17,17 @@ export async function disableUser(api: ClusterApi, name: string, options: Common
   const dependents = await dependentsOf(api, name);
   await printLines(options, { ...user, dependents }, [
     `Disabled user ${name}, and ended its sessions, tokens and connections.`,
-    ...(isKnown ? [] : ["This name has no password or ACLs; check that it is an SSO or certificate user."]),
+    ...(isKnown ? [] : [UNLISTED_WARNING]),
     ...describe("These stop until you enable the user or run `vitrine users transfer`", dependents),
   ]);
 }
 
 export async function enableUser(api: ClusterApi, name: string, options: CommonOptions): Promise<void> {
-  const user = await api.json<UserRow>("PUT", userPath(name), { json: { disabled: false } });
+  const user = await api.json<UserRow>("PUT", userPath(name), { json: { disabled: false } }).catch((error: unknown) => {
+    // The route takes this for an attempt to create a user.
+    if (!(error instanceof ApiError) || error.problem.status !== 422) throw error;
+    throw new CommandError(`No user named ${name} is disabled or deleted; check the name with \`vitrine users list\`.`);
+  });
   await printLines(options, user, [`Enabled user ${name}.`]);
 }
 
@@ -55,6 +62,7 @@ export async function deleteUser(
     throw new CommandError(
       `User ${name} was not deleted. ${remaining.join(" ")} Pass --transfer-to USER, or --force to delete it anyway.`,
     );
+  const isKnown = (await api.find(userPath(name))) !== null;
   await api.text("DELETE", userPath(name));
   const hasDenials = ((await api.find<UserRow>(userPath(name)))?.acl_count ?? 0) > 0;
   await printLines(options, { name, status: "deleted", transferred, dependents }, [
@@ -62,6 +70,7 @@ export async function deleteUser(
     hasDenials
       ? `Deleted user ${name}. Its DENY ACLs remain, because this cluster cannot block the name.`
       : `Deleted user ${name} with its ACLs and API tokens.`,
+    ...(isKnown ? [] : [UNLISTED_WARNING]),
     ...describe("These stop until you run `vitrine users transfer`", dependents),
   ]);
 }
