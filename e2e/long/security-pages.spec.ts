@@ -59,6 +59,7 @@ test("an administrator creates a user, changes its role and password, and delete
 
   await page.getByTestId("user-search").fill("contractor");
   await page.getByTestId("disable-unlisted").click();
+  await expect(page.getByTestId("unlisted-warning")).toContainText("exact name contractor");
   await confirm(page, "user-confirm");
   await expect(page.getByTestId("user-row-contractor")).toContainText("disabled");
 });

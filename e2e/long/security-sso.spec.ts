@@ -50,6 +50,7 @@ test("SSO returns to the deep link, and the user's ACLs apply", async ({ ui }) =
   await expect(page.getByTestId("topic-orders")).toBeVisible();
   await page.getByTestId("nav-security").click();
   await expect(page.getByTestId("user-row-olivia@example.org")).toContainText("No password");
+  await expect(page.getByTestId("sso-users-note")).toBeVisible();
   await page.getByTestId("user-menu").click();
   await expect(page.getByTestId("user-menu-name")).toHaveText("olivia@example.org");
   await expect(page.getByTestId("change-password")).toBeHidden();

@@ -20,6 +20,10 @@ export function useUser(): SessionUser | null {
   return useStore(sessionStore, ({ security }) => security?.user ?? null);
 }
 
+export function useHasSso(): boolean {
+  return useStore(sessionStore, ({ security }) => security?.sign_in.includes("oidc") === true);
+}
+
 /** Whether ACLs may hide resources from the user, so that an empty list does not mean that none exist. */
 export function useIsRestricted(): boolean {
   return useStore(sessionStore, ({ security }) => security !== null && security.user?.super_user !== true);

@@ -12,7 +12,7 @@ export const actionLabels: ReadonlyMap<string, string> = new Map([
   ["alter-partition-reassignments", "Partitions reassigned"],
   ["elect-leaders", "Leaders elected"],
   ["alter-client-quotas", "Quotas changed"],
-  ["alter-user-scram-credentials", "Credentials changed"],
+  ["alter-user-scram-credentials", "User changed"],
   ["create-acls", "ACLs created"],
   ["delete-acls", "ACLs deleted"],
   ["alter-api-tokens", "API tokens changed"],

@@ -167,9 +167,11 @@ function PutUserDialog({ confirm, done, name, isNew = false, body, blocked, chil
 
 export function UserStatusDialog({
   user: { name, disabled },
+  isUnlisted = false,
   onClose,
 }: {
   user: Pick<UserRow, "name" | "disabled">;
+  isUnlisted?: boolean;
   onClose: () => void;
 }) {
   const verb = disabled ? "Enable" : "Disable";
@@ -188,6 +190,12 @@ export function UserStatusDialog({
       blocked={null}
       onClose={onClose}
     >
+      {isUnlisted && (
+        <Notice tone="warn" testId="unlisted-warning">
+          Only the exact name {name} is blocked. Check it against the audit log, the identity provider or the
+          certificate.
+        </Notice>
+      )}
       <Dependents name={name} />
     </PutUserDialog>
   );

@@ -3,7 +3,7 @@ import type { UserRow } from "@vitrine/api";
 import { Ban, Plus, RectangleEllipsis, Trash2, UserRoundCog } from "lucide-react";
 import { useMemo, useState } from "react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
-import { useUser } from "../../access/use-access.ts";
+import { useHasSso, useUser } from "../../access/use-access.ts";
 import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
 import { userName } from "../../format/principal.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
@@ -39,6 +39,7 @@ interface UserAction {
 /** Users with a password, and principals that appear only in ACLs. */
 export function UsersTab() {
   const list = useUsers();
+  const hasSso = useHasSso();
   const [search, change] = useViewState();
   const [open, setOpen] = useState<"create" | "disable-unlisted" | UserAction | null>(null);
   const users = list.data?.data;
@@ -67,6 +68,12 @@ export function UsersTab() {
           </Button>
         )}
       </FilterBar>
+      {hasSso && (
+        <p className="text-sm text-ink-2" data-testid="sso-users-note">
+          Roles from provider groups are not shown, and SSO users without ACLs or API tokens are not listed. To disable
+          one, search for the exact name.
+        </p>
+      )}
       <Panel
         flush
         title={<span data-testid="user-count">{shownOf(rows.size, users?.length ?? null, "user")}</span>}
@@ -90,14 +97,14 @@ export function UsersTab() {
           columns={columns}
           rows={rows}
           rowTestId={(name) => `user-row-${name}`}
-          height="max(20rem, 100dvh - 19.5rem)"
+          height={`max(20rem, 100dvh - ${hasSso ? 22 : 19.5}rem)`}
           empty={users === undefined ? "Loading users." : text === "" ? "No users yet." : "No users match this filter."}
         />
       </Panel>
       {open === "create" ? (
         <CreateUserDialog users={users ?? []} onClose={close} />
       ) : open === "disable-unlisted" ? (
-        <UserStatusDialog user={{ name: typedName, disabled: false }} onClose={close} />
+        <UserStatusDialog user={{ name: typedName, disabled: false }} isUnlisted onClose={close} />
       ) : (
         open && <open.action.dialog user={open.user} onClose={close} />
       )}
