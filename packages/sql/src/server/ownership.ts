@@ -33,7 +33,8 @@ export async function transferQueries(
     throw new SqlError(`user ${to} does not exist or, with attach --secure, has not signed in; name another user`);
   for (const { definition } of queries) {
     const missing = missingAccess({ principal: creator, permissions }, accessOfPlan(definition.plan));
-    if (missing !== null) throw new SqlError(`${missing}, which query ${definition.id} needs; grant it first`);
+    if (missing !== null)
+      throw new SqlError(`${missing}, which query ${definition.id} needs; grant it first with an ACL or a stored role`);
   }
   for (const { definition, sql } of queries)
     await parts.writer.change(sql, parts.contextOf, ({ state }) => {

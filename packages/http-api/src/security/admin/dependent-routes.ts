@@ -78,7 +78,10 @@ async function checkQueue({ context, services }: FastifyRequest, queue: string, 
     return { topics: [] };
   });
   const missing = missingDeadLetterAccess(context.security, { queue, topics }, owner);
-  if (missing !== null) rejectOwner(`${owner.name} lacks ${missing}, which queue ${queue} needs; grant it first`);
+  if (missing !== null)
+    rejectOwner(
+      `${owner.name} lacks ${missing}, which queue ${queue} needs; grant it first with an ACL or a stored role`,
+    );
 }
 
 function rejectOwner(detail: string): never {
