@@ -125,6 +125,10 @@ test("US8 a query that every user may run stops when its creator is deleted, and
   expect(await transfer("heir")).toEqual(owned);
   expect(await runSql(heir, "SELECT * FROM copy WHERE n = 6 EMIT CHANGES LIMIT 1")).toEqual([{ N: 6 }]);
   expect(await queries()).toMatchObject([{ creator: "User:heir" }]);
+  const changes = [expect.objectContaining({ field: "creator", before: "User:creator", after: "User:heir" })];
+  await expect
+    .poll(async () => (await cluster.json<{ data: Json[] }>("/actions")).data)
+    .toContainEqual(expect.objectContaining({ principal: "User:admin", changes }));
 });
 
 test("XF18 a record with the id of another user's schema reveals none of its fields", async () => {

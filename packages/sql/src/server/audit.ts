@@ -1,13 +1,13 @@
 /** Describes a command for the audit log. Its text is omitted, because a literal may be a secret. */
-import type { ActionChange } from "@vitrine/core";
+import { type ActionChange, type Principal, principalText } from "@vitrine/core";
 import type { CatalogState } from "../catalog/catalog-state.ts";
 import type { Change, QueryDefinition } from "../catalog/command.ts";
 import type { SourceDefinition } from "../catalog/definitions.ts";
 
 const OUTCOMES = { terminate: "terminated", pause: "paused", resume: "resumed" };
 
-/** `state` is the catalog before the change. */
-export function auditedChanges(change: Change, state: CatalogState): ActionChange[] {
+/** `state` is the catalog before the change. Only a transfer has a `newOwner`. */
+export function auditedChanges(change: Change, state: CatalogState, newOwner?: Principal): ActionChange[] {
   const ofQueries = (ids: readonly string[], outcome: string) =>
     ids.map((id) => ofQuery(state.queries.get(id)!.definition, outcome));
   const declared = (source: SourceDefinition) =>
@@ -19,7 +19,12 @@ export function auditedChanges(change: Change, state: CatalogState): ActionChang
       return [ofSource(change.source, "altered")];
     case "query": {
       const { query } = change;
-      const started = ofQuery(query, state.queries.has(query.id) ? "replaced" : "created");
+      const stored = state.queries.get(query.id);
+      if (stored && newOwner)
+        return [
+          { ...ofQuery(query, principalText(newOwner)), field: "creator", before: principalText(stored.creator) },
+        ];
+      const started = ofQuery(query, stored ? "replaced" : "created");
       return query.createsSink ? [declared(query.plan.sink), started] : [started];
     }
     case "drop":

@@ -80,7 +80,8 @@ export class CatalogWriter {
       const { actor } = context.session;
       const record = isEmpty ? context.state.apply(-1, command) : await this.#write(command, draft, actor);
       if (record === null) continue;
-      actingFor(this.#host.engine, actor).noteAction("alter-sql", auditedChanges(draft.change, context.state));
+      const changes = auditedChanges(draft.change, context.state, draft.creator);
+      actingFor(this.#host.engine, actor).noteAction("alter-sql", changes);
       const { commandId, offset: sequenceNumber, message, queryId } = record;
       const warnings = await this.#finish(draft, actor);
       return { kind: "command", commandId, sequenceNumber, status: "SUCCESS", message, queryId, warnings };
