@@ -45,8 +45,7 @@ export class TableHistory implements TaskStore<PlainRows> {
     const row = rows.get(bytes);
     const isCurrent = row !== null && int64At(row, 0) <= asOfMs;
     const replaced = isCurrent ? undefined : this.#firstReplacedAfter(bytes, asOfMs);
-    // The state files of earlier releases mark a deleted row with an empty value.
-    return replaced === DELETED || replaced === "" ? null : decodeOrNull(values, replaced ?? row);
+    return replaced === DELETED ? null : decodeOrNull(values, replaced ?? row);
   }
 
   put(key: BinaryString, value: unknown, timestampMs: number): void {
