@@ -104,6 +104,8 @@ export interface TaskContext {
 export interface SourceContext extends TaskContext {
   /** Returns the stored offset of each source partition, or null for a partition that has none. */
   readonly offsets: (partitions: readonly Position[]) => Promise<readonly (Position | null)[]>;
+  /** Reports input that the task has left out as unreadable. It is logged, and counted in the task's `skipped`. */
+  readonly reportSkipped: (reason: string) => void;
 }
 
 /** A source record with the topic, partition and offset at which it was written. */

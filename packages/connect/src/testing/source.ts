@@ -18,6 +18,8 @@ export interface TestedSource {
   readonly offsets: ReadonlyMap<string, Position>;
   /** What the task last passed to `reportConnection`. */
   readonly connectionProblem: string | null;
+  /** What the task passed to `reportSkipped`. */
+  readonly skipped: readonly string[];
   stop(): Promise<void>;
 }
 
@@ -31,17 +33,20 @@ export async function startSource<Defs extends SettingDefs>(
   const ending = new AbortController();
   const task = connector.task(configOf(connector.config, settings), options.own ?? {});
   let connectionProblem: string | null = null;
+  const skipped: string[] = [];
   await task.start?.({
     connector: connector.name,
     task: 0,
     signal: ending.signal,
     log: () => undefined,
     reportConnection: (problem) => void (connectionProblem = problem),
+    reportSkipped: (reason) => void skipped.push(reason),
     offsets: async (partitions) => partitions.map((partition) => offsets.get(offsetKey(partition)) ?? null),
   });
   let written = 0;
   return {
     offsets,
+    skipped,
     get connectionProblem() {
       return connectionProblem;
     },

@@ -29,11 +29,15 @@ export class SourceSide {
     const config = taskSettings(plugin.config, start.settings);
     const pipeline = await openPipeline(start.pipeline, thread, plugin);
     const offsets = (partitions: readonly Position[]) => thread.worker.call("offsets", [start.connector, partitions]);
+    const reportSkipped = (reason: string) => {
+      void thread.worker.call("log", ["warn", `skipped ${reason}`]);
+      void thread.worker.call("count", [{ skipped: 1, lastError: reason }]);
+    };
     const task = await startTask(
       thread,
       start,
       () => plugin.task(config, start.own),
-      (created, context) => created.start?.({ ...context, offsets }),
+      (created, context) => created.start?.({ ...context, offsets, reportSkipped }),
     );
     return new SourceSide(thread, task, pipeline);
   }

@@ -260,7 +260,7 @@ class FileSourceTask implements SourceTask {
     if (this.#config["halt.on.error"])
       throw new Error(`${message}; correct the file, or skip such records with halt.on.error=false`);
     file.hasErrors = true;
-    this.#context!.log("warn", `skipped ${message}`);
+    this.#context!.reportSkipped(message);
   }
 }
 

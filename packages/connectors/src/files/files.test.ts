@@ -196,6 +196,7 @@ test("IO13 a record that cannot be read ends the task in words, or is left out",
   await source.stop();
   const lenient = await startSource(fileSource, { ...settings, "halt.on.error": "false" });
   expect(await values(lenient, 2)).toEqual([{ id: 12345678901234567890n }, { id: 2 }]);
+  expect(lenient.skipped).toEqual([expect.stringContaining("ends at byte 34")]);
   await lenient.stop();
 });
 
