@@ -78,3 +78,11 @@ test("CN33 a record is not skipped when retries end with errors.retry.timeout or
     expect(JSON.stringify(calls)).not.toMatch(/deadLetter|skipped/);
   }
 });
+
+test("CN33 a fatal error fails the task under errors.tolerance=all", async () => {
+  const error = Object.assign(new Error("the schema is incompatible"), { fatal: true });
+  const rejecting = { ...plain, fromConnect: () => Promise.reject(error) };
+  const { pipeline: tolerant, calls } = open(plain, rejecting, { tolerate: true });
+  await expect(tolerant.toLog([record])).rejects.toBe(error);
+  expect(JSON.stringify(calls)).not.toMatch(/skipped/);
+});

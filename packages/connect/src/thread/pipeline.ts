@@ -148,6 +148,8 @@ export class Pipeline {
       // The task is stopping or out of time. The record is not at fault, and is delivered again after the next start (CN33).
       if (isRetriable(error))
         throw new Error(`${carry(error).message} (${WORDS[this.#stage]}); see errors.retry.timeout`, { cause: error });
+      // Later records would fail alike, so skipping would drop them all.
+      if (error instanceof Error && "fatal" in error && error.fatal === true) throw error;
       await this.giveUp(rawOf?.(item) ?? null, troubleOf(this.#stage, this.#className, error));
       return null;
     }

@@ -6,6 +6,7 @@ import {
   readResponse,
   type RegisteredSchema,
   type RegistryRequest,
+  resolveReferences,
   RESPONSE_BYTES_MAX,
   type SchemaBody,
   submitSchema,
@@ -24,6 +25,12 @@ export class Refused extends Error {
     super(message);
     this.status = status;
   }
+}
+
+/** The status with which the registry rejected a request; null: the error has another cause. */
+export function rejectionStatus(error: unknown): number | null {
+  if (error instanceof Refused) return error.status;
+  return error instanceof Error ? rejectionStatus(error.cause) : null;
 }
 
 export class RegistryClient {
@@ -51,6 +58,28 @@ export class RegistryClient {
 
   latest(subject: string): Promise<RegisteredSchema> {
     return this.#run(fetchLatest(subject));
+  }
+
+  /** The subject's last `depth` versions, newest first, without deleted ones. */
+  async history(subject: string, depth: number): Promise<RegisteredSchema[]> {
+    const find = (version: number | "latest") =>
+      this.#ask({ method: "GET", path: `/subjects/${encodeURIComponent(subject)}/versions/${version}` }).catch(
+        (error: unknown) => {
+          if (rejectionStatus(error) !== 404) throw error;
+          return null;
+        },
+      );
+    const latest = depth === 0 ? null : await find("latest");
+    if (latest === null) return [];
+    const { version = 1 } = latest;
+    const found: RegisteredSchema[] = [];
+    for (let age = 0; age < Math.min(depth, version); age++) {
+      const body = age === 0 ? latest : await find(version - age);
+      if (body === null) continue;
+      const references = await this.#run(resolveReferences(body.references ?? []));
+      found.push({ id: body.id!, type: body.schemaType ?? "AVRO", text: body.schema, references });
+    }
+    return found;
   }
 
   /** The id of the schema in this subject, which gets it where `registers` allows that. */

@@ -15,8 +15,9 @@ import type { ParsedSchema } from "@vitrine/schema-registry/formats";
 import { RetriableError } from "../retriable-error.ts";
 import { type ConverterSettings, readConverterSettings } from "./converter-settings.ts";
 import { firstSchemaOf, grown, loosened } from "./grown-schema.ts";
-import { Refused, RegistryClient } from "./registry-client.ts";
+import { Refused, RegistryClient, rejectionStatus } from "./registry-client.ts";
 import type { ReadsValue, RegistryFormat, WritesValue } from "./registry-format.ts";
+import { schemaError } from "./schema-error.ts";
 
 /** Of schemas that were met lately; records of a topic share a few. */
 const KEPT_MAX = 1_000;
@@ -108,15 +109,22 @@ class RegistryConverter implements Converter {
     const { schema = null } = data;
     if (schema === null && !isChosen) return this.#fromPlain(this.#loaded, subjectOf(topic, null), data);
     const subject = subjectOf(topic, schema?.name ?? null);
-    const text = isChosen || schema === null ? null : this.#textOf(this.#loaded.format, schema);
+    const text = isChosen || schema === null ? null : this.#textOf(this.#loaded.format, subject, schema);
     const key = `${subject}\0${text ?? ""}`;
     const writer = this.#writers.get(key);
     if (writer !== undefined && (writer.expiresMs === null || performance.now() < writer.expiresMs))
       return this.#write(writer, subject, schema, data);
-    return this.#writerOrFormer(this.#loaded, subject, text, schema).then((found) => {
-      keep(this.#writers, key, found);
-      return this.#write(found, subject, schema, data);
-    });
+    const finding =
+      isChosen || schema === null
+        ? this.#writerOf(this.#loaded, subject, null)
+        : this.#evolvedWriter(this.#loaded, subject, schema);
+    return finding.then(
+      (found) => {
+        keep(this.#writers, key, found);
+        return this.#write(found, subject, schema, data);
+      },
+      (error: unknown) => Promise.reject(schemaError(subject, error)),
+    );
   }
 
   #fromPlain(loaded: Loaded, subject: string, data: SchemaAndValue): Uint8Array | Promise<Uint8Array> {
@@ -131,17 +139,19 @@ class RegistryConverter implements Converter {
     const before = await this.#grownBefore(loaded, subject);
     const schema = (before && grown(before, value)) ?? firstSchemaOf(value);
     try {
-      const writer = await this.#writerOf(loaded, subject, this.#textOf(loaded.format, schema));
+      const writer = await this.#evolvedWriter(loaded, subject, schema);
       const found = { schema, writer };
       keep(this.#grown, subject, [found, ...(this.#grown.get(subject) ?? [])].slice(0, GROWN_MAX));
       return found;
     } catch (error) {
-      if (!(error instanceof Refused) || error.status !== 409) throw error;
-      throw new Error(
-        `${error.message}; the value has no schema, so this one was inferred from it: ` +
-          "register a schema that fits all values, and set use.latest.version=true",
-        { cause: error },
-      );
+      const status = rejectionStatus(error);
+      // A value that the format cannot express is a bad record.
+      if (status === null) throw error;
+      if (status !== 409) throw schemaError(subject, error);
+      const message =
+        `${(error as Error).message}; the value has no schema, so this one was inferred from it: ` +
+        "register a schema that fits all values, and set use.latest.version=true";
+      throw schemaError(subject, new Error(message, { cause: error }));
     }
   }
 
@@ -165,9 +175,13 @@ class RegistryConverter implements Converter {
     this.#loaded = { format, formats };
   }
 
-  #textOf(format: RegistryFormat, schema: Schema): string {
+  #textOf(format: RegistryFormat, subject: string, schema: Schema): string {
     let text = this.#texts.get(schema);
-    if (text === undefined) this.#texts.set(schema, (text = format.textOf(schema)));
+    try {
+      if (text === undefined) this.#texts.set(schema, (text = format.textOf(schema)));
+    } catch (error) {
+      throw schemaError(subject, error);
+    }
     return text;
   }
 
@@ -183,17 +197,35 @@ class RegistryConverter implements Converter {
     }
   }
 
-  async #writerOrFormer(loaded: Loaded, subject: string, text: string | null, schema: Schema | null): Promise<Writer> {
+  /** Registers or finds the schema in the form that continues the subject's versions (IO103, IO104). */
+  async #evolvedWriter(loaded: Loaded, subject: string, schema: Schema): Promise<Writer> {
+    const { format } = loaded;
+    const history = await this.#history(loaded, subject, format.historyDepth?.(schema) ?? 0);
+    const text = format.textOf(schema, history);
     try {
       return await this.#writerOf(loaded, subject, text);
     } catch (error) {
-      const former = text === null || schema === null ? text : (loaded.format.formerTextOf?.(schema) ?? text);
-      const rejection = error instanceof Refused ? error : (error as Error).cause;
-      if (former === text || !(rejection instanceof Refused) || ![404, 409].includes(rejection.status)) throw error;
-      return this.#writerOf(loaded, subject, former).catch((second: unknown) => {
-        throw second instanceof RetriableError ? second : error;
-      });
+      const status = rejectionStatus(error);
+      // Without auto.register.schemas, any version may be the one that matches.
+      for (const other of new Set(status === 404 ? history.map((version) => format.textOf(schema, [version])) : []))
+        try {
+          return await this.#writerOf(loaded, subject, other);
+        } catch (next) {
+          if (rejectionStatus(next) !== 404) throw next;
+        }
+      if (status !== 409 || format.widened === undefined) throw error;
+      const [latest] = await this.#history(loaded, subject, 1);
+      const wider = latest && loaded.formats.timed(() => format.widened!(schema, latest), unfinishedError);
+      if (wider === undefined || wider.text === text) throw error;
+      const writer = await this.#writerOf(loaded, subject, wider.text);
+      return { ...writer, write: (_schema, value, digits) => writer.write(wider.writtenAs, value, digits) };
     }
+  }
+
+  async #history(loaded: Loaded, subject: string, depth: number): Promise<ParsedSchema[]> {
+    return (await this.#registry.history(subject, depth))
+      .filter(({ type }) => type === loaded.format.type)
+      .map((version) => prepared(loaded, version, (parsed) => parsed));
   }
 
   /** `text` null: the schema that the settings select. */

@@ -51,7 +51,10 @@ test.each(converters.map(({ aliases }) => aliases![1]!))(
     const bytes = await converter.fromConnect(topic, { schema: ORDER, value });
     for (let id = 0; id < 3; id++)
       await converter.fromConnect(topic, { schema: { ...ORDER }, value: { id, note: null } });
-    expect(server.calls.slice(before)).toEqual([`POST /subjects/${topic}-value/versions`]);
+    expect(server.calls.slice(before)).toEqual([
+      ...(name === "Protobuf" ? [`GET /subjects/${topic}-value/versions/latest`] : []),
+      `POST /subjects/${topic}-value/versions`,
+    ]);
     expect(await closed.fromConnect(topic, { schema: ORDER, value })).toEqual(bytes);
     expect(await converter.fromConnect(topic, { value: null })).toBeNull();
     expect(await converter.toConnect(topic, null)).toEqual({ schema: null, value: null });

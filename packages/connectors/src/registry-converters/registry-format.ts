@@ -4,10 +4,12 @@ import type { ParsedSchema, SchemaType } from "@vitrine/schema-registry/formats"
 
 export interface RegistryFormat {
   readonly type: SchemaType;
-  /** The schema as the registry gets it. */
-  textOf(schema: Schema): string;
-  /** As earlier releases registered it; used where a subject of theirs rejects `textOf`. */
-  formerTextOf?(schema: Schema): string;
+  /** The schema as the registry gets it. `history`: the subject's versions, newest first. */
+  textOf(schema: Schema, history?: readonly ParsedSchema[]): string;
+  /** How many of the subject's versions `textOf` needs; absent: none. */
+  historyDepth?(schema: Schema): number;
+  /** For a schema that the registry rejects after `latest`: a wider one that holds the same values (IO103). */
+  widened?(schema: Schema, latest: ParsedSchema): { readonly text: string; readonly writtenAs: Schema };
   /** Writes values by a schema of the registry; they may come with one of Connect's. */
   writer(registered: ParsedSchema): WritesValue;
   reader(registered: ParsedSchema): ReadsValue;

@@ -2,6 +2,7 @@
 import { checked, jsonOf, type Schema } from "@vitrine/connect/plugin";
 import { type AvroSchema, decodeAvro, encodeAvro } from "@vitrine/schema-registry/formats";
 import type { RegistryFormat } from "../registry-format.ts";
+import { widenedSchema } from "../widened-schema.ts";
 import type { AvroOptions } from "./avro-options.ts";
 import { ConnectReader } from "./avro-to-connect.ts";
 import { avroSchemaOf } from "./connect-to-avro.ts";
@@ -12,6 +13,10 @@ export function avroFormat(options: AvroOptions): RegistryFormat {
   return {
     type: "AVRO",
     textOf: (schema) => jsonOf(avroSchemaOf(schema, options)),
+    widened(schema, latest) {
+      const wider = widenedSchema(schema, new ConnectReader(options).schema((latest as AvroSchema).root), false);
+      return { text: jsonOf(avroSchemaOf(wider, options)), writtenAs: wider };
+    },
     writer(registered) {
       const { root } = registered as AvroSchema;
       const accepted = new WeakSet<Schema>();

@@ -6,6 +6,8 @@ export interface JsonOptions {
   readonly isDecimalNumeric: boolean;
   readonly replacesNull: boolean;
   readonly allowsAdditionalProperties: boolean;
+  /** `object.additional.properties` is not set, so the subject of a captured table may be closed (IO103). */
+  readonly closesTables: boolean;
   /** Values that are written are always validated. */
   readonly validatesReads: boolean;
 }
@@ -19,6 +21,7 @@ export function readJsonOptions(settings: ReadonlyMap<string, string>): JsonOpti
     replacesNull:
       flagOf(settings, "replace.null.with.default", true) && !flagOf(settings, "ignore.default.for.nullables", false),
     allowsAdditionalProperties: flagOf(settings, "object.additional.properties", true),
+    closesTables: settings.get("object.additional.properties") === undefined,
     validatesReads: flagOf(settings, "json.fail.invalid.schema", false),
   };
 }

@@ -1,10 +1,12 @@
 /** Connect schemas as .proto files. */
 import { isDeepStrictEqual } from "node:util";
 import { DATE, DECIMAL, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
+import type { ProtobufSchema } from "@vitrine/schema-registry/formats";
 import { scrubbed } from "../avro/names.ts";
 import { identifier } from "../identifier.ts";
 import {
   DATE_MESSAGE,
+  DEBEZIUM_TYPE,
   DECIMAL_MESSAGE,
   LOGICAL_NAME,
   PRECISION,
@@ -13,6 +15,7 @@ import {
   UNNAMED,
 } from "./names.ts";
 import type { ProtobufOptions } from "./protobuf-options.ts";
+import { reservedGaps, SubjectLayout, TYPED_MARK } from "./subject-layout.ts";
 
 const SCALARS = {
   int8: ["int32", "Int32Value"],
@@ -33,43 +36,42 @@ const LOGICAL_TYPES: ReadonlyMap<string | undefined, readonly [message: string, 
   [DECIMAL, [DECIMAL_MESSAGE, "confluent/type/decimal.proto"]],
 ]);
 
-/** `plain`: Date, Time and Decimal as their numbers and bytes, as earlier releases registered them. */
-type LogicalStyle = "messages" | "plain";
-
 /** Throws where Protobuf has no equivalent. */
-export function protoOf(schema: Schema, options: ProtobufOptions, style: LogicalStyle): string {
+export function protoOf(schema: Schema, options: ProtobufOptions, history: readonly ProtobufSchema[]): string {
   if (schema.type !== "struct")
     throw new Error(`Protobuf needs a struct, not ${schema.type}; wrap it with the transform HoistField`);
-  return new ProtoWriter(options, style).file(schema);
+  return new ProtoWriter(options, schema, history).file(schema);
+}
+
+function underlyingType({ type }: Schema): string {
+  return type === "struct" || type === "array" || type === "map" ? "message" : SCALARS[type][0];
 }
 
 class ProtoWriter {
   readonly #options: ProtobufOptions;
-  readonly #style: LogicalStyle;
+  readonly #layout: SubjectLayout;
   readonly #defined = new Map<string, Schema>();
   /** The first is the type of the values. */
   readonly #messages: string[] = [];
   readonly #imports = new Set<string>();
-  #scope = "";
+  readonly #scope: string;
   #unnamed = 0;
 
-  constructor(options: ProtobufOptions, style: LogicalStyle) {
+  constructor(options: ProtobufOptions, root: Schema, history: readonly ProtobufSchema[]) {
     this.#options = options;
-    this.#style = style;
+    const parts = (root.name ?? `${UNNAMED}1`).split(".").map((part) => this.#name(part, "the schema"));
+    this.#scope = ["", ...parts.slice(0, -1)].join(".");
+    this.#layout = new SubjectLayout(history, parts.join("."));
   }
 
   file(root: Schema): string {
-    const space = (root.name ?? "")
-      .split(".")
-      .slice(0, -1)
-      .map((part) => this.#name(part, "the schema"));
-    this.#scope = space.map((part) => `.${part}`).join("");
     this.#message(root, "");
     return [
       'syntax = "proto3";',
-      ...(space.length === 0 ? [] : [`package ${space.join(".")};`]),
+      ...(this.#scope === "" ? [] : [`package ${this.#scope.slice(1)};`]),
       ...Array.from(this.#imports, (file) => `import "${file}";`),
       ...this.#messages,
+      ...this.#layout.messageNames.filter((name) => !this.#defined.has(name)).map((name) => `message ${name} {}`),
     ].join("\n");
   }
 
@@ -88,13 +90,22 @@ class ProtoWriter {
     this.#defined.set(name, schema);
     const at = this.#messages.push("") - 1;
     const names = new Set<string>();
-    const lines = (schema.fields ?? []).map(({ field, schema: of }, index) => {
+    const { fields = [] } = schema;
+    const fullName = `${this.#scope}.${name}`.slice(1);
+    const fieldNames = fields.map(({ field }) => this.#name(field, `${path}/${field}`));
+    const numbers = this.#layout.numbers(fullName, fieldNames);
+    const lines = fields.map(({ field, schema: of }, index) => {
       const own = `${path}/${field}`;
-      const fieldName = this.#name(field, own);
+      const fieldName = fieldNames[index]!;
       if (names.has(fieldName)) throw new Error(`${own}: another field is also named ${fieldName}; rename one`);
       names.add(fieldName);
-      return `  ${this.#field(of, own)} ${fieldName} = ${index + 1}${this.#meta(of.items ?? of.values ?? of)};`;
+      const item = of.items ?? of.values ?? of;
+      const isUntyped = this.#layout.isUntyped(fullName, fieldName, underlyingType(item));
+      const type = this.#field(of, own, isUntyped);
+      return `  ${type} ${fieldName} = ${numbers[index]}${isUntyped ? "" : this.#meta(item)};`;
     });
+    lines.push(...reservedGaps(numbers));
+    if (at === 0 && !this.#layout.isLegacy && !names.has(TYPED_MARK)) lines.push(`  reserved "${TYPED_MARK}";`);
     // proto3 otherwise rejects `order_id` beside `orderId`.
     const jsonNames = Array.from(names, (one) =>
       one.replaceAll(/_+(.?)/g, (_, letter: string) => letter.toUpperCase()),
@@ -104,38 +115,41 @@ class ProtoWriter {
     return `${this.#scope}.${name}`;
   }
 
-  #field(schema: Schema, path: string): string {
-    if (schema.type === "array") return `repeated ${this.#single(schema.items, `${path}/items`)}`;
+  #field(schema: Schema, path: string, isUntyped: boolean): string {
+    if (schema.type === "array") return `repeated ${this.#single(schema.items, `${path}/items`, isUntyped)}`;
     if (schema.type === "map") {
       const { keys = { type: "string" } } = schema;
       if (!/^(?:int|string|boolean)/.test(keys.type))
         throw new Error(`${path}: Protobuf map keys are strings, integers or booleans, not ${keys.type}`);
-      return `map<${SCALARS[keys.type as keyof typeof SCALARS][0]}, ${this.#single(schema.values, `${path}/values`)}>`;
+      return `map<${SCALARS[keys.type as keyof typeof SCALARS][0]}, ${this.#single(schema.values, `${path}/values`, isUntyped)}>`;
     }
-    const type = this.#single(schema, path);
+    const type = this.#single(schema, path, isUntyped);
     if (schema.optional !== true) return type;
     if (!this.#options.wrapsNullables || schema.type === "struct" || type.startsWith(".")) return `optional ${type}`;
     this.#imports.add("google/protobuf/wrappers.proto");
     return `.google.protobuf.${SCALARS[schema.type][1]}`;
   }
 
-  #single(schema: Schema | undefined, path: string): string {
+  #single(schema: Schema | undefined, path: string, isUntyped: boolean): string {
     if (schema === undefined) throw new Error(`${path}: the schema does not specify their type`);
     const { type, name } = schema;
     if (type === "struct") return this.#message(schema, path);
     if (type === "array" || type === "map")
       throw new Error(`${path}: Protobuf cannot nest lists and maps directly; put a struct around the inner one`);
-    const logical = this.#style === "messages" || name === TIMESTAMP ? LOGICAL_TYPES.get(name) : undefined;
+    const logical = !isUntyped || name === TIMESTAMP ? LOGICAL_TYPES.get(name) : undefined;
     if (logical === undefined) return SCALARS[type][0];
     this.#imports.add(logical[1]);
     return `.${logical[0]}`;
   }
 
   /** What a reader needs to restore the logical type. */
-  #meta({ name, parameters }: Schema): string {
-    if (this.#style === "plain" || (name !== DECIMAL && name !== DATE && name !== TIME)) return "";
-    const { scale = "0", [PRECISION]: precision } = parameters ?? {};
-    const params = name !== DECIMAL ? { [LOGICAL_NAME]: name } : { ...(precision && { precision }), scale };
+  #meta({ name = "", parameters }: Schema): string {
+    if (name !== DECIMAL && name !== DATE && name !== TIME && !DEBEZIUM_TYPE.test(name)) return "";
+    const { scale = "0", [PRECISION]: precision, length } = parameters ?? {};
+    const params =
+      name !== DECIMAL
+        ? { [LOGICAL_NAME]: name, ...(length && { length }) }
+        : { ...(precision && { precision }), scale };
     const entries = Object.entries(params).map(([key, value]) => `{ key: "${key}" value: ${JSON.stringify(value)} }`);
     this.#imports.add("confluent/meta.proto");
     return ` [(.confluent.field_meta) = { params: [${entries.join(", ")}] }]`;

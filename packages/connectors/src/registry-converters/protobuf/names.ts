@@ -9,8 +9,10 @@ export const TIME_MESSAGE = "google.type.TimeOfDay";
 export const DECIMAL_MESSAGE = "confluent.type.Decimal";
 export const WRAPPER = /^google\.protobuf\.(?:Double|Float|U?Int64|U?Int32|Bool|String|Bytes)Value$/;
 
-/** A parameter of `(confluent.field_meta)` with the logical type of a date or time. Not Confluent's. */
+/** A parameter of `(confluent.field_meta)` with the logical type of a field. Not Confluent's. */
 export const LOGICAL_NAME = "connect.name";
+/** Debezium's logical types, which are written as their underlying type with that parameter. */
+export const DEBEZIUM_TYPE = /^io\.debezium\.(?:time|data)\./;
 /** Connect's parameter for what `(confluent.field_meta)` calls `precision`. */
 export const PRECISION = "connect.decimal.precision";
 

@@ -25,6 +25,7 @@ import {
 import {
   DATE_MESSAGE,
   DAY_MS,
+  DEBEZIUM_TYPE,
   DECIMAL_MESSAGE,
   isJsonText,
   LOGICAL_NAME,
@@ -112,7 +113,12 @@ export class MessageReaders {
   }
 
   #field(field: DescField): Reader {
-    const { schema, read } = this.#item(field, field);
+    const { schema: underlying, read } = this.#item(field, field);
+    const parameters = this.#registered.fieldParameters(field);
+    const [name = "", length] = [parameters.get(LOGICAL_NAME), parameters.get("length")];
+    const schema: Schema = DEBEZIUM_TYPE.test(name)
+      ? { ...underlying, name, version: 1, ...(length && { parameters: { length } }) }
+      : underlying;
     if (field.fieldKind === "list")
       return { schema: { type: "array", items: schema }, read: (json) => (json as readonly unknown[]).map(read) };
     if (field.fieldKind === "map")

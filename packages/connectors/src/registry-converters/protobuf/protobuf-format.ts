@@ -7,11 +7,14 @@ import { MessageReaders } from "./proto-to-connect.ts";
 import type { ProtobufOptions } from "./protobuf-options.ts";
 import { ValueWriter } from "./value-to-proto.ts";
 
+/** Replayed records may have the fields of an earlier version, which must get their numbers back. */
+const HISTORY_DEPTH = 100;
+
 export function protobufFormat(options: ProtobufOptions): RegistryFormat {
   return {
     type: "PROTOBUF",
-    textOf: (schema) => protoOf(schema, options, "messages"),
-    formerTextOf: (schema) => protoOf(schema, options, "plain"),
+    textOf: (schema, history = []) => protoOf(schema, options, history as readonly ProtobufSchema[]),
+    historyDepth: () => HISTORY_DEPTH,
     writer(parsed) {
       const registered = parsed as ProtobufSchema;
       const writer = new ValueWriter(options);
