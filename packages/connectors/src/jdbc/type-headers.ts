@@ -3,7 +3,7 @@
  * such a record's fields in a header, from which the sink decodes them (IO44). Keys and values stay as they are.
  */
 import type { ConnectHeader, Schema } from "@vitrine/connect/plugin";
-import { type FieldType, fieldType, labelOf } from "./field-type.ts";
+import { type ColumnKind, type FieldType, fieldType, labelOf } from "./field-type.ts";
 
 export type FieldTypes = ReadonlyMap<string, FieldType>;
 type Part = "key" | "value";
@@ -21,12 +21,17 @@ export function rowSchemaOf({ name, fields = [] }: Schema): Schema | null {
   return name?.endsWith(".Envelope") ? (fields.find(({ field }) => field === "after")?.schema ?? null) : null;
 }
 
+const TEXT_KINDS: ReadonlySet<ColumnKind> = new Set(["timetz", "timestamptz", "interval", "uuid"]);
+const isLostInJson = ({ isEncoded, kind }: FieldType) => isEncoded || TEXT_KINDS.has(kind);
+
 /** `id=int32&total=Decimal:2`; null: JSON loses nothing of this schema's values. */
 function typeList(schema: Schema): string | null {
   // A key that is not a struct has the empty name.
   const { fields = [{ field: "", schema }] } = rowSchemaOf(schema) ?? schema;
   const labels = fields.map((one) => [encodeURIComponent(one.field), labelOf(one.schema)] as const);
-  if (!labels.some(([, label]) => fieldType(label).isEncoded)) return null;
+  // Even plain columns need it: JSON does not tell an integer from a decimal, nor the type of a null.
+  const isCapturedRow = /\.(?:Envelope|Value)$/.test(schema.name ?? "");
+  if (!isCapturedRow && !labels.some(([, label]) => isLostInJson(fieldType(label)))) return null;
   // Inferred from JSON, as for an outbox payload. The row of a table is required, or named `*.Value`.
   const isInferred = schema.optional === true && !schema.name?.endsWith(".Value");
   if (isInferred && labels.every(([, label]) => JSON_LABEL.test(label))) return null;

@@ -11,12 +11,13 @@ import { type Database, quoted } from "../database.ts";
 import { classifyError, databaseError, openDatabase } from "../open-database.ts";
 import { MissingRows, type Waiting } from "./missing-rows.ts";
 import { MovedRows } from "./moved-rows.ts";
+import { migrationFor } from "./outdated-table.ts";
 import { type RowChange, rowChange } from "./row-change.ts";
 import { type RowStep, rowStep } from "./row-step.ts";
 import { RowWriter, unavailableError } from "./row-writer.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
 import { type Planned, inSourceOrder, isKeyChange, partitionId, splitAtUnpaired } from "./source-order.ts";
-import { TableShapes } from "./table-shapes.ts";
+import { MissingColumnError, TableShapes } from "./table-shapes.ts";
 
 interface Target {
   readonly database: Database;
@@ -116,8 +117,25 @@ export class JdbcSinkTask implements SinkTask {
     for (const one of inSourceOrder(given)) {
       const rejection = await this.#write(target, [one]);
       if (rejection === null) this.#finished.add(one.record);
-      else await this.#report(one.record, rejectionOf(one.change, rejection));
+      else {
+        await this.#failIfOutdated(target, one.change, rejection);
+        await this.#report(one.record, rejectionOf(one.change, rejection));
+      }
     }
+  }
+
+  /** Later changes of the table would be rejected too, so `errors.tolerance` must not skip this one (IO49). */
+  async #failIfOutdated({ database, shapes }: Target, change: RowChange, rejection: Error): Promise<void> {
+    if (rejection instanceof MissingColumnError && change.origin === "envelope") throw rejectionOf(change, rejection);
+    const table = shapes.known(change);
+    if (table === undefined) return;
+    const statement = await migrationFor(database, table, change, rejection).catch(async (error: unknown) => {
+      await this.stop();
+      throw databaseError(this.#options.connection.address, "cannot be written", error);
+    });
+    if (statement === null) return;
+    const { message } = rejectionOf(change, rejection);
+    throw new Error(`${message}; the source's column differs, so run ${statement} and restart the task`);
   }
 
   async #reject(waiting: readonly Waiting[]): Promise<void> {

@@ -15,6 +15,8 @@ export interface TargetTable extends Table {
   readonly hasJsonKeys: boolean;
 }
 
+export class MissingColumnError extends RecordError {}
+
 const CACHED_TABLES_MAX = 1_000;
 
 const asciiLowerCase = (name: string) => name.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
@@ -49,9 +51,11 @@ export class TableShapes {
     table ??= await this.#alter(change.table, this.#createStatement(change), () => true);
     for (const cell of missingIn(table, change)) {
       if (change.keys.includes(cell))
-        throw new RecordError(`it has no column for the key field ${cell.name}; check ${names.keyFields}`);
+        throw new MissingColumnError(
+          `it has no column for the key field ${cell.name}; check ${names.keyFields}, or rename the key column as in the source`,
+        );
       if (!addsColumns)
-        throw new RecordError(
+        throw new MissingColumnError(
           `it has no column ${cell.name}; add it, set ${names.addColumns}, or select fields with ${names.selectFields}`,
         );
       const statement = `ALTER TABLE ${table.sqlName} ADD COLUMN ${this.#definition(cell, false)}`;
