@@ -404,7 +404,7 @@ test("XC14 XC15 XC16 statements and queries have their user's permissions", asyn
   await until(() => expect(lookups).toBeGreaterThan(before + 2));
   expect(await root.queries()).toMatchObject([{ state: "RUNNING" }]);
   directory = "without alice";
-  await errorIs(expect.stringMatching(/User:alice, no longer exists/));
+  await errorIs(expect.stringMatching(/User:alice, is disabled, no longer exists/));
 });
 
 test("XT16 a timestamp that the broker would reject skips one record, and persistent queries are limited", async () => {
