@@ -2,6 +2,7 @@
 import { ownValue } from "@vitrine/core";
 import { stableJson } from "../stable-json.ts";
 import type { Difference, RegistrySettings } from "../types.ts";
+import { Alternatives } from "./alternatives.ts";
 import { type Documents, listOf, type JsonSchema, type Located } from "./documents.ts";
 import { mergeSchemas } from "./merge.ts";
 import { arrayDifferences } from "./array-differences.ts";
@@ -44,6 +45,7 @@ class Comparison {
   readonly #sameness: Sameness;
   /** Schemas that were put together here from parts of the writer's, with those parts: whatever is valid for one is valid for each of them. */
   readonly #parts = new WeakMap<object, readonly Located[]>();
+  readonly #alternatives = new Map<unknown, Alternatives>();
   #steps = 0;
 
   constructor(sides: Sides) {
@@ -108,19 +110,15 @@ class Comparison {
     for (const keyword of ["anyOf", "oneOf"]) {
       if (!Object.hasOwn(read, keyword)) continue;
       const { [keyword]: branches, ...rest } = read;
-      const tried = listOf(branches).map((branch, at) => next(branch, write, `${path}/${keyword}/${at}`));
-      const none =
-        tried.length > 0 && tried.every((found) => found.length > 0)
-          ? [
-              one(
-                "SUM_TYPE_NARROWED",
-                path,
-                `none of the reader's ${tried.length} alternatives accepts all of the writer's values ` +
-                  `(${tried[0]![0]!.detail})`,
-              ),
-            ]
-          : [];
-      return [...next(rest, write), ...none];
+      const alternatives = this.#alternativesOf(branches, reader.document);
+      const { length } = alternatives.branches;
+      const attempt = (at: number) => next(alternatives.branches[at]!, write, `${path}/${keyword}/${at}`);
+      const sources = parts.map(({ schema }) => schema);
+      const isAccepted = length === 0 || alternatives.candidates(write, sources).some((at) => attempt(at).length === 0);
+      const [reason] = isAccepted ? [] : attempt(0);
+      if (reason === undefined) return next(rest, write);
+      const detail = `none of the reader's ${length} alternatives accepts all of the writer's values (${reason.detail})`;
+      return [...next(rest, write), one("SUM_TYPE_NARROWED", path, detail)];
     }
     return this.#plain({
       reader: read,
@@ -129,6 +127,16 @@ class Comparison {
       path,
       inside: next,
     });
+  }
+
+  #alternativesOf(branches: unknown, document: string): Alternatives {
+    let alternatives = this.#alternatives.get(branches);
+    if (alternatives === undefined) {
+      const resolve = (schema: JsonSchema) => this.#sides.reader.resolved({ schema, document }).schema;
+      alternatives = new Alternatives(listOf(branches), this.#sameness, resolve);
+      this.#alternatives.set(branches, alternatives);
+    }
+    return alternatives;
   }
 
   #plain(pair: Pair): readonly Difference[] {

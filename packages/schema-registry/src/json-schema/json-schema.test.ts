@@ -207,3 +207,15 @@ test("SR43 a value is checked by its draft, and keeps its digits", () => {
   });
   expect(parse({ pattern: "(?=a)" }).encode("a")).toEqual(Buffer.from('"a"'));
 });
+
+test.each<[string, (code: string, edition: string) => object]>([
+  ["constants", (code) => ({ const: code })],
+  ["constants whose titles change", (code, title) => ({ type: "string", enum: [code], title })],
+  ["tagged objects", (code) => closed({ kind: { const: code } })],
+])("SR41 a oneOf of thousands of %s may grow, but not shrink", (_, branch) => {
+  const codes = Array.from({ length: 2_000 }, (_unused, at) => `C${at}`);
+  const list = (all: string[], edition: string) => open({ code: { oneOf: all.map((code) => branch(code, edition)) } });
+  const [before, after] = [list(codes, "first"), list(["new", ...codes.toReversed()], "second")];
+  expect(rulesOf(after, before)).toEqual([]);
+  expect(rulesOf(before, after)).toEqual(["SUM_TYPE_NARROWED"]);
+});

@@ -50,6 +50,11 @@ export class Sameness {
     return areSame;
   }
 
+  /** Equal for schemas with equal text, wherever their references lead. */
+  shapeNumber(schema: Located["schema"]): number {
+    return this.#shapeOf(schema).number;
+  }
+
   #shapeOf(value: unknown): Shape {
     if (typeof value !== "object" || value === null)
       return { number: this.#numberOf(JSON.stringify(value)), references: [] };
