@@ -1,10 +1,10 @@
-/** The S3 sink writes to a real store, and DuckDB reads each topic's objects together. */
+/** The S3 sink writes to a real store, and DuckDB reads each topic's objects together. fastavro reads Avro. */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { CreateBucketCommand, GetObjectCommand, ListObjectsV2Command, S3Client } from "@aws-sdk/client-s3";
-import { type ConnectValue, parseJson } from "@vitrine/connect/plugin";
+import { type ConnectValue, DECIMAL, parseJson, type Schema, TIMESTAMP } from "@vitrine/connect/plugin";
 import { startSink, type TestedSink } from "@vitrine/connect/testing";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -25,9 +25,17 @@ interface Table {
 
 const Bucket = "lake";
 const CODECS = ["snappy", "gzip", "zstd", "brotli", "none"];
+const AVRO = { "format.class": "io.confluent.connect.s3.format.avro.AvroFormat", "flush.size": "1000" };
+
+const rowSchema = (fields: Readonly<Record<string, Schema>>): Schema => ({
+  type: "struct",
+  name: "my-shop.orders.Value",
+  optional: true,
+  fields: Object.entries(fields).map(([field, schema]) => ({ field, schema })),
+});
 
 withProgram("weed", (weed) =>
-  describeWith(findPython(), "Parquet read by DuckDB", ({ program }) => {
+  describeWith(findPython(), "S3 objects read by DuckDB and fastavro", ({ program }) => {
     const directory = mkdtempSync(join(tmpdir(), "vitrine-parquet-"));
     let server: OtherServer;
     let client: S3Client;
@@ -60,20 +68,88 @@ withProgram("weed", (weed) =>
       expect(task.reported).toEqual([]);
     }
 
-    async function read(topics: readonly string[], isByName: boolean): Promise<Table[]> {
+    async function download(topics: readonly string[]): Promise<string[]> {
+      const paths: string[] = [];
       for (const topic of topics) {
         const { Contents = [] } = await client.send(new ListObjectsV2Command({ Bucket, Prefix: `topics/${topic}/` }));
         for (const { Key } of Contents) {
           const { Body } = await client.send(new GetObjectCommand({ Bucket, Key: Key! }));
           mkdirSync(dirname(join(directory, Key!)), { recursive: true });
           writeFileSync(join(directory, Key!), await Body!.transformToByteArray());
+          paths.push(join(directory, Key!));
         }
       }
+      return paths;
+    }
+
+    async function readAvro(...topics: readonly string[]): Promise<{ codec: string; rows: unknown[] }[]> {
+      const script = join(import.meta.dirname, "../comparisons/read-avro.py");
+      const output = execFileSync(program, [script, ...(await download(topics))], { maxBuffer: 1 << 28 });
+      return JSON.parse(output.toString()) as { codec: string; rows: unknown[] }[];
+    }
+
+    async function read(topics: readonly string[], isByName: boolean): Promise<Table[]> {
+      await download(topics);
       const input = JSON.stringify(topics.map((topic) => [join(directory, "topics", topic), isByName]));
       const script = join(import.meta.dirname, "../comparisons/read-parquet.py");
       const output = execFileSync(program, [script], { input, encoding: "utf8", maxBuffer: 1 << 28 });
       return Object.values(JSON.parse(output) as Record<string, Table>);
     }
+
+    test("IO85 Avro objects keep their values over several blocks, also after a redelivery", async () => {
+      const schema = rowSchema({
+        "full name": { type: "string" },
+        price: { type: "bytes", name: DECIMAL, parameters: { scale: "2" } },
+        at: { type: "int64", name: TIMESTAMP },
+        note: { type: "string", optional: true, default: "none" },
+      });
+      const names = Array.from({ length: 300 }, (_, at) => `é${at}`.repeat(100));
+      const records = names.map((name, offset) => ({
+        offset,
+        value: { schema, value: { "full name": name, price: Uint8Array.of(4, 226), at: 1_000, note: null } },
+      }));
+      for (const codec of ["null", "deflate", "bzip2", "null"])
+        await write(`avro-${codec}`, records, { ...AVRO, "avro.codec": codec });
+      const rows = names.map((name) => ({
+        full_name: name,
+        price: "12.50",
+        at: "1970-01-01 00:00:01+00:00",
+        note: null,
+      }));
+      expect(await readAvro("avro-null", "avro-deflate", "avro-bzip2")).toEqual(
+        ["null", "deflate", "deflate"].map((codec) => ({ codec, rows })),
+      );
+    });
+
+    test("IO85 a value without a schema is an Anything record with all its digits", async () => {
+      const value = parseJson('{"a":[1,0.5,true,null,0.12345678901234567890123]}');
+      await write("anything", [{ offset: 0, value: { value } }], AVRO);
+      const array = [
+        { long: 1 },
+        { double: 0.5 },
+        { boolean: true },
+        { long: null },
+        { string: "0.12345678901234567890123" },
+      ];
+      expect(await readAvro("anything")).toMatchObject([
+        { rows: [{ map: [{ key: { string: "a" }, value: { array } }] }] },
+      ]);
+    });
+
+    test.each([
+      ["NONE", [[{ id: 0 }, { id: 2 }], [{ id: 1, note: "new" }], [{ id: "3" }]]],
+      ["BACKWARD", [[null, "new", null].map((note, id) => ({ id, note })), [{ id: "3" }]]],
+    ])("IO86 schema changes lose nothing with schema.compatibility=%s", async (mode, objects) => {
+      const id: Schema = { type: "int32" };
+      const records = [
+        { schema: rowSchema({ id }), value: { id: 0 } },
+        { schema: rowSchema({ id, note: { type: "string", optional: true } }), value: { id: 1, note: "new" } },
+        { schema: rowSchema({ id }), value: { id: 2 } },
+        { schema: rowSchema({ id: { type: "string" } }), value: { id: "3" } },
+      ].map((value, offset) => ({ offset, value }));
+      await write(mode, records, { ...AVRO, "schema.compatibility": mode });
+      expect((await readAvro(mode)).map(({ rows }) => rows)).toEqual(objects);
+    });
 
     test("IO81 every type keeps its values, and has one column type in all objects", async () => {
       const random = seededRandom(81);

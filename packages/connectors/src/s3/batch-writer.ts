@@ -22,7 +22,9 @@ export async function writeBatches(target: Target, buffer: PartitionBuffer, earl
 async function writeBatch(target: Target, buffer: PartitionBuffer, batch: readonly Buffered[]): Promise<boolean> {
   const { config, format, store, warn } = target;
   const lastOffset = batch.at(-1)!.original.offset;
-  const byFolder = Map.groupBy(batch, ({ prefix }) => prefix).values();
+  const byFolder = Map.groupBy(batch, ({ prefix }) => prefix)
+    .values()
+    .map((records) => format.project?.(records) ?? records);
   for (const records of byFolder.flatMap((inFolder) => Map.groupBy(inFolder, ({ encoder }) => encoder.id).values())) {
     const { original, origin, prefix, encoder, topic } = records[0]!;
     const content = {

@@ -27,6 +27,8 @@ export interface ObjectFormat {
   readonly contentType: string;
   /** Throws for a value that the format cannot store exactly, before it can spoil a whole object. */
   prepare(value: SchemaAndValue): Prepared;
+  /** Converts records of one batch and folder to a common schema, where that loses nothing. */
+  project?<One extends Prepared>(records: readonly One[]): readonly One[];
 }
 
 export function jsonFormat(config: S3Config): ObjectFormat {

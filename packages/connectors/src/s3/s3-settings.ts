@@ -16,9 +16,9 @@ export function partitionerName(name: string): (typeof PARTITIONERS)[number] | u
   return PARTITIONERS.find((partitioner) => partitioner === name.split(".").at(-1));
 }
 
-export function formatName(name: string): "json" | "parquet" | "bytearray" | undefined {
+export function formatName(name: string): "json" | "avro" | "parquet" | "bytearray" | undefined {
   const simple = name.split(".").at(-1)!.toLowerCase();
-  return (["json", "parquet", "bytearray"] as const).find((format) => simple.startsWith(format));
+  return (["json", "avro", "parquet", "bytearray"] as const).find((format) => simple.startsWith(format));
 }
 
 export function extractorName(name: string): "Record" | "RecordField" | "Wallclock" | undefined {
@@ -54,10 +54,11 @@ export const S3_SETTINGS = {
   "topics.dir": { type: "string", doc: "Prefix of all objects.", default: "topics" },
   "format.class": {
     type: "class",
-    doc: "JsonFormat: one JSON value per line; ParquetFormat: columns; ByteArrayFormat: the values' bytes.",
+    doc: "JsonFormat: one JSON value per line; AvroFormat: Avro container files; ParquetFormat: columns; ByteArrayFormat: the values' bytes.",
     default: "JsonFormat",
     importance: "high",
-    check: (value) => (formatName(value) === undefined ? "must be JsonFormat, ParquetFormat or ByteArrayFormat" : null),
+    check: (value) =>
+      formatName(value) === undefined ? "must be JsonFormat, AvroFormat, ParquetFormat or ByteArrayFormat" : null,
   },
   "s3.compression.type": {
     type: "string",
@@ -71,6 +72,33 @@ export const S3_SETTINGS = {
     default: "snappy",
     oneOf: ["snappy", "gzip", "zstd", "brotli", "none", "uncompressed", "lz4", "lzo"],
     importance: "low",
+  },
+  "avro.codec": {
+    type: "string",
+    doc: "Compression of AvroFormat; bzip2 and xz are written as deflate.",
+    default: "null",
+    oneOf: ["null", "deflate", "snappy", "zstandard", "bzip2", "xz"],
+    importance: "low",
+  },
+  "connect.meta.data": {
+    type: "boolean",
+    doc: "AvroFormat stores Connect's names, versions and parameters in the Avro schema.",
+    default: true,
+    importance: "low",
+  },
+  "enhanced.avro.schema.support": {
+    type: "boolean",
+    doc: "AvroFormat always preserves enums and namespaces.",
+    default: true,
+    hidden: true,
+  },
+  "schema.compatibility": {
+    type: "string",
+    doc: "NONE: each schema has its own objects. BACKWARD or FULL: AvroFormat writes older records with a schema that adds fields.",
+    default: "NONE",
+    check: (value) => (/^(?:NONE|BACKWARD|FULL|)$/i.test(value) ? null : "not supported; use NONE, BACKWARD or FULL"),
+    // Tasks ignore a rejected value of a hidden setting, and stored configurations may have FORWARD.
+    hidden: true,
   },
   "json.decimal.format": DECIMAL_FORMAT,
   "format.bytearray.extension": { type: "string", doc: "Extension of ByteArrayFormat.", default: ".bin", ...NAMES },
@@ -189,7 +217,6 @@ export const S3_SETTINGS = {
   },
   "s3.object.tagging.key.value.pairs": { type: "list", doc: "More tags, each as key:value.", default: [], ...STORE },
   "storage.class": unsupportedSetting("objects are stored in S3", "io.confluent.connect.s3.storage.S3Storage"),
-  "schema.compatibility": unsupportedSetting("records are not projected; a new schema starts a new object", "NONE"),
   "store.kafka.keys": unsupportedSetting("only values are stored", "false"),
   "store.kafka.headers": unsupportedSetting("only values are stored; copy headers into them with a transform", "false"),
   "s3.schema.partition.affix.type": unsupportedSetting("folders are not named after schemas", "NONE"),
@@ -202,6 +229,8 @@ export const S3_SETTINGS = {
 
 export type S3Config = ConfigOf<typeof S3_SETTINGS>;
 
+export const projects = (config: S3Config): boolean => /^(?:BACKWARD|FULL)$/i.test(config["schema.compatibility"]);
+
 export function s3Faults(config: S3Config): SettingFault[] {
   const faults: SettingFault[] = [];
   const need = (holds: boolean, setting: keyof S3Config, message: string) => {
@@ -213,6 +242,11 @@ export function s3Faults(config: S3Config): SettingFault[] {
     (key === null) === (secret === null),
     missing,
     "aws.access.key.id and aws.secret.access.key must be set together",
+  );
+  need(
+    !projects(config) || formatName(config["format.class"]) === "avro",
+    "schema.compatibility",
+    `schema.compatibility=${config["schema.compatibility"]} is supported only with AvroFormat; use NONE`,
   );
   const partitioner = partitionerName(config["partitioner.class"]);
   if (partitioner === "FieldPartitioner")

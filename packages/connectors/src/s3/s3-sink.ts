@@ -22,6 +22,13 @@ const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
 
 const idOf = ({ topic, partition }: TopicPartition) => `${topic}-${partition}`;
 
+async function loadFormat({ config, store, warn }: Omit<Target, "format">): Promise<Target["format"]> {
+  const name = formatName(config["format.class"]);
+  if (name === "parquet") return (await import("./parquet-format.ts")).parquetFormat(config, store, warn);
+  if (name === "avro") return (await import("./avro-format.ts")).avroObjectFormat(config);
+  return (name === "json" ? jsonFormat : byteArrayFormat)(config);
+}
+
 class S3SinkTask implements SinkTask {
   readonly #config: S3Config;
   readonly #partitioner: Partitioner;
@@ -40,11 +47,7 @@ class S3SinkTask implements SinkTask {
     const config = this.#config;
     const warn = (message: string) => context.log("warn", message);
     const store = await openStore(config, context.signal);
-    const name = formatName(config["format.class"]);
-    const format =
-      name === "parquet"
-        ? (await import("./parquet-format.ts")).parquetFormat(config, store, warn)
-        : (name === "json" ? jsonFormat : byteArrayFormat)(config);
+    const format = await loadFormat({ config, store, warn });
     this.#context = context;
     this.#target = { config, format, store, warn };
   }
@@ -141,7 +144,7 @@ export const s3Sink = defineSink({
   aliases: ["S3SinkConnector", "io.confluent.connect.s3.S3SinkConnector"],
   version: "1.0",
   type: "sink",
-  doc: "Writes records to S3 objects, as lines of JSON, Parquet or raw bytes.",
+  doc: "Writes records to S3 objects, as lines of JSON, Avro, Parquet or raw bytes.",
   config: S3_SETTINGS,
   validate: s3Faults,
   task: (config) => new S3SinkTask(config),

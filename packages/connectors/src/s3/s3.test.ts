@@ -1,8 +1,9 @@
-import { gunzipSync } from "node:zlib";
+import { crc32, gunzipSync, zstdDecompressSync } from "node:zlib";
+import { parseSettings } from "@vitrine/connect";
 import { type ConnectValue, DECIMAL, parseJson } from "@vitrine/connect/plugin";
 import { startSink } from "@vitrine/connect/testing";
 import fc from "fast-check";
-import { parquetReadObjects } from "hyparquet";
+import { parquetReadObjects, snappyUncompress } from "hyparquet";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { documented } from "../../test/documented.ts";
 import { S3Server } from "../../test/s3-server.ts";
@@ -228,13 +229,37 @@ test("encryption, ACL and tags reach the store", async () => {
   });
 });
 
-test.each(["store.kafka.keys=true", "schema.compatibility=BACKWARD", "behavior.on.null.values=write", "timezone=Mars"])(
+test.each(["store.kafka.keys=true", "schema.compatibility=FORWARD", "behavior.on.null.values=write", "timezone=Mars"])(
   "IO4 %s is rejected",
   async (setting) => {
     const [name, value] = setting.split("=") as [string, string];
     await expect(start({ [name]: value })).rejects.toThrow(name);
   },
 );
+
+test("IO4 schema.compatibility=BACKWARD is rejected except with AvroFormat", async () => {
+  const faultsOf = (format: string) => {
+    const settings = documented("S3Sink", { "format.class": format, "schema.compatibility": "BACKWARD" });
+    return s3Sink.validate!(parseSettings(s3Sink.config, new Map(Object.entries(settings))).config);
+  };
+  expect(await faultsOf("ParquetFormat")).toMatchObject([{ setting: "schema.compatibility" }]);
+  expect(await faultsOf("AvroFormat")).toEqual([]);
+});
+
+test("IO85 an Avro block is a zstandard frame, or raw snappy followed by a CRC-32", async () => {
+  const blockOf = async (codec: string) => {
+    server.objects.clear();
+    await run({ "format.class": "AvroFormat", "avro.codec": codec }, [row("a".repeat(30), 0)]);
+    const file = bodies()[0]!;
+    // After the header's sync marker, the record count and the size take one byte each.
+    return file.subarray(file.indexOf(file.subarray(-16)) + 18, -16);
+  };
+  const plain = await blockOf("null");
+  expect(zstdDecompressSync(await blockOf("zstandard"))).toEqual(plain);
+  const [snappy, output] = [await blockOf("snappy"), Buffer.alloc(plain.length)];
+  snappyUncompress(snappy.subarray(0, -4), output);
+  expect([output, snappy.readUInt32BE(snappy.length - 4)]).toEqual([plain, crc32(plain)]);
+});
 
 const PARQUET = { "format.class": "ParquetFormat" };
 
