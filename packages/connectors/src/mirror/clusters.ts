@@ -220,7 +220,7 @@ function addressOf(text: string): { readonly host: string; readonly port: number
 }
 
 /** Resolves once it answers. */
-export async function openCluster(end: End, config: object): Promise<KafkaEngine> {
+export async function openCluster(end: End | "signal", config: object): Promise<KafkaEngine> {
   const { clientPropertiesOf, openKafkaEngine } = await import("@vitrine/engine-kafka");
   const value = (name: string) =>
     ownValue(config as Readonly<Record<string, unknown>>, `${end}.cluster.${name}`) ?? null;

@@ -9,19 +9,27 @@ export interface LogPosition {
   readonly change: number;
   /** The system identifier of the database cluster. Offsets of earlier releases have none. */
   readonly system: string | null;
+  /** The progress of incremental snapshots at this position, as JSON. */
+  readonly incremental?: string | undefined;
 }
 
-export function offsetOf({ lsn, change, system }: LogPosition): Position {
-  return system === null ? { lsn: lsnText(lsn), change } : { lsn: lsnText(lsn), change, system };
+export function offsetOf({ lsn, change, system, incremental }: LogPosition): Position {
+  const offset: Position = system === null ? { lsn: lsnText(lsn), change } : { lsn: lsnText(lsn), change, system };
+  return incremental === undefined ? offset : { ...offset, incremental_snapshot: incremental };
 }
 
 export function positionOf(offset: Position): LogPosition {
-  const { lsn, change = 0, system } = offset;
+  const { lsn, change = 0, system, incremental_snapshot: incremental } = offset;
   if (typeof lsn !== "string" || !/^[\dA-F]{1,8}\/[\dA-F]{1,8}$/i.test(lsn) || !Number.isInteger(Number(change)))
     throw new Error(
       `the stored offset ${jsonOf(offset)} is not valid; use the form {"lsn":"16/B374D848"}, or reset the connector's offsets`,
     );
-  return { lsn: lsnNumber(lsn), change: Number(change), system: typeof system === "string" ? system : null };
+  return {
+    lsn: lsnNumber(lsn),
+    change: Number(change),
+    system: typeof system === "string" ? system : null,
+    ...(typeof incremental === "string" && { incremental }),
+  };
 }
 
 /** Whether records up to this offset have the legacy types. Earlier releases stored `change`, but no `system`. */

@@ -8,6 +8,8 @@ import { ChangeRecords, type RecordContext } from "./records/change-records.ts";
 import { Connections, codeOf, isTransient } from "./database/connection.ts";
 import { envelopeFormat } from "./records/envelope.ts";
 import type { Relation } from "./database/pgoutput.ts";
+import { IncrementalSnapshots } from "./incremental/incremental-snapshots.ts";
+import { hasChannel, hasSignalTable } from "./incremental/settings.ts";
 import { type LogPosition, hasLegacyTypes, offsetOf, positionOf } from "./position.ts";
 import { type Session, openSession } from "./session.ts";
 import { type PostgresSourceConfig, topicPrefix } from "./settings.ts";
@@ -28,6 +30,8 @@ export class PostgresSourceTask implements SourceTask {
   #records!: RecordContext;
   #connections: Connections | null = null;
   #session: Session | null = null;
+  /** Lasts as long as the stream; null without signals. */
+  #snapshots: IncrementalSnapshots | null = null;
   /** Everything up to here has been returned by `poll` or skipped. */
   #position: LogPosition | null = null;
   /** The position that the last batch or checkpoint stores. */
@@ -52,6 +56,8 @@ export class PostgresSourceTask implements SourceTask {
         "info",
         "keeping the column types of an earlier release; legacy.types.enabled=false switches to Debezium's",
       );
+    for (const channel of config["signal.enabled.channels"].filter((name) => !/^(?:source|kafka)$/i.test(name)))
+      context.log("warn", `the signal channel ${channel} is not supported; use source or kafka`);
     const names = { connectorLogicalName: prefix, taskId: "0", connectorName: "postgresql", runId: randomUUID() };
     const headers = Object.entries(config["extended.headers.enabled"] ? names : {}).map(([name, value]) => ({
       key: `__debezium.context.${name}`,
@@ -150,6 +156,13 @@ export class PostgresSourceTask implements SourceTask {
     this.#confirm(session);
     context.reportConnection(null);
     context.log("info", `${"stream" in session ? "streaming changes" : "taking a snapshot"} of ${this.#source}`);
+    const { incremental } = session.position;
+    const hasSignals = hasSignalTable(this.#config) || hasChannel(this.#config, "kafka");
+    if ("stream" in session && (hasSignals || incremental !== undefined)) {
+      const options = { rules: this.#rules, context: this.#records, log: context.log, streamed: this.#tables };
+      this.#snapshots = new IncrementalSnapshots(session.client, incremental, options);
+      await this.#snapshots.start();
+    }
     return session;
   }
 
@@ -162,7 +175,10 @@ export class PostgresSourceTask implements SourceTask {
         this.#checkpointMs = performance.now();
         break;
       }
-      const records = await this.#readBatch(session, signal, hasMoved ? waitMs : null);
+      await this.#snapshots?.prepare(signal);
+      if (signal.aborted) break;
+      const limitMs = Math.min(hasMoved ? waitMs : Infinity, this.#snapshots?.waitMs(this.#position!) ?? Infinity);
+      const records = await this.#readBatch(session, signal, limitMs === Infinity ? null : limitMs);
       if (records.length > 0) return records;
     }
     return [];
@@ -176,23 +192,28 @@ export class PostgresSourceTask implements SourceTask {
     const records: SourceRecord[] = [];
     let position = this.#position!;
     const { system } = position;
+    const snapshots = this.#snapshots;
     for (const item of await stream.read(this.#config["max.batch.size"], signal, waitMs)) {
       if (item.op === "progress") {
-        if (item.lsn > position.lsn) position = { lsn: item.lsn, change: 0, system };
+        if (item.lsn > position.lsn) position = { lsn: item.lsn, change: 0, system, incremental: snapshots?.stored };
         continue;
       }
       const { relation, change, transaction } = item;
-      // The transaction in which the previous task ended is sent again from its start.
-      if (transaction.commitLsn === position.lsn && change <= position.change) continue;
-      position = { lsn: transaction.commitLsn, change, system };
       let table = this.#tables.get(relation);
       if (table === undefined) {
         const description = this.#rules.isCaptured(relation) ? await catalog.describeLogged(relation) : null;
         table = description && new ChangeRecords(tableShape(description, this.#rules, this.#config), this.#records);
         this.#tables.set(relation, table);
       }
+      const isSignal = snapshots?.observe(item);
+      // The transaction in which the previous task ended is sent again from its start.
+      if (transaction.commitLsn === position.lsn && change <= position.change) continue;
+      if (isSignal) await snapshots!.applyRow(item);
+      position = { lsn: transaction.commitLsn, change, system, incremental: snapshots?.stored };
       if (table !== null) records.push(...table.of(item, offsetOf(position)));
     }
+    for (const record of snapshots?.take(position) ?? []) records.push(record);
+    if (position.incremental !== snapshots?.stored) position = { ...position, incremental: snapshots?.stored };
     // Not earlier: if a catalog query fails, the changes before it must be read again.
     this.#position = position;
     // What was skipped after the last record is done as soon as that record is.
@@ -204,6 +225,8 @@ export class PostgresSourceTask implements SourceTask {
     const connections = this.#connections;
     this.#connections = null;
     this.#session = null;
+    this.#snapshots?.close();
+    this.#snapshots = null;
     await connections?.close();
   }
 }

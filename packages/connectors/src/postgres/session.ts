@@ -1,10 +1,12 @@
 /** Connects to the database, checks the position against it, and starts a snapshot or the replication stream. */
 import type { SourceRecord } from "@vitrine/connect/plugin";
+import type { Client } from "pg";
 import type { CaptureRules } from "./records/capture-rules.ts";
 import { Catalog, listPartitions } from "./database/catalog.ts";
 import type { RecordContext } from "./records/change-records.ts";
 import type { Connections } from "./database/connection.ts";
 import { lsnNumber } from "./database/lsn.ts";
+import { isSignalTable } from "./incremental/settings.ts";
 import { type LogPosition, resumeProblem } from "./position.ts";
 import { preparePublication } from "./database/publication.ts";
 import { ReplicationStream } from "./database/replication-stream.ts";
@@ -26,7 +28,7 @@ export interface SessionPlan {
 /** `position` is where streaming starts, after the snapshot if there is one. */
 export type Session = { readonly position: LogPosition } & (
   | { readonly snapshot: AsyncGenerator<SourceRecord[]> }
-  | { readonly stream: ReplicationStream; readonly catalog: Catalog }
+  | { readonly stream: ReplicationStream; readonly catalog: Catalog; readonly client: Client }
 );
 
 export async function openSession(connections: Connections, plan: SessionPlan): Promise<Session> {
@@ -67,8 +69,12 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
     }
   }
 
+  const published: CaptureRules = {
+    ...rules,
+    isCaptured: (table) => rules.isCaptured(table) || isSignalTable(config, table),
+  };
   // The publication must be older than every change that the slot decodes.
-  const viaRoot = await preparePublication(client, { config, rules, connector, warn });
+  const viaRoot = await preparePublication(client, { config, rules: published, connector, warn });
   await checkPartitions(viaRoot);
   if (server.slot?.isLost) await dropSlot(replication, slot);
   const created = server.slot === null || server.slot.isLost ? await createSlot(replication, slot) : null;
@@ -76,6 +82,7 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
   const position = {
     ...(resumed !== null && resumed.lsn >= lsn ? resumed : { lsn, change: 0 }),
     system: server.system,
+    incremental: (resumed ?? plan.position)?.incremental,
   };
   if (needsSnapshot) {
     await beginSnapshot(client, created?.snapshot ?? null);
@@ -86,5 +93,5 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
   const options = { slot, publication: config["publication.name"], from: position.lsn, onSilence: plan.onSilence };
   const stream = await ReplicationStream.open(replication, options);
   await unlock();
-  return { position, stream, catalog: new Catalog(client) };
+  return { position, stream, catalog: new Catalog(client), client };
 }

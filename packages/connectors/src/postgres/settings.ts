@@ -1,6 +1,7 @@
 /** The settings of the PostgreSQL CDC source, named as in Debezium. */
 import { type ConfigOf, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
 import { UNAVAILABLE } from "../unavailable-value.ts";
+import { SIGNAL_SETTINGS } from "./incremental/settings.ts";
 import { keyColumnsError, listError } from "./records/name-lists.ts";
 
 export const DEFAULT_SLOT = "debezium";
@@ -201,7 +202,6 @@ const UNSUPPORTED = {
   ),
   "provide.transaction.metadata": unsupportedSetting("group changes by source.txId instead", "false"),
   "message.prefix.include.list": unsupportedSetting("logical decoding messages are not captured; use an outbox table"),
-  "signal.data.collection": unsupportedSetting("there are no incremental snapshots; use snapshot.mode=always once"),
   "snapshot.query.mode": unsupportedSetting("use snapshot.select.statement.overrides", "select_all"),
   "replica.identity.autoset.values": unsupportedSetting("run ALTER TABLE ... REPLICA IDENTITY yourself"),
   "slot.stream.params": unsupportedSetting("select tables with the publication and the include lists"),
@@ -219,7 +219,14 @@ const UNSUPPORTED = {
   ),
 } as const satisfies SettingDefs;
 
-export const POSTGRES_SETTINGS = { ...CONNECTION, ...SELECTION, ...REPLICATION, ...FORMAT, ...UNSUPPORTED } as const;
+export const POSTGRES_SETTINGS = {
+  ...CONNECTION,
+  ...SELECTION,
+  ...REPLICATION,
+  ...FORMAT,
+  ...SIGNAL_SETTINGS,
+  ...UNSUPPORTED,
+} as const;
 
 export type PostgresSourceConfig = ConfigOf<typeof POSTGRES_SETTINGS>;
 

@@ -6,7 +6,7 @@ import { type PostgresSourceConfig, topicPrefix } from "../settings.ts";
 import { int64, logical } from "../types/value-kind.ts";
 
 const SNAPSHOT_MARKS = ["true", "first", "first_in_data_collection", "last_in_data_collection", "last"] as const;
-export type SnapshotMark = (typeof SNAPSHOT_MARKS)[number];
+export type SnapshotMark = (typeof SNAPSHOT_MARKS)[number] | "incremental";
 
 /** Where an event comes from. */
 export interface EventSource {
@@ -99,7 +99,7 @@ export function envelopeFormat(config: PostgresSourceConfig): EnvelopeFormat {
           connector: "postgresql",
           name,
           ts_ms: Math.floor(timeUs / 1000),
-          snapshot: snapshot === null ? "false" : "true",
+          snapshot: snapshot === "incremental" ? snapshot : String(snapshot !== null),
           db,
           schema: table.schema,
           table: table.name,
