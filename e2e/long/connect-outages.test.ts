@@ -6,12 +6,13 @@ import { setTimeout as pause } from "node:timers/promises";
 import { documentedConfigurations } from "@vitrine/connectors/documented";
 import pg from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { CdcDatabase, nextChanges } from "../fixtures/cdc-database.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { ConnectWorkerProcess } from "../fixtures/connect-worker.ts";
 import { withProgram } from "../fixtures/connector-servers.ts";
 import { freePorts } from "../fixtures/free-ports.ts";
 import { type OtherServer, startPostgres } from "../fixtures/other-servers.ts";
-import { createTopic, describeTopic } from "../fixtures/topics.ts";
+import { createTopic, describeTopic, produce } from "../fixtures/topics.ts";
 
 /** Twice the session timeout of workers and sink consumers. The connectors' longest backoff is scaled to match. */
 const OUTAGE_MS = 20_000;
@@ -190,6 +191,29 @@ withProgram("postgres", (program) => {
       );
     await waitFor(isBack, { what: `broker ${broker} to be in sync`, timeoutMs: BACK_MS, everyMs: 200 });
   }
+
+  test("IS1 IS5 a signal from a topic runs once, and the next task resumes it", { timeout: 300_000 }, async () => {
+    const table = (name: string) => `CREATE TABLE ${name} (id int PRIMARY KEY); INSERT INTO ${name} VALUES (1), (2)`;
+    const db = await CdcDatabase.create(server, table("a"), table("b"));
+    const send = (key: string, name: string) => {
+      const signal = { type: "execute-snapshot", data: { "data-collections": [`public.${name}`] } };
+      return produce(cluster, "shop-signal", JSON.stringify(signal), `key=${key}`);
+    };
+    const settings = {
+      "snapshot.mode": "no_data",
+      "signal.enabled.channels": "kafka",
+      "signal.kafka.bootstrap.servers": cluster.bootstrapServers,
+      "incremental.snapshot.chunk.size": "1",
+    };
+    await createTopic(cluster, "shop-signal", { partitions: 2 });
+    await send("other", "b");
+    await send("shop", "a");
+    const task = await db.start(settings);
+    expect(await nextChanges(task, 1)).toEqual(["r a 1"]);
+    await db.stop(task);
+    await send("shop", "b");
+    expect(await nextChanges(await db.start(settings, task.offsets), 3)).toEqual(["r a 2", "r b 1", "r b 2"]);
+  });
 
   test("without the database nothing is lost, and nothing comes twice", { timeout: 300_000 }, async () => {
     const doubled = await duplicatesOfOutage(
