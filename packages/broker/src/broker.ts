@@ -165,7 +165,7 @@ export class Broker {
       ? new Lifecycle(runtime, this.#channel, metadata, this.disk, () => this.#onDrained())
       : null;
     this.#isr = new IsrChannel(runtime, this.#channel, brokerEpoch);
-    this.#retention = new Retention(runtime, this.#partitions);
+    this.#retention = new Retention(runtime, this.#partitions, () => this.#parts.shares.retention);
     this.#cleaner = new LogCleaner(runtime, this.#partitions);
     const { parts, coordinators, list } = servingParts(
       {

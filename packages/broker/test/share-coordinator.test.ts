@@ -21,11 +21,13 @@ import {
 } from "@vitrine/protocol/types";
 import { buildBatch } from "@vitrine/protocol";
 import { beforeEach, expect, test } from "vitest";
+import { AdminClient } from "./admin-client.ts";
 import { createTopic, errorName, GroupClient } from "./group-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 
 /** Colons broke Kafka's state keys (KAFKA-20183). */
 const groupId = "billing:eu:1";
+const GROUP_RESOURCE = 32;
 
 let cluster: SmallCluster;
 let group: GroupClient;
@@ -160,8 +162,13 @@ test("B48 an unresponsive leader delays a reset only briefly, and fails only its
   expect(ignored).toEqual([86, 2, 86, 86, 86]);
 });
 
-test("GC111 creating a queue again changes nothing, even if it has members", () => {
+test("GC111 SH54 a queue needs its configs, and creating it again changes nothing, even if it has members", () => {
   const create = [jsonTag(QUEUE_TAG, { type: "create" })];
+  expect(errorName(alter(3, create).errorCode)).toBe("UNKNOWN_TOPIC_OR_PARTITION");
+  new AdminClient(cluster, group.coordinator()).set(GROUP_RESOURCE, groupId, {
+    "share.isolation.level": "read_committed",
+  });
+  cluster.pass(20);
   expect(alter(3, create).responses).toHaveLength(1);
   heartbeat(0);
   expect(alter(0, create)).toMatchObject({ errorCode: 0, responses: [] });

@@ -93,7 +93,7 @@ test("SH43 a new leader settles its predecessor's leases, and a reset makes them
   queue.failOver();
   const settlements = [first, third, { ...third, offset: 3 }].map((receipt) => ({ ...receipt, action: ACCEPT }));
   expect(queue.settleAll(settlements)).toEqual(["ok", "ok", "stale"]);
-  expect(queue.receive(3)).toMatchObject([{ offset: 1 }]);
+  expect(queue.receive(3)).toEqual([]);
   queue.reset(0);
   expect(queue.settle(second, ACCEPT)).toBe("stale");
 });

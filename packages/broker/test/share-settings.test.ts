@@ -36,6 +36,8 @@ test("M50 a share group has its own settings, then the broker's, then Kafka's de
   expect(configs.of("constructor")).toEqual({
     lockDurationMs: 30_000,
     deliveryCountLimit: 7,
+    backoffJitter: 0.25,
+    isQueue: false,
     recordLocksMax: 2_000,
     isRenewEnabled: true,
     hasDeadLetterTopic: false,

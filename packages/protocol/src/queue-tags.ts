@@ -9,11 +9,16 @@ export const QUEUE_LIMITS = {
   lockMinMs: 1_000,
   lockMaxMs: 12 * 3_600_000,
   delayMaxMs: 7 * 24 * 3_600_000,
+  deliveriesMax: 1_000,
+  inFlightMax: 10_000,
   reasonLengthMax: 1_000,
   workerLengthMax: 200,
   /** Per request: records received, settlements, or open records listed. */
   recordsMax: 1_000,
 } as const;
+
+/** A record header: queues deliver the record no earlier than this many milliseconds after its timestamp. */
+export const DELAY_HEADER = "vitrine-delay-ms";
 
 /** On a ShareFetch request. */
 export type QueueFetch =
@@ -29,6 +34,8 @@ export type QueueFetch =
 /** On each partition of the response that has acquired records or, after a wait, records to acquire. */
 export interface QueueFetched {
   readonly stateEpoch: number;
+  /** The locks may not have been stored. Extend them before a worker gets the records. */
+  readonly isUnconfirmed?: boolean;
 }
 
 export type SettleAction =
@@ -39,6 +46,8 @@ export type SettleAction =
   | { readonly type: "extend"; readonly lockMs: number | null }
   /** The record never reached a worker: it becomes available, and the delivery does not count. */
   | { readonly type: "return" }
+  /** Ends the record's delay. It needs no receipt: only the offset counts. "redelivered" means that it is locked. */
+  | { readonly type: "run_now" }
   /** There is no record at the offset. */
   | { readonly type: "gap" };
 

@@ -3,7 +3,7 @@
  * ReadShareGroupState and WriteShareGroupState. `SHARE_STATE_TAG` carries what those messages have no field for.
  */
 
-/** Kafka's delivery states. Acquisition is never stored, and accepted and archived records are both `complete`. */
+/** Kafka's delivery states. A locked record is `available`, and accepted and archived records are both `complete`. */
 export const STORED_STATE = { available: 0, complete: 2, archiving: 3 } as const;
 
 export interface ShareStateRange {
@@ -14,7 +14,7 @@ export interface ShareStateRange {
   readonly deliveryCount: number;
   /** The wall-clock time before which an available record is not delivered; 0 if it is not delayed. */
   readonly availableAtMs: number;
-  /** Why an archiving record failed. */
+  /** Why an archiving record failed, or the lease that has locked an available one until `availableAtMs`. */
   readonly reason: string | null;
 }
 

@@ -20,7 +20,7 @@ export function acquireForLease(
   now: Now,
 ): AcquiredRange[] {
   const { runs, settings } = records;
-  const deadlineMs = now.nowMs + (lease.lockMs ?? settings.lockDurationMs);
+  const lockMs = lease.lockMs ?? settings.lockDurationMs;
   const acquired: AcquiredRange[] = [];
   let remaining = Math.min(maxRecords, lockRoom(records));
   let offset = Math.min(fetchOffset, batches[0]!.firstOffset);
@@ -55,7 +55,7 @@ export function acquireForLease(
       next += 1;
     }
     const span = { firstOffset: offset, lastOffset: Math.min(wantedOffset, batches[next]!.lastOffset) };
-    records.lock(span, run.state.batch ?? span, deliveryCount, lease, deadlineMs);
+    records.lockForLease(span, run.state.batch ?? span, deliveryCount, lease, lockMs, now);
     appendRange(acquired, span, deliveryCount);
     remaining -= lengthOf(span);
     offset = span.lastOffset + 1;

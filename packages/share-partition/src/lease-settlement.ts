@@ -1,6 +1,7 @@
 /** What a receipt can do to its record (SP30 to SP35). */
 import { unreachable } from "@vitrine/core";
 import type { Settlement, SettleResult } from "@vitrine/protocol/types";
+import { runNow } from "./delays.ts";
 import { ARCHIVING_RUNS_MAX, DELIVERY_COUNT_MAX, RUNS_MAX } from "./limits.ts";
 import { recordState } from "./record-state.ts";
 import { REJECTED, RELEASED, type Records } from "./records.ts";
@@ -26,6 +27,7 @@ function hasOutcome(
       return failedDelivery !== null;
     case "release":
       return failedDelivery === deliveryCount;
+    case "run_now":
     case "extend":
     case "return":
       return false;
@@ -37,6 +39,7 @@ function hasOutcome(
 export function settle(records: Records, settlement: Settlement, endOffset: number, now: Now): SettleResult {
   const { runs, settings } = records;
   const { offset, leaseId, deliveryCount, action } = settlement;
+  if (action.type === "run_now") return runNow(records, offset, endOffset, now);
   if (settlement.stateEpoch !== records.stateEpoch) return STALE;
   if (offset < 0 || offset >= Math.max(endOffset, runs.endOffset)) return STALE;
   if (deliveryCount < 1 || deliveryCount > DELIVERY_COUNT_MAX) return STALE;
@@ -77,7 +80,7 @@ export function settle(records: Records, settlement: Settlement, endOffset: numb
       // A renewal that a release overtook must not cancel the release's delay.
       if (state.isReleased) return COMPLETED;
       const lockMs = action.lockMs ?? (holder.type === "lease" ? holder.lockMs : null) ?? settings.lockDurationMs;
-      records.lock(span, batch, deliveryCount, holder, now.nowMs + lockMs);
+      records.lockForLease(span, batch, deliveryCount, holder, lockMs, now);
       return { status: "ok", lockMs };
     }
     default:

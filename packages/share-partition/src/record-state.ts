@@ -1,5 +1,6 @@
 /** The in-memory state of a record. Consecutive records with the same state share one object. */
 import type { ShareStateRange } from "@vitrine/protocol/types";
+import { encodeLease } from "./stored-lease.ts";
 import type { Acquirer } from "./types.ts";
 
 export interface Span {
@@ -19,7 +20,7 @@ export interface RecordState {
   readonly isReleased: boolean;
   /** The monotonic time at which the lock or delay ends. */
   readonly deadlineMs: number;
-  /** The wall-clock time at which the delay ends. */
+  /** The wall-clock time at which the delay or a lease's lock ends. It remains when the delay has ended (SP72). */
   readonly availableAtMs: number;
   readonly reason: string | null;
   /** The sequence of the update that stores an archiving record's state. */
@@ -62,15 +63,15 @@ export function lengthOf(span: Span): number {
   return span.lastOffset - span.firstOffset + 1;
 }
 
-/** SP51: a locked record is stored as it was before its acquisition. */
+/** SP51: a locked record is stored as it was before its acquisition, with the lease if it has one. */
 export function storedRange({ firstOffset, lastOffset }: Span, state: RecordState): ShareStateRange {
-  const { phase, deliveryCount, availableAtMs, reason } = state;
+  const { phase, deliveryCount, availableAtMs, reason, holder } = state;
   return {
     firstOffset,
     lastOffset,
     state: phase === "complete" || phase === "archiving" ? phase : "available",
     deliveryCount: phase === "acquired" ? deliveryCount - 1 : deliveryCount,
     availableAtMs,
-    reason,
+    reason: phase === "acquired" && holder?.type === "lease" ? encodeLease(holder) : reason,
   };
 }

@@ -1,8 +1,10 @@
 import type { ShareState, ShareStateRange, ShareStateUpdate, ShareTotals } from "@vitrine/protocol/types";
-import { ARCHIVING_RECORDS_MAX, OPEN_RECORDS_MAX } from "./limits.ts";
+import { backoffOf } from "./backoff.ts";
+import { ARCHIVING_RECORDS_MAX, ARCHIVING_RUNS_MAX, OPEN_RECORDS_MAX } from "./limits.ts";
 import { RecentFailures } from "./recent-failures.ts";
 import { COMPLETE, lengthOf, type RecordState, recordState, type Span, storedRange } from "./record-state.ts";
 import { type Run, Runs } from "./runs.ts";
+import { decodeLease } from "./stored-lease.ts";
 import type { Acquirer, Now, ShareSettings } from "./types.ts";
 
 /** How a delivery ended without an accept or a reject. */
@@ -17,6 +19,7 @@ export interface Retry {
 
 export const REJECTED = "The consumer rejected the record.";
 export const RELEASED = "The consumer released the record on its last delivery attempt.";
+const REMOVED = "The record was deleted from its topic before its delayed delivery.";
 const EXPIRED: Retry = { isReleased: false, delayMs: null, reason: "The lock expired on the last delivery attempt." };
 
 /**
@@ -30,6 +33,8 @@ export class Records {
   settings: ShareSettings;
   /** SP17: the log start passed every delivery batch, and nothing has been acquired since. */
   hasOnlyRemovedBatches = false;
+  /** SP72: at the last check, the records below this offset were past their retention time. */
+  expired = { offset: 0, wallMs: 0 };
   readonly #totals: { -readonly [Name in keyof ShareTotals]: number };
   #takenSequence: number;
   #hasChanges: boolean;
@@ -49,6 +54,10 @@ export class Records {
 
   get totals(): ShareTotals {
     return { ...this.#totals };
+  }
+
+  get logStartOffset(): number {
+    return this.#logStartOffset;
   }
 
   get takenSequence(): number {
@@ -73,6 +82,18 @@ export class Records {
   lock(span: Span, batch: Span | null, deliveryCount: number, holder: Acquirer, deadlineMs: number): void {
     this.hasOnlyRemovedBatches = false;
     this.runs.set(span, recordState("acquired", { deliveryCount, batch, holder, deadlineMs }), false);
+  }
+
+  /** SP51: unlike a session's lock, this one is stored. */
+  lockForLease(span: Span, batch: Span, deliveryCount: number, holder: Acquirer, lockMs: number, now: Now): void {
+    const [deadlineMs, availableAtMs] = [now.nowMs + lockMs, Math.ceil(now.wallMs + lockMs)];
+    this.hasOnlyRemovedBatches = false;
+    this.#store(span, recordState("acquired", { deliveryCount, batch, holder, deadlineMs, availableAtMs }));
+  }
+
+  /** Starts or ends a delay outside a delivery. */
+  reschedule(span: Span, state: RecordState): void {
+    this.#reopen(span, state);
   }
 
   accept(span: Span): void {
@@ -102,12 +123,11 @@ export class Records {
   /** SP3, SP4 */
   retry(run: Run, { isReleased, delayMs, reason }: Retry, now: Now): void {
     const { deliveryCount, batch, holder } = run.state;
-    const { deliveryCountLimit, backoffMs, backoffMaxMs } = this.settings;
-    if (deliveryCount >= deliveryCountLimit) {
+    if (deliveryCount >= this.settings.deliveryCountLimit) {
       this.fail(run, reason);
       return;
     }
-    const waitMs = delayMs ?? Math.min(backoffMs * 2 ** (deliveryCount - 1), backoffMaxMs);
+    const waitMs = delayMs ?? backoffOf(this.settings, run.firstOffset, deliveryCount, now);
     const delay = waitMs > 0 ? { deadlineMs: now.nowMs + waitMs, availableAtMs: Math.ceil(now.wallMs + waitMs) } : null;
     this.#reopen(
       run,
@@ -123,10 +143,9 @@ export class Records {
 
   endDueLocksAndDelays(now: Now): void {
     for (let run = this.runs.nextDue(); run && run.state.deadlineMs <= now.nowMs; run = this.runs.nextDue()) {
-      const { phase, deliveryCount, batch, holder, isReleased } = run.state;
-      if (phase === "acquired") this.retry(run, EXPIRED, now);
+      if (run.state.phase === "acquired") this.retry(run, EXPIRED, now);
       // The stored time has passed too, so there is nothing to write.
-      else this.runs.set(run, recordState("available", { deliveryCount, batch, holder, isReleased }), false);
+      else this.runs.set(run, recordState("available", { ...run.state, deadlineMs: Infinity }), false);
     }
   }
 
@@ -148,6 +167,11 @@ export class Records {
     if (!removed.some(isUndeliverable)) return;
     for (const run of removed) {
       if (!isUndeliverable(run) && run.state.holder?.type !== "session") continue;
+      const hasRoom = this.settings.hasDeadLetterTopic && runs.runCount("archiving") < ARCHIVING_RUNS_MAX;
+      if (run.state.availableAtMs > 0 && hasRoom) {
+        this.fail(run, REMOVED);
+        continue;
+      }
       this.#totals.lost += lengthOf(run);
       this.complete(run);
     }
@@ -174,23 +198,30 @@ export class Records {
 
   #reopen(span: Span, state: RecordState): void {
     if (span.firstOffset < this.#logStartOffset) this.#mayHaveRemovedRecords = true;
-    this.#store(span, state);
+    // SP72: only its lock has protected this record from retention.
+    const needsHold =
+      state.availableAtMs === 0 && state.holder?.type === "lease" && span.firstOffset < this.expired.offset;
+    this.#store(span, needsHold ? recordState(state.phase, { ...state, availableAtMs: this.expired.wallMs }) : state);
   }
 
   #load(range: ShareStateRange, now: Now): void {
     const { deliveryCount, availableAtMs, reason } = range;
     const batch = { firstOffset: Math.max(range.firstOffset, this.runs.startOffset), lastOffset: range.lastOffset };
     if (lengthOf(batch) <= 0) return;
+    const holder = decodeLease(reason);
+    const deadlineMs = now.nowMs + (availableAtMs - now.wallMs);
     if (range.state === "complete") {
       this.runs.set(batch, COMPLETE, false);
     } else if (range.state === "archiving") {
       this.failures.add(batch, deliveryCount);
       this.runs.set(batch, recordState("archiving", { deliveryCount, reason }), false);
+    } else if (holder) {
+      const lock = { deliveryCount: deliveryCount + 1, batch, holder, deadlineMs, availableAtMs };
+      this.runs.set(batch, recordState("acquired", lock), false);
     } else if (availableAtMs > now.wallMs) {
-      const deadlineMs = now.nowMs + (availableAtMs - now.wallMs);
       this.runs.set(batch, recordState("delayed", { deliveryCount, batch, deadlineMs, availableAtMs }), false);
-    } else if (deliveryCount > 0) {
-      this.runs.set(batch, recordState("available", { deliveryCount, batch }), false);
+    } else if (deliveryCount > 0 || availableAtMs > 0) {
+      this.runs.set(batch, recordState("available", { deliveryCount, batch, availableAtMs }), false);
     }
   }
 }

@@ -83,6 +83,12 @@ export class Runs {
     return available && available.firstOffset < unread.firstOffset ? available : unread;
   }
 
+  /** The lowest unread offset from this one on. */
+  nextUnread(offset: number): number {
+    const run = this.#byPhase.unread.runs.find(({ lastOffset }) => lastOffset >= offset) ?? this.#tail();
+    return Math.max(offset, run.firstOffset);
+  }
+
   /** The runs between two offsets, cut to them and to the start offset. */
   slice(firstOffset: number, lastOffset: number): Run[] {
     const runs: Run[] = [];

@@ -7,6 +7,7 @@ import type {
   ShareState,
   ShareStateUpdate,
 } from "@vitrine/protocol/types";
+import { delayUnread, retainedOffset } from "./delays.ts";
 import { acquireForLease, nextLeaseOffset } from "./lease-acquisition.ts";
 import { settle } from "./lease-settlement.ts";
 import { REJECTED, Records } from "./records.ts";
@@ -20,6 +21,7 @@ import type {
   Acquirer,
   Acquisition,
   DeadLetter,
+  InitialDelay,
   Now,
   SharePartitionMachine,
   ShareSettings,
@@ -51,6 +53,16 @@ export class SharePartition implements SharePartitionMachine {
 
   get writtenSequence(): number {
     return this.#writtenSequence;
+  }
+
+  get unreadRoom(): number {
+    return this.#records.unreadRoom;
+  }
+
+  get archivingOffset(): number {
+    const { runs, logStartOffset } = this.#records;
+    for (const run of runs.inPhase("archiving")) if (run.lastOffset >= logStartOffset) return run.firstOffset;
+    return Infinity;
   }
 
   configure(settings: ShareSettings): void {
@@ -94,6 +106,18 @@ export class SharePartition implements SharePartitionMachine {
   advanceLogStart(logStartOffset: number): void {
     this.#records.setLogStart(logStartOffset);
     this.#records.dropRemovedRecords();
+  }
+
+  nextUnreadOffset(offset: number): number {
+    return this.#records.runs.nextUnread(offset);
+  }
+
+  delayUnread(delay: InitialDelay, now: Now): void {
+    delayUnread(this.#records, delay, now);
+  }
+
+  retainedOffset(expiredOffset: number, now: Now): number {
+    return retainedOffset(this.#records, expiredOffset, now);
   }
 
   tick(now: Now): void {

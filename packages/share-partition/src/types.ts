@@ -8,7 +8,7 @@ import type {
   ShareStateUpdate,
 } from "@vitrine/protocol/types";
 
-/** Locks use the monotonic clock. Delays are stored, so they use the wall clock. */
+/** Locks use the monotonic clock. Stored locks and delays use the wall clock. */
 export interface Now {
   readonly nowMs: number;
   readonly wallMs: number;
@@ -24,6 +24,15 @@ export interface ShareSettings {
   /** The delay after the first failed delivery, which doubles with each further one; 0 for none. */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
+  /** Each backoff is longer by up to this fraction. */
+  readonly backoffJitter?: number;
+}
+
+/** Records whose producer has delayed their first delivery, until a wall-clock time. */
+export interface InitialDelay {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+  readonly availableAtMs: number;
 }
 
 /** A batch that was read from the log and can be sent. */
@@ -101,6 +110,16 @@ export interface SharePartitionMachine {
   releaseMember(memberId: string, now: Now): void;
   /** The start offset can stay below the log start offset (SP6), but the next fetch offset cannot. */
   advanceLogStart(logStartOffset: number): void;
+
+  /** The lowest offset from this one on that has no state yet. */
+  nextUnreadOffset(offset: number): number;
+  /** How many more records may become open (SP22). */
+  readonly unreadRoom: number;
+  delayUnread(delay: InitialDelay, now: Now): void;
+  /** The offset below which retention may delete, if the records below `expiredOffset` are old enough. */
+  retainedOffset(expiredOffset: number, now: Now): number;
+  /** The lowest offset in the log that waits for the dead-letter topic; Infinity if there is none. */
+  readonly archivingOffset: number;
 
   /** Ends the locks and delays that are due. */
   tick(now: Now): void;

@@ -32,7 +32,7 @@ describe("receiving", () => {
     for (let round = 0; round < 110; round++) for (const receipt of h.receive(500)) h.settle(receipt, accept);
     h.write();
     expect(h.status()).toMatchObject({ startOffset: 0, waiting: 0, inFlight: 1, delayed: 1 });
-    expect(h.stored.ranges).toHaveLength(2);
+    expect(h.stored.ranges).toHaveLength(3);
   });
 
   it("SP22 delayed records count towards the bound on open records", () => {

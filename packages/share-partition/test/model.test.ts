@@ -19,6 +19,7 @@ const ACTIONS: readonly SettleAction[] = [
   { type: "extend", lockMs: 900 },
   { type: "return" },
   { type: "gap" },
+  { type: "run_now" },
 ];
 
 /** Applies the same random operations to the state machine and to the model. */
@@ -128,7 +129,7 @@ class Comparison {
     for (const offset of this.#model.heldBy(memberId)) this.#model.retry(offset, false, null);
   }
 
-  /** SP51: what is written is the model without its locks. */
+  /** SP51: what is written is the model without the locks of sessions. */
   #write(): void {
     const [h, model] = [this.#h, this.#model];
     h.write();
@@ -136,7 +137,11 @@ class Comparison {
     deepStrictEqual([loaded.start, loaded.totals], [model.start, model.totals]);
     for (const offset of offsetsOf(model.start, h.endOffset - 1)) {
       const [cell, stored] = [model.at(offset), loaded.at(offset)];
-      if (cell.phase === "in_flight") ok(["waiting", "delayed"].includes(stored.phase) && stored.count <= cell.count);
+      if (cell.phase === "in_flight" && cell.holder?.type === "lease")
+        for (const field of ["phase", "count", "holder", "untilMs"] as const)
+          deepStrictEqual(stored[field], cell[field]);
+      else if (cell.phase === "in_flight")
+        ok(["waiting", "delayed"].includes(stored.phase) && stored.count <= cell.count);
       else deepStrictEqual(stored.phase, cell.phase);
       if (cell.phase !== "in_flight" && cell.phase !== "complete") deepStrictEqual(stored.count, cell.count);
       if (cell.phase === "delayed") deepStrictEqual(stored.untilMs, cell.untilMs);
@@ -152,6 +157,8 @@ class Comparison {
     if (this.#below(2) > 0) h.write();
     h.changeLeader();
     this.#model = new Model(h.stored, h.settings, h.now.wallMs);
+    // As the leader does, because a stored lock may have expired.
+    this.#pass(0);
   }
 
   #compare(): void {

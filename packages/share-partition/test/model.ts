@@ -1,6 +1,7 @@
 /** The rules of SPEC.md with one object per offset and no index. It has none of the fixed bounds. */
 import type { Settlement, ShareState } from "@vitrine/protocol/types";
 import type { Acquirer, LogBatch, ShareSettings } from "../src/index.ts";
+import { decodeLease } from "../src/stored-lease.ts";
 import { ACCEPT, type Range, REJECT, RELEASE, RENEW } from "./harness.ts";
 
 interface Cell {
@@ -11,6 +12,7 @@ interface Cell {
   holder: Acquirer | null;
   isReleased: boolean;
   untilMs: number;
+  wasDelayed: boolean;
   /** The delivery that failed the record. */
   failedAt: number | null;
 }
@@ -22,6 +24,7 @@ const unread = (): Cell => ({
   holder: null,
   isReleased: false,
   untilMs: 0,
+  wasDelayed: false,
   failedAt: null,
 });
 
@@ -48,13 +51,16 @@ export class Model {
     this.start = this.#end = state.startOffset;
     for (const offset of offsetsOf(0, this.start - 1)) this.at(offset).phase = "complete";
     for (const range of state.ranges) {
-      if (range.state === "available" && range.deliveryCount === 0) continue;
+      if (range.state === "available" && range.deliveryCount === 0 && range.availableAtMs === 0) continue;
       const batch = { size: range.lastOffset - range.firstOffset + 1 };
       const open = range.availableAtMs > nowMs ? "delayed" : "waiting";
       for (const offset of offsetsOf(range.firstOffset, range.lastOffset)) {
         const cell = this.#touch(offset);
         cell.phase = range.state === "available" ? open : range.state;
         Object.assign(cell, { batch, count: range.deliveryCount, untilMs: range.availableAtMs });
+        const holder = decodeLease(range.reason);
+        cell.wasDelayed = range.availableAtMs > 0 && !holder;
+        if (holder) Object.assign(cell, { phase: "in_flight", holder, count: cell.count + 1 });
         if (range.state === "archiving") cell.failedAt = range.deliveryCount;
       }
     }
@@ -184,9 +190,15 @@ export class Model {
 
   settle({ offset, leaseId, deliveryCount, action }: Settlement): string {
     const cell = this.at(offset);
+    if (action.type === "run_now") {
+      if (cell.phase === "delayed" || this.#isUnread(offset))
+        Object.assign(this.#touch(offset), { phase: "waiting", wasDelayed: true, batch: cell.batch ?? { size: 1 } });
+      return cell.phase === "waiting" ? "ok" : cell.phase === "in_flight" ? "redelivered" : "completed";
+    }
     if (cell.phase === "complete" || cell.phase === "archiving") {
       const { failedAt } = cell;
-      const isSame = { accept: !failedAt, gap: !failedAt, reject: !!failedAt, release: failedAt === deliveryCount };
+      const hasFailed = failedAt !== null;
+      const isSame = { accept: !hasFailed, gap: !hasFailed, reject: hasFailed, release: failedAt === deliveryCount };
       return action.type !== "extend" && action.type !== "return" && isSame[action.type] ? "ok" : "completed";
     }
     if (cell.count > deliveryCount) return "redelivered";
@@ -198,7 +210,7 @@ export class Model {
     if (action.type === "release") this.retry(offset, true, action.delayMs);
     else if (action.type === "reject") this.#fail(cell);
     else if (action.type === "return")
-      Object.assign(cell, { phase: "waiting", count: cell.count - 1, isReleased: true });
+      Object.assign(cell, { phase: "waiting", count: cell.count - 1, isReleased: true, wasDelayed: false });
     else if (action.type === "extend") this.#lock(offset, holder, deliveryCount, action.lockMs!);
     else cell.phase = "complete";
     if (action.type === "accept") this.totals.accepted += 1;
@@ -210,6 +222,7 @@ export class Model {
     const { deliveryCountLimit, backoffMs, backoffMaxMs } = this.settings;
     if (cell.count >= deliveryCountLimit) return this.#fail(cell);
     const waitMs = delayMs ?? Math.min(backoffMaxMs, backoffMs << (cell.count - 1));
+    cell.wasDelayed = waitMs > 0;
     Object.assign(cell, { phase: waitMs > 0 ? "delayed" : "waiting", untilMs: this.nowMs + waitMs, isReleased });
   }
 
@@ -231,8 +244,12 @@ export class Model {
     if (removed.length === 0) return;
     const hadBatches = this.#end > this.start;
     removed.push(...this.inPhase("in_flight", logStart).filter((offset) => this.at(offset).holder?.type === "session"));
-    for (const offset of removed) this.#touch(offset).phase = "complete";
-    this.totals.lost += removed.length;
+    for (const offset of removed) {
+      const cell = this.#touch(offset);
+      cell.phase = "complete";
+      if (cell.wasDelayed && this.settings.hasDeadLetterTopic) this.#fail(cell);
+      else this.totals.lost += 1;
+    }
     this.#advance();
     if (hadBatches && this.#end === this.start) this.#hasOnlyRemovedBatches = true;
   }
@@ -266,6 +283,7 @@ export class Model {
       count,
       isReleased: false,
       untilMs: this.nowMs + lockMs,
+      wasDelayed: false,
     });
   }
 

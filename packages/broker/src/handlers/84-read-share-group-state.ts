@@ -4,12 +4,15 @@
  * - Only nodes can send it. Unlike in Kafka, it is served by the group's coordinator.
  */
 import { shareReadError } from "@vitrine/group-coordinator";
-import type { ReadShareGroupStateRequest } from "@vitrine/protocol/types";
+import type { ReadShareGroupStateRequest, ReadShareGroupStateResponse } from "@vitrine/protocol/types";
 import type { Handler } from "../requests/request.ts";
+import { configFence } from "../shares/config-fence.ts";
 
 export const readShareGroupState: Handler = (parts, request, _from, reply) => {
   const body = request.body as ReadShareGroupStateRequest;
-  parts.groups.ask(body.groupId, { type: "readShareState", request: body }, reply, (error) =>
+  const onRead = (response: ReadShareGroupStateResponse) =>
+    reply({ ...response, ...configFence(parts.image(), body.groupId) });
+  parts.groups.ask(body.groupId, { type: "readShareState", request: body }, onRead, (error) =>
     reply(shareReadError(body, error)),
   );
 };

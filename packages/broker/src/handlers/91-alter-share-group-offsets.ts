@@ -6,6 +6,7 @@
  * - Responds once the change is committed and the partition leaders have discarded their state (B48).
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
+import { configOf } from "@vitrine/metadata";
 import {
   newAlterShareGroupOffsetsResponse,
   QUEUE_TAG,
@@ -18,6 +19,12 @@ import { discardShareState } from "../groups/leader-calls.ts";
 import type { Handler } from "../requests/request.ts";
 import { servesShareGroups } from "../shares/group-settings.ts";
 import { noteAction } from "./audit.ts";
+
+/** The error of a topic that has not arrived either, which every release's HTTP API retries. */
+const NO_CONFIGS = {
+  errorCode: errorCode("UNKNOWN_TOPIC_OR_PARTITION"),
+  errorMessage: "The group coordinator has not received the queue's settings yet. Retry the request.",
+};
 
 export const alterShareGroupOffsets: Handler = (parts, request, from, reply) => {
   const body = request.body as AlterShareGroupOffsetsRequest;
@@ -47,5 +54,8 @@ export const alterShareGroupOffsets: Handler = (parts, request, from, reply) => 
     discardShareState(parts, body.groupId, topics, () => reply(response));
   };
   const onlyIfAbsent = (tagJson(body, QUEUE_TAG) as Partial<QueueCreate> | null)?.type === "create";
+  // SH54: a queue's configs are written first, so this broker is behind in metadata.
+  if (onlyIfAbsent && !configOf(parts.image(), "group", body.groupId).has("share.isolation.level"))
+    return reply(newAlterShareGroupOffsetsResponse(NO_CONFIGS));
   parts.groups.ask(body.groupId, { type: "alterShareOffsets", request: body, onlyIfAbsent }, onAltered, fail);
 };

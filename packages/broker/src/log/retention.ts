@@ -9,6 +9,7 @@ import type { Partition } from "@vitrine/replication";
 import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { CLOCK_PAUSE_SETTING } from "../safeguards/clock-guard.ts";
+import type { RetentionHolds } from "../shares/retention-holds.ts";
 
 /** `log.initial.task.delay.ms`: the first look after a start. */
 const FIRST_CHECK_MS = 30_000;
@@ -18,6 +19,7 @@ const ASKED_MAX = 20;
 export class Retention {
   readonly #runtime: Runtime;
   readonly #partitions: Partitions;
+  readonly #holds: () => RetentionHolds;
   #nextMs: number;
   /** Partitions that this look has still to come to; null: none is under way. */
   #left: Iterator<Partition> | null = null;
@@ -26,7 +28,8 @@ export class Retention {
   /** Questions without an answer. */
   #asked = 0;
 
-  constructor(runtime: Runtime, partitions: Partitions) {
+  constructor(runtime: Runtime, partitions: Partitions, holds: () => RetentionHolds) {
+    this.#holds = holds;
     this.#runtime = runtime;
     this.#partitions = partitions;
     this.#nextMs = runtime.nowMs + Math.min(FIRST_CHECK_MS, runtime.settings.retentionCheckIntervalMs);
@@ -103,12 +106,33 @@ export class Retention {
       this.#runtime.findKept(log, config.retentionBytes, this.#answerFor(partition, "retention.bytes"));
   }
 
-  #answerFor(partition: Partition, setting: string): (offset: Offset | null) => void {
+  #answerFor(partition: Partition, setting: "retention.ms" | "retention.bytes"): (offset: Offset | null) => void {
     this.#asked += 1;
     return (offset) => {
       this.#asked -= 1;
-      if (offset !== null) this.#deleteBefore(partition, offset, setting);
+      if (offset === null) return;
+      // The size limit protects the disk, so it waits for no queue.
+      if (setting === "retention.bytes") this.#deleteBefore(partition, offset, setting);
+      else this.#deleteExpired(partition, Math.min(offset, partition.log.highWatermark));
     };
+  }
+
+  #deleteExpired(partition: Partition, expiredOffset: number): void {
+    if (!partition.isLeader || expiredOffset <= partition.log.logStartOffset) return;
+    const { leaderEpoch, topicId, index, topicName } = partition;
+    const { retentionMs } = this.#partitions.topicConfig(topicName);
+    this.#asked += 1;
+    this.#holds().limit(partition, expiredOffset, (offset, reason) => {
+      // This may run after the turn's tick, so another turn must continue the check.
+      this.#runtime.enqueue(() => (this.#asked -= 1));
+      if (this.#partitions.current(topicId, index) !== partition || partition.leaderEpoch !== leaderEpoch) return;
+      const config = this.#partitions.topicConfig(topicName);
+      if (config.retentionMs !== retentionMs || !config.cleanupPolicy.delete) return;
+      this.#deleteBefore(partition, offset, "retention.ms");
+      const retained = `[${partition.log.logStartOffset}, ${expiredOffset})`;
+      if (offset < expiredOffset)
+        this.#runtime.logger("info", `${partition.label}: retaining records ${retained} past retention.ms: ${reason}`);
+    });
   }
 
   #deleteBefore(partition: Partition, offset: number, setting: string): void {

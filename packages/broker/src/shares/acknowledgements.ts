@@ -40,9 +40,14 @@ export function acknowledge(
 }
 
 /** Calls `onDone` once every outcome is written or has an error. */
-export function afterWrites(parts: BrokerParts, outcomes: readonly Outcome[], onDone: () => void): void {
+export function afterWrites(
+  parts: BrokerParts,
+  outcomes: readonly Outcome[],
+  onDone: () => void,
+  waitMs = parts.runtime.settings.shares.writeTimeoutMs,
+): void {
   const keys = () => outcomes.flatMap(({ write }) => (write ? [write.share.key] : []));
-  waitUntil(parts, parts.runtime.settings.shares.writeTimeoutMs, keys, (isExpired) => {
+  waitUntil(parts, waitMs, keys, (isExpired) => {
     for (const outcome of outcomes) checkWrite(outcome, isExpired);
     if (outcomes.some(({ write }) => write !== null)) return false;
     onDone();

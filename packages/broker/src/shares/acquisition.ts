@@ -2,6 +2,7 @@
 import { holdMemory, MemoryHolds } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
 import type { AcquiredRange, Acquirer, SharePartitionMachine } from "@vitrine/share-partition";
+import type { Outcome } from "./acknowledgements.ts";
 import { type HostedShare, nowOf } from "./hosted-share.ts";
 import type { ReadBatch, ShareRead } from "./share-reader.ts";
 import { openSlot, type ShareRequest, type ShareSlot } from "./share-request.ts";
@@ -15,6 +16,8 @@ export interface FetchSlot extends ShareSlot {
   /** The batches that contain the acquired records. */
   readonly batches: Batch[];
   stateEpoch: number;
+  /** The update that stores a lease's locks. */
+  write: Outcome["write"];
 }
 
 export interface AcquisitionLimits {
@@ -49,6 +52,7 @@ export class Acquisition {
       ranges: [],
       batches: [],
       stateEpoch: -1,
+      write: null,
     }));
   }
 
@@ -123,7 +127,7 @@ export class Acquisition {
     const { share } = slot;
     const machine = share?.machine;
     if (!share?.isLeader || !machine || !share.hasPermit(this.#arrivedAtMs)) return "done";
-    if (slot.ranges.length > 0 && machine.stateEpoch !== slot.stateEpoch) return "done";
+    if (slot.ranges.length > 0 && machine !== slot.write?.machine) return "done";
     const scratch = new MemoryHolds();
     const progress = this.#readAndAcquire(slot, share, machine, scratch);
     scratch.release();
@@ -152,11 +156,13 @@ export class Acquisition {
       const first = batches[0]?.batch;
       // Only the first batch of a response may exceed its limit (KIP-74).
       if (!first || (this.sizeBytes > 0 && !isSent(slot, first) && first.bytes.byteLength > maxBytes)) return "done";
+      if (acquirer.type === "lease" || share.settings.isQueue) share.delays!.scan(from, batches);
       const hasOtherRecords = this.recordCount > 0;
       const acquisition = { acquirer, maxRecords, fetchOffset: from, batches, hasOtherRecords };
       const ranges = machine.acquire(acquisition, nowOf(this.#asked.parts.runtime));
       if (ranges.length === 0 && this.nextOffset(slot) === from) return "done";
       share.changed();
+      if (ranges.length > 0) slot.write = { share, machine, sequence: machine.requiredSequence };
       this.#take(slot, share, ranges, batches);
     }
     return this.#isFull ? "done" : "pending";

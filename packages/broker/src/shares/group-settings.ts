@@ -20,9 +20,12 @@ import type { ShareSettings } from "@vitrine/share-partition";
 import { decodeDeadLetterPrincipal } from "../authorization/dead-letter-principal.ts";
 import type { BrokerConfig } from "../config/config.ts";
 
+const BACKOFF_JITTER = 0.25;
+
 export interface ShareGroupSettings extends ShareSettings {
   readonly isolationLevel: "read_committed" | "read_uncommitted";
   readonly offsetReset: ShareOffsetReset;
+  readonly isQueue: boolean;
   readonly isPaused: boolean;
   readonly deadLetterTopic: string | null;
   readonly copiesDeadLetters: boolean;
@@ -35,6 +38,11 @@ export interface ShareGroupSettings extends ShareSettings {
 
 export function servesShareGroups(image: MetadataImage): boolean {
   return (image.features.get(SHARE_VERSION) ?? 0) >= 1;
+}
+
+/** Whether a group's own configs include those that every queue gets at its creation. */
+export function hasQueueConfigs(own: ReadonlyMap<string, unknown>): boolean {
+  return own.has("share.auto.offset.reset") && own.has("share.isolation.level");
 }
 
 export class ShareGroupConfigs {
@@ -68,7 +76,9 @@ export class ShareGroupConfigs {
 function resolve(image: MetadataImage, groupId: string, node: NodeConfigs): ShareGroupSettings {
   const layer = (name: string) => groupConfigLayers(image, groupId, groupConfigDef(name)!, node)[0];
   const text = (name: string) => layer(name)?.effective ?? "";
+  const own = configOf(image, "group", groupId);
   const bounded = (name: string) => {
+    if (own.has(`vitrine.${name}`)) return Number(text(`vitrine.${name}`));
     const { effective, source } = layer(name)!;
     // Start-up settings are not checked against their ranges, and the bounds may have changed since a group set its value.
     const { min, max } =
@@ -85,6 +95,8 @@ function resolve(image: MetadataImage, groupId: string, node: NodeConfigs): Shar
     hasDeadLetterTopic: deadLetterTopic !== null,
     backoffMs: Number(text("vitrine.share.backoff.ms")),
     backoffMaxMs: Number(text("vitrine.share.backoff.max.ms")),
+    backoffJitter: BACKOFF_JITTER,
+    isQueue: hasQueueConfigs(own),
     isolationLevel: text("share.isolation.level") === "read_committed" ? "read_committed" : "read_uncommitted",
     offsetReset: parseShareOffsetReset(text("share.auto.offset.reset")) ?? { type: "latest" },
     isPaused: text("vitrine.share.paused") === "true",

@@ -5,6 +5,7 @@ import type { Partition } from "@vitrine/replication";
 import { type Now, SharePartition, type SharePartitionMachine } from "@vitrine/share-partition";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { DeadLetterSource } from "./dead-letters.ts";
+import { DelayScanner } from "./delay-scanner.ts";
 import type { ShareGroupSettings } from "./group-settings.ts";
 import { type ReadAheadCache, ShareReader } from "./share-reader.ts";
 import { resolveStartOffset } from "./start-offset.ts";
@@ -29,6 +30,7 @@ export type StateCall =
 export interface ShareHost {
   readonly runtime: Runtime;
   readonly cache: ReadAheadCache;
+  compressionTypeOf(topicName: string): string;
   /** Before the next turn ends, sends the share partition's calls, wakes its requests and sets its timer. */
   changed(share: HostedShare): void;
 }
@@ -55,6 +57,8 @@ export class HostedShare {
   deliveredEndOffset = 0;
   /** Bound to one state machine, so that a write in progress cannot complete records after a reset. */
   deadLetterSource: DeadLetterSource | null = null;
+  /** Null while `machine` is. */
+  delays: DelayScanner | null = null;
   readonly #host: ShareHost;
   #settings: ShareGroupSettings;
   #machine: SharePartitionMachine | null = null;
@@ -119,6 +123,11 @@ export class HostedShare {
 
   get readsCommitted(): boolean {
     return this.#settings.isolationLevel === "read_committed";
+  }
+
+  /** Whether the broker compresses the topic's batches. */
+  get isRecompressed(): boolean {
+    return this.#host.compressionTypeOf(this.partition.topicName) !== "producer";
   }
 
   /** The exclusive end of the deliverable records. */
@@ -223,6 +232,7 @@ export class HostedShare {
   discard(): void {
     this.#machine = null;
     this.deadLetterSource = null;
+    this.delays = null;
     this.#stored = null;
     this.#call = null;
     this.#confirmedUntilMs = -Infinity;
@@ -318,6 +328,7 @@ export class HostedShare {
   #activate(state: ShareState): void {
     const machine = new SharePartition(state, this.#settings, nowOf(this.#host.runtime));
     this.#machine = machine;
+    this.delays = new DelayScanner(this, machine, () => nowOf(this.#host.runtime));
     this.deadLetterSource = {
       groupId: this.groupId,
       partition: this.partition,

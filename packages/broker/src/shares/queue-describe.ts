@@ -30,6 +30,9 @@ import {
 
 /** The open records of a whole response. Later partitions list fewer. */
 const LISTED_MAX = 100_000;
+/** SH51: how far beyond the next record to deliver a description searches for delayed ones, and for how long. */
+const SCAN_RECORDS = 10_000;
+const SCAN_MS = 100;
 const UNKNOWN_TOPIC: ShareError = { error: "UNKNOWN_TOPIC_OR_PARTITION", message: null };
 
 export function queueDescribe(parts: BrokerParts, body: DescribeShareGroupOffsetsRequest, reply: Reply): void {
@@ -65,6 +68,7 @@ export function queueDescribe(parts: BrokerParts, body: DescribeShareGroupOffset
     return row;
   };
 
+  let scanUntilMs: number | undefined;
   const keys = () => groups.flatMap(({ groupId, slots }) => keysOf(groupId, slots));
   waitUntil(parts, LOAD_WAIT_MS, keys, (isExpired) => {
     // The request's ACL rule has already removed the topics that the principal may not describe.
@@ -72,12 +76,20 @@ export function queueDescribe(parts: BrokerParts, body: DescribeShareGroupOffset
       slots.map((slot) => openSlot({ parts, groupId, access: null }, slot)),
     );
     if (!isExpired && shares.some((share) => share && !share.machine && !share.unresolved)) return false;
+    scanUntilMs ??= parts.runtime.nowMs + SCAN_MS;
+    if (!isExpired && parts.runtime.nowMs < scanUntilMs && shares.filter(continueScan).length > 0) return false;
     const described = groups.map(({ groupId, topics }) =>
       newGroup({ groupId, topics: topics.map(({ slots, ...topic }) => ({ ...topic, partitions: slots.map(rowOf) })) }),
     );
     reply(newDescribeShareGroupOffsetsResponse({ groups: described }));
     return true;
   });
+}
+
+/** Returns whether there is more to scan. */
+function continueScan(share: HostedShare | null): boolean {
+  if (!share?.machine || !share.settings.isQueue) return false;
+  return share.delays!.scanAhead(share.machine.nextUnreadOffset(0) + SCAN_RECORDS) === "pending";
 }
 
 function validate(parts: BrokerParts, body: DescribeShareGroupOffsetsRequest): QueueDescribe | ShareError {

@@ -9,6 +9,7 @@ import {
   type ShareFetchRequest,
 } from "@vitrine/protocol/types";
 import type { Reply } from "../ports.ts";
+import { afterWrites, type Outcome } from "./acknowledgements.ts";
 import { Acquisition } from "./acquisition.ts";
 import { queueFetchOf } from "./queue-tag-validation.ts";
 import {
@@ -25,6 +26,8 @@ import { emptyRow, WaitingFetch } from "./waiting-fetch.ts";
 
 /** A wait outlives its connection, so its duration is bounded. */
 const WAIT_MAX_MS = 60_000;
+/** With the wait for the state, this stays below the caller's timeout, so that it learns which records it has locked. */
+const LOCK_WRITE_WAIT_MS = 2_000;
 
 export function queueFetch(asked: ShareRequest, reply: Reply): void {
   const body = asked.request.body as ShareFetchRequest;
@@ -52,14 +55,22 @@ function receive(
     // An empty response would claim that the queue has no jobs.
     if (acquisition.recordCount === 0)
       for (const slot of acquisition.slots) if (acquisition.isLoading(slot)) slot.error = STATE_UNAVAILABLE;
-    const rows = acquisition.slots
-      .filter(({ error, ranges }) => error !== null || ranges.length > 0)
-      .map((slot) => {
-        const row = fetch.rowOf(slot);
-        if (slot.ranges.length > 0) row.unknownTags = [fetchedTag({ stateEpoch: slot.stateEpoch })];
-        return [slot.at, row] as const;
-      });
-    reply(fetch.responseOf(rows));
+    const slots = acquisition.slots.filter(({ error, ranges }) => error !== null || ranges.length > 0);
+    const locks = slots.map(({ at, write }): Outcome => ({ at, write, error: null }));
+    afterWrites(
+      asked.parts,
+      locks,
+      () => {
+        const rows = slots.map((slot, index) => {
+          const fetched = { stateEpoch: slot.stateEpoch, ...(locks[index]!.error && { isUnconfirmed: true }) };
+          const row = fetch.rowOf(slot);
+          if (slot.ranges.length > 0) row.unknownTags = [fetchedTag(fetched)];
+          return [slot.at, row] as const;
+        });
+        reply(fetch.responseOf(rows));
+      },
+      LOCK_WRITE_WAIT_MS,
+    );
   });
 }
 

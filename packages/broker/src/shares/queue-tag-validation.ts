@@ -80,6 +80,7 @@ function settlementOf({ offset, leaseId, deliveryCount, stateEpoch, action: valu
 function actionOf({ type, delayMs, reason, lockMs }: Fields): SettleAction | string {
   switch (type) {
     case "accept":
+    case "run_now":
     case "return":
     case "gap":
       return { type };
@@ -92,7 +93,7 @@ function actionOf({ type, delayMs, reason, lockMs }: Fields): SettleAction | str
     case "extend":
       return isLock(lockMs) ? { type, lockMs } : INVALID_LOCK;
     default:
-      return "A settlement's action must be accept, release, reject, extend, return or gap.";
+      return "A settlement's action must be accept, release, reject, extend, run_now, return or gap.";
   }
 }
 

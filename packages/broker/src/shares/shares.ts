@@ -13,6 +13,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 import type { DeadLetters } from "./dead-letters.ts";
 import { servesShareGroups, ShareGroupConfigs } from "./group-settings.ts";
 import { HostedShare, nowOf, type ShareError, type ShareHost, shareKey } from "./hosted-share.ts";
+import { RetentionHolds } from "./retention-holds.ts";
 import { ReadAheadCache } from "./share-reader.ts";
 import {
   keyOfPartition,
@@ -43,6 +44,7 @@ export interface SharesOptions {
 export class Shares implements BrokerPart {
   readonly sessions: ShareSessions;
   readonly configs: ShareGroupConfigs;
+  readonly retention: RetentionHolds;
   readonly #options: SharesOptions;
   readonly #runtime: Runtime;
   readonly #host: ShareHost;
@@ -60,8 +62,18 @@ export class Shares implements BrokerPart {
     const { runtime, purgatory } = options;
     this.#options = options;
     this.#runtime = runtime;
-    this.#host = { runtime, cache: new ReadAheadCache(), changed: (share) => this.#onChanged(share) };
-    this.#channel = new StateChannel(runtime, options.calls, options.coordinatorOf);
+    this.#host = {
+      runtime,
+      cache: new ReadAheadCache(),
+      changed: (share) => this.#onChanged(share),
+      compressionTypeOf: (name) => options.partitions.topicConfig(name).compressionType,
+    };
+    this.#channel = new StateChannel(runtime, options.calls, options.coordinatorOf, options.image);
+    this.retention = new RetentionHolds({
+      ...options,
+      loaded: this.#all,
+      open: (groupId, at) => this.open(groupId, at),
+    });
     this.sessions = new ShareSessions(runtime.settings.shares.sessionsMax, (key) => purgatory.touch(key));
     this.configs = new ShareGroupConfigs(runtime.config, options.image);
   }

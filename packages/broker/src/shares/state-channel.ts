@@ -1,5 +1,6 @@
 /** Reads and writes share partition state at the group coordinators (SH11, SH13, SH15). */
 import { errorFromCode, type ErrorName, type NodeId, type Uuid } from "@vitrine/core";
+import type { MetadataImage } from "@vitrine/metadata";
 import {
   ApiKey,
   type ReadShareGroupStateResponse,
@@ -10,6 +11,7 @@ import {
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { BrokerCalls } from "../requests/broker-calls.ts";
 import type { Runtime } from "../runtime/runtime.ts";
+import { isBehindFence } from "./config-fence.ts";
 import type { HostedShare, ShareError, StateCall } from "./hosted-share.ts";
 
 /** The coordinator would respond to a retry in the same way. After any other error, the call is retried. */
@@ -45,11 +47,18 @@ export class StateChannel {
   readonly #runtime: Runtime;
   readonly #calls: BrokerCalls;
   readonly #coordinatorOf: (groupId: string) => NodeId | null;
+  readonly #image: () => MetadataImage;
   /** Each share partition is in at most one. */
   readonly #inFlight = new Set<Request>();
 
   /** `coordinatorOf` returns -1 if the coordinator is offline, and null if the cluster has no groups yet. */
-  constructor(runtime: Runtime, calls: BrokerCalls, coordinatorOf: (groupId: string) => NodeId | null) {
+  constructor(
+    runtime: Runtime,
+    calls: BrokerCalls,
+    coordinatorOf: (groupId: string) => NodeId | null,
+    image: () => MetadataImage,
+  ) {
+    this.#image = image;
     this.#runtime = runtime;
     this.#calls = calls;
     this.#coordinatorOf = coordinatorOf;
@@ -97,6 +106,8 @@ export class StateChannel {
 
   #finish(request: Request, response: Response | null): void {
     if (!this.#inFlight.delete(request)) return;
+    if (response && isBehindFence(response, this.#image(), request.groupId))
+      return request.calls.forEach(({ share }) => share.onCallFailed());
     const results = new Map<string, Result>();
     for (const { topicId, partitions } of response?.results ?? [])
       for (const result of partitions) results.set(partitionLogKey(topicId, result.partition), result);

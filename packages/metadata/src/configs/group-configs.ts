@@ -94,6 +94,11 @@ export const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 export const DEAD_LETTER_COPY = "errors.deadletterqueue.copy.record.enable";
 export const DEAD_LETTER_PRINCIPAL = "vitrine.share.dead.letter.principal";
 
+/** Job queues need values that Kafka's setting must reject. */
+function overrideOf(name: string, value: number, min: number, max: number): ConfigDef {
+  return int(`vitrine.${name}`, value, `If set, replaces ${name}, regardless of the broker's bounds.`, { min, max });
+}
+
 /** Settings that Kafka 4.3 does not have. They are described only if they are set (M88). */
 export const EXTRA_GROUP_CONFIGS: readonly ConfigDef[] = [
   flag(DEAD_LETTER_COPY, false, "Whether a dead letter includes the key, value and headers of the failed record."),
@@ -115,6 +120,9 @@ export const EXTRA_GROUP_CONFIGS: readonly ConfigDef[] = [
     "Delay after a record's first failed delivery, in milliseconds. It doubles with each further failure.",
     { min: 0, max: QUEUE_LIMITS.delayMaxMs },
   ),
+  overrideOf("share.delivery.count.limit", 5, 1, QUEUE_LIMITS.deliveriesMax),
+  overrideOf("share.partition.max.record.locks", 2_000, 1, QUEUE_LIMITS.inFlightMax),
+  overrideOf("share.record.lock.duration.ms", 30_000, QUEUE_LIMITS.lockMinMs, QUEUE_LIMITS.lockMaxMs),
   flag("vitrine.share.paused", false, "Whether the share group's deliveries are paused."),
 ];
 

@@ -1,0 +1,98 @@
+/** Finds the records whose producer has delayed them, and reports each once to the state machine (SH50, SH51). */
+import { MemoryHolds } from "@vitrine/core";
+import type { Batch } from "@vitrine/log";
+import { compressionOf, iterateRecords, ProtocolError } from "@vitrine/protocol";
+import { DELAY_HEADER, QUEUE_LIMITS } from "@vitrine/protocol/types";
+import { type InitialDelay, type Now, OPEN_RECORDS_MAX, type SharePartitionMachine } from "@vitrine/share-partition";
+import type { ReadBatch, ShareReader } from "./share-reader.ts";
+
+const HEADER_NAME = Buffer.from(DELAY_HEADER);
+/** Both bound the work of one turn. */
+const STEP_BYTES = 256 * 1024;
+const DECOMPRESSED_BYTES_MAX = 16 * 1024 * 1024;
+
+interface ScannedShare {
+  readonly reader: ShareReader;
+  readonly endOffset: number;
+  readonly readsCommitted: boolean;
+  readonly isRecompressed: boolean;
+  changed(): void;
+}
+
+export class DelayScanner {
+  readonly #share: ScannedShare;
+  readonly #machine: SharePartitionMachine;
+  readonly #now: () => Now;
+  #scannedOffset = 0;
+
+  constructor(share: ScannedShare, machine: SharePartitionMachine, now: () => Now) {
+    this.#share = share;
+    this.#machine = machine;
+    this.#now = now;
+  }
+
+  /** The state machine knows every delay below this offset. */
+  get nextOffset(): number {
+    return this.#machine.nextUnreadOffset(this.#scannedOffset);
+  }
+
+  /** `batches` are the result of a read from `from`. */
+  scan(from: number, batches: readonly ReadBatch[]): void {
+    const { nextOffset } = this;
+    // At the limit of open records, a read passes the unread ones, and none of them is acquired.
+    if (from > nextOffset) return;
+    const now = this.#now();
+    for (const { batch, kind, lastOffset } of batches) {
+      if (lastOffset < nextOffset) continue;
+      this.#scannedOffset = lastOffset + 1;
+      if (kind !== "data" || !this.#mayHaveDelays(batch)) continue;
+      for (const delay of delaysOf(batch, now.wallMs)) this.#machine.delayUnread(delay, now);
+      this.#share.changed();
+    }
+  }
+
+  /** One step towards the offset, ahead of the consumers. After "pending", the share partition's key is touched. */
+  scanAhead(endOffset: number): "pending" | "done" | "full" {
+    const { reader, endOffset: upTo, readsCommitted } = this.#share;
+    const [from, lastOffset] = [this.nextOffset, Math.min(endOffset, upTo) - 1];
+    if (from > lastOffset) return "done";
+    // Later delayed records must not use up the room of earlier waiting ones.
+    if (this.#machine.unreadRoom < OPEN_RECORDS_MAX / 2) return "full";
+    const holds = new MemoryHolds();
+    const batches = reader.read({ from, upTo, lastOffset, maxBytes: STEP_BYTES, readsCommitted }, holds);
+    if (typeof batches !== "string") this.scan(from, batches);
+    holds.release();
+    if (batches === "pending") return "pending";
+    // Without progress, the rest is unreadable or was removed by compaction.
+    if (this.nextOffset === from || this.nextOffset > lastOffset) return "done";
+    this.#share.changed();
+    return "pending";
+  }
+
+  /** The HTTP API does not compress, so a compressed batch can be its own only if the topic sets a codec. */
+  #mayHaveDelays({ bytes, facts }: Batch): boolean {
+    if (compressionOf(facts.attributes) !== "none") return this.#share.isRecompressed;
+    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).includes(HEADER_NAME);
+  }
+}
+
+function delaysOf({ bytes }: Batch, wallMs: number): InitialDelay[] {
+  const delays: { -readonly [Name in keyof InitialDelay]: number }[] = [];
+  try {
+    for (const { offset, timestampMs, headers } of iterateRecords(bytes, DECOMPRESSED_BYTES_MAX)) {
+      const value = headers.findLast(({ key }) => key === DELAY_HEADER)?.value;
+      const text = value ? Buffer.from(value).toString() : "";
+      if (!/^[1-9]\d{0,14}$/.test(text)) continue;
+      const availableAtMs = Math.ceil(
+        Math.max(1, Math.min(timestampMs + Number(text), wallMs + QUEUE_LIMITS.delayMaxMs)),
+      );
+      const last = delays.at(-1);
+      if (last?.lastOffset === offset - 1 && last.availableAtMs === availableAtMs) last.lastOffset = offset;
+      else delays.push({ firstOffset: offset, lastOffset: offset, availableAtMs });
+    }
+  } catch (error) {
+    // The consumer reports a batch that cannot be decoded.
+    if (!(error instanceof ProtocolError)) throw error;
+  }
+  return delays;
+}
