@@ -32,7 +32,7 @@ describe.concurrent("jobs", () => {
       return jobs;
     });
     expect(values((await Promise.all(workers)).flat()).toSorted()).toEqual(written.toSorted());
-    const settings = { dead_letter_topic: "first.dead", lock_ms: 30_000, paused: false };
+    const settings = { dead_letter_topic: "first.dead", backoff_ms: 1_000, lock_ms: 30_000, paused: false };
     await queueOf("first").expectState({ topics: ["first"], accepted: 40, lag: 0, oldest_age_ms: 0, settings });
   });
 
@@ -84,6 +84,30 @@ describe.concurrent("jobs", () => {
     expect(await queue.take(1)).toMatchObject([{ value: "v0", delivery_count: 3 }]);
   });
 
+  test("SH55 settings can move beyond the bounds of Kafka's configs and back", async () => {
+    const queue = await queueOf("unbounded").create({ max_deliveries: 1 });
+    await queue.expectState({ settings: { max_deliveries: 1 } });
+    for (const settings of [
+      { lock_ms: 300_000, max_deliveries: 25, max_in_flight: 5 },
+      { lock_ms: 20_000, max_deliveries: 3, max_in_flight: 500 },
+    ]) {
+      expect((await queue.call("PATCH", "", settings)).status).toBe(200);
+      await queue.expectState({ settings });
+    }
+  });
+
+  test("SH50 buffered and streamed writes can delay their jobs", async () => {
+    const queue = await queueOf("scheduled").create();
+    await produce(cluster, "scheduled", "later", "delay_ms=3600000");
+    await (
+      await cluster.fetch("/topics/scheduled/values?delay_ms=3600000&split=lines", { method: "POST", body: "a\nb" })
+    ).text();
+    await queue.expectState({ delayed: 3, waiting: 0 });
+    await produce(cluster, "scheduled", "soon", "delay_ms=200");
+    expect(await queue.take(1)).toMatchObject([{ value: "soon", delivery_count: 1 }]);
+    expect((await callJson(cluster, "POST", "/topics/scheduled/values?delay_ms=604800001", 1)).status).toBe(422);
+  });
+
   test("jobs that leave the log unprocessed are counted as lost", async () => {
     const queue = await filledQueue("lossy", 10);
     await queue.acceptAll(await queue.take(2));
@@ -122,7 +146,7 @@ describe.concurrent("jobs", () => {
     expect((await queue.call("DELETE")).status).toBe(404);
     expect(await queue.settle(next!, "accept")).toMatchObject(problem(410, "stale-receipt"));
     expect(await other!.take(1)).toMatchObject([{ value: "v0", delivery_count: 1 }]);
-    await queue.expectState({ settings: { max_deliveries: 5, dead_letter_topic: "purged.dead" } });
+    await queue.expectState({ settings: { max_deliveries: 10, dead_letter_topic: "purged.dead" } });
     await Promise.all([expectAudited("purge-queue", "purged"), expectAudited("delete-groups", "purged")]);
   });
 
@@ -130,8 +154,8 @@ describe.concurrent("jobs", () => {
     await createTopic(cluster, "taken_dead");
     await produce(cluster, "declared", "old");
     const queue = queueOf("declared");
-    const hint = expect.stringContaining("group.share.max.record.lock.duration.ms");
-    expect(await queue.call("PUT", "", { lock_ms: 3_000_000 })).toMatchObject({ status: 422, body: { hint } });
+    const detail = expect.stringContaining("43200000");
+    expect(await queue.call("PUT", "", { lock_ms: 43_200_001 })).toMatchObject({ status: 422, body: { detail } });
     expect((await queue.call("PUT", "", { dead_letter_topic: "declared" })).status).toBe(422);
     // Kafka rejects a topic name that differs from another only in "." and "_".
     expect((await queue.call("PUT", "", { dead_letter_topic: "taken.dead" })).status).toBe(422);

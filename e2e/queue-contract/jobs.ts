@@ -69,7 +69,9 @@ export function queueContract(served: () => Served, brokers: "vitrine" | "kafka"
     expect(await queue.call("DELETE")).toMatchObject({ status: 204 });
     expect(await queue.call("GET")).toMatchObject(problem(404, "unknown-queue"));
     expect(await queue.take(1)).toMatchObject([{ value: "v0", delivery_count: 1 }]);
-    await queue.expectState({ settings: { max_deliveries: 5, dead_letter_topic: "reused.dead" } });
+    await queue.expectState({
+      settings: { max_deliveries: brokers === "vitrine" ? 10 : 5, dead_letter_topic: "reused.dead" },
+    });
   });
 
   test("rejected and exhausted jobs become dead letters, and can be redriven", async () => {

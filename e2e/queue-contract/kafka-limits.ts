@@ -29,6 +29,7 @@ export function kafkaLimits(served: () => Served, bootstrapServers: () => string
       const expected = { status: 501, body: { detail: expect.stringContaining(reason), side_effects: "none" } };
       expect(await callJson(served(), method, `/queues/${path}`, body), path).toMatchObject(expected);
     }
+    expect((await callJson(served(), "POST", "/topics/never/values?delay_ms=5", 1)).status).toBe(501);
     expect((await served().fetch("/topics/never")).status).toBe(404);
     expect(await queue.call("PATCH", "", { lock_ms: 3_000_000 })).toMatchObject({ status: 422 });
     await queue.expectState({ lag: 1, waiting: null, oldest_age_ms: null, settings: { max_deliveries: 5 } });

@@ -24,11 +24,11 @@ const Reason = Type.String({ maxLength: 1_000, description: "stored with the job
 
 export const QueueSettings = Type.Object({
   lock_ms: Type.Integer({ minimum: 1_000, description: "how long a received job is locked" }),
-  max_deliveries: Type.Integer({ minimum: 2, description: "deliveries after which a job fails" }),
-  max_in_flight: Type.Integer({ minimum: 100, description: "locked jobs per partition" }),
+  max_deliveries: Type.Integer({ minimum: 1, description: "deliveries after which a job fails" }),
+  max_in_flight: Type.Integer({ minimum: 1, description: "locked jobs per partition" }),
   backoff_ms: Type.Integer({
     minimum: 0,
-    description: "delay before the second delivery; doubles with each further one",
+    description: "delay before the second delivery; doubles with each further one, plus up to 25% of jitter",
   }),
   backoff_max_ms: Type.Integer({ minimum: 0 }),
   dead_letter_topic: Nullable(TopicName),
@@ -51,7 +51,7 @@ export type CreateQueueBody = Static<typeof CreateQueueBody>;
 const JobCounts = {
   waiting: Count("jobs that can be received, counted in offsets"),
   in_flight: Count("locked jobs"),
-  delayed: Count("released jobs whose delay has not ended"),
+  delayed: Count("jobs whose delay has not ended"),
   accepted: Count("jobs accepted so far"),
   failed: Count("jobs rejected or out of deliveries so far"),
   lost: Count("offsets that retention removed before they were processed"),

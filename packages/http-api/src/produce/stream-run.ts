@@ -13,7 +13,7 @@ import { Latch } from "../latch.ts";
 import type { RequestContext } from "../options.ts";
 import { Submission, ReceiptBook } from "./receipts.ts";
 import type { ReceiptSink } from "./receipts.ts";
-import { partitionFor, type WriteOptions } from "./write-options.ts";
+import { partitionFor, withDelay, type WriteOptions } from "./write-options.ts";
 
 const PENDING_RECORDS_MAX = 200_000;
 
@@ -100,7 +100,7 @@ export class StreamRun<Piece> {
         if (run?.submission.partition !== partition) run = runs.get(partition);
         if (run === undefined) runs.set(partition, (run = { submission: new Submission(partition), records: [] }));
         this.#book.add(run.submission);
-        run.records.push(record);
+        run.records.push(withDelay(record, options));
       } catch (error) {
         const problem = foreseenProblem(error);
         if (problem === null) throw error;

@@ -11,7 +11,7 @@ import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
 import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
 import { ProblemError, problemOf } from "@vitrine/operations";
 import { rejectParameter } from "../http/query.ts";
-import { partitionFor } from "./write-options.ts";
+import { partitionFor, withDelay } from "./write-options.ts";
 import type { WriteOptions } from "./write-options.ts";
 
 export interface WholeWrite {
@@ -33,7 +33,7 @@ export async function produceWhole(producer: Producer, reply: FastifyReply, writ
   if (identity !== null) checkIdentity(identity, acks, byPartition.size);
   const check = recordCheck(topic);
   const sends = [...byPartition].map(async ([partition, group]) => {
-    const records = group.map(({ record }) => record);
+    const records = group.map(({ record }) => withDelay(record, options));
     const delivery = { topic, partition, acks, timeoutMs };
     const outcome = refusedBefore(records, check) ?? (await producer.send(delivery, records, identity));
     return { partition, group, records, outcome };

@@ -1,12 +1,13 @@
 /** Query parameters of the produce routes, and partition selection. */
 import type { TopicInfo } from "@vitrine/engine";
+import { DELAY_HEADER, QUEUE_LIMITS } from "@vitrine/protocol/types";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { SEPARATORS } from "../body/csv/csv-head.ts";
 import { fail, noPartition } from "@vitrine/kafka-client";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
-import type { Acks, Producer } from "@vitrine/kafka-client";
+import type { Acks, NewRecord, Producer } from "@vitrine/kafka-client";
 import { rejectAs } from "@vitrine/operations";
 
 export const WriteQuery = querySchema({
@@ -25,6 +26,11 @@ export const WriteQuery = querySchema({
   }),
   key: Type.String({
     description: "key for every record in the body, as UTF-8; for text/csv, the name of the key column",
+  }),
+  delay_ms: Type.Integer({
+    minimum: 0,
+    maximum: QUEUE_LIMITS.delayMaxMs,
+    description: "queues deliver each record this long after its timestamp; other consumers receive it at once",
   }),
   separator: Type.String({
     enum: Object.keys(SEPARATORS),
@@ -82,6 +88,7 @@ export interface WriteOptions {
   readonly timeoutMs: number;
   readonly partition: number | null;
   readonly key: Uint8Array | null;
+  readonly delayMs: number;
 }
 
 export function writeOptions(query: Static<typeof WriteQuery>): WriteOptions {
@@ -94,7 +101,14 @@ export function writeOptions(query: Static<typeof WriteQuery>): WriteOptions {
         : Math.min(TIMEOUT_MS_MAX, Math.max(1, durationMs(timeout) ?? TIMEOUT_MS_DEFAULT)),
     partition,
     key: key === undefined ? null : Buffer.from(key),
+    delayMs: query.delay_ms ?? 0,
   };
+}
+
+/** The header has a duration and not a time, so that the retry of an idempotent write has the same records. */
+export function withDelay(record: NewRecord, { delayMs }: WriteOptions): NewRecord {
+  if (delayMs === 0) return record;
+  return { ...record, headers: [...record.headers, { key: DELAY_HEADER, value: Buffer.from(String(delayMs)) }] };
 }
 
 /** The requested partition, else the key's as in the Java client, else the sticky one. */

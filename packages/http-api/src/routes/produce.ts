@@ -4,6 +4,7 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ProduceReply, ReceiptLine, RecordEnvelope } from "@vitrine/api";
+import { refuseWhereAttached } from "../access/attached.ts";
 import { onTopic } from "../access/permissions.ts";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
@@ -32,7 +33,7 @@ export function produceRoutes(app: FastifyInstance): void {
   const receipts = {
     ...replies(
       { 201: ProduceReply, 202: NO_CONTENT_SCHEMA, 207: ProduceReply },
-      [400, 403, 404, 409, 413, 415, 422, 429, 503, 504, 507],
+      [400, 403, 404, 409, 413, 415, 422, 429, 501, 503, 504, 507],
     ),
     200: {
       description:
@@ -89,6 +90,7 @@ type WriteRequest = FastifyRequest<{ Params: { topic: string; partition?: number
 
 function optionsOf(request: WriteRequest): WriteOptions {
   const options = writeOptions(request.query);
+  if (options.delayMs > 0) refuseWhereAttached(request.context.engine, "a job cannot be delayed");
   const { partition } = request.params;
   return partition === undefined ? options : { ...options, partition };
 }

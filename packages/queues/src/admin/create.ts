@@ -95,7 +95,9 @@ async function createQueue(store: QueueStore, queue: string, body: CreateQueueBo
   const defaultDeadLetterTopic = settingsOf(configs).dead_letter_topic ?? `${queue}.dead`;
   const { dead_letter_topic: deadLetterTopic = defaultDeadLetterTopic } = body;
   if (deadLetterTopic !== null) checkDeadLetterTopic(deadLetterTopic, [topic]);
-  const changes = [...missingDefaults(configs), ...changesOf({ ...body, dead_letter_topic: deadLetterTopic })];
+  const changes = [
+    ...new Map([...missingDefaults(admin, configs), ...changesOf({ ...body, dead_letter_topic: deadLetterTopic })]),
+  ];
   await store.validateConfigs(queue, changes);
   await store.checkStateTopic?.(queue);
 
@@ -103,7 +105,9 @@ async function createQueue(store: QueueStore, queue: string, body: CreateQueueBo
   const finish = async () => {
     if (deadLetterTopic !== null) await ensureDeadLetterTopic(admin, deadLetterTopic, [topic]);
     await store.writeConfigs(queue, changes, [topic]);
-    await store.initialize(queue, await logOffsets(admin, source, from));
+    await store.initialize(queue, await logOffsets(admin, source, from), () =>
+      restoreConfigs(store, queue, changes, topic),
+    );
     await restoreConfigs(store, queue, changes, topic);
     return readTarget(admin, queue);
   };
@@ -113,7 +117,7 @@ async function createQueue(store: QueueStore, queue: string, body: CreateQueueBo
 
 /** A concurrent deletion of an earlier queue of this name may have removed the configs (QU5). */
 async function restoreConfigs(store: QueueStore, queue: string, changes: ConfigChanges, topic: string): Promise<void> {
-  const missing = missingDefaults(await store.readConfigs(queue));
+  const missing = missingDefaults(store.admin, await store.readConfigs(queue));
   if (missing.length > 0) await store.writeConfigs(queue, [...new Map([...missing, ...changes])], [topic]);
 }
 

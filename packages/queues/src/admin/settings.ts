@@ -15,13 +15,26 @@ export const CONFIG_OF = {
 const FIELDS = Object.keys(CONFIG_OF) as (keyof QueueSettings)[];
 /** The broker configs `group.share.min.*` and `group.share.max.*` bound these. */
 const BOUNDED_FIELDS = ["lock_ms", "max_deliveries", "max_in_flight"] as const;
+/** On Vitrine's brokers, this config takes precedence and has wider bounds. */
+const overrideOf = (name: string) => `vitrine.${name}`;
+const OVERRIDES = BOUNDED_FIELDS.map((field) => overrideOf(CONFIG_OF[field]));
 export const COPY_RECORD = "errors.deadletterqueue.copy.record.enable";
 /** Unlike Kafka's defaults, these deliver every committed record and no other. */
 const CREATION_DEFAULTS: ConfigChanges = [
   ["share.auto.offset.reset", "earliest"],
   ["share.isolation.level", "read_committed"],
 ];
-export const QUEUE_CONFIGS = [...Object.values(CONFIG_OF), COPY_RECORD, ...CREATION_DEFAULTS.map(([name]) => name)];
+/** Nine retries, after 1 s to 256 s: a job outlasts an outage of eight minutes. */
+const RETRY_DEFAULTS: ConfigChanges = [
+  [CONFIG_OF.backoff_ms, "1000"],
+  [CONFIG_OF.max_deliveries, "10"],
+];
+export const QUEUE_CONFIGS = [
+  ...OVERRIDES,
+  ...Object.values(CONFIG_OF),
+  COPY_RECORD,
+  ...CREATION_DEFAULTS.map(([name]) => name),
+];
 
 /** The brokers describe Vitrine's own group configs only if they are set. */
 const BACKOFF_MAX_DEFAULT_MS = 900_000;
@@ -32,7 +45,9 @@ export function readConfigs(admin: Admin, queue: string, node?: number): Promise
 }
 
 export function settingsOf(configs: readonly Config[]): QueueSettings {
-  const valueOf = (field: keyof QueueSettings) => configs.find(({ name }) => name === CONFIG_OF[field])?.value;
+  const values = new Map(configs.map(({ name, value }) => [name, value]));
+  const valueOf = (field: keyof QueueSettings) =>
+    values.get(overrideOf(CONFIG_OF[field])) ?? values.get(CONFIG_OF[field]);
   return {
     lock_ms: Number(valueOf("lock_ms") ?? 30_000),
     max_deliveries: Number(valueOf("max_deliveries") ?? 5),
@@ -57,9 +72,38 @@ export function changesOf(settings: ChangeQueueBody): ConfigChanges {
 }
 
 /** The creation defaults for which the group has no config of its own. */
-export function missingDefaults(configs: readonly Config[]): ConfigChanges {
+export function missingDefaults({ engine }: Admin, configs: readonly Config[]): ConfigChanges {
   const own = ownConfigs(configs);
-  return CREATION_DEFAULTS.filter(([name]) => !own.has(name));
+  const missing = CREATION_DEFAULTS.filter(([name]) => !own.has(name));
+  // A queue whose topic is created again keeps its settings, and Apache Kafka has no backoff.
+  if (missing.length === 0 || engine.isAttached === true) return missing;
+  const configured = new Set(configs.filter(({ source }) => source !== "DEFAULT_CONFIG").map(({ name }) => name));
+  return [...missing, ...RETRY_DEFAULTS.filter(([name]) => !configured.has(name) && !own.has(overrideOf(name)))];
+}
+
+/**
+ * Moves the values that Kafka's configs reject to their overrides. The others stay where Kafka's tools and the brokers
+ * of earlier releases find them.
+ */
+export async function withOverrides(admin: Admin, queue: string, changes: ConfigChanges): Promise<ConfigChanges> {
+  const bounded = changes.filter(([name, value]) => value !== null && OVERRIDES.includes(overrideOf(name)));
+  if (bounded.length === 0) return changes;
+  const errorPrefix = `the settings of queue ${queue} cannot be changed`;
+  const result = new Map(changes);
+  const isValid = (change: ConfigChanges[number]) =>
+    admin.alterConfigs([{ type: "group", name: queue, changes: [change], errorPrefix }], { validateOnly: true }).then(
+      () => true,
+      (error: unknown) => {
+        if (error instanceof KafkaError && error.failure.error === "INVALID_CONFIG") return false;
+        throw error;
+      },
+    );
+  for (const [name, value] of bounded) {
+    if (!(await isValid([name, value]))) result.set(name, null).set(overrideOf(name), value);
+    // The controller of an earlier release does not know the override.
+    else if (await isValid([overrideOf(name), null])) result.set(overrideOf(name), null);
+  }
+  return [...result];
 }
 
 /** The changes that remove every queue config of the group. */
@@ -104,7 +148,9 @@ function explainBounds(error: unknown): never {
   return refuse({
     ...problemOf(error.failure),
     status: 422,
-    hint: `the broker settings group.share.min.${suffix} and group.share.max.${suffix} bound ${field}${perJob}`,
+    hint: message.includes(overrideOf(CONFIG_OF[field]))
+      ? `use a value within the range; during an upgrade, first restart all controllers`
+      : `the broker settings group.share.min.${suffix} and group.share.max.${suffix} bound ${field}${perJob}`,
     errors: [{ pointer: `/${field}`, detail: message }],
   });
 }

@@ -1,6 +1,6 @@
 /** The steps of administration that differ between Vitrine's brokers and Apache Kafka. */
 import { type Admin, type Config, type ConfigChanges, type NewShareOffset, retry } from "@vitrine/kafka-client";
-import { QUEUE_CONFIGS, readConfigs, writeConfigs } from "./settings.ts";
+import { QUEUE_CONFIGS, readConfigs, withOverrides, writeConfigs } from "./settings.ts";
 
 const RETRY_MS = 10_000;
 
@@ -15,8 +15,8 @@ export interface QueueStore {
   writeConfigs(queue: string, changes: ConfigChanges, topics: readonly string[]): Promise<void>;
   /** Fails if the cluster cannot store the state of share groups. */
   checkStateTopic?(queue: string): Promise<void>;
-  /** Sets the start offsets, unless the group has some (QU2). */
-  initialize(queue: string, offsets: readonly NewShareOffset[]): Promise<void>;
+  /** Sets the start offsets, unless the group has some (QU2). `restoreConfigs` may be called before a retry. */
+  initialize(queue: string, offsets: readonly NewShareOffset[], restoreConfigs: () => Promise<void>): Promise<void>;
   /** Runs a change that needs a group without members and invalidates all receipts. It may be called repeatedly. */
   whileEmpty<Result>(queue: string, change: () => Promise<Result>): Promise<Result>;
 }
@@ -26,11 +26,18 @@ export function nativeStore(admin: Admin): QueueStore {
     admin,
     readConfigs: (queue) => readConfigs(admin, queue),
     listConfigs: (queues) => admin.describeGroupConfigs(queues, QUEUE_CONFIGS),
-    validateConfigs: (queue, changes) => writeConfigs(admin, queue, changes, { validateOnly: true }),
-    writeConfigs: (queue, changes) => writeConfigs(admin, queue, changes),
-    // The coordinator may not know a new topic yet.
-    initialize: (queue, offsets) =>
-      retry(() => admin.alterShareOffsets(queue, offsets, { onlyIfAbsent: true }), { timeoutMs: RETRY_MS }),
+    validateConfigs: async (queue, changes) =>
+      writeConfigs(admin, queue, await withOverrides(admin, queue, changes), { validateOnly: true }),
+    writeConfigs: async (queue, changes) => writeConfigs(admin, queue, await withOverrides(admin, queue, changes)),
+    // The coordinator may not know a new topic yet. It also waits for the configs, which a deletion may have removed.
+    initialize: (queue, offsets, restoreConfigs) => {
+      let attempts = 0;
+      const attempt = async () => {
+        if (attempts++ > 0) await restoreConfigs();
+        await admin.alterShareOffsets(queue, offsets, { onlyIfAbsent: true });
+      };
+      return retry(attempt, { timeoutMs: RETRY_MS });
+    },
     whileEmpty: (_queue, change) => change(),
   };
 }

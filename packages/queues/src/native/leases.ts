@@ -18,6 +18,7 @@ import {
 } from "@vitrine/protocol/types";
 import type { ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { acquiredOffsets } from "./acquired-records.ts";
+import { confirmLocks } from "./confirm-locks.ts";
 import { callLeader, errorIn, keyOf, type LeaderError, type SourcePartition } from "./leader-call.ts";
 import { decodeReceipt, encodeReceipt } from "./receipt.ts";
 import type { Settler } from "./settler.ts";
@@ -169,8 +170,16 @@ export class Leases {
       if (data === undefined) continue;
       const [error, fetched] = [errorIn(data), tagJson(data, QUEUE_TAG) as QueueFetched | null];
       if (error !== null) errors.push({ ...error, at });
-      else if (fetched !== null) rows.push({ at, data, stateEpoch: fetched.stateEpoch });
+      else if (fetched !== null) rows.push({ ...fetched, at, data });
     }
+    const extension = { type: "extend", lockMs: tag.type === "receive" ? tag.lockMs : null } as const;
+    const confirm = async ({ at: { topicId, partition }, data, stateEpoch }: Fetched["rows"][number]) => {
+      const lease = { topicId, partition, leaseId: terms.memberId as Uuid, stateEpoch };
+      data.acquiredRecords = await confirmLocks(data.acquiredRecords, (offset, deliveryCount) =>
+        this.#settler.settle(this.#queue, { ...lease, offset, deliveryCount }, extension),
+      );
+    };
+    await Promise.all(rows.filter(({ isUnconfirmed }) => isUnconfirmed).map(confirm));
     return { rows, errors, lockMs: result.body.acquisitionLockTimeoutMs };
   }
 }
