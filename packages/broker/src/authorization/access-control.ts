@@ -1,6 +1,6 @@
 /** A node's authorizer, which follows the ACLs in its metadata image, and its log of denials. */
 import { aclText, ANONYMOUS, isBlocked, isNode, NODE_PRINCIPAL, type Principal, principalText } from "@vitrine/core";
-import { type MetadataImage, storedUserStates, userStateOf } from "@vitrine/metadata";
+import { configOf, DEAD_LETTER_TOPIC, type MetadataImage, storedUserStates, userStateOf } from "@vitrine/metadata";
 import { Authorizer, type AuthorizerSettings, DenialLog, type DeniedOperation } from "@vitrine/security";
 import type { Runtime } from "../runtime/runtime.ts";
 import { authorizerSettings, hasAuthorizer } from "./authorizer-settings.ts";
@@ -40,6 +40,12 @@ export class AccessControl {
   of(principal: Principal, apiKey: number): RequestAccess | null {
     if (!this.isEnabled || (isNode(principal) && principal.scope === undefined)) return null;
     return new RequestAccess(this, principal, apiKey);
+  }
+
+  /** The queue whose redrives use this group (BA15); null for any other group. */
+  queueOfHiddenGroup(groupId: string): string | null {
+    const queue = groupId.replace(/\.redrive(?:\.lock)?$/, "");
+    return queue !== groupId && configOf(this.#image(), "group", queue).get(DEAD_LETTER_TOPIC) ? queue : null;
   }
 
   warnAboutSettings(): void {

@@ -15,6 +15,7 @@ const RECORDED_DENIALS_MAX = 20;
 
 interface AccessSource {
   readonly authorizer: Authorizer;
+  queueOfHiddenGroup(groupId: string): string | null;
   recordDenial(denied: DeniedOperation, request: string): void;
 }
 
@@ -41,7 +42,7 @@ export class RequestAccess {
 
   /** For a check that filters a list, fills a field or has an alternative. It records no denial (BA4). */
   allows(operation: AclOperation, type: AclResourceType, name = CLUSTER_RESOURCE): boolean {
-    return this.#source.authorizer.allows(this.#principal, operation, type, name);
+    return this.#decide(operation, type, name).isAllowed;
   }
 
   allowsAny(operation: AclOperation, type: AclResourceType): boolean {
@@ -50,7 +51,7 @@ export class RequestAccess {
 
   /** For a check that rejects the request or one of its items. It records the denial (BA4). */
   check(operation: AclOperation, type: AclResourceType, name = CLUSTER_RESOURCE): boolean {
-    const decision = this.#source.authorizer.decide(this.#principal, operation, type, name);
+    const decision = this.#decide(operation, type, name);
     if (!decision.isAllowed) this.#record(operation, type, name, decision);
     return decision.isAllowed;
   }
@@ -86,6 +87,19 @@ export class RequestAccess {
   message(operation: AclOperation, type: AclResourceType): string {
     const resource = type === "CLUSTER" ? "the cluster" : `this ${type.toLowerCase().replace("_", " ")}`;
     return `${this.principalText} is not authorized: this needs the ${operation} permission on ${resource}`;
+  }
+
+  #decide(operation: AclOperation, type: AclResourceType, name: string): Decision {
+    const { authorizer } = this.#source;
+    const own = authorizer.decide(this.#principal, operation, type, name);
+    if (type !== "GROUP" || (own.reason !== "no-acl" && own.reason !== "token-scope")) return own;
+    const queue = this.#source.queueOfHiddenGroup(name);
+    if (queue === null) return own;
+    // BA15. A token's scope is checked first, and would mask a DENY for its owner.
+    const { scope: _scope, ...owner } = this.#principal;
+    const unscoped = authorizer.decide(owner, operation, type, name);
+    if (!unscoped.isAllowed && unscoped.reason !== "no-acl") return unscoped;
+    return authorizer.decide(this.#principal, operation, type, queue);
   }
 
   #record(operation: AclOperation, resourceType: AclResourceType, resourceName: string, decision: Decision): void {
