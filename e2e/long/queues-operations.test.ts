@@ -33,7 +33,7 @@ describeWith(installed("curl"), "queues.md", () => {
   });
 });
 
-test("groups describe shows a queue's job counts", async () => {
+test("groups describe shows a queue's job counts, and groups alter changes its settings", async () => {
   const queue = await queueWithJobs("shown", ["a", "b", "c", "d"]);
   await queue.acceptAll((await queue.take(3)).slice(0, 1));
   const args = ["groups", "describe", "shown", "--url", cluster.url];
@@ -43,6 +43,8 @@ test("groups describe shows a queue's job counts", async () => {
   await expect
     .poll(async () => JSON.parse((await run([...args, "--json"])).stdout) as unknown, pollOptions)
     .toMatchObject({ type: "share", in_flight: 2, dead: 0 });
+  const alter = ["groups", "alter", "shown", "--set", "max_deliveries=7", "--set", "paused=true", "--url", cluster.url];
+  expect((await run(alter)).stdout).toMatch(/^max_deliveries +7$/m);
 });
 
 test("a move names the queues of its topics, and one created from the latest offsets repeats no job", async () => {

@@ -7,6 +7,10 @@ import { table } from "./terminal-text.ts";
 const COUNTS = ["lag", "waiting", "in_flight", "delayed", "accepted", "failed", "lost"] as const;
 const HEADINGS = COUNTS.map((count) => count.toUpperCase().replace("_", "-"));
 
+export function settingRows({ settings }: QueueDetail): string[][] {
+  return Object.entries(settings).map(([name, value]) => [name, String(value)]);
+}
+
 export async function describeQueue(api: ClusterApi, group: GroupDetail, options: CommonOptions): Promise<void> {
   const queue = await api.json<QueueDetail>("GET", `/queues/${pathSegment(group.group, "group")}`);
   const sections = [
@@ -29,6 +33,7 @@ export async function describeQueue(api: ClusterApi, group: GroupDetail, options
         ...COUNTS.map((count) => row[count]),
       ]),
     ],
+    [["SETTING", "VALUE"], ...settingRows(queue)],
     [["CONSUMER-ID", "CLIENT-ID", "HOST"], ...queue.members.map((row) => [row.member_id, row.client_id, row.host])],
   ];
   const text = sections.filter((rows) => rows.length > 1).map(table);

@@ -111,6 +111,11 @@ function defineGroups(groups: Command): void {
   dataCommand(groups, "describe <group>", "show a group's members, committed offsets and lag").action(
     (group, options) => run(options, async (api) => (await load()).describeGroup(api, group, options)),
   );
+  dataCommand(groups, "alter <queue>", "change the settings of a queue")
+    .requiredOption("--set <name=value>", "a setting, such as max_deliveries=25; repeatable", pairs(/=/))
+    .action((queue, options) =>
+      run(options, async (api) => (await import("../alter-queue.ts")).alterQueue(api, queue, options)),
+    );
   dataCommand(groups, "reset <group>", "change the committed offsets of a group that has no active members")
     .option("--to <position>", "earliest, latest, an offset, an ISO 8601 time, or a duration before now such as 15m")
     .addOption(
