@@ -93,6 +93,24 @@ test("GC121 GC122 GC123 pages match the model after any update, compaction, rewr
   }
 });
 
+test("GC125 lowering the start offset reopens only the named offsets, even if the append is cut off", () => {
+  const random = seededRandom(1);
+  const below = (bound: number) => randomBelow(random, bound);
+  const stored = replayed([]);
+  let log = run(stored, stored.reset(1, 200));
+  for (let step = 0; step < 40; step++) {
+    log.push(...run(stored, stored.update({ ...randomUpdate(below, stored), startOffset: 200 + step }, 0)));
+    const before = stored.state;
+    const startOffset = before.startOffset - 1 - below(60);
+    const model = paint(new Map(), [range(startOffset, before.startOffset - 1), ...before.ranges]);
+    const records = run(stored, stored.update(next(before, { startOffset, ranges: [delayed(startOffset)] }), 0));
+    expect(textOf(paint(new Map(), replayed([...log, records[0]!]).state.ranges))).toBe(textOf(model));
+    log = compacted([...log, ...records]);
+    expect(textOf(paint(new Map(), stored.state.ranges))).toBe(textOf(paint(model, [delayed(startOffset)])));
+    expect(replayed(log).state).toEqual({ ...stored.state, startOffset });
+  }
+});
+
 test("GC122 a partly appended deletion leaves no state, and it can be completed or overwritten", () => {
   const stored = replayed([]);
   const log = run(stored, stored.reset(1, 0));

@@ -29,3 +29,4 @@ export * from "./records/read.ts";
 export * from "./records/transaction-records.ts";
 export * from "./records/validate.ts";
 export type { RecordProblem } from "./records/walk.ts";
+export { isForOtherQueues, type QueueOfTopic, recordForQueue, redriveHeader } from "./records/redriven-copy.ts";

@@ -20,6 +20,9 @@ export const QUEUE_LIMITS = {
 /** A record header: queues deliver the record no earlier than this many milliseconds after its timestamp. */
 export const DELAY_HEADER = "vitrine-delay-ms";
 
+/** On an ApiVersions request: a broker echoes it if it supports the actions "reopen" and "run_now". */
+export const JOB_CONTROL = "job_control";
+
 /** On a ShareFetch request. */
 export type QueueFetch =
   /**
@@ -40,6 +43,8 @@ export interface QueueFetched {
 
 export type SettleAction =
   | { readonly type: "accept" }
+  /** Makes a complete record available again (SP80). It needs no receipt, so only the settlement's offset is used. */
+  | { readonly type: "reopen" }
   /** `delayMs` null: the group's backoff. */
   | { readonly type: "release"; readonly delayMs: number | null; readonly reason: string | null }
   | { readonly type: "reject"; readonly reason: string | null }

@@ -5,6 +5,7 @@ import { runNow } from "./delays.ts";
 import { ARCHIVING_RUNS_MAX, DELIVERY_COUNT_MAX, RUNS_MAX } from "./limits.ts";
 import { recordState } from "./record-state.ts";
 import { REJECTED, RELEASED, type Records } from "./records.ts";
+import { reopen } from "./reopen.ts";
 import type { Acquirer, Now } from "./types.ts";
 
 const OK: SettleResult = { status: "ok" };
@@ -28,6 +29,7 @@ function hasOutcome(
     case "release":
       return failedDelivery === deliveryCount;
     case "run_now":
+    case "reopen":
     case "extend":
     case "return":
       return false;
@@ -40,6 +42,7 @@ export function settle(records: Records, settlement: Settlement, endOffset: numb
   const { runs, settings } = records;
   const { offset, leaseId, deliveryCount, action } = settlement;
   if (action.type === "run_now") return runNow(records, offset, endOffset, now);
+  if (action.type === "reopen") return reopen(records, offset, endOffset, now);
   if (settlement.stateEpoch !== records.stateEpoch) return STALE;
   if (offset < 0 || offset >= Math.max(endOffset, runs.endOffset)) return STALE;
   if (deliveryCount < 1 || deliveryCount > DELIVERY_COUNT_MAX) return STALE;

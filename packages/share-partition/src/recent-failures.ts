@@ -14,7 +14,7 @@ export class RecentFailures {
 
   add({ firstOffset, lastOffset }: Span, deliveryCount: number): void {
     const oldest = this.#ring[this.#next];
-    if (oldest) this.#byOffset.delete(oldest);
+    if (oldest && this.#at(oldest.firstOffset) === oldest) this.#byOffset.delete(oldest);
     const failure = { firstOffset, lastOffset, deliveryCount };
     this.#byOffset.add(failure);
     this.#ring[this.#next] = failure;
@@ -23,7 +23,17 @@ export class RecentFailures {
 
   /** The delivery that failed the record; null if the record is not known to have failed. */
   deliveryCountOf(offset: number): number | null {
+    return this.#at(offset)?.deliveryCount ?? null;
+  }
+
+  /** Drops the range that contains the offset, which may fail again. */
+  forget(offset: number): void {
+    const failure = this.#at(offset);
+    if (failure) this.#byOffset.delete(failure);
+  }
+
+  #at(offset: number): Failure | null {
     const failure = this.#byOffset.find(({ lastOffset }) => lastOffset >= offset);
-    return failure && failure.firstOffset <= offset ? failure.deliveryCount : null;
+    return failure && failure.firstOffset <= offset ? failure : null;
   }
 }

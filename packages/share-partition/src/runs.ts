@@ -1,5 +1,5 @@
 import { invariant } from "@vitrine/core";
-import { isSameState, lengthOf, type RecordState, type Span, UNREAD } from "./record-state.ts";
+import { COMPLETE, isSameState, lengthOf, type RecordState, type Span, UNREAD } from "./record-state.ts";
 import { SortedSet } from "./sorted-set.ts";
 
 /** Consecutive offsets in one state. */
@@ -133,6 +133,12 @@ export class Runs {
 
     if (state.phase === "complete" && firstOffset === this.#startOffset) this.#startOffset = lastOffset + 1;
     else this.#add(firstOffset, lastOffset, state, isChanged);
+  }
+
+  /** Moves the start offset back over complete records. The caller must then change the state of the first one. */
+  rewind(startOffset: number): void {
+    this.#add(startOffset, this.#startOffset - 1, COMPLETE, true);
+    this.#startOffset = startOffset;
   }
 
   /** The runs with stored changes since the last call, ascending. */

@@ -11,6 +11,7 @@ import { errorCode } from "@vitrine/core";
 import { SUPPORTED_FEATURES } from "@vitrine/metadata";
 import {
   CLIENT_ADVERTISED,
+  JOB_CONTROL,
   jsonTag,
   newApiVersionsResponse,
   PEER_ADVERTISED,
@@ -48,6 +49,7 @@ export const apiVersions: Handler = (parts, request, from, reply) => {
       minVersionLevel: level,
       maxVersionLevel: level,
     }));
+  const probe = tagJson(body, QUEUE_TAG);
   reply(
     newApiVersionsResponse({
       apiKeys,
@@ -56,7 +58,7 @@ export const apiVersions: Handler = (parts, request, from, reply) => {
         .map(([name, { min, max }]) => ({ name, minVersion: min, maxVersion: max })),
       finalizedFeatures,
       finalizedFeaturesEpoch: image.offset,
-      ...(tagJson(body, QUEUE_TAG) === true && { unknownTags: [jsonTag(QUEUE_TAG, true)] }),
+      ...((probe === true || probe === JOB_CONTROL) && { unknownTags: [jsonTag(QUEUE_TAG, probe)] }),
     }),
   );
 };

@@ -4,6 +4,7 @@ import type { Batch } from "@vitrine/log";
 import type { AcquiredRange, Acquirer, SharePartitionMachine } from "@vitrine/share-partition";
 import type { Outcome } from "./acknowledgements.ts";
 import { type HostedShare, nowOf } from "./hosted-share.ts";
+import { hideForeignCopies } from "./redriven-copies.ts";
 import type { ReadBatch, ShareRead } from "./share-reader.ts";
 import { openSlot, type ShareRequest, type ShareSlot } from "./share-request.ts";
 import type { TopicIdPartition } from "./share-sessions.ts";
@@ -158,7 +159,8 @@ export class Acquisition {
       if (!first || (this.sizeBytes > 0 && !isSent(slot, first) && first.bytes.byteLength > maxBytes)) return "done";
       if (acquirer.type === "lease" || share.settings.isQueue) share.delays!.scan(from, batches);
       const hasOtherRecords = this.recordCount > 0;
-      const acquisition = { acquirer, maxRecords, fetchOffset: from, batches, hasOtherRecords };
+      const visible = hideForeignCopies(batches, { queue: this.#asked.groupId, topicId: slot.at.topicId });
+      const acquisition = { acquirer, maxRecords, fetchOffset: from, batches: visible, hasOtherRecords };
       const ranges = machine.acquire(acquisition, nowOf(this.#asked.parts.runtime));
       if (ranges.length === 0 && this.nextOffset(slot) === from) return "done";
       share.changed();

@@ -79,6 +79,7 @@ function settlementOf({ offset, leaseId, deliveryCount, stateEpoch, action: valu
 
 function actionOf({ type, delayMs, reason, lockMs }: Fields): SettleAction | string {
   switch (type) {
+    case "reopen":
     case "accept":
     case "run_now":
     case "return":

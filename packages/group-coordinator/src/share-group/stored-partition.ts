@@ -93,6 +93,8 @@ export class StoredPartition {
 
   /** Only the last page has the new sequence, so a retry completes an update that was only partly appended. */
   *update({ ranges, sequence, startOffset, totals }: ShareStateUpdate, leaderEpoch: number): Records {
+    if (startOffset < this.header.startOffset && ranges[0]?.firstOffset === startOffset)
+      yield* this.#rewind(startOffset);
     const before = { ...this.header, leaderEpoch };
     let from = 0;
     for (; from + PAGE_RANGES < ranges.length; from += PAGE_RANGES)
@@ -109,6 +111,13 @@ export class StoredPartition {
 
   get #index(): PageIndex {
     return (this.#builtIndex ??= new PageIndex(this.#pages));
+  }
+
+  /** GC125 */
+  *#rewind(startOffset: number): Records {
+    const span = { firstOffset: startOffset, lastOffset: this.header.startOffset - 1 };
+    const passed = { ...span, state: "complete", deliveryCount: 0, availableAtMs: 0, reason: null } as const;
+    yield* this.#writePage({ ...this.header, startOffset }, [passed]);
   }
 
   *#replaceAll(header: Header): Records {
