@@ -8,6 +8,7 @@ import { createTopic, describeTopic, produce } from "../fixtures/topics.ts";
 import { queueContract } from "../queue-contract/jobs.ts";
 import { problem, queuesAt, values } from "../queue-contract/queues-at.ts";
 import { redriveContract } from "../queue-contract/redrive.ts";
+import { singleJobContract } from "../queue-contract/single-jobs.ts";
 
 let cluster: RunningCluster;
 beforeAll(async () => {
@@ -22,6 +23,7 @@ const SPREAD = { assignments: { 0: [1, 2, 3], 1: [2, 3, 1], 2: [3, 1, 2] } };
 describe.concurrent("jobs", () => {
   queueContract(() => cluster, "vitrine");
   redriveContract(() => cluster);
+  singleJobContract(() => cluster);
 
   test("QU2 QU3 QU6 concurrent first receives at every process create the queue once, and share its jobs", async () => {
     await createTopic(cluster, "first", SPREAD);

@@ -7,7 +7,7 @@ import { eventuallyMatches, type QueueClient } from "../fixtures/queue-client.ts
 import { produce, valuesOf } from "../fixtures/topics.ts";
 import { problem, queuesAt, values } from "./queues-at.ts";
 
-async function rejectAll(queue: QueueClient, count: number): Promise<Job[]> {
+export async function rejectAll(queue: QueueClient, count: number): Promise<Job[]> {
   const jobs = await queue.take(count);
   const acknowledgements = jobs.map(({ receipt }) => ({ receipt, action: "reject" }));
   const results = jobs.map(({ receipt }) => ({ receipt, ok: true }));
@@ -49,6 +49,19 @@ export function redriveContract(served: () => Served): void {
     const rejected = await rejectAll(queue, 4);
     expect((await queue.call("POST", "/redrive")).body).toEqual({ redriven: 4, remaining: 0, skipped: [] });
     expect(contents(await queue.take(4))).toEqual(contents(rejected));
+  });
+
+  test("QD6 another queue of the topic skips the copies, also in a compressed batch", async () => {
+    const topic = { partitions: 1, config: { "compression.type": "gzip" } };
+    expect((await callJson(served(), "PUT", "/topics/ordered", topic)).status).toBe(201);
+    const mail = await filledQueue("ordered", 2);
+    const charge = await queueOf("ordered-charge").create({ topic: "ordered" });
+    await charge.acceptAll(await charge.take(2));
+    await rejectAll(mail, 2);
+    expect((await mail.call("POST", "/redrive")).body).toMatchObject({ redriven: 2 });
+    await produce(served(), "ordered", "later");
+    expect((await charge.take(1))[0]!.offset).toBe(4);
+    expect((await mail.take(3)).map(({ offset }) => offset)).toEqual([2, 3, 4]);
   });
 
   test("QD1 QD4 other records are ignored, and a dead letter that cannot return is skipped with the reason", async () => {

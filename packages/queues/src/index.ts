@@ -4,6 +4,8 @@ export type * from "./backend.ts";
 export { countDeadJobs } from "./dead-letters/count.ts";
 export type { DeadLetter } from "./dead-letters/headers.ts";
 export { listDeadJobs } from "./dead-letters/list.ts";
+export { discardDeadJob, retryDeadJob } from "./dead-letters/one-job.ts";
+export { unknownDeadJob } from "./dead-letters/problems.ts";
 export { type DeadLetterTarget, redriveGroup } from "./dead-letters/progress.ts";
 export { redriveDeadJobs } from "./dead-letters/redrive.ts";
 export { unknownQueue } from "./problems.ts";

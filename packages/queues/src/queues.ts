@@ -19,7 +19,11 @@ import { settingsOf } from "./admin/settings.ts";
 import type { QueueStore } from "./admin/store.ts";
 import type { QueueTarget, ReceivedJob, ReceiveOptions } from "./backend.ts";
 import { BackendChoice } from "./backend-choice.ts";
+import type { JobSource } from "./dead-letters/headers.ts";
 import type { DeadLetterTarget } from "./dead-letters/progress.ts";
+import { unsupported } from "./kafka/problems.ts";
+import { JobControl } from "./native/job-control.ts";
+import { NativeBackend } from "./native/native-backend.ts";
 import { unknownQueue } from "./problems.ts";
 import { readTarget, StaleTargetError, TargetCache } from "./targets.ts";
 
@@ -89,6 +93,17 @@ export class Queues {
 
   async openJobs(queue: string, state: OpenJob["state"], max: number): Promise<readonly OpenJob[]> {
     return (await this.#choice.get()).backend.openJobs(await this.#existing(queue), state, max);
+  }
+
+  /** Fails with 501 unless every broker can change single jobs (QD9). */
+  async jobControl(): Promise<JobControl> {
+    if ((await this.#choice.get()).backend instanceof NativeBackend) return JobControl.open(this.#admin.engine);
+    const hint = "POST /queues/QUEUE/redrive without a mode copies the dead jobs back to their topic";
+    return refuse(unsupported("Apache Kafka cannot change the state of single jobs", hint));
+  }
+
+  async runNow(queue: string, job: JobSource): Promise<void> {
+    await (await this.jobControl()).runNow(await this.#existing(queue), job);
   }
 
   /** Null if the queue has no dead-letter topic. */

@@ -171,10 +171,13 @@ export type DeadJobList = Static<typeof DeadJobList>;
 export const PurgeReply = Type.Object({ purged: Count("jobs that were not complete, counted in offsets") });
 export type PurgeReply = Static<typeof PurgeReply>;
 
-/** Response of `POST /queues/{queue}/redrive?max=`. */
+/** Response of `POST /queues/{queue}/redrive?max=&mode=`. */
 export const RedriveReply = Type.Object({
   redriven: Type.Integer({ minimum: 0 }),
   remaining: Type.Integer({ minimum: 0 }),
+  needs_copy: Type.Optional(
+    Type.Integer({ minimum: 1, description: "remaining jobs that are no longer in their topic, and need mode=copy" }),
+  ),
   skipped: Type.Array(Type.Object({ partition: PartitionSchema, offset: OffsetSchema, reason: Type.String() }), {
     description:
       "dead letters that cannot be redriven; they stay in the dead-letter topic, and no longer count as dead",

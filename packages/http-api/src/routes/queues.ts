@@ -3,8 +3,10 @@ import {
   ChangeQueueBody,
   CreateQueueBody,
   DeadJobList,
+  OffsetSchema,
   type OpenJob,
   OpenJobList,
+  PartitionSchema,
   PurgeReply,
   QueueDetail,
   QueueList,
@@ -12,7 +14,14 @@ import {
 } from "@vitrine/api";
 import { refuse, withSideEffects } from "@vitrine/operations";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";
-import { listDeadJobs, redriveDeadJobs, unknownQueue } from "@vitrine/queues";
+import {
+  discardDeadJob,
+  listDeadJobs,
+  redriveDeadJobs,
+  retryDeadJob,
+  unknownDeadJob,
+  unknownQueue,
+} from "@vitrine/queues";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import Type from "typebox";
 import { authorizeTopics, onQueue } from "../access/permissions.ts";
@@ -37,6 +46,8 @@ export const QueueParams = Type.Object({
   }),
 });
 
+const REDRIVE_PERMISSIONS =
+  "Needs READ on the dead-letter topic, and READ (in_place) or WRITE (copy) on the queue's topics.";
 const LISTED_DEFAULT = 100;
 const REDRIVEN_DEFAULT = 1_000;
 const Listed = Type.Integer({
@@ -53,7 +64,14 @@ const OpenJobsQuery = querySchema({
   max: Listed,
 });
 const DeadQuery = querySchema({ max: Listed, value_format: ReadQuery.properties.value_format });
+const Mode = (byDefault: string) =>
+  Type.String({
+    enum: ["in_place", "copy"],
+    description: `in_place delivers the original record again, and copy appends a new one; default ${byDefault}`,
+  });
+const JobParams = Type.Object({ ...QueueParams.properties, partition: PartitionSchema, offset: OffsetSchema });
 const RedriveQuery = querySchema({
+  mode: Mode("copy"),
   max: Type.Integer({
     minimum: 1,
     maximum: 10_000,
@@ -176,6 +194,7 @@ export function queueRoutes(app: FastifyInstance, context: HttpContext): void {
   });
 
   deadLetterRoutes(app, idleMs);
+  singleJobRoutes(app, idleMs);
 }
 
 function deadLetterRoutes(app: FastifyInstance, idleMs: number): void {
@@ -184,7 +203,7 @@ function deadLetterRoutes(app: FastifyInstance, idleMs: number): void {
     operationId: "listDeadJobs",
     permission: onQueue("DESCRIBE", "DESCRIBE_CONFIGS"),
     summary: "List failed jobs that have not been redriven, with the reason",
-    description: "Needs READ on the dead-letter topic, and DESCRIBE on the group QUEUE.redrive.",
+    description: "Needs READ on the dead-letter topic.",
     params: QueueParams,
     querystring: DeadQuery,
     response: replies({ 200: DeadJobList }, [404, 409, 422, 501, 503]),
@@ -201,24 +220,81 @@ function deadLetterRoutes(app: FastifyInstance, idleMs: number): void {
     tags: ["queues"],
     operationId: "redriveJobs",
     permission: onQueue("READ", "DESCRIBE_CONFIGS"),
-    summary: "Copy failed jobs back to their topic, oldest first",
-    description:
-      "Needs READ on the dead-letter topic and on the groups QUEUE.redrive and QUEUE.redrive.lock, and WRITE on " +
-      "the queue's topics.",
+    summary: "Return failed jobs to the queue, oldest first; the topic's other queues do not receive them",
+    description: REDRIVE_PERMISSIONS,
     params: QueueParams,
     querystring: RedriveQuery,
     response: replies({ 200: RedriveReply }, [404, 409, 422, 501, 503]),
     async handler({ raw, params: { queue }, query, identity, engine, services }): Promise<RedriveReply> {
       await rejectOptionsInBody(raw, idleMs, ".../redrive?max=10");
+      const inPlace = query.mode === "in_place" ? await services.queues.jobControl() : null;
       const target = await services.queues.deadLetterTarget(queue);
       if (target === null) return { redriven: 0, skipped: [], remaining: 0 };
       authorizeTopics(identity, "READ", [target.deadLetterTopic]);
-      const result = await redriveDeadJobs(engine, target, query.max ?? REDRIVEN_DEFAULT);
+      const result = await redriveDeadJobs({ engine, target, inPlace }, query.max ?? REDRIVEN_DEFAULT);
       const handled = result.redriven + result.skipped.length;
       const [before, after] = [String(result.remaining + handled), String(result.remaining)];
       if (handled > 0)
         engine.noteAction("redrive-queue", [{ of: "group", name: queue, field: "dead jobs", before, after }]);
       return result;
+    },
+  });
+}
+
+function singleJobRoutes(app: FastifyInstance, idleMs: number): void {
+  const response = replies({ 204: Type.Null() }, [404, 409, 422, 501, 503]);
+
+  addRoute(app, "POST", "/queues/:queue/dead/:partition/:offset/retry", {
+    tags: ["queues"],
+    operationId: "retryDeadJob",
+    permission: onQueue("READ", "DESCRIBE_CONFIGS"),
+    summary: "Return one dead job to the queue, by its position in the dead-letter topic",
+    description: REDRIVE_PERMISSIONS,
+    params: JobParams,
+    querystring: querySchema({ mode: Mode("in_place") }),
+    response,
+    async handler({ raw, params, query, identity, engine, services: { queues } }, reply) {
+      await rejectOptionsInBody(raw, idleMs, ".../retry?mode=copy");
+      const control = await queues.jobControl();
+      const target = (await queues.deadLetterTarget(params.queue)) ?? refuse(unknownDeadJob(params.queue, params));
+      authorizeTopics(identity, "READ", [target.deadLetterTopic]);
+      await retryDeadJob({ engine, target, inPlace: query.mode === "copy" ? null : control }, params);
+      return reply.code(204).send();
+    },
+  });
+
+  addRoute(app, "DELETE", "/queues/:queue/dead/:partition/:offset", {
+    tags: ["queues"],
+    operationId: "discardDeadJob",
+    permission: onQueue("READ", "DESCRIBE_CONFIGS"),
+    summary: "Discard one dead job, by its position in the dead-letter topic; the dead letter remains there",
+    description: "Needs READ on the dead-letter topic.",
+    params: JobParams,
+    response,
+    async handler({ raw, params, identity, engine, services: { queues } }, reply) {
+      await rejectOptionsInBody(raw, idleMs);
+      // Earlier releases cannot read the progress that this stores.
+      await queues.jobControl();
+      const target = (await queues.deadLetterTarget(params.queue)) ?? refuse(unknownDeadJob(params.queue, params));
+      authorizeTopics(identity, "READ", [target.deadLetterTopic]);
+      await discardDeadJob(engine, target, params);
+      return reply.code(204).send();
+    },
+  });
+
+  addRoute(app, "POST", "/queues/:queue/delayed/:topic/:partition/:offset/run", {
+    tags: ["queues"],
+    operationId: "runJobNow",
+    permission: onQueue("READ"),
+    summary: "End the delay of one job",
+    description: "Needs READ on the topic.",
+    params: Type.Object({ ...JobParams.properties, topic: Type.String({ maxLength: 249 }) }),
+    response,
+    async handler({ raw, params: { queue, ...job }, identity, services }, reply) {
+      await rejectOptionsInBody(raw, idleMs);
+      authorizeTopics(identity, "READ", [job.topic]);
+      await services.queues.runNow(queue, job);
+      return reply.code(204).send();
     },
   });
 }

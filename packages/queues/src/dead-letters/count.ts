@@ -1,7 +1,14 @@
 /** Counts dead jobs. A dead-letter topic may hold other records too, so it is read once and the counts are cached. */
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { KafkaError } from "@vitrine/kafka-client";
-import { type DeadLetterTarget, existingTopic, type OffsetRange, pendingRanges } from "./progress.ts";
+import { handledCount } from "./handled.ts";
+import {
+  type DeadLetterTarget,
+  existingTopic,
+  type OffsetRange,
+  type PendingRange,
+  pendingRanges,
+} from "./progress.ts";
 import { readDeadLetters } from "./read.ts";
 
 const FETCHES_PER_CALL = 16;
@@ -36,7 +43,7 @@ export async function countDeadJobs(engine: Engine, target: DeadLetterTarget): P
   }
 }
 
-export async function countRanges(engine: Engine, queue: string, topic: TopicInfo, ranges: readonly OffsetRange[]) {
+export async function countRanges(engine: Engine, queue: string, topic: TopicInfo, ranges: readonly PendingRange[]) {
   let fetches = 0;
   let total = 0;
   for (const range of ranges) {
@@ -49,12 +56,13 @@ export async function countRanges(engine: Engine, queue: string, topic: TopicInf
       gap = firstGap(segments, range);
     }
     total += segments.reduce((count, segment) => count - (segment.to - segment.from - segment.count), 0);
-    total += range.to - range.from;
+    total += range.to - range.from - handledCount(range);
     cache.delete(key);
     cache.set(key, compact(segments));
     if (cache.size > CACHED_PARTITIONS_MAX) cache.delete(cache.keys().next().value!);
   }
-  return total;
+  // Compaction may have removed handled dead letters.
+  return Math.max(0, total);
 }
 
 /** The first unread part of the range, and the index that its segment will have. */

@@ -1,6 +1,7 @@
 /** Lists the dead jobs that have not been redriven. */
 import type { Engine } from "@vitrine/engine";
 import { sizeOf } from "@vitrine/kafka-client";
+import { isHandled } from "./handled.ts";
 import { type DeadLetter, withoutDeadLetterHeaders } from "./headers.ts";
 import { type DeadLetterTarget, existingTopic, pendingRanges } from "./progress.ts";
 import { readDeadLetters, recoverJob, RETRY_MS } from "./read.ts";
@@ -25,6 +26,7 @@ export async function listDeadJobs(engine: Engine, target: DeadLetterTarget, max
     for (let { from } = range; from < range.to && !isFull();) {
       const { letters, next } = await readDeadLetters(engine, target.queue, topic, { ...range, from });
       for (const letter of letters) {
+        if (isHandled(range, letter.record.offset)) continue;
         const recovered = await recoverJob(engine, target, letter);
         const { key, value, headers } = "job" in recovered ? recovered.job : letter.record;
         const record = { ...letter.record, key, value, headers: withoutDeadLetterHeaders(headers) };

@@ -2,9 +2,14 @@
 import type { Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin, EARLIEST, fail, LATEST, retry, storableTopicId, unreadable } from "@vitrine/kafka-client";
+import { refuse } from "@vitrine/operations";
+import { advance, decodeProgress, encodeProgress, type Progress } from "./handled.ts";
+import { tooScattered } from "./problems.ts";
 
 /** If the offsets expired before the dead letters, those would be redriven again. */
 export const RETENTION_MS = 100 * 365 * 24 * 3_600_000;
+/** The default of `offset.metadata.max.bytes`. */
+const METADATA_LENGTH_MAX = 4_096;
 const REQUEST_TIMEOUT_MS = 5_000;
 
 /** A queue with a dead-letter topic. */
@@ -20,6 +25,8 @@ export interface OffsetRange {
   readonly from: number;
   readonly to: number;
 }
+
+export type PendingRange = OffsetRange & Progress;
 
 export function redriveGroup(queue: string): string {
   return `${queue}.redrive`;
@@ -37,7 +44,7 @@ export async function pendingRanges(
   queue: string,
   topic: TopicInfo,
   retryMs: number,
-): Promise<OffsetRange[]> {
+): Promise<PendingRange[]> {
   const admin = new Admin(engine);
   const partitions = topic.partitions.map(({ partition }) => partition);
   const offsets = (timestamp: number) =>
@@ -57,18 +64,24 @@ export async function pendingRanges(
     .filter(({ from, to }) => from < to);
   if (ranges.length === 0) return [];
   const committed = await admin.fetchOffsets(redriveGroup(queue));
-  // An offset with another topic id belongs to an earlier topic of this name. Tools that reset offsets store no id.
-  const progress = new Map(
-    committed
-      .filter((row) => row.topic === topic.name && (row.metadata === "" || row.metadata === storableTopicId(topic)))
-      .map(({ partition, offset }) => [partition, offset]),
-  );
+  const rows = new Map(committed.filter((row) => row.topic === topic.name).map((row) => [row.partition, row]));
   return ranges
-    .map((range) => ({ ...range, from: Math.max(range.from, progress.get(range.partition) ?? 0) }))
+    .map((range) => {
+      const row = rows.get(range.partition);
+      const stored = decodeProgress(storableTopicId(topic) ?? "", row?.offset ?? 0, row?.metadata ?? "");
+      return { ...range, ...advance(stored, range.from) };
+    })
     .filter(({ from, to }) => from < to);
 }
 
-export function storeProgress(engine: Engine, queue: string, topic: TopicInfo, partition: number, offset: number) {
-  const row = { topic: topic.name, partition, offset, leaderEpoch: -1, metadata: storableTopicId(topic) ?? "" };
+/** Fails if the progress is too large to store. */
+export function metadataOf(queue: string, topic: TopicInfo, progress: Progress): string {
+  const metadata = encodeProgress(storableTopicId(topic) ?? "", progress);
+  return metadata.length <= METADATA_LENGTH_MAX ? metadata : refuse(tooScattered(queue, progress.handled.length));
+}
+
+export function storeProgress(engine: Engine, queue: string, topic: TopicInfo, range: PendingRange) {
+  const metadata = metadataOf(queue, topic, range);
+  const row = { topic: topic.name, partition: range.partition, offset: range.from, leaderEpoch: -1, metadata };
   return new Admin(engine).alterOffsets(redriveGroup(queue), [row], { retentionMs: RETENTION_MS });
 }

@@ -1,44 +1,26 @@
 /**
- * Copies dead jobs back to their source partitions. Progress is stored after the jobs are written, so a crash repeats
- * at most one batch and loses nothing. A lock keeps concurrent calls from copying the same jobs. A transaction would
- * not: its aborted records reach queues that read uncommitted ones.
+ * Returns dead jobs to their queue. Progress is stored after the jobs have returned, so a crash repeats at most one batch
+ * and loses nothing. A lock keeps concurrent calls from returning the same jobs. A transaction would not: its aborted
+ * records reach queues that read uncommitted ones.
  */
-import type { RedriveReply } from "@vitrine/api";
-import { checkTopicName } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
-import {
-  Admin,
-  fail,
-  type Failure,
-  failureOf,
-  GroupLock,
-  hiddenTopic,
-  isRecordFailure,
-  pollUntil,
-  type ProducerRecord,
-} from "@vitrine/kafka-client";
-import { refuse, rejectRequest, withSideEffects } from "@vitrine/operations";
+import type { Problem, RedriveReply } from "@vitrine/api";
+import type { TopicInfo } from "@vitrine/engine";
+import { refuse, withSideEffects } from "@vitrine/operations";
 import { unknownQueue } from "../problems.ts";
 import { countRanges } from "./count.ts";
+import { advance, isHandled } from "./handled.ts";
 import type { DeadLetter } from "./headers.ts";
-import { produceCopies } from "./produce.ts";
-import {
-  type DeadLetterTarget,
-  existingTopic,
-  type OffsetRange,
-  pendingRanges,
-  redriveGroup,
-  storeProgress,
-} from "./progress.ts";
-import { readDeadLetters, recoverJob, RETRY_MS } from "./read.ts";
+import { withRedriveLock } from "./lock.ts";
+import { existingTopic, metadataOf, type PendingRange, pendingRanges, storeProgress } from "./progress.ts";
+import { readDeadLetters, RETRY_MS } from "./read.ts";
+import { prepareJobs, type Returning, returnJobs } from "./return-jobs.ts";
 
-const LOCK_WAIT_MS = 10_000;
 /** No batch starts after this time. */
 const DURATION_MAX_MS = 10_000;
-const BATCH_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Redrives at most `max` dead letters, including those that it skips. */
-export async function redriveDeadJobs(engine: Engine, target: DeadLetterTarget, max: number): Promise<RedriveReply> {
+export async function redriveDeadJobs(returning: Returning, max: number): Promise<RedriveReply> {
+  const { engine, target } = returning;
   const { queue } = target;
   const topic = await existingTopic(engine, target.deadLetterTopic);
   const nothing = { redriven: 0, remaining: 0, skipped: [] };
@@ -46,123 +28,89 @@ export async function redriveDeadJobs(engine: Engine, target: DeadLetterTarget, 
   // Every dead letter would be skipped as one of another topic, and so be discarded.
   if (target.topics.length === 0)
     refuse(unknownQueue(queue, `queue ${queue} has no topic that the caller may describe, so no job can return to it`));
-  const lockGroup = `${redriveGroup(queue)}.lock`;
-  const lock = new GroupLock(engine, lockGroup);
-  try {
-    const acquire = async () => ((await lock.tryAcquire()) ? true : null);
-    if ((await pollUntil(acquire, { timeoutMs: LOCK_WAIT_MS, backoffMs: 20 })) === null) rejectAsBusy(queue);
-    return await new Redrive(engine, target, topic, lock).run(max);
-  } finally {
-    await lock.release();
-    // Only tidies up. It fails if the next redrive holds the lock, or if the caller may not delete groups.
-    await new Admin(engine).deleteGroup(lockGroup).catch(() => undefined);
-  }
-}
-
-function rejectAsBusy(queue: string): never {
-  return rejectRequest({
-    status: 409,
-    slug: "redrive-in-progress",
-    title: "Redrive in progress",
-    detail: `another redrive of queue ${queue} is in progress`,
-    hint: "retry when it has finished; if its server has crashed, its lock expires within about a minute",
-    retriable: true,
-  });
+  return withRedriveLock(engine, queue, (renew) => new Redrive(returning, topic, renew).run(max));
 }
 
 class Redrive {
-  readonly #engine: Engine;
-  readonly #target: DeadLetterTarget;
+  readonly #returning: Returning;
   readonly #topic: TopicInfo;
-  readonly #lock: GroupLock;
+  readonly #renewLock: () => Promise<void>;
   readonly #deadlineMs = performance.now() + DURATION_MAX_MS;
   readonly #skipped: RedriveReply["skipped"] = [];
   #redriven = 0;
+  #needsCopy = 0;
 
-  constructor(engine: Engine, target: DeadLetterTarget, topic: TopicInfo, lock: GroupLock) {
-    this.#engine = engine;
-    this.#target = target;
+  constructor(returning: Returning, topic: TopicInfo, renewLock: () => Promise<void>) {
+    this.#returning = returning;
     this.#topic = topic;
-    this.#lock = lock;
+    this.#renewLock = renewLock;
   }
 
   async run(max: number): Promise<RedriveReply> {
-    const { queue } = this.#target;
+    const { engine, target } = this.#returning;
     // The ranges are fixed now, so a job that fails again at once is not redriven twice by one call.
-    const ranges = await pendingRanges(this.#engine, queue, this.#topic, RETRY_MS);
-    // If progress could not be stored, every call would copy the same jobs again.
-    for (const { partition, from } of ranges.slice(0, 1))
-      await storeProgress(this.#engine, queue, this.#topic, partition, from);
-    const left: OffsetRange[] = [];
+    const ranges = await pendingRanges(engine, target.queue, this.#topic, RETRY_MS);
+    // If progress could not be stored, every call would return the same jobs again.
+    for (const range of ranges.slice(0, 1)) await storeProgress(engine, target.queue, this.#topic, range);
+    const left: PendingRange[] = [];
     let isFirst = true;
-    for (const range of ranges) {
-      let { from } = range;
-      while (from < range.to && (isFirst || performance.now() < this.#deadlineMs)) {
+    for (let range of ranges) {
+      for (let { from } = range; from < range.to && (isFirst || performance.now() < this.#deadlineMs);) {
         isFirst = false;
         const count = max - this.#redriven - this.#skipped.length;
-        const next = count > 0 ? await this.#step(() => this.#batch({ ...range, from }, count)) : from;
-        if (next === from) break;
-        from = next;
+        if (count <= 0) break;
+        const batch = await this.#step(this.#batch(range, from, count));
+        if (batch.next === from) break;
+        range = batch.range;
+        from = advance(range, batch.next).from;
       }
-      if (from < range.to) left.push({ ...range, from });
+      if (range.from < range.to) left.push(range);
     }
-    const remaining = await this.#step(() => countRanges(this.#engine, queue, this.#topic, left));
-    return { redriven: this.#redriven, remaining, skipped: this.#skipped };
+    const remaining = await this.#step(countRanges(engine, target.queue, this.#topic, left));
+    const reply = { redriven: this.#redriven, remaining, skipped: this.#skipped };
+    return this.#needsCopy > 0 ? { ...reply, needs_copy: this.#needsCopy } : reply;
   }
 
   /** Reports an error as having side effects once a job has been redriven. */
-  #step<Result>(step: () => Promise<Result>): Promise<Result> {
-    return step().catch((error: Error) =>
+  #step<Result>(step: Promise<Result>): Promise<Result> {
+    return step.catch((error: Error) =>
       withSideEffects(this.#redriven > 0 ? "applied" : "none", Promise.reject(error)),
     );
   }
 
-  /** A hidden topic may be one of the queue's, so its jobs are left for a caller who can redrive them. */
-  async #checkVisible(topic: string): Promise<void> {
-    if (this.#engine.topic(topic) !== undefined || checkTopicName(topic) !== null) return;
-    if (this.#engine.visibility?.canSee("topic", topic) === false || (await hiddenTopic(this.#engine, topic)) !== null)
-      fail(
-        failureOf("TOPIC_AUTHORIZATION_FAILED", `a dead job is from topic ${topic}, which the caller may not describe`),
-      );
-  }
+  /** Returns the new progress, and the offset at which the next batch starts. */
+  async #batch(before: PendingRange, from: number, max: number): Promise<{ range: PendingRange; next: number }> {
+    const { engine, target, inPlace } = this.#returning;
+    const read = await readDeadLetters(engine, target.queue, this.#topic, { ...before, from });
+    const letters = read.letters.filter(({ record }) => !isHandled(before, record.offset));
+    const { jobs, outcomes } = await prepareJobs(this.#returning, letters.slice(0, max), this.#deadlineMs);
+    const taken = letters.slice(0, jobs.length + outcomes.size);
+    const next = letters[taken.length]?.record.offset ?? read.next;
+    const staysDead = (letter: DeadLetter) => ["needs_copy", "failed"].includes(outcomes.get(letter)?.type ?? "");
+    const progress = (): PendingRange => {
+      const upTo = from > before.from ? before.from : (taken.find(staysDead)?.record.offset ?? next);
+      // Copies also work during a rolling upgrade, whose earlier release cannot read offsets handled out of order.
+      const handled = inPlace === null ? [] : taken.filter((letter) => !staysDead(letter));
+      const offsets = handled.map(({ record }) => record.offset);
+      return { ...before, ...advance(before, upTo, offsets) };
+    };
+    // QD5: fails before any job returns.
+    metadataOf(target.queue, this.#topic, progress());
+    await this.#renewLock();
+    for (const [at, outcome] of (await returnJobs(this.#returning, jobs)).entries())
+      outcomes.set(jobs[at]!.letter, outcome);
 
-  /** Returns the new progress. */
-  async #batch(range: OffsetRange, max: number): Promise<number> {
-    const { queue } = this.#target;
-    const { letters, next } = await readDeadLetters(this.#engine, queue, this.#topic, range);
-    for (const name of new Set(letters.slice(0, max).map(({ source }) => source.topic))) await this.#checkVisible(name);
-    const taken: { letter: DeadLetter; outcome: ProducerRecord | string }[] = [];
-    let bytes = 0;
-    for (const letter of letters.slice(0, max)) {
-      const recovered = await recoverJob(this.#engine, this.#target, letter);
-      if ("error" in recovered) taken.push({ letter, outcome: recovered.error });
-      else {
-        // The timestamp is new, because retention could delete a job with its old one at once.
-        const { key, value, headers } = recovered.job;
-        const { topic, partition } = letter.source;
-        taken.push({ letter, outcome: { topic, partition, key, value, headers } });
-        bytes += (key?.length ?? 0) + (value?.length ?? 0);
-      }
-      if (bytes >= BATCH_BYTES_MAX || performance.now() > this.#deadlineMs) break;
+    let blocking: Problem | null = null;
+    for (const letter of taken) {
+      const outcome = outcomes.get(letter)!;
+      if (outcome.type === "returned") this.#redriven++;
+      else if (outcome.type === "needs_copy") this.#needsCopy++;
+      else if (outcome.type === "failed") blocking ??= outcome.problem;
+      else this.#skipped.push({ partition: letter.partition, offset: letter.record.offset, reason: outcome.reason });
     }
-    if (!(await this.#lock.renew())) rejectAsBusy(queue);
-    const records = taken.flatMap(({ outcome }) => (typeof outcome === "string" ? [] : outcome));
-    const failures = await produceCopies(this.#engine, records);
-
-    let progress = letters[taken.length]?.record.offset ?? next;
-    let blocking: Failure | null = null;
-    for (const { letter, outcome } of taken) {
-      const { partition, record } = letter;
-      const failure = typeof outcome === "string" ? undefined : failures.get(outcome);
-      if (failure !== undefined && !isRecordFailure(failure)) {
-        if (blocking === null) [blocking, progress] = [failure, record.offset];
-        continue;
-      }
-      const reason = typeof outcome === "string" ? outcome : failure?.message;
-      if (reason === undefined) this.#redriven++;
-      else this.#skipped.push({ partition, offset: record.offset, reason });
-    }
-    if (progress > range.from) await storeProgress(this.#engine, queue, this.#topic, range.partition, progress);
-    return blocking === null ? progress : fail(blocking);
+    const range = progress();
+    if (range.from > before.from || !taken.every(staysDead))
+      await storeProgress(engine, target.queue, this.#topic, range);
+    return blocking === null ? { range, next } : refuse(blocking);
   }
 }

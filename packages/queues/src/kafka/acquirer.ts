@@ -147,7 +147,8 @@ export class Acquirer {
       renewAtMs: sentMs + RENEW_FRACTION * session.lockMs,
     };
     let gap: Visit["gap"];
-    for (const found of acquiredOffsets(keyOf(at.topicId, at.partition), data)) {
+    const reader = { queue: this.#queue, topicId: at.topicId };
+    for (const found of acquiredOffsets(keyOf(at.topicId, at.partition), data, reader)) {
       const { offset, deliveryCount } = found;
       if ("action" in found && found.action.type === "gap") {
         gap = { at, length: found.gapsAfter };

@@ -1,5 +1,12 @@
 /** Matches the acquired offsets of a ShareFetch response with the records of its batches. */
-import { type BatchSlice, ProtocolError, splitBatches, type StoredRecord } from "@vitrine/protocol";
+import {
+  type BatchSlice,
+  ProtocolError,
+  type QueueOfTopic,
+  recordForQueue,
+  splitBatches,
+  type StoredRecord,
+} from "@vitrine/protocol";
 import type { SettleAction, ShareFetchResponsePartitionData } from "@vitrine/protocol/types";
 import { BatchCache } from "./batch-cache.ts";
 
@@ -15,6 +22,7 @@ export type AcquiredOffset = Content & { readonly offset: number; readonly deliv
 export function acquiredOffsets(
   partitionKey: string,
   { records, acquiredRecords }: Pick<ShareFetchResponsePartitionData, "records" | "acquiredRecords">,
+  reader: QueueOfTopic,
 ): AcquiredOffset[] {
   const { batches } = splitBatches(records ?? new Uint8Array());
   const ranges = acquiredRecords.toSorted((a, b) => a.firstOffset - b.firstOffset);
@@ -35,7 +43,10 @@ export function acquiredOffsets(
       return { action: { type: "release", delayMs: null, reason }, gapsAfter: 0 };
     }
     const next = all instanceof ProtocolError ? undefined : firstFrom(all, offset);
-    if (next?.offset === offset) return { record: next };
+    if (next?.offset === offset) {
+      const record = recordForQueue(next, reader);
+      return record === null ? { action: { type: "gap" }, gapsAfter: 0 } : { record };
+    }
     return { action: { type: "gap" }, gapsAfter: (next?.offset ?? batch.facts.lastOffset + 1) - offset - 1 };
   };
 

@@ -88,7 +88,7 @@ export class Leases {
       let hasGaps = false;
       for (const { at, data, stateEpoch } of rows) {
         const { topic, topicId, partition } = at;
-        for (const found of acquiredOffsets(keyOf(topicId, partition), data)) {
+        for (const found of acquiredOffsets(keyOf(topicId, partition), data, { queue: this.#queue, topicId })) {
           const { offset, deliveryCount } = found;
           const receipt = { topicId, partition, offset, leaseId, deliveryCount, stateEpoch };
           gapsAhead = "action" in found ? found.gapsAfter : 0;

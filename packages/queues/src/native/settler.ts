@@ -34,7 +34,9 @@ const TOPIC_CHECK_MS = 1_000;
 /** Per principal. */
 const PENDING_MAX = 50_000;
 
-export type Settled = { readonly lockMs?: number } | { readonly problem: Problem };
+export type Settled =
+  | { readonly lockMs?: number }
+  | { readonly problem: Problem; readonly status?: SettleResult["status"] };
 
 interface Attempt {
   readonly queue: string;
@@ -86,12 +88,13 @@ export class Settler {
     let mayBeApplied = false;
     for (;;) {
       if (!exists() && !(await untilMetadata(engine, exists, performance.now() + FRESHNESS_MS)))
-        return { problem: settleProblem("stale", null) };
+        return { problem: settleProblem("stale", null), status: "stale" };
       const topic = engine.topicById(topicId)?.name ?? "";
       const node = this.#leaderOf(receipt);
       const outcome = await this.#batcher.submit(`${node} ${queue}`, { queue, node, receipt, action, backoff });
       if ("status" in outcome) {
-        if (outcome.status !== "ok") return { problem: settleProblem(outcome.status, { topic, partition, offset }) };
+        if (outcome.status !== "ok")
+          return { problem: settleProblem(outcome.status, { topic, partition, offset }), status: outcome.status };
         return outcome.lockMs === undefined ? {} : { lockMs: outcome.lockMs };
       }
       const permanent = permanentFailure(queue, outcome);

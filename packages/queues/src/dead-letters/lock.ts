@@ -1,0 +1,30 @@
+/** Changes to a queue's dead jobs exclude each other across processes (QD3). */
+import type { Engine } from "@vitrine/engine";
+import { Admin, GroupLock, pollUntil } from "@vitrine/kafka-client";
+import { refuse } from "@vitrine/operations";
+import { redriveInProgress } from "./problems.ts";
+import { redriveGroup } from "./progress.ts";
+
+const LOCK_WAIT_MS = 10_000;
+
+/** `renew` fails if the lock was lost. */
+export async function withRedriveLock<Result>(
+  engine: Engine,
+  queue: string,
+  change: (renew: () => Promise<void>) => Promise<Result>,
+): Promise<Result> {
+  const lockGroup = `${redriveGroup(queue)}.lock`;
+  const lock = new GroupLock(engine, lockGroup);
+  try {
+    const acquire = async () => ((await lock.tryAcquire()) ? true : null);
+    if ((await pollUntil(acquire, { timeoutMs: LOCK_WAIT_MS, backoffMs: 20 })) === null)
+      refuse(redriveInProgress(queue));
+    return await change(async () => {
+      if (!(await lock.renew())) refuse(redriveInProgress(queue));
+    });
+  } finally {
+    await lock.release();
+    // Only tidies up. It fails if the next redrive holds the lock, or if the caller may not delete groups.
+    await new Admin(engine).deleteGroup(lockGroup).catch(() => undefined);
+  }
+}

@@ -1,0 +1,87 @@
+/** Changes the state of single jobs without a receipt. Only Vitrine's brokers can do that (QD9). */
+import { httpProblem, type Problem } from "@vitrine/api";
+import { type Uuid, VERSION, ZERO_UUID } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
+import { brokerCall, pollUntil } from "@vitrine/kafka-client";
+import { refuse } from "@vitrine/operations";
+import { ApiKey, JOB_CONTROL, jsonTag, newApiVersionsRequest, QUEUE_TAG, tagJson } from "@vitrine/protocol/types";
+import type { QueueTarget } from "../backend.ts";
+import type { JobSource } from "../dead-letters/headers.ts";
+import { Settler } from "./settler.ts";
+
+/** A dead letter is readable shortly before its leader completes the failed record. */
+const REOPEN_WAIT_MS = 5_000;
+const NO_DELIVERY = { leaseId: ZERO_UUID, deliveryCount: 1, stateEpoch: 0 };
+
+export class JobControl {
+  readonly #settler: Settler;
+
+  private constructor(engine: Engine) {
+    this.#settler = new Settler(engine);
+  }
+
+  /** A coordinator of an earlier release would confirm a reopened job without storing it. */
+  static async open(engine: Engine): Promise<JobControl> {
+    const request = newApiVersionsRequest({ clientSoftwareName: "vitrine", clientSoftwareVersion: VERSION });
+    request.unknownTags = [jsonTag(QUEUE_TAG, JOB_CONTROL)];
+    const brokers = engine.brokers().filter(({ fenced }) => !fenced);
+    const checks = brokers.map(async ({ id }) => {
+      const response = await brokerCall(engine, ApiKey.ApiVersions, request, { node: id });
+      if (tagJson(response, QUEUE_TAG) !== JOB_CONTROL) refuse(notUpgraded(id));
+    });
+    await Promise.all(checks);
+    return new JobControl(engine);
+  }
+
+  async reopen(queue: string, topicId: Uuid, job: JobSource): Promise<"returned" | "needs_copy" | Problem> {
+    const attempt = async () => {
+      const settled = await this.#settler.settle(queue, { ...job, ...NO_DELIVERY, topicId }, { type: "reopen" });
+      if (!("problem" in settled)) return "returned" as const;
+      if (settled.status === "stale") return "needs_copy" as const;
+      return settled.status === "redelivered" ? null : settled.problem;
+    };
+    return (await pollUntil(attempt, { timeoutMs: REOPEN_WAIT_MS, backoffMs: 50 })) ?? notReady(job);
+  }
+
+  /** Succeeds for a job that is already waiting. */
+  async runNow({ queue, topics }: QueueTarget, job: JobSource): Promise<void> {
+    const topicId = topics.find(({ name }) => name === job.topic)?.id ?? refuse(notDelayed(queue, job, "stale"));
+    const settled = await this.#settler.settle(queue, { ...job, ...NO_DELIVERY, topicId }, { type: "run_now" });
+    if ("problem" in settled) refuse(settled.status ? notDelayed(queue, job, settled.status) : settled.problem);
+  }
+}
+
+function nameOf({ topic, partition, offset }: JobSource): string {
+  return `job at offset ${offset} of ${topic}-${partition}`;
+}
+
+function notDelayed(queue: string, job: JobSource, status: string): Problem {
+  const hint = `GET /queues/${encodeURIComponent(queue)}/jobs?state=delayed lists the delayed jobs`;
+  if (status === "stale") {
+    const detail = `queue ${queue} has no ${nameOf(job)}`;
+    return httpProblem({ status: 404, slug: "unknown-job", title: "Unknown job", detail, hint });
+  }
+  const detail = `the ${nameOf(job)} is already ${status === "redelivered" ? "in flight" : "complete"}`;
+  return httpProblem({ status: 409, slug: "job-not-delayed", title: "Job not delayed", detail, hint });
+}
+
+function notReady(job: JobSource): Problem {
+  return httpProblem({
+    status: 503,
+    slug: "redrive-not-ready",
+    title: "Job cannot return yet",
+    detail: `the ${nameOf(job)} is still being dead-lettered, or its partition has too many open jobs`,
+    hint: "retry when the workers have completed some jobs",
+    retriable: true,
+  });
+}
+
+function notUpgraded(broker: number): Problem {
+  return httpProblem({
+    status: 501,
+    slug: "upgrade-incomplete",
+    title: "Upgrade incomplete",
+    detail: `broker ${broker} runs an earlier release, which cannot change single jobs`,
+    hint: "upgrade all brokers; until then, a redrive works with ?mode=copy",
+  });
+}
