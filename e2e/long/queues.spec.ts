@@ -144,7 +144,22 @@ test("jobs in every state are shown with their markup as text, and a dead job is
   await expect(page.getByTestId("redrive-dialog")).toBeHidden();
   await expectCounts(page, { dead: 0, waiting: 5 });
   await expect(page.getByTestId("dead-table")).toContainText("No dead jobs.");
-  expect(await (await cluster.fetch("/topics/invoices/partitions/0/records/15/value")).text()).toBe(value);
+  expect(await valuesOf(cluster, "invoices")).toHaveLength(10);
+
+  for (const [waiting, ...buttons] of [
+    [5, "Retry"],
+    [4, "Discard", "Confirm discard"],
+  ] as const) {
+    await settleNext("reject", {});
+    await expect(cells("job")).toHaveText("invoices-0 @ 5");
+    await page.getByTestId("dead-row").press("Enter");
+    for (const name of buttons) await page.getByRole("button", { name, exact: true }).press("Enter");
+    await expectCounts(page, { dead: 0, waiting });
+    await expect(page.getByTestId("dead-table")).toContainText("No dead jobs.");
+  }
+  await page.getByTestId("tab-delayed").press("Enter");
+  await page.getByTestId("run-job").first().press("Enter");
+  await expectCounts(page, { delayed: 1, waiting: 5 });
   await ui.open(`/groups/${encodeURIComponent(queue)}.redrive`);
   await expect(page.getByTestId("redrive-group").getByRole("link")).toHaveText(queue);
 });

@@ -19,6 +19,7 @@ import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { ValueText } from "../topic/record/value-text.tsx";
+import { DeadJobActions } from "./job-actions.tsx";
 import { RecordCell, recordLabel, recordRoute } from "./job-record.tsx";
 import { type DeadJobRow, parseDeadJobs } from "./parse-dead-jobs.ts";
 import { PolledContent } from "./polled-content.tsx";
@@ -110,7 +111,7 @@ function DeadJobTable({ detail, topic }: { detail: QueueDetail; topic: string })
             {rows.size > 0 &&
               rows.size < (detail.dead ?? 0) &&
               `The oldest ${rows.size} of ${formatInteger(detail.dead)}. `}
-            Search all dead letters, including redriven ones, in{" "}
+            Open a job to retry or discard it. Search all dead letters, including handled ones, in{" "}
             <Link
               to="/c/$id/topics/$topic"
               params={{ id, topic }}
@@ -121,14 +122,29 @@ function DeadJobTable({ detail, topic }: { detail: QueueDetail; topic: string })
             </Link>
             .
           </p>
-          {open && <DeadJobDrawer job={open} topic={topic} onClose={() => change({ job: undefined })} />}
+          {open && (
+            <DeadJobDrawer
+              key={recordKey(open)}
+              detail={detail}
+              job={open}
+              topic={topic}
+              onClose={() => change({ job: undefined })}
+            />
+          )}
         </Panel>
       )}
     </PolledContent>
   );
 }
 
-function DeadJobDrawer({ job, topic, onClose }: { job: DeadJobRow; topic: string; onClose: () => void }) {
+interface DrawerProps {
+  detail: QueueDetail;
+  job: DeadJobRow;
+  topic: string;
+  onClose: () => void;
+}
+
+function DeadJobDrawer({ detail, job, topic, onClose }: DrawerProps) {
   const id = useClusterId();
   const zone = usePreference("zone");
   const { value, encoding } = job;
@@ -148,6 +164,7 @@ function DeadJobDrawer({ job, topic, onClose }: { job: DeadJobRow; topic: string
   ] as const;
   return (
     <Drawer title={`Dead job ${recordLabel(job.source)}`} testId="dead-drawer" onClose={onClose}>
+      <DeadJobActions detail={detail} job={job} onDone={onClose} />
       <dl className="grid grid-cols-[6.5rem_1fr] gap-x-3 gap-y-2 text-sm">
         {facts.map(([label, content]) => (
           <div key={label} className="contents">

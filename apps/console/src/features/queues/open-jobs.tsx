@@ -9,12 +9,14 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { Panel } from "../../ui/panel.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
+import { RunNowButton } from "./job-actions.tsx";
 import { RecordCell, recordLabel, recordRoute } from "./job-record.tsx";
 import { PolledContent } from "./polled-content.tsx";
 import { LISTED_MAX, queuePath } from "./queue-http.ts";
 import { usePolled } from "./use-polled.ts";
 
 interface JobRow extends OpenJob {
+  readonly queue: string;
   readonly holderName: string;
   readonly until: string;
   readonly remainingMs: number | null;
@@ -42,9 +44,16 @@ const deadline = (header: string): Column<JobRow>[] => [
   { id: "until", header, min: 116, align: "end", priority: 3, cell: (job) => job.until },
   { id: "remaining", header: "Remaining", min: 80, align: "end", cell: (job) => formatDuration(job.remainingMs) },
 ];
+const runNow: Column<JobRow> = {
+  id: "run",
+  header: "Action",
+  min: 76,
+  align: "end",
+  cell: (job) => <RunNowButton queue={job.queue} job={job} />,
+};
 const STATES = {
   in_flight: { noun: "in-flight jobs", columns: [...common.toSpliced(1, 0, holder), ...deadline("Locked until")] },
-  delayed: { noun: "delayed jobs", columns: [...common, ...deadline("Delayed until")] },
+  delayed: { noun: "delayed jobs", columns: [...common, ...deadline("Delayed until"), runNow] },
   waiting: { noun: "waiting jobs", columns: common },
 };
 
@@ -62,12 +71,13 @@ export function OpenJobs({ detail, state }: { detail: QueueDetail; state: OpenJo
     const names = new Map(members.map((member) => [member.member_id, `${member.client_id} (${member.member_id})`]));
     const jobs = last?.data.jobs.map((job): JobRow => ({
       ...job,
+      queue,
       holderName: job.holder ? (names.get(job.holder) ?? job.holder) : unknown,
       until: job.until_ms === null ? unknown : formatSecond(job.until_ms, zone),
       remainingMs: job.until_ms === null ? null : job.until_ms - last.atMs,
     }));
     return new Map(jobs?.map((job) => [recordLabel(job), job]));
-  }, [last, members, zone]);
+  }, [last, members, queue, zone]);
   const { noun, columns } = STATES[state];
   return (
     <PolledContent polled={polled} testId="jobs-error">

@@ -13,20 +13,25 @@ export function useCreateQueueRequirement(queue: string | null): Requirement {
   );
 }
 
-export function useQueueRequirements({ queue, topics, settings }: QueueDetail) {
-  const isAttached = useIsAttached();
-  const readDead = settings.dead_letter_topic === null ? [] : [onTopic("READ", settings.dead_letter_topic)];
-  const progress = isAttached ? [] : [`${queue}.redrive`];
+/** An attached cluster can be Vitrine's, which counts jobs by state. */
+export function useIsOnKafka({ partitions }: QueueDetail): boolean {
+  return useIsAttached() && partitions.every(({ waiting }) => waiting === null);
+}
+
+export function useQueueRequirements(detail: QueueDetail) {
+  const { queue, topics, settings } = detail;
+  const isOnKafka = useIsOnKafka(detail);
+  const listDead = settings.dead_letter_topic === null ? [] : [onTopic("READ", settings.dead_letter_topic)];
+  const readTopics = topics.map((topic) => onTopic("READ", topic));
+  const discard = [onGroup("READ", queue), ...listDead];
+  const copy = [...discard, ...topics.map((topic) => onTopic("WRITE", topic))];
   return {
     change: onGroup("ALTER_CONFIGS", queue),
-    purge: [onGroup("READ", queue), ...topics.map((topic) => onTopic("READ", topic))],
+    purge: [onGroup("READ", queue), ...readTopics],
     delete: [onGroup("DELETE", queue), onGroup("ALTER_CONFIGS", queue)],
-    listDead: [...readDead, ...progress.map((group) => onGroup("DESCRIBE", group))],
-    redrive: [
-      onGroup("READ", queue),
-      ...readDead,
-      ...topics.map((topic) => onTopic("WRITE", topic)),
-      ...progress.flatMap((group) => [onGroup("READ", group), onGroup("READ", `${group}.lock`)]),
-    ],
+    listDead,
+    discard,
+    copy,
+    redrive: isOnKafka ? copy : [...discard, ...readTopics],
   };
 }

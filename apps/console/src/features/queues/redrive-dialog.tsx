@@ -6,9 +6,10 @@ import { http } from "../../rest/http.ts";
 import { useAct } from "../../rest/use-act.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
-import { InputField } from "../../ui/field.tsx";
+import { InputField, SelectField } from "../../ui/field.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { wholeNumber } from "../../url/search.ts";
+import { useIsOnKafka, useQueueRequirements } from "./queue-access.ts";
 import { queuePath } from "./queue-http.ts";
 import { RequestError } from "./request-error.tsx";
 import { QUEUES_KEY } from "./use-polled.ts";
@@ -21,9 +22,12 @@ const SKIPPED_SHOWN_MAX = 10;
 export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClose: () => void }) {
   const { queue, topics, dead } = detail;
   const [text, setText] = useState(String(Math.min(dead ?? REDRIVEN_MAX, REDRIVEN_MAX)));
+  const requires = useQueueRequirements(detail);
+  const isOnKafka = useIsOnKafka(detail);
+  const [mode, setMode] = useState(isOnKafka ? "copy" : "in_place");
   const max = wholeNumber(text.trim(), { min: 1, max: REDRIVEN_MAX });
   const error = max === null ? `Enter an integer from 1 to ${REDRIVEN_MAX}.` : null;
-  const path = `${queuePath(queue)}/redrive?max=${max ?? "N"}`;
+  const path = `${queuePath(queue)}/redrive?max=${max ?? "N"}&mode=${mode}`;
   const act = useAct({
     refresh: QUEUES_KEY,
     act: () => http.json<RedriveReply>("POST", path),
@@ -37,13 +41,15 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
     <FormDialog
       title={`Redrive the dead jobs of ${queue}`}
       description={
-        `Copies them back to ${topics.join(", ")} as new records, oldest first. ` +
-        "Other queues and consumer groups of the topic receive the copies too."
+        mode === "copy"
+          ? `Appends them to ${topics.join(", ")}, oldest first. The topic's consumers receive the copies too, but ${isOnKafka ? "the HTTP workers of " : ""}other queues skip them.`
+          : `Returns them to this queue only, oldest first. Nothing is written to ${topics.join(", ")}.`
       }
       testId="redrive-dialog"
       formId="redrive-form"
       submit={{
         children: "Redrive",
+        requires: mode === "copy" ? requires.copy : requires.redrive,
         disabledReason: act.isPending ? "The request is in progress." : error,
         "data-testid": "redrive-confirm",
       }}
@@ -59,6 +65,10 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
         value={text}
         onChange={(event) => setText(event.target.value)}
       />
+      <SelectField label="Method" value={mode} onChange={(event) => setMode(event.target.value)}>
+        {!isOnKafka && <option value="in_place">Deliver the original records again</option>}
+        <option value="copy">Append copies to the topic</option>
+      </SelectField>
       {act.data !== undefined && <RedriveResult result={act.data} />}
       <RequestError error={act.error} />
       <CommandLine command={curl({ method: "POST", path })} />
@@ -66,10 +76,11 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
   );
 }
 
-function RedriveResult({ result: { redriven, remaining, skipped } }: { result: RedriveReply }) {
+function RedriveResult({ result: { redriven, remaining, skipped, needs_copy = 0 } }: { result: RedriveReply }) {
   return (
-    <Notice tone={skipped.length > 0 ? "warn" : "quiet"} testId="redrive-result">
+    <Notice tone={skipped.length + needs_copy > 0 ? "warn" : "quiet"} testId="redrive-result">
       {plural(redriven, "job")} redriven, {formatInteger(remaining)} remaining.
+      {needs_copy > 0 && ` The topic no longer has ${plural(needs_copy, "job")}; append copies to redrive those.`}
       {skipped.length > 0 && ` ${plural(skipped.length, "job")} skipped and left in the dead-letter topic:`}
       {skipped.slice(0, SKIPPED_SHOWN_MAX).map(({ partition, offset, reason }) => (
         <span key={`${partition}:${offset}`} className="mt-1 block">

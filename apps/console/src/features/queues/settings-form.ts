@@ -5,7 +5,7 @@ import { durationFault, parseDuration } from "../../format/quantities.ts";
 export const NUMBER_SETTINGS = [
   { name: "lock_ms", label: "Lock duration", help: "How long a worker holds a job, such as 30 s." },
   { name: "max_deliveries", label: "Delivery limit", help: "Deliveries after which a job fails." },
-  { name: "backoff_ms", label: "Retry backoff", help: "Delay before the first retry; then it doubles." },
+  { name: "backoff_ms", label: "Retry backoff", help: "First retry delay, which doubles; 0 retries at once." },
   { name: "backoff_max_ms", label: "Maximum backoff", help: "The longest delay between retries." },
   { name: "max_in_flight", label: "In-flight limit", help: "Locked jobs per partition." },
 ] as const;
