@@ -161,6 +161,25 @@ withProgram("postgres", (program) => {
     const filtered = (tables: string) => ({ "publication.autocreate.mode": "filtered", "table.include.list": tables });
     const published = (db: CdcDatabase) => db.execute("SELECT tablename FROM pg_publication_tables ORDER BY 1");
 
+    test("MG1 MG3 by default only captured tables are published, and later ones lose no row", async () => {
+      const db = await CdcDatabase.create(server, table("t1"), "CREATE TABLE visits AS SELECT 1 AS hits");
+      const settings = {
+        "table.include.list": "public.t.",
+        "table.poll.interval.ms": "20",
+        "snapshot.fetch.size": "1",
+      };
+      const first = await db.start(settings);
+      expect(await nextChanges(first, 1)).toEqual(["r t1 1"]);
+      await db.execute("UPDATE visits SET hits = 2");
+      expect(await db.changesOf(first, `${table("t2")}, (2)`, 1)).toEqual(["r t2 1"]);
+      await db.stop(first);
+      await db.execute("DROP TABLE t1", table("t1"));
+      const second = await db.start(settings, first.offsets);
+      expect(await nextChanges(second, 3)).toEqual(["r t1 1", "r t2 1", "r t2 2"]);
+      expect(await db.changesOf(second, "INSERT INTO t2 VALUES (3)", 1)).toEqual(["c t2 3"]);
+      expect(await published(db)).toEqual(["t1", "t2"]);
+    });
+
     test("a changed table list changes the publication, except what another connector reads", async () => {
       const db = await CdcDatabase.create(server, ...["a", "b", "c", "d"].map(table));
       const name = { "publication.name": "Shared" };
