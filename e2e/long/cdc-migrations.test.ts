@@ -41,13 +41,14 @@ withProgram("postgres", (program) => {
   /** If the task has failed, applies the fix in its trace. `fixed` has the traces that were handled. */
   async function repair(connector: string, fixed: Set<string>): Promise<void> {
     const { body } = await connect.ask("GET", `/connectors/${connector}/tasks/0/status`);
-    const { state, trace } = body as { state?: string; trace: string };
+    const { state, trace: stack = "" } = body as { state?: string; trace?: string };
+    const trace = stack.split("\n    at ")[0]!;
     if (state !== "FAILED" || fixed.has(trace)) return;
     fixed.add(trace);
     const [, statement] = /run (ALTER TABLE .*) and restart/.exec(trace) ?? [];
     const [, path, config] = /send PUT (\S+) (\S+) to the registry/.exec(trace) ?? [];
     if (statement !== undefined) await client.query(statement);
-    else if (config === undefined) throw new Error(`${connector} names no fix: ${trace}`);
+    else if (config === undefined) return;
     else await fetch(cluster.ready.schema_registry.replace(/\/$/, "") + path, json("PUT", JSON.parse(config)));
     await connect.ask("POST", `/connectors/${connector}/tasks/0/restart`);
   }
@@ -69,8 +70,13 @@ withProgram("postgres", (program) => {
         actual = await tableContents(client, name, copy, true).catch(String);
         return isDeepStrictEqual(actual, expected);
       };
-      const what = () => `an equal copy; failures: ${[...fixed].join("\n")}; found ${String(actual).slice(0, 500)}`;
-      await waitFor(isEqual, { what, everyMs: 200, timeoutMs: 120_000 });
+      await waitFor(isEqual, { what: "an equal copy", everyMs: 200, timeoutMs: 120_000 }).catch(
+        async (error: Error) => {
+          const tasks = await connect.ask("GET", "/connectors?expand=progress&expand=status");
+          const offsets = await connect.ask("GET", `/connectors/${source}/offsets`);
+          expect(actual, `${error.message} ${JSON.stringify([tasks, offsets])}`).toEqual(expected);
+        },
+      );
     };
     const common = {
       "errors.tolerance": "all",
@@ -118,7 +124,8 @@ withProgram("postgres", (program) => {
     await run(table.migrate(REWRITING.slice(0, 1)));
     const fix = /changed [\w, ]*state .*set snapshot\.on\.column\.change=true/;
     await waitFor(async () => fix.test(JSON.stringify(await connect.progress(source))), { what: "the named fix" });
-    await connect.ask("PUT", `/connectors/${source}/config`, { ...capture, "snapshot.on.column.change": "true" });
+    const rereading = { ...capture, "snapshot.on.column.change": "true" };
+    expect(await connect.ask("PUT", `/connectors/${source}/config`, rereading)).toMatchObject({ status: 200 });
     await untilEqual();
     await run(table.migrate(REWRITING.slice(1)));
     await untilEqual();

@@ -11,6 +11,7 @@ import type { Relation } from "./database/pgoutput.ts";
 import { IncrementalSnapshots } from "./incremental/incremental-snapshots.ts";
 import { hasChannel, hasSignalTable } from "./incremental/settings.ts";
 import { type LogPosition, hasLegacyTypes, offsetOf, positionOf } from "./position.ts";
+import { TableWatch } from "./migrations/table-watch.ts";
 import { type Session, openSession } from "./session.ts";
 import { type PostgresSourceConfig, topicPrefix } from "./settings.ts";
 import { tableShape } from "./records/table-shape.ts";
@@ -28,6 +29,7 @@ export class PostgresSourceTask implements SourceTask {
   readonly #tables = new WeakMap<Relation, ChangeRecords | null>();
   #context!: SourceContext;
   #records!: RecordContext;
+  #watch!: TableWatch;
   #connections: Connections | null = null;
   #session: Session | null = null;
   /** Lasts as long as the stream; null without signals. */
@@ -72,6 +74,7 @@ export class PostgresSourceTask implements SourceTask {
       sourcePartition,
       warn: (message) => context.log("warn", message),
     };
+    this.#watch = new TableWatch(this.#rules, this.#records, stored, (problem) => context.log("error", problem));
     this.#position = stored && positionOf(stored);
     const isIncomplete = stored === null || stored["snapshot"] === true;
     this.#needsSnapshot = mode === "always" || (isIncomplete && mode !== "no_data" && mode !== "never");
@@ -79,7 +82,8 @@ export class PostgresSourceTask implements SourceTask {
 
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
     try {
-      const records = await this.#read(signal);
+      const read = await this.#read(signal);
+      const records = read.length === 0 ? read : read.with(-1, this.#watch.marked(read.at(-1)!));
       if (records.length > 0) this.#offered = this.#position;
       return this.#config["legacy.types.enabled"] ? records.map(markedLegacy) : records;
     } catch (error) {
@@ -92,7 +96,8 @@ export class PostgresSourceTask implements SourceTask {
   checkpoint(): SourceOffset | null {
     if (this.#needsSnapshot || this.#position === null || this.#position === this.#offered) return null;
     this.#offered = this.#position;
-    const offset = { sourcePartition: this.#records.sourcePartition, sourceOffset: offsetOf(this.#position) };
+    const { sourcePartition } = this.#records;
+    const offset = this.#watch.marked({ sourcePartition, sourceOffset: offsetOf(this.#position) });
     return this.#config["legacy.types.enabled"] ? markedLegacy(offset) : offset;
   }
 
@@ -142,6 +147,7 @@ export class PostgresSourceTask implements SourceTask {
       connector: context.connector,
       rules: this.#rules,
       context: this.#records,
+      watch: this.#watch,
       position: this.#position,
       needsSnapshot: this.#needsSnapshot,
       storedPosition: async () => {
@@ -169,6 +175,16 @@ export class PostgresSourceTask implements SourceTask {
   /** Returns no records when a checkpoint is due. */
   async #readChanges(session: Streaming, signal: AbortSignal): Promise<SourceRecord[]> {
     while (!signal.aborted) {
+      if (this.#watch.waitMs === 0) {
+        // They share a connection, and a pause may have left a chunk query running.
+        if (!this.#watch.isReading) await this.#snapshots?.prepare(signal);
+        if (signal.aborted) break;
+        // It may wait for a table's lock.
+        const rows = await firstOf([this.#watch.next(this.#position!)], signal);
+        if (rows === null) await this.#disconnect();
+        if (rows?.length !== 0) return rows ?? [];
+        continue;
+      }
       const waitMs = this.#checkpointMs + CHECKPOINT_MS - performance.now();
       const hasMoved = this.#position !== this.#offered;
       if (hasMoved && waitMs <= 0) {
@@ -178,17 +194,13 @@ export class PostgresSourceTask implements SourceTask {
       await this.#snapshots?.prepare(signal);
       if (signal.aborted) break;
       const limitMs = Math.min(hasMoved ? waitMs : Infinity, this.#snapshots?.waitMs(this.#position!) ?? Infinity);
-      const records = await this.#readBatch(session, signal, limitMs === Infinity ? null : limitMs);
+      const records = await this.#readBatch(session, signal, Math.min(limitMs, this.#watch.waitMs));
       if (records.length > 0) return records;
     }
     return [];
   }
 
-  async #readBatch(
-    { stream, catalog }: Streaming,
-    signal: AbortSignal,
-    waitMs: number | null,
-  ): Promise<SourceRecord[]> {
+  async #readBatch({ stream, catalog }: Streaming, signal: AbortSignal, waitMs: number): Promise<SourceRecord[]> {
     const records: SourceRecord[] = [];
     let position = this.#position!;
     const { system } = position;
@@ -223,6 +235,7 @@ export class PostgresSourceTask implements SourceTask {
 
   async #disconnect(): Promise<void> {
     const connections = this.#connections;
+    if (connections !== null) this.#watch.close();
     this.#connections = null;
     this.#session = null;
     this.#snapshots?.close();

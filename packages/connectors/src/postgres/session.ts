@@ -8,7 +8,7 @@ import type { Connections } from "./database/connection.ts";
 import { lsnNumber } from "./database/lsn.ts";
 import { isSignalTable } from "./incremental/settings.ts";
 import { type LogPosition, resumeProblem } from "./position.ts";
-import { preparePublication } from "./database/publication.ts";
+import type { TableWatch } from "./migrations/table-watch.ts";
 import { ReplicationStream } from "./database/replication-stream.ts";
 import { createSlot, dropSlot, inspectServer, lockSlot, replicationName } from "./database/slot.ts";
 import { beginSnapshot, readSnapshot } from "./database/snapshot-reader.ts";
@@ -17,6 +17,7 @@ export interface SessionPlan {
   readonly connector: string;
   readonly rules: CaptureRules;
   readonly context: RecordContext;
+  readonly watch: TableWatch;
   /** null: the connector is new. */
   readonly position: LogPosition | null;
   readonly needsSnapshot: boolean;
@@ -74,7 +75,8 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
     isCaptured: (table) => rules.isCaptured(table) || isSignalTable(config, table),
   };
   // The publication must be older than every change that the slot decodes.
-  const viaRoot = await preparePublication(client, { config, rules: published, connector, warn });
+  const isFresh = needsSnapshot || resumed === null;
+  const { viaRoot } = await plan.watch.open(client, { config, rules: published, connector, warn }, isFresh);
   await checkPartitions(viaRoot);
   if (server.slot?.isLost) await dropSlot(replication, slot);
   const created = server.slot === null || server.slot.isLost ? await createSlot(replication, slot) : null;

@@ -133,13 +133,20 @@ const REPLICATION = {
     default: "dbz_publication",
     check: (value) => (/^\w{1,63}$/.test(value) ? null : "may contain only letters, digits and underscores"),
   },
-  "publication.autocreate.mode": choice(
-    "What a new publication contains: all tables (needs a superuser), the captured tables, or none. With disabled, it must exist.",
-    "all_tables",
-    "filtered",
-    "no_tables",
-    "disabled",
-  ),
+  "publication.autocreate.mode": {
+    type: "string",
+    doc: "What a new publication contains: all tables (needs a superuser), the captured tables at each start, or none. With disabled, it must exist. Unset: the captured tables, including those created later.",
+    default: null,
+    oneOf: ["all_tables", "filtered", "no_tables", "disabled"],
+  },
+  "snapshot.on.column.change": flag("Read a table again after a column was added, dropped, renamed or retyped.", false),
+  "table.poll.interval.ms": {
+    type: "int",
+    doc: "How often the catalog is checked for new tables and changed columns.",
+    default: 5_000,
+    min: 10,
+    importance: "low",
+  },
   "publish.via.partition.root": flag("A new publication reports partitions as their partitioned table.", true),
 } as const satisfies SettingDefs;
 
@@ -229,6 +236,14 @@ export const POSTGRES_SETTINGS = {
 } as const;
 
 export type PostgresSourceConfig = ConfigOf<typeof POSTGRES_SETTINGS>;
+
+/** The settings that select tables; all are empty if every table is captured. */
+export const tableLists = (config: PostgresSourceConfig): string[] => [
+  config["schema.include.list"],
+  config["schema.exclude.list"],
+  config["table.include.list"],
+  config["table.exclude.list"],
+];
 
 export const topicPrefix = (config: PostgresSourceConfig): string =>
   config["topic.prefix"] ?? config["database.server.name"] ?? "";

@@ -3,11 +3,12 @@
  * comment records which connector reads which tables through which slot.
  */
 import type { Client } from "pg";
+import { RetriableError } from "../../retriable-error.ts";
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
 import { listTables } from "./catalog.ts";
 import { codeOf, quoted } from "./connection.ts";
 import type { TableName } from "./pgoutput.ts";
-import type { PostgresSourceConfig } from "../settings.ts";
+import { type PostgresSourceConfig, tableLists } from "../settings.ts";
 
 interface Claim {
   readonly slot: string;
@@ -22,6 +23,13 @@ export interface PublicationPlan {
   readonly warn: (message: string) => void;
 }
 
+export interface Publication {
+  /** The changes of partitions are published as changes of their partitioned table. */
+  readonly viaRoot: boolean;
+  /** The connector adds captured tables to it as they are created. */
+  readonly isFollowed: boolean;
+}
+
 interface PublicationRow {
   readonly oid: string;
   readonly all_tables: string;
@@ -32,6 +40,7 @@ interface PublicationRow {
 
 const COMMENT_PREFIX = "Read by Vitrine Connect: ";
 const INSUFFICIENT_PRIVILEGE = "42501";
+const UNDEFINED_TABLE = "42P01";
 const NAMES_SHOWN_MAX = 20;
 
 /** null: the comment is a user's own. */
@@ -71,17 +80,18 @@ async function hasUnknownReader(client: Client, ownSlot: string, others: readonl
   );
 }
 
-/** Returns whether the changes of partitions are published as changes of their partitioned table. */
-export async function preparePublication(client: Client, plan: PublicationPlan): Promise<boolean> {
+export async function preparePublication(client: Client, plan: PublicationPlan): Promise<Publication> {
   const name = plan.config["publication.name"];
   await client.query("BEGIN");
   await client.query("SELECT pg_advisory_xact_lock(hashtext('vitrine-connect publication'), hashtext($1))", [name]);
   try {
     const publication = (await find(client, name)) ?? (await create(client, plan));
-    await updateTables(client, publication, plan);
+    const isManaged = await updateTables(client, publication, plan);
     await client.query("COMMIT");
-    return publication.via_root === "t";
+    const isFollowed = isManaged && plan.config["publication.autocreate.mode"] === null;
+    return { viaRoot: publication.via_root === "t", isFollowed };
   } catch (error) {
+    if (codeOf(error) === UNDEFINED_TABLE) throw new RetriableError("a table was dropped while it was being published");
     if (codeOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
     throw new Error(
       `the user may not create or alter the publication ${name}: ${(error as Error).message}; use publication.autocreate.mode=filtered as the owner of the tables, or create the publication yourself and use disabled`,
@@ -105,17 +115,21 @@ async function create(client: Client, { config }: PublicationPlan): Promise<Publ
   if (mode === "disabled")
     throw new Error(`the publication ${name} does not exist; create it, or set publication.autocreate.mode=filtered`);
   const options = `publish_via_partition_root = ${config["publish.via.partition.root"]}`;
-  const tables = mode === "all_tables" ? "FOR ALL TABLES" : "";
+  // PostgreSQL rejects updates of a published table without a key, so no other table may be published by default.
+  const hasAll = mode === "all_tables" || (mode === null && tableLists(config).every((list) => list === ""));
+  const tables = hasAll ? "FOR ALL TABLES" : "";
   await client.query(`CREATE PUBLICATION ${quoted(name)} ${tables} WITH (${options})`);
   return (await find(client, name))!;
 }
 
-async function updateTables(client: Client, publication: PublicationRow, plan: PublicationPlan): Promise<void> {
+/** Returns whether the connector manages the list of tables. */
+async function updateTables(client: Client, publication: PublicationRow, plan: PublicationPlan): Promise<boolean> {
   const { config, rules, connector } = plan;
   const { "publication.name": name, "publication.autocreate.mode": mode, "slot.name": slot } = config;
   const claims = claimsOf(publication.comment);
   const isWritable = publication.writable === "t" && mode !== "disabled";
   const others = (claims ?? []).filter((claim) => claim.slot !== slot);
+  let isManaged = false;
   let claimed: number[] = [];
   if (publication.all_tables !== "t") {
     const tables = await listTables(client, publication.via_root === "t");
@@ -127,7 +141,10 @@ async function updateTables(client: Client, publication: PublicationRow, plan: P
     if (mode === "filtered" && wanted.length === 0 && published.size === 0)
       throw new Error("no table matches the schema and table lists, so there is nothing to publish");
     // A publication that a user has filled is left alone, unless the mode is filtered.
-    const isManaged = mode === "filtered" || (mode === "all_tables" && claims?.some((one) => one.tables.length > 0));
+    const isClaimed = claims?.some((one) => one.tables.length > 0) ?? false;
+    const isUnused = isWritable && claims !== null && published.size === 0;
+    isManaged =
+      mode === "filtered" || (mode === "all_tables" && isClaimed) || (mode === null && (isClaimed || isUnused));
     if (isManaged) {
       const listed = await oids("SELECT prrelid AS oid FROM pg_publication_rel WHERE prpubid = $1", publication.oid);
       const released = new Set(claims?.find((claim) => claim.slot === slot)?.tables);
@@ -142,11 +159,12 @@ async function updateTables(client: Client, publication: PublicationRow, plan: P
       plan.warn(`the publication ${name} lacks ${names}, so their changes are not captured; add them to it`);
     }
   }
-  if (claims === null || !isWritable) return;
+  if (claims === null || !isWritable) return isManaged;
   const all = [...others, { slot, connector, tables: claimed }].toSorted((a, b) => (a.slot < b.slot ? -1 : 1));
   const comment = COMMENT_PREFIX + JSON.stringify(all);
   if (comment !== publication.comment)
     await client.query(`COMMENT ON PUBLICATION ${quoted(name)} IS ${client.escapeLiteral(comment)}`);
+  return isManaged;
 }
 
 async function alter(client: Client, name: string, verb: "ADD" | "DROP", tables: readonly TableName[]): Promise<void> {
