@@ -147,6 +147,8 @@ describe.concurrent("jobs", () => {
     expect(await queue.call("GET")).toMatchObject(problem(404, "unknown-queue"));
     expect((await queue.call("DELETE")).status).toBe(404);
     expect(await queue.settle(next!, "accept")).toMatchObject(problem(410, "stale-receipt"));
+    expect(await other!.call("POST", "/receive")).toMatchObject(problem(404, "unknown-queue"));
+    await queue.create();
     expect(await other!.take(1)).toMatchObject([{ value: "v0", delivery_count: 1 }]);
     await queue.expectState({ settings: { max_deliveries: 10, dead_letter_topic: "purged.dead" } });
     await Promise.all([expectAudited("purge-queue", "purged"), expectAudited("delete-groups", "purged")]);

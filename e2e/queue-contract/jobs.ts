@@ -68,6 +68,7 @@ export function queueContract(served: () => Served, brokers: "vitrine" | "kafka"
     expect(await queue.take(1)).toMatchObject([{ value: "after", delivery_count: 1 }]);
     expect(await queue.call("DELETE")).toMatchObject({ status: 204 });
     expect(await queue.call("GET")).toMatchObject(problem(404, "unknown-queue"));
+    await queue.create();
     expect(await queue.take(1)).toMatchObject([{ value: "v0", delivery_count: 1 }]);
     await queue.expectState({
       settings: { max_deliveries: brokers === "vitrine" ? 10 : 5, dead_letter_topic: "reused.dead" },

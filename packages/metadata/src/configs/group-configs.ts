@@ -120,6 +120,11 @@ export const EXTRA_GROUP_CONFIGS: readonly ConfigDef[] = [
     "Delay after a record's first failed delivery, in milliseconds. It doubles with each further failure.",
     { min: 0, max: QUEUE_LIMITS.delayMaxMs },
   ),
+  text(
+    "vitrine.share.created.topic.id",
+    "",
+    "Id of the topic for which this queue has existed. After a deletion, a receive does not create the queue again.",
+  ),
   overrideOf("share.delivery.count.limit", 5, 1, QUEUE_LIMITS.deliveriesMax),
   overrideOf("share.partition.max.record.locks", 2_000, 1, QUEUE_LIMITS.inFlightMax),
   overrideOf("share.record.lock.duration.ms", 30_000, QUEUE_LIMITS.lockMinMs, QUEUE_LIMITS.lockMaxMs),

@@ -17,6 +17,7 @@ import { foreseenProblem, refuse, withSideEffects } from "@vitrine/operations";
 import type { QueueTarget } from "../backend.ts";
 import { invalidSetting, notAQueue, unknownQueue } from "../problems.ts";
 import { readTarget } from "../targets.ts";
+import { markCreated, wasCreated } from "./creation-marker.ts";
 import { changesOf, missingDefaults, settingsOf } from "./settings.ts";
 import type { QueueStore } from "./store.ts";
 
@@ -65,7 +66,14 @@ export async function openQueue(store: QueueStore, queue: string): Promise<Queue
     refuse(unknownQueue(queue, `queue ${queue} ${state}, and there is no topic of that name to create it from`));
   }
   try {
-    return await createQueue(store, queue, {});
+    if (!(await wasCreated(store, queue))) return await createQueue(store, queue, {});
+    // Another process may have created it just now.
+    const created = await readTarget(admin, queue);
+    if (created.topics.length > 0) return created;
+    return refuse({
+      ...unknownQueue(queue, `queue ${queue} was deleted, and a receive does not create it again`),
+      hint: `PUT /queues/${queue} creates it and runs all of the topic's jobs again; {"from":"latest"} skips them`,
+    });
   } catch (error) {
     const problem = foreseenProblem(error);
     if (problem?.status !== 403) throw error;
@@ -109,6 +117,7 @@ async function createQueue(store: QueueStore, queue: string, body: CreateQueueBo
       restoreConfigs(store, queue, changes, topic),
     );
     await restoreConfigs(store, queue, changes, topic);
+    await markCreated(store, queue);
     return readTarget(admin, queue);
   };
   const target = await withSideEffects("possible", finish());

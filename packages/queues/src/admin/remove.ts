@@ -5,6 +5,7 @@ import type { QueueTarget } from "../backend.ts";
 import { notAQueue } from "../problems.ts";
 import { readTarget } from "../targets.ts";
 import { logOffsets } from "./create.ts";
+import { markCreated } from "./creation-marker.ts";
 import { removals } from "./settings.ts";
 import type { QueueStore } from "./store.ts";
 
@@ -23,6 +24,8 @@ export async function deleteQueue(store: QueueStore, queue: string): Promise<boo
   const group = await admin.findShareGroup(queue);
   const other = group === null ? await admin.findGroup(queue) : null;
   if (other !== null) refuse(notAQueue(queue, other.type));
+  // An earlier release or a Kafka client may have created it.
+  if (group !== null) await markCreated(store, queue);
   const deleteGroup = () => store.whileEmpty(queue, () => admin.deleteGroup(queue));
   const isDeleted = group !== null && (await deleteGroup().catch(explainMembers(queue, "deleted")));
   if (isDeleted)
@@ -38,7 +41,7 @@ async function removeConfigs(store: QueueStore, queue: string): Promise<void> {
   const changes = removals(configs);
   if (changes.length === 0) return;
   await store.writeConfigs(queue, changes, []);
-  // A worker's next receive may have created the queue again, with the configs that were just removed (QU5).
+  // Another request may have created the queue again, with the configs that were just removed (QU5).
   if ((await store.admin.findShareGroup(queue)) === null) return;
   const values = new Map(configs.map(({ name, value }) => [name, value]));
   const current = new Set(removals(await store.readConfigs(queue)).map(([name]) => name));

@@ -40,8 +40,8 @@ export const QUEUE_CONFIGS = [
 const BACKOFF_MAX_DEFAULT_MS = 900_000;
 const PROPAGATION_MS = 3_000;
 
-export function readConfigs(admin: Admin, queue: string, node?: number): Promise<Config[]> {
-  return admin.describeConfigs({ type: "group", name: queue }, { names: QUEUE_CONFIGS, node });
+export function readConfigs(admin: Admin, queue: string): Promise<Config[]> {
+  return admin.describeConfigs({ type: "group", name: queue }, { names: QUEUE_CONFIGS });
 }
 
 export function settingsOf(configs: readonly Config[]): QueueSettings {
@@ -130,7 +130,8 @@ export async function writeConfigs(
     .catch(explainBounds);
   if (validateOnly) return;
   const isApplied = async (node: number) => {
-    const own = ownConfigs(await readConfigs(admin, queue, node));
+    const names = changes.map(([name]) => name);
+    const own = ownConfigs(await admin.describeConfigs({ type: "group", name: queue }, { names, node }));
     return changes.every(([name, value]) => (own.get(name) ?? null) === value) || null;
   };
   const brokers = admin.engine.brokers().filter(({ fenced }) => !fenced);

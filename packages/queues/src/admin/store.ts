@@ -13,6 +13,8 @@ export interface QueueStore {
   validateConfigs(queue: string, changes: ConfigChanges): Promise<void>;
   /** `topics` are the queue's; a removal needs none. */
   writeConfigs(queue: string, changes: ConfigChanges, topics: readonly string[]): Promise<void>;
+  /** Whether the cluster can store that a queue has existed (QW2). */
+  readonly hasCreationMarkers?: boolean;
   /** Fails if the cluster cannot store the state of share groups. */
   checkStateTopic?(queue: string): Promise<void>;
   /** Sets the start offsets, unless the group has some (QU2). `restoreConfigs` may be called before a retry. */
@@ -38,6 +40,7 @@ export function nativeStore(admin: Admin): QueueStore {
       };
       return retry(attempt, { timeoutMs: RETRY_MS });
     },
+    hasCreationMarkers: true,
     whileEmpty: (_queue, change) => change(),
   };
 }
