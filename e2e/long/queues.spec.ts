@@ -193,8 +193,10 @@ test("a queue is created, changed, paused, purged and deleted; a share consumer 
     const { kafka } = brokers.find(({ id }) => id === coordinator)!;
     expect((await ask(kafka, ApiKey.ShareGroupHeartbeat, 1, newShareGroupHeartbeatRequest(member))).errorCode).toBe(0);
   };
-  await produce(cluster, "exports", "unwanted");
   await control("tab-workers").click();
+  await send(cluster, "POST", "/queues/exports/receive?worker=exporter-1");
+  await expect(control("queue-workers")).toContainText("exporter-1");
+  await produce(cluster, "exports", "unwanted");
   await control("purge-queue").click();
   await control("purge-queue-typed").fill("exports");
   await heartbeat(0);

@@ -65,6 +65,7 @@ export const PAGE_TOKEN_ROUTES: Readonly<Record<"api" | "registry" | "sql", Read
     "POST /queues/:queue/jobs/:receipt/release",
     "POST /queues/:queue/jobs/:receipt/reject",
     "POST /queues/:queue/jobs/:receipt/extend",
+    "POST /queues/:queue/jobs/:receipt/return",
     ...SQL_ROUTES,
     // Proxies: the service applies its own list.
     "GET /services/:name/*",

@@ -28,17 +28,20 @@ export type QueueFetch =
   /**
    * Acquires at most `maxRecords` offsets, summed over the partitions in request order, without waiting. `memberId` is
    * the lease id, which the caller generates for each request. Markers and aborted records are never acquired; offsets
-   * that compaction removed may be. `lockMs` null: the group's lock duration.
+   * that compaction removed may be. `lockMs` null: the group's lock duration. `isShared`: the worker runs several jobs
+   * at once, and can also run one alone (SP29).
    */
-  | { readonly type: "receive"; readonly worker: string; readonly lockMs: number | null }
+  | { readonly type: "receive"; readonly worker: string; readonly lockMs: number | null; readonly isShared?: boolean }
   /** Acquires nothing. Responds when a partition has a record to acquire or an error, or after `maxWaitMs`. */
-  | { readonly type: "wait" };
+  | { readonly type: "wait"; readonly workers?: readonly string[] };
 
 /** On each partition of the response that has acquired records or, after a wait, records to acquire. */
 export interface QueueFetched {
   readonly stateEpoch: number;
   /** The locks may not have been stored. Extend them before a worker gets the records. */
   readonly isUnconfirmed?: boolean;
+  /** Only after a receive with `isShared`. */
+  readonly deliveryCountLimit?: number;
 }
 
 export type SettleAction =
@@ -125,4 +128,6 @@ export interface SharePartitionStatus {
   readonly oldestWaitingOffset: number | null;
   readonly totals: ShareTotals;
   readonly records: readonly OpenRecord[];
+  /** With the list "in_flight": the holders and recent workers, each with its number of locked records. */
+  readonly workers?: readonly (readonly [name: string, inFlight: number])[];
 }

@@ -1,5 +1,5 @@
 /** What the queue routes need from a cluster. Vitrine's brokers and Apache Kafka provide it in different ways. */
-import type { Acknowledgement, AcknowledgementResult, OpenJob, QueuePartition } from "@vitrine/api";
+import type { Acknowledgement, AcknowledgementResult, OpenJob, QueuePartition, QueueWorker } from "@vitrine/api";
 import type { Uuid } from "@vitrine/core";
 import type { StoredRecord } from "@vitrine/protocol";
 
@@ -15,6 +15,8 @@ export interface ReceiveOptions {
   /** null: the queue's lock duration. */
   readonly lockMs: number | null;
   readonly worker: string;
+  /** The jobs that a concurrent worker is running, if it can run a job alone (QW1). */
+  readonly running?: number | undefined;
   /** Ends the wait. Jobs acquired after that are returned to the queue. */
   readonly signal: AbortSignal;
 }
@@ -26,6 +28,8 @@ export interface ReceivedJob {
   readonly record: StoredRecord;
   readonly deliveryCount: number;
   readonly lockMs: number;
+  /** The worker must run no other job beside it (QW1). */
+  readonly isAlone?: boolean;
 }
 
 /** Bound to one caller. A failure of the whole call is thrown as a problem. */
@@ -37,6 +41,8 @@ export interface QueueBackend {
   acknowledge(queue: string, acknowledgements: readonly Acknowledgement[]): Promise<readonly AcknowledgementResult[]>;
   /** Releases jobs that never reached a worker, without counting the delivery if the cluster allows that. */
   returnJobs(queue: string, receipts: readonly string[]): Promise<void>;
+  /** Includes the share consumers that hold jobs, by member id. Absent if the cluster does not know the workers. */
+  workers?(target: QueueTarget): Promise<readonly QueueWorker[]>;
   partitions(target: QueueTarget): Promise<readonly QueuePartition[]>;
   openJobs(target: QueueTarget, state: OpenJob["state"], max: number): Promise<readonly OpenJob[]>;
   close(): Promise<void>;

@@ -46,6 +46,16 @@ export function tooLong(field: string, length: number, max: number): Problem {
   return invalidSetting(field, detail, "shorten it; an emoji counts as two or more");
 }
 
+export function workerBusy(queue: string, running: number): Problem {
+  return httpProblem({
+    status: 409,
+    slug: "worker-busy",
+    title: "Worker busy",
+    detail: `the next job of queue ${queue} may crash its worker and must run alone, but this one is running ${running}`,
+    hint: "finish those jobs, then receive with running=0",
+  });
+}
+
 export function tooManyWaiters(queue: string, max: number): Problem {
   return httpProblem({
     status: 503,

@@ -8,6 +8,7 @@ import type {
   PurgeReply,
   QueueDetail,
   QueueSummary,
+  QueueWorker,
 } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { Admin, type ListedGroup } from "@vitrine/kafka-client";
@@ -89,6 +90,16 @@ export class Queues {
   async describe(queue: string): Promise<QueueDetail> {
     const { backend, storeFor } = await this.#choice.get();
     return describeQueue(storeFor(this.#admin), backend, queue);
+  }
+
+  async workers(queue: string): Promise<QueueWorker[]> {
+    const { backend } = await this.#choice.get();
+    const [{ members }, target] = await Promise.all([requireQueue(this.#admin, queue), readTarget(this.#admin, queue)]);
+    const hint = `GET /queues/${encodeURIComponent(queue)} lists their gateways as members`;
+    const all =
+      (await backend.workers?.(target)) ?? refuse(unsupported("Apache Kafka does not know HTTP workers", hint));
+    const memberIds = new Set(members.map(({ memberId }) => memberId));
+    return all.filter(({ worker }) => !memberIds.has(worker));
   }
 
   async openJobs(queue: string, state: OpenJob["state"], max: number): Promise<readonly OpenJob[]> {

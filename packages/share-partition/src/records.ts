@@ -123,7 +123,9 @@ export class Records {
   /** SP3, SP4 */
   retry(run: Run, { isReleased, delayMs, reason }: Retry, now: Now): void {
     const { deliveryCount, batch, holder } = run.state;
-    if (deliveryCount >= this.settings.deliveryCountLimit) {
+    // SP29: another record may have crashed the worker.
+    const mayBeBystander = !isReleased && holder?.type === "lease" && holder.isShared === true && deliveryCount > 1;
+    if (deliveryCount >= this.settings.deliveryCountLimit + (mayBeBystander ? 1 : 0)) {
       this.fail(run, reason);
       return;
     }

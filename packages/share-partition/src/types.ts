@@ -54,7 +54,14 @@ export type Acquirer =
       readonly mode: "batch_optimized" | "record_limit";
       readonly batchSize: number;
     }
-  | { readonly type: "lease"; readonly leaseId: string; readonly worker: string; readonly lockMs: number | null };
+  | {
+      readonly type: "lease";
+      readonly leaseId: string;
+      readonly worker: string;
+      readonly lockMs: number | null;
+      /** Its worker runs other records at the same time (SP29). */
+      readonly isShared?: boolean;
+    };
 
 export interface Acquisition {
   readonly acquirer: Acquirer;

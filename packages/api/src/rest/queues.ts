@@ -102,6 +102,7 @@ export const Job = Type.Object({
   ...ReadRecord.properties,
   delivery_count: Type.Integer({ minimum: 1 }),
   lock_ms: Type.Integer({ description: "time until the job can be delivered again, unless its lock is extended" }),
+  alone: Type.Optional(Type.Boolean({ description: "run no other job beside it; only for receives with running" })),
 });
 export type Job = Static<typeof Job>;
 
@@ -109,7 +110,7 @@ export type Job = Static<typeof Job>;
 export const ReceiveReply = Type.Object({ jobs: Type.Array(Job) });
 export type ReceiveReply = Static<typeof ReceiveReply>;
 
-export const JOB_ACTIONS = ["accept", "release", "reject", "extend"] as const;
+export const JOB_ACTIONS = ["accept", "release", "reject", "extend", "return"] as const;
 
 /** `POST /queues/{queue}/jobs/{receipt}/{action}` takes the optional fields in its query or body. */
 export const Acknowledgement = strictObject({
@@ -154,6 +155,16 @@ export type OpenJob = Static<typeof OpenJob>;
 /** Response of `GET /queues/{queue}/jobs?state=&max=`. It locks nothing. */
 export const OpenJobList = Type.Object({ jobs: Type.Array(OpenJob) });
 export type OpenJobList = Static<typeof OpenJobList>;
+
+export const QueueWorker = Type.Object({
+  worker: Type.String({ description: "the name in its receives, or else its address" }),
+  in_flight: Type.Integer({ minimum: 0, description: "the jobs that it holds" }),
+});
+export type QueueWorker = Static<typeof QueueWorker>;
+
+/** Response of `GET /queues/{queue}/workers`. */
+export const QueueWorkerList = Type.Object({ workers: Type.Array(QueueWorker) });
+export type QueueWorkerList = Static<typeof QueueWorkerList>;
 
 export const DeadJob = Type.Object({
   ...ReadRecord.properties,

@@ -20,6 +20,12 @@ export const ReceiveFrame = Type.Object(
     worker: Type.Optional(
       Type.String({ maxLength: 200, description: "shown as the holder of the jobs; default: the caller's address" }),
     ),
+    running: Type.Optional(
+      Type.Integer({
+        minimum: 0,
+        description: "the jobs that a concurrent worker is running; enables crash isolation",
+      }),
+    ),
     value_format: Type.Optional(literals(["auto", "json", "text", "base64", "schema"])),
   },
   { ...strict, description: "Receives up to max jobs. Their locks and receipts outlast the connection." },
@@ -33,7 +39,7 @@ export const CancelFrame = Type.Object(
 
 export const AcknowledgeFrame = Type.Object(
   { t: Type.Literal("acknowledge"), id: SubId, queue: QueueName, ...AcknowledgeBody.properties },
-  { ...strict, description: "Accepts, releases, rejects or extends jobs, wherever they were received." },
+  { ...strict, description: "Accepts, releases, rejects, extends or returns jobs, wherever they were received." },
 );
 export type AcknowledgeFrame = Static<typeof AcknowledgeFrame>;
 

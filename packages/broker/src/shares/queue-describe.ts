@@ -15,6 +15,7 @@ import type { BrokerParts } from "../requests/request.ts";
 import { servesShareGroups } from "./group-settings.ts";
 import { type HostedShare, nowOf, type ShareError } from "./hosted-share.ts";
 import { queueDescribeOf } from "./queue-tag-validation.ts";
+import { workersOf } from "./recent-workers.ts";
 import {
   errorFields,
   FEATURE_DISABLED,
@@ -57,14 +58,17 @@ export function queueDescribe(parts: BrokerParts, body: DescribeShareGroupOffset
 
   let listedLeft = LISTED_MAX;
   const rowOf = ({ at: { partitionIndex }, share, error }: ShareSlot) => {
-    const status = error === null ? statusOf(parts, share!, tag.list, Math.min(tag.listMax, listedLeft)) : null;
+    const status =
+      error === null ? statusOf(parts, share!, tag.list, Math.max(0, Math.min(tag.listMax, listedLeft))) : null;
     if (status === null)
       return newPartition({ partitionIndex, startOffset: -1, ...errorFields(error ?? STATE_UNAVAILABLE) });
     listedLeft -= status.records.length;
     const { startOffset, waiting, inFlight, delayed } = status;
     const lag = waiting + inFlight + delayed;
     const row = newPartition({ partitionIndex, startOffset, leaderEpoch: share!.leaderEpoch, lag });
-    row.unknownTags = [jsonTag(QUEUE_TAG, status)];
+    const workers = tag.list === "in_flight" && listedLeft > 0 ? workersOf(share!, nowOf(parts.runtime)) : undefined;
+    listedLeft -= workers?.length ?? 0;
+    row.unknownTags = [jsonTag(QUEUE_TAG, { ...status, workers })];
     return row;
   };
 

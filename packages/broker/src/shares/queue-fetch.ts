@@ -12,6 +12,7 @@ import type { Reply } from "../ports.ts";
 import { afterWrites, type Outcome } from "./acknowledgements.ts";
 import { Acquisition } from "./acquisition.ts";
 import { queueFetchOf } from "./queue-tag-validation.ts";
+import { noteWorkers } from "./recent-workers.ts";
 import {
   errorFields,
   invalidRequest,
@@ -36,7 +37,7 @@ export function queueFetch(asked: ShareRequest, reply: Reply): void {
   if (typeof tag === "string") return reject(tag);
   if (body.topics.some(({ partitions }) => partitions.some((row) => row.acknowledgementBatches.length > 0)))
     return reject("A queue request cannot have acknowledgement batches.");
-  if (tag.type === "wait") return wait(asked, body, reply);
+  if (tag.type === "wait") return wait(asked, body, tag.workers ?? [], reply);
   if (body.maxRecords < 1 || body.maxRecords > QUEUE_LIMITS.recordsMax)
     return reject(`MaxRecords is ${body.maxRecords}; it must be 1 to ${QUEUE_LIMITS.recordsMax}.`);
   receive(asked, body, tag, reply);
@@ -45,13 +46,14 @@ export function queueFetch(asked: ShareRequest, reply: Reply): void {
 function receive(
   asked: ShareRequest,
   body: ShareFetchRequest,
-  { worker, lockMs }: Extract<QueueFetch, { type: "receive" }>,
+  { worker, lockMs, isShared = false }: Extract<QueueFetch, { type: "receive" }>,
   reply: Reply,
 ): void {
-  const acquirer = { type: "lease", leaseId: asked.memberId, worker, lockMs } as const;
+  const acquirer = { type: "lease", leaseId: asked.memberId, worker, lockMs, ...(isShared && { isShared }) } as const;
   const fetch = new WaitingFetch(asked, partitionsOf(body).values(), { acquirer, maxWaitMs: 0 });
   fetch.run(() => {
     const { acquisition } = fetch;
+    noteWorkers(asked, acquisition.slots, [worker]);
     // An empty response would claim that the queue has no jobs.
     if (acquisition.recordCount === 0)
       for (const slot of acquisition.slots) if (acquisition.isLoading(slot)) slot.error = STATE_UNAVAILABLE;
@@ -63,8 +65,9 @@ function receive(
       () => {
         const rows = slots.map((slot, index) => {
           const fetched = { stateEpoch: slot.stateEpoch, ...(locks[index]!.error && { isUnconfirmed: true }) };
+          const limit = isShared && slot.share && { deliveryCountLimit: slot.share.settings.deliveryCountLimit };
           const row = fetch.rowOf(slot);
-          if (slot.ranges.length > 0) row.unknownTags = [fetchedTag(fetched)];
+          if (slot.ranges.length > 0) row.unknownTags = [fetchedTag({ ...fetched, ...limit })];
           return [slot.at, row] as const;
         });
         reply(fetch.responseOf(rows));
@@ -74,7 +77,7 @@ function receive(
   });
 }
 
-function wait(asked: ShareRequest, body: ShareFetchRequest, reply: Reply): void {
+function wait(asked: ShareRequest, body: ShareFetchRequest, workers: readonly string[], reply: Reply): void {
   const { parts, groupId, access } = asked;
   const acquirer = { type: "lease", leaseId: asked.memberId, worker: "", lockMs: null } as const;
   const acquisition = new Acquisition(asked, partitionsOf(body).values(), { acquirer, maxRecords: 0, maxBytes: 0 });
@@ -87,6 +90,7 @@ function wait(asked: ShareRequest, body: ShareFetchRequest, reply: Reply): void 
       (slot) => isAllowed && (slot.error !== null || acquisition.hasRecords(slot)),
     );
     if (slots.length === 0 && isAllowed && !isExpired) return false;
+    noteWorkers(asked, acquisition.slots, workers);
     const rows = slots.map(({ at, share, error }) => {
       const row = Object.assign(emptyRow(at), errorFields(error));
       if (error === null) row.unknownTags = [fetchedTag({ stateEpoch: share!.machine!.stateEpoch })];

@@ -26,12 +26,15 @@ export function hasQueueTag(struct: Tagged): boolean {
 
 /** Each function returns the value, or a message that says what is invalid. */
 export function queueFetchOf(request: Tagged): QueueFetch | string {
-  const { type, worker, lockMs } = fieldsOf(jsonOf(request, REQUEST_TAG_BYTES_MAX));
-  if (type === "wait") return { type };
+  const { type, worker, workers = [], lockMs, isShared } = fieldsOf(jsonOf(request, REQUEST_TAG_BYTES_MAX));
+  if (type === "wait")
+    return Array.isArray(workers) && workers.every((name) => isText(name, QUEUE_LIMITS.workerLengthMax))
+      ? { type, workers }
+      : `The workers must be strings of at most ${QUEUE_LIMITS.workerLengthMax} characters.`;
   if (type !== "receive") return 'The queue tag must have the type "receive" or "wait".';
   if (!isText(worker, QUEUE_LIMITS.workerLengthMax))
     return `The worker must be a string of at most ${QUEUE_LIMITS.workerLengthMax} characters.`;
-  return isLock(lockMs) ? { type, worker, lockMs } : INVALID_LOCK;
+  return isLock(lockMs) ? { type, worker, lockMs, isShared: isShared === true } : INVALID_LOCK;
 }
 
 export function isSettleRequest(request: Tagged): boolean {

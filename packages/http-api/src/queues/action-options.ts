@@ -9,6 +9,7 @@ export const ACTION_OPTIONS: Readonly<Record<Acknowledgement["action"], TObject>
   release: strictObject({ delay_ms, reason }),
   reject: strictObject({ reason }),
   extend: strictObject({ lock_ms }),
+  return: strictObject({}),
 };
 
 /** The first field that its action would ignore. */

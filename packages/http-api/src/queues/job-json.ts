@@ -12,10 +12,10 @@ export async function jobsJson(
   jobs: readonly ReceivedJob[],
 ): Promise<string[]> {
   const decoded = await inFormatEach(context, "", format, jobs);
-  return decoded.map(({ receipt, topic, partition, record, deliveryCount, lockMs }) => {
+  return decoded.map(({ receipt, topic, partition, record, deliveryCount, lockMs, isAlone }) => {
     const head = JSON.stringify({ receipt, topic }).slice(0, -1);
     const fields = readRecord(record, partition, format).slice(1, -1);
-    return `${head},${fields},"delivery_count":${deliveryCount},"lock_ms":${lockMs}}`;
+    return `${head},${fields},"delivery_count":${deliveryCount},"lock_ms":${lockMs}${isAlone === true ? ',"alone":true' : ""}}`;
   });
 }
 

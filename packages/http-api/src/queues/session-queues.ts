@@ -105,7 +105,7 @@ export class SessionQueues {
     const { id, queue, max = 1, wait_ms: waitMs = 0, lock_ms: lockMs = null, worker = address } = frame;
     await requireCaughtUp(engine);
     const queues = this.#host.queues();
-    const jobs = await queues.receive(queue, { max, waitMs, lockMs, worker, signal }, engine);
+    const jobs = await queues.receive(queue, { max, waitMs, lockMs, worker, running: frame.running, signal }, engine);
     const receipts = jobs.map(({ receipt }) => receipt);
     const returnJobs = () => void (jobs.length > 0 && queues.returnJobs(queue, receipts));
     try {

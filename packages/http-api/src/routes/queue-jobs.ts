@@ -6,6 +6,8 @@ import {
   AcknowledgeReply,
   JOB_ACTIONS,
   type Problem,
+  QueueWorkerList,
+  ReceiveFrame,
   ReceiveReply,
 } from "@vitrine/api";
 import { refuse, rejectRequest } from "@vitrine/operations";
@@ -40,6 +42,7 @@ const ReceiveQuery = querySchema({
     maxLength: QUEUE_LIMITS.workerLengthMax,
     description: "shown as the holder of the jobs; default: the caller's address",
   }),
+  running: ReceiveFrame.properties.running,
   value_format: ReadQuery.properties.value_format,
 });
 
@@ -50,6 +53,7 @@ const SUMMARIES: Readonly<Record<Acknowledgement["action"], string>> = {
   release: "Return a job for another delivery, optionally after a delay",
   reject: "Fail a job, which moves it to the dead-letter topic",
   extend: "Restart a job's lock",
+  return: "Give a job back without using an attempt, as a worker does when it stops",
 };
 /** Room for the most acknowledgements, each with the longest reason in escaped characters. */
 const ACKNOWLEDGE_BYTES_MAX = 8 * 1024 * 1024;
@@ -78,6 +82,7 @@ export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate:
         waitMs: Math.min(WAIT_MS_MAX, waitMs ?? 0),
         lockMs: query.lock_ms ?? null,
         worker: query.worker ?? actorOf(request).address ?? "",
+        running: query.running,
         signal: gate.signalOf(reply),
       };
       const jobs = await gate.count(reply, () => services.queues.receive(params.queue, options, request.engine));
@@ -92,6 +97,19 @@ export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate:
       if (reply.raw.destroyed) returnJobs();
       else if (jobs.length > 0) reply.raw.once("close", () => reply.raw.writableFinished || returnJobs());
       return sendJobs(reply, texts);
+    },
+  });
+
+  addRoute(app, "GET", "/queues/:queue/workers", {
+    tags: ["queues"],
+    operationId: "listQueueWorkers",
+    permission: onQueue("DESCRIBE"),
+    summary: "List the HTTP and WebSocket workers that hold jobs or have recently requested some",
+    params: QueueParams,
+    response: replies({ 200: QueueWorkerList }, [404, 409, 422, 501, 503]),
+    async handler({ params, services }, reply) {
+      const workers = await services.queues.workers(params.queue);
+      return reply.header("cache-control", "no-store").send({ workers });
     },
   });
 
@@ -123,7 +141,7 @@ export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate:
     tags: ["queues"],
     operationId: "acknowledgeJobs",
     permission: onQueue("READ"),
-    summary: "Accept, release, reject or extend many jobs; each has a result of its own",
+    summary: "Accept, release, reject, extend or return many jobs; each has a result of its own",
     params: QueueParams,
     body: bodies({ "application/json": AcknowledgeBody }),
     response: replies({ 200: AcknowledgeReply }, [400, 413, 415, 422, 501, 503]),

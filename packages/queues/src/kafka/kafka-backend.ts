@@ -132,6 +132,7 @@ export class KafkaBackend implements QueueBackend {
   async #acknowledge(queue: string, acknowledgement: Acknowledgement): Promise<AcknowledgementResult> {
     const { receipt, action, delay_ms = 0 } = acknowledgement;
     const position = decodeReceipt(queue, receipt) ?? refuse(invalidReceipt(queue));
+    if (action === "return") refuse(unsupported("Apache Kafka counts every delivery of a job", "release it instead"));
     if (delay_ms > 0)
       refuse(
         unsupported(

@@ -45,8 +45,16 @@ export class JobSource {
   /** The next receive starts after the first partition that these jobs came from. */
   advancePast(jobs: readonly ReceivedJob[]): void {
     const [job] = jobs;
-    if (job === undefined) return;
-    this.#cursor = this.partitions().findIndex((at) => at.topic === job.topic && at.partition === job.partition) + 1;
+    if (job !== undefined) this.#cursor = this.#indexOf(job) + 1;
+  }
+
+  /** The next receive starts at this job's partition. */
+  rewindTo(job: ReceivedJob): void {
+    this.#cursor = Math.max(0, this.#indexOf(job));
+  }
+
+  #indexOf({ topic, partition }: ReceivedJob): number {
+    return this.partitions().findIndex((at) => at.topic === topic && at.partition === partition);
   }
 
   /** Whether the queue or its topics were deleted. Fails if a retry cannot fix one of the errors. */

@@ -77,7 +77,7 @@ export class Leases {
       const leaseId = newLeaseId();
       const { rows, errors, lockMs } = await this.#fetch(
         order,
-        { type: "receive", worker: demand.worker, lockMs: demand.lockMs },
+        { type: "receive", worker: demand.worker, lockMs: demand.lockMs, isShared: demand.running !== undefined },
         {
           memberId: leaseId,
           maxRecords: Math.min(QUEUE_LIMITS.recordsMax, demand.max - jobs.length + gapsAhead),
@@ -86,7 +86,7 @@ export class Leases {
       );
       const settlements: Promise<unknown>[] = [];
       let hasGaps = false;
-      for (const { at, data, stateEpoch } of rows) {
+      for (const { at, data, stateEpoch, deliveryCountLimit = Infinity } of rows) {
         const { topic, topicId, partition } = at;
         for (const found of acquiredOffsets(keyOf(topicId, partition), data, { queue: this.#queue, topicId })) {
           const { offset, deliveryCount } = found;
@@ -106,7 +106,16 @@ export class Leases {
           }
           bytes += sizeOf([record]);
           const text = encodeReceipt(this.#queue, receipt);
-          jobs.push({ receipt: text, topic, partition, record, deliveryCount, lockMs: demand.lockMs ?? lockMs });
+          const isAlone = deliveryCount > deliveryCountLimit;
+          jobs.push({
+            receipt: text,
+            topic,
+            partition,
+            record,
+            deliveryCount,
+            lockMs: demand.lockMs ?? lockMs,
+            isAlone,
+          });
         }
       }
       // Until they are settled, these offsets count against the limit of jobs in flight.
@@ -119,9 +128,9 @@ export class Leases {
   }
 
   /** Acquires nothing. Resolves when a partition has a job or an error, after a few seconds, or on the signal. */
-  async wait(partitions: readonly SourcePartition[], signal: AbortSignal) {
+  async wait(partitions: readonly SourcePartition[], workers: readonly string[], signal: AbortSignal) {
     const terms = { memberId: newLeaseId(), maxRecords: 1, maxBytes: 1, maxWaitMs: WAIT_MS };
-    const { rows, errors } = await this.#fetch(partitions, { type: "wait" }, terms, signal);
+    const { rows, errors } = await this.#fetch(partitions, { type: "wait", workers }, terms, signal);
     return { hasJobs: rows.length > 0, errors };
   }
 

@@ -13,6 +13,9 @@ const WAITERS_MAX = 2_000;
 /** Concurrent acquisitions per round while a leader has jobs for every waiter. The last width repeats. */
 const ROUND_WIDTHS = [1, 1, 2, 4, 8, 16];
 const BACKOFF_MAX_MS = 250;
+/** Brokers accept 4,096 bytes in a request's tag. */
+const NAMES_BYTES_MAX = 4_000;
+const NAMES_INTERVAL_MS = 1_000;
 
 interface Waiter {
   readonly options: ReceiveOptions;
@@ -35,6 +38,8 @@ export class LongPolls {
   /** Oldest first. */
   readonly #waiters = new Set<Waiter>();
   readonly #watches = new Map<NodeId, Watch>();
+  #nameCursor = 0;
+  readonly #namesSentMs = new Map<NodeId, number>();
   #unsubscribe: (() => void) | null = null;
 
   constructor(engine: Engine, source: JobSource, leases: Leases) {
@@ -90,6 +95,22 @@ export class LongPolls {
     return unclaimed.take(max).toArray();
   }
 
+  /** The names that a wait request reports to its leader. They take turns if not all of them fit (QW3). */
+  #nextNames(node: NodeId): string[] {
+    // A busy queue has a wait request for every few jobs.
+    if (performance.now() - (this.#namesSentMs.get(node) ?? -Infinity) < NAMES_INTERVAL_MS) return [];
+    this.#namesSentMs.set(node, performance.now());
+    const all = [...new Set(Array.from(this.#waiters, ({ options }) => options.worker))].toSorted();
+    const names: string[] = [];
+    for (let bytes = 0; names.length < all.length; this.#nameCursor++) {
+      const name = all[this.#nameCursor % all.length]!;
+      bytes += Buffer.byteLength(JSON.stringify(name)) + 1;
+      if (bytes > NAMES_BYTES_MAX) break;
+      names.push(name);
+    }
+    return names;
+  }
+
   #finishUnclaimed(result: readonly [] | Error): void {
     for (const waiter of this.#unclaimed(WAITERS_MAX)) waiter.finish(result);
   }
@@ -124,7 +145,7 @@ export class LongPolls {
     try {
       while (!signal.aborted && this.#unclaimed(1).length > 0) {
         const startMs = performance.now();
-        const { hasJobs, errors } = await this.#leases.wait(partitions, signal);
+        const { hasJobs, errors } = await this.#leases.wait(partitions, this.#nextNames(node), signal);
         if (signal.aborted) break;
         if (hasJobs && (await this.#serve(node))) backoff.reset();
         else if (await this.#source.isDeleted(errors)) throw this.#deleted();

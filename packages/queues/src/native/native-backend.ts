@@ -1,5 +1,5 @@
 /** The queue backend for Vitrine's brokers, which lock jobs without a share session (`protocol/src/queue-tags.ts`). */
-import type { Acknowledgement, AcknowledgementResult, OpenJob, QueuePartition } from "@vitrine/api";
+import type { Acknowledgement, AcknowledgementResult, OpenJob, QueuePartition, QueueWorker } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { refuse, waitAtMost } from "@vitrine/operations";
 import { QUEUE_LIMITS, type SettleAction } from "@vitrine/protocol/types";
@@ -48,6 +48,10 @@ export class NativeBackend implements QueueBackend {
     return new Leases(this.#engine, this.#settler, queue).returnJobs(receipts);
   }
 
+  workers(target: QueueTarget): Promise<QueueWorker[]> {
+    return this.#status.workers(target);
+  }
+
   partitions(target: QueueTarget): Promise<QueuePartition[]> {
     return this.#status.partitions(target);
   }
@@ -79,6 +83,7 @@ export class NativeBackend implements QueueBackend {
 function actionOf({ action, delay_ms, lock_ms, reason }: Acknowledgement): SettleAction {
   switch (action) {
     case "accept":
+    case "return":
       return { type: action };
     case "release":
       return { type: action, delayMs: delay_ms ?? null, reason: reason ?? null };

@@ -2,8 +2,9 @@
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { Backoff, fail, FRESHNESS_MS, untilMetadata } from "@vitrine/kafka-client";
-import { waitAtMost } from "@vitrine/operations";
+import { refuse, waitAtMost } from "@vitrine/operations";
 import type { QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
+import { workerBusy } from "../problems.ts";
 import { StaleTargetError } from "../targets.ts";
 import { JobSource } from "./job-source.ts";
 import { unavailable } from "./leader-call.ts";
@@ -47,13 +48,23 @@ export class Receiver {
     let jobs = isLongPoll && !this.#polls.isEmpty ? [] : await this.#acquire(options, isLongPoll);
     const leftMs = deadline - performance.now();
     if (jobs.length === 0 && leftMs > 0 && !options.signal.aborted) jobs = await this.#polls.wait(options, leftMs);
-    if (!options.signal.aborted) return jobs;
+    if (!options.signal.aborted) return this.#isolate(jobs, options);
     await this.#return(jobs);
     return [];
   }
 
   close(): void {
     this.#polls.close();
+  }
+
+  /** QW1. A busy worker must not even hold a job that runs alone, because a crash would then fail it. */
+  async #isolate(jobs: readonly ReceivedJob[], { running = 0 }: ReceiveOptions): Promise<readonly ReceivedJob[]> {
+    const alone = jobs.find(({ isAlone }) => isAlone);
+    if (alone === undefined) return jobs;
+    await waitAtMost(OVERDUE_MS, this.#return(jobs.filter((job) => running > 0 || job !== alone)));
+    if (running === 0) return [alone];
+    this.#source.rewindTo(alone);
+    return refuse(workerBusy(this.#source.target.queue, running));
   }
 
   async #acquire(options: ReceiveOptions, isLongPoll: boolean): Promise<readonly ReceivedJob[]> {

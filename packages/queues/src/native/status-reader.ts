@@ -1,6 +1,6 @@
 /** Reads the state of share partitions from their leaders. Concurrent reads share one request per leader (QU18). */
-import type { OpenJob, QueuePartition } from "@vitrine/api";
-import { type NodeId, partitionKey } from "@vitrine/core";
+import type { OpenJob, QueuePartition, QueueWorker } from "@vitrine/api";
+import { compareText, type NodeId, partitionKey } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { fail } from "@vitrine/kafka-client";
 import { CommittedTimes, waitAtMost } from "@vitrine/operations";
@@ -64,11 +64,16 @@ export class StatusReader {
     }));
   }
 
-  /** Omits unavailable partitions, and fails if all are. */
+  async workers(target: QueueTarget): Promise<QueueWorker[]> {
+    const counts = new Map<string, number>();
+    for (const { status } of await this.#list(target, "in_flight", 0))
+      for (const [name, inFlight] of status?.workers ?? []) counts.set(name, (counts.get(name) ?? 0) + inFlight);
+    const workers = Array.from(counts, ([worker, inFlight]) => ({ worker, in_flight: inFlight }));
+    return workers.toSorted((a, b) => compareText(a.worker, b.worker));
+  }
+
   async openJobs(target: QueueTarget, state: OpenJob["state"], max: number): Promise<OpenJob[]> {
-    const rows = await this.#read(target, { type: "describe", list: state, listMax: max });
-    if (rows.length > 0 && rows.every(({ status }) => status === null))
-      fail(unavailable(target.queue, rows[0]!.at, { error: "LEADER_NOT_AVAILABLE", message: "no status" }));
+    const rows = await this.#list(target, state, max);
     const jobs = rows.flatMap(({ at: { topic, partition }, status }) =>
       (status?.records ?? []).map(({ offset, deliveryCount, holder, untilMs }, rank) => {
         const until = untilMs === null ? null : Math.round(untilMs);
@@ -81,6 +86,14 @@ export class StatusReader {
     // Every partition gets an equal share of the list.
     const listed = new Set(jobs.toSorted((a, b) => a.rank - b.rank).slice(0, max));
     return jobs.filter((row) => listed.has(row)).map(({ job }) => job);
+  }
+
+  /** Fails if all partitions are unavailable. */
+  async #list(target: QueueTarget, list: OpenJob["state"], listMax: number) {
+    const rows = await this.#read(target, { type: "describe", list, listMax });
+    if (rows.length > 0 && rows.every(({ status }) => status === null))
+      fail(unavailable(target.queue, rows[0]!.at, { error: "LEADER_NOT_AVAILABLE", message: "no status" }));
+    return rows;
   }
 
   #ageMs(at: SourcePartition, { oldestWaitingOffset: offset, waiting }: SharePartitionStatus): number | null {

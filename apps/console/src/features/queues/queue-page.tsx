@@ -13,6 +13,7 @@ import { TabBar } from "../../ui/tab-bar.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { DeadJobs } from "./dead-jobs.tsx";
 import { QueuePartitions, ShareConsumers } from "./detail-tables.tsx";
+import { HttpWorkers } from "./http-workers.tsx";
 import { OpenJobs } from "./open-jobs.tsx";
 import { PolledContent } from "./polled-content.tsx";
 import { QueueActions } from "./queue-actions.tsx";
@@ -106,8 +107,9 @@ function QueueTabs({ detail }: { detail: QueueDetail }) {
         {active === "partitions" && <QueuePartitions partitions={detail.partitions} />}
         {active === "workers" && (
           <div className="flex flex-col gap-4">
+            <HttpWorkers queue={detail.queue} />
             <ShareConsumers members={detail.members} />
-            <Panel title="HTTP workers" aside="The In flight tab shows those that hold jobs">
+            <Panel title="Process a job with curl">
               <div className="flex flex-col gap-3">
                 <WorkerCommands queue={detail.queue} topic={detail.topics[0] ?? "TOPIC"} />
               </div>
