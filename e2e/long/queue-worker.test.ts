@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { request } from "node:http";
 import { join } from "node:path";
-import { WS_LIMITS } from "@vitrine/api";
+import { type QueueDetail, WS_LIMITS } from "@vitrine/api";
 import { openQueue, RejectError, RetryError } from "@vitrine/live-client/queues";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
@@ -24,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 
 async function createQueue(queue: string, values: readonly unknown[] = []) {
-  const http = await new QueueClient(cluster, queue).create({ max_deliveries: 2 });
+  const http = await new QueueClient(cluster, queue).create({ max_deliveries: 2, backoff_ms: 0 });
   const calls = openQueue(queue, { url });
   for (const value of values) await calls.add({ value });
   const receive = { t: "receive", queue, wait_ms: 60_000, lock_ms: HOUR_MS };
@@ -93,7 +93,7 @@ describe.concurrent("vitrine/queues", () => {
     await using worker = testWorker(
       "outcomes",
       ({ value }) => {
-        if (value === "throw") throw new Error("it broke");
+        if (value === "throw") throw new RetryError("it broke", { delayMs: 0 });
         if (value === "reject") throw new RejectError("invalid");
         if (value === "delay") throw new RetryError("busy", { delayMs: HOUR_MS });
       },
@@ -103,14 +103,15 @@ describe.concurrent("vitrine/queues", () => {
     await openQueue("outcomes", { url }).add(["reject", "delay", "accept", "throw"].map((value) => ({ value })));
     const http = new QueueClient(cluster, "outcomes");
     await http.expectState({ accepted: 1, delayed: 1, dead: 2 });
+    const { settings } = (await http.call<QueueDetail>("GET")).body;
     const jobs = [
       { reason: "invalid", delivery_count: 1 },
-      { reason: expect.stringContaining("it broke"), delivery_count: 5 },
+      { reason: expect.stringContaining("it broke"), delivery_count: settings.max_deliveries },
     ];
     expect((await http.call("GET", "/dead")).body).toMatchObject({ jobs });
   });
 
-  test("WK1 WK8 a worker holds as many jobs as it has slots, and releases them when its stop times out", async () => {
+  test("WK1 WK8 a worker holds as many jobs as it has slots, and returns them when its stop times out", async () => {
     const { queue, http } = await createQueue("slots", [1, 2, 3, 4, 5]);
     let started = 0;
     await using worker = testWorker(queue, () => new Promise(() => started++), {
@@ -122,6 +123,41 @@ describe.concurrent("vitrine/queues", () => {
     await http.expectState({ in_flight: 3, waiting: 2 });
     await worker.stop({ timeoutMs: 0 });
     await http.expectState({ in_flight: 0, waiting: 5 });
+    expect(await http.take(5)).toMatchObject(Array(5).fill({ delivery_count: 1 }));
+  });
+
+  test("QW1 a job that was in a crashed worker is delivered alone, and only to an idle worker", async () => {
+    const { http, calls } = await createQueue("isolated", ["suspect"]);
+    await http.settle((await http.take(1))[0]!, "release");
+    await http.take(1, { running: 1, lock_ms: 1_000 });
+    await http.expectState({ waiting: 1 });
+    await calls.add({ value: "other" });
+    const busy = await http.call("POST", "/receive?running=1&max=5&wait=60s");
+    expect(busy).toMatchObject({ status: 409, body: { type: "/problems/worker-busy" } });
+    await http.expectState({ waiting: 2 });
+    const jobs = await http.receive({ running: 0, max: 5, wait: "60s" });
+    expect(jobs).toMatchObject([{ value: "suspect", delivery_count: 3, alone: true }]);
+  });
+
+  test.for(["queues", "groups"])("QW2 a worker reruns nothing after DELETE /%s/NAME", async (route) => {
+    const { queue, http, calls } = await createQueue(`deleted-${route}`, ["old"]);
+    await using worker = testWorker(queue, () => {}, { url });
+    await worker.until(() => worker.accepted.length > 0);
+    expect((await callJson(cluster, "DELETE", `/${route}/${queue}`)).status).toBe(204);
+    await worker.until(() => worker.errors.length > 0);
+    await expect(calls.receive()).rejects.toMatchObject({ problem: { status: 404 } });
+    await http.create({ from: "latest" });
+    await calls.add({ value: "new" });
+    await eventuallyMatches(async () => worker.accepted, [{ value: "old" }, { value: "new" }]);
+  });
+
+  test("QW3 busy and idle workers are listed", async () => {
+    const { queue, http } = await createQueue("listed", [1, 2]);
+    await http.take(2, { worker: "busy" });
+    await using _first = testWorker(queue, () => {}, { url, name: "idle-1" });
+    await using _second = testWorker(queue, () => {}, { url, name: "idle-2" });
+    const workers = [{ worker: "busy", in_flight: 2 }, { worker: "idle-1", in_flight: 0 }, { worker: "idle-2" }];
+    await eventuallyMatches(() => http.call("GET", "/workers"), { body: { workers } });
   });
 
   test("WK3 WK4 a lock is extended until a purge removes the job", async () => {
@@ -138,7 +174,11 @@ describe.concurrent("vitrine/queues", () => {
 
   test("WK2 values arrive exactly, and one that its schema cannot decode is not handled", async () => {
     const queue = "a/b: 😀?";
-    const http = await new QueueClient(cluster, queue).create({ topic: "values", dead_letter_topic: null });
+    const http = await new QueueClient(cluster, queue).create({
+      topic: "values",
+      dead_letter_topic: null,
+      backoff_ms: 0,
+    });
     await callJson(cluster, "POST", `${cluster.ready.schema_registry}/subjects/values-value/versions`, {
       schema: '"long"',
     });
@@ -164,6 +204,14 @@ describe.concurrent("vitrine/queues", () => {
       { value: "a b", encoding: "text" },
       { value: 7 },
     ]);
+  });
+
+  test("add delays its jobs", async () => {
+    const { http, calls } = await createQueue("later");
+    await calls.add({ value: "later" }, { delay: HOUR_MS });
+    await calls.add({ value: "now" }, { delayMs: 0 });
+    expect(await http.take(1)).toMatchObject([{ value: "now" }]);
+    await http.expectState({ delayed: 1, waiting: 0 });
   });
 
   test("single calls report each result, and a receive can be aborted", async () => {

@@ -1,7 +1,7 @@
 /** `vitrine/queues` and `/queues.js`: job queues for browsers and Node. */
 import { parseJobs, wireAcknowledgement } from "./queues/job-json.ts";
 import { HttpQueue } from "./queues/http-queue.ts";
-import { checkInteger, receiveRequest, TIMER_MS_MAX } from "./queues/options.ts";
+import { addDelayMs, checkInteger, defaultWorkerName, receiveRequest, TIMER_MS_MAX } from "./queues/options.ts";
 import type { JobHandler, Queue, QueueOptions, QueueWorker, WorkerOptions } from "./queues/queue-types.ts";
 import { SocketQueue } from "./queues/socket-queue.ts";
 import { startWorker } from "./queues/worker.ts";
@@ -25,14 +25,17 @@ export function worker<Value = unknown>(
   checkInteger("concurrency", options.concurrency, 1, 1_000);
   checkInteger("lockMs", options.lockMs, 1_000, 43_200_000);
   checkInteger("jobTimeoutMs", options.jobTimeoutMs, 1, TIMER_MS_MAX);
-  return startWorker(new SocketQueue(http), handler, options);
+  return startWorker(new SocketQueue(http), handler, { ...options, name: options.name ?? defaultWorkerName() });
 }
 
 /** Single HTTP calls for a queue. It has no connection to close, and neither retries calls nor extends locks. */
 export function openQueue<Value = unknown>(queue: string, options: QueueOptions): Queue<Value> {
   const http = new HttpQueue(queue, options);
   return {
-    add: async (jobs) => producedRanges(await http.produce(options.topic ?? queue, envelopesJson("add", jobs))),
+    async add(jobs, addOptions) {
+      const envelopes = envelopesJson("add", jobs);
+      return producedRanges(await http.produce(options.topic ?? queue, envelopes, addDelayMs(addOptions)));
+    },
     receive: async (wanted = {}) => parseJobs(await http.receive(receiveRequest(wanted), wanted.signal)),
     async acknowledge(acknowledgements) {
       if (acknowledgements.length === 0) return [];

@@ -27,8 +27,8 @@ export class HttpQueue implements QueueCalls {
     this.#path = `/queues/${encodeURIComponent(queue)}`;
   }
 
-  produce(topic: string, envelopes: string): Promise<ProduceReply> {
-    return this.#call((http) => http.produce(topic, envelopes));
+  produce(topic: string, envelopes: string, delayMs: number): Promise<ProduceReply> {
+    return this.#call((http) => http.produce(topic, envelopes, delayMs > 0 ? { delay_ms: delayMs } : {}));
   }
 
   receive({ wait_ms: waitMs = 0, ...request }: ReceiveRequest, cancelled?: AbortSignal): Promise<string> {

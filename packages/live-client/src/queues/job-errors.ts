@@ -1,7 +1,5 @@
 /** The errors with which a handler chooses what happens to its job. */
-import { checkInteger } from "./options.ts";
-
-const DELAY_MS_MAX = 7 * 24 * 3_600_000;
+import { checkedDelayMs } from "./options.ts";
 
 /** Fails the job without further deliveries. It goes to the dead-letter topic, with the message as its reason. */
 export class RejectError extends Error {
@@ -15,8 +13,6 @@ export class RetryError extends Error {
 
   constructor(message: string, options: { readonly delayMs: number; readonly cause?: unknown }) {
     super(message, options);
-    // A computed delay may have a fraction, or be already over.
-    this.delayMs = Math.max(0, Math.ceil(options.delayMs));
-    checkInteger("delayMs", this.delayMs, 0, DELAY_MS_MAX);
+    this.delayMs = checkedDelayMs("delayMs", options.delayMs);
   }
 }

@@ -26,9 +26,14 @@ export function parseJobs<Value>(response: string): Job<Value>[] {
       receipt,
       deliveryCount: job.delivery_count,
       lockMs: job.lock_ms,
-      ...definedFields({ schemaError: job.schema_fault }),
+      ...definedFields({ schemaError: job.schema_fault, runsAlone: job.alone }),
     };
   });
+}
+
+/** The same for every delivery of a job. The timestamp tells apart the records of a topic that was created again. */
+export function jobKey({ topic, partition, offset, timestampMs }: Job): string {
+  return `${topic} ${partition} ${offset} ${timestampMs}`;
 }
 
 /** Unknown fields are passed on, so that the server rejects them. */

@@ -3,13 +3,21 @@ import { type Acknowledgement, type AcknowledgementResult, httpProblem, type Pro
 import { Backoff } from "../backoff.ts";
 import { definedFields } from "../defined-fields.ts";
 import { ProblemError } from "../problem-error.ts";
+import type { HungHandlers } from "./hung-handlers.ts";
 import { RejectError, RetryError } from "./job-errors.ts";
 import type { QueueCalls } from "./queue-calls.ts";
 import type { Job, JobHandler } from "./queue-types.ts";
-import { isTransient, pause } from "./retry.ts";
+import { isTransient, isUnsupported, pause } from "./retry.ts";
 
 const ACKNOWLEDGE_MS = 60_000;
+/** How long a handler has to react to `jobTimeoutMs` before it counts as hung. */
+const HUNG_AFTER_MS = 10_000;
 const REASON_LENGTH_MAX = 1_000;
+const STOPPED = "the worker stopped before the job ended";
+const STILL_RUNNING = "the handler of an earlier delivery exceeded jobTimeoutMs and is still running in this worker";
+const HUNG =
+  `the handler is still running ${HUNG_AFTER_MS} ms after jobTimeoutMs, and no longer counts towards concurrency; ` +
+  "make it end when job.signal fires";
 
 type Action = Omit<Acknowledgement, "receipt">;
 
@@ -17,6 +25,7 @@ type Action = Omit<Acknowledgement, "receipt">;
 export interface JobHost<Value> {
   readonly calls: QueueCalls;
   readonly handler: JobHandler<Value>;
+  readonly hung: HungHandlers;
   readonly lockMs: number | undefined;
   readonly jobTimeoutMs: number | undefined;
   onAccepted(job: Job<Value>): void;
@@ -24,14 +33,16 @@ export interface JobHost<Value> {
 }
 
 export class JobRun<Value> {
+  readonly startMs = performance.now();
   readonly #host: JobHost<Value>;
-  readonly #job: Job<Value>;
+  #job: Job<Value>;
   /** The handler's signal. */
   readonly #aborted = new AbortController();
   /** Fires when the handler ends, the lock is lost, or a timeout passes. The first of these decides the outcome. */
   readonly #decided = new AbortController();
-  /** Ends the retries of the final acknowledgement. */
-  readonly #abandoned = new AbortController();
+  readonly #closed = new AbortController();
+  /** Ends the wait for the handler. */
+  #stopWaiting = () => {};
   #lockTimer: ReturnType<typeof setTimeout> | undefined;
   #acknowledged: Promise<void> | undefined;
 
@@ -40,27 +51,66 @@ export class JobRun<Value> {
     this.#job = job;
   }
 
-  /** Resolves when the job's slot is free. */
-  async run(): Promise<void> {
+  /**
+   * Starts the handler after `previous`, the slot of the job's earlier delivery, unless that is hung (WK11). Resolves
+   * when this delivery needs no slot any more.
+   */
+  async run(previous: Promise<void> | undefined): Promise<void> {
+    const { jobTimeoutMs, hung } = this.#host;
     void this.#extendLock();
-    void this.#limitDuration();
+    const abandoned = new Promise<void>((resolve) => (this.#stopWaiting = resolve));
+    if (previous !== undefined) await previous;
+    if (hung.has(this.#job)) this.#fail(new Error(STILL_RUNNING));
+    if (!this.#decided.signal.aborted) {
+      const handled = this.#handle();
+      const giveUp = () => {
+        hung.add(this.#job, handled);
+        this.#host.onError(new Error(HUNG), this.#job);
+        this.#stopWaiting();
+      };
+      const timeOut = () => {
+        timer = setTimeout(giveUp, HUNG_AFTER_MS);
+        const error = new DOMException(`the job did not end within jobTimeoutMs (${jobTimeoutMs})`, "TimeoutError");
+        this.#interrupt(error, actionFor(error));
+      };
+      let timer = jobTimeoutMs === undefined ? undefined : setTimeout(timeOut, jobTimeoutMs);
+      await Promise.race([handled, abandoned]);
+      clearTimeout(timer);
+    }
+    await this.#acknowledged;
+  }
+
+  /** Continues under the receipt of a later delivery of the same job. False if the outcome is decided (WK11). */
+  adopt(job: Job<Value>): boolean {
+    if (this.#decided.signal.aborted || job.text !== this.#job.text) return false;
+    this.#job = job;
+    void this.#extendLock();
+    return true;
+  }
+
+  /** Returns the job unless its outcome is decided. `run` then no longer waits for the handler (WK8). */
+  abandon(): void {
+    if (this.#decide({ action: "return" })) this.#aborted.abort(new DOMException(STOPPED, "AbortError"));
+    this.#stopWaiting();
+  }
+
+  /** Ends the retries of the final acknowledgement. */
+  close(): void {
+    this.#closed.abort();
+  }
+
+  async #handle(): Promise<void> {
     try {
       if (this.#job.schemaError !== undefined) throw new Error(this.#job.schemaError);
       await this.#host.handler({ ...this.#job, signal: this.#aborted.signal });
       this.#decide({ action: "accept" });
     } catch (thrown) {
-      const error = errorOf(thrown);
-      if (this.#decide(actionFor(error))) this.#host.onError(error, this.#job);
+      this.#fail(errorOf(thrown));
     }
-    await this.#acknowledged;
   }
 
-  /** Releases the job unless its outcome is decided. Does not wait for the handler (WK8). */
-  async abandon(): Promise<void> {
-    const reason = "the worker stopped before the job ended";
-    this.#abandoned.abort();
-    if (this.#decide({ action: "release", reason })) this.#aborted.abort(new DOMException(reason, "AbortError"));
-    await this.#acknowledged;
+  #fail(error: Error): void {
+    if (this.#decide(actionFor(error))) this.#host.onError(error, this.#job);
   }
 
   /** Returns false if the outcome was already decided. */
@@ -70,34 +120,41 @@ export class JobRun<Value> {
     this.#decided.abort("decided");
     clearTimeout(this.#lockTimer);
     if (action !== null)
-      this.#acknowledged = this.#send(action, this.#abandoned.signal, ACKNOWLEDGE_MS).then(
+      this.#acknowledged = this.#acknowledge(action).then(
         () => void (action.action === "accept" && this.#host.onAccepted(this.#job)),
         (error: unknown) => this.#host.onError(errorOf(error), this.#job),
       );
     return true;
   }
 
-  async #extendLock(): Promise<void> {
-    const { signal } = this.#decided;
-    const extension: Action = { action: "extend", ...definedFields({ lock_ms: this.#host.lockMs }) };
-    let { lockMs } = this.#job;
+  async #acknowledge(action: Action): Promise<void> {
     try {
-      while (!signal.aborted) {
-        clearTimeout(this.#lockTimer);
-        this.#lockTimer = setTimeout(() => this.#interrupt(lockExpired(lockMs), null), lockMs);
-        if (await pause(lockMs / 3, signal)) lockMs = (await this.#send(extension, signal)).lock_ms ?? lockMs;
-      }
+      await this.#send(action, this.#closed.signal, ACKNOWLEDGE_MS);
     } catch (error) {
-      if (endsDelivery(error)) this.#interrupt(error, null);
-      else if (!signal.aborted) this.#host.onError(errorOf(error), this.#job);
+      // Apache Kafka and earlier releases cannot take a delivery back.
+      if (action.action !== "return" || !isUnsupported(error)) throw error;
+      await this.#acknowledge({ action: "release", reason: STOPPED });
     }
   }
 
-  async #limitDuration(): Promise<void> {
-    const { jobTimeoutMs } = this.#host;
-    if (jobTimeoutMs === undefined || !(await pause(jobTimeoutMs, this.#decided.signal))) return;
-    const error = new DOMException(`the job did not end within jobTimeoutMs (${jobTimeoutMs})`, "TimeoutError");
-    this.#interrupt(error, actionFor(error));
+  async #extendLock(): Promise<void> {
+    const { signal } = this.#decided;
+    const extension: Action = { action: "extend", ...definedFields({ lock_ms: this.#host.lockMs }) };
+    const job = this.#job;
+    const isCurrent = () => !signal.aborted && this.#job === job;
+    let { lockMs } = job;
+    try {
+      while (isCurrent()) {
+        clearTimeout(this.#lockTimer);
+        this.#lockTimer = setTimeout(() => this.#interrupt(lockExpired(lockMs), null), lockMs);
+        await pause(lockMs / 3, signal);
+        if (isCurrent()) lockMs = (await this.#send(extension, signal)).lock_ms ?? lockMs;
+      }
+    } catch (error) {
+      if (!isCurrent()) return;
+      if (endsDelivery(error)) this.#interrupt(error, null);
+      else this.#host.onError(errorOf(error), job);
+    }
   }
 
   #interrupt(error: Error, action: Action | null): void {

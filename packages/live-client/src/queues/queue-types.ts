@@ -11,6 +11,8 @@ export interface Job<Value = unknown> extends ConsumerRecord<Value> {
   readonly lockMs: number;
   /** With `valueFormat: "schema"`: why the value could not be decoded. */
   readonly schemaError?: string;
+  /** The job was in a worker that crashed during its last attempt. A worker runs no other job beside it. */
+  readonly runsAlone?: boolean;
 }
 
 export interface RunningJob<Value = unknown> extends Job<Value> {
@@ -29,7 +31,7 @@ export interface ClusterOptions extends ConnectOptions {
 export interface DeliveryOptions {
   /** The lock duration. Defaults to the queue's. */
   readonly lockMs?: number;
-  /** Shown as the holder of the jobs. Defaults to the client's address. */
+  /** Shown as the holder of the jobs. Defaults to a worker's host name and process id, or else the client's address. */
   readonly name?: string;
   /** `auto` (default): JSON, or else text, or else base64. `schema` also decodes Avro, Protobuf and JSON Schema. */
   readonly valueFormat?: "auto" | "text" | "base64" | "schema";
@@ -57,7 +59,8 @@ export interface QueueWorker {
   readonly done: Promise<void>;
   /**
    * Stops receiving, waits for the running jobs, and closes the connection. After `timeoutMs`, the jobs that are still
-   * running are aborted and released. It may be called again with a shorter timeout. A handler must not await it.
+   * running are aborted and returned, which uses no attempt. It may be called again with a shorter timeout. A handler
+   * must not await it.
    */
   stop(options?: { readonly timeoutMs?: number }): Promise<void>;
 }
@@ -77,7 +80,7 @@ export interface ReceiveOptions extends DeliveryOptions {
 }
 
 export type Acknowledgement = { readonly receipt: string } & (
-  | { readonly action: "accept" }
+  | { readonly action: "accept" | "return" }
   | { readonly action: "release"; readonly delayMs?: number; readonly reason?: string }
   | { readonly action: "reject"; readonly reason?: string }
   | { readonly action: "extend"; readonly lockMs?: number }
@@ -94,7 +97,7 @@ export interface AcknowledgementResult {
 /** A failed request rejects with an error that has a `problem`. */
 export interface Queue<Value = unknown> {
   /** Produces one record for each job. Resolves when all in-sync replicas have stored them. */
-  add(jobs: NewJob<Value> | readonly NewJob<Value>[]): Promise<readonly ProducedRange[]>;
+  add(jobs: NewJob<Value> | readonly NewJob<Value>[], options?: AddOptions): Promise<readonly ProducedRange[]>;
   receive(options?: ReceiveOptions): Promise<readonly Job<Value>[]>;
   /** Takes up to 1,000 acknowledgements. Each succeeds or fails separately, so check `ok` in its result. */
   acknowledge(acknowledgements: readonly Acknowledgement[]): Promise<readonly AcknowledgementResult[]>;
@@ -102,4 +105,11 @@ export interface Queue<Value = unknown> {
 
 export interface NewJob<Value = unknown> extends ProducerRecord {
   readonly value: Value;
+}
+
+export interface AddOptions {
+  /** Milliseconds before the jobs can be received, up to seven days. */
+  readonly delay?: number;
+  /** The same as `delay`. */
+  readonly delayMs?: number;
 }

@@ -2,7 +2,7 @@
 import { type Acknowledgement, type AcknowledgementResult, httpProblem } from "@vitrine/api";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { noAnswer, ProblemError } from "../problem-error.ts";
-import { RejectError, RetryError, type RunningJob, worker, type WorkerOptions } from "../queues.ts";
+import { openQueue, RejectError, RetryError, type RunningJob, worker, type WorkerOptions } from "../queues.ts";
 import type { QueueCalls, ReceiveRequest } from "./queue-calls.ts";
 import { startWorker } from "./worker.ts";
 
@@ -60,8 +60,15 @@ class Scenario implements QueueCalls {
     this.#closed.reject(DISCONNECTED);
   }
 
+  /** Receipts with the same first character are deliveries of one job. One that ends with "!" must run alone. */
   async deliver(...receipts: string[]) {
-    this.receives.at(-1)!.resolve(JSON.stringify({ jobs: receipts.map((receipt) => ({ receipt, lock_ms: 30_000 })) }));
+    const jobs = receipts.map((receipt) => ({
+      receipt,
+      offset: receipt.codePointAt(0),
+      lock_ms: 30_000,
+      alone: receipt.endsWith("!"),
+    }));
+    this.receives.at(-1)!.resolve(JSON.stringify({ jobs }));
     await tick();
     return this;
   }
@@ -83,7 +90,9 @@ test("WK1 a receive requests the free slots, and a slot is free only after the a
   await tick();
   await s.finish(0);
   await s.deliver();
-  expect(s.receives.map(({ request }) => request)).toEqual([3, 2, 1, 2].map((max) => ({ max, wait_ms: 20_000 })));
+  expect(s.receives.map(({ request }) => request)).toEqual(
+    [3, 2, 1, 2].map((max) => ({ max, wait_ms: 20_000, running: 3 - max })),
+  );
   expect(s.accepted).toEqual(["b", "a"]);
 });
 
@@ -208,7 +217,7 @@ test("WK7 a stop runs the jobs that crossed the cancellation, and leaves no time
   expect([s.accepted, s.receives.length, s.isClosed, vi.getTimerCount()]).toEqual([["a", "b"], 2, true, 0]);
 });
 
-test("WK8 a timeout aborts and releases running jobs, and releases late ones without running them", async () => {
+test("WK8 a timeout aborts and returns running jobs, and returns late ones without running them", async () => {
   const s = await new Scenario({ concurrency: 2 }).deliver("a");
   void s.worker.stop();
   const stopped = s.worker.stop({ timeoutMs: 1_000 });
@@ -217,7 +226,7 @@ test("WK8 a timeout aborts and releases running jobs, and releases late ones wit
   await stopped;
   await s.finish(0);
   expect(s.handlers.map(({ job }) => job.signal.aborted)).toEqual([true]);
-  expect(s.sent).toMatchObject(["a", "b"].map((receipt) => ({ receipt, action: "release" })));
+  expect(s.sent).toMatchObject(["a", "b"].map((receipt) => ({ receipt, action: "return" })));
   expect(vi.getTimerCount()).toBe(0);
 });
 
@@ -229,6 +238,99 @@ test("WK8 a timeout ends the stop even if the server never responds", async () =
   await tick(3_000);
   await stopped;
   expect([s.errors.length, vi.getTimerCount()]).toEqual([2, 0]);
+});
+
+test.each([
+  [failure(501, "not-supported"), "release"],
+  [failure(422, "invalid-body"), "release"],
+  [DISCONNECTED, "return"],
+])("WK8 a return that fails with %s is followed by a %s", async (error, action) => {
+  const s = await new Scenario().deliver("a");
+  s.respond = () => (s.sent.length === 1 ? Promise.reject(error) : Promise.resolve({}));
+  await Promise.all([s.worker.stop({ timeoutMs: 0 }), tick(1_000)]);
+  expect([s.sent, s.errors]).toMatchObject([[{ action: "return" }, { action }], []]);
+});
+
+test.each([
+  ["ends", (s: Scenario, index: number) => s.finish(index)],
+  ["has run for five minutes", () => tick(300_000)],
+])("WK10 before and after a job that runs alone, a worker waits until each job %s", async (_, pass) => {
+  const s = await new Scenario({ concurrency: 5 }).deliver("a");
+  s.receives[1]!.reject(failure(409, "worker-busy"));
+  await tick(60_000);
+  expect(s.receives).toHaveLength(2);
+  await pass(s, 0);
+  await s.deliver("b!");
+  expect(s.receives).toHaveLength(3);
+  await pass(s, 1);
+  expect([s.receives.map(({ request }) => request.running), s.errors]).toEqual([[0, 1, 0, 0], []]);
+});
+
+test("WK10 a server that rejects running is not sent it for a minute", async () => {
+  const s = new Scenario({ concurrency: 2 });
+  s.receives[0]!.reject(failure(422, "unknown parameter running"));
+  await tick();
+  await s.deliver();
+  await tick(60_000);
+  await s.deliver();
+  expect(s.receives.map(({ request }) => request.running)).toEqual([0, undefined, undefined, 0]);
+});
+
+test("WK11 a running job continues under a new receipt, whatever happens to the old one", async () => {
+  const s = await new Scenario({ concurrency: 2 }).deliver("a1");
+  const extension = Promise.withResolvers<object>();
+  s.respond = () => extension.promise;
+  await tick(29_000);
+  s.respond = async () => ({});
+  await s.deliver("a2");
+  extension.reject(failure(409, "job-redelivered"));
+  await tick(100_000);
+  await s.finish(0);
+  expect([s.handlers.length, s.accepted, s.errors, vi.getTimerCount()]).toEqual([1, ["a2"], [], 0]);
+});
+
+test("WK11 a delivery waits in the same slot for the job's aborted handler", async () => {
+  const s = await new Scenario({ concurrency: 2, jobTimeoutMs: 500 }).deliver("a1");
+  await tick(500);
+  await s.deliver("a2");
+  await tick(5_000);
+  expect([s.handlers.length, s.receives.length]).toEqual([1, 3]);
+  await s.finish(0);
+  await s.finish(1);
+  expect([s.accepted, vi.getTimerCount()]).toEqual([["a2"], 0]);
+});
+
+test("WK12 a hung handler loses the only slot, and its job does not run again until it ends", async () => {
+  const s = await new Scenario({ jobTimeoutMs: 500 }).deliver("a1");
+  await tick(10_500);
+  await s.deliver("a2");
+  expect(s.sent[1]).toMatchObject({ action: "release", reason: expect.stringContaining("still running") });
+  await s.deliver("b");
+  await s.finish(1);
+  await s.finish(0);
+  await s.deliver("a3");
+  await s.finish(2);
+  expect(s.accepted).toEqual(["b", "a3"]);
+});
+
+test("WK12 too many hung handlers are fatal", async () => {
+  const s = new Scenario({ jobTimeoutMs: 500 });
+  const outcome = s.worker.done.catch((error: unknown) => error);
+  for (let job = 0; job <= 100; job++) {
+    await s.deliver(String.fromCodePoint(256 + job));
+    await tick(10_500);
+  }
+  expect(await outcome).toMatchObject({ problem: { detail: expect.stringContaining("101 handlers") } });
+});
+
+test.each([
+  [{ delay: "5s" }, 'but got "5s"'],
+  [{ delayMs: 1e12 }, "delayMs must be an integer from 0 to 604800000"],
+  [{ delay: 1, delayMs: 2 }, "specify one"],
+  [{ priority: 1 }, "no option priority"],
+])("add rejects the options %j before it connects", async (options, message) => {
+  const queue = openQueue("mail", { url: "http://127.0.0.1:0" });
+  await expect(queue.add({ value: 1 }, options as never)).rejects.toThrow(message);
 });
 
 test("invalid arguments throw before anything connects", () => {

@@ -1,16 +1,22 @@
-/** A worker's slots, its receive loop and its stop (WK1, WK5 to WK8). */
+/** A worker's slots, its receive loop and its stop (WK1, WK5 to WK8, WK10). */
 import { Backoff } from "../backoff.ts";
+import { ProblemError } from "../problem-error.ts";
 import { tellAll } from "../tell-all.ts";
-import { parseJobs } from "./job-json.ts";
+import { HungHandlers } from "./hung-handlers.ts";
+import { jobKey, parseJobs } from "./job-json.ts";
 import { type JobHost, JobRun } from "./job-run.ts";
 import { checkInteger, receiveRequest, TIMER_MS_MAX } from "./options.ts";
-import type { QueueCalls } from "./queue-calls.ts";
+import type { QueueCalls, ReceiveRequest } from "./queue-calls.ts";
 import type { Job, JobHandler, QueueWorker, WorkerOptions } from "./queue-types.ts";
-import { isTransient, pause } from "./retry.ts";
+import { isTransient, isUnsupported, pause } from "./retry.ts";
 
 /** Below the idle timeouts of common proxies. */
 const WAIT_MS = 20_000;
 const RELEASE_MS = 2_000;
+/** A job that has run this long no longer keeps others waiting, because it may never end (WK10). */
+const ISOLATION_MS = 300_000;
+/** How long receives omit `running` after a server of an earlier release has rejected it. */
+const EARLIER_RELEASE_MS = 60_000;
 
 type Options<Value> = Omit<WorkerOptions<Value>, "url">;
 
@@ -36,10 +42,13 @@ export function startWorker<Value>(
 class Worker<Value> {
   readonly #host: JobHost<Value>;
   readonly #options: Options<Value>;
-  readonly #slots = new Set<JobRun<Value>>();
+  readonly #runs = new Set<JobRun<Value>>();
+  /** The latest run of each job, which ends after the earlier ones. */
+  readonly #slots = new Map<string, { readonly run: JobRun<Value>; readonly ended: Promise<void> }>();
   readonly #stopping = new AbortController();
   readonly #ended = new AbortController();
   #hasTimedOut = false;
+  #omitsRunningUntilMs = -Infinity;
   #wake = () => {};
 
   constructor(calls: QueueCalls, handler: JobHandler<Value>, options: Options<Value>) {
@@ -50,6 +59,7 @@ class Worker<Value> {
       handler,
       lockMs,
       jobTimeoutMs,
+      hung: new HungHandlers(),
       onAccepted: (job) => tellAll([onAccepted], (listener) => listener?.(job)),
       onError: (error, job) => tellAll([onError], (listener) => listener(error, job)),
     };
@@ -58,13 +68,14 @@ class Worker<Value> {
   async run(): Promise<void> {
     const { concurrency = 1 } = this.#options;
     try {
-      while (!this.#stopping.signal.aborted)
-        if (this.#slots.size >= concurrency) await this.#slotFreed();
-        else for (const job of await this.#receive(concurrency - this.#slots.size)) this.#start(job);
+      while (!this.#stopping.signal.aborted) {
+        this.#host.hung.throwIfTooMany(concurrency);
+        if (this.#slots.size >= concurrency) await this.#runEnded();
+        else await this.#fill(concurrency - this.#slots.size);
+      }
     } finally {
-      while (this.#slots.size > 0) await this.#slotFreed();
-      this.#ended.abort();
-      this.#host.calls.close();
+      while (this.#runs.size > 0) await this.#runEnded();
+      this.#close();
     }
   }
 
@@ -76,20 +87,45 @@ class Worker<Value> {
   async #abandonAfter(timeoutMs: number): Promise<void> {
     if (!(await pause(timeoutMs, this.#ended.signal))) return;
     this.#hasTimedOut = true;
-    for (const run of this.#slots) this.#freeAfter(run, run.abandon());
-    if (await pause(RELEASE_MS, this.#ended.signal)) this.#host.calls.close();
+    for (const run of this.#runs) run.abandon();
+    if (await pause(RELEASE_MS, this.#ended.signal)) this.#close();
   }
 
-  async #receive(max: number): Promise<readonly Job<Value>[]> {
+  #close(): void {
+    this.#ended.abort();
+    for (const run of this.#runs) run.close();
+    this.#host.calls.close();
+  }
+
+  async #fill(freeSlots: number): Promise<void> {
+    const jobs = await this.#receive(freeSlots);
+    for (const job of jobs ?? []) this.#start(job);
+    if (jobs !== null && !jobs.some(({ runsAlone }) => runsAlone)) return;
+    for (let runs = this.#recentRuns(); runs.length > 0; runs = this.#recentRuns()) {
+      const timer = setTimeout(() => this.#wake(), runs[0]!.startMs + ISOLATION_MS - performance.now());
+      await this.#runEnded();
+      clearTimeout(timer);
+    }
+  }
+
+  /** Oldest first. */
+  #recentRuns(): JobRun<Value>[] {
+    const sinceMs = performance.now() - ISOLATION_MS;
+    return [...this.#runs].filter(({ startMs }) => startMs > sinceMs);
+  }
+
+  /** Null if the next job must run alone. */
+  async #receive(max: number): Promise<readonly Job<Value>[] | null> {
     const { signal } = this.#stopping;
     const request = receiveRequest({ ...this.#options, max, waitMs: WAIT_MS });
     const backoff = new Backoff(Math.random);
     let reportedType: string | undefined;
     do
       try {
-        return parseJobs(await this.#host.calls.receive(request, signal));
+        return parseJobs(await this.#request(request, signal));
       } catch (error) {
         if (signal.aborted) break;
+        if (error instanceof ProblemError && error.problem.type === "/problems/worker-busy") return null;
         if (!isTransient(error)) throw error;
         if (error.problem.type !== reportedType) this.#host.onError(error);
         reportedType = error.problem.type;
@@ -98,20 +134,34 @@ class Worker<Value> {
     return [];
   }
 
-  #start(job: Job<Value>): void {
-    const run = new JobRun(this.#host, job);
-    this.#slots.add(run);
-    this.#freeAfter(run, this.#hasTimedOut ? run.abandon() : run.run());
+  async #request(request: ReceiveRequest, signal: AbortSignal): Promise<string> {
+    const { calls } = this.#host;
+    if ((this.#options.concurrency ?? 1) > 1 && performance.now() >= this.#omitsRunningUntilMs)
+      try {
+        return await calls.receive({ ...request, running: this.#recentRuns().length }, signal);
+      } catch (error) {
+        if (!isUnsupported(error) || !JSON.stringify(error.problem).includes("running")) throw error;
+        this.#omitsRunningUntilMs = performance.now() + EARLIER_RELEASE_MS;
+      }
+    return calls.receive(request, signal);
   }
 
-  #freeAfter(run: JobRun<Value>, work: Promise<void>): void {
-    void work.finally(() => {
-      this.#slots.delete(run);
+  #start(job: Job<Value>): void {
+    const key = jobKey(job);
+    const previous = this.#slots.get(key);
+    if (previous?.run.adopt(job) === true) return;
+    const run = new JobRun(this.#host, job);
+    this.#runs.add(run);
+    if (this.#hasTimedOut) run.abandon();
+    const ended = run.run(previous?.ended).finally(() => {
+      this.#runs.delete(run);
+      if (this.#slots.get(key)?.run === run) this.#slots.delete(key);
       this.#wake();
     });
+    this.#slots.set(key, { run, ended });
   }
 
-  #slotFreed(): Promise<void> {
+  #runEnded(): Promise<void> {
     return new Promise((resolve) => (this.#wake = resolve));
   }
 }
