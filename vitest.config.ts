@@ -11,7 +11,7 @@ Object.assign(process.env, GO_RUNTIME_ENV);
 const TEST_FILES = [
   "packages/**/*.test.ts",
   "apps/**/*.test.ts",
-  "e2e/{bench,conformance,exactly-once,queue-failures,runner,soak}/*.test.ts",
+  "e2e/{bench,conformance,exactly-once,queue-defaults,queue-failures,runner,soak}/*.test.ts",
 ];
 /** Only Vite's module runner supports JSX and `vi.mock`. */
 const TRANSFORMED_FILES = ["apps/console/**/*.test.ts", "packages/log-sqlite/src/recovery/open-directory.test.ts"];
