@@ -24,6 +24,8 @@ function vitrine(line: string, env: NodeJS.ProcessEnv = {}, input = "") {
   return { status, stdout, stderr };
 }
 
+const IN_TERMINAL = { NODE_OPTIONS: "--import=data:text/javascript,process.stdin.isTTY=process.stdout.isTTY=true" };
+
 const json = <Reply>(line: string, env?: NodeJS.ProcessEnv) =>
   JSON.parse(vitrine(`${line} --json`, env).stdout) as Reply;
 const send = (method: string, path: string, body?: object) =>
@@ -92,7 +94,7 @@ test("a role change keeps other ACLs, and is in effect on every broker when it r
 test("US1 US7 US9 a disabled user is rejected on every port, and its queue reports it until it is transferred", async () => {
   const morgan = await cluster.createUser("morgan", { role: "operator" });
   await morgan.fetch("/queues/receipts", { method: "PUT" });
-  expect(vitrine("users delete morgan")).toMatchObject({
+  expect(vitrine("users delete morgan", IN_TERMINAL)).toMatchObject({
     status: 1,
     stderr: expect.stringContaining("queue receipts"),
   });
@@ -118,6 +120,14 @@ test("US1 US7 US9 a disabled user is rejected on every port, and its queue repor
   expect(await statuses()).toEqual([200, 200, 200]);
   await send("DELETE", `/topics/${(await queue()).settings.dead_letter_topic}`);
   expect((await queue()).dead_letter_error).toContain("does not exist");
+});
+
+test("US7 a terminal offers to transfer a user's queue, and a script deletes the user and is told about it", async () => {
+  const robin = await cluster.createUser("robin", { role: "operator" });
+  await cluster.createUser("sam", { role: "operator" });
+  await robin.fetch("/queues/invoices", { method: "PUT" });
+  expect(vitrine("users delete robin", IN_TERMINAL, "sam\n").stdout).toContain("Transferred to sam: queue invoices");
+  expect(json("users delete sam")).toMatchObject({ status: "deleted", dependents: { queues: ["invoices"] } });
 });
 
 test("enabling a misspelled name is not reported as a failed creation", () => {

@@ -50,7 +50,7 @@ function defineUsers(users: Command): void {
   );
   dataCommand(users, "delete <name>", "delete a user with its ACLs and API tokens")
     .option("--transfer-to <user>", "first transfer its queues and SQL queries to this user")
-    .option("--force", "delete it even if queues or SQL queries depend on it")
+    .option("--force", "do not offer to transfer its queues and SQL queries")
     .action((name, options) => run(options, async (api) => (await removal()).deleteUser(api, name, options)));
 }
 

@@ -1,4 +1,5 @@
 /** `vitrine users disable|enable|dependents|transfer|delete`. */
+import { createInterface } from "node:readline/promises";
 import type { UserDependents, UserRow } from "@vitrine/api";
 import { ApiError, type ClusterApi } from "../cluster-api.ts";
 import { CommandError } from "../command-error.ts";
@@ -54,14 +55,11 @@ export async function deleteUser(
   name: string,
   options: CommonOptions & { readonly transferTo?: string; readonly force?: boolean },
 ): Promise<void> {
-  const { transferTo, force = false } = options;
+  // A script that removes a user's access must neither wait nor fail because something depends on the user.
+  const mayAsk = process.stdin.isTTY && process.stdout.isTTY && options.force !== true && options.json !== true;
+  const transferTo = options.transferTo ?? (mayAsk ? await askForNewOwner(api, name) : undefined);
   const transferred = transferTo === undefined ? NONE : await transfer(api, name, transferTo);
   const dependents = await dependentsOf(api, name);
-  const remaining = describe("These depend on it and would stop", dependents);
-  if (remaining.length > 0 && !force)
-    throw new CommandError(
-      `User ${name} was not deleted. ${remaining.join(" ")} Pass --transfer-to USER, or --force to delete it anyway.`,
-    );
   const isKnown = (await api.find(userPath(name))) !== null;
   await api.text("DELETE", userPath(name));
   const hasDenials = ((await api.find<UserRow>(userPath(name)))?.acl_count ?? 0) > 0;
@@ -73,6 +71,18 @@ export async function deleteUser(
     ...(isKnown ? [] : [UNLISTED_WARNING]),
     ...describe("These stop until you run `vitrine users transfer`", dependents),
   ]);
+}
+
+async function askForNewOwner(api: ClusterApi, name: string): Promise<string | undefined> {
+  const lines = describe(`These depend on ${name} and would stop`, await dependentsOf(api, name));
+  if (lines.length === 0) return undefined;
+  process.stderr.write(`${lines.map(escapeText).join("\n")}\n`);
+  process.stderr.write("Transfer them to which user? Press Enter for none, or Ctrl-C to cancel: ");
+  const input = createInterface({ input: process.stdin });
+  const { value, done } = await input[Symbol.asyncIterator]().next();
+  input.close();
+  if (done === true) throw new CommandError(`User ${name} was not deleted; pass --transfer-to USER or --force.`);
+  return value.trim() || undefined;
 }
 
 /** A server of an earlier release does not have the route. */
