@@ -16,7 +16,7 @@ export const PLANTED_SHARE_BUGS = [
     is: "accepts above the start offset are confirmed but not stored",
     profile: "shares",
     seeds: 20,
-    firstSeed: 3,
+    firstSeed: 4,
     rule: "S71",
   },
 ] as const;
