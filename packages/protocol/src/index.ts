@@ -16,6 +16,7 @@ export { Writer } from "./writer.ts";
 export { partitionOfBytes, type RecordBytes, sizeOfBytes } from "./records/binary-strings.ts";
 export * from "./records/build.ts";
 export * from "./records/compression.ts";
+export * from "./records/delays.ts";
 export * from "./records/control.ts";
 export * from "./records/crc32c.ts";
 export { addonWarnings } from "./addons/load-addon.ts";

@@ -1,15 +1,12 @@
 /** Finds the records whose producer has delayed them, and reports each once to the state machine (SH50, SH51). */
 import { MemoryHolds } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
-import { compressionOf, iterateRecords, ProtocolError } from "@vitrine/protocol";
-import { DELAY_HEADER, QUEUE_LIMITS } from "@vitrine/protocol/types";
-import { type InitialDelay, type Now, OPEN_RECORDS_MAX, type SharePartitionMachine } from "@vitrine/share-partition";
+import { compressionOf, containsDelayHeader, delaysOf } from "@vitrine/protocol";
+import { type Now, OPEN_RECORDS_MAX, type SharePartitionMachine } from "@vitrine/share-partition";
 import type { ReadBatch, ShareReader } from "./share-reader.ts";
 
-const HEADER_NAME = Buffer.from(DELAY_HEADER);
-/** Both bound the work of one turn. */
+/** Bounds the work of one turn. */
 const STEP_BYTES = 256 * 1024;
-const DECOMPRESSED_BYTES_MAX = 16 * 1024 * 1024;
 
 interface ScannedShare {
   readonly reader: ShareReader;
@@ -46,7 +43,7 @@ export class DelayScanner {
       if (lastOffset < nextOffset) continue;
       this.#scannedOffset = lastOffset + 1;
       if (kind !== "data" || !this.#mayHaveDelays(batch)) continue;
-      for (const delay of delaysOf(batch, now.wallMs)) this.#machine.delayUnread(delay, now);
+      for (const delay of delaysOf(batch.bytes, now.wallMs)) this.#machine.delayUnread(delay, now);
       this.#share.changed();
     }
   }
@@ -72,27 +69,6 @@ export class DelayScanner {
   /** The HTTP API does not compress, so a compressed batch can be its own only if the topic sets a codec. */
   #mayHaveDelays({ bytes, facts }: Batch): boolean {
     if (compressionOf(facts.attributes) !== "none") return this.#share.isRecompressed;
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).includes(HEADER_NAME);
+    return containsDelayHeader(bytes);
   }
-}
-
-function delaysOf({ bytes }: Batch, wallMs: number): InitialDelay[] {
-  const delays: { -readonly [Name in keyof InitialDelay]: number }[] = [];
-  try {
-    for (const { offset, timestampMs, headers } of iterateRecords(bytes, DECOMPRESSED_BYTES_MAX)) {
-      const value = headers.findLast(({ key }) => key === DELAY_HEADER)?.value;
-      const text = value ? Buffer.from(value).toString() : "";
-      if (!/^[1-9]\d{0,14}$/.test(text)) continue;
-      const availableAtMs = Math.ceil(
-        Math.max(1, Math.min(timestampMs + Number(text), wallMs + QUEUE_LIMITS.delayMaxMs)),
-      );
-      const last = delays.at(-1);
-      if (last?.lastOffset === offset - 1 && last.availableAtMs === availableAtMs) last.lastOffset = offset;
-      else delays.push({ firstOffset: offset, lastOffset: offset, availableAtMs });
-    }
-  } catch (error) {
-    // The consumer reports a batch that cannot be decoded.
-    if (!(error instanceof ProtocolError)) throw error;
-  }
-  return delays;
 }
