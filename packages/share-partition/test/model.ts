@@ -190,6 +190,7 @@ export class Model {
 
   settle({ offset, leaseId, deliveryCount, action }: Settlement): string {
     const cell = this.at(offset);
+    if (action.type === "reopen") throw new Error("the model does not cover reopening; reopen.test.ts does");
     if (action.type === "run_now") {
       if (cell.phase === "delayed" || this.#isUnread(offset))
         Object.assign(this.#touch(offset), { phase: "waiting", wasDelayed: true, batch: cell.batch ?? { size: 1 } });
