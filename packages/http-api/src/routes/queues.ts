@@ -154,7 +154,7 @@ export function queueRoutes(app: FastifyInstance, context: HttpContext): void {
     operationId: "deleteQueue",
     permission: onQueue("DELETE", "ALTER_CONFIGS"),
     summary: "Delete a queue's progress and settings; its topics remain",
-    description: "Stop its workers first: a receive creates the queue again, starting at the earliest record.",
+    description: "Its workers get no more jobs. On Apache Kafka, stop them first: a receive creates the queue again.",
     params: QueueParams,
     querystring: DeleteQuery,
     response: replies({ 204: Type.Null() }, [404, 409, 422, 501, 503]),

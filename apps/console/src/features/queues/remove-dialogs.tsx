@@ -72,7 +72,8 @@ export function DeleteDialog({ detail, onClose }: RemoveDialogProps) {
     >
       {(blocked !== null || topics.includes(queue)) && (
         <Notice tone="warn">
-          {blocked ?? "Stop the workers first: a receive creates the queue again, starting at the earliest record."}
+          {blocked ??
+            "Its workers get no more jobs. On Apache Kafka, stop them first: a receive creates the queue again."}
         </Notice>
       )}
     </TypedConfirmDialog>
