@@ -7,6 +7,8 @@ import type { ReadBatch, ShareReader } from "./share-reader.ts";
 
 /** Bounds the work of one turn. */
 const STEP_BYTES = 256 * 1024;
+/** How far one batch may exceed the limit of open records. Without this, each completed job would decode it again. */
+const EXCESS_RECORDS_MAX = OPEN_RECORDS_MAX / 4;
 
 interface ScannedShare {
   readonly reader: ShareReader;
@@ -37,14 +39,20 @@ export class DelayScanner {
   scan(from: number, batches: readonly ReadBatch[]): void {
     const { nextOffset } = this;
     // At the limit of open records, a read passes the unread ones, and none of them is acquired.
-    if (from > nextOffset) return;
+    if (from > nextOffset || this.#machine.unreadRoom <= 0) return;
     const now = this.#now();
     for (const { batch, kind, lastOffset } of batches) {
       if (lastOffset < nextOffset) continue;
       this.#scannedOffset = lastOffset + 1;
       if (kind !== "data" || !this.#mayHaveDelays(batch)) continue;
-      for (const delay of delaysOf(batch.bytes, now.wallMs)) this.#machine.delayUnread(delay, now);
       this.#share.changed();
+      for (const delay of delaysOf(batch.bytes, now.wallMs)) {
+        if (this.#machine.unreadRoom <= -EXCESS_RECORDS_MAX) {
+          this.#scannedOffset = delay.firstOffset;
+          return;
+        }
+        this.#machine.delayUnread(delay, now);
+      }
     }
   }
 
