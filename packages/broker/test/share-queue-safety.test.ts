@@ -1,7 +1,15 @@
 /** Locks, delays and settings of queues across leader changes, retention and stale metadata. */
 import { ZERO_UUID } from "@vitrine/core";
 import { buildBatch } from "@vitrine/protocol";
-import { ApiKey, DELAY_HEADER, newProduceRequest, QUEUE_TAG, tagJson } from "@vitrine/protocol/types";
+import {
+  ApiKey,
+  DELAY_HEADER,
+  newListOffsetsRequest,
+  newProduceRequest,
+  QUEUE_TAG,
+  tagJson,
+} from "@vitrine/protocol/types";
+import { OPEN_RECORDS_MAX } from "@vitrine/share-partition";
 import { expect, test, vi } from "vitest";
 import type { ApiRequest } from "../src/ports.ts";
 import { rowsOf, SHARE_PROPERTIES, summaryOf, TestConsumer, TestQueue } from "./share-client.ts";
@@ -18,11 +26,11 @@ function start(options: ConstructorParameters<typeof TestQueue>[1] = {}, store =
 }
 
 /** One batch, with a record for each value of the header. */
-function add(queue: TestQueue, delays: readonly (number | string)[]): void {
+function add(queue: TestQueue, delays: readonly (number | string)[], name = "jobs"): void {
   const timestampMs = 1_700_000_000_000 + Math.floor(queue.cluster.nowMs);
   const headers = delays.map((delay) => ({ key: DELAY_HEADER, value: Buffer.from(String(delay)) }));
   const records = buildBatch(headers.map((header) => ({ key: null, value: null, timestampMs, headers: [header] })));
-  const topicData = [{ name: "jobs", topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }];
+  const topicData = [{ name, topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }];
   queue.client.ask(queue.leader, ApiKey.Produce, 9, newProduceRequest({ acks: -1, timeoutMs: 2_000, topicData }));
 }
 
@@ -109,6 +117,39 @@ test("SH53 retention waits for an unavailable coordinator", () => {
   queue.cluster.pass(queue.cluster.broker(1).settings.peerRequestTimeoutMs + 2_000);
   resume();
   expect(queue.describe()).toMatchObject({ delayed: 1, totals: { lost: 0 } });
+});
+
+test("SH53 an unavailable coordinator does not stop the retention of a topic without queues", () => {
+  const queue = start({ topicConfigs: { "retention.ms": "500" } });
+  const { cluster, client, leader } = queue;
+  const assignments = [{ partitionIndex: 0, brokerIds: [leader, queue.group.coordinator()] }];
+  const configs = [{ name: "retention.ms", value: "500" }];
+  const topics = [{ name: "plain", numPartitions: -1, replicationFactor: -1, assignments, configs }];
+  client.ask(leader, ApiKey.CreateTopics, 7, { topics, timeoutMs: 5_000, validateOnly: false });
+  queue.write([1]);
+  cluster.pass(3_000);
+  holdBack(queue, ({ apiKey }) => apiKey === ApiKey.DescribeShareGroupOffsets);
+  for (const name of ["jobs", "plain"]) add(queue, [HOUR_MS], name);
+  cluster.pass(cluster.broker(1).settings.peerRequestTimeoutMs + 3_000);
+  const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: -2 }];
+  const request = newListOffsetsRequest({
+    replicaId: -1,
+    topics: ["jobs", "plain"].map((name) => ({ name, partitions })),
+  });
+  const starts = client.ask(leader, ApiKey.ListOffsets, 7, request).topics.map((topic) => topic.partitions[0]!.offset);
+  expect(starts).toEqual([1, 1]);
+});
+
+test("SH50 one batch cannot add unlimited delays, and the rest of it keeps its delays", () => {
+  const queue = start({ topicConfigs: { "max.message.bytes": "8000000" } });
+  const count = 1.25 * OPEN_RECORDS_MAX;
+  add(queue, [...Array<number>(count).fill(HOUR_MS), 2 * HOUR_MS]);
+  expect(queue.receive()).toEqual([]);
+  expect(queue.describe()).toMatchObject({ delayed: count, waiting: 1 });
+  const topics = [{ name: "jobs", partitions: [{ partitionIndex: 0, offset: count }] }];
+  queue.client.ask(queue.leader, ApiKey.DeleteRecords, 2, { topics, timeoutMs: 2_000 });
+  expect(queue.receive()).toEqual([]);
+  expect(queue.describe()).toMatchObject({ delayed: 1, waiting: 0 });
 });
 
 test("SH54 a leader that lacks a queue's configs delivers nothing until it has them", () => {

@@ -2,7 +2,7 @@
  * Limits `retention.ms` to the records that no queue still needs (SH52, SH53). A leader does not know which groups
  * consume its partitions, so it queries the coordinators of all queues, and loads the share partitions that are behind.
  */
-import { errorCode, type NodeId } from "@vitrine/core";
+import { errorCode, type NodeId, type Uuid } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import {
   ApiKey,
@@ -27,7 +27,7 @@ const SKIP_LAG: QueueSkipLag = { type: "skip_lag" };
 const CACHE_MS = 1_000;
 /** For loading and scanning one share partition. The next check continues the scan. */
 const WAIT_MS = 30_000;
-/** An unavailable coordinator affects every topic, so it must not stop retention until the disks are full. */
+/** An unavailable coordinator can affect every topic, so it must not stop retention until the disks are full. */
 const UNKNOWN_MS_MAX = 3_600_000;
 
 interface Dependencies {
@@ -43,7 +43,8 @@ interface Dependencies {
 interface Consumers {
   /** By log key and group id. */
   readonly startOffsets: Map<string, Map<string, number>>;
-  isComplete: boolean;
+  /** The queues whose coordinators did not respond. */
+  readonly unavailable: Set<string>;
 }
 
 /** `reason` explains an offset below the requested one. */
@@ -54,7 +55,9 @@ export class RetentionHolds {
   #cached: { readonly consumers: Consumers; readonly untilMs: number } | null = null;
   /** Bounded by the checks that retention runs at once. */
   readonly #waiting: ((consumers: Consumers) => void)[] = [];
-  readonly #unknownSinceMs = new WeakMap<Partition, number>();
+  /** The topics of each queue that had any at its last successful query. */
+  readonly #topicIds = new Map<string, ReadonlySet<Uuid>>();
+  readonly #postponed = new WeakMap<Partition, { readonly leaderEpoch: number; readonly sinceMs: number }>();
   readonly #archiving = new WeakMap<HostedShare, { readonly offset: number; readonly sinceMs: number }>();
 
   constructor(dependencies: Dependencies) {
@@ -63,7 +66,8 @@ export class RetentionHolds {
 
   /** Calls `onLimit` once, now or later, with the offset below which records may be deleted during that call. */
   limit(partition: Partition, expiredOffset: number, onLimit: OnLimit): void {
-    this.#withConsumers(({ startOffsets, isComplete }) => {
+    this.#withConsumers(({ startOffsets, unavailable }) => {
+      const isComplete = unavailable.values().every((id) => this.#topicIds.get(id)?.has(partition.topicId) === false);
       const at = { topicId: partition.topicId, partitionIndex: partition.index };
       const opened = [...(startOffsets.get(partition.log.descriptor.key) ?? [])]
         .filter(([, startOffset]) => startOffset < expiredOffset)
@@ -93,9 +97,12 @@ export class RetentionHolds {
 
   #postpones(partition: Partition, isKnown: boolean): boolean {
     const { nowMs } = this.#with.runtime;
-    const sinceMs = this.#unknownSinceMs.get(partition) ?? nowMs;
-    if (isKnown) this.#unknownSinceMs.delete(partition);
-    else this.#unknownSinceMs.set(partition, sinceMs);
+    const { leaderEpoch } = partition;
+    const earlier = this.#postponed.get(partition);
+    // An outage during an earlier leadership may have ended long ago.
+    const sinceMs = earlier?.leaderEpoch === leaderEpoch ? earlier.sinceMs : nowMs;
+    if (isKnown) this.#postponed.delete(partition);
+    else this.#postponed.set(partition, { leaderEpoch, sinceMs });
     return !isKnown && nowMs < sinceMs + UNKNOWN_MS_MAX;
   }
 
@@ -115,15 +122,20 @@ export class RetentionHolds {
     const { runtime, calls, loaded } = this.#with;
     if (this.#cached && runtime.nowMs < this.#cached.untilMs) return use(this.#cached.consumers);
     if (this.#waiting.push(use) > 1) return;
-    const consumers: Consumers = { startOffsets: new Map(), isComplete: true };
+    const queueIds = new Set(this.#queueIds());
+    const { topicsById } = this.#with.image();
+    // A queue resumes on a topic that was created again, which has another id.
+    for (const [groupId, topicIds] of this.#topicIds)
+      if (!queueIds.has(groupId) || topicIds.values().some((id) => !topicsById.has(id))) this.#topicIds.delete(groupId);
+    const consumers: Consumers = { startOffsets: new Map(), unavailable: new Set(queueIds) };
     const add = (key: string, groupId: string, startOffset: number) =>
       consumers.startOffsets.set(
         key,
         (consumers.startOffsets.get(key) ?? new Map<string, number>()).set(groupId, startOffset),
       );
-    const byCoordinator = Map.groupBy(this.#queueIds(), (groupId) => this.#with.coordinatorOf(groupId));
-    byCoordinator.delete(null);
-    if (byCoordinator.delete(-1)) consumers.isComplete = false;
+    const byCoordinator = Map.groupBy(queueIds, (groupId) => this.#with.coordinatorOf(groupId));
+    if (byCoordinator.delete(null)) consumers.unavailable.clear();
+    byCoordinator.delete(-1);
     let pending = byCoordinator.size;
     const finish = () => {
       // HTTP workers can also delay the records of a group that a Kafka client created.
@@ -141,9 +153,11 @@ export class RetentionHolds {
       }));
       const request = { apiKey: ApiKey.DescribeShareGroupOffsets, body: { groups } };
       calls.call<DescribeShareGroupOffsetsResponse>(coordinator!, "shares", request, (response) => {
-        if (response === null) consumers.isComplete = false;
         for (const { groupId, topics, errorCode: code } of response?.groups ?? []) {
-          if (code !== 0 && code !== errorCode("GROUP_ID_NOT_FOUND")) consumers.isComplete = false;
+          if (code !== 0 && code !== errorCode("GROUP_ID_NOT_FOUND")) continue;
+          consumers.unavailable.delete(groupId);
+          if (topics.length === 0) this.#topicIds.delete(groupId);
+          else this.#topicIds.set(groupId, new Set(topics.map(({ topicId }) => topicId)));
           for (const { topicId, partitions } of topics)
             for (const row of partitions) add(partitionLogKey(topicId, row.partitionIndex), groupId, row.startOffset);
         }
