@@ -23,6 +23,7 @@ import { schemaError } from "./schema-error.ts";
 const KEPT_MAX = 1_000;
 /** Of one subject, where values come without a schema and no single one fits them all. */
 const GROWN_MAX = 20;
+const CAPTURED_NAME = /\.(?:Envelope|Key|Value)$/;
 
 interface Loaded {
   readonly format: RegistryFormat;
@@ -193,7 +194,26 @@ class RegistryConverter implements Converter {
         formats.bounded(() => write(schema, data.value, exactDigits(data, "value")), unfinishedError),
       );
     } catch (error) {
-      throw explained(formats, `the value does not fit the schema ${id} of ${subject}`, error);
+      const failure = explained(formats, `the value does not fit the schema ${id} of ${subject}`, error);
+      if (failure === error || !this.#isSelectionOutdated(data)) throw failure;
+      const fix = this.#settings.schemaId === null ? "restart the task" : "set use.schema.id to its id";
+      const message = `${failure.message}; register a version that fits the table's columns, and ${fix}`;
+      throw schemaError(subject, new Error(message, { cause: error }));
+    }
+  }
+
+  /** Whether a captured row fits its table's schema, so that the selected schema is at fault (IO100). */
+  #isSelectionOutdated({ schema, value }: SchemaAndValue): boolean {
+    const { usesLatest, schemaId } = this.#settings;
+    if ((!usesLatest && schemaId === null) || !schema || !CAPTURED_NAME.test(schema.name ?? "")) return false;
+    const { format } = this.#loaded!;
+    try {
+      const own = { id: 0, type: format.type, text: format.textOf(schema), references: [] };
+      prepared(this.#loaded!, own, (parsed) => format.writer(parsed)(schema, value));
+      return true;
+    } catch (error) {
+      if (error instanceof RetriableError) throw error;
+      return false;
     }
   }
 

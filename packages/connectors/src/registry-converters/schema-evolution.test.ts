@@ -52,6 +52,19 @@ test.each(FORMATS)("IO100 %s: a rejected schema is fatal, and the error names th
     await expect(write(format, "absent", { id }, settings)).rejects.toMatchObject({ fatal: true });
 });
 
+test.each(FORMATS)(
+  "IO100 %s: a selected schema that is behind its table is fatal, a bad value is not",
+  async (format) => {
+    const topic = `selected-${format}`;
+    const { schemaId } = await write(format, topic, { id });
+    const message: unknown = expect.stringContaining("register a version that fits");
+    for (const settings of [{ "use.latest.version": "true" }, { "use.schema.id": String(schemaId) }]) {
+      await expect(write(format, topic, { id: text }, settings)).rejects.toMatchObject({ fatal: true, message });
+      await expect(write(format, topic, { id: [id[0], "a"] }, settings)).rejects.not.toHaveProperty("fatal");
+    }
+  },
+);
+
 test("IO103 an open JSON Schema subject stays open, and takes a new field after the named fix", async () => {
   const first = await write("JsonSchema", "open", { id }, { "object.additional.properties": "true" });
   expect(await write("JsonSchema", "open", { id })).toEqual(first);
