@@ -12,7 +12,7 @@ import type { OtherServer } from "../fixtures/other-servers.ts";
 const SETTINGS = {
   "snapshot.mode": "no_data",
   "table.include.list": "public.t.*",
-  "publication.autocreate.mode": "filtered",
+  "table.poll.interval.ms": "20",
   "signal.data.collection": "public.signals",
   "incremental.snapshot.chunk.size": "2",
 };
@@ -52,7 +52,7 @@ withProgram("postgres", (program) => {
        CREATE TABLE t_keyless (id int NOT NULL, same int NOT NULL); INSERT INTO t_keyless VALUES (2, 0), (1, 0);
        CREATE TABLE t_empty (id int PRIMARY KEY);
        CREATE TABLE hidden (id int PRIMARY KEY); INSERT INTO hidden VALUES (1)`,
-      { ...SETTINGS, "column.mask.with.2.chars": "public.t.card" },
+      { ...SETTINGS, "publication.autocreate.mode": "filtered", "column.mask.with.2.chars": "public.t.card" },
     );
     const where = (filter: string) => ({ "additional-conditions": [{ "data-collection": "public.t", filter }] });
     await db.execute(
