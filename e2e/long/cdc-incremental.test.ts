@@ -6,6 +6,7 @@ import pg from "pg";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startSourceServer } from "../comparisons/cdc/capture.ts";
 import { CdcDatabase, eventOf, nextChanges } from "../fixtures/cdc-database.ts";
+import { waitFor } from "../fixtures/cluster.ts";
 import { withProgram } from "../fixtures/connector-servers.ts";
 import type { OtherServer } from "../fixtures/other-servers.ts";
 
@@ -92,6 +93,19 @@ withProgram("postgres", (program) => {
     expect(await db.changesOf(task, TICK, 1)).toEqual(["c tick 0"]);
     await client.query("COMMIT");
     expect((await task.next(3)).map(eventOf)).toMatchObject([3, 4, 5].map((id) => ({ after: { id, note: "new" } })));
+  });
+
+  test("MG5 streaming continues while a new table is locked, and the table is read afterwards", async () => {
+    const { db, task, client } = await streaming(FIVE_ROWS);
+    await db.execute("CREATE TABLE t_new (id int PRIMARY KEY); INSERT INTO t_new VALUES (1)");
+    await client.query("BEGIN; LOCK t_new IN SHARE UPDATE EXCLUSIVE MODE");
+    const changes = nextChanges(task, 1);
+    const waiting = "SELECT FROM pg_locks WHERE relation = 't_new'::regclass AND NOT granted";
+    await waitFor(async () => (await client.query(waiting)).rowCount === 1, { what: "a check", everyMs: 20 });
+    await db.execute(TICK);
+    expect(await changes).toEqual(["c tick 0"]);
+    await client.query("COMMIT");
+    expect(await nextChanges(task, 1)).toEqual(["r t_new 1"]);
   });
 
   test("IS3 IS5 under concurrent writes and restarts, no row goes back in time and the copy ends equal", async () => {

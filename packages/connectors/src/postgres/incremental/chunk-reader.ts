@@ -1,7 +1,7 @@
 /** The queries of an incremental snapshot (IS2). */
 import type { Client } from "pg";
 import { Catalog } from "../database/catalog.ts";
-import { codeOf, isTransient, quoted } from "../database/connection.ts";
+import { LOCK_NOT_AVAILABLE, LOCK_WAIT_MS, codeOf, isTransient, quoted } from "../database/connection.ts";
 import { lsnNumber } from "../database/lsn.ts";
 import type { RelationColumn, TableName } from "../database/pgoutput.ts";
 import type { CaptureRules } from "../records/capture-rules.ts";
@@ -19,9 +19,6 @@ export interface ReadChunk extends Chunk {
 }
 
 const CHUNK_ROWS_MAX = 100_000;
-/** Streaming waits for the query, so the query must not wait for a migration. */
-const LOCK_WAIT_MS = 100;
-const LOCK_NOT_AVAILABLE = "55P03";
 
 const COLUMNS = `
   SELECT attname, atttypid, atttypmod, EXISTS (

@@ -2,6 +2,7 @@
 import type { Position, SourceOffset, SourceRecord } from "@vitrine/connect/plugin";
 import type { Client } from "pg";
 import { listTables } from "../database/catalog.ts";
+import { LOCK_NOT_AVAILABLE, LOCK_WAIT_MS, codeOf } from "../database/connection.ts";
 import type { TableName } from "../database/pgoutput.ts";
 import { type Publication, type PublicationPlan, preparePublication } from "../database/publication.ts";
 import { beginSnapshot, readSnapshot } from "../database/snapshot-reader.ts";
@@ -110,10 +111,9 @@ export class TableWatch {
   }
 
   async #check(watch: Watch, position: LogPosition): Promise<void> {
-    const { client, viaRoot, plan } = watch;
-    const isMissing = (table: TableName) => plan.rules.isCaptured(table) && !this.#seen.has(table.oid);
-    if (watch.isFollowed && (await listTables(client, viaRoot)).some(isMissing)) await preparePublication(client, plan);
-    const captured = await this.#capturedTables(client);
+    const { client, viaRoot } = watch;
+    const captured = await this.#refresh(watch);
+    if (captured === null) return;
     const tables = watch.planned?.tables ?? this.#known?.outdated(captured) ?? [];
     if (tables.length === 0) return;
     const oids = new Set(tables.map(({ oid }) => oid));
@@ -123,6 +123,23 @@ export class TableWatch {
     await beginSnapshot(client, null);
     const rules = { ...this.#rules, isInSnapshot: ({ oid }: TableName) => oids.has(oid) };
     watch.rows = readSnapshot(client, { rules, context: this.#context, viaRoot, position });
+  }
+
+  /** null: a table is locked. Publishing a table locks it, and since PostgreSQL 16 so does listing it (MG5). */
+  async #refresh({ client, viaRoot, plan, isFollowed }: Watch): Promise<PublishedTable[] | null> {
+    const isMissing = (table: TableName) => plan.rules.isCaptured(table) && !this.#seen.has(table.oid);
+    let captured: PublishedTable[] | null = null;
+    const { rows } = await client.query<{ lock_timeout: string }>("SHOW lock_timeout");
+    await client.query(`SET lock_timeout = ${LOCK_WAIT_MS}`);
+    try {
+      if (isFollowed && (await listTables(client, viaRoot)).some(isMissing)) await preparePublication(client, plan);
+      captured = await this.#capturedTables(client);
+    } catch (error) {
+      if (codeOf(error) !== LOCK_NOT_AVAILABLE) throw error;
+      await client.query("ROLLBACK");
+    }
+    await client.query("SELECT set_config('lock_timeout', $1, false)", [rows[0]!.lock_timeout]);
+    return captured;
   }
 
   async #capturedTables(client: Client): Promise<PublishedTable[]> {
