@@ -37,9 +37,11 @@ const TRANSIENT_STATES = /^(?:08|53|57P|57014|40|55P03|55006)/;
 const NETWORK_CODES = /^(?:E[A-Z]+|EAI_AGAIN)$/;
 /** The driver's own errors have no code. */
 const DRIVER_MESSAGES = /^(?:Connection terminated|timeout expired|Client .* not queryable)/;
+/** Since PostgreSQL 16, listing a publication fails so if a table is dropped meanwhile. It is never translated. */
+const DROPPED_MEANWHILE = /^could not open relation with OID/;
 
 export function isTransient(error: unknown): boolean {
-  if (error instanceof RetriableError) return true;
+  if (error instanceof RetriableError || DROPPED_MEANWHILE.test((error as Error).message)) return true;
   const code = codeOf(error);
   return TRANSIENT_STATES.test(code) || NETWORK_CODES.test(code) || DRIVER_MESSAGES.test((error as Error).message);
 }
