@@ -11,6 +11,8 @@ export interface Identity {
   readonly principal: Principal;
   readonly method: SignInMethod;
   readonly permissions: Permissions;
+  /** Set by a page token that is limited to record keys. Brokers do not know it, so the route must apply it (HS9). */
+  readonly keyLimit?: { readonly keys: readonly string[]; readonly prefixes: readonly string[] };
   /** Wall clock; null if the credential does not expire. */
   readonly expiresMs: number | null;
   /**
