@@ -13,6 +13,8 @@ export interface Principal {
   readonly sso?: SsoClaims;
   /** Names the requester's own connections to an attached cluster, which that cluster has authenticated. */
   readonly loginId?: string;
+  /** Distinguishes the holders of one user's key-limited page tokens. It has no effect on ACLs or `principalKey`. */
+  readonly visitorId?: string;
 }
 
 /** The principal of an unauthenticated requester. */
@@ -23,6 +25,12 @@ export const NODE_PRINCIPAL: Principal = { type: "Node", name: "vitrine" };
 
 export function isNode(principal: Principal): boolean {
   return principal.type === NODE_PRINCIPAL.type;
+}
+
+/** The namespace of a caller's idempotency keys and producer names. The id is first, so no user name can imitate it. */
+export function producerOwner(principal: Principal): string {
+  const text = principalText(principal);
+  return principal.visitorId === undefined ? text : `${principal.visitorId} ${text}`;
 }
 
 /** Equal for principals that have the same permissions. Use it to key anything that is shared between requests. */

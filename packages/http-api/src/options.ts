@@ -7,6 +7,7 @@ import type { FastifyInstance } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type { Lab, ProcessControl } from "@vitrine/operations";
 import type { BrokerReading } from "./metrics/broker-metrics.ts";
+import type { KeyLimit } from "./access/key-limit.ts";
 import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/pass-on.ts";
 import type { ControlGuard, GuardOptions } from "./access/control-guard.ts";
@@ -79,6 +80,8 @@ export interface RequestContext extends HttpContext {
   readonly engine: Engine;
   /** Values with schemas; null: there is no registry. */
   readonly schemas: (() => Promise<SchemaValues>) | null;
+  /** The only record keys that the caller may read and write. The engine does not enforce it. */
+  readonly keyLimit?: KeyLimit | undefined;
 }
 
 /** The options that routes may read. */

@@ -175,7 +175,9 @@ class Delegation {
     const authorizer = authorizerOfRules(principal, { ...rules, reserved });
     const report = (denied: DeniedOperation) => void this.#report(denied);
     const permissions = permissionsOf(principal, () => authorizer, report);
-    return { principal, method, permissions, expiresMs, isValid: () => expiresMs === null || expiresMs > Date.now() };
+    const keyLimit = user.key_limit && { keys: user.key_limit.keys, prefixes: user.key_limit.key_prefixes };
+    const isValid = () => expiresMs === null || expiresMs > Date.now();
+    return { principal, method, permissions, expiresMs, isValid, ...(keyLimit && { keyLimit }) };
   }
 
   /** Best effort: a report that fails or exceeds the limit is dropped. */

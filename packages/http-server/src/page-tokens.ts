@@ -3,6 +3,7 @@
  * WRITE on a topic also registers its schemas, and READ on a group also resets its offsets or purges its queue.
  */
 import { type CLIENT_FRAMES, httpProblem, type Problem, type ViewSpec } from "@vitrine/api";
+import { invariant } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
 import { routeName } from "./route-name.ts";
 import type { Identity } from "./security.ts";
@@ -26,8 +27,25 @@ const SQL_ROUTES = [
   "GET /sql/tables/:name/changes",
 ];
 
-/** By server. Kafka Connect has none. */
-export const PAGE_TOKEN_ROUTES: Readonly<Record<"api" | "registry" | "sql", ReadonlySet<string>>> = {
+/** HS9: each of these applies `Identity.keyLimit`, or has no access to records. None forwards the request. */
+const KEY_LIMITED_ROUTES = [
+  "GET /ws",
+  "GET /live",
+  "GET /topics",
+  "GET /topics/:topic",
+  "POST /topics/:topic/records",
+  "POST /topics/:topic/values",
+  "GET /topics/:topic/search",
+  "POST /topics/:topic/search",
+  "POST /topics/:topic/partitions/:partition/records",
+  "POST /topics/:topic/partitions/:partition/values",
+  "GET /topics/:topic/partitions/:partition/records/:offset",
+  "GET /topics/:topic/partitions/:partition/records/:offset/value",
+];
+
+/** By server. Kafka Connect has none. `keyLimited` is the part of `api` that accepts a key-limited token. */
+export const PAGE_TOKEN_ROUTES: Readonly<Record<"api" | "keyLimited" | "registry" | "sql", ReadonlySet<string>>> = {
+  keyLimited: new Set(KEY_LIMITED_ROUTES),
   api: new Set([
     "GET /ws",
     "GET /live",
@@ -111,6 +129,22 @@ const LIVE_FEATURES: ReadonlySet<LiveFeature> = new Set<LiveFeature>([
   "view group",
 ]);
 
+/** HS9. Groups and queues hand out whole partitions or any job, so they cannot apply a key limit. */
+const KEY_LIMITED_FEATURES: ReadonlySet<LiveFeature> = new Set<LiveFeature>([
+  "frame hello",
+  "frame auth",
+  "frame pong",
+  "frame sub_view",
+  "frame credit",
+  "frame seek",
+  "frame pause",
+  "frame resume",
+  "frame unsub",
+  "view clusters",
+  "view topics",
+  "view topic",
+]);
+
 /** Marks a forwarded request, which no longer has its token. It only removes access, so any sender may set it. */
 const FORWARDED_HEADER = "vitrine-page-token";
 
@@ -120,17 +154,27 @@ function hasPageToken({ identity, headers }: FastifyRequest): boolean {
 
 /** For a request to another process on behalf of this one's caller. */
 export function pageTokenHeaders(request: FastifyRequest): Readonly<Record<string, string>> {
+  invariant(request.identity.keyLimit === undefined, "a forwarded request would lose its key limit");
   return hasPageToken(request) ? { [FORWARDED_HEADER]: "1" } : {};
 }
 
 export function pageTokenRouteDenial(request: FastifyRequest, allowed?: ReadonlySet<string>): Problem | null {
   if (!hasPageToken(request)) return null;
   const route = routeName(request.method, request.routeOptions.url ?? "");
-  return allowed?.has(route) === true ? null : notForPages(route);
+  if (allowed?.has(route) !== true) return notForPages(route);
+  return request.identity.keyLimit === undefined || PAGE_TOKEN_ROUTES.keyLimited.has(route) ? null : notForKeys(route);
 }
 
-export function pageTokenLiveDenial({ method }: Identity, feature: LiveFeature): Problem | null {
-  return method !== "page-token" || LIVE_FEATURES.has(feature) ? null : notForPages(`the ${feature}`);
+export function pageTokenLiveDenial({ method, keyLimit }: Identity, feature: LiveFeature): Problem | null {
+  if (method === "page-token" && !LIVE_FEATURES.has(feature)) return notForPages(`the ${feature}`);
+  return keyLimit === undefined || KEY_LIMITED_FEATURES.has(feature) ? null : notForKeys(`the ${feature}`);
+}
+
+function notForKeys(feature: string): Problem {
+  return {
+    ...notForPages(`${feature} if it is limited to keys`),
+    hint: "read and write the topic directly, or use a token without keys and key_prefixes",
+  };
 }
 
 function notForPages(feature: string): Problem {

@@ -44,8 +44,10 @@ export class CallerShares {
 }
 
 function fractionsOf(principal: Principal): (readonly [holder: string, fraction: number])[] {
-  const { name, host, scope } = principal;
+  const { name, host, scope, visitorId } = principal;
   if (name === ANONYMOUS.name || isNode(principal)) return [];
   const user = [`User:${name}`, USER_SHARE] as const;
-  return scope ? [[`the client ${host} with tokens of User:${name}`, TOKEN_ADDRESS_SHARE], user] : [user];
+  // Visitors with different keys have separate shares, even behind one proxy.
+  const client = visitorId === undefined ? host : `${host} (visitor ${visitorId})`;
+  return scope ? [[`the client ${client} with tokens of User:${name}`, TOKEN_ADDRESS_SHARE], user] : [user];
 }

@@ -15,12 +15,22 @@ export function nodeAccounts(broker: Broker, cluster: Cluster): Accounts {
   const credentialsOf = (user: string) =>
     SCRAM_MECHANISMS.flatMap((mechanism) => broker.image.scramCredentials.get(scramKey(user, mechanism)) ?? []);
   const stateOf = (user: string) => userStateOf(broker.image, user);
-  const fingerprintOf = (user: string) => {
+  const readFingerprint = (user: string) => {
     const keys = credentialsOf(user).map(({ storedKey }) => Buffer.from(storedKey).toString("base64"));
     if (keys.length === 0) return null;
     // Disabling a user ends its logins as a password change does.
     const state = stateOf(user);
     return [...keys, ...(state ? [state.status, state.revokedMs] : [])].join(" ");
+  };
+  // Every open stream compares its fingerprint once a second. Only existing users are cached, which bounds the map.
+  const fingerprints = new WeakMap<object, Map<string, string>>();
+  const fingerprintOf = (user: string) => {
+    const known = fingerprints.get(broker.image) ?? new Map<string, string>();
+    const cached = known.get(user);
+    if (cached !== undefined) return cached;
+    const fingerprint = readFingerprint(user);
+    if (fingerprint !== null) fingerprints.set(broker.image, known.set(user, fingerprint));
+    return fingerprint;
   };
   /** Users need no ACL for their own password and tokens, so the node makes the change in their name. */
   const adminFor = (actor: Actor) => new Admin(cluster.engineFor({ principal: NODE_PRINCIPAL, actor }));

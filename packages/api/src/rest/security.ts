@@ -155,6 +155,12 @@ export const SessionUser = Type.Object({
   ),
   acls: Type.Array(AclRow, { description: "the ACLs that apply to the caller" }),
   scope: Type.Union([Type.Array(GrantRow), Type.Null()], { description: "the limits of the caller's token" }),
+  key_limit: Type.Optional(
+    Type.Object(
+      { keys: Type.Array(Type.String()), key_prefixes: Type.Array(Type.String()), scope: Type.Array(GrantRow) },
+      { description: "what a key-limited page token may use; the outer `scope` is then empty" },
+    ),
+  ),
 });
 export type SessionUser = Static<typeof SessionUser>;
 
@@ -212,12 +218,20 @@ export const CreatedApiToken = Type.Object({
 });
 export type CreatedApiToken = Static<typeof CreatedApiToken>;
 
+/** An empty list is invalid, so that a visitor without keys cannot get an unlimited token by mistake. */
+const KeyList = (description: string) =>
+  Type.Optional(
+    Type.Array(Name("compared with the stored key, as UTF-8"), { minItems: 1, maxItems: 100, description }),
+  );
+
 export const CreatePageTokenBody = strictObject({
   topics: Type.Array(Name("a topic, or a prefix that ends in *"), { minItems: 1, maxItems: GRANTS_MAX }),
   operations: Type.Optional(
     Type.Array(literals(["READ", "WRITE", "DESCRIBE"]), { minItems: 1, maxItems: 3, description: "default READ" }),
   ),
   groups: Type.Optional(Type.Array(Name("a consumer group that the page may join"), { maxItems: GRANTS_MAX })),
+  keys: KeyList("limits reading and writing, in all of the topics, to records with these keys or `key_prefixes`"),
+  key_prefixes: KeyList("like `keys`; end each with a separator, because user-1 also covers user-10"),
   expires_in_s: Type.Optional(Type.Integer({ minimum: 1, maximum: 3_600, description: "default 300" })),
 });
 export type CreatePageTokenBody = Static<typeof CreatePageTokenBody>;

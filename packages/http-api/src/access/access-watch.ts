@@ -16,10 +16,13 @@ interface Watched {
 }
 
 const CHECK_MS = 1_000;
+/** HA23: checking thousands of connections in one turn would delay their records. */
+const CHECKS_PER_TURN = 500;
 
 /** Bounded by the limits on connections and group members. */
 const watched = new Set<Watched>();
 let timer: NodeJS.Timeout | undefined;
+let isChecking = false;
 
 /** Returns a function that stops watching. A server without security has no timer. */
 export function watchAccess(identity: Identity, listener: AccessListener): () => void {
@@ -40,7 +43,15 @@ function checkAll(): void {
     clearInterval(timer);
     timer = undefined;
   }
-  for (const entry of watched) {
+  if (!isChecking) checkFrom([...watched], 0);
+}
+
+function checkFrom(entries: readonly Watched[], start: number): void {
+  const end = start + CHECKS_PER_TURN;
+  isChecking = end < entries.length;
+  if (isChecking) setImmediate(checkFrom, entries, end);
+  for (const entry of entries.slice(start, end)) {
+    if (!watched.has(entry)) continue;
     const { identity, listener } = entry;
     if (!identity.isValid()) {
       watched.delete(entry);

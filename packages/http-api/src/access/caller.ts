@@ -50,17 +50,25 @@ export function bindCallers(
       },
     });
   };
+  const actsAsNode = (request: FastifyRequest) => hasAcls && request.routeOptions.config.actsAsNode === true;
   const callerOf = (request: FastifyRequest): Caller =>
-    hasAcls && request.routeOptions.config.actsAsNode
+    actsAsNode(request)
       ? { principal: NODE_PRINCIPAL }
       : { principal: request.principal, visibility: aclVisibility(request.identity, cache) };
   lazy("engine", (request) => cluster.engineFor({ ...callerOf(request), actor: actorOf(request) }));
   lazy("admin", ({ engine }) => new Admin(engine));
   lazy("services", (request) => services.of(callerOf(request)));
   lazy("currentServices", (request) => () => services.of(callerOf(request)));
-  lazy("context", ({ engine, identity, services: { schemas } }): RequestContext => ({
-    ...context,
-    engine,
-    schemas: schemas && (async () => authorizedSchemas(await schemas(), identity)),
-  }));
+  // It does not use `request.services`, which each subscriber's address would otherwise create and retain.
+  lazy("context", (request): RequestContext => {
+    const { engine, identity } = request;
+    const { schemas } = services;
+    const principal = actsAsNode(request) ? NODE_PRINCIPAL : identity.principal;
+    return {
+      ...context,
+      engine,
+      schemas: schemas ? async () => authorizedSchemas(await schemas(principal), identity) : null,
+      keyLimit: identity.keyLimit,
+    };
+  });
 }

@@ -5,7 +5,7 @@ import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
 import { CommittedTimes, Reassignments } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";
 import { MemberSessions } from "../groups/member-sessions.ts";
-import type { HttpApiOptions, HttpContext, RequestContext } from "../options.ts";
+import type { HttpApiOptions, HttpContext } from "../options.ts";
 import { TopicMaker } from "../produce/auto-create.ts";
 import { ProducerPool } from "../transactions/producer-pool.ts";
 
@@ -19,8 +19,6 @@ export interface Services {
   readonly sessions: MemberSessions;
   readonly queues: Queues;
   readonly reassignments: Reassignments;
-  /** Without the check of subjects; routes use `request.context.schemas`. */
-  readonly schemas: RequestContext["schemas"];
 }
 
 type ProcessLimits = Pick<HttpContext, "limits" | "members" | "closing">;
@@ -36,17 +34,18 @@ const IDLE_MS = 10 * 60_000;
 export class PrincipalServices {
   /** One limit for the producers of all principals. */
   readonly produceBudget: BufferBudget;
+  /** Without the check of subjects; routes use `request.context.schemas`. */
+  readonly schemas: HttpApiOptions["schemas"];
   /** Least recently used first. */
   readonly #held = new Map<string, { readonly services: Services; readonly usedMs: number }>();
   readonly #cluster: Cluster;
   readonly #context: ProcessLimits;
-  readonly #schemas: HttpApiOptions["schemas"];
 
   constructor(cluster: Cluster, context: ProcessLimits, schemas: HttpApiOptions["schemas"]) {
     this.produceBudget = new BufferBudget(context.limits.produceQueueBytes);
     this.#cluster = cluster;
     this.#context = context;
-    this.#schemas = schemas;
+    this.schemas = schemas;
   }
 
   of(caller: Caller, nowMs = performance.now()): Services {
@@ -69,9 +68,9 @@ export class PrincipalServices {
     }
   }
 
-  #create({ principal, visibility }: Caller): Services {
+  /** The visitors of a page share the services, which must not act as the first of them. */
+  #create({ principal: { visitorId: _visitorId, ...principal }, visibility }: Caller): Services {
     const { members, closing } = this.#context;
-    const schemas = this.#schemas;
     const engine = this.#cluster.engineFor({ principal, visibility });
     // A transient rejection is reported, because the HTTP client decides whether to retry.
     const producerOptions = { budget: this.produceBudget, shouldRetry: () => false };
@@ -87,7 +86,6 @@ export class PrincipalServices {
       sessions: new MemberSessions(engine, () => members.take(principal)),
       queues: new Queues(engine),
       reassignments: new Reassignments(new Admin(engine), closing),
-      schemas: schemas === undefined ? null : () => schemas(principal),
     };
   }
 }

@@ -27,3 +27,9 @@ test.each([ANONYMOUS, NODE_PRINCIPAL])("$name may use the whole limit", (princip
   expect(fill(limit, principal)).toHaveLength(8);
   expect(limit.problemFor(principal)).toMatchObject({ status: 503, detail: "full", retriable: true });
 });
+
+test("HA22 visitors with different keys have separate shares at one address", () => {
+  const limit = create();
+  const taken = ["a", "b", "c", "d"].map((visitorId) => fill(limit, { ...visitor("proxy"), visitorId }));
+  expect(taken.map(({ length }) => length)).toEqual([2, 2, 2, 0]);
+});

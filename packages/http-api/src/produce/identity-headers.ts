@@ -1,6 +1,6 @@
 /** Reads the producer identity from the request headers. */
 import type { IncomingHttpHeaders } from "node:http";
-import { type Principal, principalText } from "@vitrine/core";
+import { type Principal, producerOwner } from "@vitrine/core";
 import Type from "typebox";
 import { producerIdOf, type CallerIdentity } from "@vitrine/kafka-client";
 import { rejectParameter } from "../http/query.ts";
@@ -41,7 +41,7 @@ export function writeIdentity(headers: IncomingHttpHeaders, principal: Principal
   const given = [id, epoch, sequence].filter((value) => value !== undefined).length;
   if (key === undefined && given === 0) return null;
   if (key !== undefined && given > 0) rejectParameter("Producer-Id", "cannot be combined with Idempotency-Key");
-  const owner = principalText(principal);
+  const owner = producerOwner(principal);
   if (key !== undefined) {
     // The IETF draft requires quotes, but clients often omit them.
     const name = nameOf("Idempotency-Key", key.replace(/^"(.*)"$/, "$1"));

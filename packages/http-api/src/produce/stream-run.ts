@@ -5,6 +5,7 @@ import type { TopicInfo } from "@vitrine/engine";
 import type { FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
+import { keyWriteDenial } from "../access/key-limit.ts";
 import { BodyCut, bodyChunks } from "../body/read-body.ts";
 import { type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kafka-client";
 import { foreseenProblem, problemOf } from "@vitrine/operations";
@@ -88,8 +89,9 @@ export class StreamRun<Piece> {
         if (parsed === null) continue;
         const { record } = parsed;
         const failure = check(record);
-        if (failure !== null) {
-          this.#book.addFault(problemOf(failure));
+        const problem = keyWriteDenial(this.#context.keyLimit, record) ?? (failure && problemOf(failure));
+        if (problem !== null) {
+          this.#book.addFault(problem);
           continue;
         }
         const requested = parsed.partition ?? options.partition;

@@ -26,7 +26,11 @@ export function addRoute<Params extends TSchema, Query extends TSchema>(
   { permission, options, handler, ...schema }: Route<Params, Query>,
 ): void {
   const config = { ...options?.config, permission };
-  const forPages = PAGE_TOKEN_ROUTES.api.has(routeName(method, url)) ? " Page tokens are accepted." : "";
+  const name = routeName(method, url);
+  const forKeys = PAGE_TOKEN_ROUTES.keyLimited.has(name) ? "may" : "must not";
+  const forPages = PAGE_TOKEN_ROUTES.api.has(name)
+    ? ` Page tokens are accepted. They ${forKeys} be limited to keys.`
+    : "";
   const needs = `Permission on a secured cluster: ${permissionText(permission)}.${forPages}`;
   const description = schema.description === undefined ? needs : `${schema.description}\n\n${needs}`;
   app.route<{ Params: Static<Params>; Querystring: Static<Query> }>({

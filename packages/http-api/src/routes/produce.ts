@@ -5,6 +5,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ProduceReply, ReceiptLine, RecordEnvelope } from "@vitrine/api";
 import { refuseWhereAttached } from "../access/attached.ts";
+import { keyWriteDenial } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
@@ -18,7 +19,7 @@ import { type CallerIdentity } from "@vitrine/kafka-client";
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
-import { rejectRequest } from "@vitrine/operations";
+import { refuse, rejectRequest } from "@vitrine/operations";
 import { produceStream } from "../produce/stream.ts";
 import { produceWhole, type WholeWrite } from "../produce/whole-body.ts";
 import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";
@@ -153,6 +154,10 @@ async function produceBuffered(request: WriteRequest, reply: FastifyReply, write
     rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
   const topic = await services.topics.topicFor(params.topic, write.options.timeoutMs, context.engine);
   const records = await encodeAll(write.records, await withSchemaOf(context, topic.name, query));
+  for (const { record } of records) {
+    const denial = keyWriteDenial(context.keyLimit, record);
+    if (denial !== null) refuse(denial);
+  }
   return produceWhole(services.producer, reply, { ...write, topic, records });
 }
 

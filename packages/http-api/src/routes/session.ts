@@ -164,7 +164,7 @@ function sessionReply(context: HttpContext, caller: Pick<FastifyRequest, "header
 function sessionUser(identity: Identity, authenticator: Authenticator | undefined): SessionUser {
   const managesAccounts = authenticator?.accounts.tokens !== undefined;
   const tokenMaxDays = authenticator?.ssoTokenMaxDays(identity) ?? null;
-  const { principal, method, expiresMs } = identity;
+  const { principal, method, expiresMs, keyLimit } = identity;
   const { acls, isSuperUser, allowIfNoAcl, reserved } = identity.permissions.rules();
   const text = principalText(principal);
   // A page token is given to strangers, who must not learn the names of its creator's other resources.
@@ -189,5 +189,10 @@ function sessionUser(identity: Identity, authenticator: Authenticator | undefine
     ...(shownReserved && { reserved: shownReserved }),
     acls: shown.map(aclRow),
     scope: scope?.map(grantRow) ?? null,
+    // HA21: a service from a release without key limits would grant `scope` for every key.
+    ...(keyLimit && {
+      scope: [],
+      key_limit: { keys: [...keyLimit.keys], key_prefixes: [...keyLimit.prefixes], scope: scope?.map(grantRow) ?? [] },
+    }),
   };
 }

@@ -15,7 +15,8 @@ import { fail, startPositions, noPartition } from "@vitrine/kafka-client";
 import { durationMs } from "../http/parse-date.ts";
 import { rejectParameter } from "../http/query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
-import type { OffsetRange, SearchOrder, SearchPlan } from "@vitrine/operations";
+import { type OffsetRange, refuse, type SearchOrder, type SearchPlan } from "@vitrine/operations";
+import { allowsKey, keyFilterDenial } from "../access/key-limit.ts";
 import type { RequestContext } from "../options.ts";
 import { listedPartitions, timeParameter } from "../read/read-options.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
@@ -47,10 +48,14 @@ export async function planOf(
   query: SearchTerms,
   limit: number,
 ): Promise<SearchPlan> {
-  const { engine } = context;
+  const { engine, keyLimit } = context;
   const order: SearchOrder = query.order === "oldest" ? "oldest" : "newest";
   if (query.latest_by_key === true) refuseWithLatest(query, order);
   const matches = filterOf(query);
+  // The progress of an index lookup would reveal where another visitor's records are.
+  const key = query.key ?? requiredKey(query.filter ?? "");
+  const denial = key === null ? null : keyFilterDenial(keyLimit, { key });
+  if (denial !== null) refuse(denial);
   const isolation = query.isolation === "uncommitted" ? "uncommitted" : "committed";
   const [start, end] = [beginOf(query), endOf(query)];
   const places = placesOf(query);
@@ -60,6 +65,7 @@ export async function planOf(
     places,
     order,
     matches,
+    allowsKey: (stored) => allowsKey(keyLimit, stored),
     ...(await decodingOf(context, topic.name, query)),
     isLatestByKey: query.latest_by_key === true,
     isolation,

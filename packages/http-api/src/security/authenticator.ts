@@ -16,6 +16,7 @@ import {
 import type { Authentication, Credentials, Identity, Unauthenticated } from "@vitrine/http-server";
 import type { LoginLimiter } from "@vitrine/security";
 import type { FastifyRequest } from "fastify";
+import { type KeyLimit, visitorIdOf } from "../access/key-limit.ts";
 import { type Accounts, type Login, loginOf, type UserIdentity } from "./accounts.ts";
 import { Cookie, type CookieSite, mayUseSessionCookie } from "./cookies.ts";
 import { type FailureLog, failureLog, type Logger } from "./failure-log.ts";
@@ -43,6 +44,7 @@ export type AuthenticatedRequest = Pick<FastifyRequest, "method" | "headers" | "
 
 interface Limits {
   readonly scope?: readonly Grant[] | null;
+  readonly keyLimit?: KeyLimit | undefined;
   readonly expiresMs?: number;
   readonly isOpen?: () => boolean;
 }
@@ -166,12 +168,13 @@ export class Authenticator {
   identityOf(request: AuthenticatedRequest, login: Login, method: SignInMethod, limits: Limits = {}): UserIdentity {
     const { accounts } = this;
     const { user, fingerprint, apiTokenId, sso } = login;
-    const { scope, expiresMs = null, isOpen } = limits;
+    const { scope, keyLimit, expiresMs = null, isOpen } = limits;
     const principal = {
       type: "User",
       name: user,
       host: this.addressOf(request),
       ...(scope && { scope }),
+      ...(keyLimit && { visitorId: visitorIdOf(keyLimit) }),
       ...(sso && { sso }),
     };
     // A token may be older than the list of allowed groups.
@@ -189,7 +192,8 @@ export class Authenticator {
       !isBlocked(accounts.users?.stateOf(user)) &&
       isSameAccount() &&
       isOpen?.() !== false;
-    return { principal, method, permissions: accounts.permissionsOf(principal), expiresMs, isValid, login };
+    const permissions = accounts.permissionsOf(principal);
+    return { principal, method, permissions, expiresMs, isValid, login, ...(keyLimit && { keyLimit }) };
   }
 
   addressOf(request: AuthenticatedRequest): string {
@@ -220,8 +224,8 @@ export class Authenticator {
     return secret === null ? null : this.#replaceSession(headers, secret);
   }
 
-  issuePageToken(login: Login, scope: readonly Grant[], expiresMs: number): string {
-    return tokens.newPageToken(this.#secret, login, scope, expiresMs);
+  issuePageToken(login: Login, scope: readonly Grant[], expiresMs: number, keyLimit?: KeyLimit): string {
+    return tokens.newPageToken(this.#secret, login, scope, expiresMs, keyLimit);
   }
 
   #authenticateSession(request: AuthenticatedRequest): UserIdentity | Unauthenticated {

@@ -25,7 +25,7 @@ import { bodies, replies } from "../routes/schemas.ts";
 import { loginOf, passwordLoginOf, type TokenStore } from "./accounts.ts";
 import { CREDENTIALS_ENDED } from "./rejections.ts";
 import { authenticatorOf, rejectMethod, rejectUnauthenticated, requireScopes, unsupported } from "./requirements.ts";
-import { checkedScope, pageTokenScope } from "./token-scope.ts";
+import { checkedScope, pageTokenKeys, pageTokenScope } from "./token-scope.ts";
 import { newApiToken } from "./tokens.ts";
 
 const API_TOKEN_DAYS = 90;
@@ -97,7 +97,7 @@ export function tokenRoutes(app: FastifyInstance, context: HttpContext): void {
     permission: { checkedBy: "the caller must have each requested permission" },
     tags: ["security"],
     operationId: "createPageToken",
-    summary: "Create a short-lived token for a web page, limited to the named topics and operations",
+    summary: "Create a short-lived token for a web page, limited to the named topics, operations and keys",
     body: bodies({ "application/json": CreatePageTokenBody }),
     response: replies({ 201: CreatedPageToken }, [400, 401, 403, 415, 422, 501]),
     async handler(request, reply) {
@@ -110,8 +110,9 @@ export function tokenRoutes(app: FastifyInstance, context: HttpContext): void {
       const nowMs = Date.now();
       const requestedMs = nowMs + (body.expires_in_s ?? PAGE_TOKEN_SECONDS) * 1_000;
       const expiresMs = Math.floor(Math.min(requestedMs, identity.expiresMs ?? Infinity));
+      const scope = pageTokenScope(identity, body);
       const created: CreatedPageToken = {
-        token: authenticator.issuePageToken(login, pageTokenScope(identity, body), expiresMs),
+        token: authenticator.issuePageToken(login, scope, expiresMs, pageTokenKeys(body, scope)),
         expires_ms: expiresMs,
         expires_in_s: Math.max(0, Math.floor((expiresMs - nowMs) / 1_000)),
       };

@@ -5,6 +5,7 @@ import type { AclOperation, AclResourceType, Grant } from "@vitrine/core";
 import { denialOf, type Identity } from "@vitrine/http-server";
 import { refuse, rejectRequest } from "@vitrine/operations";
 import { covers, coversAll, includesOperation } from "@vitrine/security";
+import type { KeyLimit } from "../access/key-limit.ts";
 
 /** A scope travels in one header, and proxies commonly limit a header to 8 KiB. Base64 adds a third. */
 const PACKED_BYTES_MAX = 5_000;
@@ -29,14 +30,34 @@ export function pageTokenScope(creator: Identity, body: CreatePageTokenBody): Gr
 /** Removes duplicates, and rejects the request with 422 if the scope is invalid or too large. */
 export function checkedScope(grants: readonly Grant[]): Grant[] {
   const scope = [...new Map(grants.map((grant) => [JSON.stringify(packScope([grant])), grant])).values()];
-  const reject = (detail: string) =>
-    rejectRequest({ status: 422, slug: "invalid-scope", title: "Invalid token scope", detail });
   const unnamed = scope.find(({ resourceName }) => resourceName === "");
   if (unnamed) reject(`the ${unnamed.resourceType} entry has no resource_name; use * for every resource`);
-  const sizeBytes = Buffer.byteLength(JSON.stringify(packScope(scope)));
+  checkSize(packScope(scope));
+  return scope;
+}
+
+/** HA18: undefined if the body names no keys. Sorted, so that equal limits identify the same visitor. */
+export function pageTokenKeys(body: CreatePageTokenBody, scope: readonly Grant[]): KeyLimit | undefined {
+  const { keys, key_prefixes: prefixes, groups = [] } = body;
+  if (keys === undefined && prefixes === undefined) return undefined;
+  if (groups.length > 0)
+    reject("groups cannot be combined with keys or key_prefixes, because a member receives every key; remove groups");
+  const limit = { keys: [...new Set(keys)].toSorted(), prefixes: [...new Set(prefixes)].toSorted() };
+  // All unpaired surrogates have the same UTF-8 encoding, so two visitors would share a key.
+  const invalid = [...limit.keys, ...limit.prefixes].find((text) => !text.isWellFormed());
+  if (invalid !== undefined) reject(`the key ${JSON.stringify(invalid)} has an unpaired surrogate; use valid Unicode`);
+  checkSize([packScope(scope), limit]);
+  return limit;
+}
+
+function checkSize(packed: unknown): void {
+  const sizeBytes = Buffer.byteLength(JSON.stringify(packed));
   if (sizeBytes > PACKED_BYTES_MAX)
     reject(`the scope takes ${sizeBytes} bytes, but at most ${PACKED_BYTES_MAX} fit in a header; use prefixes`);
-  return scope;
+}
+
+function reject(detail: string): never {
+  return rejectRequest({ status: 422, slug: "invalid-scope", title: "Invalid token scope", detail });
 }
 
 /** Includes nothing that either scope excludes. */

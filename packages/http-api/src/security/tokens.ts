@@ -9,11 +9,13 @@ import {
   verifyClaims,
 } from "@vitrine/authentication";
 import type { ApiToken, Grant, SsoClaims } from "@vitrine/core";
+import type { KeyLimit } from "../access/key-limit.ts";
 import type { Accounts, Login } from "./accounts.ts";
 
 export interface VerifiedToken {
   readonly login: Login;
   readonly scope: readonly Grant[] | null;
+  readonly keyLimit?: KeyLimit | undefined;
   readonly expiresMs: number;
 }
 
@@ -24,6 +26,7 @@ interface PageClaims extends Expiring {
   readonly parent?: string;
   readonly sso?: SsoClaims;
   readonly scope: PackedScope;
+  readonly keyLimit?: KeyLimit;
 }
 
 /** The prefixes let secret scanners recognize the tokens. */
@@ -31,6 +34,8 @@ export const API_TOKEN_PREFIX = "vitrine_api_";
 export const PAGE_TOKEN_PREFIX = "vitrine_page_";
 const API_TOKEN = new RegExp(`^${API_TOKEN_PREFIX}([0-9a-f]{16})_([\\w-]{43})$`);
 const PAGE_PURPOSE = "page-token";
+/** HA21: a release that would ignore the `keyLimit` claim finds the signature invalid. */
+const KEY_LIMITED_PURPOSE = "key-limited-page-token";
 
 /** `text` is for the owner, and `stored` for the metadata log. */
 export function newApiToken(fields: Omit<ApiToken, "id" | "secretHash">): { text: string; stored: ApiToken } {
@@ -53,7 +58,13 @@ export function verifyApiToken(accounts: Accounts, text: string): VerifiedToken 
   return { login: { user, fingerprint, apiTokenId: id, ...(sso && { sso }) }, scope, expiresMs };
 }
 
-export function newPageToken(secret: string, login: Login, scope: readonly Grant[], expiresMs: number): string {
+export function newPageToken(
+  secret: string,
+  login: Login,
+  scope: readonly Grant[],
+  expiresMs: number,
+  keyLimit?: KeyLimit,
+): string {
   const claims: PageClaims = {
     user: login.user,
     stamp: stampOf(secret, login.fingerprint),
@@ -61,16 +72,18 @@ export function newPageToken(secret: string, login: Login, scope: readonly Grant
     ...(login.sso && { sso: login.sso }),
     ...(login.epoch !== undefined && { epoch: login.epoch }),
     scope: packScope(scope),
+    ...(keyLimit && { keyLimit }),
     expiresMs,
   };
-  return PAGE_TOKEN_PREFIX + signClaims(secret, PAGE_PURPOSE, claims);
+  return PAGE_TOKEN_PREFIX + signClaims(secret, keyLimit ? KEY_LIMITED_PURPOSE : PAGE_PURPOSE, claims);
 }
 
 /** The caller must check that the parent API token still exists, and that a provider's user is not reserved. */
 export function verifyPageToken(secret: string, accounts: Accounts, text: string): VerifiedToken | null {
-  const claims = verifyClaims(secret, PAGE_PURPOSE, text.slice(PAGE_TOKEN_PREFIX.length)) as PageClaims | null;
+  const verify = (purpose: string) => verifyClaims(secret, purpose, text.slice(PAGE_TOKEN_PREFIX.length));
+  const claims = (verify(KEY_LIMITED_PURPOSE) ?? verify(PAGE_PURPOSE)) as PageClaims | null;
   if (claims === null) return null;
-  const { user, stamp, epoch, parent, sso, scope, expiresMs } = claims;
+  const { user, stamp, epoch, parent, sso, scope, keyLimit, expiresMs } = claims;
   // A token that a user of the identity provider created does not depend on a password.
   const fingerprint = stamp === "" ? null : accounts.fingerprintOf(user);
   if (stamp !== stampOf(secret, fingerprint)) return null;
@@ -81,7 +94,7 @@ export function verifyPageToken(secret: string, accounts: Accounts, text: string
     ...(parent !== undefined && { apiTokenId: parent }),
     ...(sso && { sso }),
   };
-  return { login, scope: unpackScope(scope), expiresMs };
+  return { login, scope: unpackScope(scope), keyLimit, expiresMs };
 }
 
 /** A page can read its token, and could test passwords against an unkeyed hash of the credential. */

@@ -2,6 +2,7 @@
 import { type CLIENT_FRAMES, type ClientFrame, parseView, type Problem } from "@vitrine/api";
 import { denialOf, type Identity, pageTokenLiveDenial } from "@vitrine/http-server";
 import type { Static } from "typebox";
+import { keyFilterDenial } from "../access/key-limit.ts";
 import { topicsDenial } from "../access/permissions.ts";
 import { viewDenial } from "../live/view-permissions.ts";
 
@@ -27,7 +28,11 @@ export const FRAME_PERMISSIONS: {
   hello: CONNECTION,
   auth: { text: "a valid token with the user and scope of the connection", denial: () => null },
   pong: CONNECTION,
-  sub_records: { text: "READ on each topic", denial: (identity, { topics }) => topicsDenial(identity, "READ", topics) },
+  sub_records: {
+    text: "READ on each topic; a key-limited page token receives only its keys",
+    denial: (identity, { topics, filter }) =>
+      topicsDenial(identity, "READ", topics) ?? keyFilterDenial(identity.keyLimit, filter),
+  },
   sub_group: {
     text: "READ on the group and on each topic",
     denial: (identity, { group, topics }) =>

@@ -69,7 +69,8 @@ export class SessionAccess {
   #accept(result: Authentication): void {
     if ("problem" in result) return this.#close(result.problem);
     // The subscriptions send their requests as the principal that opened the connection.
-    if (principalKey(result.principal) !== principalKey(this.#identity.principal))
+    const [next, current] = [result.principal, this.#identity.principal];
+    if (principalKey(next) !== principalKey(current) || next.visitorId !== current.visitorId)
       return this.#line.close(CLOSE.identityChange, "the token has another user or scope; reconnect with it");
     this.#stopWatching();
     this.#identity = result;

@@ -34,6 +34,8 @@ export interface SearchPlan {
   readonly places: RecordPlaces | null;
   readonly order: SearchOrder;
   readonly matches: RecordFilter;
+  /** Records whose stored key fails this are neither decoded nor filtered. */
+  readonly allowsKey?: (key: Uint8Array | null) => boolean;
   /** What the filter sees of keys and values; null: the stored bytes. */
   readonly decoder: ValueDecoder | null;
   /** The `hashOfKeyText` of the only key that can match; null if any key can. */
@@ -262,12 +264,14 @@ export class TopicSearch {
     const { decoder, matches } = this.#plan;
     if (decoder === null) return;
     // A fetch may return far more than the window.
-    const wanted = records.filter((record) => record.offset < range.until && this.#isInTime(record));
+    const wanted = records.filter((record) => record.offset < range.until && this.#isCandidate(record));
     await decoded.add(wanted, matches, decoder);
   }
 
-  #isInTime({ timestampMs }: LogRecord): boolean {
-    return timestampMs >= this.#plan.fromMs && timestampMs < this.#plan.untilMs;
+  #isCandidate({ timestampMs, key }: LogRecord): boolean {
+    return (
+      timestampMs >= this.#plan.fromMs && timestampMs < this.#plan.untilMs && this.#plan.allowsKey?.(key) !== false
+    );
   }
 
   /** Returns a retriable error, if any. */
@@ -298,7 +302,7 @@ export class TopicSearch {
       }
       scan.bytes += (record.value?.length ?? 0) + (record.key?.length ?? 0);
       if (!isNewest || scan.readToMs === null) scan.readToMs = record.timestampMs;
-      if (!this.#isInTime(record)) continue;
+      if (!this.#isCandidate(record)) continue;
       // The newest record per key is chosen later, in reverse offset order.
       if (this.#newestKeys === null && !this.#matches(scan, record)) continue;
       scan.found.push(record);

@@ -12,7 +12,7 @@ const PASSWORD_FILE = "read the user's password from this file; - is standard in
 export function defineSecurityCommands(program: Command): void {
   defineUsers(program.command("users").description("list, add, change and delete users"));
   defineAcls(program.command("acls").alias("acl").description("list, add, delete and check ACLs"));
-  defineTokens(program.command("tokens").description("list, create and revoke API tokens"));
+  defineTokens(program.command("tokens").description("list, create and revoke API tokens, and create page tokens"));
 }
 
 function defineUsers(users: Command): void {
@@ -101,6 +101,13 @@ function defineTokens(tokens: Command): void {
   withGrants(dataCommand(tokens, "create <name>", "create an API token with your permissions, or with the given ones"))
     .option("--days <n>", "days until it expires (default: 90)", integer(1))
     .action((name, options) => run(options, async (api) => (await load()).createToken(api, name, options)));
+  dataCommand(tokens, "page <topics...>", "create a short-lived token for a web page; a final * marks a topic prefix")
+    .option("-o, --operation <names>", "read (default), write or describe; repeatable", operations)
+    .option("-g, --group <name>", "a consumer group or queue that the page may join; repeatable", collect)
+    .option("--key <key>", "only records with this key; repeatable", collect)
+    .option("--key-prefix <prefix>", "only records whose key starts with this; repeatable", collect)
+    .option("--seconds <n>", "seconds until it expires (default: 300)", integer(1))
+    .action((topics, options) => run(options, async (api) => (await load()).createPageToken(api, topics, options)));
   dataCommand(tokens, "revoke <id>", "revoke an API token").action((id, options) =>
     run(options, async (api) => (await load()).revokeToken(api, id, options)),
   );

@@ -1,5 +1,5 @@
-/** `vitrine tokens list|create|revoke`. */
-import { type ApiTokenRow, type CreatedApiToken, grantRow } from "@vitrine/api";
+/** `vitrine tokens list|create|page|revoke`. */
+import { type ApiTokenRow, type CreatedApiToken, type CreatedPageToken, grantRow } from "@vitrine/api";
 import { type ClusterApi, pathSegment } from "../cluster-api.ts";
 import { type CommonOptions, print, warn } from "../run-command.ts";
 import { escapeText, table } from "../terminal-text.ts";
@@ -30,6 +30,18 @@ export async function createToken(
   await print(options, created, created.token);
   if (!options.json)
     warn(`Token ${created.id} is shown only once. It expires at ${new Date(created.expires_ms).toISOString()}.`);
+}
+
+export async function createPageToken(
+  api: ClusterApi,
+  topics: readonly string[],
+  options: CommonOptions &
+    Pick<GrantOptions, "operation" | "group"> & { key?: string[]; keyPrefix?: string[]; seconds?: number },
+): Promise<void> {
+  const { operation: operations, group: groups, key: keys, keyPrefix, seconds } = options;
+  const json = { topics, operations, groups, keys, key_prefixes: keyPrefix, expires_in_s: seconds };
+  const created = await api.json<CreatedPageToken>("POST", "/page-tokens", { json });
+  await print(options, created, created.token);
 }
 
 export async function revokeToken(api: ClusterApi, id: string, options: CommonOptions): Promise<void> {
