@@ -46,6 +46,7 @@ catalog:
   avsc: 5.7.9
   better-sqlite3: 13.2.0
   big.js: 7.0.1
+  bullmq: 6.9.0
   commander: 15.1.0
   cross-spawn: 8.0.0
   csv-parse: 7.0.3
@@ -57,6 +58,7 @@ catalog:
   hdr-histogram-js: 3.0.1
   hyparquet: 1.31.5
   hyparquet-writer: 0.17.0
+  ioredis: 6.2.0
   jose: 6.3.1
   kafkajs: 2.2.4
   lucide-react: 1.73.0
@@ -105,6 +107,8 @@ overrides:
 allowBuilds:
   node: true
   "@confluentinc/kafka-javascript": false
+  # BullMQ's native decoder comes prebuilt.
+  msgpackr-extract: false
   # Only its sources are used: the load generator of the benchmarks is built from them.
   node-rdkafka: false
   # A postinstall script that only checks versions.

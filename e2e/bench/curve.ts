@@ -24,8 +24,6 @@ export interface Curve {
   readonly what: string;
   /** Brings their number to this. */
   growTo(count: number): Promise<void>;
-  /** More figures of the time since it was asked last. */
-  takeFigures?(): BenchRow["figures"];
 }
 
 interface Point {
@@ -34,7 +32,6 @@ interface Point {
   readonly brokerBytes: number;
   readonly gatewayBytes: number;
   readonly load: OpenLoop;
-  readonly more: BenchRow["figures"];
 }
 
 export async function measureCurve(cluster: RunningCluster, curve: Curve, options: BenchOptions): Promise<Measured> {
@@ -44,13 +41,11 @@ export async function measureCurve(cluster: RunningCluster, curve: Curve, option
   for (const count of curve.points) {
     await curve.growTo(count);
     await new Promise((next) => setTimeout(next, REST_MS));
-    curve.takeFigures?.();
     const cpu = watchCpu(cluster);
     const load = await writeFor(cluster, SECONDS * 1000);
     const used = cpu.result();
-    const more = curve.takeFigures?.() ?? {};
     const brokerBytes = cluster.ready.brokers.reduce((sum, { pid }) => sum + ownMemoryBytes(pid), 0);
-    points.push({ count, cpu: used, brokerBytes, gatewayBytes: ownMemoryBytes(gatewayPid(cluster)), load, more });
+    points.push({ count, cpu: used, brokerBytes, gatewayBytes: ownMemoryBytes(gatewayPid(cluster)), load });
     const latency = `writes p50 ${load.latencyMs(50).toFixed(1)} ms, p99 ${load.latencyMs(99).toFixed(1)} ms`;
     options.say(`  ${count} ${curve.what}: ${latency}; CPU seconds: brokers ${used.brokers}, gateway ${used.gateway}`);
   }
@@ -85,7 +80,6 @@ function rowOf(point: Point, first: Point, what: string): BenchRow {
       "write p50 ms": rounded(load.latencyMs(50)),
       "p99 ms": rounded(load.latencyMs(99)),
       "failed writes": load.refused.length + load.dropped,
-      ...point.more,
       "broker CPU %": rounded(((cpu.brokers ?? Number.NaN) * 100) / SECONDS),
       "gateway CPU %": rounded(((cpu.gateway ?? Number.NaN) * 100) / SECONDS),
       "broker CPU µs/s each": usEach(({ brokers }) => brokers),

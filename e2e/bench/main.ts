@@ -32,7 +32,9 @@ import { sql } from "./sql/sql.ts";
 import { startUp } from "./start-up.ts";
 import { storedData } from "./stored-data.ts";
 import { streams, streamsRecovery } from "./streams/streams.ts";
-import { subscribers } from "./subscribers.ts";
+import { fanOut } from "./web/fan-out.ts";
+import { jobs } from "./web/jobs.ts";
+import { subscribers } from "./web/subscribers.ts";
 import { writeCost } from "./write-cost.ts";
 
 const BENCHES: readonly Bench[] = [
@@ -54,9 +56,11 @@ const BENCHES: readonly Bench[] = [
   startUp,
   storedData,
   connections,
+  fanOut,
   subscribers,
   groups,
   share,
+  jobs,
   attach,
   schemaRegistry,
   connect,

@@ -3,6 +3,7 @@ import { markdownTable } from "../docs/marked-section.ts";
 import { cell, comparedWorkloads } from "./comparison-tables.ts";
 import { REPLICATED, REPLICATED_BENCH } from "./kafka-shapes.ts";
 import type { BenchResult, BenchRow } from "./result.ts";
+import { CPU_PER_DELIVERY, FAN_OUT_BENCH, HEADLINE, rowName, SYSTEMS, titleOf } from "./web/shapes.ts";
 
 const UNITS = {
   "first record median ms": (ms: number) => `${(ms / 1000).toFixed(1)} s`,
@@ -39,7 +40,18 @@ export function summaryTable(results: readonly BenchResult[]): string {
     line("One ephemeral broker: start to first record", "first record median ms", oneBroker),
     line("One ephemeral broker: memory after start", "memory MiB", oneBroker),
   ];
-  return markdownTable(["", "Vitrine", "Apache Kafka"], lines, 1);
+  return `${markdownTable(["", "Vitrine", "Apache Kafka"], lines, 1)}\n\n${fanOutTable(results)}`;
+}
+
+/** Nothing is bold, because a single round does not establish a lead. */
+function fanOutTable(results: readonly BenchResult[]): string {
+  const rows = results.find(({ name }) => name === FAN_OUT_BENCH)?.rows;
+  const cells = [SYSTEMS.vitrine, SYSTEMS.nats].map((system) => {
+    const figures = rows?.find(({ shape }) => shape === rowName(HEADLINE, system))?.figures;
+    return figures ? `${cell(figures[CPU_PER_DELIVERY])} µs; ${cell(figures["p50 ms"])} ms` : "not measured";
+  });
+  const head = ["WebSocket fan-out", "Vitrine, one broker", "NATS, without storage"];
+  return markdownTable(head, [[`${titleOf(HEADLINE)}: CPU per delivery; p50 latency`, ...cells]], 1);
 }
 
 function sidesOf(result: BenchResult | undefined, shapeName: string): Side[] {
