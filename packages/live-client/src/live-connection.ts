@@ -186,7 +186,8 @@ export class LiveConnection {
     const unauthorized = needsToken && !this.#welcomed && { isUnauthorized: true };
     this.#drop();
     const attempt = this.#status.attempt + 1;
-    if (!needsToken && !isReconnectable(code)) {
+    // This client always sends hello, so a timeout means a suspended page or an overloaded server.
+    if (!needsToken && !isReconnectable(code) && code !== CLOSE.helloTimeout) {
       this.#set({ state: "refused", attempt, reason, retryInMs: null, transport: null });
       return;
     }

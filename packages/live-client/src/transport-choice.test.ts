@@ -35,3 +35,10 @@ test("a server that goes away while it is found out leaves nothing behind", () =
   const answers = [[], [], ["sse"], [], [], [], ["websocket", "sse"]];
   expect(connect(choice, (tried) => answers[tried] ?? ["websocket", "sse"]).at(-1)).toBe("websocket");
 });
+
+test("after a WebSocket has worked, a restart causes no SSE probe, but a new proxy is still detected", () => {
+  const choice = new TransportChoice();
+  connect(choice, () => ["websocket"]);
+  expect(connect(choice, (tried) => (tried < 6 ? [] : ["websocket", "sse"]))).not.toContain("sse");
+  expect(connect(choice, () => ["sse"]).at(-1)).toBe("sse");
+});

@@ -1,5 +1,7 @@
 /** Number of consecutive WebSocket connections that must fail before `welcome` for SSE to be tried. */
 const DOUBTED_AFTER = 2;
+/** Where a WebSocket has worked, the cause is probably a restart, and SSE probes would double the new server's load. */
+const DOUBTED_AFTER_SUCCESS = 7;
 
 /**
  * Chooses between WebSocket and SSE. A failing WebSocket may mean a blocking proxy or a server outage. SSE has fewer
@@ -8,6 +10,7 @@ const DOUBTED_AFTER = 2;
  */
 export class TransportChoice {
   #failures = 0;
+  #doubtedAfter = DOUBTED_AFTER;
   #finding: "none" | "server answers" | "blocked" = "none";
 
   /** A WebSocket was refused where SSE had just got through: nothing is to be waited for. */
@@ -18,13 +21,13 @@ export class TransportChoice {
   /** `attempt`: how many failed before, by any way. Every third tries the WebSocket again. */
   next(attempt: number): "websocket" | "sse" {
     if (this.#finding !== "none") return this.isBlocked ? "sse" : "websocket";
-    return this.#failures >= DOUBTED_AFTER && attempt % 3 !== 0 ? "sse" : "websocket";
+    return this.#failures >= this.#doubtedAfter && attempt % 3 !== 0 ? "sse" : "websocket";
   }
 
   /** False: the connection is not to be kept, `next` says what to try at once. */
   welcomed(kind: "websocket" | "sse"): boolean {
     const isKept = kind === "websocket" || this.isBlocked;
-    if (kind === "websocket") this.#failures = 0;
+    if (kind === "websocket") [this.#failures, this.#doubtedAfter] = [0, DOUBTED_AFTER_SUCCESS];
     this.#finding = isKept ? "none" : "server answers";
     return isKept;
   }
