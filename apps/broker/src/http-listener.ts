@@ -10,6 +10,7 @@ import {
   createHttpServer,
   type HealthCheck,
   type HttpApiOptions,
+  listenHttp,
   liveEndpoints,
 } from "@vitrine/http-api";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
@@ -119,7 +120,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
       certificates: parts.nodeSecurity.certificates(),
     }),
   });
-  await app.listen(address);
+  await listenHttp(app, address, (message) => parts.logger.write("warn", message));
   return async () => {
     live.stop();
     await app.close();

@@ -16,6 +16,7 @@ import {
   asyncApiDocument,
   createHttpServer,
   type HealthCheck,
+  listenHttp,
   liveEndpoints,
 } from "@vitrine/http-api";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
@@ -174,7 +175,7 @@ export async function openGateway({
   const adminFile = onAdminPassword && properties.get("vitrine.admin.file");
   const watchAdmin = adminFile ? (await import("@vitrine/app-broker/first-admin")).prepareFirstAdmin(adminFile) : null;
   const adminApplied = watchAdmin?.({ broker, logger, applies: false, onPassword: onAdminPassword });
-  await app.listen({ host: spec.host, port: spec.port });
+  await listenHttp(app, spec, (message) => logger("warn", message));
   broker.start();
   merge.start();
   live.start();

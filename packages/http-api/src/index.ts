@@ -1,3 +1,4 @@
+export { listenHttp } from "./http/listen.ts";
 export { createHttpServer } from "./server.ts";
 export type { BrokerReading, BrokerTraffic, LedPartition } from "./metrics/broker-metrics.ts";
 export type { HealthCheck, HttpApiOptions } from "./options.ts";

@@ -11,6 +11,7 @@ import type { KeyLimit } from "./access/key-limit.ts";
 import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/pass-on.ts";
 import type { ControlGuard, GuardOptions } from "./access/control-guard.ts";
+import { processCapacity } from "./http/capacity.ts";
 import type { ApiSecurity } from "./security/api-security.ts";
 import type { TailGate } from "./read/tail-gate.ts";
 import type { SchemaValues } from "./schemas/schema-values.ts";
@@ -39,7 +40,7 @@ export interface HttpLimits {
   readonly closedBodyIdleMs: number;
   /** Silence in the middle of a streamed body: beyond it the stream ends with a receipt that says so. */
   readonly streamIdleMs: number;
-  /** Long polls and tails at once: beyond it 503. */
+  /** Long polls and tails at once: beyond it 503. The default depends on the process's file and heap limits. */
   readonly tailsMax: number;
 }
 
@@ -51,7 +52,9 @@ export const DEFAULT_LIMITS: HttpLimits = {
   produceQueueBytes: 256 * 1024 * 1024,
   closedBodyIdleMs: 30_000,
   streamIdleMs: 3_600_000,
-  tailsMax: 2_000,
+  get tailsMax() {
+    return processCapacity().subscribersMax;
+  },
 };
 
 /** State shared by all routes and the live endpoints. It gives no access to the cluster. */

@@ -82,7 +82,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   // Before the guard, which may reject an upgrade: the code that closes the socket must know about the upgrade.
   await acceptWebSockets(app);
   app.addHook("onRequest", (request, reply, done) => {
-    rememberReply(request.raw.socket, reply.raw);
+    if (!request.ws) rememberReply(request.raw.socket, reply.raw);
     // No further requests are read from the connection of a rejected upgrade.
     if (offersWebSocket(request.raw)) reply.header("connection", "close");
     done();

@@ -1,5 +1,6 @@
 /** `vitrine attach`: serves the HTTP API, WebSocket API and console for existing Apache Kafka clusters. */
 import { ContainedErrors, errorMessageOf } from "@vitrine/core";
+import { listenHttp } from "@vitrine/http-api";
 import { awaitKafkaEngine, type KafkaEngine, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
 import { untilMetadata } from "@vitrine/kafka-client";
 import { waitAtMost } from "@vitrine/operations";
@@ -104,7 +105,7 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
   }
   const { instance, engine } = served[0]!;
   const console = prepareConsole(INSTALLATION);
-  await instance.listen({ port, host });
+  await listenHttp(instance, { port, host }, (message) => progress.line(message));
   const address = instance.server.address();
   const servedPort = address !== null && typeof address === "object" ? address.port : port;
   apiUrls[0] = urlOf(servedPort, reachable(host));

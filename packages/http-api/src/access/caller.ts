@@ -58,7 +58,10 @@ export function bindCallers(
   lazy("engine", (request) => cluster.engineFor({ ...callerOf(request), actor: actorOf(request) }));
   lazy("admin", ({ engine }) => new Admin(engine));
   lazy("services", (request) => services.of(callerOf(request)));
-  lazy("currentServices", (request) => () => services.of(callerOf(request)));
+  lazy("currentServices", (request) => {
+    const caller = callerOf(request);
+    return () => services.of(caller);
+  });
   // It does not use `request.services`, which each subscriber's address would otherwise create and retain.
   lazy("context", (request): RequestContext => {
     const { engine, identity } = request;

@@ -5,8 +5,8 @@
  */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import websocket from "@fastify/websocket";
-import { httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
-import type { FastifyInstance } from "fastify";
+import { CLOSE, httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
+import type { FastifyInstance, FastifyReply } from "fastify";
 import { WebSocket } from "ws";
 import { withoutCluster } from "../clusters/cluster-path.ts";
 import { withoutPrefix } from "./path-prefix.ts";
@@ -47,11 +47,33 @@ function pathOf({ url = "" }: RequestLine): string {
   return url.split("?")[0]!;
 }
 
+/** Reports an oversized frame with the protocol's own close code. */
+class ServerSocket extends WebSocket {
+  override close(code?: number, reason?: string | Buffer): void {
+    super.close(code === 1009 ? CLOSE.frameTooLarge : code, reason);
+  }
+}
+
+/** An accepted upgrade never uses its HTTP response, which the socket would retain together with the request. */
+export function releaseResponse({ raw, request }: FastifyReply): void {
+  raw.detachSocket(request.socket);
+  raw.emit("close");
+}
+
+/** Replaces the plugin's error listener, which retains the request. `ws` closes the socket after each error. */
+export function releaseRequest(socket: WebSocket): void {
+  socket.removeAllListeners("error").on("error", ignore);
+}
+
+function ignore(): void {}
+
 /** Upgrades go through the hooks and routes of the instance like any request; a refused one is answered as such and its socket closed. */
 export async function acceptWebSockets(app: FastifyInstance): Promise<void> {
   await app.register(websocket, {
     options: {
+      WebSocket: ServerSocket,
       clientTracking: false,
+      // Compression would cost each connection a zlib context, and each delivery its own encoding.
       perMessageDeflate: false,
       maxPayload: WS_LIMITS.frame,
       handleProtocols: () => WS_SUBPROTOCOL,

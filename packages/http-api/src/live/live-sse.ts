@@ -31,6 +31,8 @@ import { viewDenial } from "./view-permissions.ts";
 const VIEWS_MAX = 16;
 /** Bytes that may wait in a stream before ticks are skipped, as for the socket. */
 const BUFFER_MAX = 1024 * 1024;
+/** Lower than the limit of tails, because each stream may fill its own buffer. */
+const STREAMS_MAX = 2_000;
 const COMMENT_MS = 15_000;
 const EVENTS_DEFAULT = 100;
 
@@ -69,11 +71,11 @@ const EventsReply = new InTypes({
 
 /** Adds the routes at `/` and under `/v1`. */
 export function registerLiveRoutes(app: FastifyInstance, context: HttpContext, past: PastViews): void {
-  const { tailsMax } = context.limits;
-  const streams = new SharedLimit(tailsMax, {
+  const streamsMax = Math.min(STREAMS_MAX, context.limits.tailsMax);
+  const streams = new SharedLimit(streamsMax, {
     slug: "too-many-streams",
     title: "Too many streams",
-    detail: `this process has reached its limit of ${tailsMax} live streams; retry later or use the WebSocket`,
+    detail: `this process has reached its limit of ${streamsMax} live streams; retry later or use the WebSocket`,
   });
   const parts = { context, past, streams };
   for (const prefix of ["/v1", ""]) {

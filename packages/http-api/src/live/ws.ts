@@ -2,19 +2,21 @@
  * `/v1/ws`: the WebSocket upgrade and all sessions of this process. A page uses one socket for both views and records.
  */
 import { randomInt } from "node:crypto";
-import { CLOSE, httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
+import { httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
 // For `hide`, which it adds to a route's schema.
 import type {} from "@fastify/swagger";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import type { WebSocket } from "ws";
 import { actorOf } from "../access/caller.ts";
 import { SharedLimit } from "../access/shared-limit.ts";
 import { sendProblem } from "../errors/error-reply.ts";
 import type { HttpContext } from "../options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { GroupMemberships } from "../subscriptions/group-memberships.ts";
-import { Session, type SessionTiming } from "../subscriptions/session.ts";
-import { WS_PATHS } from "../http/upgrade.ts";
+import { Session, type SessionHost, type SessionTiming } from "../subscriptions/session.ts";
+import { processCapacity } from "../http/capacity.ts";
+import { releaseRequest, releaseResponse, WS_PATHS } from "../http/upgrade.ts";
+import { gaugesIn } from "../metrics/metrics.ts";
+import { SocketWriter, UnsentBytes } from "./socket-writer.ts";
 
 export interface LiveEndpointsOptions {
   /** Other gateways to go to when this one closes, as `ws://host:port/v1/ws`. */
@@ -23,7 +25,6 @@ export interface LiveEndpointsOptions {
   readonly socketsMax?: number;
 }
 
-const SOCKETS_MAX = 10_000;
 const RECONNECT_MS = 2_000;
 /** Bytes waiting in all sockets together; above it new data waits. */
 const BUFFERED_MAX = 64 * 1024 * 1024;
@@ -36,16 +37,16 @@ export function serveWebSocket(
   options: LiveEndpointsOptions,
 ): void {
   const sessions = new Set<Session>();
-  const sockets = new SharedLimit(options.socketsMax ?? SOCKETS_MAX, {
+  const { subscribersMax, advice } = processCapacity();
+  const { socketsMax = subscribersMax } = options;
+  const sockets = new SharedLimit(socketsMax, {
     slug: "too-many-sockets",
     title: "Too many sockets",
-    detail: "this process has reached its WebSocket limit; retry later",
+    detail: `this process has reached its limit of ${socketsMax} WebSockets; retry later, or ${advice}`,
   });
-  const overfull = cachedSum(() => {
-    let bytes = 0;
-    for (const session of sessions) bytes += session.bufferedAmount;
-    return bytes > BUFFERED_MAX;
-  });
+  gaugesIn(context)("vitrine_http_open_websockets", "Open WebSocket connections", () => sockets.open);
+  const unsent = new UnsentBytes();
+  const overfull = () => unsent.total > BUFFERED_MAX;
   const timing = {
     helloMs: WS_LIMITS.hello_ms,
     pingMs: WS_LIMITS.ping_ms,
@@ -53,7 +54,6 @@ export function serveWebSocket(
     ...options.timing,
   };
   const groups = new GroupMemberships(context.members);
-  const host = { groups, timing, overfull, gate };
 
   const clock = setInterval(() => sendClock(sessions), 1_000);
   clock.unref();
@@ -76,25 +76,30 @@ export function serveWebSocket(
       schema: { hide: true, querystring: { type: "object", additionalProperties: true } },
       preHandler(request, reply, done) {
         const problem = request.ws ? refusal(request, sockets) : null;
-        if (problem === null) done();
-        else void sendProblem(reply, problem);
+        if (problem !== null) return void sendProblem(reply, problem);
+        if (request.ws) releaseResponse(reply);
+        done();
       },
       handler: (_request, reply) =>
         sendProblem(reply, upgradeNeeded(), { upgrade: "websocket", connection: "Upgrade" }),
+      // No closure in here may use `request`, or each connection would retain it.
       wsHandler(socket, request) {
-        const { engine, identity, live, context: caller } = request;
-        const authenticateToken = (token: string) => context.security?.authenticateToken?.(token, request) ?? identity;
-        const queues = () => request.currentServices().queues;
+        const { engine, identity, live, context: caller, currentServices } = request;
+        const authenticateToken = tokenCheck(context, request);
+        const queues = () => currentServices().queues;
         const address = actorOf(request).address ?? "";
-        sayTooLarge(socket);
+        releaseRequest(socket);
         const release = sockets.add(identity.principal);
         const closed = (session: Session) => {
           sessions.delete(session);
           release();
         };
         sessions.add(
-          new Session(socket, {
-            ...host,
+          new Session(socket, new SocketWriter(socket, request.socket, unsent), {
+            groups,
+            timing,
+            overfull,
+            gate,
             closed,
             engine,
             identity,
@@ -109,10 +114,10 @@ export function serveWebSocket(
     });
 }
 
-/** Says in our own code that a frame was too large; everything else as `ws` does it. */
-function sayTooLarge(socket: WebSocket): void {
-  const close = socket.close.bind(socket);
-  socket.close = (code, reason) => close(code === 1009 ? CLOSE.frameTooLarge : code, reason);
+function tokenCheck({ security }: HttpContext, request: FastifyRequest): SessionHost["authenticateToken"] {
+  const { identity, method, headers, socket } = request;
+  const connection = security && { method, headers, socket };
+  return (token) => (connection && security?.authenticateToken?.(token, connection)) ?? identity;
 }
 
 /** Why an upgrade that passed the guard is rejected, or null. */
@@ -140,18 +145,4 @@ function sendClock(sessions: ReadonlySet<Session>): void {
   for (const session of sessions)
     if (session.watches)
       session.sendShared((text ??= JSON.stringify({ t: "clock", ts: Date.now(), ages: session.ages() })));
-}
-
-/** Asks at most once in 50 ms: it is asked before every frame. */
-function cachedSum(isOver: () => boolean): () => boolean {
-  let atMs = Number.NEGATIVE_INFINITY;
-  let over = false;
-  return () => {
-    const nowMs = performance.now();
-    if (nowMs - atMs >= 50) {
-      atMs = nowMs;
-      over = isOver();
-    }
-    return over;
-  };
 }

@@ -14,6 +14,12 @@ export interface HttpGauges {
 
 export function instrument(app: FastifyInstance, context: HttpContext): void {
   const { registry } = context;
+  const refused = new Counter({
+    name: "vitrine_http_refused_connections",
+    help: "Connections refused at the connection limit",
+    registers: [registry],
+  });
+  app.server.on("drop", () => refused.inc());
   const requests = new Counter({
     name: "vitrine_http_requests",
     help: "Completed HTTP requests",
@@ -37,7 +43,7 @@ export function instrument(app: FastifyInstance, context: HttpContext): void {
 }
 
 /** Returns a function that adds a gauge, which is read at each scrape. If reading fails, only that gauge is NaN. */
-function gaugesIn({ registry, errors }: HttpContext) {
+export function gaugesIn({ registry, errors }: HttpContext) {
   return (name: string, help: string, read: () => number) =>
     new Gauge({
       name,

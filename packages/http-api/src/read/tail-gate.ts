@@ -5,6 +5,7 @@ import type { Principal } from "@vitrine/core";
 import type { FastifyReply } from "fastify";
 import { revocationOf } from "../access/revocation.ts";
 import { SharedLimit } from "../access/shared-limit.ts";
+import { processCapacity } from "../http/capacity.ts";
 
 export class TailGate {
   readonly #limit: SharedLimit;
@@ -14,7 +15,7 @@ export class TailGate {
     this.#limit = new SharedLimit(max, {
       slug: "too-many-tails",
       title: "Too many tails",
-      detail: `the limit of ${max} open long polls and tails has been reached`,
+      detail: `the limit of ${max} open long polls and tails has been reached; retry later, or ${processCapacity().advice}`,
     });
     this.#closing = closing;
   }

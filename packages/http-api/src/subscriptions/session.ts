@@ -9,13 +9,13 @@ import type { Identity } from "@vitrine/http-server";
 import { refuse } from "@vitrine/operations";
 import type { WebSocket } from "ws";
 import { toProblem } from "../errors/to-problem.ts";
+import type { SocketWriter } from "../live/socket-writer.ts";
 import { type QueueHost, SessionQueues } from "../queues/session-queues.ts";
 import { parseMessage, readFrame } from "./client-frames.ts";
 import { DEFERRED_FRAMES_MAX, DeferredFrames } from "./deferred-frames.ts";
 import { frameDenial } from "./frame-permissions.ts";
 import { type AccessHost, SessionAccess } from "./session-access.ts";
 import {
-  RECORDS_BUFFER,
   SessionSubscriptions,
   type SubscriptionHost,
   type SubscriptionLine,
@@ -37,9 +37,6 @@ export interface SessionTiming {
 /** A peer that asks and never reads the answers is closed here. */
 const ANSWERS_BUFFER = 4 * 1024 * 1024;
 
-/** Only a large record, or the snap of a large view, is as long, and the next waits until the socket has taken it: it is no answer that piles up. */
-const LARGE_CHARS = 1024 * 1024;
-
 /** What a close frame has room for (RFC 6455, section 5.5). */
 const REASON_BYTES_MAX = 123;
 /** A peer that does not answer the close by then is cut off. */
@@ -54,13 +51,14 @@ export class Session implements SubscriptionLine {
   /** With random letters: who knows it may go on with its group members. */
   readonly id = `s-${++CONNECTION_IDS.count}-${randomBytes(6).toString("hex")}`;
   readonly #socket: WebSocket;
+  readonly #writer: SocketWriter;
   readonly #host: SessionHost;
   readonly #subs: SessionSubscriptions;
   readonly #queues: SessionQueues;
   readonly #access: SessionAccess;
   readonly #deferred: DeferredFrames;
-  readonly #helloTimer: ReturnType<typeof setTimeout>;
-  readonly #pingTimer: ReturnType<typeof setInterval>;
+  /** The hello timeout, and then the ping interval. */
+  #timer: NodeJS.Timeout;
   #ready = false;
   #resumed: string | undefined;
   #ended = false;
@@ -68,25 +66,19 @@ export class Session implements SubscriptionLine {
   /** Frames that counted in the second that began at `#windowMs`. */
   #frames = 0;
   #windowMs = 0;
-  /** Of large messages that the socket has not taken. */
-  #largeBytes = 0;
 
-  constructor(socket: WebSocket, host: SessionHost) {
+  constructor(socket: WebSocket, writer: SocketWriter, host: SessionHost) {
     this.#socket = socket;
+    this.#writer = writer;
     this.#host = host;
     this.#subs = new SessionSubscriptions(this, host);
     this.#queues = new SessionQueues(this, host);
     this.#access = new SessionAccess(this, host, this.#subs, this.#queues);
     this.#deferred = new DeferredFrames(host.engine, (frame) => this.#tryFrame(frame));
-    this.#helloTimer = setTimeout(
-      () => this.close(CLOSE.helloTimeout, "timed out waiting for hello"),
-      host.timing.helloMs,
-    );
-    this.#pingTimer = setInterval(() => this.#ping(), host.timing.pingMs);
+    this.#timer = setTimeout(() => this.close(CLOSE.helloTimeout, "timed out waiting for hello"), host.timing.helloMs);
+    writer.onDrain(() => this.#subs.wake());
     socket.on("message", (data, isBinary) => this.#onMessage(data, isBinary));
     socket.on("close", () => this.#end());
-    // The close event follows; there is nobody to tell.
-    socket.on("error", () => undefined);
   }
 
   /** Session of an earlier connection that this one goes on with. */
@@ -99,7 +91,7 @@ export class Session implements SubscriptionLine {
   }
 
   get bufferedAmount(): number {
-    return this.#socket.bufferedAmount;
+    return this.#writer.unsentBytes;
   }
 
   /** Has a view subscription, so it is told the ages. */
@@ -199,7 +191,8 @@ export class Session implements SubscriptionLine {
   #welcome(resume: string | undefined): void {
     this.#ready = true;
     this.#resumed = resume;
-    clearTimeout(this.#helloTimer);
+    clearTimeout(this.#timer);
+    this.#timer = setInterval(() => this.#ping(), this.#host.timing.pingMs);
     const { frame, subs, partitions, messages_per_second } = WS_LIMITS;
     const { selfId, clusterId } = this.#host.engine;
     this.sendJson({
@@ -258,7 +251,6 @@ export class Session implements SubscriptionLine {
   }
 
   #ping(): void {
-    if (!this.#ready) return;
     if (this.#missedPings >= 2) {
       this.close(CLOSE.pongMissed, "no response to two pings");
       return;
@@ -277,29 +269,17 @@ export class Session implements SubscriptionLine {
 
   send(text: string, onUnsent?: () => void): void {
     if (this.#ended) return onUnsent?.();
-    if (this.bufferedAmount - this.#largeBytes > ANSWERS_BUFFER) {
+    if (this.#writer.piledUpBytes > ANSWERS_BUFFER) {
       this.close(CLOSE.tooMany, "the client is not reading responses");
       return onUnsent?.();
     }
-    const largeBytes = text.length > LARGE_CHARS ? Buffer.byteLength(text) : 0;
-    this.#largeBytes += largeBytes;
-    this.#socket.send(text, (error) => {
-      if (error) onUnsent?.();
-      this.#largeBytes -= largeBytes;
-      this.#drained();
-    });
-  }
-
-  #drained(): void {
-    if (this.bufferedAmount > RECORDS_BUFFER / 2) return;
-    this.#subs.wake();
+    this.#writer.send(text, onUnsent);
   }
 
   #end(): void {
     if (this.#ended) return;
     this.#ended = true;
-    clearTimeout(this.#helloTimer);
-    clearInterval(this.#pingTimer);
+    clearTimeout(this.#timer);
     this.#deferred.clear();
     this.#access.end();
     this.#queues.end();

@@ -1,0 +1,102 @@
+/** What a connection costs, and what happens when there are too many. */
+import { once } from "node:events";
+import { type AddressInfo, connect, type Socket } from "node:net";
+import { Writable } from "node:stream";
+import { Session } from "node:inspector/promises";
+import { sharedCluster } from "@vitrine/engine";
+import { LiveCluster } from "@vitrine/live";
+import { expect, onTestFinished, test, vi } from "vitest";
+import type { WebSocket } from "ws";
+import { capacityFor } from "../src/http/capacity.ts";
+import { createHttpServer, listenHttp, liveEndpoints } from "../src/index.ts";
+import { SocketWriter, UnsentBytes } from "../src/live/socket-writer.ts";
+import { Line, until } from "./live-server.ts";
+import { MemoryEngine } from "./memory-engine.ts";
+
+const GIB = 2 ** 30;
+
+async function serve() {
+  const engine = new MemoryEngine();
+  engine.create("feed");
+  const app = await createHttpServer({
+    cluster: sharedCluster(engine),
+    role: "gateway",
+    guard: { clusterId: engine.clusterId, token: "token-of-tests" },
+    live: liveEndpoints(new LiveCluster({ engine, version: "1.2.3", run: "run" })),
+  });
+  const warnings: string[] = [];
+  await listenHttp(app, { host: "127.0.0.1", port: 0 }, (message) => warnings.push(message));
+  onTestFinished(() => app.close());
+  return { app, warnings, port: (app.server.address() as AddressInfo).port };
+}
+
+test("the limits follow the scarcest resource, and the advice names it", () => {
+  expect(capacityFor(Infinity, 4 * GIB)).toMatchObject({ connectionsMax: 50_000, subscribersMax: 45_000 });
+  expect(capacityFor(20_000, 4 * GIB)).toMatchObject({ connectionsMax: 18_000, subscribersMax: 16_200 });
+  expect(capacityFor(1_024, 4 * GIB).connectionsMax).toBe(768);
+  expect(capacityFor(1_024, 4 * GIB).advice).toContain("open-file limit of 1024");
+  expect(capacityFor(Infinity, GIB / 4).advice).toContain("heap limit of 256 MiB");
+});
+
+test("refused connections are counted, and logged once", async () => {
+  const { app, port, warnings } = await serve();
+  app.server.maxConnections = 1;
+  await Line.ready(port);
+  for (let refused = 0; refused < 2; refused++) await once(connect(port, "127.0.0.1"), "close");
+  expect(warnings).toEqual([expect.stringMatching(/refused, because 1 are open; .*add a gateway/)]);
+  const { body } = await app.inject("/metrics");
+  expect(body).toContain("vitrine_http_refused_connections_total 2\n");
+  expect(body).toContain("vitrine_http_open_websockets 1\n");
+});
+
+test("a subscriber does not retain its upgrade request", async () => {
+  const { app, port } = await serve();
+  const requests: WeakRef<object>[] = [];
+  app.server.on("upgrade", (request) => requests.push(new WeakRef(request)));
+  const line = await Line.ready(port);
+  line.send({ t: "sub", id: 1, topics: ["feed"] });
+  await line.next("subbed");
+  const inspector = new Session();
+  inspector.connect();
+  onTestFinished(() => inspector.disconnect());
+  await inspector.post("HeapProfiler.collectGarbage");
+  expect(requests.map((request) => request.deref() === undefined)).toEqual([true]);
+});
+
+test("a message of any length is one write, and a repeated one is framed once", async () => {
+  const { app, port } = await serve();
+  const accepted = once(app.websocketServer, "connection");
+  const line = await Line.ready(port);
+  const [socket, { socket: stream }] = (await accepted) as [WebSocket, { socket: Socket }];
+  const writer = new SocketWriter(socket, stream, new UnsentBytes());
+  const write = vi.spyOn(stream, "write");
+  const lengths = [125, 125, 126, 65_535, 65_536, 2_000_000];
+  for (const bytes of lengths) {
+    const frame = { t: "é", v: "x".repeat(bytes - Buffer.byteLength('{"t":"é","v":""}')) };
+    writer.send(JSON.stringify(frame));
+    expect(await line.next("é")).toEqual(frame);
+  }
+  expect(write.mock.calls.length).toBe(lengths.length);
+  expect(write.mock.calls[1]![0]).toBe(write.mock.calls[0]![0]);
+
+  socket.close();
+  const onUnsent = vi.fn<() => void>();
+  writer.send("{}", onUnsent);
+  expect(onUnsent).toHaveBeenCalledOnce();
+});
+
+test("unsent bytes count until their socket has sent them or is closed", async () => {
+  const unsent = new UnsentBytes();
+  const finishes: (() => void)[] = [];
+  const [, closed] = [10, 200].map((bytes) => {
+    const stream = new Writable({ write: (_chunk, _encoding, finish) => void finishes.push(finish) });
+    stream.write(Buffer.alloc(bytes));
+    unsent.add(stream, bytes);
+    return stream;
+  });
+  expect(unsent.total).toBe(210);
+  closed!.destroy();
+  await until(() => unsent.total === 10);
+  finishes[0]!();
+  await until(() => unsent.total === 0);
+});
