@@ -15,6 +15,7 @@ import { processCapacity } from "./http/capacity.ts";
 import type { ApiSecurity } from "./security/api-security.ts";
 import type { TailGate } from "./read/tail-gate.ts";
 import type { SchemaValues } from "./schemas/schema-values.ts";
+import type { CallerTails } from "./shared-tail/tail-member.ts";
 import type { RecordFollower } from "./trace/record-follower.ts";
 
 /** One line of `/readyz?verbose=1`. */
@@ -81,6 +82,7 @@ export interface HttpContext {
 /** The server's context together with the handles of one request's caller. */
 export interface RequestContext extends HttpContext {
   readonly engine: Engine;
+  readonly tails: CallerTails;
   /** Values with schemas; null: there is no registry. */
   readonly schemas: (() => Promise<SchemaValues>) | null;
   /** The only record keys that the caller may read and write. The engine does not enforce it. */

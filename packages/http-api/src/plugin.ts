@@ -33,6 +33,7 @@ import { bindCallers } from "./access/caller.ts";
 import { lagGauges } from "./metrics/lag-metrics.ts";
 import { PrincipalServices } from "./access/principal-services.ts";
 import { describeAuthentication } from "./security/describe-authentication.ts";
+import { SharedTails } from "./shared-tail/shared-tails.ts";
 import { TailGate } from "./read/tail-gate.ts";
 
 const EMPTY_QUERY = { type: "object", properties: {}, additionalProperties: false };
@@ -57,7 +58,8 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   };
   const table = new RouteTable();
   const services = new PrincipalServices(cluster, context, schemas);
-  bindCallers(app, cluster, context, services);
+  const sharedTails = new SharedTails(context);
+  bindCallers(app, cluster, context, services, sharedTails);
 
   // Bodies are read by their routes; headers of a schema are for the description, their readers check them.
   app.setValidatorCompiler(({ schema, httpPart }) =>
@@ -121,6 +123,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   serverGauges(context, {
     produceQueueBytes: () => services.produceBudget.usedBytes,
     openTails: () => gate.open,
+    sharedTails,
   });
   if (options.hasMetricsPerCaller !== true) {
     lagGauges(context, cluster.internal);

@@ -145,7 +145,7 @@ test("latest_by_key gives the newest record of each key, as compaction would lea
 
 test("what belongs to other reads is refused where a key is given", async () => {
   const h = await keyed();
-  for (const wrong of ["key=a&offset=5", "key=a&wait=5s", "key=a&follow=1", "order=oldest"]) {
+  for (const wrong of ["key=a&offset=5", "key=a&order=newest&wait=5s", "key=a&order=oldest&follow=1", "order=oldest"]) {
     const { status, json } = await h.ask("GET", `/topics/keyed/records?${wrong}`);
     expect([status, json["errors"]]).toMatchObject([422, [{ pointer: expect.stringMatching(/^\?/) }]]);
   }

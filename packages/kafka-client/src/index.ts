@@ -13,7 +13,7 @@ export { QUOTA_WAIT_MS_MAX } from "./quota-wait.ts";
 // Consumer
 export { Consumer } from "./consumer/consumer.ts";
 export type { ConsumerGroupMetadata, ConsumerOptions, RebalanceListener } from "./consumer/options.ts";
-export { type RecordTail, type TailEvent, type TailOptions, openRecordTail } from "./consumer/record-tail.ts";
+export { RecordTail, type TailEvent, type TailOptions, findTailTopic, openRecordTail } from "./consumer/record-tail.ts";
 export type { ConsumerBatch, PartitionStatus, TopicPosition } from "./consumer/state/types.ts";
 
 // Admin

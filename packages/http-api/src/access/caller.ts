@@ -1,11 +1,13 @@
 /** Gives each request the handles that are bound to its principal. Routes reach the cluster only through these. */
-import { NODE_PRINCIPAL } from "@vitrine/core";
+import { NODE_PRINCIPAL, principalText } from "@vitrine/core";
 import type { Caller, Cluster, Engine } from "@vitrine/engine";
-import { actorOf } from "@vitrine/http-server";
+import { actorOf, type Identity } from "@vitrine/http-server";
 import { Admin } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { authorizedSchemas } from "../schemas/authorized-schemas.ts";
+import type { SharedTails } from "../shared-tail/shared-tails.ts";
+import type { CallerTails } from "../shared-tail/tail-member.ts";
 import { aclVisibility, type VisibilityCache } from "./acl-visibility.ts";
 import type { PrincipalServices, Services } from "./principal-services.ts";
 
@@ -37,6 +39,7 @@ export function bindCallers(
   cluster: Cluster,
   context: HttpContext,
   services: PrincipalServices,
+  tails: SharedTails,
 ): void {
   const hasAcls = context.security?.local?.isEnabled === true;
   const cache: VisibilityCache = new WeakMap();
@@ -55,6 +58,13 @@ export function bindCallers(
     actsAsNode(request)
       ? { principal: NODE_PRINCIPAL }
       : { principal: request.principal, visibility: aclVisibility(request.identity, cache) };
+  // TL12: only a process that has the cluster's ACLs can authorize one user's read of what another's request fetched.
+  const tailsOf = ({ principal, permissions }: Identity): CallerTails => ({
+    all: tails,
+    permissions,
+    scope: hasAcls ? "" : (principal.loginId ?? principalText(principal)),
+    engine: hasAcls ? cluster.internal : cluster.engineFor({ principal }),
+  });
   lazy("engine", (request) => cluster.engineFor({ ...callerOf(request), actor: actorOf(request) }));
   lazy("admin", ({ engine }) => new Admin(engine));
   lazy("services", (request) => services.of(callerOf(request)));
@@ -70,6 +80,7 @@ export function bindCallers(
     return {
       ...context,
       engine,
+      tails: tailsOf(identity),
       schemas: schemas ? async () => authorizedSchemas(await schemas(principal), identity) : null,
       keyLimit: identity.keyLimit,
     };

@@ -6,10 +6,12 @@ import { Counter, Gauge, Histogram } from "prom-client";
 import { isCatchingUp } from "../access/catching-up.ts";
 import { isPassedOn } from "../clusters/pass-on.ts";
 import type { HttpContext } from "../options.ts";
+import type { SharedTails } from "../shared-tail/shared-tails.ts";
 
 export interface HttpGauges {
   readonly produceQueueBytes: () => number;
   readonly openTails: () => number;
+  readonly sharedTails: SharedTails;
 }
 
 export function instrument(app: FastifyInstance, context: HttpContext): void {
@@ -104,6 +106,19 @@ export function serverGauges(context: HttpContext, gauges: HttpGauges): void {
   const gauge = gaugesIn(context);
   gauge("vitrine_http_produce_queue_bytes", "Produce bytes queued or in flight", gauges.produceQueueBytes);
   gauge("vitrine_http_open_tails", "Open long polls and tails", gauges.openTails);
+  const { sharedTails: tails } = gauges;
+  gauge("vitrine_http_shared_tail_readers", "Readers that are served from a shared tail", () => tails.sharedReaders);
+  gauge("vitrine_http_private_tail_readers", "Readers that fetch for themselves", () => tails.privateReaders);
+  gauge("vitrine_http_shared_tail_bytes", "Estimated memory of the records in shared tails", () => tails.sizeBytes);
+  new Counter({
+    name: "vitrine_http_shared_tail_fallbacks",
+    help: "Times that a reader had to leave a shared tail and fetch for itself",
+    registers: [registry],
+    collect() {
+      this.reset();
+      this.inc(tails.fallbacks);
+    },
+  });
   new Counter({
     name: "vitrine_contained_errors",
     help: "Contained errors, each affecting only one response, view, metric or notification; see the log for details",

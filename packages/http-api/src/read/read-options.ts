@@ -9,6 +9,7 @@ import { DURATION, querySchema, rejectParameter } from "../http/query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
 import { rejectRequest } from "@vitrine/operations";
 import { durationMs, parseDateMs } from "../http/parse-date.ts";
+import type { KeyFilter } from "../shared-tail/state/key-index.ts";
 import { VALUE_FORMATS } from "./format.ts";
 import type { ValueFormat } from "./format.ts";
 import { decodeCompactCursor } from "./compact-cursor.ts";
@@ -84,11 +85,12 @@ export interface ReadOptions {
   readonly waitMs: number;
   readonly isolation: "committed" | "uncommitted";
   readonly format: ValueFormat;
+  readonly filter?: KeyFilter;
 }
 
 /** `fallback` is where reading starts when nothing is said: a read at the earliest record, a tail now. */
 export function readOptions(
-  query: ReadQuery,
+  query: ReadQuery & KeyFilter,
   context: {
     topic: TopicInfo;
     partition: number | null;
@@ -114,6 +116,7 @@ export function readOptions(
     ),
     isolation: query.isolation === "uncommitted" ? "uncommitted" : "committed",
     format: (query.value_format ?? "auto") as ValueFormat,
+    filter: { key: query.key, key_prefix: query.key_prefix },
   };
 }
 

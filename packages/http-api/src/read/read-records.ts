@@ -20,6 +20,10 @@ import {
   unreadable,
 } from "@vitrine/kafka-client";
 import { problemOf, refuse, rejectAs } from "@vitrine/operations";
+import { Latch } from "../latch.ts";
+import { runSoon } from "../shared-tail/delivery-queue.ts";
+import { isSelected, type KeySet, selectKeys } from "../shared-tail/state/key-index.ts";
+import { type TailContext, TailMember } from "../shared-tail/tail-member.ts";
 import type { ReadOptions } from "./read-options.ts";
 
 /** How long a read waits for leaders to say where it begins: without that there is no answer, and a silent leader has a successor sooner. */
@@ -27,6 +31,8 @@ const START_RETRY_TIMEOUT_MS = 5_000;
 /** The same for records: one partition may be worth waiting for, one of many is reported instead. */
 const RETRY_TIMEOUT_ONE_MS = 5_000;
 const RETRY_TIMEOUT_MANY_MS = 1_000;
+/** A read with keys may find nothing in a long log. After this long, it returns its cursor. */
+const SCAN_MS = 5_000;
 const FETCH_BYTES_MIN = 64 * 1024;
 
 export interface PartRead {
@@ -57,10 +63,39 @@ export interface ReadResult {
   readonly unavailable: readonly { readonly partition: number; readonly problem: Problem }[];
 }
 
+/** Reads the caller's keys. A long poll waits at the topic's shared tail if it can. */
+export async function readForCaller(
+  context: TailContext,
+  topic: TopicInfo,
+  given: ReadOptions,
+  signal: AbortSignal,
+): Promise<ReadResult> {
+  const { engine } = context;
+  const options = { ...given, keys: selectKeys(context.keyLimit, given.filter) };
+  if (options.waitMs === 0 || options.until !== null) return readRecords(engine, topic, options, signal);
+  const { partitions, isolation, filter } = options;
+  const ready = new Latch();
+  const wake = () => ready.open();
+  const owner = { notify: () => runSoon(wake), close: wake };
+  const member = new TailMember(context, { topic: topic.name, partitions, isolation, filter }, owner);
+  signal.addEventListener("abort", wake);
+  try {
+    if ((await member.attach(topic, options.start)) === null) return await readRecords(engine, topic, options, signal);
+    const read = new ClosedRead(engine, topic, options, member.positions(), signal);
+    if (!(await read.runShared(member, ready))) await read.run();
+    return { ...read.result(), gaps: [] };
+  } finally {
+    signal.removeEventListener("abort", wake);
+    member.close();
+  }
+}
+
+type KeyedOptions = ReadOptions & { readonly keys?: KeySet | null };
+
 export async function readRecords(
   engine: Engine,
   topic: TopicInfo,
-  options: ReadOptions,
+  options: KeyedOptions,
   signal: AbortSignal,
 ): Promise<ReadResult> {
   const positions = await startPositions(engine, {
@@ -71,7 +106,7 @@ export async function readRecords(
     deadline: performance.now() + START_RETRY_TIMEOUT_MS,
   });
   const read = new ClosedRead(engine, topic, options, positions, signal);
-  await read.run(options.partitions.length === 1 ? RETRY_TIMEOUT_ONE_MS : RETRY_TIMEOUT_MANY_MS);
+  await read.run();
   const gaps = [...earlierPositions(topic, options.start)].flatMap(([partition, { offset: from }]) => {
     const to = positions.get(partition)?.offset;
     return to === undefined ? [] : [{ partition, from, to, reason: "topic_recreated" as const }];
@@ -83,6 +118,8 @@ class ClosedRead {
   readonly #engine: Engine;
   readonly #topic: TopicInfo;
   readonly #options: ReadOptions;
+  readonly #keys: KeySet | null;
+  readonly #waitUntilMs: number;
   readonly #signal: AbortSignal;
   readonly #parts: Map<number, PartRead>;
   readonly #failed = new Map<number, ErrorName | CallFailure>();
@@ -93,13 +130,15 @@ class ClosedRead {
   constructor(
     engine: Engine,
     topic: TopicInfo,
-    options: ReadOptions,
+    options: KeyedOptions,
     positions: ReadonlyMap<number, Position>,
     signal: AbortSignal,
   ) {
     this.#engine = engine;
     this.#topic = topic;
     this.#options = options;
+    this.#keys = options.keys ?? null;
+    this.#waitUntilMs = performance.now() + options.waitMs;
     this.#signal = signal;
     this.#parts = new Map(
       options.partitions.map((partition) => {
@@ -112,13 +151,36 @@ class ClosedRead {
     );
   }
 
-  async run(retryTimeoutMs: number): Promise<void> {
-    const retryDeadlineMs = performance.now() + retryTimeoutMs;
-    const waitUntil = performance.now() + this.#options.waitMs;
+  /** Returns false if `run` has to continue the read, or to find out why a partition is unavailable. */
+  async runShared(member: TailMember, ready: Latch): Promise<boolean> {
+    let last = -1;
     while (!this.#signal.aborted && !this.#full()) {
+      const event = member.take();
+      const leftMs = this.#waitUntilMs - performance.now();
+      if (event?.type === "records") this.#add(this.#parts.get((last = event.partition))!, event);
+      if (event !== null) continue;
+      if (!member.isAttached || this.#count > 0 || leftMs <= 0) break;
+      await ready.wait(Math.ceil(leftMs));
+    }
+    const isDone = member.isAttached && (this.#full() || !member.hasErrors);
+    for (const [partition, position] of member.positions()) {
+      const part = this.#parts.get(partition)!;
+      // The limits may have cut the last event short.
+      if (partition !== last || !this.#full()) part.next = position;
+      if (isDone) Object.assign(part, member.logOf(partition));
+    }
+    member.detach();
+    return isDone;
+  }
+
+  async run(): Promise<void> {
+    const startMs = performance.now();
+    const retryDeadlineMs = startMs + (this.#parts.size === 1 ? RETRY_TIMEOUT_ONE_MS : RETRY_TIMEOUT_MANY_MS);
+    const scanUntilMs = this.#keys === null ? Infinity : Math.max(this.#waitUntilMs, startMs + SCAN_MS);
+    while (!this.#signal.aborted && !this.#full() && performance.now() < scanUntilMs) {
       const open = this.#open();
       if (open.length === 0) {
-        const leftMs = waitUntil - performance.now();
+        const leftMs = this.#waitUntilMs - performance.now();
         if (this.#count > 0 || leftMs <= 0 || this.#waitable().length === 0) break;
         await this.#round(this.#waitable(), Math.ceil(leftMs));
       } else {
@@ -189,7 +251,7 @@ class ClosedRead {
       if (parts.some((part) => now?.partitions[part.partition]?.leader !== topic.partitions[part.partition]?.leader))
         stop.abort();
     });
-    const missing = this.#options.limit - this.#count;
+    const missing = this.#keys === null ? this.#options.limit - this.#count : Infinity;
     const bytes = Math.min(this.#options.bytes - this.#bytes, Math.max(FETCH_BYTES_MIN, missing * 2_048));
     const groups = Map.groupBy(parts, (part) => topic.partitions[part.partition]?.leader ?? -1);
     const answers = await Promise.all(
@@ -229,7 +291,6 @@ class ClosedRead {
       return;
     }
     this.#failed.delete(part.partition);
-    const { until, limit, bytes } = this.#options;
     part.end = chunk.end;
     part.highWatermark = chunk.highWatermark;
     part.logStart = chunk.logStart;
@@ -246,11 +307,17 @@ class ClosedRead {
           highWatermark: chunk.highWatermark,
         }),
       );
+    this.#add(part, chunk);
+  }
+
+  #add(part: PartRead, chunk: Pick<PartitionChunk, "records" | "next">): void {
+    const { until, limit, bytes } = this.#options;
     for (const record of chunk.records) {
       if (until !== null && record.offset >= until) {
         part.next = { offset: until, epoch: chunk.next.epoch };
         return;
       }
+      if (!isSelected(this.#keys, record)) continue;
       const size = (record.value?.length ?? 0) + (record.key?.length ?? 0);
       if (this.#count >= limit || (this.#count > 0 && this.#bytes + size > bytes)) {
         this.#bytes = Math.max(this.#bytes, bytes);

@@ -3,6 +3,7 @@
  * application/json`.
  */
 import type { DecodedRecord } from "../schemas/decoded-records.ts";
+import { encodeOnce } from "../shared-tail/state/shared-record.ts";
 import { headersJson, type ValueEncoding, oneLine, type ValueFormat } from "./format.ts";
 import { JsonBytes, type Piece, pieceOf } from "./json-bytes.ts";
 
@@ -101,9 +102,17 @@ export function wireRecord(record: DecodedRecord, format: WireFormat): string {
 }
 
 export function readRecord(record: DecodedRecord, partition: number, format: ValueFormat): string {
-  const to = roomFor([record]);
-  putReadRecord(to, record, partition, format);
-  return to.toString();
+  return encodeOnce(record, `read ${format}`, () => {
+    const to = roomFor([record]);
+    putReadRecord(to, record, partition, format);
+    return to.toString();
+  });
+}
+
+/** The text of `wireLines`, for records of a shared tail. */
+export function sharedLines(records: readonly DecodedRecord[], format: Required<WireFormat>): string {
+  const variant = `line ${format.format}`;
+  return records.map((record) => encodeOnce(record, variant, () => `${wireRecord(record, format)}\n`)).join("");
 }
 
 /** One record per line. */

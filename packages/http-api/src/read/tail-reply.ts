@@ -1,22 +1,25 @@
-/**
- * Tails over plain HTTP: records as SSE or NDJSON, or bare values as lines. Waits for the socket to drain after each
- * batch.
- */
+/** Tails over plain HTTP: records as SSE or NDJSON, or bare values as lines. */
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, formatPosition } from "@vitrine/api";
 import { objectOf, lagOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import { problemText, RETRY_MS } from "../errors/error-reply.ts";
 import type { RequestContext } from "../options.ts";
-import { earlierPositions, openRecordTail } from "@vitrine/kafka-client";
-import { inFormat } from "../schemas/decoded-records.ts";
+import { earlierPositions } from "@vitrine/kafka-client";
+import { RecordDecoder } from "../schemas/decoded-records.ts";
+import { LastResult } from "../shared-tail/last-result.ts";
+import type { RecordsEvent } from "../shared-tail/state/partition-buffer.ts";
+import { encodeOnce, isShared } from "../shared-tail/state/shared-record.ts";
+import type { Positions } from "../shared-tail/state/tail-state.ts";
+import { TailReader } from "../shared-tail/tail-reader.ts";
+import { StreamPump } from "./stream-pump.ts";
 import { valueLines, type ValueFormat } from "./format.ts";
 import { pieceOf } from "./json-bytes.ts";
-import { putWireRecord, roomFor, wireLines } from "./record-json.ts";
+import { putWireRecord, roomFor, sharedLines, wireLines, wireRecord } from "./record-json.ts";
 import { valueNdjson } from "./value-ndjson.ts";
 import { encodeCompactCursor } from "./compact-cursor.ts";
 import { type ReadOptions, TOO_LONG_ID } from "./read-options.ts";
-import type { RecordTail, TailEvent } from "@vitrine/kafka-client";
+import type { LogRecord, TailEvent } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
 
@@ -29,15 +32,14 @@ interface Exchange {
 const COMMENT_MS = 15_000;
 /** Of one fetch. A reader that takes nothing holds up to three of them: one fetched, two on their way. */
 const FETCH_BYTES = 512 * 1024;
-/** What stands around the records of an event. */
-const AROUND_RECORDS_BYTES = 200;
 const COMMA = pieceOf(",");
 /** Above this many partitions, ids use the compact form. */
 const TEXT_IDS_MAX = 8;
 /** Browsers send the id back in a header, and nginx takes 8 KiB of one: some 1,200 partitions. */
 const ID_CHARS_MAX = 7_500;
 
-type RecordsEvent = Extract<TailEvent, { type: "records" }>;
+const SSE_RECORDS = new LastResult<RecordsEvent, string | Uint8Array>();
+const SSE_IDS = new LastResult<Positions, string>();
 
 /** Server-sent events: `records` with the whole cursor as id, `gap`, `caught_up`, `error`. */
 export async function followSse(
@@ -58,34 +60,41 @@ export async function followSse(
   }
   const comments = setInterval(() => out.write(": alive\n\n"), COMMENT_MS);
   out.gone.addEventListener("abort", () => clearInterval(comments));
-  await pump(context, tail, out, { topic: topic.name, format: options.format }, (event) => {
-    const id = withIds && event.type !== "error" ? `id: ${idOf(tail)}\n` : "";
-    if (event.type === "records") return sseRecords(event, id, options.format);
-    const [name, data] = sseBody(event, tail);
-    return `${id}event: ${name}\ndata: ${data}\n\n`;
-  });
+  const { format } = options;
+  await new StreamPump(tail, out, {
+    decoder: decoderOf(context, topic, options),
+    prefix: (event) => (withIds && event.type !== "error" ? `id: ${idOf(tail)}\n` : ""),
+    encode(event) {
+      if (event.type === "records") return SSE_RECORDS.of(event, format, () => sseRecords(event, format));
+      const [name, data] = sseBody(event, tail);
+      return `event: ${name}\ndata: ${data}\n\n`;
+    },
+  }).run();
   out.end();
 }
 
-function sseRecords(
-  { partition, records, next, logStart, highWatermark }: RecordsEvent,
-  id: string,
-  format: ValueFormat,
-): Uint8Array {
-  const to = roomFor(records, AROUND_RECORDS_BYTES + id.length);
-  to.text(`${id}event: records\ndata: {"p":${partition},"r":[`);
+function sseRecords(event: RecordsEvent, format: ValueFormat): string | Uint8Array {
+  const { partition, records, next, logStart, highWatermark } = event;
+  const lag = lagOf(next.offset, { logStart, end: highWatermark });
+  const before = `event: records\ndata: {"p":${partition},"r":[`;
+  const after = `],"next":"${formatPosition(partition, next)}","hw":${highWatermark},"lag":${lag}}\n\n`;
+  if (isShared(records)) {
+    const texts = records.map((record) => encodeOnce(record, format, () => wireRecord(record, { format })));
+    return before + texts.join(",") + after;
+  }
+  const to = roomFor(records, before.length + after.length);
+  to.text(before);
   let isFirst = true;
   for (const record of records) {
     if (!isFirst) to.raw(COMMA);
     isFirst = false;
     putWireRecord(to, record, { format });
   }
-  const lag = lagOf(next.offset, { logStart, end: highWatermark });
-  to.text(`],"next":"${formatPosition(partition, next)}","hw":${highWatermark},"lag":${lag}}\n\n`);
+  to.text(after);
   return to.bytes();
 }
 
-function sseBody(event: Exclude<TailEvent, RecordsEvent>, { topicId }: RecordTail): [string, string] {
+function sseBody(event: Exclude<TailEvent, RecordsEvent>, { topicId }: TailReader): [string, string] {
   switch (event.type) {
     case "gap":
       return [
@@ -107,11 +116,12 @@ function sseBody(event: Exclude<TailEvent, RecordsEvent>, { topicId }: RecordTai
 }
 
 /** Text form for up to 8 partitions and compact form beyond, so that ids stay small relative to small records. */
-function idOf(tail: RecordTail): string {
-  const positions = tail.positions();
-  if (positions.size <= TEXT_IDS_MAX) return formatCursor(positions, tail.topicId);
-  const packed = encodeCompactCursor(positions, tail.topicId);
-  return packed.length <= ID_CHARS_MAX ? packed : TOO_LONG_ID;
+function idOf(tail: TailReader): string {
+  return SSE_IDS.of(tail.positions(), tail.topicId, (positions) => {
+    if (positions.size <= TEXT_IDS_MAX) return formatCursor(positions, tail.topicId);
+    const packed = encodeCompactCursor(positions, tail.topicId);
+    return packed.length <= ID_CHARS_MAX ? packed : TOO_LONG_ID;
+  });
 }
 
 /** One record per line; gaps and errors are lines of their own, with `gap` or `error` as their only member. */
@@ -124,10 +134,13 @@ export async function followNdjson(
   const tail = await open(context, topic, options);
   const out = new StreamReply(exchange.request, exchange.reply, "application/x-ndjson");
   out.endIfRevoked(errorLine);
-  await pump(context, tail, out, { topic: topic.name, format: options.format }, (event) => {
+  const encode = (event: TailEvent) => {
     switch (event.type) {
       case "records":
-        return wireLines(event.records, { format: options.format, partition: event.partition });
+        return (isShared(event.records) ? sharedLines : wireLines)(event.records, {
+          format: options.format,
+          partition: event.partition,
+        });
       case "gap":
         return `${JSON.stringify({ gap: { p: event.partition, from: event.from, to: event.to, reason: event.reason } })}\n`;
       case "caught-up":
@@ -135,7 +148,8 @@ export async function followNdjson(
       case "error":
         return errorLine(problemOf(event.failure));
     }
-  });
+  };
+  await new StreamPump(tail, out, { decoder: decoderOf(context, topic, options), encode }).run();
   out.end();
 }
 
@@ -155,44 +169,24 @@ export async function followValues(
     exchange.reply,
     ndjson ? "application/x-ndjson" : "text/plain; charset=utf-8",
   );
-  await pump(context, tail, out, { topic: topic.name, format: options.format }, (event) => {
+  const { format } = options;
+  const encodeValue = (record: LogRecord) => Buffer.from(valueNdjson([record], format)).toString();
+  const encode = (event: TailEvent) => {
     if (event.type !== "records") return "";
-    return ndjson ? valueNdjson(event.records, options.format) : valueLines(event.records);
-  });
+    if (!ndjson) return valueLines(event.records);
+    if (!isShared(event.records)) return valueNdjson(event.records, format);
+    return event.records.map((record) => encodeOnce(record, `value ${format}`, encodeValue)).join("");
+  };
+  await new StreamPump(tail, out, { decoder: decoderOf(context, topic, options), encode }).run();
   out.end();
 }
 
-function open(context: RequestContext, topic: TopicInfo, options: ReadOptions): Promise<RecordTail> {
-  return openRecordTail(context, {
-    topic: topic.name,
-    ...(options.whole ? {} : { partitions: options.partitions }),
-    start: options.start,
-    isolation: options.isolation,
-    fetchBytes: FETCH_BYTES,
-  });
+async function open(context: RequestContext, { name: topic }: TopicInfo, options: ReadOptions): Promise<TailReader> {
+  const { whole, partitions, isolation, filter, start } = options;
+  const terms = { topic, isolation, filter, fetchBytes: FETCH_BYTES, ...(!whole && { partitions }) };
+  return (await TailReader.open(context, terms, start)).reader;
 }
 
-async function pump(
-  context: RequestContext,
-  tail: RecordTail,
-  out: StreamReply,
-  read: Pick<ReadOptions, "format"> & { readonly topic: string },
-  write: (event: TailEvent) => string | Uint8Array,
-): Promise<void> {
-  const signal = AbortSignal.any([out.gone, context.closing]);
-  try {
-    for (;;) {
-      const next = await tail.next(signal);
-      if (next === null) break;
-      const event =
-        next.type === "records"
-          ? { ...next, records: await inFormat(context, read.topic, read.format, next.records) }
-          : next;
-      const data = write(event);
-      if (data.length > 0) await out.writeAhead(data);
-      if (event.type === "error") break;
-    }
-  } finally {
-    tail.close();
-  }
+function decoderOf(context: RequestContext, topic: TopicInfo, { format }: ReadOptions): RecordDecoder | null {
+  return format === "schema" ? new RecordDecoder(context, topic.name) : null;
 }

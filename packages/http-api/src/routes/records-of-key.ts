@@ -19,11 +19,19 @@ import { planOf } from "../search/search-plan.ts";
 /** A page ends after so long, with what was found: without an index all records are looked at. */
 const PAGE_MS = 5_000;
 /** What says where or how another read goes on. */
-const OF_OTHER_READS = ["offset", "until", "wait", "follow", "clamp", "ids"] as const;
+const OF_OTHER_READS = ["offset", "until", "wait", "follow", "clamp", "ids", "key_prefix"] as const;
 
 export const RecordsQuery = querySchema({
   ...ReadQuery.properties,
-  key: Type.String({ maxLength: 8_000, description: "only records with this key, newest first unless `order` is set" }),
+  key: Type.String({
+    maxLength: 8_000,
+    description:
+      "only records with this key, newest first unless `order` is set; on a tail or with `wait`, in log order",
+  }),
+  key_prefix: Type.String({
+    maxLength: 8_000,
+    description: "only records whose stored key starts with this, in log order",
+  }),
   order: Type.String({
     enum: ["newest", "oldest"],
     description: "with `key`: which end to start from; default newest",

@@ -2,7 +2,9 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, ReadReply, strictObject } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
+import { refuse } from "@vitrine/operations";
 import Type from "typebox";
+import { keyFilterDenial } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
 import { readJson } from "../body/read-json.ts";
@@ -12,18 +14,19 @@ import { negotiate } from "../http/negotiation.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { cacheHeaders } from "../read/caching.ts";
 import { valueLines, valueText, valuesRaw } from "../read/format.ts";
-import { readRecord, wireLines } from "../read/record-json.ts";
+import { readRecord, sharedLines, wireLines } from "../read/record-json.ts";
 import { valueNdjson } from "../read/value-ndjson.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
 import { positionHeaders } from "../read/position-headers.ts";
 import { ReadQuery, ValuesReadQuery, readOptions, refuseClosedParameters } from "../read/read-options.ts";
 import type { ReadOptions } from "../read/read-options.ts";
-import { readRecords } from "../read/read-records.ts";
+import { readForCaller } from "../read/read-records.ts";
 import type { ReadResult } from "../read/read-records.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
 import { checkQuota } from "../access/quota.ts";
 import { followNdjson, followSse, followValues } from "../read/tail-reply.ts";
 import type { TailGate } from "../read/tail-gate.ts";
+import { isShared } from "../shared-tail/state/shared-record.ts";
 import { addRoute } from "./add-route.ts";
 import { recordsOfKey, RecordsQuery } from "./records-of-key.ts";
 import { InTypes, PartitionParams, TopicParams, bodies, replies } from "./schemas.ts";
@@ -62,10 +65,7 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
       params,
       querystring: RecordsQuery,
       response: replies({ 200: RecordsReply, 304: Type.Null() }, problems),
-      handler: (request, reply) =>
-        request.query.key === undefined && request.query.order === undefined
-          ? records(gate, request, reply)
-          : keyed(gate, request, reply),
+      handler: (request, reply) => (isKeyLookup(request) ? keyed(gate, request, reply) : records(gate, request, reply)),
     });
     addRoute(app, "GET", `${path}/values`, {
       tags: ["records"],
@@ -152,6 +152,8 @@ async function askedFor(
   fallback: "earliest" | "latest",
 ): Promise<{ readonly topic: TopicInfo; readonly options: ReadOptions }> {
   const options = optionsOf(request, known, fallback);
+  const denial = keyFilterDenial(context.keyLimit, request.query as RecordsQuery);
+  if (denial !== null) refuse(denial);
   if (earlierPositions(known, options.start).size === 0) return { topic: known, options };
   const topic = await refreshTopic(context.engine, known);
   return { topic, options: optionsOf(request, topic, fallback) };
@@ -178,10 +180,21 @@ async function records(gate: TailGate, request: ReadRequest, reply: FastifyReply
     return reply.code(304).send();
   if (type === "application/x-ndjson") {
     const { format } = options;
-    const lines = result.parts.map(({ records: found, partition }) => wireLines(found, { format, partition }));
+    const lines = result.parts.map(({ records: found, partition }) =>
+      isShared(found)
+        ? Buffer.from(sharedLines(found, { format, partition }))
+        : wireLines(found, { format, partition }),
+    );
     return sendNdjson(reply, Buffer.concat(lines));
   }
   return reply.type("application/json; charset=utf-8").send(readReply(topic, result, options));
+}
+
+/** On a tail or a long poll, `key` is a filter instead. */
+function isKeyLookup({ query, headers }: Pick<FastifyRequest<{ Querystring: RecordsQuery }>, "query" | "headers">) {
+  if (query.order !== undefined) return true;
+  if (query.key === undefined || query.wait !== undefined || query.follow === true) return false;
+  return negotiate(headers.accept, query.accept, RecordTypes) !== "text/event-stream";
 }
 
 /** The records of one key alone. */
@@ -248,7 +261,7 @@ async function closedRead(
   topic: TopicInfo,
   options: ReadOptions,
 ): Promise<ReadResult> {
-  const read = () => readRecords(context.engine, topic, options, gate.signalOf(reply));
+  const read = () => readForCaller(context, topic, options, gate.signalOf(reply));
   const result = await (options.waitMs > 0 ? gate.count(reply, read) : read());
   throwIfRevoked(reply);
   if (options.format !== "schema") return result;

@@ -131,15 +131,15 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
   }
 
   async #openPump(topic: string, rows: readonly TopicPosition[], run: number): Promise<void> {
-    const tail = await this.openTail({
-      topic,
-      partitions: rows.map((at) => at.partition),
-      start: {
+    // Without the key index, because a member commits the `next` of each partition's frames.
+    const { reader: tail } = await this.openTail(
+      { topic, partitions: rows.map((at) => at.partition) },
+      {
         from: "cursor",
         positions: new Map(rows.map((at) => [at.partition, at.next])),
         otherwise: this.frame.from ?? "earliest",
       },
-    });
+    );
     if (run !== this.#run || this.#closed) {
       tail.close();
       return;
@@ -147,11 +147,10 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
     this.#partitions.set(topic, new Set(rows.map((at) => at.partition)));
     const pump = this.addPump(topic, tail, {
       maxRate: null,
-      gen: () => undefined,
       moved: (partition, next) => this.#membership.sent({ topic, partition, next: { topic: tail.topicId, ...next } }),
       failed: (problem) => this.#fail(problem),
     });
-    void pump.run();
+    pump.start();
   }
 
   /** It cannot read: it leaves, so that another one may. */

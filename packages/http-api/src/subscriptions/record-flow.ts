@@ -1,10 +1,12 @@
 /** Flow control that record and group subscriptions share: one credit window over a pump for each topic. */
 import type { CreditFrame, Problem, SubGroupFrame, SubId, SubRecordsFrame } from "@vitrine/api";
-import { openRecordTail, type RecordTail, type TailOptions } from "@vitrine/kafka-client";
+import type { TailStart } from "@vitrine/kafka-client";
 import type { RequestContext } from "../options.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
+import type { MemberOptions } from "../shared-tail/tail-member.ts";
+import { type OpenedReader, TailReader } from "../shared-tail/tail-reader.ts";
 import { recordFilter } from "./record-filter.ts";
-import { type PumpHost, RecordPump } from "./record-pump.ts";
+import { type PumpHost, type PumpWindow, RecordPump } from "./record-pump.ts";
 
 /** The socket as a record subscription sees it. */
 export interface RecordSocket {
@@ -20,7 +22,7 @@ const DEFAULT_MAX_WAIT_MS = 20;
 /** Small, because each subscription may hold one fetch per leader while it is starved. */
 const FETCH_BYTES = 256 * 1024;
 
-export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> {
+export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> implements PumpWindow {
   readonly id: SubId;
   readonly frame: Frame;
   readonly socket: RecordSocket;
@@ -59,32 +61,36 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
     for (const pump of this.pumps.values()) pump.wake();
   }
 
-  openTail(options: Pick<TailOptions, "topic" | "partitions" | "start">): Promise<RecordTail> {
-    const isolation = this.frame.isolation ?? "committed";
-    return openRecordTail(this.context, { ...options, isolation, fetchBytes: FETCH_BYTES });
+  room(): number {
+    return this.#paused || this.#credit.bytes <= 0 ? 0 : this.#credit.records;
   }
 
-  /** Adds the topic's pump, which is not running yet. */
-  addPump(topic: string, tail: RecordTail, hooks: Pick<PumpHost, "maxRate" | "gen" | "moved" | "failed">) {
-    const { frame, socket } = this;
-    const credit = this.#credit;
-    const pump = new RecordPump(tail, {
-      ...hooks,
+  roomChars(): number {
+    return this.#credit.bytes;
+  }
+
+  sendRecords(message: string, records: number): void {
+    this.#credit.records -= records;
+    this.#credit.bytes -= message.length;
+    this.socket.send(message);
+  }
+
+  openTail(options: Omit<MemberOptions, "isolation">, start: TailStart): Promise<OpenedReader> {
+    const isolation = this.frame.isolation ?? "committed";
+    return TailReader.open(this.context, { isolation, fetchBytes: FETCH_BYTES, ...options }, start);
+  }
+
+  /** Adds the topic's pump, which is not started yet. */
+  addPump(topic: string, tail: TailReader, hooks: Pick<PumpHost, "maxRate" | "moved" | "failed">) {
+    const { frame } = this;
+    const pump = new RecordPump(tail, this, {
       id: frame.id,
       topic: frame.topics.length === 1 ? null : topic,
       maxWaitMs: frame.max_wait_ms ?? DEFAULT_MAX_WAIT_MS,
       previewBytes: frame.preview ?? Infinity,
       filter: recordFilter(frame.filter),
       decoder: frame.value_format === "schema" ? new RecordDecoder(this.context, topic) : null,
-      roomChars: () => credit.bytes,
-      room: () => (this.#paused || socket.blocked() || credit.bytes <= 0 ? 0 : credit.records),
-      send(frames, records) {
-        const text = frames.length === 1 ? frames[0]! : `[${frames.join(",")}]`;
-        credit.records -= records;
-        credit.bytes -= text.length;
-        socket.send(text);
-      },
-      sendFree: (text) => socket.send(text),
+      ...hooks,
     });
     this.pumps.set(topic, pump);
     return pump;

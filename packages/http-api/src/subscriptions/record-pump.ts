@@ -1,17 +1,31 @@
 import { lagOf, type Position } from "@vitrine/core";
 import { formatCursor, formatPosition, type Problem, type SubId } from "@vitrine/api";
 import { toProblem } from "../errors/to-problem.ts";
-import type { RecordTail, TailEvent, TailStart } from "@vitrine/kafka-client";
+import type { LogRecord, TailEvent, TailStart } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
 import type { RecordDecoder } from "../schemas/decoded-records.ts";
-import { Latch } from "../latch.ts";
+import { runAt, runSoon, TIMER_STEP_MS } from "../shared-tail/delivery-queue.ts";
+import { LastResult } from "../shared-tail/last-result.ts";
+import type { RecordsEvent } from "../shared-tail/state/partition-buffer.ts";
+import { encodeOnce, SharedRecord } from "../shared-tail/state/shared-record.ts";
+import type { Positions } from "../shared-tail/state/tail-state.ts";
+import type { TailReader } from "../shared-tail/tail-reader.ts";
 import type { RecordFilter } from "./record-filter.ts";
 import { Sampler } from "./sampler.ts";
 import { wireRecord } from "./wire-record.ts";
 
-type RecordsEvent = Extract<TailEvent, { type: "records" }>;
+/** The credit window and the socket, which the pumps of a subscription share. */
+export interface PumpWindow {
+  /** Records that may be sent now; 0 while starved or paused. */
+  room(): number;
+  /** Text that may be sent now, in characters; the record that goes beyond it is the last one. */
+  roomChars(): number;
+  /** Sends a message that starts with a `records` frame, and takes the records and its length off the window. */
+  sendRecords(message: string, records: number): void;
+  readonly socket: { send(text: string): void; blocked(): boolean };
+}
 
-/** What a pump needs of its subscription: the window, the socket, the settings. */
+/** The settings and callbacks of one pump. */
 export interface PumpHost {
   readonly id: SubId;
   /** null where the subscription has one topic only. */
@@ -23,16 +37,6 @@ export interface PumpHost {
   readonly decoder: RecordDecoder | null;
   /** Records a second, mode sample. */
   readonly maxRate: number | null;
-  /** Number of the client's last seek; undefined before the first. */
-  gen(): number | undefined;
-  /** Records that may be sent now; 0 while starved, paused or blocked. */
-  room(): number;
-  /** Text that may be sent now, in characters; the record that goes beyond it is the last one. */
-  roomChars(): number;
-  /** Sends frames of this subscription as one message, and takes records and the message's length off the window. */
-  send(frames: readonly string[], records: number): void;
-  /** Sends a frame that costs no credit. */
-  sendFree(frame: string): void;
   /** What a frame that is about to be sent leaves behind it: a reader that goes on there misses nothing. */
   moved?(partition: number, next: Position): void;
   /** The tail cannot go on. */
@@ -50,136 +54,194 @@ interface Selection {
   readonly until: number;
 }
 
+interface Cut {
+  readonly frame: string | null;
+  readonly records: number;
+}
+
 /** A record on the wire has at least this much besides its value. */
 const FRAMING_CHARS = 20;
 
+/** A blocked socket is checked again after this long, because the process-wide limit has no notification. */
+const BLOCKED_RETRY_MS = 100;
+const QUIET_MS = 1_000;
+
+/** Subscriptions with the same id get the same strings, so that the socket can reuse their bytes. */
+const RECORD_LISTS = new LastResult<RecordsEvent, string>();
+const RECORDS_FRAMES = new LastResult<RecordsEvent, string>();
+const CURSORS = new LastResult<Positions, string>();
+const CAUGHT_UP_FRAMES = new LastResult<Positions, string>();
+const MESSAGES = new LastResult<string, string>();
+
 /**
  * Delivers one topic's tail to a subscription. It takes a batch only when there is credit, trims it to the window, and
- * holds at most one batch. Without credit, the tail reads ahead by one fetch per leader, so a subscriber that never
- * reads costs those fetches, one batch and the socket buffer.
+ * holds at most one batch. It runs in the delivery queue, and is synchronous unless records have schemas.
  */
 export class RecordPump {
-  readonly #tail: RecordTail;
+  readonly tail: TailReader;
+  readonly #window: PumpWindow;
   readonly #host: PumpHost;
-  readonly #wake = new Latch();
   readonly #sampler: Sampler | null;
-  #interrupt = new AbortController();
-  #seek: TailStart | null = null;
+  /** Every record is sent as it is stored. */
+  readonly #isPlain: boolean;
+  /** The members that begin and end each frame, and both together. */
+  readonly #head: string;
+  #gen = "";
+  #variant: string;
   #held: TailEvent | null = null;
   #heldAt = 0;
-  #closed = false;
+  /** Records of the held batch whose schemas have been applied. */
+  #decoded: Selection | null = null;
+  #state: "new" | "ready" | "decoding" | "closed" = "new";
+  #isDelayed = false;
   #lastSentMs = 0;
-  /** There is more than messages hold: waiting to gather would only cap the rate. */
-  #backlog = false;
+  /** Records are batched until then. */
+  #dueMs = 0;
 
-  constructor(tail: RecordTail, host: PumpHost) {
-    this.#tail = tail;
+  constructor(tail: TailReader, window: PumpWindow, host: PumpHost) {
+    this.tail = tail;
+    this.#window = window;
     this.#host = host;
     this.#sampler = host.maxRate === null ? null : new Sampler(host.maxRate);
+    this.#isPlain = host.maxRate === null && host.filter === null && host.previewBytes === Infinity;
+    const topic = host.topic === null ? "" : `"topic":${JSON.stringify(host.topic)},`;
+    this.#variant = this.#head = `"id":${JSON.stringify(host.id)},${topic}`;
+    tail.onReady = () => this.wake();
   }
 
-  get tail(): RecordTail {
-    return this.#tail;
+  start(): void {
+    if (this.#state === "new") this.#state = "ready";
+    this.wake();
   }
 
-  /** Something changed: credit, pause, the socket drained. */
+  /** Something changed: records, credit, pause, the socket drained. */
   wake(): void {
-    this.#wake.open();
+    runSoon(this.#run);
   }
 
-  seek(start: TailStart): void {
-    this.#seek = start;
-    this.#held = null;
-    this.#interrupt.abort();
+  /** Later frames carry `gen`, the client's number for this seek. */
+  seek(start: TailStart, gen: number | undefined): void {
+    this.#gen = gen === undefined ? "" : `,"gen":${gen}`;
+    this.#variant = this.#head + this.#gen;
+    this.#dueMs = 0;
+    this.#release();
+    this.tail.seek(start);
     this.wake();
   }
 
   close(): void {
-    this.#closed = true;
-    this.#held = null;
-    this.#interrupt.abort();
-    this.#tail.close();
-    this.wake();
+    this.#state = "closed";
+    this.#release();
+    this.tail.close();
   }
 
-  /** Runs until the tail ends or is closed. Rejects never. */
-  async run(): Promise<void> {
+  readonly #run = (): void => {
+    if (this.#state !== "ready" || this.#window.room() <= 0) return;
+    const nowMs = performance.now();
     try {
-      while (!this.#closed) await this.#step();
+      if (this.#window.socket.blocked()) this.#delay(nowMs + BLOCKED_RETRY_MS);
+      else if (nowMs < this.#dueMs - TIMER_STEP_MS) this.#delay(this.#dueMs);
+      else this.#sendMessage(nowMs);
     } catch (error) {
-      if (!this.#closed) this.#host.failed(toProblem(error));
+      this.#fail(toProblem(error));
     }
+  };
+
+  #delay(untilMs: number): void {
+    if (this.#isDelayed) return;
+    this.#isDelayed = true;
+    runAt(untilMs, () => {
+      this.#isDelayed = false;
+      this.#run();
+    });
   }
 
-  async #step(): Promise<void> {
-    if (this.#seek !== null) await this.#carryOutSeek();
-    else if (this.#host.room() > 0) {
-      if (this.#held !== null || (await this.#take())) await this.#sendHeld();
-    } else if (this.#held === null || this.#held.type === "records") await this.#wake.wait(WAIT_MS);
-    // What is no record costs no credit.
-    else await this.#sendHeld();
-  }
-
-  async #carryOutSeek(): Promise<void> {
-    const start = this.#seek;
-    this.#seek = null;
-    this.#held = null;
-    this.#interrupt = new AbortController();
-    if (start !== null) await this.#tail.seek(start);
-  }
-
-  /** Gets the next event into hand; false where there is none now. */
-  async #take(): Promise<boolean> {
-    const event = this.#tail.poll() ?? (await this.#tail.next(this.#interrupt.signal));
-    if (event === null) {
-      if (this.#seek === null) this.#closed = true;
-      return false;
-    }
-    if (this.#closed || this.#seek !== null) return false;
-    this.#held = event;
-    this.#heldAt = 0;
-    return true;
-  }
-
-  async #sendHeld(): Promise<void> {
-    if (this.#held?.type === "records" && !this.#backlog) {
-      const waitMs = this.#lastSentMs + this.#host.maxWaitMs - performance.now();
-      if (waitMs >= 1) await new Promise((resolve) => setTimeout(resolve, waitMs));
-    }
+  /** Sends the available batches as one message, with the `caught_up` that follows them. */
+  #sendMessage(nowMs: number): void {
     const frames: string[] = [];
-    const charsMax = Math.min(MESSAGE_CHARS, this.#host.roomChars());
+    const room = this.#window.room();
+    const charsMax = Math.min(MESSAGE_CHARS, this.#window.roomChars());
     let [records, chars] = [0, 0];
-    // Several batches that are at hand go as one message.
-    while (this.#held !== null && !this.#closed && this.#seek === null) {
-      const event = this.#held;
-      if (event.type !== "records") {
-        if (frames.length > 0) break;
-        this.#held = null;
-        this.#sendOther(event);
-        return;
-      }
-      if (this.#host.filter !== null && this.#host.decoder !== null) {
-        await this.#host.decoder.learn(event.records, ["key"]);
-        if (this.#held !== event) break;
-      }
-      const room = this.#host.room() - records;
-      if (room <= 0 || chars >= charsMax) break;
-      const selection = this.#select(event, room, charsMax - chars);
-      if (this.#host.decoder !== null) {
-        // Only what is sent is decoded, so that a sample of a busy topic costs no more than itself.
-        await this.#host.decoder.learn(selection.indexes.map((index) => event.records[index]!));
-        if (this.#held !== event) break;
-      }
-      const cut = this.#cut(event, selection, charsMax - chars);
+    let event = this.#take();
+    for (; event?.type === "records" && records < room && chars < charsMax; event = this.#take()) {
+      const cut = this.#nextFrame(event, room - records, charsMax - chars);
+      if (cut === null) break;
       if (cut.frame !== null) frames.push(cut.frame);
       records += cut.records;
       chars += cut.frame?.length ?? 0;
-      this.#held ??= this.#tail.poll();
     }
-    if (frames.length === 0) return;
-    this.#lastSentMs = performance.now();
-    this.#backlog = this.#held !== null || chars >= MESSAGE_CHARS / 2;
-    this.#host.send(frames, records);
+    if (frames.length > 0) {
+      const hasBacklog = event?.type === "records" || chars >= MESSAGE_CHARS / 2;
+      // This limits the average rate, so a record that is only a little early is not delayed.
+      this.#dueMs = hasBacklog ? 0 : Math.max(nowMs, this.#dueMs + this.#host.maxWaitMs);
+      this.#lastSentMs = nowMs;
+      if (event?.type === "caught-up") {
+        frames.push(this.#caughtUpFrame());
+        this.#release();
+        event = this.#take();
+      }
+      this.#window.sendRecords(messageOf(frames), records);
+    }
+    if (event === null || this.#state !== "ready") return;
+    if (event.type !== "records") {
+      this.#release();
+      this.#sendOther(event);
+    }
+    this.wake();
+  }
+
+  #take(): TailEvent | null {
+    return (this.#held ??= this.tail.poll());
+  }
+
+  #release(): void {
+    this.#held = null;
+    this.#heldAt = 0;
+    this.#decoded = null;
+  }
+
+  /** null: the records are being decoded. */
+  #nextFrame(event: RecordsEvent, room: number, chars: number): Cut | null {
+    const { decoder } = this.#host;
+    const { records } = event;
+    if (decoder !== null && records.some((record) => decoder.mayDecode(record))) {
+      const selection = this.#decoded;
+      this.#decoded = null;
+      if (selection !== null && selection.indexes.length <= room) return this.#cut(event, selection, chars);
+      void this.#decode(event, decoder);
+      return null;
+    }
+    const isWhole = this.#isPlain && this.#heldAt === 0 && records.length <= room;
+    const list = isWhole && records[0] instanceof SharedRecord ? RECORD_LISTS.of(event, "", wholeList) : null;
+    if (list === null || list.length > chars) return this.#cut(event, this.#select(event, room, chars), chars);
+    this.#release();
+    this.#host.moved?.(event.partition, event.next);
+    const frame = RECORDS_FRAMES.of(event, this.#variant, () => this.#recordsFrame(event, list, event.next));
+    return { frame, records: records.length };
+  }
+
+  /** Never rejects. */
+  async #decode(event: RecordsEvent, decoder: RecordDecoder): Promise<void> {
+    this.#state = "decoding";
+    try {
+      await decoder.learn(event.records, this.#host.filter === null ? [] : ["key"]);
+      if (this.#held !== event) return;
+      const selection = this.#select(event, this.#window.room(), Math.min(MESSAGE_CHARS, this.#window.roomChars()));
+      // Only what is sent is decoded, so that a sample of a busy topic costs no more than itself.
+      await decoder.learn(selection.indexes.map((index) => event.records[index]!));
+      if (this.#held === event) this.#decoded = selection;
+    } catch (error) {
+      this.#fail(toProblem(error));
+    } finally {
+      if (this.#state === "decoding") this.#state = "ready";
+      this.wake();
+    }
+  }
+
+  #fail(problem: Problem): void {
+    if (this.#state === "closed") return;
+    this.close();
+    this.#host.failed(problem);
   }
 
   /** The next records of the held batch that pass the filter and the sampler, as far as the room may go. */
@@ -201,9 +263,8 @@ export class RecordPump {
   }
 
   /** Takes the selected records off the held batch, as far as `chars` goes. */
-  #cut(event: RecordsEvent, selection: Selection, chars: number): { frame: string | null; records: number } {
+  #cut(event: RecordsEvent, selection: Selection, chars: number): Cut {
     const texts: string[] = [];
-    const from = this.#heldAt;
     let [at, used] = [selection.until, 0];
     for (const index of selection.indexes) {
       if (used >= chars) {
@@ -211,7 +272,7 @@ export class RecordPump {
         break;
       }
       const record = event.records[index]!;
-      const text = wireRecord(this.#host.decoder?.decode(record) ?? record, this.#host.previewBytes);
+      const text = recordText(this.#host.decoder?.decode(record) ?? record, this.#host.previewBytes);
       texts.push(text);
       used += text.length;
     }
@@ -220,13 +281,11 @@ export class RecordPump {
     const next = done ? event.next : this.#positionAfter(event, at);
     if (skippedFrom >= 0) this.#sendSampledGap(event.partition, skippedFrom, next);
     this.#heldAt = at;
-    if (done) {
-      this.#held = null;
-      this.#heldAt = 0;
-    }
+    if (done) this.#release();
     // Records that the filter left out move the cursor once in a while, so that a resume does not read them all again.
-    const quiet = texts.length === 0 && (at === from || performance.now() - this.#lastSentMs < QUIET_MS);
-    return { frame: quiet ? null : this.#recordsFrame(event, texts, next), records: texts.length };
+    if (texts.length === 0 && performance.now() - this.#lastSentMs < QUIET_MS) return { frame: null, records: 0 };
+    this.#host.moved?.(event.partition, next);
+    return { frame: this.#recordsFrame(event, texts.join(","), next), records: texts.length };
   }
 
   /** The epoch of the whole batch's end: never earlier than the record's own, so it cannot make a later check see a truncation that was none. */
@@ -234,16 +293,15 @@ export class RecordPump {
     return { offset: event.records[at]!.offset, epoch: event.next.epoch };
   }
 
-  #recordsFrame(event: RecordsEvent, texts: readonly string[], next: Position): string {
+  #recordsFrame(event: RecordsEvent, list: string, next: Position): string {
     const position = formatPosition(event.partition, next);
-    this.#host.moved?.(event.partition, next);
     const lag = lagOf(next.offset, { logStart: event.logStart, end: event.highWatermark });
-    return `{"t":"records",${this.#head()}"p":${event.partition},"r":[${texts.join(",")}],"next":"${position}","hw":${event.highWatermark},"lag":${lag}${this.#gen()}}`;
+    return `{"t":"records",${this.#head}"p":${event.partition},"r":[${list}],"next":"${position}","hw":${event.highWatermark},"lag":${lag}${this.#gen}}`;
   }
 
   #sendSampledGap(partition: number, from: number, next: Position): void {
-    this.#host.sendFree(
-      `{"t":"gap",${this.#head()}"p":${partition},"from":${from},"to":${next.offset},"reason":"sampled","next":"${formatPosition(partition, next)}"${this.#gen()}}`,
+    this.#window.socket.send(
+      `{"t":"gap",${this.#head}"p":${partition},"from":${from},"to":${next.offset},"reason":"sampled","next":"${formatPosition(partition, next)}"${this.#gen}}`,
     );
   }
 
@@ -252,35 +310,40 @@ export class RecordPump {
       case "gap": {
         const { partition, from, to, reason } = event;
         const next = formatPosition(partition, event.next);
-        const topicId = reason === "topic_recreated" ? `,"topic_id":"${this.#tail.topicId}"` : "";
+        const topicId = reason === "topic_recreated" ? `,"topic_id":"${this.tail.topicId}"` : "";
         this.#host.moved?.(partition, event.next);
-        this.#host.sendFree(
-          `{"t":"gap",${this.#head()}"p":${partition},"from":${from},"to":${to},"reason":"${reason}","next":"${next}"${topicId}${this.#gen()}}`,
+        this.#window.socket.send(
+          `{"t":"gap",${this.#head}"p":${partition},"from":${from},"to":${to},"reason":"${reason}","next":"${next}"${topicId}${this.#gen}}`,
         );
         return;
       }
       case "caught-up":
-        this.#host.sendFree(
-          `{"t":"caught_up",${this.#head()}"next":"${formatCursor(this.#tail.positions())}"${this.#gen()}}`,
-        );
-        return;
+        return this.#window.socket.send(this.#caughtUpFrame());
       case "error":
-        this.#closed = true;
-        this.#host.failed(problemOf(event.failure));
+        this.#fail(problemOf(event.failure));
     }
   }
 
-  #head(): string {
-    const topic = this.#host.topic === null ? "" : `"topic":${JSON.stringify(this.#host.topic)},`;
-    return `"id":${JSON.stringify(this.#host.id)},${topic}`;
-  }
-
-  #gen(): string {
-    const gen = this.#host.gen();
-    return gen === undefined ? "" : `,"gen":${gen}`;
+  #caughtUpFrame(): string {
+    return CAUGHT_UP_FRAMES.of(
+      this.tail.positions(),
+      this.#variant,
+      (positions) => `{"t":"caught_up",${this.#head}"next":"${CURSORS.of(positions, "", formatCursor)}"${this.#gen}}`,
+    );
   }
 }
 
-/** While there is no room it is looked at again now and then: the limit of the whole process tells nobody when it falls. */
-const WAIT_MS = 100;
-const QUIET_MS = 1_000;
+function recordText(record: LogRecord, previewBytes: number): string {
+  const variant = (record.value?.length ?? 0) <= previewBytes ? "auto" : `preview ${previewBytes}`;
+  return encodeOnce(record, variant, () => wireRecord(record, previewBytes));
+}
+
+function wholeList({ records }: RecordsEvent): string {
+  return records.map((record) => recordText(record, Infinity)).join(",");
+}
+
+function messageOf(frames: readonly string[]): string {
+  if (frames.length === 1) return frames[0]!;
+  const join = () => `[${frames.join(",")}]`;
+  return frames.length === 2 ? MESSAGES.of(frames[0]!, frames[1]!, join) : join();
+}

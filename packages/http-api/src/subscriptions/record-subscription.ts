@@ -1,17 +1,24 @@
 import { type Problem, type SeekFrame, type SubRecordsFrame, WS_LIMITS, formatCursor } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
-import { Admin, EARLIEST, LATEST, type RecordTail, type TailStart } from "@vitrine/kafka-client";
+import { Admin, EARLIEST, LATEST, type TailStart } from "@vitrine/kafka-client";
 import { ProblemError, rejectRequest } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
+import type { LogBounds } from "../shared-tail/shared-tail.ts";
+import type { Positions } from "../shared-tail/state/tail-state.ts";
 import { RecordFlow, type RecordSocket } from "./record-flow.ts";
 import { badFromProblem, parseFrom } from "./tail-start.ts";
 
 /** Log bounds are only for display, so a slow leader is left out. */
 const BOUNDS_MS = 1_000;
 
+interface OpenedTopic {
+  readonly positions: Positions;
+  readonly bounds: LogBounds | null;
+}
+
 /** A record subscription: one tail per topic, sharing one credit window. */
 export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
-  #gen: number | undefined;
+  #seek: SeekFrame | null = null;
   #closed = false;
 
   /** Throws a ProblemError if the frame is invalid. The tails are opened by `open`. */
@@ -26,46 +33,60 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
 
   /** Opens the tails and gives the `subbed` frame; records flow after `start`. Rejects with a ProblemError. */
   async open(): Promise<string> {
-    const { topics, partitions, mode, max_rate: maxRate = null } = this.frame;
-    const starts = startsOf(topics, this.frame.from);
+    const starts = startsOf(this.frame.topics, this.frame.from);
+    const opened = new Map<string, OpenedTopic>();
     try {
-      for (const topic of topics) {
-        if (this.pumps.has(topic)) continue;
-        const tail = await this.openTail({ topic, start: starts.get(topic)!, ...(partitions && { partitions }) });
-        this.addPump(topic, tail, {
-          maxRate: mode === "sample" ? maxRate : null,
-          gen: () => this.#gen,
-          failed: (problem) => this.#fail(problem),
-        });
-        if (this.#closed) this.close();
-      }
-      this.#checkPartitions();
+      for (const [topic, start] of starts) opened.set(topic, await this.#openTopic(topic, start));
+      checkPartitions(opened.values().reduce((sum, { positions }) => sum + positions.size, 0));
     } catch (error) {
       this.close();
       throw error;
     }
     const bounds = new Map<string, string[]>();
-    for (const [topic, { tail }] of this.pumps)
-      bounds.set(topic, await Promise.all([EARLIEST, LATEST].map((end) => this.#listOffsets(topic, tail, end))));
+    for (const [topic, { positions, bounds: known }] of opened) {
+      const partitions = [...positions.keys()];
+      const lists = known
+        ? [known.earliest, known.latest].map((all) => new Map(partitions.map((at) => [at, all.get(at)!])))
+        : await Promise.all([EARLIEST, LATEST].map((end) => this.#listOffsets(topic, partitions, end)));
+      bounds.set(
+        topic,
+        lists.map((list) => formatCursor(list)),
+      );
+    }
     return JSON.stringify({
       t: "subbed",
       id: this.id,
-      start: this.#vectors((_topic, tail) => formatCursor(tail.positions())),
+      start: this.#vectors((topic) => formatCursor(opened.get(topic)!.positions)),
       end: this.#vectors((topic) => bounds.get(topic)![1]!),
       log_start: this.#vectors((topic) => bounds.get(topic)![0]!),
       topic_ids: Object.fromEntries(Array.from(this.pumps, ([topic, { tail }]) => [topic, tail.topicId])),
     });
   }
 
+  async #openTopic(topic: string, start: TailStart): Promise<OpenedTopic> {
+    const { partitions, mode, max_rate: maxRate = null } = this.frame;
+    // With schemas, the filter also matches decoded keys, which the index does not have.
+    const filter = this.frame.value_format === "schema" ? undefined : this.frame.filter;
+    const { reader, bounds } = await this.openTail({ topic, filter, ...(partitions && { partitions }) }, start);
+    const pump = this.addPump(topic, reader, {
+      maxRate: mode === "sample" ? maxRate : null,
+      failed: (problem) => this.#fail(problem),
+    });
+    // A seek may have arrived while the tail was being opened.
+    if (this.#seek !== null) pump.seek(startsOf([topic], this.#seek.from).get(topic)!, this.#seek.gen);
+    if (this.#closed) this.close();
+    return { positions: reader.positions(), bounds };
+  }
+
   /** One value for the only topic, else an object by topic. */
-  #vectors(of: (topic: string, tail: RecordTail) => string): string | Record<string, string> {
-    const pairs = [...this.pumps].map(([topic, { tail }]) => [topic, of(topic, tail)] as const);
+  #vectors(of: (topic: string) => string): string | Record<string, string> {
+    const pairs = Array.from(this.pumps.keys(), (topic) => [topic, of(topic)] as const);
     return this.frame.topics.length === 1 ? pairs[0]![1] : Object.fromEntries(pairs);
   }
 
-  /** Lets records flow; resolves when all tails have ended. */
-  async start(): Promise<void> {
-    await Promise.all(Array.from(this.pumps.values(), (pump) => pump.run()));
+  /** Lets records flow. */
+  start(): void {
+    for (const pump of this.pumps.values()) pump.start();
   }
 
   get closed(): boolean {
@@ -75,8 +96,8 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
   /** Throws a ProblemError when `from` is no position. */
   seek(frame: SeekFrame): void {
     const starts = startsOf(this.frame.topics, frame.from);
-    this.#gen = frame.gen;
-    for (const [topic, pump] of this.pumps) pump.seek(starts.get(topic)!);
+    this.#seek = frame;
+    for (const [topic, pump] of this.pumps) pump.seek(starts.get(topic)!, frame.gen);
   }
 
   close(_grace = false): void {
@@ -84,25 +105,15 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     for (const pump of this.pumps.values()) pump.close();
   }
 
-  /** The log start or end offsets of the tail's partitions, as a cursor without epochs. Never rejects. */
-  async #listOffsets(name: string, tail: RecordTail, timestamp: number): Promise<string> {
+  /** The log start or end offsets of the partitions, without epochs. Never rejects. */
+  async #listOffsets(name: string, partitions: readonly number[], timestamp: number): Promise<Positions> {
     const { engine } = this.context;
     const topic = engine.topic(name);
-    if (topic === undefined) return formatCursor(new Map());
+    if (topic === undefined) return new Map();
     const { isolation = "committed" } = this.frame;
-    const request = { partitions: [...tail.positions().keys()], isolation, timestamp, timeoutMs: BOUNDS_MS };
+    const request = { partitions, isolation, timestamp, timeoutMs: BOUNDS_MS };
     const known = [...(await new Admin(engine).listOffsets(topic, request))].filter(([, { offset }]) => offset >= 0);
-    return formatCursor(new Map(known.map(([partition, { offset }]) => [partition, { offset, epoch: -1 }])));
-  }
-
-  #checkPartitions(): void {
-    let partitions = 0;
-    for (const pump of this.pumps.values()) partitions += pump.tail.positions().size;
-    if (partitions <= WS_LIMITS.partitions) return;
-    const detail =
-      `the subscription covers ${partitions} partitions, but the limit is ${WS_LIMITS.partitions}; select fewer ` +
-      "topics or partitions";
-    rejectRequest({ status: 422, slug: "too-many-partitions", title: "Too many partitions", detail });
+    return new Map(known.map(([partition, { offset }]) => [partition, { offset, epoch: -1 }]));
   }
 
   #fail(problem: Problem): void {
@@ -110,6 +121,14 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     this.close();
     this.socket.ended(this.id, problem);
   }
+}
+
+function checkPartitions(partitions: number): void {
+  if (partitions <= WS_LIMITS.partitions) return;
+  const detail =
+    `the subscription covers ${partitions} partitions, but the limit is ${WS_LIMITS.partitions}; select fewer ` +
+    "topics or partitions";
+  rejectRequest({ status: 422, slug: "too-many-partitions", title: "Too many partitions", detail });
 }
 
 /** Where each topic begins. Throws a ProblemError. */

@@ -190,7 +190,7 @@ export class SessionSubscriptions {
       const subbed = await records.open();
       if (records.closed) return;
       this.#line.send(subbed);
-      await records.start();
+      records.start();
     } catch (error) {
       // It was ended meanwhile.
       if (this.#records(records.id) !== records) return;

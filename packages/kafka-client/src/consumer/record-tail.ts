@@ -66,21 +66,26 @@ const RECREATION_TIMEOUT_MS = 2_000;
 
 /** Resolves once the start is known. Throws for an unknown topic or partition, or an unavailable leader. */
 export async function openRecordTail(context: TailContext, options: TailOptions): Promise<RecordTail> {
-  const known = await findTopic(context.engine, options.topic);
-  // A cursor with another topic id may be newer than this process's metadata.
-  const topic = earlierPositions(known, options.start).size === 0 ? known : await refreshTopic(context.engine, known);
-  const missing = options.partitions?.find((partition) => topic.partitions[partition] === undefined);
-  if (missing !== undefined) fail(noPartition(topic, missing));
-  const tail = new RecordTail(context, options, topic);
+  const tail = new RecordTail(context, options, await findTailTopic(context.engine, options));
   await tail.seek(options.start);
   context.closing.addEventListener("abort", tail.close, { once: true });
   if (context.closing.aborted) tail.close();
   return tail;
 }
 
+/** Throws for an unknown topic or partition. */
+export async function findTailTopic(engine: Engine, options: TailOptions): Promise<TopicInfo> {
+  const known = await findTopic(engine, options.topic);
+  // A cursor with another topic id may be newer than this process's metadata.
+  const topic = earlierPositions(known, options.start).size === 0 ? known : await refreshTopic(engine, known);
+  const missing = options.partitions?.find((partition) => topic.partitions[partition] === undefined);
+  if (missing !== undefined) fail(noPartition(topic, missing));
+  return topic;
+}
+
 export class RecordTail {
   readonly #context: TailContext;
-  readonly #options: TailOptions;
+  readonly #options: Omit<TailOptions, "start">;
   readonly #consumer: Consumer;
   #topic: TopicInfo;
   /** Events that come before the consumer's next batch. */
@@ -92,7 +97,8 @@ export class RecordTail {
   #awaitsRecreation = false;
   #wait: AbortController | null = null;
 
-  constructor(context: TailContext, options: TailOptions, topic: TopicInfo) {
+  /** Call `seek` first. Unlike a tail from `openRecordTail`, it does not close with its context. */
+  constructor(context: TailContext, options: Omit<TailOptions, "start">, topic: TopicInfo) {
     this.#context = context;
     this.#options = options;
     this.#topic = topic;
@@ -108,6 +114,10 @@ export class RecordTail {
   /** Changes when the topic is recreated, but only during `poll` and `next`. */
   get topicId(): Uuid {
     return this.#topic.topicId;
+  }
+
+  get topic(): TopicInfo {
+    return this.#topic;
   }
 
   /** The positions after the events that were taken. Only those in an earlier topic have a topic id. */

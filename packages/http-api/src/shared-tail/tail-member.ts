@@ -1,0 +1,152 @@
+/** One reader's access to a shared tail: the checks that a broker would make on its fetches, and its cursor. */
+import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Identity } from "@vitrine/http-server";
+import { earlierPositions, startPositions, type TailEvent } from "@vitrine/kafka-client";
+import type { TailOptions, TailStart } from "@vitrine/kafka-client";
+import type { LogBounds, SharedTail } from "./shared-tail.ts";
+import type { SharedTails } from "./shared-tails.ts";
+import { type KeyFilter, type KeySet, selectKeys } from "./state/key-index.ts";
+import type { LogOffsets } from "./state/partition-buffer.ts";
+import type { Positions, SharedCursor } from "./state/tail-state.ts";
+
+export interface CallerTails {
+  readonly all: SharedTails;
+  readonly permissions: Identity["permissions"];
+  /** Callers with the same scope share a feed, which fetches with the engine of one of them (TL12). */
+  readonly scope: string;
+  readonly engine: Engine;
+}
+
+export interface TailContext {
+  readonly engine: Engine;
+  readonly closing: AbortSignal;
+  readonly tails: CallerTails;
+  readonly keyLimit?: KeySet | undefined;
+}
+
+export interface MemberOptions extends Pick<TailOptions, "topic" | "partitions" | "isolation"> {
+  /** Matches stored keys. A token's key limit applies as well. */
+  readonly filter?: KeyFilter | undefined;
+}
+
+interface MemberOwner {
+  /** `take` may have something new. It must not call the member synchronously. */
+  readonly notify: () => void;
+  /** Called when the server closes. */
+  close(): void;
+}
+
+const START_TIMEOUT_MS = 5_000;
+
+export class TailMember {
+  readonly keys: KeySet | null;
+  readonly #context: TailContext;
+  readonly #options: MemberOptions;
+  readonly #owner: MemberOwner;
+  readonly #tail: SharedTail;
+  #cursor: SharedCursor | null = null;
+  /** What `#isAllowed` was last checked with. */
+  #permissionsVersion: object | null = null;
+  #metadataVersion = -1;
+
+  constructor(context: TailContext, options: MemberOptions, owner: MemberOwner) {
+    const { all, scope } = context.tails;
+    this.keys = selectKeys(context.keyLimit, options.filter);
+    this.#context = context;
+    this.#options = options;
+    this.#owner = owner;
+    this.#tail = all.tailOf(scope, options.topic, options.isolation);
+    this.#tail.members.add(owner);
+  }
+
+  get mayAttach(): boolean {
+    return this.#tail.isWorthSharing && this.#isAllowed() && this.#context.tails.engine.quota("fetch") === null;
+  }
+
+  get isAttached(): boolean {
+    return this.#cursor?.finalPositions === null;
+  }
+
+  /** Whether records may be missing because a leader is unavailable. */
+  get hasErrors(): boolean {
+    return this.#tail.feed?.hasErrors === true;
+  }
+
+  /** null: the reader has to read the log itself. One call at a time. Throws if the start cannot be looked up. */
+  async attach(topic: TopicInfo, from: TailStart): Promise<LogBounds | null> {
+    if (!this.mayAttach || earlierPositions(topic, from).size > 0) return null;
+    const { isolation, partitions: listed } = this.#options;
+    const partitions = listed ?? topic.partitions.map(({ partition }) => partition);
+    if (partitions.some((partition) => (topic.partitions[partition]?.leader ?? -1) === -1)) return null;
+    // The buffer may have records that compaction has removed from the log.
+    const isHistory = from.from !== "cursor" && from.from !== "latest";
+    if (isHistory && topic.config.get("cleanup.policy")?.includes("compact") === true) return null;
+    let start = from;
+    if (start.from === "last" || start.from === "timestamp") {
+      const query = { topic, partitions, start, isolation, deadline: performance.now() + START_TIMEOUT_MS };
+      start = cursorAt(await startPositions(this.#context.engine, query));
+    }
+    if (!this.#isOpen()) return null;
+    const admission = await this.#tail.admit({
+      engine: this.#context.tails.engine,
+      topic,
+      start,
+      partitions: listed === undefined ? null : new Set(listed),
+      keys: this.keys,
+      onReady: this.#owner.notify,
+    });
+    if (admission === null) return null;
+    this.#cursor = admission.cursor;
+    this.#permissionsVersion = null;
+    if (!this.#isOpen()) this.detach();
+    return admission.bounds;
+  }
+
+  /** After null, check `isAttached`. */
+  take(): TailEvent | null {
+    if (!this.isAttached) return null;
+    const { version } = this.#context.tails.permissions;
+    const { metadataVersion, state } = this.#tail.feed!;
+    if (version !== this.#permissionsVersion || metadataVersion !== this.#metadataVersion) {
+      this.#permissionsVersion = version;
+      this.#metadataVersion = metadataVersion;
+      if (!this.#isAllowed()) this.detach();
+    }
+    return state.take(this.#cursor!);
+  }
+
+  /** It must have been attached. They stay as they are when it is detached. */
+  positions(): Positions {
+    return this.#cursor!.state.positionsOf(this.#cursor!);
+  }
+
+  /** It must be attached. */
+  logOf(partition: number): LogOffsets {
+    return this.#cursor!.state.buffers.get(partition)!.log!;
+  }
+
+  detach(): void {
+    this.#cursor?.state.detach(this.#cursor);
+  }
+
+  close(): void {
+    this.detach();
+    this.#tail.leave(this.#owner);
+  }
+
+  #isOpen(): boolean {
+    return this.#tail.members.has(this.#owner);
+  }
+
+  /** Otherwise the caller fetches for itself, and the broker rejects or throttles it (TL13). */
+  #isAllowed(): boolean {
+    const { engine, tails } = this.#context;
+    const { topic } = this.#options;
+    const mayRead = tails.permissions.allows("READ", "TOPIC", topic) && engine.topic(topic) !== undefined;
+    return mayRead && engine.quota("fetch") === null;
+  }
+}
+
+export function cursorAt(positions: Positions): Extract<TailStart, { from: "cursor" }> {
+  return { from: "cursor", positions, otherwise: "earliest" };
+}

@@ -1,0 +1,185 @@
+/**
+ * Follows one topic with the events of a `RecordTail`: from the shared tail when it can, and otherwise with its own
+ * consumer (TL6). With keys, a `records` event may be empty, and then only reports progress.
+ */
+import type { Uuid } from "@vitrine/core";
+import type { TopicInfo } from "@vitrine/engine";
+import { findTailTopic, RecordTail, type TailEvent, type TailOptions, type TailStart } from "@vitrine/kafka-client";
+import type { LogBounds } from "./shared-tail.ts";
+import { type Positions, selected } from "./state/tail-state.ts";
+import { cursorAt, type MemberOptions, type TailContext, TailMember } from "./tail-member.ts";
+
+export interface OpenedReader {
+  readonly reader: TailReader;
+  /** null if opening did not look them up. */
+  readonly bounds: LogBounds | null;
+}
+
+type ReaderOptions = MemberOptions & Pick<TailOptions, "fetchBytes">;
+
+export class TailReader {
+  /** Called after `poll` returned null, when it may have something new. It must not poll synchronously. */
+  onReady: (() => void) | null = null;
+  readonly notify = (): void => this.onReady?.();
+  readonly #context: TailContext;
+  readonly #options: ReaderOptions;
+  readonly #member: TailMember;
+  #topic: TopicInfo;
+  #own: RecordTail | null = null;
+  /** From `#own.next`, for the next poll. */
+  #received: TailEvent | null = null;
+  #wait: AbortController | null = null;
+  #seek: TailStart | null = null;
+  #error: { readonly cause: unknown } | null = null;
+  /** An asynchronous step is in progress. There is one at a time. */
+  #isBusy = false;
+  #isCaughtUp = false;
+  #isClosed = false;
+  #rejoinAtMs = 0;
+
+  /** Resolves once the start is known. Throws for an unknown topic or partition, or an unavailable leader. */
+  static async open(context: TailContext, options: ReaderOptions, start: TailStart): Promise<OpenedReader> {
+    const reader = new TailReader(context, options, await findTailTopic(context.engine, { ...options, start }));
+    try {
+      const bounds = await reader.#moveTo(start);
+      if (context.closing.aborted) reader.close();
+      return { reader, bounds };
+    } catch (error) {
+      reader.close();
+      throw error;
+    }
+  }
+
+  private constructor(context: TailContext, options: ReaderOptions, topic: TopicInfo) {
+    this.#context = context;
+    this.#options = options;
+    this.#topic = topic;
+    this.#member = new TailMember(context, options, this);
+  }
+
+  get topicId(): Uuid {
+    return (this.#own ?? this.#topic).topicId;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Valid after opening, and directly after `poll` has returned an event. */
+  positions(): Positions {
+    return (this.#own ?? this.#member).positions();
+  }
+
+  /** The next event, or null. Throws if a seek has failed. */
+  poll(): TailEvent | null {
+    while (!this.#isClosed && !this.#isBusy) {
+      if (this.#error !== null) throw this.#error.cause;
+      if (this.#seek !== null) {
+        void this.#run(this.#moveTo(this.#seek));
+        this.#seek = null;
+        return null;
+      }
+      const event = this.#own === null ? this.#pollShared() : this.#pollOwn(this.#own);
+      if (event === null) return null;
+      // Each source reports the end of the log when the reader switches to it.
+      if (event.type === "caught-up" && this.#isCaughtUp) continue;
+      this.#isCaughtUp = event.type === "caught-up";
+      if (event.type === "error") this.close();
+      return event;
+    }
+    return null;
+  }
+
+  /** Discards the events that were not taken. The next poll starts the lookup. */
+  seek(start: TailStart): void {
+    this.#seek = start;
+    this.#isCaughtUp = false;
+    this.#wait?.abort();
+  }
+
+  close(): void {
+    if (!this.#isClosed) this.notify();
+    this.#isClosed = true;
+    this.#own?.close();
+    this.#member.close();
+  }
+
+  #pollShared(): TailEvent | null {
+    const event = this.#member.take();
+    if (event === null && !this.#member.isAttached) void this.#run(this.#resume());
+    return event;
+  }
+
+  #pollOwn(own: RecordTail): TailEvent | null {
+    const event = this.#received ?? own.poll();
+    this.#received = null;
+    if (event === null) void this.#run(this.#receive(own));
+    else if (event.type === "records") return selected(event, this.#member.keys);
+    else if (event.type === "caught-up" && this.#member.mayAttach && performance.now() >= this.#rejoinAtMs)
+      void this.#run(this.#rejoin(own));
+    return event;
+  }
+
+  async #run(step: Promise<unknown>): Promise<void> {
+    this.#isBusy = true;
+    try {
+      await step;
+    } catch (cause) {
+      this.#error = { cause };
+    }
+    this.#isBusy = false;
+    if (this.#isClosed) this.close();
+    else this.notify();
+  }
+
+  async #receive(own: RecordTail): Promise<void> {
+    this.#wait = new AbortController();
+    this.#received = await own.next(this.#wait.signal);
+    this.#wait = null;
+  }
+
+  async #rejoin(own: RecordTail): Promise<void> {
+    if ((await this.#member.attach(own.topic, cursorAt(own.positions()))) !== null) this.#closeOwn();
+    else this.#rejoinAtMs = performance.now() + this.#context.tails.all.rejoinBackoffMs;
+  }
+
+  /** Continues after the cursor was detached. */
+  async #resume(): Promise<void> {
+    const positions = new Map(this.#member.positions());
+    this.#refreshTopic();
+    // All records of an added partition are new.
+    if (this.#options.partitions === undefined)
+      for (const { partition } of this.#topic.partitions)
+        if (!positions.has(partition)) positions.set(partition, { offset: 0, epoch: -1 });
+    if ((await this.#moveTo(cursorAt(positions))) === null) this.#context.tails.all.fallbacks++;
+  }
+
+  async #moveTo(start: TailStart): Promise<LogBounds | null> {
+    this.#closeOwn();
+    this.#member.detach();
+    const bounds = this.#refreshTopic() ? await this.#member.attach(this.#topic, start) : null;
+    if (bounds !== null) return bounds;
+    // Given the topic that the positions are in, the tail reports its deletion or recreation.
+    this.#own = new RecordTail(this.#context, this.#options, this.#topic);
+    await this.#own.seek(start);
+    return null;
+  }
+
+  /** Returns false if the topic was deleted. A change between a substitute id and a real one is not that (CO8). */
+  #refreshTopic(): boolean {
+    const { name, topicId, hasSubstituteId = false } = this.#topic;
+    const topic = this.#context.engine.topic(name);
+    if (topic === undefined) return false;
+    if (topic.topicId !== topicId && (topic.hasSubstituteId ?? false) === hasSubstituteId) return false;
+    this.#topic = topic;
+    return true;
+  }
+
+  #closeOwn(): void {
+    if (this.#own === null) return;
+    this.#topic = this.#own.topic;
+    this.#own.close();
+    this.#own = null;
+    this.#received = null;
+  }
+}
