@@ -10,6 +10,7 @@ import { waitFor } from "../fixtures/cluster.ts";
 import { kafkaJars, OLDER_KAFKA_RELEASES } from "../fixtures/kafka-jars.ts";
 import { type RunningKafka, startKafka } from "../fixtures/kafka-peer.ts";
 import { LiveClient } from "../fixtures/live-client.ts";
+import { expectResendsWriteNothing, RESENT_TOPIC } from "../fixtures/resent-frame.ts";
 import { createTopic, describeTopic, json, produce, valuesOf } from "../fixtures/topics.ts";
 
 /** Longer than the start itself waits, which then ends what it began. */
@@ -50,6 +51,13 @@ describe.each(
     await untilDone("/transactions:run", json("POST", { records, offsets: { billing: { orders: { 0: 1 } } } }));
     expect(await attached.json("/groups/billing/offsets")).toMatchObject({ offsets: { orders: { 0: 1 } } });
     expect((await attached.fetch("/transactions/till-42")).status).toBe(describesTransactions ? 404 : 501);
+  });
+
+  test.skipIf(!jars.ok)("WP4 Kafka recognizes a resent produce frame", async () => {
+    const config = { "message.timestamp.difference.max.ms": "3600000" };
+    const before4 = /^[23]\./.test(release) && { config };
+    await createTopic(attached, "resent", { ...RESENT_TOPIC, replication: 1, ...before4 });
+    await expectResendsWriteNothing("resent", await LiveClient.open(attached.url), await LiveClient.open(attached.url));
   });
 
   test.skipIf(!jars.ok)("QK1 queue routes return 501 with the required release, and create nothing", async () => {

@@ -5,6 +5,7 @@ import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { callJson, writeNumbered } from "../fixtures/json-call.ts";
 import { LiveClient } from "../fixtures/live-client.ts";
 import { eventuallyMatches, QueueClient } from "../fixtures/queue-client.ts";
+import { expectResendsWriteNothing, RESENT_TOPIC } from "../fixtures/resent-frame.ts";
 import { testWorker } from "../fixtures/test-worker.ts";
 
 let cluster: RunningCluster;
@@ -65,6 +66,17 @@ test.concurrent.for(["GROUP", "TOPIC"])("a waiting receive gets no job after its
   expect((await client.next("error", 1)).problem.status).toBe(403);
   if (type === "GROUP") await addJob();
   await http.expectState({ waiting: 1 });
+});
+
+test.concurrent("WP1 WP4 a produce frame needs WRITE, and can be resent to another process", async () => {
+  await callJson(cluster, "PUT", "/topics/resent", RESENT_TOPIC);
+  const open = async (url: string, operation: string) =>
+    LiveClient.open(url, { headers: { authorization: `Bearer ${await pageToken("resent", "resent", [operation])}` } });
+  const reader = await open(cluster.url, "READ");
+  reader.send({ t: "produce", id: 1, topic: "resent", writes: [{ body: '{"value":0}' }] });
+  expect((await reader.next("error", 1)).problem.status).toBe(403);
+  const other = await open(cluster.ready.brokers[1]!.http, "WRITE");
+  await expectResendsWriteNothing("resent", await open(cluster.url, "WRITE"), other);
 });
 
 test("WK5 WK9 every job is accepted although the worker's broker is killed while jobs run", async () => {

@@ -204,14 +204,22 @@ describe.concurrent("vitrine/queues", () => {
       { value: "a b", encoding: "text" },
       { value: 7 },
     ]);
+    const client = await LiveClient.open(url);
+    const writes = ['{"value":"no long"}', '{"value":8}'].map((body) => ({ body }));
+    client.send({ t: "produce", id: 1, topic: "values", schema: "latest", writes });
+    expect((await client.next("produced", 1)).results).toMatchObject([{ problem: { status: 422 } }, { offsets: [{}] }]);
+    await eventuallyMatches(async () => worker.accepted[5], { value: 8 });
   });
 
   test("add delays its jobs", async () => {
     const { http, calls } = await createQueue("later");
     await calls.add({ value: "later" }, { delay: HOUR_MS });
-    await calls.add({ value: "now" }, { delayMs: 0 });
+    await Promise.all([
+      calls.add({ value: "batched" }, { delay: HOUR_MS }),
+      calls.add({ value: "now" }, { delayMs: 0 }),
+    ]);
     expect(await http.take(1)).toMatchObject([{ value: "now" }]);
-    await http.expectState({ delayed: 1, waiting: 0 });
+    await http.expectState({ delayed: 2, waiting: 0 });
   });
 
   test("single calls report each result, and a receive can be aborted", async () => {
@@ -241,6 +249,8 @@ describe.concurrent("vitrine/queues", () => {
       const { log } = console;
       console.log = (text) => (log(text), text.includes("ada@") && process.kill(process.pid, "SIGTERM"));
       ${example!.code}
+      const batched = openQueue("batched", { url });
+      await Promise.all([1, 2].map((value) => batched.add({ value })));
       await emails.add({ value: { to: "grace@example.com" } });
       ${singleCalls!.code}`
       .replace("vitrine/queues", "@vitrine/live-client/queues")

@@ -24,6 +24,7 @@ export * from "./views/cluster-view.ts";
 export * from "./ws/ws-constants.ts";
 export * from "./ws/ws.ts";
 export * from "./ws/ws-groups.ts";
+export * from "./ws/ws-produce.ts";
 export * from "./ws/ws-queues.ts";
 export * from "./http-access.ts";
 export * from "./lab.ts";

@@ -116,6 +116,7 @@ const LIVE_FEATURES: ReadonlySet<LiveFeature> = new Set<LiveFeature>([
   "frame resume",
   "frame unsub",
   "frame ack",
+  "frame produce",
   "frame receive",
   "frame cancel",
   "frame acknowledge",

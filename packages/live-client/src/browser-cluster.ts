@@ -11,10 +11,11 @@ import type {
   TopicState,
 } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
-import { HttpClient } from "./http.ts";
+import { HttpCalls } from "./http-calls.ts";
 import { LiveSocket } from "./live-socket.ts";
 import type { LiveStatus, RecordsEvent } from "./live-types.ts";
-import { envelopesJson, producedRanges } from "./produce-json.ts";
+import { Producer } from "./produce/producer.ts";
+import { envelopesJson } from "./produce-json.ts";
 import type { TailRecord } from "./tail-record.ts";
 import { TokenSource } from "./token-source.ts";
 import { subscribeWaiting } from "./waiting-subscription.ts";
@@ -26,8 +27,11 @@ export function openCluster(address: string | undefined, { token }: ConnectOptio
   const page = (globalThis as { location?: { readonly origin: string } }).location;
   const url = baseUrlOf("connect()", address ?? page?.origin);
   const tokens = token === undefined ? undefined : new TokenSource(token);
-  const socket = new LiveSocket({ gateways: [url], client: "vitrine-browser", tokens });
-  const http = new HttpClient({ baseUrl: url, tokens });
+  const socketOptions = () => ({ gateways: [url], client: "vitrine-browser", tokens });
+  const socket = new LiveSocket(socketOptions(), (frame) => producer.onFrame(frame));
+  const http = new HttpCalls({ baseUrl: url, tokens });
+  const post = async (topic: string, body: string) => http.produce(topic, body);
+  const producer: Producer = new Producer({ post, socketOptions }, socket.connection);
   const closed = new AbortController();
   explainSilence(socket, url, page?.origin);
   socket.start();
@@ -60,7 +64,7 @@ export function openCluster(address: string | undefined, { token }: ConnectOptio
       );
       return { pause: () => handle.pause(), resume: () => handle.resume(), close: () => handle.close() };
     },
-    produce: async (topic, records) => producedRanges(await http.produce(topic, envelopesJson("produce", records))),
+    produce: async (topic, records) => producer.produce(topic, envelopesJson("produce", records)),
     watchTopics: (listener) => watchRows(socket, "topics", topicOf, listener),
     watchGroups: (listener) => watchRows(socket, "groups", groupOf, listener),
     watchTable(name, listener, { onError = tellConsole, ...options } = {}) {

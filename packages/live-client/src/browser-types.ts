@@ -218,7 +218,7 @@ export interface Cluster {
   ): Membership;
   /**
    * Produces records. Resolves when all in-sync replicas have stored them, or rejects with an error that has a
-   * `problem`.
+   * `problem`. Concurrent calls are batched, and resent without duplicates if the WebSocket reconnects.
    */
   produce(topic: string, records: ProducerRecord | readonly ProducerRecord[]): Promise<readonly ProducedRange[]>;
   /**

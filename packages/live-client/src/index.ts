@@ -1,6 +1,6 @@
 export { Backoff } from "./backoff.ts";
 export { HttpClient } from "./http.ts";
-export type { CallOptions, HttpClientOptions } from "./http.ts";
+export type { CallOptions, HttpClientOptions } from "./http-calls.ts";
 export { itemSlices, memberSlices } from "./json-slices.ts";
 export { LiveSocket } from "./live-socket.ts";
 export type {

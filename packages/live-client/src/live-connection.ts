@@ -46,6 +46,8 @@ export class LiveConnection {
   #gateways: string[];
   #transport: Transport | null = null;
   #welcomed = false;
+  /** The `welcome` of the SSE transport has none. */
+  #features: readonly string[] | undefined;
   /** Session of the last welcome: the next connection goes on with its group members. */
   #session: string | undefined;
   readonly #listeners = new Set<(status: LiveStatus) => void>();
@@ -86,6 +88,11 @@ export class LiveConnection {
     return this.#welcomed;
   }
 
+  /** Whether a server is connected, and its `welcome` listed the feature. */
+  offers(feature: string): boolean {
+    return this.#welcomed && this.#features?.includes(feature) === true;
+  }
+
   /** Told of every change of the status; returns the way to stop. */
   onStatus(listener: (status: LiveStatus) => void): () => void {
     this.#listeners.add(listener);
@@ -120,6 +127,11 @@ export class LiveConnection {
   /** Dropped where nobody has said welcome yet: what stands is told again then. */
   send(frame: ClientFrame): void {
     if (this.#welcomed) this.#transport?.send(frame);
+  }
+
+  /** Sends the frames in one message, so that the server handles them in one turn. Needs a WebSocket. */
+  sendAll(frames: readonly ClientFrame[]): void {
+    if (this.#welcomed) this.#transport?.sendAll?.(frames);
   }
 
   #connect(): void {
@@ -240,6 +252,7 @@ export class LiveConnection {
           return;
         }
         this.#session = frame.session;
+        this.#features = frame.features;
         this.#welcomed = true;
         this.#backoff.reset();
         this.#options.tokens?.expiresIn(this.#token, frame.expires_in_ms);

@@ -38,14 +38,22 @@ export class LiveSocket {
   #ages: Readonly<Record<string, number>> = {};
   #agesAt = 0;
 
-  constructor(options: LiveSocketOptions) {
+  /** `onFrame` gets the responses to requests that are sent on `connection`, among other frames. */
+  constructor(options: LiveSocketOptions, onFrame?: (frame: SubscriptionFrame) => void) {
     this.#finishesBatches = options.tokens !== undefined;
     this.#connection = new LiveConnection(options, {
       welcomed: () => this.#onWelcome(),
       records: (text, chars) => this.#onRecords(text, chars),
-      frame: (frame) => this.#onFrame(frame),
+      frame: (frame) => {
+        onFrame?.(frame);
+        this.#onFrame(frame);
+      },
       isWatching: () => this.#views.size > 0,
     });
+  }
+
+  get connection(): LiveConnection {
+    return this.#connection;
   }
 
   get status(): LiveStatus {
@@ -192,6 +200,7 @@ export class LiveSocket {
         if (target instanceof GroupSubscription) target.onGroupFrame(frame);
         return;
       }
+      case "produced":
       case "jobs":
       case "acknowledged":
         return;

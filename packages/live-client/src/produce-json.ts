@@ -7,7 +7,7 @@ export function envelopesJson(method: string, records: unknown): string {
   return JSON.stringify([records].flat().map((record) => envelopeOf(method, record)));
 }
 
-export function producedRanges({ offsets }: ProduceReply): ProducedRange[] {
+export function producedRanges({ offsets }: Pick<ProduceReply, "offsets">): ProducedRange[] {
   return offsets.map((range) => ({
     partition: range.partition,
     firstOffset: range.first_offset,

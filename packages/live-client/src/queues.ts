@@ -5,7 +5,8 @@ import { addDelayMs, checkInteger, defaultWorkerName, receiveRequest, TIMER_MS_M
 import type { JobHandler, Queue, QueueOptions, QueueWorker, WorkerOptions } from "./queues/queue-types.ts";
 import { SocketQueue } from "./queues/socket-queue.ts";
 import { startWorker } from "./queues/worker.ts";
-import { envelopesJson, producedRanges } from "./produce-json.ts";
+import { Producer } from "./produce/producer.ts";
+import { envelopesJson } from "./produce-json.ts";
 
 export type { Problem, ProducedRange, ProducerRecord, Token } from "./browser-types.ts";
 export { RejectError, RetryError } from "./queues/job-errors.ts";
@@ -28,13 +29,17 @@ export function worker<Value = unknown>(
   return startWorker(new SocketQueue(http), handler, { ...options, name: options.name ?? defaultWorkerName() });
 }
 
-/** Single HTTP calls for a queue. It has no connection to close, and neither retries calls nor extends locks. */
+/** Single calls for a queue. It needs no closing, and does not extend locks. */
 export function openQueue<Value = unknown>(queue: string, options: QueueOptions): Queue<Value> {
   const http = new HttpQueue(queue, options);
+  const producer = new Producer({
+    post: (topic, body, delayMs) => http.produce(topic, body, delayMs),
+    socketOptions: () => ({ gateways: http.gateways, tokens: http.tokens, client: "vitrine-queue" }),
+  });
   return {
     async add(jobs, addOptions) {
       const envelopes = envelopesJson("add", jobs);
-      return producedRanges(await http.produce(options.topic ?? queue, envelopes, addDelayMs(addOptions)));
+      return producer.produce(options.topic ?? queue, envelopes, addDelayMs(addOptions));
     },
     receive: async (wanted = {}) => parseJobs(await http.receive(receiveRequest(wanted), wanted.signal)),
     async acknowledge(acknowledgements) {

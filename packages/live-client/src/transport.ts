@@ -13,6 +13,7 @@ export interface Transport {
   readonly kind: "websocket" | "sse";
   /** Never raises an event before it returns: the caller may be in the middle of updating its subscriptions. */
   send(frame: ClientFrame): void;
+  sendAll?(frames: readonly ClientFrame[]): void;
   close(): void;
 }
 

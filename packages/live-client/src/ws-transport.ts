@@ -34,11 +34,13 @@ export function socketTransport(socket: WebSocket, events: TransportEvents): Tra
     // In some places a refused connection gives an error and no close.
     if (!opened) finish(1006, "cannot connect");
   });
+  const send = (message: ClientFrame | readonly ClientFrame[]) => {
+    if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify(message));
+  };
   return {
     kind: "websocket",
-    send(frame: ClientFrame) {
-      if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify(frame));
-    },
+    send,
+    sendAll: send,
     close() {
       over = true;
       socket.close();

@@ -18,10 +18,19 @@ export const WS_LIMITS = {
   receives: 64,
   /** Acknowledgements of jobs in progress on one connection, summed over their frames. */
   acknowledgements: 4_000,
-  /** Frames per second from a client, excluding credits, pongs and queue frames; beyond it close 4429. */
+  /** Frames per second from a client, excluding credits, pongs, produce and queue frames; beyond it close 4429. */
   messages_per_second: 100,
   hello_ms: 10_000,
   ping_ms: 25_000,
+} as const;
+
+export const PRODUCE_LIMITS = {
+  /** `produce` frames in progress on one connection. */
+  frames: 16,
+  /** Per frame. */
+  writes: 1_000,
+  /** The highest `producer.seq`, which becomes a Kafka producer epoch. */
+  seq: 32_766,
 } as const;
 
 /** 4000-4099: connect again with jitter. Others are final until the user acts. */

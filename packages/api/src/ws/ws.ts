@@ -11,6 +11,7 @@ import { DECODED_KEY, DECODED_VALUE } from "../records/decoded-fields.ts";
 import { literals, OffsetSchema, PartitionSchema, ProblemSchema, strictObject } from "../rest/common.ts";
 import { Cursors, DeliveryFields, From, RecordFilter, strict, SubId, TopicIds } from "./ws-fields.ts";
 import { AckFrame, AckedFrame, AssignedFrame, RevokedFrame, RevokingFrame, SubGroupFrame } from "./ws-groups.ts";
+import { ProducedFrame, ProduceFrame } from "./ws-produce.ts";
 import { AcknowledgedFrame, AcknowledgeFrame, CancelFrame, JobsFrame, ReceiveFrame } from "./ws-queues.ts";
 
 export { SubId } from "./ws-fields.ts";
@@ -113,6 +114,7 @@ export const CLIENT_FRAMES = {
   resume: ResumeFrame,
   unsub: UnsubFrame,
   ack: AckFrame,
+  produce: ProduceFrame,
   receive: ReceiveFrame,
   cancel: CancelFrame,
   acknowledge: AcknowledgeFrame,
@@ -295,6 +297,7 @@ export const SERVER_FRAMES = {
   revoking: RevokingFrame,
   revoked: RevokedFrame,
   acked: AckedFrame,
+  produced: ProducedFrame,
   jobs: JobsFrame,
   acknowledged: AcknowledgedFrame,
   snap: SnapFrame,

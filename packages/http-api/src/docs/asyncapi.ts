@@ -75,6 +75,7 @@ export function asyncApiDocument(version: string, pathPrefix = ""): Record<strin
         "acked",
         "error",
       ]),
+      produceRecords: request("produce", ["produced", "error"]),
       receiveJobs: request("receive", ["jobs", "error"]),
       acknowledgeJobs: request("acknowledge", ["acknowledged", "error"]),
     },

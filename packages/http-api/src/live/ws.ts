@@ -84,9 +84,8 @@ export function serveWebSocket(
         sendProblem(reply, upgradeNeeded(), { upgrade: "websocket", connection: "Upgrade" }),
       // No closure in here may use `request`, or each connection would retain it.
       wsHandler(socket, request) {
-        const { engine, identity, live, context: caller, currentServices } = request;
+        const { engine, identity, live, context: caller, currentServices: services } = request;
         const authenticateToken = tokenCheck(context, request);
-        const queues = () => currentServices().queues;
         const address = actorOf(request).address ?? "";
         releaseRequest(socket);
         const release = sockets.add(identity.principal);
@@ -106,7 +105,7 @@ export function serveWebSocket(
             authenticateToken,
             live,
             context: caller,
-            queues,
+            services,
             address,
           }),
         );

@@ -76,7 +76,10 @@ function checkIdentity(identity: CallerIdentity, acks: Acks, partitionCount: num
 
 type Refusal = ProduceOutcome & { readonly ok: false };
 
-function refusedBefore(records: readonly NewRecord[], check: (record: NewRecord) => Failure | null): Refusal | null {
+export function refusedBefore(
+  records: readonly NewRecord[],
+  check: (record: NewRecord) => Failure | null,
+): Refusal | null {
   const faults = records.flatMap((record, index) => {
     const failure = check(record);
     return failure === null ? [] : [{ index, failure }];
@@ -87,7 +90,7 @@ function refusedBefore(records: readonly NewRecord[], check: (record: NewRecord)
 /** Maximum number of errors reported; the first usually shows what to fix. */
 const FAULTS_MAX = 20;
 
-function problemOfGroup(group: readonly Envelope[], { failure, faults = [] }: Refusal): Problem {
+export function problemOfGroup(group: readonly Envelope[], { failure, faults = [] }: Refusal): Problem {
   const problem = problemOf(failure);
   if (faults.length === 0 || group.length === 1) return problem;
   const errors = faults
@@ -97,7 +100,7 @@ function problemOfGroup(group: readonly Envelope[], { failure, faults = [] }: Re
   return { ...problem, detail, errors };
 }
 
-function rangeOf(
+export function rangeOf(
   partition: number,
   records: readonly NewRecord[],
   outcome: ProduceOutcome & { ok: true },

@@ -106,7 +106,7 @@ export function writeOptions(query: Static<typeof WriteQuery>): WriteOptions {
 }
 
 /** The header has a duration and not a time, so that the retry of an idempotent write has the same records. */
-export function withDelay(record: NewRecord, { delayMs }: WriteOptions): NewRecord {
+export function withDelay(record: NewRecord, { delayMs }: Pick<WriteOptions, "delayMs">): NewRecord {
   if (delayMs === 0) return record;
   return { ...record, headers: [...record.headers, { key: DELAY_HEADER, value: Buffer.from(String(delayMs)) }] };
 }

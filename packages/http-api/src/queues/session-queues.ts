@@ -8,8 +8,8 @@ import {
   WS_LIMITS,
 } from "@vitrine/api";
 import { ProblemError, refuse } from "@vitrine/operations";
-import type { Queues } from "@vitrine/queues";
 import { requireCaughtUp } from "../access/catching-up.ts";
+import type { Services } from "../access/principal-services.ts";
 import { checkQuota } from "../access/quota.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
 import { toProblem } from "../errors/to-problem.ts";
@@ -24,7 +24,7 @@ export interface QueueHost extends Pick<SubscriptionHost, "engine" | "context" |
   readonly gate: TailGate;
   /** The client's address. */
   readonly address: string;
-  queues(): Queues;
+  services(): Services;
 }
 
 /** No jobs are sent while the socket has more unsent bytes. */
@@ -79,7 +79,7 @@ export class SessionQueues {
     this.#acknowledgeIds.add(id);
     this.#acknowledgements += acknowledgements.length;
     void requireCaughtUp(engine)
-      .then(() => this.#host.queues().acknowledge(queue, acknowledgements))
+      .then(() => this.#host.services().queues.acknowledge(queue, acknowledgements))
       .then((results) => this.#line.sendJson({ t: "acknowledged", id, results }))
       .catch((error: unknown) => this.#line.error(id, toProblem(error)))
       .finally(() => {
@@ -104,7 +104,7 @@ export class SessionQueues {
     const { engine, context, address } = this.#host;
     const { id, queue, max = 1, wait_ms: waitMs = 0, lock_ms: lockMs = null, worker = address } = frame;
     await requireCaughtUp(engine);
-    const queues = this.#host.queues();
+    const { queues } = this.#host.services();
     const jobs = await queues.receive(queue, { max, waitMs, lockMs, worker, running: frame.running, signal }, engine);
     const receipts = jobs.map(({ receipt }) => receipt);
     const returnJobs = () => void (jobs.length > 0 && queues.returnJobs(queue, receipts));

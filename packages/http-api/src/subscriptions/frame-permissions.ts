@@ -53,6 +53,7 @@ export const FRAME_PERMISSIONS: {
   resume: SUBSCRIPTION,
   unsub: SUBSCRIPTION,
   ack: SUBSCRIPTION,
+  produce: { text: "WRITE on the topic", denial: (identity, { topic }) => denialOf(identity, "WRITE", "TOPIC", topic) },
   receive: QUEUE,
   cancel: CONNECTION,
   acknowledge: QUEUE,

@@ -11,6 +11,7 @@ import type { WebSocket } from "ws";
 import { toProblem } from "../errors/to-problem.ts";
 import type { SocketWriter } from "../live/socket-writer.ts";
 import { type QueueHost, SessionQueues } from "../queues/session-queues.ts";
+import { type ProduceHost, SessionProduce } from "../socket-produce/session-produce.ts";
 import { parseMessage, readFrame } from "./client-frames.ts";
 import { DEFERRED_FRAMES_MAX, DeferredFrames } from "./deferred-frames.ts";
 import { frameDenial } from "./frame-permissions.ts";
@@ -22,7 +23,7 @@ import {
   VIEWS_BUFFER,
 } from "./session-subscriptions.ts";
 
-export interface SessionHost extends SubscriptionHost, AccessHost, QueueHost {
+export interface SessionHost extends SubscriptionHost, AccessHost, QueueHost, ProduceHost {
   readonly timing: SessionTiming;
   closed(session: Session): void;
 }
@@ -42,8 +43,15 @@ const REASON_BYTES_MAX = 123;
 /** A peer that does not answer the close by then is cut off. */
 const CLOSE_WAIT_MS = 2_000;
 
-/** Their rate follows the throughput. Queue requests are limited by the number in progress instead. */
-const UNCOUNTED_FRAMES: ReadonlySet<unknown> = new Set(["credit", "pong", "receive", "cancel", "acknowledge"]);
+/** Their rate follows the throughput. Produce and queue requests are limited by the number in progress instead. */
+const UNCOUNTED_FRAMES: ReadonlySet<unknown> = new Set([
+  "credit",
+  "pong",
+  "produce",
+  "receive",
+  "cancel",
+  "acknowledge",
+]);
 
 const CONNECTION_IDS = { count: 0 };
 
@@ -59,6 +67,7 @@ export class Session implements SubscriptionLine {
   readonly #deferred: DeferredFrames;
   /** The hello timeout, and then the ping interval. */
   #timer: NodeJS.Timeout;
+  #produces: SessionProduce | undefined;
   #ready = false;
   #resumed: string | undefined;
   #ended = false;
@@ -181,11 +190,11 @@ export class Session implements SubscriptionLine {
     }
   }
 
-  /** Subscriptions and queue requests share their ids, because an `error` frame can refer to either. */
+  /** Subscriptions and requests share their ids, because an `error` frame can refer to either. */
   #reusesId(frame: ClientFrame): boolean {
-    if (frame.t === "sub") return this.#queues.has(frame.id);
-    const isRequest = frame.t === "receive" || frame.t === "acknowledge";
-    return isRequest && (this.#queues.has(frame.id) || this.#subs.has(frame.id));
+    if (frame.t !== "sub" && frame.t !== "produce" && frame.t !== "receive" && frame.t !== "acknowledge") return false;
+    const { t, id } = frame;
+    return this.#queues.has(id) || this.#produces?.has(id) === true || (t !== "sub" && this.#subs.has(id));
   }
 
   #welcome(resume: string | undefined): void {
@@ -202,7 +211,7 @@ export class Session implements SubscriptionLine {
       cluster: clusterId,
       ping_ms: this.#host.timing.pingMs,
       limits: { frame, subs, partitions, messages_per_second },
-      features: ["views", "records", "credits", "seek", "sample", "filter", "preview", "groups", "queues"],
+      features: ["views", "records", "credits", "seek", "sample", "filter", "preview", "groups", "queues", "produce"],
       ...this.#access.expiry,
     });
   }
@@ -233,6 +242,9 @@ export class Session implements SubscriptionLine {
         return;
       case "ack":
         this.#subs.ack(frame);
+        return;
+      case "produce":
+        (this.#produces ??= new SessionProduce(this, this.#host)).produce(frame);
         return;
       case "receive":
         this.#queues.receive(frame);

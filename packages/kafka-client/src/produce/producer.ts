@@ -163,6 +163,7 @@ export class Producer {
       });
     return this.#calls.track(() => {
       if (identity === null) return send();
+      if (identity.kind === "batch") return send(identity);
       const write = { engine: this.#engine, delivery, records, deadline: deadlineMs, send };
       if (identity.kind === "key") return sendWithKey(identity, write);
       if (identity.kind === "producer") return this.#callerSequences.send(identity, write);

@@ -25,6 +25,8 @@ export type CallerIdentity =
 
 export type WriteIdentity =
   | CallerIdentity
+  /** The caller manages the epochs and sequences. */
+  | ({ readonly kind: "batch" } & BatchIdentity)
   /** For a partition's only writer: the expected offset is the sequence, so no offset can be written twice. */
   | { readonly kind: "offset"; readonly producerId: number; readonly offset: number };
 

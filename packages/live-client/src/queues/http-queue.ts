@@ -1,7 +1,7 @@
 /** The routes of one queue, at the first URL that responds (WK9). */
 import type { Acknowledgement, AcknowledgementResult, AcknowledgeReply, ProduceReply } from "@vitrine/api";
 import { baseUrlOf } from "../base-url.ts";
-import { HttpClient } from "../http.ts";
+import { HttpCalls } from "../http-calls.ts";
 import { ProblemError } from "../problem-error.ts";
 import { TokenSource } from "../token-source.ts";
 import { type QueueCalls, type ReceiveRequest, RESPONSE_MS } from "./queue-calls.ts";
@@ -9,6 +9,7 @@ import type { ClusterOptions } from "./queue-types.ts";
 
 export class HttpQueue implements QueueCalls {
   readonly queue: string;
+  readonly isOrdered = false;
   readonly urls: readonly string[];
   readonly tokens: TokenSource | undefined;
   readonly #path: string;
@@ -25,6 +26,11 @@ export class HttpQueue implements QueueCalls {
     this.urls = [first, ...others].map((address) => baseUrlOf("the url option", address));
     this.tokens = token === undefined ? undefined : new TokenSource(token);
     this.#path = `/queues/${encodeURIComponent(queue)}`;
+  }
+
+  /** The URLs, starting with the one in use. */
+  get gateways(): string[] {
+    return [...this.urls.slice(this.#urlIndex), ...this.urls.slice(0, this.#urlIndex)];
   }
 
   produce(topic: string, envelopes: string, delayMs: number): Promise<ProduceReply> {
@@ -53,12 +59,12 @@ export class HttpQueue implements QueueCalls {
   }
 
   async #call<Result>(
-    send: (http: HttpClient, signal: AbortSignal) => Promise<Result>,
+    send: (http: HttpCalls, signal: AbortSignal) => Promise<Result>,
     waitMs = 0,
     cancelled?: AbortSignal,
   ): Promise<Result> {
     const index = this.#urlIndex;
-    const http = new HttpClient({ baseUrl: this.urls[index]!, tokens: this.tokens, timeoutMs: waitMs + RESPONSE_MS });
+    const http = new HttpCalls({ baseUrl: this.urls[index]!, tokens: this.tokens, timeoutMs: waitMs + RESPONSE_MS });
     const request = new AbortController();
     const abort = () => request.abort(cancelled?.reason);
     if (this.#isClosed || cancelled?.aborted === true) abort();

@@ -1,0 +1,98 @@
+/** Checks the writes of a `produce` frame and assigns their records to partitions (WP1, WP6). */
+import type { Problem, ProducedRange, ProduceFrame } from "@vitrine/api";
+import type { TopicInfo } from "@vitrine/engine";
+import type { Identity } from "@vitrine/http-server";
+import { fail, noPartition, type ProduceOutcome, recordCheck } from "@vitrine/kafka-client";
+import { refuse, rejectRequest } from "@vitrine/operations";
+import { partitionOfKey } from "@vitrine/protocol";
+import { refuseWhereAttached } from "../access/attached.ts";
+import { keyWriteDenial } from "../access/key-limit.ts";
+import { type Envelope, parseRecordsBody } from "../body/envelope.ts";
+import { toProblem } from "../errors/to-problem.ts";
+import type { RequestContext } from "../options.ts";
+import { problemOfGroup, rangeOf, refusedBefore } from "../produce/whole-body.ts";
+import { withDelay } from "../produce/write-options.ts";
+import { encodeAll, withSchemaOf } from "../schemas/write-with-schema.ts";
+import type { Part } from "./partition-batch.ts";
+
+interface WriteResult {
+  readonly offsets: ProducedRange[];
+  problem?: Problem;
+  redirected?: true;
+}
+
+/** The results are complete once every part is settled. */
+export async function planFrame(context: RequestContext, identity: Identity, topic: TopicInfo, frame: ProduceFrame) {
+  const withSchema = await withSchemaOf(context, topic.name, frame);
+  const check = recordCheck(topic);
+  const keyless = keylessPartitionOf(topic, frame);
+  const redirects =
+    frame.producer?.resent_partitions === undefined &&
+    topic.partitions[keyless]?.leader === -1 &&
+    topic.partitions.some(({ leader }) => leader !== -1);
+  const nowMs = Date.now();
+  const parts = new Map<number, Part[]>();
+  const results: WriteResult[] = [];
+  for (const { body, delay_ms: delayMs = 0 } of frame.writes) {
+    const result: WriteResult = { offsets: [] };
+    results.push(result);
+    try {
+      if (delayMs > 0) refuseWhereAttached(context.engine, "a job cannot be delayed");
+      const given = parseRecordsBody(Buffer.from(body), nowMs);
+      const envelopes = withSchema === null ? given : await encodeAll(given, withSchema);
+      checkEnvelopes(identity, topic, envelopes);
+      if (redirects && envelopes.every(({ record, partition }) => record.key === null && partition === null)) {
+        result.redirected = true;
+        continue;
+      }
+      const partitionOf = ({ record: { key }, partition }: Envelope) =>
+        partition ?? (key === null ? keyless : partitionOfKey(key, topic.partitions.length));
+      for (const [partition, group] of Map.groupBy(envelopes, partitionOf)) {
+        const part = partOf(result, partition, group, delayMs);
+        const rejection = refusedBefore(part.records, check);
+        if (rejection !== null) part.settle(rejection);
+        else if (parts.has(partition)) parts.get(partition)!.push(part);
+        else parts.set(partition, [part]);
+      }
+    } catch (error) {
+      result.problem = toProblem(error);
+    }
+  }
+  return { parts, results };
+}
+
+/** One that has a leader, if any has. */
+export function randomPartition({ partitions }: TopicInfo): number {
+  const led = partitions.filter(({ leader }) => leader !== -1);
+  return led[Math.floor(Math.random() * led.length)]?.partition ?? 0;
+}
+
+/** With a producer, it depends only on the frame and the partition count. */
+function keylessPartitionOf(topic: TopicInfo, { keyless_partition: requested, producer }: ProduceFrame): number {
+  const count = topic.partitions.length;
+  if (requested !== undefined) return requested % count;
+  return producer ? partitionOfKey(Buffer.from(`${producer.id} ${producer.seq}`), count) : randomPartition(topic);
+}
+
+function checkEnvelopes({ keyLimit }: Identity, topic: TopicInfo, envelopes: readonly Envelope[]): void {
+  if (envelopes.length === 0)
+    rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
+  for (const { record, partition } of envelopes) {
+    const denial = keyWriteDenial(keyLimit, record);
+    if (denial !== null) refuse(denial);
+    if (partition !== null && topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
+  }
+}
+
+function partOf(result: WriteResult, partition: number, group: readonly Envelope[], delayMs: number): Part {
+  const records = group.map(({ record }) => withDelay(record, { delayMs }));
+  const settle = (outcome: ProduceOutcome) => {
+    if (outcome.ok) {
+      if (result.offsets.push(rangeOf(partition, records, outcome)) > 1)
+        result.offsets.sort((a, b) => a.partition - b.partition);
+    } else if (result.problem === undefined || outcome.failure.sideEffects !== "none")
+      // An unknown outcome takes precedence, so that clients do not retry by mistake.
+      result.problem = Object.assign(problemOfGroup(group, outcome), { records: records.length });
+  };
+  return { records, settle };
+}

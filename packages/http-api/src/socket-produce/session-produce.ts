@@ -1,0 +1,150 @@
+/** The `produce` frames in progress on one WebSocket connection (WP3 to WP5, WP7). Each gets exactly one response. */
+import { httpProblem, PRODUCE_LIMITS, type ProduceFrame, type SubId } from "@vitrine/api";
+import { producerOwner } from "@vitrine/core";
+import type { TopicInfo } from "@vitrine/engine";
+import { failureOf, type NewRecord, type ProduceOutcome, producerIdOf, untilMetadata } from "@vitrine/kafka-client";
+import { problemOf, refuse, rejectAs } from "@vitrine/operations";
+import { refuseUnattached } from "../access/attached.ts";
+import { isCatchingUp, requireCaughtUp } from "../access/catching-up.ts";
+import type { Services } from "../access/principal-services.ts";
+import { checkQuota } from "../access/quota.ts";
+import { readOnlyProblem } from "../access/read-only.ts";
+import { toProblem } from "../errors/to-problem.ts";
+import type { SubscriptionHost, SubscriptionLine } from "../subscriptions/session-subscriptions.ts";
+import { planFrame, randomPartition } from "./frame-plan.ts";
+import { sendParts } from "./partition-batch.ts";
+
+export interface ProduceHost extends Pick<SubscriptionHost, "engine" | "context"> {
+  services(): Services;
+}
+
+interface Pending {
+  readonly frame: ProduceFrame;
+  readonly services: Services;
+  readonly deadlineMs: number;
+}
+
+/** As over HTTP. */
+const TIMEOUT_MS = 30_000;
+/** Estimates the objects of a frame or a write, so that empty ones count too. */
+const OVERHEAD_BYTES = 256;
+
+/** Of all connections, including closed ones whose frames are still being written. */
+let pendingBytes = 0;
+
+export class SessionProduce {
+  readonly #line: SubscriptionLine;
+  readonly #host: ProduceHost;
+  readonly #ids = new Set<SubId>();
+  /** The last step in progress for each topic, and for each partition. */
+  readonly #lastSteps = new Map<string, Promise<unknown>>();
+
+  constructor(line: SubscriptionLine, host: ProduceHost) {
+    this.#line = line;
+    this.#host = host;
+  }
+
+  has(id: SubId): boolean {
+    return this.#ids.has(id);
+  }
+
+  produce(frame: ProduceFrame): void {
+    const { engine, context } = this.#host;
+    if (engine.isReadOnly === true) refuse(readOnlyProblem(`producing to ${frame.topic}`));
+    checkQuota(engine, null, "produce");
+    if (this.#ids.size >= PRODUCE_LIMITS.frames)
+      rejectBusy(`a connection may have ${PRODUCE_LIMITS.frames} produce frames in progress; wait for their responses`);
+    if (pendingBytes >= context.limits.produceQueueBytes)
+      rejectBusy(`${pendingBytes} bytes of produce frames are waiting for the brokers; retry later`);
+    void this.#respond({ frame, services: this.#host.services(), deadlineMs: performance.now() + TIMEOUT_MS });
+  }
+
+  async #respond(pending: Pending): Promise<void> {
+    const { id, writes, topic: name } = pending.frame;
+    const bytes = writes.reduce((sum, { body }) => sum + body.length + OVERHEAD_BYTES, OVERHEAD_BYTES);
+    this.#ids.add(id);
+    pendingBytes += bytes;
+    try {
+      const { topic, results, sends } = await this.#inOrder(name, () => this.#start(pending));
+      await Promise.all(sends);
+      const layout = { partitions: topic.partitions.length, keyless_partition: randomPartition(topic) };
+      this.#line.sendJson({ t: "produced", id, results, ...layout });
+    } catch (error) {
+      this.#line.error(id, toProblem(error));
+    } finally {
+      this.#ids.delete(id);
+      pendingBytes -= bytes;
+    }
+  }
+
+  async #start(pending: Pending) {
+    const topic = await this.#topicOf(pending);
+    const { parts, results } = await planFrame(this.#host.context, this.#line.identity, topic, pending.frame);
+    const sends = Array.from(parts, ([partition, ofPartition]) =>
+      this.#inOrder(`${topic.name}/${partition}`, () =>
+        sendParts(ofPartition, this.#sender(pending, topic, partition)),
+      ),
+    );
+    return { topic, results, sends };
+  }
+
+  async #topicOf({ frame, services, deadlineMs }: Pending): Promise<TopicInfo> {
+    const { engine } = this.#host;
+    const earlierCount = frame.producer?.resent_partitions;
+    const hasStarted = () => engine.clusterId !== "" && !isCatchingUp(engine);
+    if (!hasStarted()) {
+      // Clients reconnect as soon as a restarted gateway listens.
+      if (earlierCount !== undefined) await untilMetadata(engine, hasStarted, deadlineMs);
+      refuseUnattached(engine);
+      await requireCaughtUp(engine);
+    }
+    const topic = await services.topics.topicFor(frame.topic, remainingMs(deadlineMs), engine);
+    const count = topic.partitions.length;
+    if (count === 0) rejectAs("LEADER_NOT_AVAILABLE", `${topic.name} has no partitions yet`);
+    if ((earlierCount ?? count) !== count)
+      refuse(problemOf(unrecognized(`${topic.name} has ${count} partitions now, not ${earlierCount}`)));
+    return topic;
+  }
+
+  #sender({ frame: { producer }, services, deadlineMs }: Pending, topic: TopicInfo, partition: number) {
+    const identity = producer && {
+      producerId: producerIdOf("socket", producerOwner(this.#line.identity.principal), producer.id),
+      producerEpoch: producer.seq,
+    };
+    return async (records: readonly NewRecord[], baseSequence: number): Promise<ProduceOutcome> => {
+      const delivery = { topic, partition, acks: "all", timeoutMs: remainingMs(deadlineMs) } as const;
+      if (identity === undefined) return services.producer.send(delivery, records);
+      const outcome = await services.producer.send(delivery, records, { kind: "batch", ...identity, baseSequence });
+      if (outcome.ok) return outcome;
+      const { error, sideEffects } = outcome.failure;
+      if (error === "OUT_OF_ORDER_SEQUENCE_NUMBER" || error === "INVALID_PRODUCER_EPOCH")
+        return { ok: false, failure: unrecognized(`${topic.name}-${partition} has other batches of this producer`) };
+      if (error !== "CLUSTER_AUTHORIZATION_FAILED" || sideEffects !== "none") return outcome;
+      // Kafka before 2.8 requires IDEMPOTENT_WRITE for a batch with a producer id (PR10).
+      if (producer?.resent_partitions === undefined) return services.producer.send(delivery, records);
+      return { ok: false, failure: unrecognized("the cluster forbids idempotent writes") };
+    };
+  }
+
+  #inOrder<Result>(key: string, run: () => Promise<Result>): Promise<Result> {
+    const step = this.#lastSteps.get(key)?.then(run, run) ?? run();
+    const forget = () => this.#lastSteps.get(key) === step && this.#lastSteps.delete(key);
+    this.#lastSteps.set(key, step);
+    step.then(forget, forget);
+    return step;
+  }
+}
+
+/** In whole seconds, because error messages state it. */
+function remainingMs(deadlineMs: number): number {
+  return Math.max(1, Math.ceil((deadlineMs - performance.now()) / 1_000) * 1_000);
+}
+
+function unrecognized(reason: string) {
+  const message = `the write cannot be repeated safely: ${reason}. Check whether its records were written`;
+  return failureOf("OUT_OF_ORDER_SEQUENCE_NUMBER", message, { retriable: false, sideEffects: "possible" });
+}
+
+function rejectBusy(detail: string): never {
+  refuse(httpProblem({ status: 429, slug: "too-many-requests", title: "Too many requests", detail, retriable: true }));
+}
