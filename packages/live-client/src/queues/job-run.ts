@@ -28,6 +28,8 @@ export interface JobHost<Value> {
   readonly hung: HungHandlers;
   readonly lockMs: number | undefined;
   readonly jobTimeoutMs: number | undefined;
+  /** The handler has returned, and its accept is about to be sent. */
+  onHandled(job: Job<Value>, run: JobRun<Value>): void;
   onAccepted(job: Job<Value>): void;
   onError(error: Error, job?: Job<Value>): void;
 }
@@ -38,12 +40,15 @@ export class JobRun<Value> {
   #job: Job<Value>;
   /** The handler's signal. */
   readonly #aborted = new AbortController();
-  /** Fires when the handler ends, the lock is lost, or a timeout passes. The first of these decides the outcome. */
-  readonly #decided = new AbortController();
+  /** Set when the handler ends, the lock is lost, or a timeout passes. The first of these decides the outcome. */
+  #isDecided = false;
+  /** Ends the retries of an extension. Signals are expensive and most jobs need none, so each is created on use. */
+  #extending: AbortController | undefined;
   readonly #closed = new AbortController();
   /** Ends the wait for the handler. */
   #stopWaiting = () => {};
   #lockTimer: ReturnType<typeof setTimeout> | undefined;
+  #extendTimer: ReturnType<typeof setTimeout> | undefined;
   #acknowledged: Promise<void> | undefined;
 
   constructor(host: JobHost<Value>, job: Job<Value>) {
@@ -52,16 +57,16 @@ export class JobRun<Value> {
   }
 
   /**
-   * Starts the handler after `previous`, the slot of the job's earlier delivery, unless that is hung (WK11). Resolves
+   * Starts the handler after `previous`, the runs that it replaces (WK11, WK13), unless its job is hung. Resolves
    * when this delivery needs no slot any more.
    */
-  async run(previous: Promise<void> | undefined): Promise<void> {
+  async run(previous: Promise<unknown> | undefined): Promise<void> {
     const { jobTimeoutMs, hung } = this.#host;
-    void this.#extendLock();
+    this.#watchLock(this.#job.lockMs);
     const abandoned = new Promise<void>((resolve) => (this.#stopWaiting = resolve));
     if (previous !== undefined) await previous;
     if (hung.has(this.#job)) this.#fail(new Error(STILL_RUNNING));
-    if (!this.#decided.signal.aborted) {
+    if (!this.#isDecided) {
       const handled = this.#handle();
       const giveUp = () => {
         hung.add(this.#job, handled);
@@ -82,9 +87,9 @@ export class JobRun<Value> {
 
   /** Continues under the receipt of a later delivery of the same job. False if the outcome is decided (WK11). */
   adopt(job: Job<Value>): boolean {
-    if (this.#decided.signal.aborted || job.text !== this.#job.text) return false;
+    if (this.#isDecided || job.text !== this.#job.text) return false;
     this.#job = job;
-    void this.#extendLock();
+    this.#watchLock(job.lockMs);
     return true;
   }
 
@@ -102,7 +107,14 @@ export class JobRun<Value> {
   async #handle(): Promise<void> {
     try {
       if (this.#job.schemaError !== undefined) throw new Error(this.#job.schemaError);
-      await this.#host.handler({ ...this.#job, signal: this.#aborted.signal });
+      const aborted = this.#aborted;
+      await this.#host.handler({
+        ...this.#job,
+        get signal() {
+          return aborted.signal;
+        },
+      });
+      if (!this.#isDecided) this.#host.onHandled(this.#job, this);
       this.#decide({ action: "accept" });
     } catch (thrown) {
       this.#fail(errorOf(thrown));
@@ -115,9 +127,10 @@ export class JobRun<Value> {
 
   /** Returns false if the outcome was already decided. */
   #decide(action: Action | null): boolean {
-    if (this.#decided.signal.aborted) return false;
-    // Without a reason, every job would pay for an exception's stack trace.
-    this.#decided.abort("decided");
+    if (this.#isDecided) return false;
+    this.#isDecided = true;
+    this.#extending?.abort();
+    clearTimeout(this.#extendTimer);
     clearTimeout(this.#lockTimer);
     if (action !== null)
       this.#acknowledged = this.#acknowledge(action).then(
@@ -129,7 +142,7 @@ export class JobRun<Value> {
 
   async #acknowledge(action: Action): Promise<void> {
     try {
-      await this.#send(action, this.#closed.signal, ACKNOWLEDGE_MS);
+      await this.#send(action, this.#closed, ACKNOWLEDGE_MS);
     } catch (error) {
       // Apache Kafka and earlier releases cannot take a delivery back.
       if (action.action !== "return" || !isUnsupported(error)) throw error;
@@ -137,19 +150,21 @@ export class JobRun<Value> {
     }
   }
 
-  async #extendLock(): Promise<void> {
-    const { signal } = this.#decided;
+  #watchLock(lockMs: number): void {
+    clearTimeout(this.#lockTimer);
+    clearTimeout(this.#extendTimer);
+    if (this.#isDecided) return;
+    this.#lockTimer = setTimeout(() => this.#interrupt(lockExpired(lockMs), null), lockMs);
+    this.#extendTimer = setTimeout(() => void this.#extendLock(lockMs), lockMs / 3);
+  }
+
+  async #extendLock(lockMs: number): Promise<void> {
     const extension: Action = { action: "extend", ...definedFields({ lock_ms: this.#host.lockMs }) };
     const job = this.#job;
-    const isCurrent = () => !signal.aborted && this.#job === job;
-    let { lockMs } = job;
+    const isCurrent = () => !this.#isDecided && this.#job === job;
     try {
-      while (isCurrent()) {
-        clearTimeout(this.#lockTimer);
-        this.#lockTimer = setTimeout(() => this.#interrupt(lockExpired(lockMs), null), lockMs);
-        await pause(lockMs / 3, signal);
-        if (isCurrent()) lockMs = (await this.#send(extension, signal)).lock_ms ?? lockMs;
-      }
+      const result = await this.#send(extension, (this.#extending ??= new AbortController()));
+      if (isCurrent()) this.#watchLock(result.lock_ms ?? lockMs);
     } catch (error) {
       if (!isCurrent()) return;
       if (endsDelivery(error)) this.#interrupt(error, null);
@@ -163,7 +178,7 @@ export class JobRun<Value> {
     this.#host.onError(error, this.#job);
   }
 
-  async #send(action: Action, signal: AbortSignal, retryMs = Infinity): Promise<AcknowledgementResult> {
+  async #send(action: Action, ended: AbortController, retryMs = Infinity): Promise<AcknowledgementResult> {
     const deadline = performance.now() + retryMs;
     const backoff = new Backoff(Math.random);
     for (;;)
@@ -173,7 +188,7 @@ export class JobRun<Value> {
         throw new ProblemError(result.problem as Problem);
       } catch (error) {
         const mayRetry = isTransient(error) && performance.now() < deadline;
-        if (!mayRetry || !(await pause(backoff.nextMs(), signal))) throw error;
+        if (!mayRetry || !(await pause(backoff.nextMs(), ended.signal))) throw error;
       }
   }
 }

@@ -8,6 +8,8 @@ export const RESPONSE_MS = 40_000;
 
 export interface QueueCalls {
   readonly queue: string;
+  /** Whether an accept reaches the server no later than a receive that is called after it. */
+  readonly isOrdered: boolean;
   /** Resolves with JSON text that has `jobs`. After the signal it ends soon, possibly still with jobs. */
   receive(request: ReceiveRequest, signal: AbortSignal): Promise<string>;
   acknowledge(acknowledgements: Acknowledgement[]): Promise<readonly AcknowledgementResult[]>;

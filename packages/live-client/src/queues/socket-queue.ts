@@ -19,6 +19,8 @@ import { pause } from "./retry.ts";
 /** How long the first receive waits for the WebSocket, and a cancelled one for its response. */
 const CONNECT_MS = 5_000;
 const CANCEL_MS = 10_000;
+/** The server's limit for one frame. */
+const ACCEPTS_MAX = 1_000;
 
 export class SocketQueue implements QueueCalls {
   readonly queue: string;
@@ -27,6 +29,9 @@ export class SocketQueue implements QueueCalls {
   /** Calling one without a response fails its request. */
   readonly #pending = new Map<SubId, (response?: string | ProblemError) => void>();
   readonly #firstAttempt = new AbortController();
+  /** The frames of the next message, and the one among them that collects accepts (WK13). */
+  #unsent: (ReceiveFrame | AcknowledgeFrame)[] = [];
+  #accepts: { readonly all: Acknowledgement[]; readonly results: Promise<AcknowledgementResult[]> } | undefined;
   #lastId = 0;
 
   constructor(http: HttpQueue) {
@@ -45,6 +50,10 @@ export class SocketQueue implements QueueCalls {
     });
   }
 
+  get isOrdered(): boolean {
+    return this.#connection.isWelcomed;
+  }
+
   async receive(request: ReceiveRequest, signal: AbortSignal): Promise<string> {
     if (!this.#firstAttempt.signal.aborted) {
       await pause(CONNECT_MS, AbortSignal.any([signal, this.#firstAttempt.signal]));
@@ -52,18 +61,46 @@ export class SocketQueue implements QueueCalls {
     }
     signal.throwIfAborted();
     if (!this.#connection.isWelcomed) return this.#http.receive(request, signal);
-    return this.#request({ t: "receive", id: ++this.#lastId, queue: this.queue, ...request }, request.wait_ms, signal);
+    const frame = { t: "receive", id: ++this.#lastId, queue: this.queue, ...request } as const;
+    const response = this.#request(frame, request.wait_ms, signal);
+    this.#flush();
+    return response;
   }
 
   async acknowledge(acknowledgements: Acknowledgement[]): Promise<AcknowledgementResult[]> {
     if (!this.#connection.isWelcomed) return this.#http.acknowledge(acknowledgements);
+    // Other actions may be large or unsupported, which would fail a shared frame.
+    if (acknowledgements.length !== 1 || acknowledgements[0]!.action !== "accept") {
+      const results = this.#acknowledge(acknowledgements);
+      this.#flush();
+      return results;
+    }
+    if (this.#accepts === undefined) {
+      const all: Acknowledgement[] = [];
+      this.#accepts = { all, results: this.#acknowledge(all) };
+      void Promise.resolve().then(() => this.#flush());
+    }
+    const { all, results } = this.#accepts;
+    const count = all.push(acknowledgements[0]!);
+    if (count === ACCEPTS_MAX) this.#flush();
+    return (await results).slice(count - 1, count);
+  }
+
+  close(): void {
+    this.#flush();
+    this.#http.close();
+    this.#connection.stop();
+  }
+
+  async #acknowledge(acknowledgements: Acknowledgement[]): Promise<AcknowledgementResult[]> {
     const text = await this.#request({ t: "acknowledge", id: ++this.#lastId, queue: this.queue, acknowledgements });
     return (JSON.parse(text) as AcknowledgeReply).results;
   }
 
-  close(): void {
-    this.#http.close();
-    this.#connection.stop();
+  #flush(): void {
+    if (this.#unsent.length > 0) this.#connection.sendAll(this.#unsent);
+    this.#unsent = [];
+    this.#accepts = undefined;
   }
 
   #request(frame: ReceiveFrame | AcknowledgeFrame, waitMs = 0, signal?: AbortSignal): Promise<string> {
@@ -84,7 +121,7 @@ export class SocketQueue implements QueueCalls {
       let timer = setTimeout(frame.t === "receive" ? cancel : () => settle(), waitMs + RESPONSE_MS);
       signal?.addEventListener("abort", cancel);
       this.#pending.set(frame.id, settle);
-      this.#connection.send(frame);
+      this.#unsent.push(frame);
     });
   }
 

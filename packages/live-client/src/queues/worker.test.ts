@@ -30,6 +30,7 @@ class Scenario implements QueueCalls {
   readonly worker;
   readonly #closed = Promise.withResolvers<never>();
   isClosed = false;
+  isOrdered = false;
   respond = (): Promise<Partial<AcknowledgementResult>> => Promise.resolve({});
 
   constructor(options: Partial<WorkerOptions> = {}) {
@@ -94,6 +95,20 @@ test("WK1 a receive requests the free slots, and a slot is free only after the a
     [3, 2, 1, 2].map((max) => ({ max, wait_ms: 20_000, running: 3 - max })),
   );
   expect(s.accepted).toEqual(["b", "a"]);
+});
+
+test("WK13 a receive accompanies the accepts, and its jobs start once those are confirmed", async () => {
+  const s = await new Scenario({ concurrency: 2 }).deliver("a", "b");
+  const confirmation = Promise.withResolvers<object>();
+  s.isOrdered = true;
+  s.respond = () => confirmation.promise;
+  await Promise.all([s.finish(0), s.finish(1)]);
+  expect(s.receives[1]!.request).toMatchObject({ max: 2, running: 0 });
+  await s.deliver("c", "d");
+  expect([s.receives.length, s.handlers.length, s.accepted]).toEqual([2, 2, []]);
+  confirmation.resolve({});
+  await tick();
+  expect([s.receives.length, s.handlers.length, s.accepted]).toEqual([2, 4, ["a", "b"]]);
 });
 
 test.each<[unknown, object]>([

@@ -1,4 +1,4 @@
-/** A worker's slots, its receive loop and its stop (WK1, WK5 to WK8, WK10). */
+/** A worker's slots, its receive loop and its stop (WK1, WK5 to WK8, WK10, WK13). */
 import { Backoff } from "../backoff.ts";
 import { ProblemError } from "../problem-error.ts";
 import { tellAll } from "../tell-all.ts";
@@ -45,6 +45,8 @@ class Worker<Value> {
   readonly #runs = new Set<JobRun<Value>>();
   /** The latest run of each job, which ends after the earlier ones. */
   readonly #slots = new Map<string, { readonly run: JobRun<Value>; readonly ended: Promise<void> }>();
+  /** Runs that only wait for the confirmation of their accept. Each still has a slot, which a new job can reserve. */
+  readonly #accepting = new Map<JobRun<Value>, Promise<void>>();
   readonly #stopping = new AbortController();
   readonly #ended = new AbortController();
   #hasTimedOut = false;
@@ -60,6 +62,7 @@ class Worker<Value> {
       lockMs,
       jobTimeoutMs,
       hung: new HungHandlers(),
+      onHandled: (job, run) => this.#onHandled(jobKey(job), run),
       onAccepted: (job) => tellAll([onAccepted], (listener) => listener?.(job)),
       onError: (error, job) => tellAll([onError], (listener) => listener(error, job)),
     };
@@ -111,7 +114,7 @@ class Worker<Value> {
   /** Oldest first. */
   #recentRuns(): JobRun<Value>[] {
     const sinceMs = performance.now() - ISOLATION_MS;
-    return [...this.#runs].filter(({ startMs }) => startMs > sinceMs);
+    return [...this.#runs].filter((run) => run.startMs > sinceMs && !this.#accepting.has(run));
   }
 
   /** Null if the next job must run alone. */
@@ -153,12 +156,31 @@ class Worker<Value> {
     const run = new JobRun(this.#host, job);
     this.#runs.add(run);
     if (this.#hasTimedOut) run.abandon();
-    const ended = run.run(previous?.ended).finally(() => {
+    const ended = run.run(previous?.ended ?? this.#reserveSlot(job)).finally(() => {
+      this.#accepting.delete(run);
       this.#runs.delete(run);
       if (this.#slots.get(key)?.run === run) this.#slots.delete(key);
       this.#wake();
     });
     this.#slots.set(key, { run, ended });
+  }
+
+  /** Wakes the receive loop before the accept is queued, so that both are sent in one message. */
+  #onHandled(key: string, run: JobRun<Value>): void {
+    const slot = this.#slots.get(key);
+    if (!this.#host.calls.isOrdered || slot?.run !== run) return;
+    this.#slots.delete(key);
+    this.#accepting.set(run, slot.ended);
+    this.#wake();
+  }
+
+  /** What a new job must wait for, if no slot is free yet. */
+  #reserveSlot({ runsAlone }: Job<Value>): Promise<unknown> | undefined {
+    if (runsAlone) return Promise.all(this.#accepting.values());
+    const [oldest] = this.#accepting;
+    if (!oldest || this.#slots.size + this.#accepting.size < (this.#options.concurrency ?? 1)) return undefined;
+    this.#accepting.delete(oldest[0]);
+    return oldest[1];
   }
 
   #runEnded(): Promise<void> {
