@@ -115,15 +115,21 @@ export function jsonTag(tag: number, value: unknown): UnknownTag {
     /[\u0080-\uffff]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
-  return { tag, data: Uint8Array.from(json, (character) => character.charCodeAt(0)) };
+  const data = new Uint8Array(json.length);
+  for (let at = 0; at < json.length; at++) data[at] = json.charCodeAt(at);
+  return { tag, data };
 }
+
+/** Keeps one call well within the stack. */
+const ARGUMENTS_MAX = 4_096;
 
 /** The value of a JSON tag, or null if it is absent or invalid. */
 export function tagJson(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): unknown {
   const data = tagData(struct, tag);
   if (data === null) return null;
   let json = "";
-  for (const byte of data) json += String.fromCharCode(byte);
+  for (let at = 0; at < data.length; at += ARGUMENTS_MAX)
+    json += Reflect.apply(String.fromCharCode, null, data.subarray(at, at + ARGUMENTS_MAX)) as string;
   try {
     return JSON.parse(json);
   } catch {
