@@ -12,7 +12,7 @@ afterEach(() => void vi.useRealTimers());
 
 function setUp(...leaders: number[]) {
   const cluster = new FakeLeaders(leaders);
-  const backend = new NativeBackend(cluster.engine);
+  const backend = new NativeBackend(cluster.engine, queueMicrotask);
   const defaults = { max: 1, waitMs: 0, lockMs: null, worker: "w", signal: new AbortController().signal };
   const receive = (options: Partial<ReceiveOptions> = {}) => backend.receive(TARGET, { ...defaults, ...options });
   return { cluster, backend, receive };
@@ -35,6 +35,20 @@ test("QU6 the maximum is exact over all leaders, and nothing else is acquired", 
   expect(cluster.acquiredCount).toBe(10);
   expect(await receive({ max: 10 })).toHaveLength(2);
   expect(await receive()).toEqual([]);
+});
+
+test("QU19 concurrent receives with the same terms share a request, and a disconnect affects only its own", async () => {
+  const { cluster, receive } = setUp(1);
+  cluster.append(0, numbered(9));
+  const terms = [{ signal: AbortSignal.abort() }, { max: 2 }, {}, { worker: "other" }, { lockMs: 5_000 }];
+  expect((await Promise.all(terms.map(receive))).map(valuesOf)).toEqual([[], ["1", "2"], ["3"], ["4"], ["5"]]);
+  expect([cluster.countOf("receive"), actionsOf(cluster)]).toEqual([3, ["return 0"]]);
+});
+
+test("QU19 a receive is not empty because another one used up the byte limit", async () => {
+  const { cluster, receive } = setUp(1);
+  cluster.append(0, ["x".repeat(9 << 20), "small"], { compression: "zstd" });
+  expect((await Promise.all([receive(), receive(), receive()])).map(({ length }) => length)).toEqual([1, 1, 0]);
 });
 
 test("QU7 busy partitions take turns, however many empty ones lie between them", async () => {
@@ -127,6 +141,7 @@ test("QU10 jobs that are acquired after a disconnect are returned", async () => 
   cluster.frozen.set(1, thawed.promise);
   cluster.append(0, ["a", "b"]);
   const received = receive({ max: 2, signal: disconnect.signal });
+  await vi.advanceTimersByTimeAsync(0);
   disconnect.abort();
   thawed.resolve();
   expect(await received).toEqual([]);

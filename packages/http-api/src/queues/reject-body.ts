@@ -4,6 +4,13 @@ import { readBody } from "../body/read-body.ts";
 
 const BYTES_MAX = 64 * 1024;
 
+/** Most requests of workers have none, and reading an empty stream is not free. */
+export function hasBody({ headers, httpVersionMajor }: IncomingMessage): boolean {
+  // HTTP/2 needs no header to announce a body.
+  if (httpVersionMajor > 1) return true;
+  return headers["transfer-encoding"] !== undefined || (headers["content-length"] ?? "0") !== "0";
+}
+
 /**
  * For routes that take options only in the query, like `example`. Ignoring `{"max":1}` or `{"dry_run":true}` would do
  * more than the caller intended. Some clients always send `{}`, so that is allowed.

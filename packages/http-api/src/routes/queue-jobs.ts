@@ -24,7 +24,8 @@ import { querySchema, rejectParameter } from "../http/query.ts";
 import type { HttpContext } from "../options.ts";
 import { ACTION_OPTIONS, misplacedOption } from "../queues/action-options.ts";
 import { jobsJson } from "../queues/job-json.ts";
-import { rejectOptionsInBody } from "../queues/reject-body.ts";
+import { ReceiveSignals } from "../queues/receive-signals.ts";
+import { hasBody, rejectOptionsInBody } from "../queues/reject-body.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { preferredWait, ReadQuery, WAIT_MS_MAX } from "../read/read-options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
@@ -60,6 +61,7 @@ const ACKNOWLEDGE_BYTES_MAX = 8 * 1024 * 1024;
 
 export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {
   const idleMs = context.limits.closedBodyIdleMs;
+  const signals = new ReceiveSignals(context.closing);
 
   addRoute(app, "POST", "/queues/:queue/receive", {
     tags: ["queues"],
@@ -74,7 +76,7 @@ export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate:
     response: replies({ 200: ReceiveReply }, [404, 409, 422, 429, 501, 503]),
     async handler(request, reply) {
       const { query, headers, params, services } = request;
-      await rejectOptionsInBody(request.raw, idleMs, ".../receive?max=10&wait=20s");
+      if (hasBody(request.raw)) await rejectOptionsInBody(request.raw, idleMs, ".../receive?max=10&wait=20s");
       checkQuota(request.engine, reply, "fetch");
       const waitMs = query.wait === undefined ? preferredWait(headers["prefer"]?.toString()) : durationMs(query.wait);
       const options = {
@@ -83,9 +85,10 @@ export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate:
         lockMs: query.lock_ms ?? null,
         worker: query.worker ?? actorOf(request).address ?? "",
         running: query.running,
-        signal: gate.signalOf(reply),
       };
-      const jobs = await gate.count(reply, () => services.queues.receive(params.queue, options, request.engine));
+      const receive = (signal: AbortSignal) =>
+        services.queues.receive(params.queue, { signal, ...options }, request.engine);
+      const jobs = await gate.count(reply, () => signals.during(reply, receive));
       if (jobs.length === 0) throwIfRevoked(reply);
       const receipts = jobs.map((job) => job.receipt);
       const returnJobs = () => void services.queues.returnJobs(params.queue, receipts);
@@ -127,7 +130,7 @@ export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate:
       querystring: schema,
       response: replies({ 200: AcknowledgementResult }, [400, 409, 410, 415, 422, 501, 503]),
       async handler({ raw, params, query, services }) {
-        const body = await readJson(raw, schema, { idleMs, empty: {} });
+        const body = hasBody(raw) ? await readJson(raw, schema, { idleMs, empty: {} }) : {};
         const repeated = Object.keys(body).find((name) => Object.hasOwn(query, name));
         if (repeated !== undefined) rejectParameter(`?${repeated}`, "is also specified in the body");
         const acknowledgement = { ...query, ...body, receipt: params.receipt, action };

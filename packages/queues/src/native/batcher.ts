@@ -9,16 +9,30 @@ interface Pending<Item, Result> {
   inFlight: number;
 }
 
-/** Per key. Calls that arrive while this many requests are in flight form the next batch. */
-const IN_FLIGHT_MAX = 2;
+/** Calls until `flush` runs count as concurrent. */
+export type Defer = (flush: () => void) => void;
+
+interface BatchOptions {
+  readonly defer?: Defer;
+  /** Per key. Calls that arrive while this many requests are in flight form the next batch. */
+  readonly inFlightMax?: number;
+}
 
 export class Batcher<Item, Result> {
   readonly #itemsMax: number;
   readonly #send: (items: readonly Item[]) => Promise<readonly Result[]>;
+  readonly #defer: Defer;
+  readonly #inFlightMax: number;
   readonly #pending = new Map<string, Pending<Item, Result>>();
 
   /** `send` gets at least one item, and returns one result for each. */
-  constructor(itemsMax: number, send: (items: readonly Item[]) => Promise<readonly Result[]>) {
+  constructor(
+    itemsMax: number,
+    send: (items: readonly Item[]) => Promise<readonly Result[]>,
+    { defer = queueMicrotask, inFlightMax = 2 }: BatchOptions = {},
+  ) {
+    this.#defer = defer;
+    this.#inFlightMax = inFlightMax;
     this.#itemsMax = itemsMax;
     this.#send = send;
   }
@@ -27,12 +41,12 @@ export class Batcher<Item, Result> {
     const pending = this.#pending.get(key) ?? { calls: [], inFlight: 0 };
     this.#pending.set(key, pending);
     const { promise, resolve, reject } = Promise.withResolvers<Result>();
-    if (pending.calls.push({ item, resolve, reject }) === 1) queueMicrotask(() => this.#flush(key, pending));
+    if (pending.calls.push({ item, resolve, reject }) === 1) this.#defer(() => this.#flush(key, pending));
     return promise;
   }
 
   #flush(key: string, pending: Pending<Item, Result>): void {
-    while (pending.calls.length > 0 && pending.inFlight < IN_FLIGHT_MAX)
+    while (pending.calls.length > 0 && pending.inFlight < this.#inFlightMax)
       void this.#run(key, pending, pending.calls.splice(0, this.#itemsMax));
     if (pending.inFlight === 0 && this.#pending.get(key) === pending) this.#pending.delete(key);
   }
@@ -46,6 +60,7 @@ export class Batcher<Item, Result> {
       for (const { reject } of calls) reject(error);
     }
     pending.inFlight--;
-    this.#flush(key, pending);
+    // Below the limit, the waiting calls already have their flush scheduled.
+    if (pending.calls.length === 0 || pending.inFlight + 1 === this.#inFlightMax) this.#flush(key, pending);
   }
 }

@@ -5,6 +5,7 @@ import { refuse, waitAtMost } from "@vitrine/operations";
 import { QUEUE_LIMITS, type SettleAction } from "@vitrine/protocol/types";
 import type { QueueBackend, QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { failedAcknowledgement, invalidReceipt, tooLong } from "../problems.ts";
+import type { Defer } from "./batcher.ts";
 import { Leases } from "./leases.ts";
 import { decodeReceipt } from "./receipt.ts";
 import { Receiver } from "./receiver.ts";
@@ -17,13 +18,16 @@ const CLOSE_MS = 1_000;
 
 export class NativeBackend implements QueueBackend {
   readonly #engine: Engine;
+  readonly #defer: Defer;
   readonly #settler: Settler;
   readonly #status: StatusReader;
   readonly #receivers = new Map<string, Receiver>();
 
-  constructor(engine: Engine) {
+  /** By default, the requests of all sockets that one turn of the event loop reads are sent together. */
+  constructor(engine: Engine, defer: Defer = setImmediate) {
+    this.#defer = defer;
     this.#engine = engine;
-    this.#settler = new Settler(engine);
+    this.#settler = new Settler(engine, defer);
     this.#status = new StatusReader(engine);
   }
 
@@ -34,7 +38,7 @@ export class NativeBackend implements QueueBackend {
     if (receiver === undefined) {
       if (this.#receivers.size >= RECEIVERS_MAX)
         for (const [queue, { isIdle }] of this.#receivers) if (isIdle) this.#receivers.delete(queue);
-      receiver = new Receiver(this.#engine, this.#settler, target);
+      receiver = new Receiver(this.#engine, this.#settler, target, this.#defer);
       this.#receivers.set(target.queue, receiver);
     }
     return receiver.receive(target, options);

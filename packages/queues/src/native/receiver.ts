@@ -6,11 +6,13 @@ import { refuse, waitAtMost } from "@vitrine/operations";
 import type { QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { workerBusy } from "../problems.ts";
 import { StaleTargetError } from "../targets.ts";
+import type { Defer } from "./batcher.ts";
 import { JobSource } from "./job-source.ts";
 import { unavailable } from "./leader-call.ts";
 import { type Acquired, Leases, type PartitionError, RECEIVE_BYTES_MAX } from "./leases.ts";
 import { LongPolls } from "./long-polls.ts";
 import type { Settler } from "./settler.ts";
+import { SharedReceives } from "./shared-receives.ts";
 
 /** After this long without a response, a receive continues with the next leader. */
 const OVERDUE_MS = 1_000;
@@ -22,14 +24,16 @@ export class Receiver {
   readonly #engine: Engine;
   readonly #source: JobSource;
   readonly #leases: Leases;
+  readonly #shared: SharedReceives;
   readonly #polls: LongPolls;
   /** The latest overdue request of each leader, until it ends. */
   readonly #overdue = new Map<NodeId, Promise<Acquired>>();
 
-  constructor(engine: Engine, settler: Settler, target: QueueTarget) {
+  constructor(engine: Engine, settler: Settler, target: QueueTarget, defer: Defer) {
     this.#engine = engine;
     this.#source = new JobSource(engine, target);
     this.#leases = new Leases(engine, settler, target.queue);
+    this.#shared = new SharedReceives((options) => this.#acquire(options), defer);
     this.#polls = new LongPolls(engine, this.#source, this.#leases);
   }
 
@@ -45,7 +49,7 @@ export class Receiver {
       throw new StaleTargetError();
     const isLongPoll = options.waitMs >= LONG_POLL_MIN_MS;
     // A long poll does not overtake those that are already waiting.
-    let jobs = isLongPoll && !this.#polls.isEmpty ? [] : await this.#acquire(options, isLongPoll);
+    let jobs = isLongPoll && !this.#polls.isEmpty ? [] : await this.#shared.acquire(options);
     const leftMs = deadline - performance.now();
     if (jobs.length === 0 && leftMs > 0 && !options.signal.aborted) jobs = await this.#polls.wait(options, leftMs);
     if (!options.signal.aborted) return this.#isolate(jobs, options);
@@ -67,7 +71,8 @@ export class Receiver {
     return refuse(workerBusy(this.#source.target.queue, running));
   }
 
-  async #acquire(options: ReceiveOptions, isLongPoll: boolean): Promise<readonly ReceivedJob[]> {
+  async #acquire(options: ReceiveOptions): Promise<readonly ReceivedJob[]> {
+    const isLongPoll = options.waitMs >= LONG_POLL_MIN_MS;
     const { signal } = options;
     const backoff = new Backoff({ timeoutMs: RETRY_MS, backoffMs: 10, signal, wakeOn: this.#engine });
     for (;;) {

@@ -16,7 +16,7 @@ import {
   tagJson,
 } from "@vitrine/protocol/types";
 import { settleProblem } from "../problems.ts";
-import { Batcher } from "./batcher.ts";
+import { Batcher, type Defer } from "./batcher.ts";
 import {
   callLeader,
   currentTopics,
@@ -60,10 +60,11 @@ const OVERLOADED = httpProblem({
 
 export class Settler {
   readonly #engine: Engine;
-  readonly #batcher = new Batcher<Attempt, Outcome>(QUEUE_LIMITS.recordsMax, (attempts) => this.#send(attempts));
+  readonly #batcher: Batcher<Attempt, Outcome>;
   readonly #pending = new Set<Promise<Settled>>();
 
-  constructor(engine: Engine) {
+  constructor(engine: Engine, defer: Defer = setImmediate) {
+    this.#batcher = new Batcher(QUEUE_LIMITS.recordsMax, (attempts) => this.#send(attempts), { defer });
     this.#engine = engine;
   }
 
