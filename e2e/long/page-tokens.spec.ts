@@ -22,7 +22,7 @@ test.beforeAll(async () => {
   site = `http://localhost:${port}`;
   cluster = await startCluster({ secure: true, args: ["--brokers", "1", "--allow-origin", site] });
   shop = await cluster.createUser("shop", { role: "operator" });
-  await cluster.fetch("/topics/activity", { method: "PUT" });
+  for (const topic of ["activity", "inbox"]) await cluster.fetch(`/topics/${topic}`, { method: "PUT" });
   const env = {
     B: cluster.url,
     PORT: String(port),
@@ -109,6 +109,28 @@ test("the example page produces and consumes with the tokens of its backend", as
   for (let renewal = 0; renewal < 3; renewal++) await page.waitForResponse(`${site}/token`);
   await page.getByRole("button", { name: "Lamp" }).click();
   await expect(page.getByRole("status")).toHaveText("Product views since you arrived: 1");
+});
+
+test("each visitor of the inbox has its own channel, over WebSocket and SSE", async ({ page, browser }) => {
+  const other = await browser.newPage({ ignoreHTTPSErrors: true, colorScheme: "dark" });
+  await other.routeWebSocket(/./, (socket) => socket.close());
+  const visitors = [page, other];
+  for (const [at, visitor] of visitors.entries()) {
+    await visitor.goto(`${site}/inbox.html`);
+    const key = await visitor.getByText(/^visitor-/).textContent();
+    await cluster.json(`/topics/inbox/values?key=${key}`, { method: "POST", body: `Order ${at} has shipped` });
+  }
+  for (const [at, visitor] of visitors.entries()) {
+    await visitor.getByRole("button", { name: "Notify me" }).click();
+    await expect(visitor.getByRole("listitem")).toHaveText([/^A reminder/, new RegExp(`^Order ${at}`)]);
+    await visitor.getByRole("button", { name: "Try to write" }).click();
+    await expect(visitor.getByRole("alert")).toContainText('cannot write the key "someone-else"');
+  }
+  await page.getByRole("button", { name: "Try to read" }).click();
+  await expect(page.getByRole("alert")).toContainText('cannot read the key "someone-else"');
+  await page.reload();
+  await expect(page.getByRole("listitem")).toHaveText([/^A reminder/, /^Order 0/]);
+  await other.close();
 });
 
 for (const transport of ["websocket", "sse"])

@@ -55,6 +55,10 @@ test("a new user is denied, the denial names the missing ACL, and adding it allo
     "orders",
   ]);
   expect(vitrine("produce orders", { ...billing, VITRINE_TOKEN: token }, "a\n").status).toBe(1);
+  const pageToken = vitrine("tokens page orders --operation write --key ann --key-prefix ann/", billing).stdout.trim();
+  expect(JSON.parse(Buffer.from(/^vitrine_page_(.*)\./.exec(pageToken)![1]!, "base64url").toString())).toMatchObject({
+    keyLimit: { keys: ["ann"], prefixes: ["ann/"] },
+  });
 
   expect(json<AclRow[]>("acls delete billing --prefixed --topic ord --operation write,create")).toHaveLength(2);
   expect(vitrine("users delete billing").status).toBe(0);

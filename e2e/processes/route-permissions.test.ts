@@ -9,7 +9,14 @@ import { type ActionList, CLIENT_FRAMES, WS_BEARER_PREFIX, WS_SUBPROTOCOL } from
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type RunningCluster, startCluster, type UserClient } from "../fixtures/cluster.ts";
 import { LiveClient, upgradeStatus } from "../fixtures/live-client.ts";
-import { CHANGES, FOR_PAGES, NOT_ADMINISTRATIVE, NOT_EXERCISED, SECRET } from "../fixtures/route-expectations.ts";
+import {
+  CHANGES,
+  FOR_KEY_LIMITS,
+  FOR_PAGES,
+  NOT_ADMINISTRATIVE,
+  NOT_EXERCISED,
+  SECRET,
+} from "../fixtures/route-expectations.ts";
 
 interface Route {
   readonly method: string;
@@ -146,8 +153,12 @@ async function mapRoutes<Item, Result>(items: readonly Item[], run: (item: Item)
 }
 
 /** The list is checked before the scope, so a token for an unused topic tests it without side effects. */
-async function pageToken(): Promise<{ authorization: string }> {
-  const created = await send(admin, "POST", "/page-tokens", { topics: ["unused"], operations: ["READ", "WRITE"] });
+async function pageToken(limit = {}): Promise<{ authorization: string }> {
+  const created = await send(admin, "POST", "/page-tokens", {
+    topics: ["unused"],
+    operations: ["READ", "WRITE"],
+    ...limit,
+  });
   return { authorization: `Bearer ${(JSON.parse(created) as { token: string }).token}` };
 }
 
@@ -177,8 +188,11 @@ describe.each(SERVERS)("$name", ({ name: server, open }) => {
     expect(served.flat()).toEqual([]);
   });
 
-  test("HS1 HS3 exactly the listed routes accept a page token, also through the gateway", async () => {
-    const headers = await pageToken();
+  test.each([
+    ["page token", {}, FOR_PAGES],
+    ["key-limited token", { keys: ["ann"] }, FOR_KEY_LIMITS],
+  ])("HS1 HS3 HS9 exactly the listed routes accept a %s, also through the gateway", async (_kind, limit, listed) => {
+    const headers = await pageToken(limit);
     const proxy = PROXIES.get(server);
     // A response to HEAD does not say why it is a 403.
     const routes = routesOf(server).filter(({ method, config }) => method !== "HEAD" && config.permission !== "public");
@@ -188,7 +202,7 @@ describe.each(SERVERS)("$name", ({ name: server, open }) => {
         const path = pathOf(route).replace("connect/connectors", "schema_registry/schemas/ids/1");
         const response = await fetch(base + path, { method: route.method, headers });
         const isRejected = (await response.text()).includes("a page token cannot use") && response.status === 403;
-        if (isRejected === FOR_PAGES.includes(nameOf(route))) return `${nameOf(route)} at ${base}: ${response.status}`;
+        if (isRejected === listed.includes(nameOf(route))) return `${nameOf(route)} at ${base}: ${response.status}`;
       }
       return [];
     });

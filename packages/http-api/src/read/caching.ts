@@ -23,7 +23,9 @@ export function cacheHeaders(
   const part = result.parts[0];
   const named = options.start.from === "cursor" && options.until !== null && result.parts.length === 1;
   // Closed: everything up to `until` is below what readers may see, so it will not grow.
-  if (!named || part === undefined || options.until! > part.end) {
+  const isOpen = !named || part === undefined || options.until! > part.end;
+  // A browser's cache would mix the results of tokens with different keys.
+  if (isOpen || reply.request.identity.keyLimit !== undefined) {
     reply.header("cache-control", "no-store");
     return false;
   }
