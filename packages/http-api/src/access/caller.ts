@@ -59,11 +59,11 @@ export function bindCallers(
       ? { principal: NODE_PRINCIPAL }
       : { principal: request.principal, visibility: aclVisibility(request.identity, cache) };
   // TL12: only a process that has the cluster's ACLs can authorize one user's read of what another's request fetched.
-  const tailsOf = ({ principal, permissions }: Identity): CallerTails => ({
+  const tailsOf = (identity: Identity): CallerTails => ({
     all: tails,
-    permissions,
-    scope: hasAcls ? "" : (principal.loginId ?? principalText(principal)),
-    engine: hasAcls ? cluster.internal : cluster.engineFor({ principal }),
+    identity,
+    scope: hasAcls ? "" : (identity.principal.loginId ?? principalText(identity.principal)),
+    engine: hasAcls ? cluster.internal : cluster.engineFor({ principal: identity.principal }),
   });
   lazy("engine", (request) => cluster.engineFor({ ...callerOf(request), actor: actorOf(request) }));
   lazy("admin", ({ engine }) => new Admin(engine));

@@ -72,7 +72,7 @@ export async function readForCaller(
 ): Promise<ReadResult> {
   const { engine } = context;
   const options = { ...given, keys: selectKeys(context.keyLimit, given.filter) };
-  if (options.waitMs === 0 || options.until !== null) return readRecords(engine, topic, options, signal);
+  if (options.waitMs === 0) return readRecords(engine, topic, options, signal);
   const { partitions, isolation, filter } = options;
   const ready = new Latch();
   const wake = () => ready.open();
@@ -80,9 +80,15 @@ export async function readForCaller(
   const member = new TailMember(context, { topic: topic.name, partitions, isolation, filter }, owner);
   signal.addEventListener("abort", wake);
   try {
-    if ((await member.attach(topic, options.start)) === null) return await readRecords(engine, topic, options, signal);
+    if (options.until !== null || (await member.attach(topic, options.start)) === null) {
+      member.takePrivateSlot();
+      return await readRecords(engine, topic, options, signal);
+    }
     const read = new ClosedRead(engine, topic, options, member.positions(), signal);
-    if (!(await read.runShared(member, ready))) await read.run();
+    if (!(await read.runShared(member, ready))) {
+      member.takePrivateSlot();
+      await read.run();
+    }
     return { ...read.result(), gaps: [] };
   } finally {
     signal.removeEventListener("abort", wake);

@@ -1,5 +1,6 @@
 /** Delivers a tail to a streamed response, from the delivery queue, and as fast as the socket takes it. */
 import type { TailEvent } from "@vitrine/kafka-client";
+import { ProblemError } from "@vitrine/operations";
 import type { StreamReply } from "../http/stream-reply.ts";
 import type { RecordDecoder } from "../schemas/decoded-records.ts";
 import { runSoon } from "../shared-tail/delivery-queue.ts";
@@ -44,7 +45,9 @@ export class StreamPump {
       if (!this.#isWaiting) this.#writeAvailable();
       if (this.#tail.isClosed) this.#ended.resolve();
     } catch (error) {
-      this.#fail(error);
+      if (!(error instanceof ProblemError)) return this.#fail(error);
+      this.#out.onRevoked(error.problem);
+      this.#tail.close();
     }
   };
 

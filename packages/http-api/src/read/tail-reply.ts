@@ -183,7 +183,7 @@ export async function followValues(
 
 async function open(context: RequestContext, { name: topic }: TopicInfo, options: ReadOptions): Promise<TailReader> {
   const { whole, partitions, isolation, filter, start } = options;
-  const terms = { topic, isolation, filter, fetchBytes: FETCH_BYTES, ...(!whole && { partitions }) };
+  const terms = { topic, isolation, filter, fetchBytes: FETCH_BYTES, isLimited: true, ...(!whole && { partitions }) };
   return (await TailReader.open(context, terms, start)).reader;
 }
 

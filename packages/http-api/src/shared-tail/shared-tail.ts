@@ -105,7 +105,10 @@ export class SharedTail {
     feed.isAdmitting = true;
     if (!(await feed.reach(latest, stepDeadlineMs()))) return;
 
-    for (const [partition, { offset }] of earliest) feed.state.buffers.get(partition)?.dropBefore(offset);
+    for (const [partition, { offset: logStart }] of earliest) {
+      const buffer = feed.state.buffers.get(partition);
+      buffer?.updateLog({ ...buffer.log!, logStart });
+    }
     const tryAttach = ({ request, resolve, positions }: Waiting & { readonly positions: Positions }) => {
       const cursor = feed.state.attach(request, positions);
       if (cursor !== null) resolve({ cursor, bounds });

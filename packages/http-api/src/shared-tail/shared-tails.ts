@@ -1,17 +1,25 @@
 /** The shared tails of a server, and the limit on their memory. */
 import type { ContainedErrors } from "@vitrine/core";
 import type { TailOptions } from "@vitrine/kafka-client";
+import { SharedLimit } from "../access/shared-limit.ts";
 import { SharedTail } from "./shared-tail.ts";
 import type { PartitionBuffer } from "./state/partition-buffer.ts";
 import type { SharedRecord } from "./state/shared-record.ts";
 import type { FeedHost } from "./tail-feed.ts";
 
-const LIMITS = { partitionBytes: 8 * 1024 * 1024, totalBytes: 64 * 1024 * 1024, rejoinBackoffMs: 1_000 };
+const LIMITS = {
+  partitionBytes: 8 * 1024 * 1024,
+  totalBytes: 64 * 1024 * 1024,
+  rejoinBackoffMs: 1_000,
+  privateStreamsMax: 2_000,
+};
 
 export class SharedTails implements FeedHost {
   readonly partitionBytes: number;
   /** How long a reader that was not admitted waits before it tries again. */
   readonly rejoinBackoffMs: number;
+  /** HTTP tails and long polls that fetch for themselves, and so may each hold several responses (TL14). */
+  readonly privateStreams: SharedLimit;
   /** How often a reader had to leave a shared tail for its own consumer. */
   fallbacks = 0;
   readonly #totalBytes: number;
@@ -21,7 +29,16 @@ export class SharedTails implements FeedHost {
   /** An upper bound of `sizeBytes`, which is too slow to compute for every fetch. */
   #reservedBytes = 0;
 
-  constructor(context: { readonly closing: AbortSignal; readonly errors: ContainedErrors }, limits = LIMITS) {
+  constructor(
+    context: { readonly closing: AbortSignal; readonly errors: ContainedErrors },
+    given: Partial<typeof LIMITS> = {},
+  ) {
+    const limits = { ...LIMITS, ...given };
+    this.privateStreams = new SharedLimit(limits.privateStreamsMax, {
+      slug: "too-many-tails",
+      title: "Too many tails",
+      detail: `${limits.privateStreamsMax} tails and long polls are already reading the log separately; retry later`,
+    });
     this.partitionBytes = limits.partitionBytes;
     this.rejoinBackoffMs = limits.rejoinBackoffMs;
     this.#totalBytes = limits.totalBytes;

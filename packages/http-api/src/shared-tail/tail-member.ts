@@ -11,7 +11,7 @@ import type { Positions, SharedCursor } from "./state/tail-state.ts";
 
 export interface CallerTails {
   readonly all: SharedTails;
-  readonly permissions: Identity["permissions"];
+  readonly identity: Pick<Identity, "principal" | "permissions">;
   /** Callers with the same scope share a feed, which fetches with the engine of one of them (TL12). */
   readonly scope: string;
   readonly engine: Engine;
@@ -45,6 +45,7 @@ export class TailMember {
   readonly #owner: MemberOwner;
   readonly #tail: SharedTail;
   #cursor: SharedCursor | null = null;
+  #releaseSlot: (() => void) | null = null;
   /** What `#isAllowed` was last checked with. */
   #permissionsVersion: object | null = null;
   #metadataVersion = -1;
@@ -96,6 +97,7 @@ export class TailMember {
       onReady: this.#owner.notify,
     });
     if (admission === null) return null;
+    this.#freeSlot();
     this.#cursor = admission.cursor;
     this.#permissionsVersion = null;
     if (!this.#isOpen()) this.detach();
@@ -105,7 +107,7 @@ export class TailMember {
   /** After null, check `isAttached`. */
   take(): TailEvent | null {
     if (!this.isAttached) return null;
-    const { version } = this.#context.tails.permissions;
+    const { version } = this.#context.tails.identity.permissions;
     const { metadataVersion, state } = this.#tail.feed!;
     if (version !== this.#permissionsVersion || metadataVersion !== this.#metadataVersion) {
       this.#permissionsVersion = version;
@@ -129,9 +131,21 @@ export class TailMember {
     this.#cursor?.state.detach(this.#cursor);
   }
 
+  /** Counts the reader as a private stream until it attaches or closes. Throws a 503 at the limit (TL14). */
+  takePrivateSlot(): void {
+    const { all, identity } = this.#context.tails;
+    this.#releaseSlot ??= all.privateStreams.take(identity.principal);
+  }
+
   close(): void {
+    this.#freeSlot();
     this.detach();
     this.#tail.leave(this.#owner);
+  }
+
+  #freeSlot(): void {
+    this.#releaseSlot?.();
+    this.#releaseSlot = null;
   }
 
   #isOpen(): boolean {
@@ -142,7 +156,7 @@ export class TailMember {
   #isAllowed(): boolean {
     const { engine, tails } = this.#context;
     const { topic } = this.#options;
-    const mayRead = tails.permissions.allows("READ", "TOPIC", topic) && engine.topic(topic) !== undefined;
+    const mayRead = tails.identity.permissions.allows("READ", "TOPIC", topic) && engine.topic(topic) !== undefined;
     return mayRead && engine.quota("fetch") === null;
   }
 }

@@ -15,7 +15,10 @@ export interface OpenedReader {
   readonly bounds: LogBounds | null;
 }
 
-type ReaderOptions = MemberOptions & Pick<TailOptions, "fetchBytes">;
+interface ReaderOptions extends MemberOptions, Pick<TailOptions, "fetchBytes"> {
+  /** Its own consumer counts against the limit on private streams. */
+  readonly isLimited?: boolean;
+}
 
 export class TailReader {
   /** Called after `poll` returned null, when it may have something new. It must not poll synchronously. */
@@ -70,7 +73,7 @@ export class TailReader {
     return (this.#own ?? this.#member).positions();
   }
 
-  /** The next event, or null. Throws if a seek has failed. */
+  /** The next event, or null. Throws if a seek or a fallback has failed. */
   poll(): TailEvent | null {
     while (!this.#isClosed && !this.#isBusy) {
       if (this.#error !== null) throw this.#error.cause;
@@ -159,6 +162,7 @@ export class TailReader {
     this.#member.detach();
     const bounds = this.#refreshTopic() ? await this.#member.attach(this.#topic, start) : null;
     if (bounds !== null) return bounds;
+    if (this.#options.isLimited === true) this.#member.takePrivateSlot();
     // Given the topic that the positions are in, the tail reports its deletion or recreation.
     this.#own = new RecordTail(this.#context, this.#options, this.#topic);
     await this.#own.seek(start);

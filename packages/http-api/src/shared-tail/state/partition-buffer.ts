@@ -58,6 +58,13 @@ export class PartitionBuffer {
     this.start = from;
   }
 
+  /** A listed log start may be newer than that of the last fetch, so it never decreases. */
+  updateLog(log: LogOffsets): void {
+    const logStart = Math.max(log.logStart, this.log?.logStart ?? 0);
+    this.log = logStart === log.logStart ? log : { ...log, logStart };
+    this.dropBefore(logStart);
+  }
+
   dropBefore(offset: number): void {
     if (offset <= this.start) return;
     this.start = Math.min(offset, this.head.offset);

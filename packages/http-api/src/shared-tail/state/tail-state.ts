@@ -101,7 +101,6 @@ export class TailState {
   append(partition: number, fetched: readonly SharedRecord[], next: Position, log: LogOffsets): void {
     const buffer = this.buffers.get(partition)!;
     const { head, sizeBytes } = buffer;
-    buffer.log = log;
     if (next.offset > head.offset) {
       const records = fetched.filter(({ offset }) => offset >= head.offset);
       buffer.append(records, next);
@@ -111,7 +110,7 @@ export class TailState {
       if (records.length > 0) this.#distribute(partition, head, records);
       if (!this.hasIdleCursor) this.#unreadBytes += buffer.sizeBytes - sizeBytes;
     }
-    buffer.dropBefore(log.logStart);
+    buffer.updateLog(log);
     if (buffer.head.offset < log.end) this.#lagging.add(partition);
     else if (this.#lagging.delete(partition))
       for (const cursor of this.#awaitingEnd)

@@ -1,0 +1,123 @@
+/** Real record subscriptions on shared tails, with their frames collected in place of a socket. */
+import { formatCursor, mergeCursor, parseCursor } from "@vitrine/api";
+import type { Cursor, Problem, SubRecordsFrame } from "@vitrine/api";
+import { ContainedErrors } from "@vitrine/core";
+import { sharedCluster } from "@vitrine/engine";
+import { UNRESTRICTED } from "@vitrine/security";
+import { expect, onTestFinished } from "vitest";
+import type { RequestContext } from "../src/options.ts";
+import { SharedTails } from "../src/shared-tail/shared-tails.ts";
+import type { TailContext } from "../src/shared-tail/tail-member.ts";
+import { RecordSubscription } from "../src/subscriptions/record-subscription.ts";
+import { TOPIC, TransactionalEngine } from "./transactional-engine.ts";
+
+export type TailFrame = { readonly next: string } & (
+  | { readonly t: "records"; readonly p: number; readonly r: readonly { o: number; v: number }[] }
+  | { readonly t: "gap"; readonly p: number; readonly from: number; readonly to: number; readonly reason: string }
+  | { readonly t: "caught_up" }
+);
+
+export class TailGateway {
+  readonly engine = new TransactionalEngine();
+  readonly tails: SharedTails;
+  readonly #closing = new AbortController();
+  readonly #acls = { version: {} };
+
+  constructor(partitions: number, limits?: ConstructorParameters<typeof SharedTails>[1]) {
+    const errors = new ContainedErrors({ nowMs: () => 0 });
+    this.engine.create(TOPIC, partitions);
+    this.tails = new SharedTails({ closing: this.#closing.signal, errors }, limits);
+    onTestFinished(() => {
+      this.#closing.abort();
+      expect([...errors.counts].filter(([, count]) => count > 0)).toEqual([]);
+      expect(this.tails).toMatchObject({ sharedReaders: 0, privateReaders: 0, sizeBytes: 0 });
+    });
+  }
+
+  revoke(user: string): void {
+    this.engine.denied.add(user);
+    this.#acls.version = {};
+  }
+
+  contextOf(user: string, keyLimit?: TailContext["keyLimit"]): TailContext {
+    const { engine } = this;
+    const acls = this.#acls;
+    const principal = { type: "User", name: user };
+    const permissions = {
+      ...UNRESTRICTED,
+      allows: () => !engine.denied.has(user),
+      get version() {
+        return acls.version;
+      },
+    };
+    return {
+      engine: sharedCluster(engine).engineFor({ principal }),
+      closing: this.#closing.signal,
+      keyLimit,
+      tails: { all: this.tails, identity: { principal, permissions }, scope: "", engine },
+    };
+  }
+}
+
+export class Subscriber {
+  /** Of all its connections. */
+  readonly frames: TailFrame[] = [];
+  start: Cursor | null = null;
+  cursor: Cursor = new Map();
+  problem: Problem | null = null;
+  subscription!: RecordSubscription;
+  isBlocked = false;
+  messages = 0;
+  readonly #context: TailContext;
+  readonly #options: Partial<SubRecordsFrame>;
+
+  constructor(context: TailContext, options: Partial<SubRecordsFrame> = {}) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  get values(): number[] {
+    return this.frames.flatMap((frame) => (frame.t === "records" ? frame.r.map(({ v }) => v) : []));
+  }
+
+  get isCaughtUp(): boolean {
+    return this.frames.at(-1)?.t === "caught_up";
+  }
+
+  /** Resumes from its cursor, if it has one. */
+  async connect(): Promise<this> {
+    const from = this.start && { from: formatCursor(this.cursor) };
+    const subscription = (this.subscription = new RecordSubscription(
+      { t: "sub", id: 1, topics: [TOPIC], credit: "auto", max_wait_ms: 0, ...this.#options, ...from },
+      {
+        send: (text) => this.#receive(text),
+        blocked: () => this.isBlocked,
+        ended: (_id, problem) => (this.problem = problem),
+      },
+      this.#context as RequestContext,
+    ));
+    const { start } = JSON.parse(await subscription.open()) as { start: string };
+    if (subscription.closed) return this;
+    this.#receiveStart(parseCursor(start)!);
+    subscription.start();
+    return this;
+  }
+
+  #receiveStart(start: Cursor): void {
+    this.start = mergeCursor(start, this.start === null ? new Map() : mergeCursor(zeros(this.cursor), this.start));
+    this.cursor = start;
+  }
+
+  #receive(text: string): void {
+    this.messages++;
+    for (const frame of [JSON.parse(text) as TailFrame | TailFrame[]].flat()) {
+      this.frames.push(frame);
+      this.cursor = mergeCursor(this.cursor, parseCursor(frame.next)!);
+    }
+  }
+}
+
+/** A partition that was added during a connection was read from its beginning. */
+function zeros(cursor: Cursor): Cursor {
+  return new Map(cursor.keys().map((partition) => [partition, { offset: 0, epoch: -1 }]));
+}
