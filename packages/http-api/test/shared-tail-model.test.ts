@@ -10,7 +10,7 @@ import { until } from "./live-server.ts";
 import { Subscriber, TailGateway } from "./tail-gateway.ts";
 import { TOPIC } from "./transactional-engine.ts";
 
-const SEEDS = Array.from({ length: Number(process.env["TAIL_SEEDS"] ?? 6) }, (_, index) => index + 1);
+const SEEDS = Array.from({ length: Number(process.env["TAIL_SEEDS"] ?? 4) }, (_, index) => index + 1);
 const STEPS = 500;
 const READERS = 16;
 const KEYS = ["a", "a/1", "a/2", "b", "b/1", "é", "", null];

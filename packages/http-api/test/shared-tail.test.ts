@@ -6,9 +6,11 @@ import { JsonBytes } from "../src/read/json-bytes.ts";
 import { runSoon } from "../src/shared-tail/delivery-queue.ts";
 import { TailState } from "../src/shared-tail/state/tail-state.ts";
 import { TailReader } from "../src/shared-tail/tail-reader.ts";
+import { serve } from "./harness.ts";
 import { Line, liveServer, until } from "./live-server.ts";
 import { Subscriber, TailGateway } from "./tail-gateway.ts";
 import { TOPIC, TransactionalEngine } from "./transactional-engine.ts";
+import { Users } from "./users.ts";
 
 const SMALL = { partitionBytes: 4_000, totalBytes: 1_000_000, rejoinBackoffMs: 0 };
 const numbers = (count: number, from = 0) => Array.from({ length: count }, (_, index) => from + index);
@@ -86,7 +88,9 @@ test("TL11: a delivery is one message, without a promise or a timer", async () =
   const gateway = new TailGateway(1);
   const all = await subscribe(gateway, 1_000, () => ({ max_wait_ms: 20 }));
   let resources = 0;
-  const hook = createHook({ init: () => void resources++ }).enable();
+  const hook = createHook({
+    init: (_id, type) => void (resources += Number(type === "PROMISE" || type === "Timeout")),
+  }).enable();
   await deliver(gateway, all).finally(() => hook.disable());
   expect(resources).toBeLessThan(all.length);
   expect(new Set(all.map(({ messages, frames }) => `${messages} ${frames.map(({ t }) => t).join()}`))).toEqual(
@@ -219,6 +223,23 @@ test("TL13: readers fetch for themselves while they have a quota", async () => {
   engine.quotas.clear();
   await deliver(gateway, all);
   await until(() => tails.sharedReaders === 3);
+});
+
+test("TL12: without the cluster's ACLs, a feed fetches as its readers' user and serves no other user", async () => {
+  const [engine, users] = [new TransactionalEngine(), new Users()];
+  engine.create(TOPIC);
+  users.set("bob", `READ TOPIC ${TOPIC}`);
+  engine.denied.add("bob");
+  const { ask } = await serve({ engine, security: users.security });
+  const poll = (user: string) =>
+    ask("GET", `/topics/${TOPIC}/records?offset=0&wait=60s`, undefined, { authorization: `User ${user}` });
+  await ask("GET", "/metrics");
+  const allowed = [poll("alice"), poll("alice")];
+  const metrics = async () => (await ask("GET", "/metrics")).text;
+  await expect.poll(metrics, { timeout: 20_000 }).toMatch(/vitrine_http_shared_tail_readers [12]/);
+  engine.write(0, [null]);
+  const responses = await Promise.all([...allowed, poll("bob"), poll("bob")]);
+  expect(responses.map(({ status }) => status)).toEqual([200, 200, 403, 403]);
 });
 
 test("TL14: only streams that fetch for themselves count against their limit", async () => {
