@@ -30,6 +30,9 @@ interface Waiting {
 
 /** For each step of a round. After that, its readers use their own consumers. */
 const STEP_TIMEOUT_MS = 2_000;
+/** A process that is busy with many readers would only get busier if they all started consumers, so they wait longer. */
+const STEP_MS_PER_READER = 20;
+const STEP_TIMEOUT_MS_MAX = 15_000;
 
 export class SharedTail {
   /** Every open reader, whether or not it is attached. */
@@ -94,7 +97,7 @@ export class SharedTail {
     const isolation = this.#isolation;
     const heads = new Map(partitions.map((at) => [at, this.feed?.state.buffers.get(at)?.head.offset ?? 0]));
     const list = (from: "earliest" | "latest") =>
-      startPositions(engine, { topic, partitions, isolation, start: { from }, deadline: stepDeadlineMs() });
+      startPositions(engine, { topic, partitions, isolation, start: { from }, deadline: this.#stepDeadlineMs() });
     const [earliest, latest] = await Promise.all([list("earliest"), list("latest")]);
     const bounds = { earliest, latest };
     if (this.members.size === 0 || !isSameTopic(engine.topic(topic.name), topic)) return;
@@ -103,7 +106,7 @@ export class SharedTail {
     if (wasTruncated || !isSameTopic(this.feed?.topic, topic) || this.#isFarBehind(latest)) this.feed?.stop();
     const feed = this.feed ?? this.#startFeed(engine, topic);
     feed.isAdmitting = true;
-    if (!(await feed.reach(latest, stepDeadlineMs()))) return;
+    if (!(await feed.reach(latest, this.#stepDeadlineMs()))) return;
 
     for (const [partition, { offset: logStart }] of earliest) {
       const buffer = feed.state.buffers.get(partition);
@@ -118,8 +121,12 @@ export class SharedTail {
       .map((waiting) => ({ ...waiting, positions: positionsOf(waiting.request, whole, bounds) }))
       .filter((waiting) => !tryAttach(waiting));
     const wanted = behind.map(({ positions }) => positions);
-    await backfill(feed, wanted, stepDeadlineMs());
+    await backfill(feed, wanted, this.#stepDeadlineMs());
     for (const waiting of behind) tryAttach(waiting);
+  }
+
+  #stepDeadlineMs(): number {
+    return performance.now() + Math.min(STEP_TIMEOUT_MS_MAX, STEP_TIMEOUT_MS + STEP_MS_PER_READER * this.members.size);
   }
 
   #startFeed(engine: Engine, topic: TopicInfo): TailFeed {
@@ -141,10 +148,6 @@ export class SharedTail {
   #checkUse(): void {
     if (this.members.size === 0 && this.feed === null && !this.#isAdmitting) this.#onUnused();
   }
-}
-
-function stepDeadlineMs(): number {
-  return performance.now() + STEP_TIMEOUT_MS;
 }
 
 function positionsOf({ start, partitions }: AdmissionRequest, whole: readonly number[], bounds: LogBounds): Positions {

@@ -36,7 +36,7 @@ interface MemberOwner {
   close(): void;
 }
 
-const START_TIMEOUT_MS = 5_000;
+const START_TIMEOUT_MS = 10_000;
 
 export class TailMember {
   readonly keys: KeySet | null;
