@@ -41,7 +41,9 @@ export class Coordinators<
   readonly #byIndex = new Map<PartitionIndex, CoordinatedPartition<Entry, Decision, Machine>>();
   /** With records that this turn decided. */
   readonly #queued = new Set<CoordinatedPartition<Entry, Decision, Machine>>();
-  /** Asked for in every turn, so it is computed only after something was decided. */
+  /** The one that changed last. A busy group changes it in every turn, which must not scan the others. */
+  #latest: CoordinatedPartition<Entry, Decision, Machine> | null = null;
+  /** The earliest deadline of the others. */
   #earliestMs = Infinity;
   #mustLook = true;
 
@@ -103,11 +105,15 @@ export class Coordinators<
   }
 
   nextDeadlineMs(): number {
+    return Math.min(this.#earliestOfOthersMs(), this.#latest?.nextDeadlineMs() ?? Infinity);
+  }
+
+  #earliestOfOthersMs(): number {
     if (!this.#mustLook) return this.#earliestMs;
     this.#mustLook = false;
     this.#earliestMs = Infinity;
     for (const known of this.#byIndex.values()) {
-      this.#earliestMs = Math.min(this.#earliestMs, known.nextDeadlineMs());
+      if (known !== this.#latest) this.#earliestMs = Math.min(this.#earliestMs, known.nextDeadlineMs());
       // One that loads may set itself a deadline at any time.
       if (!known.isActive) this.#mustLook = true;
     }
@@ -131,7 +137,8 @@ export class Coordinators<
       partition,
       kind: this.#kind,
       onChanged: () => {
-        this.#mustLook = true;
+        this.#mustLook ||= this.#latest !== begun;
+        this.#latest = begun;
         if (begun.hasQueued) this.#queued.add(begun);
       },
       onDecided: (decision) => this.#events.onDecided(begun, decision),
@@ -150,6 +157,7 @@ export class Coordinators<
       known.stop("NOT_COORDINATOR");
       if (this.#byIndex.get(index) === known) this.#byIndex.delete(index);
       this.#queued.delete(known);
+      this.#latest = null;
       this.#mustLook = true;
     });
   }
