@@ -1,5 +1,5 @@
 /** The queue requests: receive, wait, settle and describe. */
-import { QUEUE_LIMITS, QUEUE_TAG, tagJson } from "@vitrine/protocol/types";
+import { jsonTag, QUEUE_LIMITS, QUEUE_TAG, tagJson } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { rowsOf, SHARE_PROPERTIES, summaryOf, TestConsumer, TestQueue } from "./share-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
@@ -66,6 +66,23 @@ test("SH41 a receive collects scattered records, and takes a last attempt alone"
   queue.settle(again[0], RELEASE);
   queue.write([1], { partition: 1 });
   expect(queue.receive(9)).toMatchObject([{ offset: 0, deliveryCount: 3 }]);
+});
+
+test("SH45 a receive applies the settlements that it carries, or nothing if one is invalid", () => {
+  const queue = start();
+  queue.write([3]);
+  const accept = { ...queue.receive()[0], action: ACCEPT };
+  const carry = (...settlements: object[]) => {
+    const unknownTags = [jsonTag(QUEUE_TAG, settlements)];
+    const partitions = [{ partitionIndex: 0, partitionMaxBytes: 0, acknowledgementBatches: [], unknownTags }];
+    return queue.result(queue.send(RECEIVE, { maxRecords: 1, topics: [{ topicId: queue.topicId, partitions }] }));
+  };
+  expect(summaryOf(carry(accept, {}))).toEqual(["INVALID_REQUEST"]);
+  expect(queue.describe()).toMatchObject({ waiting: 2, inFlight: 1 });
+  const response = carry(accept, { ...accept, offset: 9 });
+  expect(summaryOf(response)).toEqual(["1-1 x1"]);
+  expect(tagJson(response, QUEUE_TAG)).toMatchObject([{ results: [{ status: "ok" }, { status: "stale" }] }]);
+  expect(queue.describe()).toMatchObject({ waiting: 1, inFlight: 1 });
 });
 
 test("SH42 a wait acquires nothing, and ends with a new job, an ended delay or its time", () => {

@@ -3,6 +3,7 @@
  * carry these values as JSON in `QUEUE_TAG`. The session epoch is ignored, and locks outlive the connection. Any client
  * can send the tag, so the broker validates it.
  */
+import type { Uuid } from "@vitrine/core";
 import type { ShareTotals } from "./share-state.ts";
 
 export const QUEUE_LIMITS = {
@@ -43,6 +44,16 @@ export interface QueueFetched {
   /** Only after a receive with `isShared`. */
   readonly deliveryCountLimit?: number;
 }
+
+/**
+ * A receive's partitions may have settlements, as in a "settle" request. Its response then has this tag, with the
+ * partitions whose settlements are written. Brokers of earlier releases ignore them, and send no tag.
+ */
+export type CarriedResults = readonly {
+  readonly topicId: Uuid;
+  readonly partitionIndex: number;
+  readonly results: readonly SettleResult[];
+}[];
 
 export type SettleAction =
   | { readonly type: "accept" }

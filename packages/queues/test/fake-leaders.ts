@@ -40,6 +40,8 @@ export class FakeLeaders {
   /** The next acknowledge requests get these errors. */
   readonly settleErrors: ErrorName[] = [];
   acquiredCount = 0;
+  /** False for an earlier release. */
+  appliesCarried = true;
   readonly #listeners = new Set<() => void>();
   #changed = Promise.withResolvers<void>();
 
@@ -122,7 +124,14 @@ export class FakeLeaders {
       row.unknownTags = [jsonTag(QUEUE_TAG, { stateEpoch: 7 })];
       return type === "wait" || offsets.length > 0 ? [row] : [];
     });
-    return newShareFetchResponse({ acquisitionLockTimeoutMs: 30_000, responses: [{ topicId, partitions }] });
+    const response = newShareFetchResponse({ acquisitionLockTimeoutMs: 30_000, responses: [{ topicId, partitions }] });
+    if (!this.appliesCarried) return response;
+    const carried = topics[0]!.partitions.map((row) => {
+      const settlements = (tagJson(row, QUEUE_TAG) ?? []) as Settlement[];
+      this.settlements.push(...settlements);
+      return { topicId, partitionIndex: row.partitionIndex, results: settlements.map(() => ({ status: "ok" })) };
+    });
+    return { ...response, unknownTags: [jsonTag(QUEUE_TAG, carried)] };
   }
 
   #settle({ topics }: ShareAcknowledgeRequest) {

@@ -239,3 +239,13 @@ test("QU15 concurrent acknowledgements share requests, and each has its own resu
   expect(statuses).toEqual([...jobs.map((_, index) => (actionOf(index) === "reject" ? 409 : 200)), 422]);
   expect(cluster.countOf("settle")).toBe(1);
 });
+
+test.each([true, false])("QU20 a receive carries accepts, to a leader that applies them: %s", async (applies) => {
+  const { cluster, backend, receive } = setUp(1);
+  cluster.appliesCarried = applies;
+  cluster.append(0, numbered(3));
+  const accepts = (await receive({ max: 2 })).map(({ receipt }) => ({ receipt, action: "accept" as const }));
+  const [results, jobs] = await Promise.all([backend.acknowledge("jobs", accepts), receive()]);
+  expect([results, valuesOf(jobs)]).toMatchObject([[{ ok: true }, { ok: true }], ["2"]]);
+  expect([actionsOf(cluster), cluster.countOf("settle")]).toEqual([["accept 0", "accept 1"], applies ? 0 : 1]);
+});

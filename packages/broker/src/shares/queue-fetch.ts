@@ -1,5 +1,6 @@
 /** The queue requests "receive" and "wait": ShareFetch without a session (SH41, SH42). */
 import {
+  type CarriedResults,
   jsonTag,
   newShareFetchResponse,
   QUEUE_LIMITS,
@@ -11,6 +12,7 @@ import {
 import type { Reply } from "../ports.ts";
 import { afterWrites, type Outcome } from "./acknowledgements.ts";
 import { Acquisition } from "./acquisition.ts";
+import { settleCarried, type SettleSlot } from "./queue-settle.ts";
 import { queueFetchOf } from "./queue-tag-validation.ts";
 import { noteWorkers } from "./recent-workers.ts";
 import {
@@ -40,15 +42,18 @@ export function queueFetch(asked: ShareRequest, reply: Reply): void {
   if (tag.type === "wait") return wait(asked, body, tag.workers ?? [], reply);
   if (body.maxRecords < 1 || body.maxRecords > QUEUE_LIMITS.recordsMax)
     return reject(`MaxRecords is ${body.maxRecords}; it must be 1 to ${QUEUE_LIMITS.recordsMax}.`);
-  receive(asked, body, tag, reply);
+  const settled = settleCarried(asked, body);
+  if (typeof settled === "string") return reject(settled);
+  receive(asked, tag, settled, reply);
 }
 
 function receive(
   asked: ShareRequest,
-  body: ShareFetchRequest,
   { worker, lockMs, isShared = false }: Extract<QueueFetch, { type: "receive" }>,
+  settled: readonly SettleSlot[],
   reply: Reply,
 ): void {
+  const body = asked.request.body as ShareFetchRequest;
   const acquirer = { type: "lease", leaseId: asked.memberId, worker, lockMs, ...(isShared && { isShared }) } as const;
   const fetch = new WaitingFetch(asked, partitionsOf(body).values(), { acquirer, maxWaitMs: 0 });
   fetch.run(() => {
@@ -61,7 +66,7 @@ function receive(
     const locks = slots.map(({ at, write }): Outcome => ({ at, write, error: null }));
     afterWrites(
       asked.parts,
-      locks,
+      [...locks, ...settled],
       () => {
         const rows = slots.map((slot, index) => {
           const fetched = { stateEpoch: slot.stateEpoch, ...(locks[index]!.error && { isUnconfirmed: true }) };
@@ -70,7 +75,12 @@ function receive(
           if (slot.ranges.length > 0) row.unknownTags = [fetchedTag({ ...fetched, ...limit })];
           return [slot.at, row] as const;
         });
-        reply(fetch.responseOf(rows));
+        const response = fetch.responseOf(rows);
+        const written: CarriedResults = settled.flatMap(({ at, error, results }) =>
+          error === null && results !== null ? [{ ...at, results }] : [],
+        );
+        if (written.length > 0) response.unknownTags = [jsonTag(QUEUE_TAG, written)];
+        reply(response);
       },
       LOCK_WRITE_WAIT_MS,
     );

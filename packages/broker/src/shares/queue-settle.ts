@@ -12,7 +12,7 @@ import {
 import type { Reply } from "../ports.ts";
 import { afterWrites, type Outcome } from "./acknowledgements.ts";
 import { nowOf } from "./hosted-share.ts";
-import { isSettleRequest, settlementsOf } from "./queue-tag-validation.ts";
+import { hasQueueTag, isSettleRequest, settlementsOf } from "./queue-tag-validation.ts";
 import {
   errorFields,
   invalidRequest,
@@ -28,14 +28,17 @@ import {
 import { keyOfPartition } from "./share-sessions.ts";
 import { settledEndOffset } from "./start-offset.ts";
 
-interface SettleSlot extends ShareSlot, Outcome {
+type Body = Pick<ShareAcknowledgeRequest, "topics">;
+
+export interface SettleSlot extends ShareSlot, Outcome {
   readonly settlements: readonly Settlement[];
   results: readonly SettleResult[] | null;
 }
 
 export function queueSettle(asked: ShareRequest, reply: Reply): void {
   const { parts, groupId } = asked;
-  const slots = slotsOf(asked.request.body as ShareAcknowledgeRequest);
+  const body = asked.request.body as ShareAcknowledgeRequest;
+  const slots = isSettleRequest(body) ? slotsOf(body) : 'The queue tag must have the type "settle".';
   if (typeof slots === "string") return reply(newShareAcknowledgeResponse(errorFields(invalidRequest(slots))));
   const respond = () => {
     const rows = slots.map(({ at, error, results }) => {
@@ -58,6 +61,16 @@ export function queueSettle(asked: ShareRequest, reply: Reply): void {
   });
 }
 
+/** Applies the settlements of a receive that need no waiting (SH45). A string says why they are invalid. */
+export function settleCarried(asked: ShareRequest, body: Body): readonly SettleSlot[] | string {
+  const topics = body.topics.map(({ topicId, partitions }) => ({
+    topicId,
+    partitions: partitions.filter(hasQueueTag),
+  }));
+  const slots = slotsOf({ topics });
+  return typeof slots === "string" ? slots : slots.filter((slot) => trySettle(asked, slot));
+}
+
 /** False if the slot must wait. */
 function trySettle(asked: ShareRequest, slot: SettleSlot): boolean {
   const share = openSlot(asked, slot);
@@ -78,8 +91,7 @@ function trySettle(asked: ShareRequest, slot: SettleSlot): boolean {
   return true;
 }
 
-function slotsOf(body: ShareAcknowledgeRequest): readonly SettleSlot[] | string {
-  if (!isSettleRequest(body)) return 'The queue tag must have the type "settle".';
+function slotsOf(body: Body): readonly SettleSlot[] | string {
   const slots = new Map<string, SettleSlot>();
   let countLeft = QUEUE_LIMITS.recordsMax;
   for (const { topicId, partitions } of body.topics)

@@ -45,6 +45,15 @@ export class Batcher<Item, Result> {
     return promise;
   }
 
+  /** Removes up to one batch of calls that were not sent yet. The caller must settle them. */
+  take(key: string, isWanted: (item: Item) => boolean): Call<Item, Result>[] {
+    const calls = this.#pending.get(key)?.calls ?? [];
+    const taken: Call<Item, Result>[] = [];
+    for (const call of calls.splice(0))
+      (taken.length < this.#itemsMax && isWanted(call.item) ? taken : calls).push(call);
+    return taken;
+  }
+
   #flush(key: string, pending: Pending<Item, Result>): void {
     while (pending.calls.length > 0 && pending.inFlight < this.#inFlightMax)
       void this.#run(key, pending, pending.calls.splice(0, this.#itemsMax));

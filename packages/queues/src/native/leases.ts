@@ -18,6 +18,7 @@ import {
 } from "@vitrine/protocol/types";
 import type { ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { acquiredOffsets } from "./acquired-records.ts";
+import { carryAccepts } from "./carried-accepts.ts";
 import { confirmLocks } from "./confirm-locks.ts";
 import { callLeader, errorIn, keyOf, type LeaderError, type SourcePartition } from "./leader-call.ts";
 import { decodeReceipt, encodeReceipt } from "./receipt.ts";
@@ -164,7 +165,14 @@ export class Leases {
       timeoutMs: REQUEST_MS + request.maxWaitMs,
       ...(signal && { signal }),
     };
-    const result = await callLeader(this.#engine, ApiKey.ShareFetch, request, options);
+    const endAccepts = carryAccepts(request, (keys) =>
+      tag.type === "receive" ? this.#settler.takeAccepts(this.#queue, options.node, keys) : [],
+    );
+    const result = await callLeader(this.#engine, ApiKey.ShareFetch, request, options).catch((error: unknown) => {
+      endAccepts(null);
+      throw error;
+    });
+    endAccepts(result.ok ? result.body : null);
     const failure = result.ok ? errorIn(result.body) : { error: result.reason, message: null };
     if (!result.ok || failure !== null)
       return { rows: [], errors: partitions.map((at) => ({ ...failure!, at })), lockMs: 0 };

@@ -11,6 +11,7 @@ import { decodeReceipt } from "./receipt.ts";
 import { Receiver } from "./receiver.ts";
 import { Settler } from "./settler.ts";
 import { StatusReader } from "./status-reader.ts";
+import { turnEnd } from "./turn-end.ts";
 
 /** Beyond this many, the receivers without waiters are discarded. They lose only their position in the rotation. */
 const RECEIVERS_MAX = 1_000;
@@ -18,16 +19,17 @@ const CLOSE_MS = 1_000;
 
 export class NativeBackend implements QueueBackend {
   readonly #engine: Engine;
-  readonly #defer: Defer;
+  readonly #deferReceives: Defer;
   readonly #settler: Settler;
   readonly #status: StatusReader;
   readonly #receivers = new Map<string, Receiver>();
 
   /** By default, the requests of all sockets that one turn of the event loop reads are sent together. */
   constructor(engine: Engine, defer: Defer = setImmediate) {
-    this.#defer = defer;
+    const { receives, settlements } = turnEnd(defer);
+    this.#deferReceives = receives;
     this.#engine = engine;
-    this.#settler = new Settler(engine, defer);
+    this.#settler = new Settler(engine, settlements);
     this.#status = new StatusReader(engine);
   }
 
@@ -38,7 +40,7 @@ export class NativeBackend implements QueueBackend {
     if (receiver === undefined) {
       if (this.#receivers.size >= RECEIVERS_MAX)
         for (const [queue, { isIdle }] of this.#receivers) if (isIdle) this.#receivers.delete(queue);
-      receiver = new Receiver(this.#engine, this.#settler, target, this.#defer);
+      receiver = new Receiver(this.#engine, this.#settler, target, this.#deferReceives);
       this.#receivers.set(target.queue, receiver);
     }
     return receiver.receive(target, options);

@@ -17,6 +17,7 @@ import {
 } from "@vitrine/protocol/types";
 import { settleProblem } from "../problems.ts";
 import { Batcher, type Defer } from "./batcher.ts";
+import type { CarriedAccept } from "./carried-accepts.ts";
 import {
   callLeader,
   currentTopics,
@@ -44,6 +45,7 @@ interface Attempt {
   readonly receipt: Receipt;
   readonly action: SettleAction;
   readonly backoff: Backoff;
+  readonly mayBeCarried: boolean;
 }
 
 type Outcome = SettleResult | LeaderError;
@@ -60,11 +62,14 @@ const OVERLOADED = httpProblem({
 
 export class Settler {
   readonly #engine: Engine;
-  readonly #batcher: Batcher<Attempt, Outcome>;
+  /** Null: a receive carried the attempt, and did not confirm it. */
+  readonly #batcher: Batcher<Attempt, Outcome | null>;
   readonly #pending = new Set<Promise<Settled>>();
 
   constructor(engine: Engine, defer: Defer = setImmediate) {
-    this.#batcher = new Batcher(QUEUE_LIMITS.recordsMax, (attempts) => this.#send(attempts), { defer });
+    this.#batcher = new Batcher<Attempt, Outcome | null>(QUEUE_LIMITS.recordsMax, (attempts) => this.#send(attempts), {
+      defer,
+    });
     this.#engine = engine;
   }
 
@@ -74,6 +79,14 @@ export class Settler {
     const settled = this.#retry(queue, receipt, action).finally(() => this.#pending.delete(settled));
     this.#pending.add(settled);
     return settled;
+  }
+
+  /** Hands over the unsent accepts of these partitions to a receive (QU20). */
+  takeAccepts(queue: string, node: NodeId, partitions: ReadonlyMap<string, unknown>): CarriedAccept[] {
+    const keyOfAttempt = ({ receipt }: Attempt) => keyOf(receipt.topicId, receipt.partition);
+    return this.#batcher
+      .take(`${node} ${queue}`, (attempt) => attempt.mayBeCarried && partitions.has(keyOfAttempt(attempt)))
+      .map(({ item, resolve }) => ({ partitionKey: keyOfAttempt(item), settlement: settlementOf(item), resolve }));
   }
 
   /** Resolves when the settlements that are in progress now have ended. */
@@ -87,12 +100,17 @@ export class Settler {
     const backoff = new Backoff({ timeoutMs: SETTLE_MS, backoffMs: 10, backoffMaxMs: 250, wakeOn: engine });
     const exists = () => engine.topicById(topicId)?.partitions[partition] !== undefined;
     let mayBeApplied = false;
-    for (;;) {
+    for (let mayBeCarried = action.type === "accept"; ; mayBeCarried = false) {
       if (!exists() && !(await untilMetadata(engine, exists, performance.now() + FRESHNESS_MS)))
         return { problem: settleProblem("stale", null), status: "stale" };
       const topic = engine.topicById(topicId)?.name ?? "";
       const node = this.#leaderOf(receipt);
-      const outcome = await this.#batcher.submit(`${node} ${queue}`, { queue, node, receipt, action, backoff });
+      const attempt = { queue, node, receipt, action, backoff, mayBeCarried };
+      const outcome = await this.#batcher.submit(`${node} ${queue}`, attempt);
+      if (outcome === null) {
+        mayBeApplied = true;
+        continue;
+      }
       if ("status" in outcome) {
         if (outcome.status !== "ok")
           return { problem: settleProblem(outcome.status, { topic, partition, offset }), status: outcome.status };

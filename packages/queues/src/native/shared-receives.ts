@@ -12,7 +12,6 @@ type Acquire = (options: ReceiveOptions) => Promise<Jobs>;
 export class SharedReceives {
   readonly #acquire: Acquire;
   readonly #batcher: Batcher<ReceiveOptions, Jobs | null>;
-  #unsharedCount = 0;
 
   constructor(acquire: Acquire, defer: Defer) {
     this.#acquire = acquire;
@@ -20,12 +19,10 @@ export class SharedReceives {
     this.#batcher = new Batcher(receivesMax, (all) => this.#send(all), { defer, inFlightMax: Infinity });
   }
 
-  /** Even a receive that shares nothing is deferred, so that it follows the settlements of its turn. */
   async acquire(options: ReceiveOptions): Promise<Jobs> {
     const { max, running, waitMs, lockMs, worker } = options;
-    const isShared = max <= SHARED_JOBS_MAX && running === undefined;
-    const key = isShared ? `${waitMs} ${lockMs} ${worker}` : String(this.#unsharedCount++);
-    return (await this.#batcher.submit(key, options)) ?? this.#acquire(options);
+    if (max > SHARED_JOBS_MAX || running !== undefined) return this.#acquire(options);
+    return (await this.#batcher.submit(`${waitMs} ${lockMs} ${worker}`, options)) ?? this.#acquire(options);
   }
 
   /** Null for a receive that got none of the jobs: a byte limit or a last attempt may have ended the acquisition. */
