@@ -24,7 +24,8 @@ export async function buildForPages(outDir: string): Promise<readonly string[]> 
       external: ["react"],
       transform: { target: BUILD_TARGET },
     });
-    const { output } = await bundle.write({ file: join(outDir, `${name}.js`), format: "esm", minify: true });
+    const file = join(outDir, `${name}.js`);
+    const { output } = await bundle.write({ file, format: "esm", minify: true, comments: { annotation: false } });
     files.push(...output[0].moduleIds);
     await bundle.close();
   }

@@ -58,7 +58,7 @@ export function openCluster(address: string | undefined, { token }: ConnectOptio
         {
           records: given(onRecords),
           failed: onError,
-          ...(onGap === undefined ? {} : { gap: onGap }),
+          ...definedFields({ gap: onGap }),
           ...(onAssigned === undefined ? {} : { assigned: ({ partitions }) => onAssigned(partitions) }),
         },
       );

@@ -4,7 +4,14 @@
  *
  * idle -> connecting -> live -> waiting -> connecting ...; `refused` until `retryNow`, `stopped` until `start`.
  */
-import { type ClientFrame, CLOSE, isReconnectable, type ServerFrame } from "@vitrine/api";
+import {
+  type ClientFrame,
+  CLOSE_HELLO_TIMEOUT,
+  CLOSE_SHUTDOWN,
+  CLOSE_UNAUTHENTICATED,
+  isReconnectable,
+  type ServerFrame,
+} from "@vitrine/api";
 import { Backoff } from "./backoff.ts";
 import type { LiveSocketOptions, LiveStatus } from "./live-types.ts";
 import { openSse } from "./sse-transport.ts";
@@ -146,7 +153,7 @@ export class LiveConnection {
     if (tokens === undefined) return this.#open(gateway, kind);
     tokens.get().then(
       (token) => drops === this.#drops && this.#open(gateway, kind, token),
-      (error: Error) => drops === this.#drops && this.#lost(CLOSE.unauthenticated, error.message),
+      (error: Error) => drops === this.#drops && this.#lost(CLOSE_UNAUTHENTICATED, error.message),
     );
   }
 
@@ -190,16 +197,16 @@ export class LiveConnection {
   #lost(code: number, reason: string): void {
     const { transport } = this.#status;
     // Our servers have codes of their own; with all others somebody on the way ended it, or nobody is there.
-    if (!this.#welcomed && transport !== null && code < CLOSE.shutdown) this.#choice.failed(transport);
+    if (!this.#welcomed && transport !== null && code < CLOSE_SHUTDOWN) this.#choice.failed(transport);
     const { tokens } = this.#options;
-    const needsToken = code === CLOSE.unauthenticated && tokens?.isRenewable === true;
+    const needsToken = code === CLOSE_UNAUTHENTICATED && tokens?.isRenewable === true;
     if (needsToken) tokens.rejected(this.#token);
     // A token that expires on an open connection is routine, unless it cannot be replaced.
     const unauthorized = needsToken && !this.#welcomed && { isUnauthorized: true };
     this.#drop();
     const attempt = this.#status.attempt + 1;
     // This client always sends hello, so a timeout means a suspended page or an overloaded server.
-    if (!needsToken && !isReconnectable(code) && code !== CLOSE.helloTimeout) {
+    if (!needsToken && !isReconnectable(code) && code !== CLOSE_HELLO_TIMEOUT) {
       this.#set({ state: "refused", attempt, reason, retryInMs: null, transport: null });
       return;
     }

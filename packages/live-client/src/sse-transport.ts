@@ -5,7 +5,7 @@
  */
 import {
   type ClientFrame,
-  CLOSE,
+  CLOSE_UNAUTHENTICATED,
   httpProblem,
   type Problem,
   type SubId,
@@ -251,7 +251,7 @@ class SseTransport implements Transport {
     this.close();
     const isRejected = this.#token !== undefined && (error as Partial<ProblemError>).problem?.status === 401;
     this.#events.closed(
-      isRejected ? CLOSE.unauthenticated : 1006,
+      isRejected ? CLOSE_UNAUTHENTICATED : 1006,
       error instanceof Error ? error.message : String(error),
     );
   }

@@ -33,17 +33,22 @@ export const PRODUCE_LIMITS = {
   seq: 32_766,
 } as const;
 
+/** The codes that the client compares, so that a page does not load the whole table. */
+export const CLOSE_SHUTDOWN = 4000;
+export const CLOSE_UNAUTHENTICATED = 4401;
+export const CLOSE_HELLO_TIMEOUT = 4408;
+
 /** 4000-4099: connect again with jitter. Others are final until the user acts. */
 export const CLOSE = {
-  shutdown: 4000,
+  shutdown: CLOSE_SHUTDOWN,
   idle: 4001,
   pongMissed: 4008,
   metadataChange: 4010,
   identityChange: 4011,
   malformed: 4400,
-  unauthenticated: 4401,
+  unauthenticated: CLOSE_UNAUTHENTICATED,
   forbidden: 4403,
-  helloTimeout: 4408,
+  helloTimeout: CLOSE_HELLO_TIMEOUT,
   duplicateId: 4409,
   frameTooLarge: 4413,
   version: 4426,
@@ -52,5 +57,5 @@ export const CLOSE = {
 
 /** Whether to connect again after a close code by oneself: network losses (1006) and 4000-4099. */
 export function isReconnectable(code: number): boolean {
-  return code < 4000 || code < 4100;
+  return code < 4100;
 }
