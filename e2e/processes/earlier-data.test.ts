@@ -3,6 +3,7 @@
  * the same content: one after a clean shutdown and one after `kill -9`. 2026-11-26 is commit fb089a0; 2026-12-25 is
  * commit 4804077c. 2026-12-27 has only a queue, in the first format of share state, after a clean shutdown.
  */
+import type { TopicDetail } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { type RunningCluster, waitFor } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";
@@ -20,6 +21,15 @@ async function read(cluster: RunningCluster, topic: string, partition: number, o
   const path = `/topics/${topic}/partitions/${partition}/records?offset=${offset}`;
   const { records } = await cluster.json<Records>(path);
   return records.map((record) => [record.offset, record.key, record.value, record.headers]);
+}
+
+/** A topic's offsets are null while its leader takes more than a second to respond. */
+function topicWithOffsets(cluster: RunningCluster, name: string): Promise<TopicDetail> {
+  const describe = async () => {
+    const topic = await cluster.json<TopicDetail>(`/topics/${name}`);
+    return topic.partitions.every((row) => row.log_start !== null && row.high_watermark !== null) ? topic : null;
+  };
+  return waitFor(describe, { what: `the offsets of ${name}` });
 }
 
 /** Three rounds of two records, keyed, with a header. */
@@ -43,7 +53,7 @@ test.concurrent.each(ENDINGS)("records, configs and group offsets of 2026-11-26,
       [4, "a", "a2", []],
       [5, "b", null, []],
     ]);
-    expect(await cluster.json("/topics/orders")).toMatchObject({
+    expect(await topicWithOffsets(cluster, "orders")).toMatchObject({
       partitions: [
         { log_start: 2, high_watermark: 6 },
         { log_start: 0, high_watermark: 6 },
