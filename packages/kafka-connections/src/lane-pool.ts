@@ -7,6 +7,11 @@ export interface PoolLimits {
   readonly queuedMax: number;
 }
 
+/** A connection that no request needed for a whole interval is closed. Otherwise the pool would stay at its peak. */
+const TRIM_INTERVAL_MS = 30_000;
+/** Never closed: a follower alternates between two, and an open connection reports the end of the peer's process. */
+const CONNECTIONS_MIN = 2;
+
 /**
  * A connection pool for requests that wait on the peer. Responses on one connection arrive in order, so each such
  * request gets its own connection until its response arrives.
@@ -17,6 +22,9 @@ export class LanePool {
   readonly #newLane: (onAnswered: () => void) => PeerLane;
   #lanes: PeerLane[] = [];
   #queue: PeerCall[] = [];
+  /** Since the last trim. Requests take the first idle lane, so surplus lanes stay unused. */
+  readonly #used = new Set<PeerLane>();
+  #trimTimer: NodeJS.Timeout | undefined;
 
   constructor(limits: PoolLimits, timeouts: CallTimeouts, newLane: (onAnswered: () => void) => PeerLane) {
     this.#limits = limits;
@@ -50,7 +58,9 @@ export class LanePool {
         if (this.#lanes.length >= this.#limits.connectionsMax) return;
         lane = this.#newLane(() => this.serve());
         this.#lanes.push(lane);
+        this.#scheduleTrim();
       }
+      this.#used.add(lane);
       const owner = lane;
       const call = this.#queue.shift()!;
       startTimeout(call, this.#timeouts, () => owner.onTimeout(call));
@@ -62,5 +72,24 @@ export class LanePool {
     for (const call of this.#queue.splice(0)) failCall(call, "not-sent");
     for (const lane of this.#lanes) lane.close();
     this.#lanes = [];
+    this.#used.clear();
+    clearTimeout(this.#trimTimer);
+    this.#trimTimer = undefined;
+  }
+
+  #scheduleTrim(): void {
+    if (this.#lanes.length > CONNECTIONS_MIN)
+      this.#trimTimer ??= setTimeout(() => this.#trim(), TRIM_INTERVAL_MS).unref();
+  }
+
+  #trim(): void {
+    // While this node is isolated, the peer must not see a connection close.
+    const isSurplus = (lane: PeerLane) => lane.isIdle && !this.#used.has(lane) && lane.channel?.isSilent !== true;
+    const surplus = new Set(this.#lanes.slice(CONNECTIONS_MIN).filter(isSurplus));
+    this.#lanes = this.#lanes.filter((lane) => !surplus.has(lane));
+    this.#used.clear();
+    this.#trimTimer = undefined;
+    for (const lane of surplus) lane.close();
+    this.#scheduleTrim();
   }
 }
