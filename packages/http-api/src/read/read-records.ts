@@ -251,7 +251,11 @@ class ClosedRead {
         retriable: false,
       });
     const stop = new AbortController();
-    const signal = AbortSignal.any([stop.signal, this.#signal]);
+    const { signal } = stop;
+    // Not `AbortSignal.any`: see `TailGate.signalOf`.
+    const onAbort = () => stop.abort();
+    if (this.#signal.aborted) onAbort();
+    this.#signal.addEventListener("abort", onAbort);
     const unwatch = this.#engine.onMetadata(() => {
       const now = this.#engine.topicById(topic.topicId);
       if (parts.some((part) => now?.partitions[part.partition]?.leader !== topic.partitions[part.partition]?.leader))
@@ -280,6 +284,7 @@ class ClosedRead {
       }),
     );
     unwatch();
+    this.#signal.removeEventListener("abort", onAbort);
     for (const { group, outcome } of answers) {
       if (outcome.ok) for (const chunk of outcome.chunks) await this.#take(chunk);
       else if (!(waitMs > 0 && outcome.reason === "timeout"))

@@ -7,9 +7,14 @@ import { revocationOf } from "../access/revocation.ts";
 import { SharedLimit } from "../access/shared-limit.ts";
 import { processCapacity } from "../http/capacity.ts";
 
+/** Shared, because the stack trace of a new error would retain the response. */
+const ENDED = new DOMException("This operation was aborted", "AbortError");
+
 export class TailGate {
   readonly #limit: SharedLimit;
   readonly #closing: AbortSignal;
+  /** Of the open responses. */
+  readonly #controllers = new Set<AbortController>();
 
   constructor(max: number, closing: AbortSignal) {
     this.#limit = new SharedLimit(max, {
@@ -18,20 +23,31 @@ export class TailGate {
       detail: `the limit of ${max} open long polls and tails has been reached; retry later, or ${processCapacity().advice}`,
     });
     this.#closing = closing;
+    closing.addEventListener("abort", () => {
+      for (const controller of this.#controllers) controller.abort(closing.reason);
+    });
   }
 
   get open(): number {
     return this.#limit.open;
   }
 
-  /** Aborted when the caller went away or lost access, or the server closes. */
+  /**
+   * Aborted when the caller went away or lost access, or the server closes. It avoids `AbortSignal.any`, whose weak
+   * references keep every finished request in memory until a major garbage collection.
+   */
   signalOf(reply: FastifyReply): AbortSignal {
-    const gone = new AbortController();
-    if (reply.raw.destroyed) gone.abort();
-    else reply.raw.once("close", () => gone.abort());
+    if (reply.raw.destroyed || this.#closing.aborted) return AbortSignal.abort(ENDED);
     const revocation = revocationOf(reply);
-    if (revocation !== null) return AbortSignal.any([gone.signal, this.#closing, revocation]);
-    return AbortSignal.any([gone.signal, this.#closing]);
+    if (revocation?.aborted === true) return revocation;
+    const controller = new AbortController();
+    this.#controllers.add(controller);
+    revocation?.addEventListener("abort", () => controller.abort(revocation.reason));
+    reply.raw.once("close", () => {
+      this.#controllers.delete(controller);
+      controller.abort(ENDED);
+    });
+    return controller.signal;
   }
 
   /** Rejects the request with 503 at the limit. Call the returned function once, to release the slot. */
