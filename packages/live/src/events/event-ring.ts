@@ -69,7 +69,8 @@ export class EventRing {
   push(e: LiveEvent, ts: number): RingEntry {
     const index = this.#end++;
     const next = formatEventCursor({ ...this.#position, run: this.#run, index: this.#end });
-    const body = `"ts":${ts},"next":${JSON.stringify(next)},"e":${JSON.stringify(e)}`;
+    // `join` makes one flat string. A template would retain each of its parts, and a node for each concatenation.
+    const body = ['"ts":', ts, ',"next":', JSON.stringify(next), ',"e":', JSON.stringify(e)].join("");
     const entry = { index, ts, e, next, body, offset: this.#position.offset };
     this.#entries.push(entry);
     // Shifting one of ten thousand per event would cost; dropping a tenth at once costs a tenth of that.
