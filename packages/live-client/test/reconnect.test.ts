@@ -7,11 +7,11 @@ test.each([
   [CLOSE.malformed, "refused"],
 ])("after close code %d the client is %s", (code, state) => {
   const opened: TransportEvents[] = [];
-  const websocket: OpenTransport = (_url, events) => {
+  const open: OpenTransport = (_url, events) => {
     opened.push(events);
     return { kind: "websocket", send() {}, close() {} };
   };
-  const socket = new LiveSocket({ gateways: ["http://127.0.0.1"], open: { websocket } });
+  const socket = new LiveSocket({ gateways: ["http://127.0.0.1"], open: { websocket: open, sse: open } });
   socket.start();
   opened[0]!.closed(code, "");
   expect(socket.status.state).toBe(state);

@@ -71,7 +71,8 @@ function ignore(): void {}
 export async function acceptWebSockets(app: FastifyInstance): Promise<void> {
   await app.register(websocket, {
     options: {
-      WebSocket: ServerSocket,
+      // The plugin uses the CommonJS types of `ws`, whose class also has the module's exports.
+      WebSocket: ServerSocket as never,
       clientTracking: false,
       // Compression would cost each connection a zlib context, and each delivery its own encoding.
       perMessageDeflate: false,
