@@ -49,6 +49,7 @@ export async function measureRestart(
   const timer = stack.adopt(setInterval(publish, 1000 / recordsPerSecond), clearInterval);
   await waitFor(() => served.size === subscribers, {
     everyMs: 50,
+    timeoutMs: 120_000,
     what: () => `${subscribers - served.size} of ${subscribers} subscribers to resume`,
   });
   const resumedSeconds = (performance.now() - killedMs) / 1000;
