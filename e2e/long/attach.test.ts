@@ -6,6 +6,7 @@ import { rmSync } from "node:fs";
 import { foldFrame, groupColumns, newClusterView, type ViewFrame } from "@vitrine/api";
 import { CompressionTypes, Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { browsersOnKafka } from "../client-contract/browsers-on-kafka.ts";
 import { type Attached, attachTo, runVitrine } from "../fixtures/attached.ts";
 import { type Served, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { readTour, runTourLine, tourDirectory } from "../fixtures/curl-tour.ts";
@@ -81,6 +82,10 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
       () => attached,
       () => kafka.bootstrapServers,
     );
+  });
+
+  describe("browsers", () => {
+    browsersOnKafka(() => kafka.bootstrapServers);
   });
 
   test("who does not say who it is, is told why nothing is attached", async () => {
