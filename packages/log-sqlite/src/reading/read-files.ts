@@ -14,8 +14,31 @@ const FILES_OPEN_MAX = 16;
 
 export class ReadFiles {
   readonly #files = new Map<string, ReadFile>();
+  /** The files that `inTransaction` has used so far; null outside of it. */
+  #locked: Set<ReadFile> | null = null;
+
+  /** Locks each file once for a short read. Otherwise every statement takes the lock, with up to ten system calls. */
+  inTransaction<Result>(read: () => Result): Result {
+    const locked = (this.#locked = new Set<ReadFile>());
+    try {
+      return read();
+    } finally {
+      this.#locked = null;
+      // COMMIT would fail after a statement that met a corrupt page.
+      for (const { db, rollback } of locked) if (db.inTransaction) rollback.run();
+    }
+  }
 
   open(path: string): ReadFile {
+    const file = this.#connection(path);
+    if (this.#locked?.has(file) === false) {
+      this.#locked.add(file);
+      file.begin.run();
+    }
+    return file;
+  }
+
+  #connection(path: string): ReadFile {
     const known = this.#files.get(path);
     if (known) {
       this.#files.delete(path);

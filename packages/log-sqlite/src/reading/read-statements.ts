@@ -25,6 +25,8 @@ export type RangeParameters = [number, number, number, number];
 
 export interface ReadFile {
   readonly db: Database;
+  readonly begin: Statement<[]>;
+  readonly rollback: Statement<[]>;
   readonly floor: Statement<[number, number], { base_offset: number }>;
   /** The batches that overlap the range. */
   readonly batches: Statement<RangeParameters, BatchRow>;
@@ -63,6 +65,8 @@ export function prepareReads(db: Database): ReadFile {
   const hasAborted = db.prepare("SELECT 1 FROM sqlite_schema WHERE 'aborted_transactions' IN (name, tbl_name)").get();
   return {
     db,
+    begin: db.prepare("BEGIN"),
+    rollback: db.prepare("ROLLBACK"),
     floor: db.prepare(
       "SELECT base_offset FROM batches WHERE partition_id = +? AND base_offset <= +? ORDER BY base_offset DESC LIMIT 1",
     ),

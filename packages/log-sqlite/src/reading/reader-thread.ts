@@ -26,7 +26,7 @@ const garbage = new PassingGarbage();
 
 answerQuestions(parentPort!, files, (question) => {
   const { id } = question;
-  if (question.type === "read") return readAnswer(question);
+  if (question.type === "read") return files.inTransaction(() => readAnswer(question));
   if (question.type === "find") return batchesAnswer(id, findTimestamp(question));
   if (question.type === "young") return { type: "kept", id, ...findYoung(files, question) };
   if (question.type === "check") return check(question);
