@@ -28,6 +28,7 @@ import type { CommitStats, FromStorage, OpenedDirectory, StorageThreadData, ToSt
 import { type Logger, settleOptions, type SettledOptions, type SqliteDiskOptions } from "./options.ts";
 import { postedFrom } from "./transfer/posted-hand-over.ts";
 import { IdleCpu } from "./key-index/idle-cpu.ts";
+import { EXPIRY_INTERVAL_MS, ReadAhead } from "./reading/read-ahead.ts";
 import { ReadPool } from "./reading/read-pool.ts";
 import { Ring } from "./staging/ring.ts";
 import { Stager } from "./staging/stager.ts";
@@ -106,6 +107,12 @@ export class SqliteDisk implements LogDisk {
   readonly #logger: Logger;
   readonly #worker: Worker;
   readonly #reads: ReadPool;
+  readonly #readAhead: ReadAhead = new ReadAhead({
+    read: (id, key, spec) => this.#query(this.#reads, id, key, spec.upTo, (pool) => pool.read(id, key, spec)),
+    report: (report) => this.#listener(report),
+    defer: (task) => queueMicrotask(task),
+    scheduleExpiry: () => void setTimeout(() => this.#readAhead.expire(), EXPIRY_INTERVAL_MS).unref(),
+  });
   /** A separate thread, so that consumers never wait behind a compaction. */
   readonly #cleaner: ReadPool;
   readonly #pools: readonly ReadPool[];
@@ -148,7 +155,7 @@ export class SqliteDisk implements LogDisk {
     this.loaded = { directoryId, logs, quorumState, snapshot, cleanShutdown, lostMetadata };
     for (const pool of this.#pools) {
       pool.learn(opened.layouts, opened.files);
-      pool.onReport((report) => this.#listener(report));
+      pool.onReport((report) => (pool === reads ? this.#readAhead.onReport(report) : this.#listener(report)));
       pool.onDamage({
         refreshLayout: (key, fileNo, then) => {
           if (this.#exited) return then(null);
@@ -203,6 +210,7 @@ export class SqliteDisk implements LogDisk {
    * message costs less than many. The store's limit on uncommitted bytes bounds them.
    */
   write(handOver: HandOver): void {
+    this.#readAhead.onHandOver(handOver);
     if (this.#state === "offline" || this.#closed) return;
     this.#stager.note(handOver);
     this.#held.push(handOver);
@@ -211,7 +219,7 @@ export class SqliteDisk implements LogDisk {
   }
 
   read(id: number, key: LogKey, spec: ReadSpec): void {
-    this.#query(this.#reads, id, key, spec.upTo, (pool) => pool.read(id, key, spec));
+    this.#readAhead.read(id, key, spec);
   }
 
   findTimestamp(id: number, key: LogKey, timestampMs: number, range: OffsetRange): void {
@@ -378,6 +386,7 @@ export class SqliteDisk implements LogDisk {
     if (this.#state === "offline") return;
     this.#times.note(stats, ticket - this.#lastCommitted);
     this.#lastCommitted = ticket;
+    this.#readAhead.onCommitted(ticket);
     if (stats.bytes > 0) this.#keyIndexer.noteCommit(stats.bytes);
     this.#submitHeld();
     const span = { beganMs: fromSharedMs(stats.beganMs), endedMs: fromSharedMs(stats.endedMs) };
