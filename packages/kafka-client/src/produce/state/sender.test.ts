@@ -220,6 +220,20 @@ test("PR12 small batches linger together, and only while many calls are in progr
   expect(harness.poll(0, 16)).toHaveLength(1);
 });
 
+test("PR12 lingering ends when most of the usual writers are back", () => {
+  const harness = new Harness(1);
+  harness.submit(0, 30);
+  harness.respond(harness.poll(0, 30)[0]!);
+  harness.submit(0, 15);
+  expect(harness.poll(1, 15)).toEqual([]);
+  harness.submit(0, 6);
+  harness.respond(harness.poll(0, 21)[0]!);
+  // The peak decays when the load does.
+  harness.poll(1_000, 0);
+  harness.submit(0, 16);
+  expect(harness.poll(0, 16)).toHaveLength(1);
+});
+
 /** A replicated partition with Kafka's duplicate detection: it remembers each producer's last five batches. */
 class ModelPartition {
   leaderEpoch = 0;

@@ -22,6 +22,10 @@ const BUSY_CALLS = 16;
 const BUSY_MS = 50;
 /** Below Kafka's default `linger.ms` of 5. With 64 writers it nearly halves the brokers' cost per record. */
 const LINGER_MS = 3;
+/** Lingering ends when more than this share of the recent peak of pending bytes is ready to be sent. */
+const READY_SHARE = 2 / 3;
+/** Longer than a slow commit, so that a loaded broker does not get smaller batches. */
+const PEAK_MS = 1_000;
 /** Records without a key avoid a partition whose batch has been in flight this long: its leader may be down. */
 const SLOW_MS = 50;
 
@@ -51,6 +55,13 @@ interface Lane {
   batch: Batch | null;
 }
 
+interface LaneKeys {
+  readonly delivery: Delivery;
+  readonly partitionKey: string;
+  /** The key of the lane for writes without a caller's identity. */
+  readonly shared: string;
+}
+
 interface SentBatch extends ReadyBatch {
   readonly lane: Lane;
 }
@@ -77,6 +88,11 @@ export class Sender {
   readonly #batchStartMs = new Map<string, number>();
   #completed: CompletedJob[] = [];
   #jobCount = 0;
+  #lastKeys: LaneKeys | null = null;
+  #totalPendingBytes = 0;
+  /** The recent maximum of `#totalPendingBytes`. */
+  #peakBytes = 0;
+  #peakUntilMs = -Infinity;
   #busyUntilMs = -Infinity;
   #lingerUntilMs: number | null = null;
 
@@ -100,11 +116,9 @@ export class Sender {
 
   /** Queues at least one record, and returns the size that their completed jobs will add up to. */
   submit(delivery: Delivery, { records, deadlineMs, isAtomic, onOutcome, identity }: Submission): number {
-    const { sequencers, isTransactional } = this.#options;
-    const { topic, partition, acks, timeoutMs, compression = "none" } = delivery;
+    const { sequencers } = this.#options;
     const id = this.#jobCount++;
-    const partitionKey = `${topic.topicId}/${partition}`;
-    const shared = isTransactional ? partitionKey : `${partitionKey}/${acks}/${timeoutMs}/${compression}`;
+    const { partitionKey, shared } = this.#keysOf(delivery);
     const key = identity === undefined ? shared : String(id);
     let lane = this.#lanes.get(key);
     if (lane === undefined) {
@@ -186,19 +200,38 @@ export class Sender {
     return completed;
   }
 
+  /** Consecutive writes usually share a lane, and every new string has to be flattened and hashed for its lookups. */
+  #keysOf(delivery: Delivery): LaneKeys {
+    const { topic, partition, acks, timeoutMs, compression } = delivery;
+    const last = this.#lastKeys?.delivery;
+    const isSamePartition = last?.topic === topic && last.partition === partition;
+    if (isSamePartition && last.acks === acks && last.timeoutMs === timeoutMs && last.compression === compression)
+      return this.#lastKeys!;
+    const partitionKey = `${topic.topicId}/${partition}`;
+    const settings = this.#options.isTransactional ? "" : `/${acks}/${timeoutMs}/${compression ?? "none"}`;
+    return (this.#lastKeys = { delivery, partitionKey, shared: partitionKey + settings });
+  }
+
   /** Returns the time until which new batches wait, or null. Lanes linger together so that they share requests. */
   #linger(nowMs: number, concurrentCalls: number | null): number | null {
     if (concurrentCalls !== null && concurrentCalls >= BUSY_CALLS) this.#busyUntilMs = nowMs + BUSY_MS;
+    if (this.#totalPendingBytes >= this.#peakBytes || nowMs >= this.#peakUntilMs) {
+      // Halving keeps a quiet moment between two batches from resetting it.
+      this.#peakBytes = Math.max(this.#totalPendingBytes, Math.min(this.#peakBytes / 2, FULL_BATCH_BYTES));
+      this.#peakUntilMs = nowMs + PEAK_MS;
+    }
     const untilMs = this.#lingerUntilMs ?? nowMs + LINGER_MS;
     this.#lingerUntilMs = null;
     if (concurrentCalls === null || nowMs >= this.#busyUntilMs || nowMs >= untilMs) return null;
-    let hasRecords = false;
+    let readyBytes = 0;
     for (const { batch, queue, hasCallerIdentity, partitionKey } of this.#waiting) {
       if (batch !== null || queue.isEmpty || hasCallerIdentity) continue;
-      if (this.#pendingBytes.get(partitionKey)! >= FULL_BATCH_BYTES) return null;
-      hasRecords = true;
+      const bytes = this.#pendingBytes.get(partitionKey)!;
+      if (bytes >= FULL_BATCH_BYTES) return null;
+      readyBytes += bytes;
     }
-    return hasRecords ? (this.#lingerUntilMs = untilMs) : null;
+    // Callers that wait for each outcome send nothing more, so once most of them are back, lingering is idle time.
+    return readyBytes === 0 || readyBytes > this.#peakBytes * READY_SHARE ? null : (this.#lingerUntilMs = untilMs);
   }
 
   /** Returns the lane's next attempt, or null if it must wait or has no records left. */
@@ -289,6 +322,7 @@ export class Sender {
   }
 
   #addPending(partitionKey: string, bytes: number): void {
+    this.#totalPendingBytes += bytes;
     const pending = (this.#pendingBytes.get(partitionKey) ?? 0) + bytes;
     if (pending > 0) this.#pendingBytes.set(partitionKey, pending);
     else this.#pendingBytes.delete(partitionKey);
