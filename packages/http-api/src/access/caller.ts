@@ -65,20 +65,25 @@ export function bindCallers(
     scope: hasAcls ? "" : (identity.principal.loginId ?? principalText(identity.principal)),
     engine: hasAcls ? cluster.internal : cluster.engineFor({ principal: identity.principal }),
   });
-  lazy("engine", (request) => cluster.engineFor({ ...callerOf(request), actor: actorOf(request) }));
+  lazy("engine", (request) => {
+    const { principal, visibility } = callerOf(request);
+    return cluster.engineFor({ principal, visibility, actor: actorOf(request) });
+  });
   lazy("admin", ({ engine }) => new Admin(engine));
   lazy("services", (request) => services.of(callerOf(request)));
   lazy("currentServices", (request) => {
     const caller = callerOf(request);
     return () => services.of(caller);
   });
+  // Overwriting a property of a copy is much faster than adding one.
+  const template = { ...context, engine: null, tails: null, schemas: null, keyLimit: null };
   // It does not use `request.services`, which each subscriber's address would otherwise create and retain.
   lazy("context", (request): RequestContext => {
     const { engine, identity } = request;
     const { schemas } = services;
     const principal = actsAsNode(request) ? NODE_PRINCIPAL : identity.principal;
     return {
-      ...context,
+      ...template,
       engine,
       tails: tailsOf(identity),
       schemas: schemas ? async () => authorizedSchemas(await schemas(principal), identity) : null,

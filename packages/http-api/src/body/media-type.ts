@@ -7,8 +7,9 @@ export interface MediaType {
   readonly header: string | null;
 }
 
-export function mediaType(header: string | undefined): MediaType {
-  const [name = "", ...parameters] = (header ?? "").split(";");
+export function mediaType(header = ""): MediaType {
+  if (!header.includes(";")) return { name: header.trim().toLowerCase(), charset: null, header: null };
+  const [name = "", ...parameters] = header.split(";");
   const parameter = (wanted: string) => {
     for (const part of parameters) {
       const [, found, value] = /^([^\s=]+)="?([^"]+)"?$/.exec(part.trim()) ?? [];

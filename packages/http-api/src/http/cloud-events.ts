@@ -7,6 +7,7 @@
  */
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
+import { ownValue } from "@vitrine/core";
 import type { RecordHeader } from "@vitrine/protocol";
 import { refuse, rejectRequest } from "@vitrine/operations";
 import { scanText, walkArray } from "../body/json-scanner.ts";
@@ -25,11 +26,13 @@ export function isEvent(headers: HttpHeaders): boolean {
 
 /** Attributes as a record keeps them. 400 for one that is not percent-encoded UTF-8. */
 export function attributesIn(headers: HttpHeaders): RecordHeader[] {
-  return Object.entries(headers).flatMap(([name, value]) =>
-    name.startsWith("ce-") && typeof value === "string"
-      ? [{ key: `ce_${name.slice(3)}`, value: Buffer.from(decodeAttribute(name, value)) }]
-      : [],
-  );
+  const attributes: RecordHeader[] = [];
+  for (const name of Object.keys(headers)) {
+    const value = name.startsWith("ce-") ? ownValue(headers, name) : undefined;
+    if (typeof value === "string")
+      attributes.push({ key: `ce_${name.slice(3)}`, value: Buffer.from(decodeAttribute(name, value)) });
+  }
+  return attributes;
 }
 
 function decodeAttribute(name: string, value: string): string {

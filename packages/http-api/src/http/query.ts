@@ -5,7 +5,7 @@
  */
 import { httpProblem, kafkaProblem, strictObject } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
-import { closest, type ErrorName, objectOf, ownValue } from "@vitrine/core";
+import { closest, type ErrorName, ownValue } from "@vitrine/core";
 import { ProblemError, refuse } from "@vitrine/operations";
 import Type, { type TOptional, type TProperties } from "typebox";
 import { NOT_UTF8 } from "./query-string.ts";
@@ -39,6 +39,9 @@ interface ObjectSchema {
 
 export type ParameterPlace = "querystring" | "params" | "headers";
 
+/** A name from a route's schema. Unlike a name that a caller chose, it is safe as the key of a plain object. */
+type DeclaredName = string & { readonly isDeclared: true };
+
 type Parsed =
   | { readonly value: string | number | boolean }
   | { readonly wrong: string; readonly kafka?: ErrorName | undefined };
@@ -52,36 +55,34 @@ export function parameterParser(
   const fields = new Map(
     Object.entries(object.properties ?? {}).map(([name, field]) => [
       name,
-      { field, pattern: field.pattern === undefined ? null : new RegExp(field.pattern) },
+      { name: name as DeclaredName, field, pattern: field.pattern === undefined ? null : new RegExp(field.pattern) },
     ]),
   );
   const required = object.required ?? [];
   const open = object.additionalProperties === true;
+  const pointerTo = (name: string) => (place === "querystring" ? `?${name}` : name);
   return (data) => {
     const given = data as Record<string, string | string[] | undefined>;
-    const values = new Map<string, string | number | boolean>();
+    const values: Record<DeclaredName, string | number | boolean> = {};
     const errors: FieldError[] = [];
     let kafka: ErrorName | undefined;
-    for (const [name, text] of Object.entries(given)) {
+    for (const name of Object.keys(given)) {
       const known = fields.get(name);
-      const pointer = place === "querystring" ? `?${name}` : name;
       if (known === undefined) {
-        if (!open) errors.push(unknown(name, pointer, fields.keys()));
-      } else if (typeof text !== "string") errors.push({ pointer, detail: "is specified more than once" });
-      else {
-        const parsed = parse(text, known.field, known.pattern);
-        if ("wrong" in parsed) {
-          errors.push({ pointer, detail: parsed.wrong });
-          kafka ??= parsed.kafka;
-        } else values.set(name, parsed.value);
+        if (!open) errors.push(unknown(name, pointerTo(name), fields.keys()));
+        continue;
       }
+      const text = given[known.name];
+      const parsed: Parsed =
+        typeof text === "string" ? parse(text, known.field, known.pattern) : { wrong: "is specified more than once" };
+      if ("wrong" in parsed) {
+        errors.push({ pointer: pointerTo(name), detail: parsed.wrong });
+        kafka ??= parsed.kafka;
+      } else values[known.name] = parsed.value;
     }
     for (const name of required)
-      if (ownValue(given, name) === undefined)
-        errors.push({ pointer: place === "querystring" ? `?${name}` : name, detail: "is required" });
-    return errors.length === 0
-      ? { value: objectOf(values) }
-      : { error: new ProblemError(parameterProblem(errors, kafka)) };
+      if (ownValue(given, name) === undefined) errors.push({ pointer: pointerTo(name), detail: "is required" });
+    return errors.length === 0 ? { value: values } : { error: new ProblemError(parameterProblem(errors, kafka)) };
   };
 }
 

@@ -39,7 +39,8 @@ export function instrument(app: FastifyInstance, context: HttpContext): void {
     if (isPassedOn(request)) return done();
     const route = request.routeOptions.url ?? "unknown";
     requests.inc({ method: request.method, route, status: String(reply.statusCode) });
-    if (reply.elapsedTime < 60_000) durations.observe({ method: request.method, route }, reply.elapsedTime / 1000);
+    const elapsedMs = reply.elapsedTime;
+    if (elapsedMs < 60_000) durations.observe({ method: request.method, route }, elapsedMs / 1000);
     done();
   });
 }

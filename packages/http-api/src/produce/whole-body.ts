@@ -25,14 +25,14 @@ export interface WholeWrite {
 export async function produceWhole(producer: Producer, reply: FastifyReply, write: WholeWrite): Promise<FastifyReply> {
   const { topic, options, identity } = write;
   const { acks, timeoutMs } = options;
-  const byPartition = Map.groupBy(write.records, ({ record, partition }) =>
+  const byPartition = groupByPartition(write.records, ({ record, partition }) =>
     identity !== null && record.key === null && partition === null
       ? partitionOfKey(Buffer.from(identity.name), topic.partitions.length)
       : partitionFor(producer, topic, record, partition),
   );
-  if (identity !== null) checkIdentity(identity, acks, byPartition.size);
+  if (identity !== null) checkIdentity(identity, acks, byPartition.length);
   const check = recordCheck(topic);
-  const sends = [...byPartition].map(async ([partition, group]) => {
+  const sends = byPartition.map(async ([partition, group]) => {
     const records = group.map(({ record }) => withDelay(record, options));
     const delivery = { topic, partition, acks, timeoutMs };
     const outcome = refusedBefore(records, check) ?? (await producer.send(delivery, records, identity));
@@ -42,7 +42,7 @@ export async function produceWhole(producer: Producer, reply: FastifyReply, writ
     void Promise.all(sends);
     return reply.code(202).send({ topic: topic.name, accepted: write.records.length });
   }
-  const results = await Promise.all(sends);
+  const results = sends.length === 1 ? [await sends[0]!] : await Promise.all(sends);
   const offsets: ProducedRange[] = [];
   const failures: (Problem & { records: number })[] = [];
   for (const { partition, group, records, outcome } of results)
@@ -51,7 +51,7 @@ export async function produceWhole(producer: Producer, reply: FastifyReply, writ
   if (offsets.length === 0) throw new ProblemError(worst(failures));
   const served = results.find(({ outcome }) => outcome.ok)?.outcome;
   if (served?.ok === true)
-    reply.headers({ "vitrine-leader": String(served.leader), "vitrine-leader-epoch": String(served.leaderEpoch) });
+    reply.header("vitrine-leader", String(served.leader)).header("vitrine-leader-epoch", String(served.leaderEpoch));
   const isRepeat = results.every(({ outcome }) => outcome.ok && outcome.duplicate === true);
   if (isRepeat) reply.header("idempotent-replayed", "true");
   offsets.sort((a, b) => a.partition - b.partition);
@@ -60,7 +60,14 @@ export async function produceWhole(producer: Producer, reply: FastifyReply, writ
     const { partition, first_offset: offset } = offsets[0]!;
     reply.code(201).header("location", `/v1/topics/${topic.name}/partitions/${partition}/records/${offset}`);
   }
-  return reply.send({ topic: topic.name, offsets, ...(isRepeat ? { duplicate: true } : {}) });
+  return reply.send(isRepeat ? { topic: topic.name, offsets, duplicate: true } : { topic: topic.name, offsets });
+}
+
+function groupByPartition(
+  records: readonly Envelope[],
+  partitionOf: (envelope: Envelope) => number,
+): (readonly [number, readonly Envelope[]])[] {
+  return records.length === 1 ? [[partitionOf(records[0]!), records]] : [...Map.groupBy(records, partitionOf)];
 }
 
 function checkIdentity(identity: CallerIdentity, acks: Acks, partitionCount: number): void {

@@ -25,7 +25,7 @@ import { produceWhole, type WholeWrite } from "../produce/whole-body.ts";
 import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";
 import type { WriteOptions } from "../produce/write-options.ts";
 import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers.ts";
-import { encodeAll, encodeEach, withSchemaOf } from "../schemas/write-with-schema.ts";
+import { encodeAll, encodeEach, usesSchema, withSchemaOf } from "../schemas/write-with-schema.ts";
 import { addRoute } from "./add-route.ts";
 import { bodies, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
 import { UNCHOSEN, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
@@ -140,8 +140,8 @@ async function produceValues(request: WriteRequest, reply: FastifyReply) {
   const source = valueSource({ type, split: request.query.split, options, recordBytes });
   if (source !== null) return produceStreamed({ request, reply }, options, source);
   const body = await readWholeBody(request);
-  const records = valuesOf(request, type, body).map((value, index) => ({
-    record: { ...value, key: options.key, timestampMs: Date.now() },
+  const records = valuesOf(request, type, body).map(({ value, headers }, index) => ({
+    record: { key: options.key, value, headers, timestampMs: Date.now() },
     partition: options.partition,
     pointer: `/${index}`,
   }));
@@ -153,12 +153,14 @@ async function produceBuffered(request: WriteRequest, reply: FastifyReply, write
   if (write.records.length === 0)
     rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
   const topic = await services.topics.topicFor(params.topic, write.options.timeoutMs, context.engine);
-  const records = await encodeAll(write.records, await withSchemaOf(context, topic.name, query));
+  const records = usesSchema(query)
+    ? await encodeAll(write.records, await withSchemaOf(context, topic.name, query))
+    : write.records;
   for (const { record } of records) {
     const denial = keyWriteDenial(context.keyLimit, record);
     if (denial !== null) refuse(denial);
   }
-  return produceWhole(services.producer, reply, { ...write, topic, records });
+  return produceWhole(services.producer, reply, { topic, options: write.options, records, identity: write.identity });
 }
 
 /** Reads a body that is not a stream, once the producers have room for it. */

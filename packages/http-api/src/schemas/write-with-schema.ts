@@ -16,6 +16,11 @@ type Given = Pick<Envelope, "record" | "keyJson">;
 /** One result for each record. A tombstone stays one, and so does a record without a key. */
 export type WithSchema = (records: readonly Given[]) => Promise<readonly (NewRecord | ProblemError)[]>;
 
+/** If not, `withSchemaOf` resolves with null. */
+export function usesSchema(query: ValuesQuery): boolean {
+  return (query.schema ?? query.key_schema ?? query.message ?? query.key_message) !== undefined;
+}
+
 /** null: no schema was requested. `isCsv`: the values are rows whose cells are all strings. */
 export async function withSchemaOf(
   { schemas }: RequestContext,
