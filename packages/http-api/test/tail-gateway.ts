@@ -11,7 +11,7 @@ import type { TailContext } from "../src/shared-tail/tail-member.ts";
 import { RecordSubscription } from "../src/subscriptions/record-subscription.ts";
 import { TOPIC, TransactionalEngine } from "./transactional-engine.ts";
 
-export type TailFrame = { readonly next: string } & (
+type TailFrame = { readonly next: string } & (
   | { readonly t: "records"; readonly p: number; readonly r: readonly { o: number; v: number }[] }
   | { readonly t: "gap"; readonly p: number; readonly from: number; readonly to: number; readonly reason: string }
   | { readonly t: "caught_up" }

@@ -7,7 +7,7 @@ import { runSoon } from "../shared-tail/delivery-queue.ts";
 import type { RecordsEvent } from "../shared-tail/state/partition-buffer.ts";
 import type { TailReader } from "../shared-tail/tail-reader.ts";
 
-export interface StreamFormat {
+interface StreamFormat {
   /** null: values stay as they are. */
   readonly decoder: RecordDecoder | null;
   /** Text that depends on the tail's positions, and precedes the event. */

@@ -5,7 +5,7 @@ import { backfill } from "./backfill.ts";
 import type { CursorOptions, Positions, SharedCursor } from "./state/tail-state.ts";
 import { type FeedHost, isSameTopic, TailFeed } from "./tail-feed.ts";
 
-export interface AdmissionRequest extends CursorOptions {
+interface AdmissionRequest extends CursorOptions {
   /** The engine for the feed, if this request starts it. */
   readonly engine: Engine;
   readonly topic: TopicInfo;
@@ -18,7 +18,7 @@ export interface LogBounds {
   readonly latest: Positions;
 }
 
-export interface Admission {
+interface Admission {
   readonly cursor: SharedCursor;
   readonly bounds: LogBounds;
 }

@@ -89,6 +89,9 @@ export class SharedTails implements FeedHost {
   }
 
   #buffers(): PartitionBuffer[] {
-    return [...this.#tails.values().flatMap(({ feed }) => feed?.state.buffers.values() ?? [])];
+    return this.#tails
+      .values()
+      .flatMap(({ feed }) => feed?.state.buffers.values() ?? [])
+      .toArray();
   }
 }
