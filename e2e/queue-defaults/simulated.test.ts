@@ -78,6 +78,7 @@ function startGateway({ options }: SimNode, chance: Chance): Engine {
 function simulatedWorker(queues: Queues, report: (event: WorkEvent) => void): () => Promise<void> {
   const crashed = new AbortController();
   const calls: QueueCalls = {
+    isOrdered: true,
     queue: QUEUE,
     async receive({ max = 1, wait_ms: waitMs = 0, running }, cancelled) {
       const signal = AbortSignal.any([cancelled, crashed.signal]);

@@ -242,6 +242,17 @@ test("HA20 HA22 a produce frame writes only the token's keys, under the visitor'
   expect(await storedIn(topic)).toEqual(OWN);
 });
 
+test("WP4 a frame with a random producer id is recognized after the token's keys have changed", async () => {
+  const topic = await newTopic();
+  const writes = [{ body: JSON.stringify({ key: "ann", value: OWN[0] }) }];
+  const frame = { t: "produce", id: 1, topic, writes, producer: { id: crypto.randomUUID(), seq: 0 } };
+  for (const keys of [["ann"], ["ann", "team"]]) {
+    const line = await connect(bearer(await tokenFor({ keys })));
+    line.send(frame);
+    expect(await line.next("produced")).toMatchObject({ results: [{ offsets: [{ first_offset: 0 }] }] });
+  }
+});
+
 test("HA19 visitors that share a tail receive different records of one batch", async () => {
   const topic = await newTopic();
   const lines = [];

@@ -74,21 +74,29 @@ test("WP2 a batch above max.message.bytes is split, and only a call that is too 
   expect(batches().flat()).toEqual(values.toSpliced(7, 1));
 });
 
-test.each(["reconnect", "close()"])("WB2 WB7 WP3 WP4 pipelined calls are written once after a %s", async (event) => {
-  const { page, batches, hold, sockets, sent } = await setUp();
-  const [cluster, release] = [page(), hold()];
-  const calls = [];
-  for (const value of range(6)) {
-    calls.push(cluster.produce("t", { value }));
-    await until(() => sent.length > Math.min(value, 3));
-  }
-  if (event === "reconnect") sockets[0]!.close();
-  else cluster.close();
-  await until(() => sent.length === 8);
-  release();
-  expect(await Promise.all(calls)).toEqual(range(6).map(at));
-  expect(batches()).toEqual([[0], [1], [2], [3], [4, 5]]);
-});
+test.each(["reconnect", "silence", "close()"])(
+  "WB2 WB7 WP3 WP4 pipelined calls are written once after a %s",
+  async (event) => {
+    const { page, batches, hold, sockets, sent } = await setUp();
+    const [cluster, release] = [page(), hold()];
+    const calls = [];
+    for (const value of range(6)) {
+      calls.push(cluster.produce("t", { value }));
+      await until(() => sent.length > Math.min(value, 3));
+    }
+    if (event === "reconnect") sockets[0]!.close();
+    else if (event === "close()") cluster.close();
+    else {
+      const laterMs = performance.now() + 30_001;
+      const clock = vi.spyOn(performance, "now").mockReturnValue(laterMs);
+      await until(() => sockets[0]!.readyState !== WebSocket.OPEN).finally(() => clock.mockRestore());
+    }
+    await until(() => sent.length === 8);
+    release();
+    expect(await Promise.all(calls)).toEqual(range(6).map(at));
+    expect(batches()).toEqual([[0], [1], [2], [3], [4, 5]]);
+  },
+);
 
 test("WB3 a call that is too large for a frame keeps its place", async () => {
   const { page, sent } = await setUp();

@@ -94,15 +94,16 @@ export class HttpCalls {
     return this.json("POST", path, { body: text, contentType: "application/json", query });
   }
 
+  /** The headers of conditional and idempotent requests, which pages do not make. */
+  protected conditions?(options: CallOptions): Record<string, string | undefined>;
+
   #headers(options: CallOptions, token: string | undefined): Record<string, string> {
     const type = options.contentType ?? (options.json === undefined ? undefined : "application/json");
     return {
       accept: options.accept ?? "application/json",
       ...definedFields({
         "content-type": type,
-        "idempotency-key": options.idempotencyKey,
-        "if-match": options.ifMatch,
-        "if-none-match": options.ifNoneMatch,
+        ...this.conditions?.(options),
         authorization: token && `Bearer ${token}`,
       }),
     };

@@ -29,6 +29,10 @@ import { type CallOptions, HttpCalls } from "./http-calls.ts";
 
 /** A typed REST client. Every method throws a ProblemError if the request fails. */
 export class HttpClient extends HttpCalls {
+  protected override conditions({ idempotencyKey, ifMatch, ifNoneMatch }: CallOptions) {
+    return { "idempotency-key": idempotencyKey, "if-match": ifMatch, "if-none-match": ifNoneMatch };
+  }
+
   /** Clusters that the same server serves. */
   clusters(): Promise<ServedClusterList> {
     return this.json("GET", "/clusters");

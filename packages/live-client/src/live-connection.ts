@@ -127,6 +127,11 @@ export class LiveConnection {
     this.#connect();
   }
 
+  /** Reconnects if a welcomed connection has been silent for this long. */
+  checkSilence(limitMs: number): void {
+    if (this.#welcomed && this.ageMs()! > limitMs) this.#lost(LOST, "the gateway stopped responding");
+  }
+
   setPaused(paused: boolean): void {
     this.#set({ paused });
   }
@@ -228,8 +233,7 @@ export class LiveConnection {
       if (now - startedAt > WELCOME_MS) this.#lost(LOST, "the gateway did not respond");
       return;
     }
-    const limit = this.#traffic.isWatching() ? SILENT_WATCHED_MS : SILENT_IDLE_MS;
-    if (now - (this.#heardAt ?? startedAt) > limit) this.#lost(LOST, "the gateway stopped responding");
+    this.checkSilence(this.#traffic.isWatching() ? SILENT_WATCHED_MS : SILENT_IDLE_MS);
     // If there is no new token in time, the server closes the connection.
     this.#options.tokens?.get().then(
       (token) => this.#useToken(token),

@@ -1,6 +1,6 @@
 /** The `produce` frames in progress on one WebSocket connection (WP3 to WP5, WP7). Each gets exactly one response. */
 import { httpProblem, PRODUCE_LIMITS, type ProduceFrame, type SubId } from "@vitrine/api";
-import { producerOwner } from "@vitrine/core";
+import { principalText, producerOwner } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import { failureOf, type NewRecord, type ProduceOutcome, producerIdOf, untilMetadata } from "@vitrine/kafka-client";
 import { problemOf, refuse, rejectAs } from "@vitrine/operations";
@@ -26,6 +26,8 @@ interface Pending {
 
 /** As over HTTP. */
 const TIMEOUT_MS = 30_000;
+/** Visitors cannot guess such an id, so it need not depend on their keys, which a renewed token may change. */
+const RANDOM_ID_LENGTH_MIN = 24;
 /** Estimates the objects of a frame or a write, so that empty ones count too. */
 const OVERHEAD_BYTES = 256;
 
@@ -107,8 +109,9 @@ export class SessionProduce {
   }
 
   #sender({ frame: { producer }, services, deadlineMs }: Pending, topic: TopicInfo, partition: number) {
+    const ownerOf = (producer?.id.length ?? 0) >= RANDOM_ID_LENGTH_MIN ? principalText : producerOwner;
     const identity = producer && {
-      producerId: producerIdOf("socket", producerOwner(this.#line.identity.principal), producer.id),
+      producerId: producerIdOf("socket", ownerOf(this.#line.identity.principal), producer.id),
       producerEpoch: producer.seq,
     };
     return async (records: readonly NewRecord[], baseSequence: number): Promise<ProduceOutcome> => {

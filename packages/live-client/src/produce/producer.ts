@@ -12,6 +12,8 @@ const CHECK_MS = 100;
 /** This many calls without such a pause are worth a connection, even if they are not concurrent. */
 const BURST_CALLS = 10;
 const CONNECT_MS = 2_000;
+/** Above the server's ping interval, and early enough to resend the calls of a half-open connection. */
+const SILENT_MS = 30_000;
 const UNAVAILABLE_MS = 60_000;
 const PENDING_MIB_MAX = 256;
 /** An estimate of a call's objects. */
@@ -109,6 +111,7 @@ export class Producer {
 
   #check(): void {
     if (this.#pendingCalls > 0) {
+      this.#connection?.checkSilence(SILENT_MS);
       this.#queue.expire(performance.now());
       this.#flush();
     } else if (!this.#wasActive) {
