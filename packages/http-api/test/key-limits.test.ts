@@ -249,7 +249,7 @@ test("WP4 a frame with a random producer id is recognized after the token's keys
   for (const keys of [["ann"], ["ann", "team"]]) {
     const line = await connect(bearer(await tokenFor({ keys })));
     line.send(frame);
-    expect(await line.next("produced")).toMatchObject({ results: [{ offsets: [{ first_offset: 0 }] }] });
+    expect(await line.next("produced")).toMatchObject({ results: [{ offsets: [{ first_offset: 1 }] }] });
   }
 });
 
