@@ -98,6 +98,15 @@ test.each(["reconnect", "silence", "close()"])(
   },
 );
 
+test("a call that is only partly written rejects, in a frame and over HTTP", async () => {
+  const { page, engine, server } = await setUp(2);
+  engine.faults.set("t-1", { error: "INVALID_RECORD" });
+  const records = range(2).map((partition) => ({ partition, value: 1 }));
+  const error = { problem: { side_effects: "possible" } };
+  await expect(page().produce("t", records)).rejects.toMatchObject(error);
+  await expect(openQueue("t", { url: server.url }).add(records)).rejects.toMatchObject(error);
+});
+
 test("WB3 a call that is too large for a frame keeps its place", async () => {
   const { page, sent } = await setUp();
   const cluster = page();

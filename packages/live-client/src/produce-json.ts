@@ -1,13 +1,19 @@
 /** Converts between the public types of producing and the JSON of the produce route. */
-import type { ProduceReply } from "@vitrine/api";
+import type { Problem, ProduceReply } from "@vitrine/api";
 import type { ProducedRange, ProducerRecord } from "./browser-types.ts";
+import { ProblemError } from "./problem-error.ts";
 
 /** Takes one record or an array. `method` names the caller in the TypeError for an invalid record. */
 export function envelopesJson(method: string, records: unknown): string {
   return JSON.stringify([records].flat().map((record) => envelopeOf(method, record)));
 }
 
-export function producedRanges({ offsets }: Pick<ProduceReply, "offsets">): ProducedRange[] {
+/** Throws if only some partitions were written (status 207). */
+export function producedRanges({
+  offsets,
+  errors,
+}: Pick<ProduceReply, "offsets"> & { errors?: Problem[] }): ProducedRange[] {
+  if (errors) throw new ProblemError({ ...errors[0]!, side_effects: "possible" });
   return offsets.map((range) => ({
     partition: range.partition,
     firstOffset: range.first_offset,

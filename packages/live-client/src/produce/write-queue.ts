@@ -96,8 +96,8 @@ export class WriteQueue {
     topic.layout = layout;
     topic.calls.unshift(...calls.filter((_, index) => results[index]!.redirected));
     for (const [index, result] of results.entries())
-      if (result.offsets.length > 0) calls[index]!.settle(result);
-      else if (result.problem) calls[index]!.settle(problemOf(sent, result.problem as Problem));
+      if (result.problem) calls[index]!.settle(problemOf(sent, result.problem as Problem, result.offsets.length > 0));
+      else if (!result.redirected) calls[index]!.settle(result);
   }
 
   expire(nowMs: number): void {
@@ -166,6 +166,6 @@ function lost({ name }: Topic): Problem {
 }
 
 /** The rejection of a resent frame says nothing about its first attempt. */
-function problemOf({ frame }: Sent, problem: Problem): Problem {
-  return frame.producer?.resent_partitions === undefined ? problem : { ...problem, side_effects: "possible" };
+function problemOf({ frame }: Sent, problem: Problem, isPartial?: boolean): Problem {
+  return isPartial || frame.producer?.resent_partitions ? { ...problem, side_effects: "possible" } : problem;
 }
