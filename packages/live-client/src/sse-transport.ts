@@ -83,6 +83,7 @@ class SseTransport implements Transport {
       case "seek":
         this.#reject(frame.id, seekNeedsSocket());
         return;
+      case "produce":
       case "credit":
       case "ack":
       case "receive":
