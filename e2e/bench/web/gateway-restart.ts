@@ -1,6 +1,5 @@
 /** Kills the gateway under many subscribers of the real client, while records are written through a broker. */
 import { connect } from "@vitrine/live-client/browser";
-import { WebSocket } from "ws";
 import { type RunningCluster, waitFor } from "../../fixtures/cluster.ts";
 import { gatewayPid } from "../../fixtures/process-memory.ts";
 import { createTopic } from "../../fixtures/topics.ts";
@@ -8,6 +7,7 @@ import { cpuSecondsOf } from "../cpu-seconds.ts";
 import { type BenchOptions, type BenchRow, rounded } from "../result.ts";
 import { Deliveries, recordText } from "./deliveries.ts";
 import { TOPIC } from "./feeds.ts";
+import { LightSocket } from "./light-socket.ts";
 import { openAll, reportFailedWrite, untilDelivered } from "./measure-feed.ts";
 import { rowName, SYSTEMS, type Workload } from "./shapes.ts";
 
@@ -19,9 +19,8 @@ export async function measureRestart(
   const { subscribers, recordsPerSecond } = workload;
   await createTopic(cluster, TOPIC, { partitions: 1, replication: cluster.ready.brokers.length });
   using stack = new DisposableStack();
-  // This process stands in for thousands of machines, and Node's own WebSocket is much slower to connect.
   stack.adopt(globalThis.WebSocket, (own) => void Object.assign(globalThis, { WebSocket: own }));
-  Object.assign(globalThis, { WebSocket });
+  Object.assign(globalThis, { WebSocket: LightSocket });
   const deliveries = new Deliveries(workload);
   const served = new Set<number>();
   const subscribe = (subscriber: number) =>

@@ -40,7 +40,7 @@ export const subscribers: Bench = {
         `three-broker cluster, or on one NATS ${versionOf(nats.path)} server. Each row starts new servers and measures ` +
         `${DURATIONS.seconds} s. CPU time includes the brokers. Memory is the growth of the process that holds the ` +
         "connections, including garbage but not the kernel's socket buffers. In the last row the subscribers use the " +
-        "JavaScript client, over the `ws` package. The gateway gets SIGKILL while writes continue through a broker, " +
+        "JavaScript client, over a minimal WebSocket. The gateway gets SIGKILL while writes continue through a broker, " +
         "and the time runs from the signal until every subscriber receives records again.",
       cpuSeconds: CPU_IN_ROWS,
       rows,
