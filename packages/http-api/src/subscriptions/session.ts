@@ -2,7 +2,7 @@
  * One `/v1/ws` connection: CONNECTING until a valid hello, then READY until closed. It dispatches incoming frames to
  * subscriptions by id. An invalid subscription gets an `error` frame; only protocol violations close the socket.
  */
-import { randomBytes } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@vitrine/api";
 import { unreachable } from "@vitrine/core";
 import type { Identity } from "@vitrine/http-server";
@@ -57,7 +57,7 @@ const CONNECTION_IDS = { count: 0 };
 
 export class Session implements SubscriptionLine {
   /** With random letters: who knows it may go on with its group members. */
-  readonly id = `s-${++CONNECTION_IDS.count}-${randomBytes(6).toString("hex")}`;
+  readonly id = `s-${++CONNECTION_IDS.count}-${randomUUID().slice(-12)}`;
   readonly #socket: WebSocket;
   readonly #writer: SocketWriter;
   readonly #host: SessionHost;
