@@ -27,6 +27,8 @@ const SILENT_WATCHED_MS = 10_000;
 const SILENT_IDLE_MS = 60_000;
 /** A gateway that has not said welcome by then is given up. */
 const WELCOME_MS = 8_000;
+/** After an outage all clients queue at the gateway. One that gives up still costs a handshake, and queues again. */
+const RESTART_WELCOME_MS = 20_000;
 /** How often a connection with a token checks for a newer one. */
 const TOKEN_CHECK_MS = 200;
 /** Gateways remembered: those that goodbyes name push the oldest out. */
@@ -230,7 +232,8 @@ export class LiveConnection {
   #watch(startedAt: number): void {
     const now = performance.now();
     if (!this.#welcomed) {
-      if (now - startedAt > WELCOME_MS) this.#lost(LOST, "the gateway did not respond");
+      const welcomeMs = this.#session && this.#status.attempt > 1 ? RESTART_WELCOME_MS : WELCOME_MS;
+      if (now - startedAt > welcomeMs) this.#lost(LOST, "the gateway did not respond");
       return;
     }
     this.checkSilence(this.#traffic.isWatching() ? SILENT_WATCHED_MS : SILENT_IDLE_MS);
