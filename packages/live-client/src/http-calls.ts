@@ -95,7 +95,7 @@ export class HttpCalls {
   }
 
   /** The headers of conditional and idempotent requests, which pages do not make. */
-  protected conditions?(options: CallOptions): Record<string, string | undefined>;
+  conditions?(options: CallOptions): Record<string, string | undefined>;
 
   #headers(options: CallOptions, token: string | undefined): Record<string, string> {
     const type = options.contentType ?? (options.json === undefined ? undefined : "application/json");

@@ -29,7 +29,7 @@ import { type CallOptions, HttpCalls } from "./http-calls.ts";
 
 /** A typed REST client. Every method throws a ProblemError if the request fails. */
 export class HttpClient extends HttpCalls {
-  protected override conditions({ idempotencyKey, ifMatch, ifNoneMatch }: CallOptions) {
+  override conditions({ idempotencyKey, ifMatch, ifNoneMatch }: CallOptions) {
     return { "idempotency-key": idempotencyKey, "if-match": ifMatch, "if-none-match": ifNoneMatch };
   }
 
