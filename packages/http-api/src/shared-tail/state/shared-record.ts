@@ -4,7 +4,7 @@ import { BATCH_AT, readRecords } from "@vitrine/protocol";
 
 const ENCODINGS_MAX = 4;
 /** The approximate heap size of a record or a header, without its bytes. */
-const OVERHEAD_BYTES = 300;
+const OVERHEAD_BYTES = 450;
 /** The stored bytes, and two encodings. */
 const COPIES = 3;
 
