@@ -84,7 +84,7 @@ test("TL2: fetches and encodings do not grow with WebSocket, SSE, NDJSON and lon
   expect(await (await get("offset=1&wait=10ms&key=none")).json()).toMatchObject({ records: [], next: next(4) });
 });
 
-test("TL11: a delivery is one message, without a promise or a timer", async () => {
+test("TL11: a delivery is one write, without a promise or a timer", async () => {
   const gateway = new TailGateway(1);
   const all = await subscribe(gateway, 1_000, () => ({ max_wait_ms: 20 }));
   let resources = 0;
@@ -93,9 +93,9 @@ test("TL11: a delivery is one message, without a promise or a timer", async () =
   }).enable();
   await deliver(gateway, all).finally(() => hook.disable());
   expect(resources).toBeLessThan(all.length);
-  expect(new Set(all.map(({ messages, frames }) => `${messages} ${frames.map(({ t }) => t).join()}`))).toEqual(
-    new Set(["2 caught_up,records,caught_up"]),
-  );
+  expect(
+    new Set(all.map(({ writes, messages, frames }) => `${writes} ${messages} ${frames.map(({ t }) => t).join()}`)),
+  ).toEqual(new Set(["2 3 caught_up,records,caught_up"]));
 });
 
 test("TL11: deliveries yield to other work", async () => {

@@ -67,6 +67,7 @@ export class Subscriber {
   problem: Problem | null = null;
   subscription!: RecordSubscription;
   isBlocked = false;
+  writes = 0;
   messages = 0;
   readonly #context: TailContext;
   readonly #options: Partial<SubRecordsFrame>;
@@ -91,6 +92,7 @@ export class Subscriber {
       { t: "sub", id: 1, topics: [TOPIC], credit: "auto", max_wait_ms: 0, ...this.#options, ...from },
       {
         send: (text) => this.#receive(text),
+        sendBoth: (first, second) => this.#receive(first, second),
         blocked: () => this.isBlocked,
         ended: (_id, problem) => (this.problem = problem),
       },
@@ -108,9 +110,10 @@ export class Subscriber {
     this.cursor = start;
   }
 
-  #receive(text: string): void {
-    this.messages++;
-    for (const frame of [JSON.parse(text) as TailFrame | TailFrame[]].flat()) {
+  #receive(...texts: string[]): void {
+    this.writes++;
+    this.messages += texts.length;
+    for (const frame of texts.flatMap((text) => JSON.parse(text) as TailFrame | TailFrame[])) {
       this.frames.push(frame);
       this.cursor = mergeCursor(this.cursor, parseCursor(frame.next)!);
     }

@@ -52,7 +52,7 @@ export class UnsentBytes {
 }
 
 /** The subscribers of a broadcast get the same text one after another. */
-const previous = { text: "", frame: textFrame("") };
+const previous = { first: "", second: null as string | null, frames: textFrame("") };
 
 export class SocketWriter {
   readonly #socket: WebSocket;
@@ -83,9 +83,17 @@ export class SocketWriter {
 
   /** `onUnsent` is called if the connection ends before the whole text is written. */
   send(text: string, onUnsent?: () => void): void {
+    this.#write(framesOf(text, null), onUnsent);
+  }
+
+  sendBoth(first: string, second: string): void {
+    this.#write(framesOf(first, second), undefined);
+  }
+
+  #write(shared: Uint8Array, onUnsent: (() => void) | undefined): void {
     if (this.#socket.readyState !== WebSocket.OPEN) return onUnsent?.();
     const stream = this.#stream;
-    let frame: Uint8Array = frameOf(text);
+    let frame = shared;
     // A small frame that has to wait would retain a whole slab of Node's buffer pool.
     if (stream.writableLength > 0 && frame.length < frame.buffer.byteLength) frame = new Uint8Array(frame);
     // A callback costs a closure and a tick.
@@ -104,11 +112,9 @@ export class SocketWriter {
   }
 }
 
-function frameOf(text: string): Buffer {
-  if (text.length > LARGE_BYTES) return textFrame(text);
-  if (text !== previous.text) {
-    previous.text = text;
-    previous.frame = textFrame(text);
-  }
-  return previous.frame;
+function framesOf(first: string, second: string | null): Buffer {
+  if (first === previous.first && second === previous.second) return previous.frames;
+  const frames = second === null ? textFrame(first) : Buffer.concat([textFrame(first), textFrame(second)]);
+  if (frames.length <= LARGE_BYTES) Object.assign(previous, { first, second, frames });
+  return frames;
 }

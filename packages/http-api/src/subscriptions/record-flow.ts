@@ -11,6 +11,8 @@ import { type PumpHost, type PumpWindow, RecordPump } from "./record-pump.ts";
 /** The socket as a record subscription sees it. */
 export interface RecordSocket {
   send(text: string): void;
+  /** Sends two messages with one write. */
+  sendBoth(first: string, second: string): void;
   /** Too much data is buffered in this socket, or in all sockets together. */
   blocked(): boolean;
   /** The subscription ended with an error. */
@@ -69,10 +71,11 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
     return this.#credit.bytes;
   }
 
-  sendRecords(message: string, records: number): void {
+  sendRecords(message: string, records: number, caughtUp: string | null): void {
     this.#credit.records -= records;
     this.#credit.bytes -= message.length;
-    this.socket.send(message);
+    if (caughtUp === null) this.socket.send(message);
+    else this.socket.sendBoth(message, caughtUp);
   }
 
   openTail(options: Omit<MemberOptions, "isolation">, start: TailStart): Promise<OpenedReader> {

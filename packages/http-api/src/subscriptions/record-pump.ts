@@ -20,8 +20,8 @@ export interface PumpWindow {
   room(): number;
   /** Text that may be sent now, in characters; the record that goes beyond it is the last one. */
   roomChars(): number;
-  /** Sends a message that starts with a `records` frame, and takes the records and its length off the window. */
-  sendRecords(message: string, records: number): void;
+  /** Sends `records` frames, and takes the records and the message's length off the window. */
+  sendRecords(message: string, records: number, caughtUp: string | null): void;
   readonly socket: { send(text: string): void; blocked(): boolean };
 }
 
@@ -71,7 +71,6 @@ const RECORD_LISTS = new LastResult<RecordsEvent, string>();
 const RECORDS_FRAMES = new LastResult<RecordsEvent, string>();
 const CURSORS = new LastResult<Positions, string>();
 const CAUGHT_UP_FRAMES = new LastResult<Positions, string>();
-const MESSAGES = new LastResult<string, string>();
 
 /**
  * Delivers one topic's tail to a subscription. It takes a batch only when there is credit, trims it to the window, and
@@ -156,7 +155,7 @@ export class RecordPump {
     });
   }
 
-  /** Sends the available batches as one message, with the `caught_up` that follows them. */
+  /** Sends the available batches as one message, and the `caught_up` that follows them in the same write. */
   #sendMessage(nowMs: number): void {
     const frames: string[] = [];
     const room = this.#window.room();
@@ -175,12 +174,12 @@ export class RecordPump {
       // This limits the average rate, so a record that is only a little early is not delayed.
       this.#dueMs = hasBacklog ? 0 : Math.max(nowMs, this.#dueMs + this.#host.maxWaitMs);
       this.#lastSentMs = nowMs;
-      if (event?.type === "caught-up") {
-        frames.push(this.#caughtUpFrame());
+      const caughtUp = event?.type === "caught-up" ? this.#caughtUpFrame() : null;
+      if (caughtUp !== null) {
         this.#release();
         event = this.#take();
       }
-      this.#window.sendRecords(messageOf(frames), records);
+      this.#window.sendRecords(frames.length === 1 ? frames[0]! : `[${frames.join(",")}]`, records, caughtUp);
     }
     if (event === null || this.#state !== "ready") return;
     if (event.type !== "records") {
@@ -340,10 +339,4 @@ function recordText(record: LogRecord, previewBytes: number): string {
 
 function wholeList({ records }: RecordsEvent): string {
   return records.map((record) => recordText(record, Infinity)).join(",");
-}
-
-function messageOf(frames: readonly string[]): string {
-  if (frames.length === 1) return frames[0]!;
-  const join = () => `[${frames.join(",")}]`;
-  return frames.length === 2 ? MESSAGES.of(frames[0]!, frames[1]!, join) : join();
 }

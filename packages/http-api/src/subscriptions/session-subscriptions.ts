@@ -49,6 +49,8 @@ export interface SubscriptionLine {
   readonly bufferedAmount: number;
   /** `onUnsent` is called if the connection ends before the whole text is written. */
   send(text: string, onUnsent?: () => void): void;
+  /** Sends two messages with one write. */
+  sendBoth(first: string, second: string): void;
   sendJson(frame: unknown): void;
   error(id: SubId | undefined, problem: Problem): void;
   close(code: number, reason: string): void;
@@ -73,6 +75,7 @@ export class SessionSubscriptions {
     this.#host = host;
     this.#recordSocket = {
       send: (text) => line.send(text),
+      sendBoth: (first, second) => line.sendBoth(first, second),
       blocked: () => line.bufferedAmount > RECORDS_BUFFER || host.overfull(),
       ended: (id, problem) => {
         // A revoked topic may look deleted to its tail before the next check of the permissions.

@@ -280,12 +280,20 @@ export class Session implements SubscriptionLine {
   }
 
   send(text: string, onUnsent?: () => void): void {
-    if (this.#ended) return onUnsent?.();
-    if (this.#writer.piledUpBytes > ANSWERS_BUFFER) {
-      this.close(CLOSE.tooMany, "the client is not reading responses");
-      return onUnsent?.();
-    }
-    this.#writer.send(text, onUnsent);
+    if (this.#checkWritable()) this.#writer.send(text, onUnsent);
+    else onUnsent?.();
+  }
+
+  sendBoth(first: string, second: string): void {
+    if (this.#checkWritable()) this.#writer.sendBoth(first, second);
+  }
+
+  /** Closes the connection of a client that has stopped reading. */
+  #checkWritable(): boolean {
+    if (this.#ended) return false;
+    if (this.#writer.piledUpBytes <= ANSWERS_BUFFER) return true;
+    this.close(CLOSE.tooMany, "the client is not reading responses");
+    return false;
   }
 
   #end(): void {
