@@ -22,6 +22,8 @@ const TIMER_COUNTING_FILES = [
   "packages/live-client/src/queues/worker.test.ts",
   "packages/streams/src/async/async-mapper.test.ts",
 ];
+/** This file needs a module's own timer to be fake, so no earlier file may have started it. */
+const ISOLATED_FILES = [...TIMER_COUNTING_FILES, "packages/http-api/src/access/access-watch.test.ts"];
 
 /** Node loads the sources itself. Vite's runner turns each use of an import into getter calls, which slows hot code. */
 const experimental = { viteModuleRunner: false, nodeLoader: false };
@@ -30,8 +32,8 @@ const experimental = { viteModuleRunner: false, nodeLoader: false };
 export default defineConfig({
   test: {
     projects: [
-      { name: "shared", include: TEST_FILES, exclude: [...TRANSFORMED_FILES, ...TIMER_COUNTING_FILES], experimental },
-      { name: "isolated", include: TIMER_COUNTING_FILES, isolate: true, experimental },
+      { name: "shared", include: TEST_FILES, exclude: [...TRANSFORMED_FILES, ...ISOLATED_FILES], experimental },
+      { name: "isolated", include: ISOLATED_FILES, isolate: true, experimental },
       { name: "transformed", include: TRANSFORMED_FILES },
     ].map((test) => ({ extends: true, test })),
     exclude: ["**/node_modules/**", "**/dist/**"],
