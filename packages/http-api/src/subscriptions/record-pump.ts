@@ -65,6 +65,8 @@ const FRAMING_CHARS = 20;
 /** A blocked socket is checked again after this long, because the process-wide limit has no notification. */
 const BLOCKED_RETRY_MS = 100;
 const QUIET_MS = 1_000;
+/** Of `maxWaitMs`. With the whole, a feed of exactly that period would never recover from one late record. */
+const INTERVAL_SHARE = 0.9;
 
 /** Subscriptions with the same id get the same strings, so that the socket can reuse their bytes. */
 const RECORD_LISTS = new LastResult<RecordsEvent, string>();
@@ -172,7 +174,7 @@ export class RecordPump {
     if (frames.length > 0) {
       const hasBacklog = event?.type === "records" || chars >= MESSAGE_CHARS / 2;
       // This limits the average rate, so a record that is only a little early is not delayed.
-      this.#dueMs = hasBacklog ? 0 : Math.max(nowMs, this.#dueMs + this.#host.maxWaitMs);
+      this.#dueMs = hasBacklog ? 0 : Math.max(nowMs, this.#dueMs + this.#host.maxWaitMs * INTERVAL_SHARE);
       this.#lastSentMs = nowMs;
       const caughtUp = event?.type === "caught-up" ? this.#caughtUpFrame() : null;
       if (caughtUp !== null) {
