@@ -1,4 +1,4 @@
-/** Generates the tables and the plot of apps/docs/benchmarks.md, and the table of the README, from results.ndjson. */
+/** Generates the tables and the plot of apps/docs/reference/benchmarks.md, and the table of the README, from results.ndjson. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { markdownTable, replaceSection } from "../docs/marked-section.ts";
@@ -11,8 +11,8 @@ import { summaryTable } from "./summary-table.ts";
 import { describeWarmUps } from "./warm-up.ts";
 
 export const RESULTS_FILE = join(ROOT, "e2e/bench/results.ndjson");
-export const PAGE_FILE = join(ROOT, "apps/docs/benchmarks.md");
-export const PLOT_FILE = join(ROOT, "apps/docs/latency.svg");
+export const PAGE_FILE = join(ROOT, "apps/docs/reference/benchmarks.md");
+export const PLOT_FILE = join(ROOT, "apps/docs/images/latency.svg");
 export const README_FILE = join(ROOT, "README.md");
 
 const PLOTTED_BENCH = "latency";
@@ -42,7 +42,7 @@ const dateOf = (timestamp: string) => timestamp.slice(0, "yyyy-mm-dd".length);
 
 function figuresOf({ name, rows }: BenchResult): string {
   if (name === PLOTTED_BENCH)
-    return `![${PLOT_DESCRIPTION}](${basename(PLOT_FILE)})\n\n${latencyTable(rows.map(pointOfRow))}`;
+    return `![${PLOT_DESCRIPTION}](../images/${basename(PLOT_FILE)})\n\n${latencyTable(rows.map(pointOfRow))}`;
   const workloads = comparedWorkloads(rows);
   return workloads.length > 0 ? comparisonTable(workloads) : table(rows);
 }

@@ -83,7 +83,7 @@ test("React's hooks show records, topics and groups; an origin that was not allo
 });
 
 test("the manual shows the examples as they are", () => {
-  const manual = readFileSync(join(ROOT, "apps/docs/your-own-page.md"), "utf8");
+  const manual = readFileSync(join(ROOT, "apps/docs/http/your-own-page.md"), "utf8");
   for (const name of ["orders.html", "map.html", "style.css"])
     expect(manual, name).toContain(`\n${example(name)}\`\`\`\n`);
 });

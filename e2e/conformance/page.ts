@@ -1,5 +1,5 @@
 /**
- * Generates apps/docs/conformance.md: the recorded results of both targets side by side, with a reason for each test
+ * Generates apps/docs/reference/conformance.md: the recorded results of both targets side by side, with a reason for each test
  * that does not pass.
  */
 import { readFileSync, writeFileSync } from "node:fs";
@@ -11,7 +11,7 @@ import { type RecordedResult, recordedResults } from "./records.ts";
 import { type Variant, VARIANTS } from "./run-suite.ts";
 import type { Verdict } from "./verdict.ts";
 
-export const PAGE_FILE = join(ROOT, "apps/docs/conformance.md");
+export const PAGE_FILE = join(ROOT, "apps/docs/reference/conformance.md");
 /** Column heading suffix for each variant. */
 const HEADS: Readonly<Record<Variant, string>> = { plain: "", idempotent: ", -P", consumer: ", 848" };
 

@@ -1,5 +1,5 @@
 /**
- * Generates the tables of apps/docs/compatibility.md from the advertised versions (protocol), the handlers (broker),
+ * Generates the tables of apps/docs/reference/compatibility.md from the advertised versions (protocol), the handlers (broker),
  * the requests that real clients sent (sent-requests.json, recorded by the client tests) and the test sources. `node
  * e2e/docs/compatibility.ts` updates the page, and a test checks that it is current.
  */
@@ -12,7 +12,7 @@ import { readSentRequests } from "../clients/sent-requests.ts";
 import { ROOT } from "../run-command.ts";
 import { markdownTable, replaceSection } from "./marked-section.ts";
 
-export const PAGE_FILE = join(ROOT, "apps/docs/compatibility.md");
+export const PAGE_FILE = join(ROOT, "apps/docs/reference/compatibility.md");
 
 /** Returns the page with its generated sections updated. */
 export function compatibilityPage(page: string): string {

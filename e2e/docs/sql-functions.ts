@@ -6,7 +6,7 @@ import { allFunctions, type RegisteredFunction } from "../../packages/sql/src/fu
 import { ROOT } from "../run-command.ts";
 import { markdownTable, replaceSection } from "./marked-section.ts";
 
-export const PAGE_FILE = join(ROOT, "apps/docs/sql-functions.md");
+export const PAGE_FILE = join(ROOT, "apps/docs/reference/sql-functions.md");
 
 const KIND_HEADINGS = { aggregate: "Aggregate functions", table: "Table functions" };
 

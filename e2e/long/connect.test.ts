@@ -24,7 +24,7 @@ async function start(): Promise<void> {
 
 beforeAll(async () => {
   mkdirSync(file("connectors"));
-  const manual = readFileSync(join(ROOT, "apps/docs/connect.md"), "utf8");
+  const manual = readFileSync(join(ROOT, "apps/docs/connect/connect.md"), "utf8");
   writeFileSync(file("connectors/tick.js"), /```js connector\n([\s\S]*?)```/.exec(manual)![1]!);
   writeFileSync(
     settings,

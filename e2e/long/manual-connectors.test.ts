@@ -1,5 +1,5 @@
 /** Every connector configuration in the manual runs as printed against real servers. Only addresses and paths change. */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { GetObjectCommand, ListObjectsV2Command } from "@aws-sdk/client-s3";
 import { createClient } from "@redis/client";
@@ -11,21 +11,17 @@ import { ConnectClient } from "../fixtures/connect.ts";
 import { API_ORDER, manualServerPrograms, type ManualServers, startManualServers } from "../fixtures/manual-servers.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 import { createTopic, json, topicNames } from "../fixtures/topics.ts";
-import { ROOT } from "../run-command.ts";
+import { PAGE_NAMES, pageText } from "../fixtures/manual-blocks.ts";
 
 type Configuration = Readonly<Record<string, string>>;
 
-const DOCS = join(ROOT, "apps/docs");
-
 /** The JSON blocks with a connector class or transforms, named by page and position: `connector-s3.md 2`. */
 const PRINTED = new Map<string, Configuration>(
-  readdirSync(DOCS)
-    .filter((page) => page.endsWith(".md"))
-    .flatMap((page) =>
-      Array.from(readFileSync(join(DOCS, page), "utf8").matchAll(/```json\n([\s\S]*?)```/g), ([, block = ""]) => block)
-        .filter((block) => /"(?:connector\.class|transforms)":/.test(block))
-        .map((block, at) => [`${page} ${at + 1}`, JSON.parse(block) as Configuration] as const),
-    ),
+  PAGE_NAMES.flatMap((page) =>
+    Array.from(pageText(page).matchAll(/```json\n([\s\S]*?)```/g), ([, block = ""]) => block)
+      .filter((block) => /"(?:connector\.class|transforms)":/.test(block))
+      .map((block, at) => [`${page} ${at + 1}`, JSON.parse(block) as Configuration] as const),
+  ),
 );
 
 const ORDER = { id: 7, item: "lamp" };

@@ -204,7 +204,7 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
   test("a custom connector is typed and can be tested without a cluster, as the manual shows", async () => {
     const project = join(user().dir, "connector");
     mkdirSync(project);
-    const manual = readFileSync(join(ROOT, "apps/docs/connect.md"), "utf8");
+    const manual = readFileSync(join(ROOT, "apps/docs/connect/connect.md"), "utf8");
     const block = (beginning: string) => new RegExp(`${beginning}[\\s\\S]*?(?=\`\`\`)`).exec(manual)![0];
     writeFileSync(join(project, "package.json"), '{ "type": "module" }');
     writeFileSync(join(project, "tick.js"), block('export default \\{\\n  name: "Tick"'));

@@ -12,7 +12,7 @@ const groups = new Map([
 
 /** The manual's settings, with this provider's address and secret. */
 function printedSettings({ issuer, clientSecret }: OidcProvider): Record<string, string> {
-  const manual = readFileSync(new URL("../../apps/docs/security.md", import.meta.url), "utf8");
+  const manual = readFileSync(new URL("../../apps/docs/operate/security.md", import.meta.url), "utf8");
   const section = manual.split("\n## ").find((text) => text.startsWith("OpenID Connect"))!;
   const filled = section.replace("https://login.example.org", issuer).replace("your-secret", clientSecret);
   return Object.fromEntries(filled.matchAll(/^export (\w+)=(.*)$/gm).map(([, name, value]) => [name!, value!]));

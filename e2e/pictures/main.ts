@@ -14,7 +14,7 @@ import { Camera } from "./camera.ts";
 import { withSystemFonts } from "./fonts.ts";
 import { Scene } from "./scene.ts";
 
-const DOCS = join(ROOT, "apps/docs");
+const IMAGES = join(ROOT, "apps/docs/images");
 const WIDTHS = [1280, 390, 320] as const;
 const THEMES = ["light", "dark"] as const;
 const PAGES: readonly (readonly [name: string, path: string])[] = [
@@ -107,28 +107,28 @@ async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Came
   const { page } = camera;
   await camera.open("");
   await page.waitForTimeout(RUN_IN_MS);
-  for (const theme of THEMES) await camera.take(join(DOCS, `console-${theme}.png`), theme);
+  for (const theme of THEMES) await camera.take(join(IMAGES, `console-${theme}.png`), theme);
   await camera.open("/topics/payments");
-  await camera.take(join(DOCS, "topic-dark.png"), "dark");
+  await camera.take(join(IMAGES, "topic-dark.png"), "dark");
 
   await camera.open("/groups/billing");
   await scene.join({ group: "billing", topic: "payments", clientId: "billing-c" });
   await page.locator("[data-testid=ownership-lane][data-member='3'] [data-slides]").first().waitFor();
-  await camera.take(join(DOCS, "group-light.png"), "light");
+  await camera.take(join(IMAGES, "group-light.png"), "light");
 
   await camera.open("/brokers");
   await page.getByTestId("broker-2-kill").click();
   await page.getByTestId("preflight").waitFor();
-  await camera.take(join(DOCS, "preflight-light.png"), "light");
+  await camera.take(join(IMAGES, "preflight-light.png"), "light");
 
   // The map measures lost records only if it is open during the kill.
   await camera.open("/live");
   await killBroker(cluster);
   await page.locator("[data-testid=live-map-departure] [data-lost='0']").waitFor();
   await page.waitForTimeout(FALL_BEHIND_MS);
-  for (const theme of THEMES) await camera.take(join(DOCS, `live-map-kill-${theme}.png`), theme);
+  for (const theme of THEMES) await camera.take(join(IMAGES, `live-map-kill-${theme}.png`), theme);
   await camera.open("/topics/payments");
-  await camera.take(join(DOCS, "broken-light.png"), "light");
+  await camera.take(join(IMAGES, "broken-light.png"), "light");
 }
 
 async function takeAll(cluster: RunningCluster, camera: Camera, dir: string): Promise<void> {

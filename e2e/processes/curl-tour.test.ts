@@ -1,10 +1,11 @@
-/** Runs the commands of apps/docs/curl.md as printed, in order, against a real cluster. */
-import { readFileSync, readdirSync, rmSync } from "node:fs";
+/** Runs the commands of apps/docs/http/curl.md as printed, in order, against a real cluster. */
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { readTour, runTourLine, tourDirectory } from "../fixtures/curl-tour.ts";
 import { installed } from "../fixtures/installed.ts";
+import { PAGE_PATHS } from "../fixtures/manual-blocks.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 import { ROOT } from "../run-command.ts";
 
@@ -39,10 +40,7 @@ const INTRODUCED: Readonly<Record<string, string>> = {
 };
 
 test("every curl line that people are shown works with curl 7.68, as Ubuntu 20.04 has it", async () => {
-  const pages = readdirSync(join(ROOT, "apps/docs"))
-    .filter((name) => name.endsWith(".md"))
-    .map((name) => `apps/docs/${name}`);
-  const texts = ["README.md", ...pages, "apps/cluster/src/up/summary.ts"].map((path) =>
+  const texts = ["README.md", ...PAGE_PATHS, "apps/cluster/src/up/summary.ts"].map((path) =>
     readFileSync(join(ROOT, path), "utf8"),
   );
   texts.push((await cluster.json<{ try: string[] }>("/v1")).try.join("\n"));

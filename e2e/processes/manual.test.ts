@@ -17,12 +17,9 @@ import { conformancePage, PAGE_FILE as CONFORMANCE, recorded, unexplained } from
 import { compatibilityPage, PAGE_FILE as COMPATIBILITY } from "../docs/compatibility.ts";
 import { PAGE_FILE as SQL_FUNCTIONS, sqlFunctionsPage } from "../docs/sql-functions.ts";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
+import { PAGE_NAMES, PAGE_PATHS, pageText } from "../fixtures/manual-blocks.ts";
 import { createTopic, produce } from "../fixtures/topics.ts";
 import { ROOT } from "../run-command.ts";
-
-const DOCS = join(ROOT, "apps/docs");
-const pages = readdirSync(DOCS).filter((name) => name.endsWith(".md"));
-const pageText = (name: string) => readFileSync(join(DOCS, name), "utf8");
 
 test("the tables of compatibility.md are those of the code (node e2e/docs/compatibility.ts writes them)", () => {
   const page = readFileSync(COMPATIBILITY, "utf8");
@@ -52,7 +49,7 @@ test("conformance.md says what e2e/conformance records (pnpm conformance --page 
 });
 
 test.each([
-  ...pages.map((name) => `apps/docs/${name}`),
+  ...PAGE_PATHS,
   "README.md",
   ".github/CONTRIBUTING.md",
   "packages/README.md",
@@ -103,9 +100,10 @@ describe("with a running cluster", () => {
 
   test("every anchor that the manual and the README link to exists", async () => {
     const served = new Map<string, string>();
-    for (const name of pages) served.set(name, await (await cluster.fetch(`/docs/${name}`)).text());
-    const links = [...pages, "../../README.md"].flatMap((name) =>
-      Array.from(pageText(name).matchAll(/\]\((?:apps\/docs\/)?([\w-]+\.md)?#([^)]+)\)/g), ([, page, anchor]) => ({
+    for (const name of PAGE_NAMES) served.set(name, await (await cluster.fetch(`/docs/${name}`)).text());
+    const textOf = (name: string) => (name === "README.md" ? readFileSync(README_FILE, "utf8") : pageText(name));
+    const links = [...PAGE_NAMES, "README.md"].flatMap((name) =>
+      Array.from(textOf(name).matchAll(/\]\((?:[\w.]+\/)*([\w-]+\.md)?#([^)]+)\)/g), ([, page, anchor]) => ({
         from: name,
         page: page ?? name,
         anchor,
@@ -121,7 +119,7 @@ describe("with a running cluster", () => {
     expect(html.split("<summary>More</summary>")[1]).toBeUndefined();
   });
 
-  test.each(pages)("%s is a page of the gateway, and its pictures are served", async (name) => {
+  test.each(PAGE_NAMES)("%s is a page of the gateway, and its pictures are served", async (name) => {
     const page = await cluster.fetch(`/docs/${name.replace(".md", "")}`);
     expect(page.status).toBe(200);
     const html = await page.text();

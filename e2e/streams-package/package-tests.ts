@@ -62,7 +62,7 @@ export function testStreamsPackage({ current, node20 }: Installations): void {
     const script = `new (require("vitrine/streams").KafkaStreams)(null, { "?": 1 })`;
     const { stderr } = await current().run(`node -e '${script}'`, 1);
     const accepted = /^TopologyError: unknown setting \?; the settings are (.*)$/m.exec(stderr)![1]!.split(", ");
-    const page = readFileSync(join(ROOT, "apps/docs/streams-operations.md"), "utf8");
+    const page = readFileSync(join(ROOT, "apps/docs/streams/streams-operations.md"), "utf8");
     const table = page.split(/^## /m).find((section) => section.startsWith("Settings\n"))!;
     const listed = table.match(/^\| `[^|]+/gm)!.flatMap((cell) => cell.match(/\w+/g)!);
     expect(listed.toSorted()).toEqual(accepted.toSorted());

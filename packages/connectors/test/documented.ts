@@ -1,7 +1,7 @@
 /** The configurations of the manual, so that tests run what people copy. */
 import { readdirSync, readFileSync } from "node:fs";
 
-const MANUAL = new URL("../../../apps/docs/", import.meta.url);
+const MANUAL = new URL("../../../apps/docs/connect/", import.meta.url);
 
 export type Configuration = Readonly<Record<string, string>>;
 

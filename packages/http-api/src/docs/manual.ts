@@ -1,6 +1,6 @@
 /** The manual as a site: its pages, a sidebar that follows the headings and links of index.md, and search. */
 import { readdir, readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { escapeHtml, htmlPage } from "./html.ts";
 import { ManualSearch } from "./manual-search.ts";
 import { type RenderedPage, renderMarkdown } from "./markdown.ts";
@@ -9,6 +9,7 @@ const PAGE_FILE = /^[a-z0-9][a-z0-9-]*\.md$/;
 const INDEX = "index";
 
 interface Page extends RenderedPage {
+  /** The file name without its folder and extension. It is the URL of the page, so it must be unique. */
   readonly name: string;
   readonly title: string;
   readonly markdown: string;
@@ -43,11 +44,12 @@ export class Manual {
 
   /** Reads the files for every request, so that an edit shows at once, but renders only those that changed. */
   async #refresh(): Promise<void> {
-    const files = (await readdir(this.#dir).catch(() => [])).filter((file) => PAGE_FILE.test(file)).toSorted();
+    const entries = await readdir(this.#dir, { recursive: true }).catch(() => []);
+    const files = entries.filter((file) => PAGE_FILE.test(basename(file))).toSorted();
     const texts = await Promise.all(files.map((file) => readFile(join(this.#dir, file), "utf8")));
     const pages = new Map<string, Page>();
     for (const [at, markdown] of texts.entries()) {
-      const name = files[at]!.slice(0, -".md".length);
+      const name = basename(files[at]!, ".md");
       const known = this.#pages.get(name);
       if (known?.markdown === markdown) pages.set(name, known);
       else {
@@ -80,7 +82,7 @@ export class Manual {
     let heading = "Pages";
     for (const line of this.#pages.get(INDEX)?.markdown.split("\n") ?? []) {
       heading = /^## (.+)/.exec(line)?.[1] ?? heading;
-      const page = unlisted.get(/^[|-] \[[^\]]+\]\(([\w-]+)\.md/.exec(line)?.[1] ?? "");
+      const page = unlisted.get(/^[|-] \[[^\]]+\]\((?:[\w-]+\/)?([\w-]+)\.md/.exec(line)?.[1] ?? "");
       if (page !== undefined && unlisted.delete(page.name)) add(heading, page);
     }
     for (const page of unlisted.values()) add("More", page);

@@ -45,11 +45,12 @@ export function renderMarkdown(markdown: string): RenderedPage {
   return { html, sections };
 }
 
-/** Maps `other.md` to /docs/other. Anything but a page, an image, an anchor or http(s) becomes an empty link. */
+/** Maps `../a/b.md` to /docs/b. Anything but a page, an image, an anchor or http(s) becomes an empty link. */
 function safeLink(href: string): string {
-  const page = /^(?:\.\/)?([a-z0-9-]+)\.md(#[\w-]*)?$/.exec(href);
+  const file = href.replace(/^(?:\.\.?\/)?(?:[\w-]+\/)?/, "");
+  const page = /^([a-z0-9-]+)\.md(#[\w-]*)?$/.exec(file);
   if (page !== null) return `/docs/${page[1]}${page[2] ?? ""}`;
-  if (/^(?:\.\/)?[\w-]+\.(?:png|jpg|svg|webp)$/.test(href)) return `/docs/${href.replace("./", "")}`;
+  if (/^[\w-]+\.(?:png|jpg|svg|webp)$/.test(file)) return `/docs/${file}`;
   return /^(?:https?:\/\/|\/(?!\/)|#)/.test(href) ? href : "#";
 }
 

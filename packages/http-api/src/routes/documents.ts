@@ -86,7 +86,7 @@ function manualRoutes(app: FastifyInstance, docsDir: string): void {
     async (request, reply) => {
       const name = request.params.page.replace(/\.md$/, "");
       if (!IMAGE.test(name)) return sendPage(reply, (await (await manual()).page(name)) ?? noPage(name));
-      const bytes = await readFile(join(docsDir, name)).catch(() => noPage(name));
+      const bytes = await readFile(join(docsDir, "images", name)).catch(() => noPage(name));
       return reply
         .type(IMAGE_TYPES.get(name.split(".").at(-1)!)!)
         .header("cache-control", "no-cache")
