@@ -669,6 +669,9 @@ importers:
       '@vitrine/engine-kafka':
         specifier: workspace:*
         version: link:../packages/engine-kafka
+      '@vitrine/formats':
+        specifier: workspace:*
+        version: link:../packages/formats
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../packages/kafka-client
@@ -684,9 +687,6 @@ importers:
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../packages/protocol
-      '@vitrine/schema-registry':
-        specifier: workspace:*
-        version: link:../packages/schema-registry
       '@vitrine/security':
         specifier: workspace:*
         version: link:../packages/security
@@ -841,6 +841,9 @@ importers:
       '@vitrine/engine':
         specifier: workspace:*
         version: link:../engine
+      '@vitrine/formats':
+        specifier: workspace:*
+        version: link:../formats
       '@vitrine/group-member':
         specifier: workspace:*
         version: link:../group-member
@@ -896,12 +899,12 @@ importers:
       '@vitrine/engine-kafka':
         specifier: workspace:*
         version: link:../engine-kafka
+      '@vitrine/formats':
+        specifier: workspace:*
+        version: link:../formats
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
-      '@vitrine/schema-registry':
-        specifier: workspace:*
-        version: link:../schema-registry
       better-sqlite3:
         specifier: 'catalog:'
         version: 13.2.0
@@ -930,6 +933,9 @@ importers:
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
+      '@vitrine/schema-registry':
+        specifier: workspace:*
+        version: link:../schema-registry
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -984,6 +990,31 @@ importers:
         specifier: workspace:*
         version: link:../protocol
 
+  packages/formats:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@vitrine/core':
+        specifier: workspace:*
+        version: link:../core
+      ajv:
+        specifier: 'catalog:'
+        version: 8.20.0
+      ajv-draft-04:
+        specifier: 'catalog:'
+        version: 1.0.0(ajv@8.20.0)
+      re2js:
+        specifier: 'catalog:'
+        version: 2.10.0
+    devDependencies:
+      avsc:
+        specifier: 'catalog:'
+        version: 5.7.9
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
   packages/group-coordinator:
     dependencies:
       '@vitrine/core':
@@ -1026,6 +1057,9 @@ importers:
       '@vitrine/engine':
         specifier: workspace:*
         version: link:../engine
+      '@vitrine/formats':
+        specifier: workspace:*
+        version: link:../formats
       '@vitrine/group-member':
         specifier: workspace:*
         version: link:../group-member
@@ -1366,15 +1400,15 @@ importers:
 
   packages/schema-registry:
     dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
       '@vitrine/engine':
         specifier: workspace:*
         version: link:../engine
+      '@vitrine/formats':
+        specifier: workspace:*
+        version: link:../formats
       '@vitrine/http-server':
         specifier: workspace:*
         version: link:../http-server
@@ -1384,25 +1418,13 @@ importers:
       '@vitrine/security':
         specifier: workspace:*
         version: link:../security
-      ajv:
-        specifier: 'catalog:'
-        version: 8.20.0
-      ajv-draft-04:
-        specifier: 'catalog:'
-        version: 1.0.0(ajv@8.20.0)
       fastify:
         specifier: 'catalog:'
         version: 5.12.8
-      re2js:
-        specifier: 'catalog:'
-        version: 2.10.0
     devDependencies:
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
-      avsc:
-        specifier: 'catalog:'
-        version: 5.7.9
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -1463,6 +1485,9 @@ importers:
       '@vitrine/engine':
         specifier: workspace:*
         version: link:../engine
+      '@vitrine/formats':
+        specifier: workspace:*
+        version: link:../formats
       '@vitrine/http-server':
         specifier: workspace:*
         version: link:../http-server
@@ -1472,9 +1497,6 @@ importers:
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@vitrine/schema-registry':
-        specifier: workspace:*
-        version: link:../schema-registry
       '@vitrine/security':
         specifier: workspace:*
         version: link:../security
@@ -1515,6 +1537,9 @@ importers:
       '@vitrine/engine-kafka':
         specifier: workspace:*
         version: link:../engine-kafka
+      '@vitrine/formats':
+        specifier: workspace:*
+        version: link:../formats
       '@vitrine/group-member':
         specifier: workspace:*
         version: link:../group-member
@@ -1524,9 +1549,6 @@ importers:
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@vitrine/schema-registry':
-        specifier: workspace:*
-        version: link:../schema-registry
       better-sqlite3:
         specifier: 'catalog:'
         version: 13.2.0

@@ -16,6 +16,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/security": ["@vitrine/core"],
   "packages/authentication": ["@vitrine/core"],
   "packages/certificates": ["@vitrine/core"],
+  "packages/formats": ["@vitrine/core"],
   "packages/log": ["@vitrine/core"],
   "packages/protocol": ["@vitrine/core"],
   // Its cleaner thread looks into records.
@@ -70,8 +71,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "group-member",
     "kafka-client",
     "protocol",
-    "schema-registry/client-protocol",
-    "schema-registry/formats",
+    "formats/registry-client",
+    "formats/codecs",
+    "formats/json",
   ].map((name) => `@vitrine/${name}`),
   "packages/sql": [
     "core",
@@ -82,14 +84,16 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "kafka-client",
     "protocol",
     "protocol/types",
-    "schema-registry/client-protocol",
-    "schema-registry/formats",
+    "formats/registry-client",
+    "formats/codecs",
     "security",
     "streams",
     "streams/calendar",
     "streams/embedding",
     "streams/shared-engine",
     "streams/shared-serdes",
+    "formats/json",
+    "formats/lines",
   ].map((name) => `@vitrine/${name}`),
   "packages/connect": [
     "core",
@@ -100,10 +104,22 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "kafka-client/backoff",
     "protocol",
     "protocol/types",
+    "formats/json",
   ].map((name) => `@vitrine/${name}`),
-  "packages/schema-registry": ["core", "security", "http-server", "engine", "kafka-client", "protocol/types"].map(
-    (name) => `@vitrine/${name}`,
-  ),
+  "packages/schema-registry": [
+    "core",
+    "security",
+    "http-server",
+    "engine",
+    "kafka-client",
+    "protocol/types",
+    "formats/budget",
+    "formats/cells",
+    "formats/codecs",
+    "formats/frame",
+    "formats/json",
+    "formats/schema",
+  ].map((name) => `@vitrine/${name}`),
   "packages/live": ["core", "api", "engine", "group-member", "kafka-client", "operations", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
@@ -126,6 +142,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "protocol/types",
     "protocol/batch",
     "queues",
+    "formats/lines",
   ].map((name) => `@vitrine/${name}`),
   // The client is for the mirror, which reads another cluster.
   "packages/connectors": [
@@ -136,8 +153,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "engine-kafka",
     "kafka-client",
     "protocol/types",
-    "schema-registry/client-protocol",
-    "schema-registry/formats",
+    "formats/registry-client",
+    "formats/codecs",
+    "formats/json",
   ].map((name) => `@vitrine/${name}`),
   "packages/kafka-listener": [
     "core",
@@ -235,7 +253,7 @@ const SOURCE = /\.(?:ts|tsx)$/;
 function filesUnder(directory: string): string[] {
   const found: string[] = [];
   for (const name of readdirSync(directory)) {
-    if (["node_modules", "dist", ".cache", "data", ".git", "test-results"].includes(name)) continue;
+    if (["node_modules", "dist", ".cache", ".git", "test-results"].includes(name)) continue;
     const path = join(directory, name);
     if (statSync(path).isDirectory()) found.push(...filesUnder(path));
     else found.push(path);

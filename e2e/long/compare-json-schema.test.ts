@@ -1,8 +1,8 @@
 /** JSON Schema validation against Python's jsonschema, on seeded schemas and values in every draft. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { parseSchemaText, ValueFault } from "@vitrine/formats/codecs";
 import { expect, test } from "vitest";
-import { parseSchemaText, ValueFault } from "../../packages/schema-registry/src/formats.ts";
 import { findPython } from "../clients/python.ts";
 import { DRAFT_URIS, generatedCases } from "../comparisons/json-schema/generated-cases.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
-import { type ParsedSchema, parseSchemaText } from "@vitrine/schema-registry/formats";
+import { type ParsedSchema, parseSchemaText } from "@vitrine/formats/codecs";
 import { descriptorOf, firstOfSet, jsonConverter, unordered } from "./descriptors.ts";
 import { runPython } from "./python.ts";
 import { IMPORTS } from "./written-files.ts";

@@ -13,7 +13,6 @@ export * from "./deadline-heap.ts";
 export { closest, editDistance } from "./did-you-mean.ts";
 export * from "./error-message.ts";
 export * from "./errors.ts";
-export * from "./exact-json.ts";
 export * from "./group-partition.ts";
 export * from "./ids.ts";
 export * from "./invariant.ts";

@@ -11,7 +11,6 @@ export { discardRest, lingerBeforeClose } from "./linger.ts";
 export { acceptedType } from "./negotiation.ts";
 export { PAGE_TOKEN_ROUTES, pageTokenHeaders, pageTokenLiveDenial } from "./page-tokens.ts";
 export { routeName } from "./route-name.ts";
-export { RecordSplitter, type SplitMode } from "./line-splitter.ts";
 export { CONNECTIONS_MAX, createServer } from "./server.ts";
 export { guardTlsPort, HANDSHAKE_MS } from "./tls-port.ts";
 export {

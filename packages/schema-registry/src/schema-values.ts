@@ -1,6 +1,8 @@
 /** Encodes a topic's keys and values with their schemas, as serializers do, and decodes them to JSON. */
+import type { Unfinished } from "@vitrine/formats/budget";
+import { type Frame, framed, frameOf, type RecordPart, withHeader } from "@vitrine/formats/frame";
+import type { EditableValue } from "@vitrine/formats/schema";
 import type { Identity } from "@vitrine/http-server";
-import { type Frame, framed, frameOf, type RecordPart, withHeader } from "./frame.ts";
 import { contextOf } from "./qualified-subject.ts";
 import { Refusal, refusals } from "./refusal.ts";
 import type { RegistryAccess } from "./rest/exchange.ts";
@@ -15,10 +17,8 @@ import {
 import { guidOf } from "./state/guid.ts";
 import { SubjectAccess } from "./rest/subject-access.ts";
 import type { Registry } from "./state/registry.ts";
-import type { EditableValue } from "./types.ts";
 import type { SchemaSource } from "./budget/schema-source.ts";
 import { type Outcome, schemaWork } from "./budget/schema-work.ts";
-import type { Unfinished } from "./budget/time-limit.ts";
 
 /** Which schema a value has, for people. */
 export interface SchemaOfValue {

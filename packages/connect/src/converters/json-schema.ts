@@ -1,8 +1,8 @@
 /** Schemas as Kafka's JsonConverter writes them: `{"type":"struct","fields":[{"field":"id","type":"int64"}]}`. */
-import { exactDigits } from "../data/exact-digits.ts";
-import { isList, isMembers, jsonOf } from "../data/json-value.ts";
-import { dataJson, type JsonOptions } from "../data/typed-json.ts";
-import { checked, type Defaults } from "../data/typed-value.ts";
+import { exactDigits } from "../values/exact-digits.ts";
+import { isList, isMembers, jsonOf } from "../values/json-value.ts";
+import { dataJson, type JsonOptions } from "../values/typed-json.ts";
+import { checked, type Defaults } from "../values/typed-value.ts";
 import type { ConnectValue, Schema, SchemaField, SchemaType } from "../plugin/schema.ts";
 
 /** The two types that have another name in JSON. */

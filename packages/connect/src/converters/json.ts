@@ -1,8 +1,8 @@
 /** JSON, either plain or with each value's schema: `{"schema":{...},"payload":...}`. */
-import { exactDigits, keepDigits } from "../data/exact-digits.ts";
-import { isMembers, jsonOf, parseJson, parseJsonData } from "../data/json-value.ts";
-import { dataJson, type JsonOptions } from "../data/typed-json.ts";
-import { checked, type Defaults } from "../data/typed-value.ts";
+import { exactDigits, keepDigits } from "../values/exact-digits.ts";
+import { isMembers, jsonOf, parseJson, parseJsonData } from "../values/json-value.ts";
+import { dataJson, type JsonOptions } from "../values/typed-json.ts";
+import { checked, type Defaults } from "../values/typed-value.ts";
 import type { Converter, ConverterPlugin } from "../plugin/converter.ts";
 import type { ConnectValue, Schema, SchemaAndValue } from "../plugin/schema.ts";
 import { readSchema, schemaJson } from "./json-schema.ts";

@@ -1,7 +1,7 @@
 /** Bytes, and single numbers as Kafka's serializers write them. */
-import { exactDigits } from "../data/exact-digits.ts";
-import { integerOfType, isIntegerType, shortestFloat32 } from "../data/numbers.ts";
-import { kindOf } from "../data/typed-value.ts";
+import { exactDigits } from "../values/exact-digits.ts";
+import { integerOfType, isIntegerType, shortestFloat32 } from "../values/numbers.ts";
+import { kindOf } from "../values/typed-value.ts";
 import type { ConverterPlugin } from "../plugin/converter.ts";
 import type { Schema, SchemaAndValue, SchemaType } from "../plugin/schema.ts";
 

@@ -1,8 +1,8 @@
 /** Headers as text whose type is inferred: `12`, `true` and `{"a":1}` are parsed, and anything else is a string. */
 import { isUtf8 } from "node:buffer";
-import { parseJson } from "../data/json-value.ts";
-import { integerOfType } from "../data/numbers.ts";
-import { valueText } from "../data/value-text.ts";
+import { parseJson } from "../values/json-value.ts";
+import { integerOfType } from "../values/numbers.ts";
+import { valueText } from "../values/value-text.ts";
 import type { ConverterPlugin } from "../plugin/converter.ts";
 import type { Schema, SchemaAndValue } from "../plugin/schema.ts";
 

@@ -1,6 +1,6 @@
 /** Text in a configurable encoding. Nothing is ever replaced by U+FFFD or `?` (CN52). */
 import { isUtf8 } from "node:buffer";
-import { valueText } from "../data/value-text.ts";
+import { valueText } from "../values/value-text.ts";
 import type { ConverterPlugin } from "../plugin/converter.ts";
 import { DATE, DECIMAL, type Schema, type SchemaAndValue, TIME, TIMESTAMP } from "../plugin/schema.ts";
 

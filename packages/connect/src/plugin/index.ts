@@ -17,10 +17,10 @@ export {
   defineSource,
 } from "./connector.ts";
 export type { Converter, ConverterPlugin } from "./converter.ts";
-export { exactDigits, keepDigits } from "../data/exact-digits.ts";
-export { isMembers, jsonOf, parseJson } from "../data/json-value.ts";
-export { dataJson } from "../data/typed-json.ts";
-export { checked, schemaOf } from "../data/typed-value.ts";
+export { exactDigits, keepDigits } from "../values/exact-digits.ts";
+export { isMembers, jsonOf, parseJson } from "../values/json-value.ts";
+export { dataJson } from "../values/typed-json.ts";
+export { checked, schemaOf } from "../values/typed-value.ts";
 export { type JavaDateFormat, type JavaDateOptions, javaDateFormat, javaDateFormatError } from "../java/date-format.ts";
 export { type JavaPattern, javaPattern, javaPatternError } from "../java/pattern.ts";
 export type * from "./record.ts";

@@ -1,4 +1,4 @@
-import { offsetKey } from "../data/offset-key.ts";
+import { offsetKey } from "../values/offset-key.ts";
 import type { SourceConnector, TaskConfig } from "../plugin/connector.ts";
 import type { Position, SourceRecord } from "../plugin/record.ts";
 import type { SettingDefs } from "../plugin/setting.ts";

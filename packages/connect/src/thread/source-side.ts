@@ -1,6 +1,6 @@
 /** The thread side of a source task: polls, converts records, and tells the task where they were written. */
 import { taskSettings } from "../config/parse-settings.ts";
-import { offsetKey } from "../data/offset-key.ts";
+import { offsetKey } from "../values/offset-key.ts";
 import type { SourceOffset, SourceTask } from "../plugin/connector.ts";
 import type { Position, SourceRecord } from "../plugin/record.ts";
 import { isRetriable, Moved } from "./call-port.ts";

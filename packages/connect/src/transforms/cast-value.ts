@@ -1,9 +1,9 @@
 /** Converts one value to a primitive type. A value that the type cannot hold is rejected, never wrapped (CN54). */
-import { decimalText, parseDecimal, rescale } from "../data/decimal.ts";
-import { exactDigits } from "../data/exact-digits.ts";
-import { integerOfType, isIntegerType, shortestFloat32 } from "../data/numbers.ts";
-import { kindOf } from "../data/typed-value.ts";
-import { valueText } from "../data/value-text.ts";
+import { decimalText, parseDecimal, rescale } from "../values/decimal.ts";
+import { exactDigits } from "../values/exact-digits.ts";
+import { integerOfType, isIntegerType, shortestFloat32 } from "../values/numbers.ts";
+import { kindOf } from "../values/typed-value.ts";
+import { valueText } from "../values/value-text.ts";
 import { type ConnectValue, DECIMAL, type SchemaAndValue, type SchemaType } from "../plugin/schema.ts";
 
 /** Kafka reads every string but "true" as false. For these, that is what the string means. */

@@ -1,6 +1,6 @@
 /** Transforms that extract, wrap, select and rename fields. */
-import { type Entry, fromEntries } from "../data/exact-digits.ts";
-import { schemaOf } from "../data/typed-value.ts";
+import { type Entry, fromEntries } from "../values/exact-digits.ts";
+import { schemaOf } from "../values/typed-value.ts";
 import type { SchemaAndValue } from "../plugin/schema.ts";
 import { forKeyAndValue } from "./key-and-value.ts";
 import {

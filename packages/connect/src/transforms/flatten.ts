@@ -1,5 +1,5 @@
-import type { Entry } from "../data/exact-digits.ts";
-import { isMembers } from "../data/json-value.ts";
+import type { Entry } from "../values/exact-digits.ts";
+import { isMembers } from "../values/json-value.ts";
 import type { ConnectValue, Schema, SchemaAndValue, SchemaField } from "../plugin/schema.ts";
 import { forKeyAndValue } from "./key-and-value.ts";
 import { derivedSchema, fieldEntries, fieldOf, fromDistinctEntries, optionalIf, withFields } from "./members.ts";

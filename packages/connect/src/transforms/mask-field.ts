@@ -1,5 +1,5 @@
-import { decimalBytes } from "../data/decimal.ts";
-import { fromEntries } from "../data/exact-digits.ts";
+import { decimalBytes } from "../values/decimal.ts";
+import { fromEntries } from "../values/exact-digits.ts";
 import { type ConnectValue, DATE, DECIMAL, type SchemaAndValue, TIME, TIMESTAMP } from "../plugin/schema.ts";
 import { castValue } from "./cast-value.ts";
 import { forKeyAndValue } from "./key-and-value.ts";

@@ -1,8 +1,8 @@
 /** Field access that works alike for structs and for schemaless objects. */
 import { ownValue } from "@vitrine/core";
-import { type Entry, entriesOf, exactDigits, fromEntries, keepDigits } from "../data/exact-digits.ts";
-import { isMembers } from "../data/json-value.ts";
-import { kindOf } from "../data/typed-value.ts";
+import { type Entry, entriesOf, exactDigits, fromEntries, keepDigits } from "../values/exact-digits.ts";
+import { isMembers } from "../values/json-value.ts";
+import { kindOf } from "../values/typed-value.ts";
 import type { ConnectHeader } from "../plugin/record.ts";
 import type { ConnectValue, Schema, SchemaAndValue, SchemaField } from "../plugin/schema.ts";
 import type { SettingDefs } from "../plugin/setting.ts";

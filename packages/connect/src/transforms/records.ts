@@ -1,6 +1,6 @@
 /** Transforms that use the whole record: its topic, offset, timestamp, key and headers. */
 import { inferValue } from "../converters/simple-header.ts";
-import { type Entry, fromEntries } from "../data/exact-digits.ts";
+import { type Entry, fromEntries } from "../values/exact-digits.ts";
 import { javaPattern, javaPatternError } from "../java/pattern.ts";
 import type { ConnectHeader, ConnectRecord } from "../plugin/record.ts";
 import { type ConnectValue, type Schema, TIMESTAMP } from "../plugin/schema.ts";

@@ -1,9 +1,9 @@
 /** Transforms that convert timestamps and route by them. */
-import { parseDecimal, rescale } from "../data/decimal.ts";
-import { exactDigits } from "../data/exact-digits.ts";
-import { integerOfType } from "../data/numbers.ts";
-import { kindOf } from "../data/typed-value.ts";
-import { DAY_MS } from "../data/value-text.ts";
+import { parseDecimal, rescale } from "../values/decimal.ts";
+import { exactDigits } from "../values/exact-digits.ts";
+import { integerOfType } from "../values/numbers.ts";
+import { kindOf } from "../values/typed-value.ts";
+import { DAY_MS } from "../values/value-text.ts";
 import { type JavaDateFormat, javaDateFormat, javaDateFormatError } from "../java/date-format.ts";
 import { type ConnectValue, DATE, type Schema, type SchemaAndValue, TIME, TIMESTAMP } from "../plugin/schema.ts";
 import { defineTransform } from "../plugin/transform.ts";

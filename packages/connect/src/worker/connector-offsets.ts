@@ -5,7 +5,7 @@ import { refusal, unknownConnector } from "../cluster/commands.ts";
 import type { ConnectorRow } from "../cluster/connector-table.ts";
 import { resolveSettings } from "../config/config-providers.ts";
 import { sinkGroup } from "../config/task-config.ts";
-import { offsetKey } from "../data/offset-key.ts";
+import { offsetKey } from "../values/offset-key.ts";
 import type { Position } from "../plugin/record.ts";
 import { UNMASKED } from "../secrets/connector-secrets.ts";
 import { HIDDEN } from "../secrets/find-secrets.ts";

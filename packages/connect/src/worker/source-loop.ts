@@ -4,7 +4,7 @@
  */
 import { KafkaError, sleep, untilMetadata } from "@vitrine/kafka-client";
 import type { Position } from "../plugin/record.ts";
-import { offsetKey } from "../data/offset-key.ts";
+import { offsetKey } from "../values/offset-key.ts";
 import { decodeTransferred } from "../thread/record-transfer.ts";
 import type { Places, SourceBatch } from "../thread/thread-calls.ts";
 import { SourceWriter } from "./source-writer.ts";

@@ -1,7 +1,7 @@
 /** Generators for primitive values, from the `arg.properties` of Avro Random Generator (IO21). */
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { type Random, randomBelow } from "@vitrine/core";
-import type { Json } from "@vitrine/schema-registry/formats";
+import type { Json } from "@vitrine/formats/codecs";
 import { regexStrings } from "./regex-strings.ts";
 
 export interface Draw {

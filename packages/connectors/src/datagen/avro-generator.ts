@@ -1,13 +1,7 @@
 /** Generates records from an Avro schema with `arg.properties`, as Avro Random Generator does (IO21). */
 import { type ConnectValue, DECIMAL, type Schema } from "@vitrine/connect/plugin";
 import { objectOf, ownValue, randomBelow, seededRandom } from "@vitrine/core";
-import {
-  type AvroSchema,
-  type AvroType,
-  type AvroUnion,
-  type Json,
-  parseSchemaText,
-} from "@vitrine/schema-registry/formats";
+import { type AvroSchema, type AvroType, type AvroUnion, type Json, parseSchemaText } from "@vitrine/formats/codecs";
 import { decimalBytes } from "../jdbc/value-text.ts";
 import { readAvroOptions } from "../registry-converters/avro/avro-options.ts";
 import { ConnectReader } from "../registry-converters/avro/avro-to-connect.ts";

@@ -10,8 +10,8 @@ import {
   RESPONSE_BYTES_MAX,
   type SchemaBody,
   submitSchema,
-} from "@vitrine/schema-registry/client-protocol";
-import type { SchemaType } from "@vitrine/schema-registry/formats";
+} from "@vitrine/formats/registry-client";
+import type { SchemaType } from "@vitrine/formats/codecs";
 import { type HttpAnswer, httpCall, outcome } from "../http/http-call.ts";
 import { RetriableError } from "../retriable-error.ts";
 import type { RegistryAddress } from "./converter-settings.ts";

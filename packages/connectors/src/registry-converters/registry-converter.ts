@@ -10,8 +10,8 @@ import {
   type SchemaAndValue,
 } from "@vitrine/connect/plugin";
 import { schemaIdHeader } from "@vitrine/core";
-import type { RegisteredSchema } from "@vitrine/schema-registry/client-protocol";
-import type { ParsedSchema } from "@vitrine/schema-registry/formats";
+import type { RegisteredSchema } from "@vitrine/formats/registry-client";
+import type { ParsedSchema } from "@vitrine/formats/codecs";
 import { RetriableError } from "../retriable-error.ts";
 import { type ConverterSettings, readConverterSettings } from "./converter-settings.ts";
 import { firstSchemaOf, grown, loosened } from "./grown-schema.ts";
@@ -27,7 +27,7 @@ const CAPTURED_NAME = /\.(?:Envelope|Key|Value)$/;
 
 interface Loaded {
   readonly format: RegistryFormat;
-  readonly formats: typeof import("@vitrine/schema-registry/formats");
+  readonly formats: typeof import("@vitrine/formats/codecs");
 }
 
 interface Writer {
@@ -172,7 +172,7 @@ class RegistryConverter implements Converter {
   }
 
   async #begin(): Promise<void> {
-    const [format, formats] = await Promise.all([this.#load(), import("@vitrine/schema-registry/formats")]);
+    const [format, formats] = await Promise.all([this.#load(), import("@vitrine/formats/codecs")]);
     this.#loaded = { format, formats };
   }
 

@@ -1,6 +1,6 @@
 /** The interface between the registry converter and one format. A conversion error is thrown with the value's path. */
 import type { ConnectValue, Schema, SchemaAndValue } from "@vitrine/connect/plugin";
-import type { ParsedSchema, SchemaType } from "@vitrine/schema-registry/formats";
+import type { ParsedSchema, SchemaType } from "@vitrine/formats/codecs";
 
 export interface RegistryFormat {
   readonly type: SchemaType;

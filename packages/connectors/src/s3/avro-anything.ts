@@ -1,6 +1,6 @@
 /** Values without a schema as Confluent's `Anything` record, which has one optional field per type. */
 import { type ConnectValue, exactDigits } from "@vitrine/connect/plugin";
-import type { AvroInput } from "@vitrine/schema-registry/formats";
+import type { AvroInput } from "@vitrine/formats/codecs";
 
 const optional = (name: string, type: unknown) => ({ name, type: ["null", type], default: null });
 

@@ -1,7 +1,7 @@
 /** Objects as Avro container files, each with one schema (IO85, IO86). */
 import { isDeepStrictEqual } from "node:util";
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
-import { type AvroSchema, encodeAvro, parseSchemaText, resolveAvro } from "@vitrine/schema-registry/formats";
+import { type AvroSchema, encodeAvro, parseSchemaText, resolveAvro } from "@vitrine/formats/codecs";
 import { avroFormat } from "../registry-converters/avro/avro-format.ts";
 import { ANYTHING, anything } from "./avro-anything.ts";
 import { avroContainer } from "./avro-container.ts";

@@ -2,8 +2,8 @@
  * Splits a streamed body into lines, converting text to UTF-8. Rejects the whole body if it is evidently not
  * line-delimited.
  */
-import { RecordSplitter, type SplitMode } from "@vitrine/http-server";
 import { httpProblem } from "@vitrine/api";
+import { RecordSplitter, type SplitMode } from "@vitrine/formats/lines";
 import { refuse } from "@vitrine/operations";
 import { opensArray, skipSpace } from "./json-scanner.ts";
 import { LineEnds } from "./line-ends.ts";

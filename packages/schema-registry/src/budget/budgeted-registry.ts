@@ -2,12 +2,12 @@
  * The registry's decisions are synchronous, and schema work may not be. A decision that needs slow work is abandoned,
  * and made again from the current state once the result is there. Meanwhile other requests are served (SR63).
  */
+import { BUSY } from "@vitrine/formats/budget";
 import { Refusal, refusals } from "../refusal.ts";
 import type { RegistryAccess } from "../rest/exchange.ts";
 import type { Registry } from "../state/registry.ts";
 import { INLINE_MS, type Outcome, schemaWork } from "./schema-work.ts";
 import type { RunTask, TaskInput, TaskName, TaskOutput, Work } from "./tasks.ts";
-import { BUSY } from "./time-limit.ts";
 
 /** For all schema work of one request. */
 const REQUEST_WITHIN_MS = 30_000;

@@ -1,11 +1,9 @@
 /** Runs tasks in the current thread for one time slice, with a cache of parsed schemas. */
-import { truncated } from "../error-size.ts";
-import { parseSchemaText } from "../formats.ts";
-import type { ParsedSchema } from "../types.ts";
-import { rethrowIfOutOfSteps, withinSteps } from "./bounded.ts";
+import { interruptAfter, rethrowIfOutOfSteps, truncated, withinSteps } from "@vitrine/formats/budget";
+import { parseSchemaText } from "@vitrine/formats/codecs";
+import type { ParsedSchema } from "@vitrine/formats/schema";
 import type { SchemaSource } from "./schema-source.ts";
 import { type RunTask, type TaskName, TASKS } from "./tasks.ts";
-import { interruptAfter } from "./time-limit.ts";
 
 /** No further step is started after this time. */
 const SLICE_MS = 10;

@@ -1,6 +1,6 @@
 /** A schema as plain data, which any thread can parse. */
 import { createHash } from "node:crypto";
-import type { ResolvedReference, SchemaType } from "../types.ts";
+import type { ResolvedReference, SchemaType } from "@vitrine/formats/schema";
 
 export interface SchemaSource {
   readonly type: SchemaType;

@@ -1,8 +1,8 @@
 /** Entry of a thread that runs the steps that are too slow for an event loop. */
 import { deserialize, serialize } from "node:v8";
 import { parentPort } from "node:worker_threads";
+import { withinBudget } from "@vitrine/formats/budget";
 import { runSteps, type Step } from "./run-steps.ts";
-import { withinBudget } from "./time-limit.ts";
 
 const port = parentPort!;
 

@@ -1,8 +1,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { BUDGET_MS, BUSY, interruptAfter, OVER_BUDGET, withinBudget } from "@vitrine/formats/budget";
 import { expect, test } from "vitest";
 import { schemaSource } from "./schema-source.ts";
 import { schemaWork } from "./schema-work.ts";
-import { BUDGET_MS, BUSY, interruptAfter, OVER_BUDGET, withinBudget } from "./time-limit.ts";
 
 const work = (owner: string, type: "AVRO" | "JSON", schema: unknown) =>
   ({ owner, task: "encode", schema: schemaSource(type, JSON.stringify(schema), []) }) as const;

@@ -3,10 +3,10 @@
  * short slices, so it needs no thread. A step that overruns its slice is interrupted and moves to a worker thread.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { BUSY, type Unfinished } from "@vitrine/formats/budget";
 import { runSteps, type Step } from "./run-steps.ts";
 import { SlowThread } from "./slow-thread.ts";
 import type { TaskInput, TaskName, TaskOutput, Work } from "./tasks.ts";
-import { BUSY, type Unfinished } from "./time-limit.ts";
 
 /** The longest that schema work holds the event loop. */
 export const INLINE_MS = 50;

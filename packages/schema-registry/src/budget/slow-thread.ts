@@ -1,8 +1,8 @@
 /** A worker thread for slow steps. It starts with the first one and ends when it is idle. */
 import { deserialize, serialize } from "node:v8";
 import { Worker } from "node:worker_threads";
+import type { Unfinished } from "@vitrine/formats/budget";
 import type { Step } from "./run-steps.ts";
-import type { Unfinished } from "./time-limit.ts";
 
 const IDLE_MS = 30_000;
 const HEAP_MAX_MB = 512;

@@ -2,18 +2,17 @@
  * Everything that a server does with a parsed schema. A task may run in another thread, so its input and output are
  * plain data. It may be interrupted and run again, so it changes no state outside the schema object.
  */
-import { parseExact } from "@vitrine/core";
-import { type Cells, typedCells } from "../cells/typed-cells.ts";
-import { DIFFERENCES_MAX, truncated } from "../error-size.ts";
-import { formatEditable } from "../value-json.ts";
+import { DIFFERENCES_MAX, truncated } from "@vitrine/formats/budget";
+import { type Cells, typedCells } from "@vitrine/formats/cells";
+import { formatEditable, parseExact } from "@vitrine/formats/json";
 import {
   type Difference,
   type EditableValue,
   type ParsedSchema,
-  type RegistrySettings,
   type SchemaMatch,
   ValueFault,
-} from "../types.ts";
+} from "@vitrine/formats/schema";
+import type { RegistrySettings } from "../types.ts";
 import type { SchemaSource } from "./schema-source.ts";
 
 /** The schema or the value is invalid. */

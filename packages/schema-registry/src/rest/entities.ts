@@ -1,12 +1,13 @@
 /** Schemas in the requests and responses of the REST API. */
 import { ownValue } from "@vitrine/core";
+import { SCHEMA_TYPES } from "@vitrine/formats/schema";
 import { contextOf } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
 import { guidOf } from "../state/guid.ts";
 import { annotationOf, parseReferences } from "../state/record-value.ts";
 import type { Registry } from "../state/registry.ts";
 import type { SchemaVersion } from "../state/registry-state.ts";
-import { type Annotation, SCHEMA_TYPES, type SchemaContent } from "../types.ts";
+import type { Annotation, SchemaContent } from "../types.ts";
 
 export interface TellOptions {
   /** A form of the text that the client asked for by name. */

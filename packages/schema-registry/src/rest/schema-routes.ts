@@ -2,11 +2,11 @@
  * Routes that list schemas and look them up by id. An id's schema never changes, so a known id needs no fetch from the
  * topic.
  */
+import { SCHEMA_TYPES } from "@vitrine/formats/schema";
 import { contextOf, hasPrefix, subjectIn } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
 import type { Registry } from "../state/registry.ts";
 import type { IdentifiedSchema, SchemaVersion } from "../state/registry-state.ts";
-import { SCHEMA_TYPES } from "../types.ts";
 import { tellContent, tellVersion } from "./entities.ts";
 import { type Call, flag, page, PlainText, type Route } from "./exchange.ts";
 import { isWanted, prefixOf, tellingOf } from "./subject-routes.ts";

@@ -2,8 +2,9 @@
  * Checks a new schema version against the effective compatibility level, and returns a message for each
  * incompatibility.
  */
-import type { CompatibilityLevel, Difference, RegistrySettings } from "../types.ts";
-import { DIFFERENCES_MAX } from "../error-size.ts";
+import { DIFFERENCES_MAX } from "@vitrine/formats/budget";
+import type { Difference } from "@vitrine/formats/schema";
+import type { CompatibilityLevel, RegistrySettings } from "../types.ts";
 import { contextOf } from "../qualified-subject.ts";
 import type { InspectedSchema } from "./inspected-schema.ts";
 import type { Registry } from "./registry.ts";

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { stableJson } from "../stable-json.ts";
+import { stableJson } from "@vitrine/formats/json";
 import type { SchemaContent } from "../types.ts";
 
 const guids = new WeakMap<SchemaContent, string>();

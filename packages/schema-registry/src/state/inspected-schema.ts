@@ -1,7 +1,8 @@
 /** The view of a schema that the registry's decisions use. Each operation is a task, so that it has a time budget. */
+import type { Difference, SchemaMatch, SchemaType } from "@vitrine/formats/schema";
 import type { SchemaSource } from "../budget/schema-source.ts";
 import type { RunTask } from "../budget/tasks.ts";
-import type { Difference, RegistrySettings, SchemaMatch, SchemaType } from "../types.ts";
+import type { RegistrySettings } from "../types.ts";
 
 /** See `ParsedSchema`. */
 export interface InspectedSchema {

@@ -2,15 +2,14 @@
  * Converts the values of `_schemas` between Confluent's JSON and our types. A malformed value is parsed as null, and
  * treated as absent.
  */
+import { SCHEMA_TYPES, type SchemaReference } from "@vitrine/formats/schema";
 import {
   type Annotation,
   COMPATIBILITY_LEVELS,
-  MODES,
   type Mode,
+  MODES,
   type RegistrySettings,
-  SCHEMA_TYPES,
   type SchemaContent,
-  type SchemaReference,
 } from "../types.ts";
 
 export interface SchemaValue {

@@ -1,8 +1,9 @@
 /** Registers a schema as a new version of a subject, or finds its existing version. */
+import { stableJson } from "@vitrine/formats/json";
+import type { SchemaReference } from "@vitrine/formats/schema";
 import { checkSubject, contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
-import { stableJson } from "../stable-json.ts";
-import type { SchemaContent, SchemaReference } from "../types.ts";
+import type { SchemaContent } from "../types.ts";
 import { hindrances } from "./compatibility.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
 import type { InspectedSchema } from "./inspected-schema.ts";

@@ -1,6 +1,6 @@
 /** The state built from the records of `_schemas`, in order. Loading, following and writing use the same `apply`. */
+import { stableJson } from "@vitrine/formats/json";
 import { contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
-import { stableJson } from "../stable-json.ts";
 import type { Mode, RegistrySettings, SchemaContent } from "../types.ts";
 import type { RegistryKey } from "./record-key.ts";
 import { parseMode, parseSchema, parseSettings } from "./record-value.ts";

@@ -1,7 +1,8 @@
 /** The registry state with parsed schemas and effective settings, from which decisions and responses are made. */
+import type { ResolvedReference, SchemaReference } from "@vitrine/formats/schema";
 import type { RunTask } from "../budget/tasks.ts";
 import { contextOf, GLOBAL_CONTEXT, subjectIn, wholeContext } from "../qualified-subject.ts";
-import type { Mode, RegistrySettings, ResolvedReference, SchemaContent, SchemaReference } from "../types.ts";
+import type { Mode, RegistrySettings, SchemaContent } from "../types.ts";
 import { runUnbounded } from "../budget/run-steps.ts";
 import { type SchemaSource, schemaSource } from "../budget/schema-source.ts";
 import { guidOf } from "./guid.ts";

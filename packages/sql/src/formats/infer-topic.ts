@@ -1,6 +1,6 @@
 /** Makes a topic queryable without a declaration, from its schemas or a sample of its records (XF15). */
 import { schemaIdHeader } from "@vitrine/core";
-import { type FetchedSchema, fetchLatest, fetchSchema } from "@vitrine/schema-registry/client-protocol";
+import { type FetchedSchema, fetchLatest, fetchSchema } from "@vitrine/formats/registry-client";
 import type { Header } from "@vitrine/streams";
 import { formats } from "@vitrine/streams/shared-serdes";
 import type { Format, FormatName, TopicLayout } from "../catalog/definitions.ts";

@@ -1,6 +1,6 @@
 /** The output of PRINT: each record in the first format that fits it and the records before it (XF16). */
 import { schemaIdHeader } from "@vitrine/core";
-import type { FetchedSchema } from "@vitrine/schema-registry/client-protocol";
+import type { FetchedSchema } from "@vitrine/formats/registry-client";
 import type { Header } from "@vitrine/streams";
 import { bufferOf, formats, PendingError, StreamsError } from "@vitrine/streams/shared-serdes";
 import { STRING } from "../language/types.ts";

@@ -1,5 +1,5 @@
 /** What statements do with the Schema Registry. Each function throws a `SqlError`. */
-import { type Exchange, fetchLatest, fetchSchema } from "@vitrine/schema-registry/client-protocol";
+import { type Exchange, fetchLatest, fetchSchema } from "@vitrine/formats/registry-client";
 import type { TopicLayout } from "../catalog/definitions.ts";
 import { ValueError } from "../language/errors.ts";
 import type { Field } from "../language/types.ts";

@@ -1,7 +1,7 @@
 /** What bytes of an unknown format may be. */
 import { isUtf8 } from "node:buffer";
-import type { FetchedSchema } from "@vitrine/schema-registry/client-protocol";
-import type { ProtobufSchema } from "@vitrine/schema-registry/formats";
+import type { FetchedSchema } from "@vitrine/formats/registry-client";
+import type { ProtobufSchema } from "@vitrine/formats/codecs";
 import { bufferOf } from "@vitrine/streams/shared-serdes";
 import type { Format } from "../catalog/definitions.ts";
 import { parseWithSource } from "./json-reader.ts";

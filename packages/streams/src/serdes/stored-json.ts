@@ -2,7 +2,7 @@
  * JSON for state, where a value must come back with its type (SS13). Plain JSON turns 1n into a number and 1e16 into a
  * bigint. Here they are written as `1E0` and `1e+16`, which any JSON parser reads. All other values keep their bytes.
  */
-import { parseExact } from "@vitrine/core";
+import { parseExact } from "@vitrine/formats/json";
 import type { Serde } from "../api/serde.ts";
 import { checkJson, JSON_TEXT, jsonSerde } from "./text.ts";
 

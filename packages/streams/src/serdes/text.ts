@@ -1,6 +1,7 @@
 /** UTF-8 strings and JSON. Both reject what they could not read back unchanged. */
 import { isUtf8 } from "node:buffer";
-import { exactNumber, ownValue, parseExact } from "@vitrine/core";
+import { ownValue } from "@vitrine/core";
+import { exactNumber, parseExact } from "@vitrine/formats/json";
 import type { Serde } from "../api/serde.ts";
 import { type BinaryString, bufferOf, withBinaryStrings } from "./binary-string.ts";
 import { rejectValue } from "./reject-value.ts";

@@ -1,5 +1,5 @@
 /** Recognizes Debezium's change events. */
-import { isMembers } from "../../data/json-value.ts";
+import { isMembers } from "../../values/json-value.ts";
 import type { SchemaAndValue } from "../../plugin/schema.ts";
 import { fieldSchema } from "../members.ts";
 

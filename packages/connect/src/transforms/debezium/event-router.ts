@@ -1,6 +1,6 @@
 /** Debezium's outbox transform: a row inserted into an outbox table becomes a message in the topic that it names. */
-import { jsonOf } from "../../data/json-value.ts";
-import { kindOf } from "../../data/typed-value.ts";
+import { jsonOf } from "../../values/json-value.ts";
+import { kindOf } from "../../values/typed-value.ts";
 import { javaPatternError } from "../../java/pattern.ts";
 import { type Schema, type SchemaAndValue, TIMESTAMP } from "../../plugin/schema.ts";
 import { type ConfigOf, type SettingDefs, unsupportedSetting } from "../../plugin/setting.ts";

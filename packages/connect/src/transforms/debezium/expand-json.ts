@@ -1,7 +1,7 @@
 /** Parses an outbox payload and infers its schema, for `table.expand.json.payload`. */
-import { entriesOf, exactDigits, fromEntries, keepDigits } from "../../data/exact-digits.ts";
-import { isList, isMembers, parseJson } from "../../data/json-value.ts";
-import { integerOfType } from "../../data/numbers.ts";
+import { entriesOf, exactDigits, fromEntries, keepDigits } from "../../values/exact-digits.ts";
+import { isList, isMembers, parseJson } from "../../values/json-value.ts";
+import { integerOfType } from "../../values/numbers.ts";
 import type { ConnectValue, Schema, SchemaAndValue, SchemaType } from "../../plugin/schema.ts";
 
 /** The type of null until a value shows a better one. */

@@ -1,6 +1,6 @@
 /** Debezium's "unwrap" transform: a change event becomes the row after the change. */
-import type { Entry } from "../../data/exact-digits.ts";
-import { kindOf } from "../../data/typed-value.ts";
+import type { Entry } from "../../values/exact-digits.ts";
+import { kindOf } from "../../values/typed-value.ts";
 import type { ConnectHeader, ConnectRecord } from "../../plugin/record.ts";
 import type { Schema, SchemaAndValue, SchemaField } from "../../plugin/schema.ts";
 import { type ConfigOf, type SettingDefs, unsupportedSetting } from "../../plugin/setting.ts";

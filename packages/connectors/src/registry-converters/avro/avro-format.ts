@@ -1,6 +1,6 @@
 /** Avro as a format of the registry converter. */
 import { checked, jsonOf, type Schema } from "@vitrine/connect/plugin";
-import { type AvroSchema, decodeAvro, encodeAvro } from "@vitrine/schema-registry/formats";
+import { type AvroSchema, decodeAvro, encodeAvro } from "@vitrine/formats/codecs";
 import type { RegistryFormat } from "../registry-format.ts";
 import { widenedSchema } from "../widened-schema.ts";
 import type { AvroOptions } from "./avro-options.ts";

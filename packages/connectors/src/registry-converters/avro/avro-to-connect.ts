@@ -17,7 +17,7 @@ import {
   invalidDefault,
   type Json,
   type Properties,
-} from "@vitrine/schema-registry/formats";
+} from "@vitrine/formats/codecs";
 import type { AvroOptions } from "./avro-options.ts";
 import { ENUM, FIXED_NAME, FIXED_SIZE, PRECISION, PRECISION_UNLESS_SAID, UNION, UNNAMED } from "./names.ts";
 

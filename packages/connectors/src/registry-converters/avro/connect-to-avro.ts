@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { checked, type ConnectValue, DATE, DECIMAL, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
 import { objectOf, ownValue } from "@vitrine/core";
-import type { Json } from "@vitrine/schema-registry/formats";
+import type { Json } from "@vitrine/formats/codecs";
 import { identifier } from "../identifier.ts";
 import type { AvroOptions } from "./avro-options.ts";
 import {

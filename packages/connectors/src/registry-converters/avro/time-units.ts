@@ -1,6 +1,6 @@
 /** A registered schema may count time in other units than the record's schema. The number would fit and be wrong. */
 import { DATE, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
-import type { AvroType } from "@vitrine/schema-registry/formats";
+import type { AvroType } from "@vitrine/formats/codecs";
 
 const LOGICAL_TYPES: ReadonlyMap<string, string> = new Map([
   [DATE, "date"],

@@ -1,7 +1,7 @@
 /** Connect's values as input for Avro's encoder: a decimal has its scale, and a union names its branch. */
 import { type ConnectValue, DECIMAL, exactDigits, type Schema } from "@vitrine/connect/plugin";
 import { objectOf, ownValue } from "@vitrine/core";
-import { type AvroInput, Numeral, ScaledBytes } from "@vitrine/schema-registry/formats";
+import { type AvroInput, Numeral, ScaledBytes } from "@vitrine/formats/codecs";
 import type { AvroOptions } from "./avro-options.ts";
 import { ENUM, FIXED_NAME, FIXED_SIZE, scrubbed, scrubbedFullName, UNION } from "./names.ts";
 

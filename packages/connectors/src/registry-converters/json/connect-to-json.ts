@@ -1,6 +1,6 @@
 /** Converts Connect schemas to JSON Schemas, with Confluent's annotations for the types that JSON lacks. */
 import { DECIMAL, type Schema } from "@vitrine/connect/plugin";
-import { parseJsonExactly } from "@vitrine/schema-registry/formats";
+import { parseJsonExactly } from "@vitrine/formats/codecs";
 import type { JsonOptions } from "./json-options.ts";
 import { writeValue } from "./write-value.ts";
 

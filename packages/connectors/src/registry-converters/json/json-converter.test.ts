@@ -1,5 +1,5 @@
 import { type ConnectValue, type Converter, DECIMAL, jsonOf, type Schema } from "@vitrine/connect/plugin";
-import { framed } from "@vitrine/schema-registry/formats";
+import { framed } from "@vitrine/formats/codecs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RegistryServer, serveRegistry } from "../../../test/registry-server.ts";
 import converters from "../index.ts";

@@ -1,6 +1,6 @@
 /** JSON Schema as a format of the registry converter. The value is plain JSON after the schema id. */
 import type { Schema } from "@vitrine/connect/plugin";
-import { type JsonSchemaText, type ParsedSchema, ValueFault } from "@vitrine/schema-registry/formats";
+import { type JsonSchemaText, type ParsedSchema, ValueFault } from "@vitrine/formats/codecs";
 import type { RegistryFormat } from "../registry-format.ts";
 import { widenedSchema, withoutDroppedFields } from "../widened-schema.ts";
 import { jsonSchemaTextOf } from "./connect-to-json.ts";

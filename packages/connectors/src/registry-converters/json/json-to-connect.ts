@@ -4,7 +4,7 @@
  */
 import { type Schema, type SchemaField, type SchemaType } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
-import { type Documents, isJsonObject, type JsonSchema, type Located } from "@vitrine/schema-registry/formats";
+import { type Documents, isJsonObject, type JsonSchema, type Located } from "@vitrine/formats/codecs";
 import { readValue } from "./read-value.ts";
 
 const DEPTH_MAX = 50;

@@ -16,7 +16,7 @@ import {
   parseDecimal,
   rescaled,
   twosComplement,
-} from "@vitrine/schema-registry/formats";
+} from "@vitrine/formats/codecs";
 import { atPath, below, scaleOf, ValueError } from "./value-error.ts";
 
 const INTEGER_BITS = new Map([

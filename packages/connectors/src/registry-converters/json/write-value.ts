@@ -9,7 +9,7 @@ import {
   type Schema,
 } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
-import { formatDecimal, unscaledOf } from "@vitrine/schema-registry/formats";
+import { formatDecimal, unscaledOf } from "@vitrine/formats/codecs";
 import type { JsonOptions } from "./json-options.ts";
 import { atPath, below, scaleOf, ValueError } from "./value-error.ts";
 

@@ -1,7 +1,7 @@
 /** Connect schemas as .proto files. */
 import { isDeepStrictEqual } from "node:util";
 import { DATE, DECIMAL, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
-import type { ProtobufSchema } from "@vitrine/schema-registry/formats";
+import type { ProtobufSchema } from "@vitrine/formats/codecs";
 import { scrubbed } from "../avro/names.ts";
 import { identifier } from "../identifier.ts";
 import {

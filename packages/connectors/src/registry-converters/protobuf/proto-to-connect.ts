@@ -21,7 +21,7 @@ import {
   ScalarType,
   twosComplement,
   unscaledOf,
-} from "@vitrine/schema-registry/formats";
+} from "@vitrine/formats/codecs";
 import {
   DATE_MESSAGE,
   DAY_MS,

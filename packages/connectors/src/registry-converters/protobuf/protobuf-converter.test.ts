@@ -1,5 +1,5 @@
 import { type ConnectValue, DATE, DECIMAL, parseJson, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
-import { framed, parseSchemaText } from "@vitrine/schema-registry/formats";
+import { framed, parseSchemaText } from "@vitrine/formats/codecs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RegistryServer, serveRegistry } from "../../../test/registry-server.ts";
 import converters from "../index.ts";

@@ -1,6 +1,6 @@
 /** Protobuf as a format of the registry converter. */
 import { checked } from "@vitrine/connect/plugin";
-import { type DescMessage, type ProtobufSchema, ValueFault } from "@vitrine/schema-registry/formats";
+import { type DescMessage, type ProtobufSchema, ValueFault } from "@vitrine/formats/codecs";
 import type { RegistryFormat } from "../registry-format.ts";
 import { protoOf } from "./connect-to-proto.ts";
 import { MessageReaders } from "./proto-to-connect.ts";

@@ -1,5 +1,5 @@
 /** What a subject's versions fix for the next one: field numbers, messages, and the forms of earlier releases (IO104). */
-import { type DescField, type ProtobufSchema, ScalarType } from "@vitrine/schema-registry/formats";
+import { type DescField, type ProtobufSchema, ScalarType } from "@vitrine/formats/codecs";
 import { LOGICAL_NAME, WRAPPER } from "./names.ts";
 
 /** A reserved name in the first message. It tells that a field without a logical type really has none. */

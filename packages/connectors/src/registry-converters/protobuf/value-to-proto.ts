@@ -9,14 +9,9 @@ import {
   TIME,
   TIMESTAMP,
 } from "@vitrine/connect/plugin";
-import { objectOf, parseExact } from "@vitrine/core";
-import {
-  type DescField,
-  type DescMessage,
-  formatDecimal,
-  ScalarType,
-  unscaledOf,
-} from "@vitrine/schema-registry/formats";
+import { objectOf } from "@vitrine/core";
+import { parseExact } from "@vitrine/formats/json";
+import { type DescField, type DescMessage, formatDecimal, ScalarType, unscaledOf } from "@vitrine/formats/codecs";
 import { scrubbed } from "../avro/names.ts";
 import {
   DATE_MESSAGE,

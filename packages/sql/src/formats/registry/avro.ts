@@ -1,5 +1,5 @@
 /** Avro, with the types that Kafka Connect gives its schemas. */
-import type { AvroSchema, AvroType, ParsedSchema } from "@vitrine/schema-registry/formats";
+import type { AvroSchema, AvroType, ParsedSchema } from "@vitrine/formats/codecs";
 import { formats } from "@vitrine/streams/shared-serdes";
 import type { Big } from "big.js";
 import {

@@ -8,7 +8,7 @@ import {
   type RegistryRequest,
   RESPONSE_BYTES_MAX,
   type SchemaBody,
-} from "@vitrine/schema-registry/client-protocol";
+} from "@vitrine/formats/registry-client";
 import { RegistryClient, Rejection, StreamsError } from "@vitrine/streams/shared-serdes";
 import { SqlError, ValueError } from "../../language/errors.ts";
 import type { SchemaWriter } from "./schema-format.ts";

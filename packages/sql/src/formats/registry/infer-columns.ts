@@ -1,5 +1,5 @@
 /** The columns that a registered schema describes (XF14). */
-import type { FetchedSchema } from "@vitrine/schema-registry/client-protocol";
+import type { FetchedSchema } from "@vitrine/formats/registry-client";
 import { ValueError } from "../../language/errors.ts";
 import { type Field, formatType, type SqlType } from "../../language/types.ts";
 import { withoutSystemNames } from "../field-names.ts";

@@ -1,6 +1,6 @@
 /** JSON Schema, with Confluent's annotations for the types that JSON lacks. */
 import { objectOf, ownValue } from "@vitrine/core";
-import type { Documents, JsonSchemaText, Located, ParsedSchema } from "@vitrine/schema-registry/formats";
+import type { Documents, JsonSchemaText, Located, ParsedSchema } from "@vitrine/formats/codecs";
 import type { Big } from "big.js";
 import { ValueError } from "../../language/errors.ts";
 import {

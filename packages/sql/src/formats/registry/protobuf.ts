@@ -1,5 +1,5 @@
 /** Protobuf, with the types that Confluent's converter gives its schemas. */
-import type { DescField, DescMessage, ParsedSchema, ProtobufSchema } from "@vitrine/schema-registry/formats";
+import type { DescField, DescMessage, ParsedSchema, ProtobufSchema } from "@vitrine/formats/codecs";
 import { formats } from "@vitrine/streams/shared-serdes";
 import type { Big } from "big.js";
 import type { Format } from "../../catalog/definitions.ts";

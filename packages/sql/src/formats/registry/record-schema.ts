@@ -1,6 +1,6 @@
 /** A producer can put any schema id in a record, so that schema is not fetched with the service's rights (XF18). */
 import { NODE_PRINCIPAL, type Principal, principalKey } from "@vitrine/core";
-import type { Exchange, FetchedSchema } from "@vitrine/schema-registry/client-protocol";
+import type { Exchange, FetchedSchema } from "@vitrine/formats/registry-client";
 import { SqlError } from "../../language/errors.ts";
 import { DeniedError, type RegistryAccess, type RegistryAddress, run } from "./connection.ts";
 

@@ -1,4 +1,4 @@
-import type { ParsedSchema, SchemaType } from "@vitrine/schema-registry/formats";
+import type { ParsedSchema, SchemaType } from "@vitrine/formats/codecs";
 import type { Format } from "../../catalog/definitions.ts";
 import type { SqlType } from "../../language/types.ts";
 import type { Value } from "../../values/value.ts";

@@ -5,8 +5,8 @@ import {
   fetchLatest,
   fetchSchema,
   submitSchema,
-} from "@vitrine/schema-registry/client-protocol";
-import type { ParsedSchema, SchemaType } from "@vitrine/schema-registry/formats";
+} from "@vitrine/formats/registry-client";
+import type { ParsedSchema, SchemaType } from "@vitrine/formats/codecs";
 import { formats, Rejection } from "@vitrine/streams/shared-serdes";
 import type { Format, FormatName } from "../../catalog/definitions.ts";
 import { ValueError } from "../../language/errors.ts";

@@ -1,5 +1,5 @@
 /** `/inserts-stream`: a line with the target, then a JSON object for each row. Every row is acknowledged, in order. */
-import { RecordSplitter } from "@vitrine/http-server";
+import { RecordSplitter } from "@vitrine/formats/lines";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { RestContext } from "../context.ts";
 import { badRequest, ksqlError, toSqlError } from "../errors.ts";

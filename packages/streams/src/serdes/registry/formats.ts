@@ -1,6 +1,6 @@
 /** The three registry formats behind one interface. Their code is loaded when the first serde is created. */
 import { createRequire } from "node:module";
-import type * as Formats from "@vitrine/schema-registry/formats";
+import type * as Formats from "@vitrine/formats/codecs";
 import { decodeUtf8, stringify } from "../text.ts";
 
 let loaded: typeof Formats | undefined;
@@ -9,8 +9,8 @@ let loaded: typeof Formats | undefined;
 export function formats(): typeof Formats {
   return (loaded ??= (
     typeof require === "function"
-      ? require("@vitrine/schema-registry/formats")
-      : createRequire(import.meta.url)("@vitrine/schema-registry/formats")
+      ? require("@vitrine/formats/codecs")
+      : createRequire(import.meta.url)("@vitrine/formats/codecs")
   ) as typeof Formats);
 }
 

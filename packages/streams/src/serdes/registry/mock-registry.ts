@@ -1,5 +1,5 @@
 /** The registry behind `mock://NAME`. Like Confluent's, it lasts as long as the process and checks no compatibility. */
-import type { RegistryRequest, SchemaBody } from "@vitrine/schema-registry/client-protocol";
+import type { RegistryRequest, SchemaBody } from "@vitrine/formats/registry-client";
 
 const registries = new Map<string, MockRegistry>();
 

@@ -5,7 +5,7 @@ import {
   type RegistryRequest,
   RESPONSE_BYTES_MAX,
   type SchemaBody,
-} from "@vitrine/schema-registry/client-protocol";
+} from "@vitrine/formats/registry-client";
 import { RetriableError, StreamsError, TopologyError } from "../../api/errors.ts";
 import type { RegistrySerdeOptions } from "../../api/registry.ts";
 import { checkedDuration } from "../../api/windows.ts";

@@ -8,8 +8,8 @@ import {
   resolveReferences,
   type SchemaBody,
   submitSchema,
-} from "@vitrine/schema-registry/client-protocol";
-import type { ParsedSchema, SchemaReference as StoredReference } from "@vitrine/schema-registry/formats";
+} from "@vitrine/formats/registry-client";
+import type { ParsedSchema, SchemaReference as StoredReference } from "@vitrine/formats/codecs";
 import { StreamsError, TopologyError } from "../../api/errors.ts";
 import type { ProtobufSerdeOptions, RegistrySerdeOptions, SchemaReference } from "../../api/registry.ts";
 import type { Serde, SerdeContext } from "../../api/serde.ts";

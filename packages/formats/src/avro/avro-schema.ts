@@ -1,0 +1,93 @@
+/** Avro as one of the registry's formats. */
+import { formatEditable } from "../json/stringify.ts";
+import {
+  type Difference,
+  type EditableValue,
+  type ParsedSchema,
+  type ResolvedReference,
+  ValueFault,
+} from "../schema.ts";
+import { AvroBytesFault, decodeAvro } from "./decode-value.ts";
+import { avroDifferences } from "./differences.ts";
+import { AvroValueFault, encodeAvro } from "./encode-value.ts";
+import { type AvroInput, parseAvroInput } from "./input.ts";
+import { AvroFault, type AvroNames, parseAvro } from "./parse.ts";
+import { printAvro } from "./print.ts";
+import { type AvroType, isNamed } from "./types.ts";
+
+export class AvroSchema implements ParsedSchema {
+  readonly type = "AVRO";
+  readonly name: string | null;
+  readonly root: AvroType;
+  readonly text: string;
+  readonly #defined: readonly string[];
+
+  constructor(root: AvroType, defined: readonly string[]) {
+    this.root = root;
+    this.name = isNamed(root) ? root.name : null;
+    this.#defined = defined;
+    this.text = printAvro(root, { defined, sorted: false });
+  }
+
+  normalized(): string {
+    return printAvro(this.root, { defined: this.#defined, sorted: true });
+  }
+
+  differencesFrom(writer: ParsedSchema): readonly Difference[] {
+    return writer instanceof AvroSchema ? avroDifferences(this.root, writer.root) : [];
+  }
+
+  parseJson(text: string): unknown {
+    return parseAvroInput(text);
+  }
+
+  encode(value: unknown, unions: "plain" | "named" = "plain"): Uint8Array | ValueFault {
+    try {
+      return encodeAvro(this.root, value as AvroInput, unions);
+    } catch (error) {
+      if (error instanceof AvroValueFault) return new ValueFault(error.message);
+      throw error;
+    }
+  }
+
+  decode(bytes: Uint8Array, unions: "plain" | "named" = "plain"): { readonly value: unknown } | ValueFault {
+    try {
+      return { value: decodeAvro(this.root, bytes, unions) };
+    } catch (error) {
+      if (error instanceof AvroBytesFault) return new ValueFault(error.message);
+      throw error;
+    }
+  }
+
+  decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault {
+    const read = this.decode(bytes, "named");
+    return read instanceof ValueFault ? read : { text: formatEditable(read.value), message: null };
+  }
+
+  encodeEdited(value: unknown): Uint8Array | ValueFault {
+    return this.encode(value, "named");
+  }
+
+  /** `resolved`: with the types of its references written out. */
+  formatted(format: string): string | null {
+    return format === "resolved" ? printAvro(this.root, { defined: [], sorted: false }) : null;
+  }
+}
+
+/** The schema, or a sentence. */
+export function parseAvroSchema(text: string, references: readonly ResolvedReference[]): AvroSchema | string {
+  const names: AvroNames = new Map();
+  try {
+    for (const reference of references) {
+      // Two may bring the same type: each is read with its own, and for all others the first counts.
+      const found = new Map(names);
+      parseAvro(reference.text, found, new Set());
+      for (const [name, type] of found) if (!names.has(name)) names.set(name, type);
+    }
+    const defined = [...names.keys()];
+    return new AvroSchema(parseAvro(text, names, new Set(defined)), defined);
+  } catch (error) {
+    if (error instanceof AvroFault) return error.message;
+    throw error;
+  }
+}

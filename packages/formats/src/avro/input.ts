@@ -1,0 +1,65 @@
+/** What the Avro encoder accepts: JSON, plus forms for values that a JavaScript number or string would change. */
+import { parseExact } from "../json/parse.ts";
+import { isPlainObject } from "../json/stringify.ts";
+
+/** A JSON number with more digits, or a larger exponent, than a double holds. */
+export class Numeral {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+
+  /** For error messages. */
+  toJSON(): string {
+    return this.text;
+  }
+}
+
+/** A decimal as Connect holds it. It is rescaled if the Avro type has another scale. */
+export class ScaledBytes {
+  readonly bytes: Uint8Array;
+  readonly scale: number;
+
+  constructor(bytes: Uint8Array, scale: number) {
+    this.bytes = bytes;
+    this.scale = scale;
+  }
+}
+
+export type AvroInput =
+  | null
+  | boolean
+  | number
+  | bigint
+  | string
+  | Uint8Array
+  | Numeral
+  | ScaledBytes
+  | readonly AvroInput[]
+  | AvroMembers;
+
+export type AvroMembers = { readonly [name: string]: AvroInput };
+
+export function isMembers(value: AvroInput): value is AvroMembers {
+  return isPlainObject(value) && !(value instanceof Numeral || value instanceof ScaledBytes);
+}
+
+/**
+ * `plain`: a union is its value, or names its branch. `named`: `{"long": 7}` always names a branch.
+ * `native`: as `plain`, but bytes must be a Uint8Array, so that a string is never taken for them.
+ */
+export type InputForm = "plain" | "named" | "native";
+
+const MAY_BE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
+
+/** Throws SyntaxError as `JSON.parse` does. */
+export function parseAvroInput(json: string): AvroInput {
+  if (!MAY_BE_ROUNDED.test(json)) return parseExact(json) as AvroInput;
+  return JSON.parse(json, (_name, value: unknown, context?: { readonly source?: string }) => {
+    const source = context?.source;
+    if (typeof value !== "number" || source === undefined || !MAY_BE_ROUNDED.test(source)) return value;
+    if (!/^-?\d+$/.test(source)) return String(value) === source ? value : new Numeral(source);
+    return Number.isSafeInteger(value) ? value : BigInt(source);
+  }) as AvroInput;
+}

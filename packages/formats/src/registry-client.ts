@@ -1,0 +1,120 @@
+/**
+ * A registry client's side of the REST API, without I/O. Connect's converters run these exchanges asynchronously, and
+ * the serdes of `vitrine/streams` synchronously.
+ */
+import type { ResolvedReference, SchemaReference, SchemaType } from "./schema.ts";
+
+export const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
+const REFERENCES_MAX = 1_000;
+/** Characters of the registry's message in an error. */
+const SHOWN_MAX = 1_000;
+/** The subject or the whole registry is read-only for now. */
+const OPERATION_NOT_PERMITTED = 42205;
+
+export interface RegistryRequest {
+  readonly method: "GET" | "POST";
+  readonly path: string;
+  readonly body?: SchemaBody;
+}
+
+export interface SchemaBody {
+  readonly id?: number;
+  readonly version?: number;
+  readonly schema: string;
+  readonly schemaType?: SchemaType;
+  readonly references?: readonly SchemaReference[];
+}
+
+/** Yields requests, and is resumed with the bodies of their responses. */
+export type Exchange<Result> = Generator<RegistryRequest, Result, SchemaBody>;
+
+export interface RegisteredSchema {
+  readonly id: number;
+  readonly type: SchemaType;
+  readonly text: string;
+  readonly references: readonly ResolvedReference[];
+}
+
+export interface FetchedSchema extends RegisteredSchema {
+  readonly directReferences: readonly SchemaReference[];
+}
+
+/** By id or GUID; a schema that is found by GUID has the id 0. */
+export function* fetchSchema(id: number | string): Exchange<FetchedSchema> {
+  const body = yield { method: "GET", path: `/schemas/${typeof id === "number" ? "ids" : "guids"}/${id}` };
+  return yield* fetched(typeof id === "number" ? id : 0, body);
+}
+
+export function* fetchLatest(subject: string): Exchange<FetchedSchema> {
+  const body = yield { method: "GET", path: `/subjects/${encodeURIComponent(subject)}/versions/latest` };
+  return yield* fetched(body.id!, body);
+}
+
+/** Looks a schema up in a subject, or registers it there. Only a lookup is certain to return the version. */
+export function* submitSchema(
+  subject: string,
+  body: SchemaBody,
+  { registers, normalizes }: { readonly registers: boolean; readonly normalizes: boolean },
+): Exchange<SchemaBody> {
+  const path = `/subjects/${encodeURIComponent(subject)}${registers ? "/versions" : ""}?normalize=${normalizes}`;
+  return yield { method: "POST", path, body };
+}
+
+/** Each schema follows those that it refers to. */
+export function* resolveReferences(references: readonly SchemaReference[]): Exchange<ResolvedReference[]> {
+  const found = new Map<string, string>();
+  yield* resolveInto(references, found);
+  return Array.from(found, ([name, text]) => ({ name, text }));
+}
+
+function* fetched(id: number, { schema, schemaType, references }: SchemaBody): Exchange<FetchedSchema> {
+  const directReferences = references ?? [];
+  const resolved = yield* resolveReferences(directReferences);
+  return { id, type: schemaType ?? "AVRO", text: schema, references: resolved, directReferences };
+}
+
+function* resolveInto(references: readonly SchemaReference[], found: Map<string, string>): Exchange<void> {
+  for (const { name, subject, version } of references) {
+    if (found.has(name)) continue;
+    if (found.size >= REFERENCES_MAX) throw new Error(`a schema refers to more than ${REFERENCES_MAX} others`);
+    const body = yield {
+      method: "GET",
+      path: `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`,
+    };
+    yield* resolveInto(body.references ?? [], found);
+    found.set(name, body.schema);
+  }
+}
+
+export type RegistryResponse =
+  | { readonly outcome: "ok"; readonly body: SchemaBody }
+  /** `rejected`: the schema, id or subject is at fault. `unavailable`: the same request may succeed later. */
+  | { readonly outcome: "rejected" | "unavailable"; readonly message: string }
+  /** From a proxy or another server. */
+  | { readonly outcome: "foreign" };
+
+/**
+ * Only a registry's own rejection can be a record's fault. If rejected credentials, or a response from a proxy or the
+ * wrong server, counted as one, a client that tolerates bad records would skip them all.
+ */
+export function readResponse(url: string, status: number, text: string): RegistryResponse {
+  const json = jsonOf(text);
+  const { id, schema, message, error_code: code } = json;
+  if (status === 200 && (typeof id === "number" || typeof schema === "string"))
+    return { outcome: "ok", body: json as SchemaBody };
+  if (typeof code !== "number" || typeof message !== "string") return { outcome: "foreign" };
+  // A plain 404 is an unknown path, not an unknown subject or schema.
+  const isRejected = [404, 409, 413, 422].includes(status) && code !== 404 && code !== OPERATION_NOT_PERMITTED;
+  return {
+    outcome: isRejected ? "rejected" : "unavailable",
+    message: `the schema registry at ${url} responded ${status}: ${message.slice(0, SHOWN_MAX)}`,
+  };
+}
+
+function jsonOf(text: string): Partial<Record<"id" | "schema" | "message" | "error_code", unknown>> {
+  try {
+    return (JSON.parse(text) as object | null) ?? {};
+  } catch {
+    return {};
+  }
+}
