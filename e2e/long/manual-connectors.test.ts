@@ -1,6 +1,5 @@
 /** Every connector configuration in the manual runs as printed against real servers. Only addresses and paths change. */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { GetObjectCommand, ListObjectsV2Command } from "@aws-sdk/client-s3";
 import { createClient } from "@redis/client";
 import SqliteFile from "better-sqlite3";
