@@ -3,7 +3,7 @@
  * configuration files use these parsers.
  */
 
-/** A name by which this server may be called: a host name or an address, without scheme, port or path. null: it is none. */
+/** Parses a host name or IP address without scheme, port or path. Returns null if it is invalid. */
 export function readHostName(text: string): string | null {
   const name = text.trim().toLowerCase();
   const isName =
@@ -12,8 +12,8 @@ export function readHostName(text: string): string | null {
 }
 
 /**
- * The origin of pages that may call this server, as browsers send it: scheme and host, and the port where it is not the scheme's own.
- * A slash at its end is taken, as in an address bar. null: it is none.
+ * Normalizes an origin to the form that browsers send, without a default port or trailing slash. Returns null if it is
+ * invalid.
  */
 export function readOrigin(text: string): string | null {
   const match = /^(https?):\/\/(\[[^\]]*\]|[^:/]*)(?::([1-9]\d{0,4}))?\/?$/.exec(text.trim().toLowerCase());
@@ -24,7 +24,7 @@ export function readOrigin(text: string): string | null {
   return `${scheme}://${host}${isOwnPort ? "" : `:${port}`}`;
 }
 
-/** The path below which a proxy serves everything: `/kafka`, `""` for none. null: it is no path. */
+/** Parses a reverse proxy's path prefix, such as `/kafka`, or `""` for none. Returns null if it is invalid. */
 export function readPathPrefix(text: string): string | null {
   const path = text.trim().replace(/\/+$/, "");
   return path === "" || /^(?:\/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)+$/.test(path) ? path : null;

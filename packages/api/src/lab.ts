@@ -24,17 +24,17 @@ export interface LabScenario {
   readonly title: string;
   readonly question: string;
   readonly expect: readonly string[];
-  /** Brokers that it takes. */
+  /** The number of brokers required. */
   readonly brokers: number;
-  /** What it does to the process of one broker. */
+  /** The process actions that it applies to one broker. */
   readonly verbs: readonly ProcessAction[];
-  /** Whether topics of others feel it. */
+  /** Whether it affects topics outside the lab. */
   readonly disturbs: boolean;
-  /** Roughly, with the time in which the cluster becomes whole again. */
+  /** The approximate duration, including recovery. */
   readonly seconds: number;
 }
 
-/** What is counted. Of records, unless the words say something else. */
+/** The counters of a run. They count records, unless the name indicates otherwise. */
 export const LAB_COUNTS = [
   "sent",
   "acknowledged",
@@ -56,12 +56,12 @@ export type LabCount = (typeof LAB_COUNTS)[number];
 /** One client of a scenario: a producer, a member, or a whole group. */
 export interface LabClient {
   readonly name: string;
-  /** What is special about it. */
+  /** What distinguishes this client from the others. */
   readonly about: string;
   readonly counts: Partial<Readonly<Record<LabCount, number>>>;
 }
 
-/** One line of a run. Times are milliseconds since it began. */
+/** A progress line. Times are in milliseconds since the start of the run. */
 export type LabLine =
   | {
       readonly lab: "begins";
@@ -75,16 +75,16 @@ export type LabLine =
       readonly lab: "ends";
       readonly at_ms: number;
       readonly outcome: "done" | "stopped" | "failed";
-      /** Every broker serves, and every replica is in sync. */
+      /** All brokers are online and all replicas are in sync. */
       readonly healthy: boolean;
       readonly clients: readonly LabClient[];
-      /** What was seen, in words. */
+      /** Human-readable observations. */
       readonly seen: readonly string[];
       /** Why it failed. */
       readonly problem?: Problem;
     };
 
-/** What a scenario would do to a broker. */
+/** A process action that a scenario would apply, and its predicted effect. */
 export interface LabAct {
   readonly verb: ProcessAction;
   readonly broker: number;
@@ -92,13 +92,13 @@ export interface LabAct {
   readonly verdict: string;
 }
 
-/** Whether a scenario can run now, and whom it would disturb. */
+/** Whether a scenario can run now, and its predicted impact. */
 export interface LabOutlook {
   readonly scenario: LabScenarioName;
-  /** null: it can run. */
+  /** Why the scenario cannot run, or null if it can. */
   readonly hindrance: string | null;
   readonly acts: readonly LabAct[];
-  /** Topics of others that are written to now, where the scenario disturbs them. */
+  /** Topics outside the lab that are being written to and would be affected. */
   readonly under_load: readonly { readonly topic: string; readonly records_per_second: number }[];
 }
 
@@ -124,7 +124,7 @@ const COUNT_LABELS: Readonly<Record<LabCount, string>> = {
   longest_wait_ms: "longest wait",
 };
 
-/** The heads of a table of these clients: what is counted of any of them, in the order of LAB_COUNTS. */
+/** Table columns for the counters that any of the clients has, in the order of LAB_COUNTS. */
 export function labColumns(clients: readonly LabClient[]): { readonly count: LabCount; readonly words: string }[] {
   return LAB_COUNTS.filter((count) => clients.some(({ counts }) => counts[count] !== undefined)).map((count) => ({
     count,
@@ -132,7 +132,7 @@ export function labColumns(clients: readonly LabClient[]): { readonly count: Lab
   }));
 }
 
-/** A count as people read it: records as a number, times in seconds. Empty where it is not counted. */
+/** Formats a counter, with durations in seconds. Returns "" if the client does not have it. */
 export function labCell({ counts }: LabClient, count: LabCount): string {
   const value = counts[count];
   if (value === undefined) return "";

@@ -5,7 +5,7 @@
 import { errorInfo, type SideEffects, sideEffectsOf } from "@vitrine/core";
 import type { ErrorName } from "@vitrine/core";
 
-/** One fault inside a document or a query string. */
+/** A validation error in a request body or query string. */
 export interface FieldError {
   /** JSON Pointer into the body, or `?name` for a query parameter. */
   readonly pointer: string;
@@ -18,7 +18,7 @@ export interface Problem {
   readonly title: string;
   readonly status: number;
   readonly detail: string;
-  /** `/v1/requests/<id>`: the id under which the log knows the request. */
+  /** `/v1/requests/<id>`, with the request's id in the server log. */
   readonly instance?: string;
   readonly kafka_code?: number;
   readonly kafka_error?: ErrorName;
@@ -27,13 +27,13 @@ export interface Problem {
   readonly side_effects: SideEffects;
   readonly hint?: string;
   readonly errors?: readonly FieldError[];
-  /** Facts of the case: partition, leader, isr, log_start, ... */
+  /** Extension members, such as partition, leader, isr and log_start. */
   readonly [extra: string]: unknown;
 }
 
 export type ProblemExtra = Readonly<Record<string, unknown>>;
 
-/** Statuses that differ from the core table, because they are ours and not Kafka's. */
+/** Overrides of the HTTP statuses in core's error table. */
 const STATUS: Partial<Record<ErrorName, number>> = {
   NETWORK_EXCEPTION: 503,
   BROKER_NOT_AVAILABLE: 503,
@@ -69,7 +69,7 @@ function titleOf(error: ErrorName): string {
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
 
-/** A problem that Kafka has a name for. `extra` may override `status`, `retriable`, `side_effects` and `title`. */
+/** A problem with a Kafka error code. `extra` may override `status`, `retriable`, `side_effects` and `title`. */
 export function kafkaProblem(error: ErrorName, detail: string, extra: ProblemExtra = {}): Problem {
   const info = errorInfo(error);
   return {
@@ -98,7 +98,7 @@ export interface HttpProblemOptions {
   readonly extra?: ProblemExtra;
 }
 
-/** A problem of HTTP itself: Kafka has no name for it. */
+/** A problem without a Kafka error code. */
 export function httpProblem(options: HttpProblemOptions): Problem {
   return {
     type: `/problems/${options.slug}`,
@@ -121,11 +121,11 @@ export interface OffsetBounds {
   readonly logStart: number;
   /** First offset that cannot be read yet. */
   readonly end: number;
-  /** Where the reader takes committed records only, `end` may be below this: a transaction is open between them. */
+  /** With read_committed, an open transaction can hold `end` below this. */
   readonly highWatermark?: number;
 }
 
-/** OFFSET_OUT_OF_RANGE in HTTP's words: 410 below the start of the log, 416 beyond its end. */
+/** OFFSET_OUT_OF_RANGE, with status 410 before the start of the log and 416 after its end. */
 export function offsetOutOfRange(bounds: OffsetBounds): Problem {
   const { topic, partition, offset, logStart, end, highWatermark = end } = bounds;
   const below = offset < logStart;

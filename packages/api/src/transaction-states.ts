@@ -8,5 +8,5 @@ export const TRANSACTION_STATES = [
   "CompleteAbort",
 ] as const;
 
-/** Those in which a transaction is open: readers of committed records wait for its end. */
+/** The states in which a transaction blocks read_committed consumers. */
 export const OPEN_TRANSACTION_STATES: readonly string[] = ["Ongoing", "PrepareCommit", "PrepareAbort"];

@@ -25,23 +25,28 @@ export interface HealthCheck {
   readonly detail: string;
 }
 
-/** Bounds; what happens at each is said where it is enforced and in README.md. */
+/** README.md lists the defaults. */
 export interface HttpLimits {
-  /** A body read whole, decompressed: beyond it 413. */
+  /** The decompressed size of a buffered body. A larger one gets 413. */
   readonly closedBodyBytes: number;
-  /** One record of a streamed body: beyond it the stream ends with a receipt that says so. */
+  /** The size of one record in a streamed body. A larger one ends the stream with an error receipt. */
   readonly recordBytes: number;
-  /** Bytes of one streamed body that are not acknowledged yet: at it the socket is not read. */
+  /** Unacknowledged bytes of one streamed body, at which reading pauses. */
   readonly streamInFlightBytes: number;
-  /** Receipts of a streamed body that its caller has not read: at it the socket is not read while the caller reads, and else receipts are summed up. */
+  /**
+   * Bytes of unread receipts, at which reading pauses. If the client does not read them, further receipts are
+   * summarized.
+   */
   readonly streamUnreadBytes: number;
-  /** Bytes queued to be produced by this process: at it requests wait, streams are not read. */
+  /** Bytes queued for producing in this process, at which requests wait and streams pause. */
   readonly produceQueueBytes: number;
-  /** Silence in the middle of a closed body: beyond it 408. */
+  /** The idle timeout while reading a buffered body. */
   readonly closedBodyIdleMs: number;
-  /** Silence in the middle of a streamed body: beyond it the stream ends with a receipt that says so. */
+  /** The idle timeout of a streamed body, which then ends with an error receipt. */
   readonly streamIdleMs: number;
-  /** Long polls and tails at once: beyond it 503. The default depends on the process's file and heap limits. */
+  /**
+   * Concurrent long polls and tails. Further ones get 503. The default depends on the process's file and heap limits.
+   */
   readonly tailsMax: number;
 }
 
@@ -65,17 +70,17 @@ export interface HttpContext {
   readonly security: ApiSecurity | undefined;
   readonly limits: HttpLimits;
   readonly processControl: ProcessControl | null;
-  /** Aborted when the server begins to close: tails end, sockets say goodbye. */
+  /** Aborted when shutdown starts. Tails then end, and WebSockets send `goodbye`. */
   readonly closing: AbortSignal;
   readonly compactionOf: (topic: string) => Compaction | null;
   readonly damageOf: (topic: string) => ReplicaDamage[];
   readonly registry: Registry<OpenMetricsContentType>;
   readonly version: string;
-  /** Path below which a proxy serves all this, `/kafka`; empty without one. */
+  /** A reverse proxy's path prefix, such as `/kafka`, or "". */
   readonly pathPrefix: string;
-  /** Group members that this process is for its callers, over HTTP and WebSocket together. */
+  /** The limit on group members hosted for HTTP and WebSocket clients. */
   readonly members: SharedLimit;
-  /** Where a view, a number or an answer fails, it is told and counted, and nothing else ends. */
+  /** Logs and counts errors in views, metrics and responses, without affecting anything else. */
   readonly errors: ContainedErrors;
 }
 
@@ -83,7 +88,7 @@ export interface HttpContext {
 export interface RequestContext extends HttpContext {
   readonly engine: Engine;
   readonly tails: CallerTails;
-  /** Values with schemas; null: there is no registry. */
+  /** Encodes and decodes values with schemas. Null without a registry. */
   readonly schemas: (() => Promise<SchemaValues>) | null;
   /** The only record keys that the caller may read and write. The engine does not enforce it. */
   readonly keyLimit?: KeyLimit | undefined;
@@ -92,7 +97,7 @@ export interface RequestContext extends HttpContext {
 /** The options that routes may read. */
 export type RouteOptions = Omit<HttpApiOptions, "cluster" | "schemas">;
 
-/** Adds routes that this package's core does not know (the WebSocket, the views). Called once, on the encapsulated instance. */
+/** Registers additional routes, such as the WebSocket and the views. Called once. */
 export type HttpExtension = (app: FastifyInstance, context: HttpContext, gate: TailGate) => void | Promise<void>;
 
 export interface HttpApiOptions {
@@ -104,43 +109,43 @@ export interface HttpApiOptions {
   /** Version of Vitrine, for the index and OpenAPI. */
   readonly version?: string;
   readonly processControl?: ProcessControl;
-  /** Scenarios to learn from; without it the routes of the lab say where it is. */
+  /** Without it, the lab routes respond with 501. */
   readonly lab?: Lab;
-  /** What is written to each topic now, in records per second, as the live views have it. */
+  /** Records produced per second by topic, from the live views. */
   readonly topicRates?: () => ReadonlyMap<string, number>;
-  /** Path below which a proxy serves all this, as `readPathPrefix` gives it: `/kafka`. */
+  /** A reverse proxy's path prefix, as returned by `readPathPrefix`. */
   readonly pathPrefix?: string;
-  /** Those that the same server serves, this one among them; without it this is the only one. */
+  /** All clusters on this server, including this one. Omit it for a single cluster. */
   readonly clusters?: ServedClusters;
-  /** Services beside the cluster with ports of their own, by name; also behind `/services/NAME`. */
+  /** Services with their own ports, by name. They are also proxied at `/services/NAME`. */
   readonly services?: () => ServiceAddresses;
   /** Encodes and decodes values with schemas for a principal. The registry is loaded on first use. */
   readonly schemas?: (principal: Principal) => Promise<SchemaValues>;
-  /** The WebSocket and the live views; `liveEndpoints(...)` makes it. */
+  /** The WebSocket and the live views, from `liveEndpoints`. */
   readonly live?: HttpExtension;
-  /** Compaction of a topic, as the live views have it; without it nobody is told. */
+  /** A topic's compaction progress, from the live views. */
   readonly compactionOf?: (topic: string) => Compaction | null;
   readonly damageOf?: (topic: string) => ReplicaDamage[];
-  /** The console's built files; without it `/` is the JSON index for everybody. */
+  /** The console's built files. Without them, `/` always serves the JSON index. */
   readonly consoleDir?: string;
   /** The built client for pages, served at /client.js. The file queues.js beside it is served too. */
   readonly clientFile?: string;
   /** Directory of the manual's Markdown files. */
   readonly docsDir?: string;
-  /** Registry to which the metrics of HTTP are added and from which /metrics is served; a new one without it. */
+  /** The registry that /metrics serves, to which the HTTP metrics are added. Defaults to a new one. */
   readonly metrics?: Registry<OpenMetricsContentType>;
   /** Collects cluster and lag metrics with the caller's engine, because `cluster.internal` has no credentials. */
   readonly hasMetricsPerCaller?: boolean;
-  /** Numbers of the broker in this process for /metrics; absent in the gateway. Called once per scrape. */
+  /** Reads the local broker's metrics once per scrape. Absent in the gateway. */
   readonly brokerMetrics?: () => BrokerReading;
-  /** Follows single records through the broker in this process; absent in the gateway. */
+  /** Traces individual records through the local broker. Absent in the gateway. */
   readonly followRecords?: RecordFollower;
-  /** More lines for /readyz: lag of own replicas, disks, draining. */
+  /** Additional /readyz checks, such as replica lag, disks and draining. */
   readonly health?: () => readonly HealthCheck[];
   readonly limits?: Partial<HttpLimits>;
-  /** The process's boundary for errors of what only shows or tells; without it they are counted, and told nowhere. */
+  /** The process's handler for non-fatal errors. Without it, they are counted but not logged. */
   readonly errors?: ContainedErrors;
-  /** The cluster keeps nothing beyond its end, so it may be reset over HTTP. */
+  /** The cluster's data is discarded on exit, so it may be reset over HTTP. */
   readonly ephemeral?: boolean;
   /** Runs a reset and restores the state declared at start-up. Resolves with the reason if restoring failed. */
   readonly aroundReset?: (reset: () => Promise<void>) => Promise<string | null>;

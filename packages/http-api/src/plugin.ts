@@ -61,7 +61,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   const sharedTails = new SharedTails(context);
   bindCallers(app, cluster, context, services, sharedTails);
 
-  // Bodies are read by their routes; headers of a schema are for the description, their readers check them.
+  // Routes validate their own bodies and headers. Those schemas are only for OpenAPI here.
   app.setValidatorCompiler(({ schema, httpPart }) =>
     httpPart === "body" || httpPart === "headers"
       ? (value: unknown) => ({ value })
@@ -69,7 +69,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   );
   app.setSerializerCompiler(() => (data) => `${JSON.stringify(data)}\n`);
   app.setReplySerializer((data) => `${JSON.stringify(data)}\n`);
-  // Bodies are streams to us; each route reads its own with its own limit.
+  // Bodies are passed as streams, which each route reads with its own limit.
   app.addContentTypeParser("*", (_request, payload, done) => done(null, payload));
   setErrorReplies(app, table, context.errors);
   breakFailedStreams(app, context.errors);
@@ -129,12 +129,12 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     lagGauges(context, cluster.internal);
     queueMetrics(context, cluster.internal);
   }
-  // Before the connections go: members leave, so that the others get their partitions at once.
+  // Members leave before the connections close, so that their partitions are reassigned immediately.
   app.addHook("preClose", async () => {
     await Promise.all(services.all().flatMap(({ sessions, queues }) => [sessions.closeAll(), queues.close()]));
   });
   await app.register((root, _options, done) => {
-    // The same routes without /v1 are not described twice.
+    // OpenAPI lists only the /v1 routes.
     root.addHook("onRoute", (route) => {
       route.schema = { ...route.schema, hide: true };
     });
@@ -153,11 +153,11 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   if (options.clientFile !== undefined) clientFileRoutes(app, options.clientFile);
   if (options.live !== undefined) await options.live(app, context, gate);
   consoleRoutes(app, context, options, table);
-  // Without the prefix, which a proxy may have taken off, a path would lose its own beginning.
+  // A proxy may already have stripped the prefix, so a prefix that matches an API path would be stripped twice.
   const [, first = ""] = withoutCluster(`${context.pathPrefix}/`).split("/");
   if (table.knows(first))
     throw new Error(`the path prefix ${context.pathPrefix} conflicts with an API path; choose a different prefix`);
 }
 
-// Fastify's mark for plugins that are not encapsulated: hooks and error replies hold for the whole instance, and it belongs to us.
+// Disables Fastify's plugin encapsulation, so that the hooks and error handlers apply to the whole instance.
 Object.assign(httpApi, { [Symbol.for("skip-override")]: true });

@@ -55,7 +55,7 @@ const LINGER_MS = 2_000;
 /** Every further chunk of a malformed message raises another error, but only the first gets a response. */
 const rejected = new WeakSet<Socket>();
 
-/** Bytes that are not HTTP, or headers over the limit: one problem document and the end of the connection. */
+/** Responds to malformed HTTP or oversized headers with a problem document, and closes the connection. */
 function rejectSocket(error: NodeJS.ErrnoException, socket: Socket): void {
   if (rejected.has(socket)) return;
   rejected.add(socket);

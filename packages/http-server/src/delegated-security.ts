@@ -53,7 +53,7 @@ export function delegatedAuthentication(options: DelegationOptions): HttpSecurit
 
 /**
  * Looks up the current permissions of a user who was authenticated earlier. The result is null if the user no longer
- * exists, and the promise rejects if the cluster cannot tell.
+ * exists, and the promise rejects if the lookup fails.
  */
 export function delegatedPermissions(
   options: DelegationOptions & { readonly secret: string },
@@ -202,7 +202,7 @@ class Delegation {
   }
 }
 
-/** A service may limit its own rights with a scope. No ACL applies to it, so the cluster need not be asked. */
+/** A service may limit its own permissions with a scope. No ACL applies to it, so no lookup is needed. */
 function nodeIdentity(principal: Principal): Identity {
   if (principal.scope === undefined) return NODE;
   const authorizer = authorizerOfRules(principal, { isSuperUser: true, allowIfNoAcl: false, acls: [] });

@@ -23,7 +23,7 @@ declare module "fastify" {
   }
 
   interface FastifyContextConfig {
-    /** Who may call the route. A server with security rejects all requests to a route without it. */
+    /** The required permission. A server with security rejects all requests to a route without one. */
     readonly permission?: RoutePermission;
     /** A read-only server accepts this route although its method is not GET, HEAD or OPTIONS. */
     readonly allowedWhenReadOnly?: boolean;

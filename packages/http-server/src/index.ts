@@ -1,4 +1,4 @@
-/** What all HTTP servers share: limits, the guard and authentication. */
+/** Limits, the guard and authentication, shared by all HTTP servers. */
 export type { FastifyInstance as HttpInstance } from "fastify";
 export { actorHeaders, actorOf } from "./actor.ts";
 export { type AuditLog, auditRoutes, recordChanges } from "./audit.ts";

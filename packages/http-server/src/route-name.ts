@@ -1,4 +1,4 @@
-/** How lists of routes name them. */
+/** Canonical route names, for allow lists. */
 
 export const READ_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 

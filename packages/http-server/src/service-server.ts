@@ -5,7 +5,7 @@ import { type GuardOptions, guardRequests } from "./guard.ts";
 import { discardRest, lingerBeforeClose } from "./linger.ts";
 import { createServer, HEADER_BYTES_MAX, KEEP_ALIVE_MS } from "./server.ts";
 
-/** Who may call a service. */
+/** A service's access rules and authentication. */
 export type ServiceAccess = Pick<GuardOptions, "access" | "security">;
 
 interface ServiceServerOptions extends ServiceAccess, Pick<GuardOptions, "rejectWrite" | "pageTokenRoutes"> {

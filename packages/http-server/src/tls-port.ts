@@ -1,4 +1,4 @@
-/** What an HTTPS port does with connections that never complete a TLS handshake. */
+/** Handles connections to an HTTPS port that never complete a TLS handshake. */
 import type { Socket } from "node:net";
 import type { Server } from "node:tls";
 

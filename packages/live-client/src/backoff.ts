@@ -6,7 +6,7 @@ export class Backoff {
   readonly #random: () => number;
   #attempt = 0;
 
-  /** `random` gives numbers in [0, 1). */
+  /** `random` returns numbers in [0, 1). */
   constructor(random: () => number) {
     this.#random = random;
   }

@@ -85,7 +85,7 @@ export function openCluster(address: string | undefined, { token }: ConnectOptio
   };
 }
 
-/** Browsers do not tell a page why a connection failed, so this logs the likely causes once. */
+/** Browsers hide why a connection failed, so this logs the likely causes once. */
 function explainSilence(socket: LiveSocket, url: string, origin: string | undefined): void {
   const stop = socket.onStatus(({ state, attempt, isUnauthorized }) => {
     if (state === "live") stop();

@@ -13,12 +13,12 @@ export class CreditAccount {
     this.#isAutomatic = autoCredit;
   }
 
-  /** A new connection begins with the whole window. */
+  /** A new connection starts with a full window. */
   restart(): void {
     this.#owed = { records: 0, bytes: 0 };
   }
 
-  /** What to give back now that so much more was processed: all of it once that is half of the window; null: nothing yet. */
+  /** Returns the accumulated credit once it reaches half of the window, and otherwise null. */
   processed(records: number, bytes: number): { readonly records: number; readonly bytes: number } | null {
     if (!this.#isAutomatic) return null;
     const owed = { records: this.#owed.records + records, bytes: this.#owed.bytes + bytes };

@@ -18,7 +18,7 @@ import type { GroupHandlers, GroupRequest } from "./live-types.ts";
 import type { SubscriptionLine } from "./subscription-line.ts";
 import { Subscription } from "./subscription.ts";
 
-/** What was processed is acknowledged so often at most; before partitions go, at once. */
+/** The minimum interval between acknowledgements. A revocation is acknowledged immediately. */
 const ACK_MS = 1_000;
 
 /**
@@ -76,7 +76,7 @@ export class GroupSubscription extends Subscription {
         return;
       }
       case "revoking":
-        // Behind what was sent before it: the answer says that all of that is done.
+        // Queued after the preceding batches, because the ack confirms that all of them are processed.
         this.queue.add(() => this.#ack(true));
         return;
       case "revoked":
@@ -92,7 +92,7 @@ export class GroupSubscription extends Subscription {
     }
   }
 
-  /** A commit was not taken and may be later: what was processed is acknowledged again with what comes. */
+  /** After a retriable commit failure, the next acknowledgement includes the same offsets. */
   onRefusal(_problem: Problem): void {
     this.#ackLater();
   }
@@ -107,7 +107,10 @@ export class GroupSubscription extends Subscription {
     super.close();
   }
 
-  /** Acknowledges what was processed; `always`: also when that is nothing new, because an answer is awaited. */
+  /**
+   * Acknowledges the processed records. With `always`, it sends an ack even if there are none, because the server is
+   * waiting for one.
+   */
   #ack(always: boolean): void {
     this.#stopTimer();
     if (this.#request.commit === "delivered") return;

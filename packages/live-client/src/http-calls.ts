@@ -4,26 +4,26 @@ import { noAnswer, ProblemError, problemOf } from "./problem-error.ts";
 import type { TokenSource } from "./token-source.ts";
 
 export interface HttpClientOptions {
-  /** `http://127.0.0.1:8080`; empty in a page: its own origin. */
+  /** For example `http://127.0.0.1:8080`. In a page, "" means its own origin. */
   readonly baseUrl: string;
   /** Start-up token, for process control without a session. */
   readonly token?: string;
   /** Replaces `token`. A request that gets 401 is retried once with a new token. */
   readonly tokens?: TokenSource | undefined;
   readonly timeoutMs?: number;
-  /** Instead of the global one. */
+  /** Overrides the global `fetch`. */
   readonly fetch?: typeof globalThis.fetch;
 }
 
 export interface CallOptions {
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
-  /** A body that is made into JSON. */
+  /** A body to serialize as JSON. */
   readonly json?: unknown;
-  /** A body as it is: digits and bytes stay. */
+  /** A raw body, sent unchanged. */
   readonly body?: string | Uint8Array<ArrayBuffer>;
   readonly contentType?: string;
   readonly accept?: string;
-  /** ETag of the state that a change is meant for: a ProblemError with status 412 when it is another by now. */
+  /** The expected ETag. A mismatch fails with status 412. */
   readonly ifMatch?: string;
   /** `*` makes a PUT fail with status 412 if the resource exists. */
   readonly ifNoneMatch?: string;
@@ -32,7 +32,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Longer than the server tries to write (30 s by default): its answer says why it gave up. */
+/** Longer than the server's default produce timeout of 30 s, so that its more specific error arrives first. */
 const TIMEOUT_MS = 40_000;
 
 /** The part of the REST client that pages load. Every method throws a ProblemError if the request fails. */
@@ -43,7 +43,7 @@ export class HttpCalls {
     this.#options = options;
   }
 
-  /** One request below `/v1`; gives the text, so that payload digits survive. */
+  /** Sends a request under `/v1`, and returns the unparsed body, which preserves large numbers. */
   async text(method: string, path: string, options: CallOptions = {}): Promise<string> {
     const { tokens, token: fixed } = this.#options;
     if (tokens === undefined) return this.#send(method, path, options, fixed);
@@ -82,13 +82,13 @@ export class HttpCalls {
     return text;
   }
 
-  /** As `text`, parsed; the route's schema is the server's promise. */
+  /** Like `text`, but parses the body. Its type is not validated. */
   async json<T>(method: string, path: string, options: CallOptions = {}): Promise<T> {
     const text = await this.text(method, path, options);
     return (text.trim() === "" ? null : JSON.parse(text)) as T;
   }
 
-  /** Envelopes; `text` is their JSON, so that nothing is parsed on the way. */
+  /** `text` is the JSON of the envelopes, which is sent unchanged. */
   produce(name: string, text: string, query: CallOptions["query"] = {}): Promise<ProduceReply> {
     const path = `/topics/${encodeURIComponent(name)}/records`;
     return this.json("POST", path, { body: text, contentType: "application/json", query });

@@ -38,17 +38,17 @@ export class HttpClient extends HttpCalls {
     return this.json("GET", "/clusters");
   }
 
-  /** Name and colour of the cluster, for everybody; null takes one away, what is left out stays. */
+  /** Sets the cluster's name and colour. Null clears a field, and omitted fields are unchanged. */
   labelCluster(body: LabelClusterBody): Promise<ClusterReply> {
     return this.json("PATCH", "/cluster", { json: body });
   }
 
-  /** Who did what to the cluster, the latest first. */
+  /** The audit log, newest first. */
   actions(query: CallOptions["query"] = {}): Promise<ActionList> {
     return this.json("GET", "/actions", { query });
   }
 
-  /** Leader epochs of partitions, each with where it began: the `last` ones. */
+  /** The `last` leader epochs of each partition, with their start offsets. */
   leaderEpochs(
     name: string,
     { partitions, last }: { readonly partitions: readonly number[]; readonly last: number },
@@ -77,7 +77,7 @@ export class HttpClient extends HttpCalls {
     await this.text("PATCH", `/topics/${encodeURIComponent(name)}/config`, { json: changes });
   }
 
-  /** Says what other settings would do, retention to the record; changes nothing. */
+  /** A dry run of a config change, including the records that retention would delete. */
   previewTopicConfig(name: string, changes: PatchConfigBody): Promise<WouldChangeConfig> {
     return this.json("PATCH", `/topics/${encodeURIComponent(name)}/config`, { json: changes, query: { dry_run: 1 } });
   }
@@ -92,7 +92,7 @@ export class HttpClient extends HttpCalls {
     return this.json("DELETE", `/topics/${encodeURIComponent(name)}/records`);
   }
 
-  /** Moves the committed offsets of a group without members; `dryRun` only says where to. `ifMatch`: the `etag` of the dry run that it follows. */
+  /** Resets an empty group's offsets. `ifMatch` is the `etag` from a preceding dry run. */
   resetOffsets(
     group: string,
     body: ResetOffsetsBody,
@@ -102,18 +102,18 @@ export class HttpClient extends HttpCalls {
     return this.json("POST", `/groups/${encodeURIComponent(group)}/offsets/reset`, { json: body, query, ...options });
   }
 
-  /** Removes a group without members, and what it committed. */
+  /** Deletes an empty group and its offsets. */
   async deleteGroup(group: string): Promise<void> {
     await this.text("DELETE", `/groups/${encodeURIComponent(group)}`);
   }
 
-  /** Ends what is open under a transactional id and fences its producer; `dryRun` only says what that does. */
+  /** Aborts the open transaction and fences its producer. */
   abortTransaction(id: string, { dryRun }: { readonly dryRun: boolean }): Promise<AbortTransactionReply> {
     const query = dryRun ? { dry_run: 1 } : {};
     return this.json("POST", `/transactions/${encodeURIComponent(id)}/abort`, { query });
   }
 
-  /** Producers that the leader of a partition remembers, with the transactions that they have open there. */
+  /** A partition's active producers and their open transactions. */
   partitionProducers(name: string, partition: number): Promise<PartitionProducerList> {
     return this.json("GET", `/topics/${encodeURIComponent(name)}/partitions/${partition}/producers`);
   }
@@ -129,24 +129,24 @@ export class HttpClient extends HttpCalls {
     return this.json("POST", path, { query: dryRun ? { dry_run: 1 } : {} });
   }
 
-  /** Moves partitions to other brokers; `dryRun` only plans it. A plan is taken back as the body. */
+  /** With `dryRun`, this returns a plan that can be passed back as the body. */
   reassign(body: ReassignBody, { dryRun }: { readonly dryRun: boolean }): Promise<ReassignmentPlan> {
     return this.json("POST", "/reassignments", { json: body, query: dryRun ? { dry_run: 1 } : {} });
   }
 
-  /** Partitions on their way, and how far they have come. */
+  /** Reassignments in progress. */
   reassignments(): Promise<ReassignmentsUnderWay> {
     return this.json("GET", "/reassignments");
   }
 
-  /** Partitions on their way keep the replicas that they had: all, those of a topic, or one. */
+  /** Cancels all reassignments, or those of one topic or partition. The original replicas remain. */
   cancelReassignments(
     only: { readonly topic?: string; readonly partition?: number } = {},
   ): Promise<CancelledReassignments> {
     return this.json("DELETE", "/reassignments", { query: only });
   }
 
-  /** Gives partitions back to their preferred leaders; `dryRun` only says which. Without a topic those of every topic. */
+  /** Applies to all topics if `topic` is omitted. */
   electPreferredLeaders({
     topic,
     dryRun,

@@ -4,7 +4,7 @@
  * always terminates.
  */
 
-/** Members of the object that begins at `at`: name to the raw text of the value. */
+/** Maps each property name of the object at `at` to its raw JSON value. */
 export function memberSlices(text: string, at: number): Map<string, string> {
   const members = new Map<string, string>();
   let i = skipSpace(text, at) + 1;

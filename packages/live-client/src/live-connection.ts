@@ -20,31 +20,31 @@ import type { Transport } from "./transport.ts";
 import { TransportChoice } from "./transport-choice.ts";
 import { openWebSocket } from "./ws-transport.ts";
 
-/** Close code of a connection that ended without a word (RFC 6455). */
+/** The close code for a connection that ended without a close frame (RFC 6455). */
 const LOST = 1006;
-/** The server speaks every second while a view is watched; silence this long is a dead line. */
+/** The server sends a frame every second while a view is watched, so this much silence means a dead connection. */
 const SILENT_WATCHED_MS = 10_000;
 const SILENT_IDLE_MS = 60_000;
-/** A gateway that has not said welcome by then is given up. */
+/** The timeout for the `welcome` frame. */
 const WELCOME_MS = 8_000;
-/** After an outage all clients queue at the gateway. One that gives up still costs a handshake, and queues again. */
+/** After an outage all clients queue at the gateway, so timing out early would only add handshakes. */
 const RESTART_WELCOME_MS = 20_000;
 /** How often a connection with a token checks for a newer one. */
 const TOKEN_CHECK_MS = 200;
-/** Gateways remembered: those that goodbyes name push the oldest out. */
+/** The limit on known gateways. Alternatives from `goodbye` frames evict the oldest. */
 const GATEWAYS_MAX = 16;
 
 export type SubscriptionFrame = Exclude<ServerFrame, { t: "welcome" | "authed" | "ping" | "goodbye" | "records" }>;
 
-/** What rides on the connection. */
+/** The receiver of a connection's frames. */
 export interface LiveTraffic {
-  /** A server said welcome: it knows of no subscription yet. */
+  /** Called on `welcome`. The new session has no subscriptions yet. */
   welcomed(): void;
-  /** A `records` frame as text, so that its values stay untouched; `chars`: what it cost of the window. */
+  /** Receives a `records` frame unparsed, to preserve its values. `chars` is the credit that it used. */
   records(text: string, chars: number): void;
   /** `text` is the frame as it arrived, with all digits of its numbers. */
   frame(frame: SubscriptionFrame, text: string): void;
-  /** Whether the server has a reason to speak every second. */
+  /** Whether a view is watched, in which case the server sends a frame every second. */
   isWatching(): boolean;
 }
 
@@ -57,7 +57,7 @@ export class LiveConnection {
   #welcomed = false;
   /** The `welcome` of the SSE transport has none. */
   #features: readonly string[] | undefined;
-  /** Session of the last welcome: the next connection goes on with its group members. */
+  /** The last session id, which the next connection sends to resume its group members. */
   #session: string | undefined;
   readonly #listeners = new Set<(status: LiveStatus) => void>();
   #status: LiveStatus;
@@ -92,7 +92,7 @@ export class LiveConnection {
     return this.#status;
   }
 
-  /** A server has said welcome and can be spoken to. */
+  /** Whether `welcome` has arrived, so that frames can be sent. */
   get isWelcomed(): boolean {
     return this.#welcomed;
   }
@@ -102,13 +102,13 @@ export class LiveConnection {
     return this.#welcomed && this.#features?.includes(feature) === true;
   }
 
-  /** Told of every change of the status; returns the way to stop. */
+  /** Returns a function that removes the listener. */
   onStatus(listener: (status: LiveStatus) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Milliseconds since anything was heard; null before the first frame. */
+  /** Milliseconds since the last frame, or null before the first. */
   ageMs(): number | null {
     return this.#heardAt === null ? null : performance.now() - this.#heardAt;
   }
@@ -117,13 +117,13 @@ export class LiveConnection {
     if (this.#status.state === "idle" || this.#status.state === "stopped") this.#connect();
   }
 
-  /** Closes for good; `start` opens again. */
+  /** Closes the connection without reconnecting, until `start` is called. */
   stop(): void {
     this.#drop();
     this.#set({ state: "stopped", retryInMs: null, transport: null });
   }
 
-  /** Does not wait for the next attempt; also after a refusal. */
+  /** Reconnects immediately if the state is `waiting` or `refused`. */
   retryNow(): void {
     if (this.#status.state !== "waiting" && this.#status.state !== "refused") return;
     this.#connect();
@@ -138,7 +138,7 @@ export class LiveConnection {
     this.#set({ paused });
   }
 
-  /** Dropped where nobody has said welcome yet: what stands is told again then. */
+  /** Frames before `welcome` are dropped. The owner resends its subscriptions when it arrives. */
   send(frame: ClientFrame): void {
     if (this.#welcomed) this.#transport?.send(frame);
   }
@@ -194,7 +194,7 @@ export class LiveConnection {
     return requested === "auto" ? this.#choice.next(this.#backoff.attempt) : requested;
   }
 
-  /** Whether the connection that was welcomed is of the right kind. */
+  /** Whether to continue with the transport that just connected. */
   #isKept(): boolean {
     const { transport } = this.#status;
     const isChosen = (this.#options.transport ?? "auto") === "auto" && transport !== null;
@@ -203,7 +203,7 @@ export class LiveConnection {
 
   #lost(code: number, reason: string): void {
     const { transport } = this.#status;
-    // Our servers have codes of their own; with all others somebody on the way ended it, or nobody is there.
+    // Vitrine's close codes start at 4000. A lower one means that a proxy intervened or the server is unreachable.
     if (!this.#welcomed && transport !== null && code < CLOSE_SHUTDOWN) this.#choice.failed(transport);
     const { tokens } = this.#options;
     const needsToken = code === CLOSE_UNAUTHENTICATED && tokens?.isRenewable === true;

@@ -60,23 +60,25 @@ export class LiveSocket {
     return this.#connection.status;
   }
 
-  /** Told of every change of the status; returns the way to stop. */
+  /** Returns a function that removes the listener. */
   onStatus(listener: (status: LiveStatus) => void): () => void {
     return this.#connection.onStatus(listener);
   }
 
-  /** Told once a second, while a view is watched, with the server's wall clock; returns the way to stop. */
+  /**
+   * Reports the server's wall clock every second while a view is watched. Returns a function that removes the listener.
+   */
   onClock(listener: (serverTs: number) => void): () => void {
     this.#clockListeners.add(listener);
     return () => this.#clockListeners.delete(listener);
   }
 
-  /** Milliseconds since anything was heard from the gateway; null before the first frame. */
+  /** Milliseconds since the last frame, or null before the first. */
   ageMs(): number | null {
     return this.#connection.ageMs();
   }
 
-  /** Age of the data of each node: how old the gateway said it was, and the time since it said so. */
+  /** The age of each node's data: the age that the gateway reported, plus the time since that report. */
   ages(): ReadonlyMap<number, number> {
     const since = performance.now() - this.#agesAt;
     return new Map(Object.entries(this.#ages).map(([node, ms]) => [Number(node), ms + since]));
@@ -86,29 +88,29 @@ export class LiveSocket {
     this.#connection.start();
   }
 
-  /** Closes for good; `start` opens again. */
+  /** Closes the connection without reconnecting, until `start` is called. */
   stop(): void {
     this.#connection.stop();
   }
 
-  /** Does not wait for the next attempt; also after a refusal. */
+  /** Reconnects immediately if the state is `waiting` or `refused`. */
   retryNow(): void {
     this.#connection.retryNow();
   }
 
-  /** Watches a view; views watched more than once ride on one subscription. Returns the way to stop. */
+  /** Watchers of the same view share one subscription. Returns a function that stops watching. */
   watch(view: string, handlers: WatchHandlers, options: WatchOptions = {}): () => void {
     const known = this.#views.get(view);
     const subscription = known ?? new ViewSubscription(view);
     subscription.watchers.set(handlers, options);
     this.#views.set(view, subscription);
-    // Who joins needs a snap, perhaps at another rate: ask again.
+    // An additional watcher needs a snapshot, and may change the rate.
     if (known === undefined) this.#subscribe(subscription);
     else this.#resubscribe(subscription);
     return () => this.#unwatch(view, handlers);
   }
 
-  /** Subscribes to records; they flow as soon as there is a connection. */
+  /** Subscribes to records. Delivery starts once connected. */
   records(request: RecordsRequest, handlers: RecordsHandlers): RecordsHandle {
     const subscription = new RecordSubscription(
       request,
@@ -134,7 +136,7 @@ export class LiveSocket {
     };
   }
 
-  /** Subscribes to records as a member of a group; partitions come as soon as there is a connection and the group has settled. */
+  /** Subscribes as a group member. Delivery starts once connected and assigned partitions. */
   group(request: GroupRequest, handlers: GroupHandlers): GroupHandle {
     const subscription = new GroupSubscription(
       request,
@@ -154,7 +156,7 @@ export class LiveSocket {
     };
   }
 
-  /** No more deltas of views, events go on: a hidden tab, or the Pause button. */
+  /** Pauses the deltas of all views, as for a hidden tab. Events continue. */
   pause(): void {
     if (this.status.paused) return;
     this.#connection.setPaused(true);
@@ -233,7 +235,7 @@ export class LiveSocket {
   #onError(id: SubId, problem: Problem): void {
     const target = this.#byId.get(id);
     if (target instanceof GroupSubscription && problem.retriable) {
-      // A commit that may succeed later: the subscription stands.
+      // A retriable commit failure does not end the subscription.
       target.onRefusal(problem);
       return;
     }
@@ -280,7 +282,7 @@ export class LiveSocket {
     this.#byId.delete(reader.id);
   }
 
-  /** Only where the server knows the subscription by now. */
+  /** Drops the frame unless the subscription is active on the current connection. */
   #sendTo(subscription: ViewSubscription | ReaderSubscription, frame: ClientFrame): void {
     if (this.#byId.get(subscription.id) === subscription) this.#connection.send(frame);
   }

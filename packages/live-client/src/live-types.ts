@@ -4,7 +4,7 @@ import type { TokenSource } from "./token-source.ts";
 import type { OpenTransport } from "./transport.ts";
 
 export interface LiveSocketOptions {
-  /** Base URLs of gateways and brokers (`http://127.0.0.1:8080`), tried in turn. A page gives its own origin. */
+  /** Base URLs of gateways and brokers (`http://127.0.0.1:8080`), tried in turn. */
   readonly gateways: readonly string[];
   /** Name and version of the program, for the server's log. */
   readonly client?: string;
@@ -14,25 +14,25 @@ export interface LiveSocketOptions {
   readonly tokens?: TokenSource | undefined;
   /** Numbers in [0, 1) for jitter. */
   readonly random?: () => number;
-  /** How to open connections; tests pass their own. */
+  /** Overrides the transports, as tests do. */
   readonly open?: { readonly websocket: OpenTransport; readonly sse: OpenTransport };
 }
 
 export interface LiveStatus {
   readonly state: "idle" | "connecting" | "live" | "waiting" | "refused" | "stopped";
   readonly transport: "websocket" | "sse" | null;
-  /** The gateway that serves, or that is tried. */
+  /** The current gateway, or the one being tried. */
   readonly gateway: string;
   /** Failed attempts in a row. */
   readonly attempt: number;
-  /** When state is waiting: how long until the next attempt, as of the change. */
+  /** In the `waiting` state: the delay from this status change to the next attempt. */
   readonly retryInMs: number | null;
-  /** Why the last connection ended, in words; null before the first. */
+  /** Why the last connection ended, if one has. */
   readonly reason: string | null;
   /** Since the last welcome, the token callback has failed or a new token was rejected. */
   readonly isUnauthorized?: boolean;
   readonly paused: boolean;
-  /** Broker that serves; null: a gateway, or not connected yet. */
+  /** The serving broker. Null for a gateway, or while connecting. */
   readonly broker: number | null;
 }
 
@@ -41,9 +41,9 @@ export type ViewMessageFrame = SnapFrame | DeltaFrame | EventFrame | GapFrame;
 export interface WatchHandlers {
   /** Frames in order, from the first snap on. */
   frame(frame: ViewMessageFrame): void;
-  /** A new subscription of the view begins: sequence numbers start again and a snap will come. */
+  /** Called on resubscribing. Sequence numbers restart, and a snapshot follows. */
   restart?(): void;
-  /** The view was refused. It is not asked for again. */
+  /** The server rejected the view. It is not retried. */
   failed?(problem: Problem): void;
 }
 
@@ -56,18 +56,18 @@ export interface WatchOptions {
 export interface RecordsRequest {
   readonly topics: readonly string[];
   readonly partitions?: readonly number[];
-  /** Cursor, earliest, latest (default), -N, or a time; for all topics, or for each by its name. */
+  /** A cursor, earliest, latest (default), -N, or a time. Either one for all topics, or an object by topic. */
   readonly from?: string | Readonly<Record<string, string>>;
   /** Window granted at the start; default 500 records and 1 MiB. */
   readonly credit?: { readonly records: number; readonly bytes: number };
-  /** Credit is given back by itself when half of the window was processed. Default true. */
+  /** Returns credit automatically after half of the window is processed. Default true. */
   readonly autoCredit?: boolean;
   readonly isolation?: "committed" | "uncommitted";
   readonly maxWaitMs?: number;
   readonly sampleRate?: number;
-  /** Bytes of a value to be sent; longer ones are cut. */
+  /** Longer values are truncated to this many bytes. */
   readonly preview?: number;
-  /** Values that name a schema are read by it, and come as JSON. */
+  /** Decodes values that have a schema id to JSON. */
   readonly valueFormat?: "schema";
   readonly filter?: {
     readonly key?: string;
@@ -76,16 +76,19 @@ export interface RecordsRequest {
   };
 }
 
-/** A subscription as a member of a consumer group: partitions come and go, positions are the group's. Only over a WebSocket. */
+/** A subscription as a consumer group member, starting at the group's committed offsets. Requires a WebSocket. */
 export interface GroupRequest extends Pick<
   RecordsRequest,
   "topics" | "credit" | "autoCredit" | "isolation" | "maxWaitMs" | "preview" | "valueFormat" | "filter"
 > {
   readonly group: string;
-  /** A name that stays (`group.instance.id`): who comes back with it has the same partitions, without a rebalance. */
+  /** A static member name (`group.instance.id`). Rejoining with it restores the same partitions without a rebalance. */
   readonly member?: string;
   readonly assignor?: "range" | "roundrobin" | "sticky" | "cooperative-sticky";
-  /** manual (default): what `records` has processed is acknowledged, in the background, and committed. delivered: what was sent counts as processed. */
+  /**
+   * manual (default): records are committed in the background after the handler has processed them. delivered: records
+   * count as processed when they are sent.
+   */
   readonly commit?: "manual" | "delivered";
   /** Where a partition without a commit begins; default earliest. */
   readonly from?: "earliest" | "latest";
@@ -93,25 +96,26 @@ export interface GroupRequest extends Pick<
   readonly graceMs?: number;
 }
 
-/** Topic to partitions. */
 export type PartitionsOfTopics = Readonly<Record<string, readonly number[]>>;
 
 export interface GroupHandlers extends Pick<RecordsHandlers, "gap" | "caughtUp" | "failed"> {
-  /** Processed when it returns, or when its promise resolves: only then is it acknowledged. */
+  /** The batch is acknowledged only after this returns or its promise resolves. */
   records(batch: RecordsEvent): void | Promise<void>;
-  /** All partitions that the subscription has now. */
+  /** Receives the full current assignment. */
   assigned?(assignment: {
     readonly partitions: PartitionsOfTopics;
     readonly generation: number;
     readonly memberId: string;
   }): void;
-  /** They go to others; what was in hand was processed and acknowledged before, unless they were lost. */
+  /**
+   * The partitions were revoked. Unless they were lost, their delivered records were processed and acknowledged first.
+   */
   revoked?(partitions: PartitionsOfTopics, reason: "rebalance" | "lost"): void;
   committed?(committed: string | Readonly<Record<string, string>>): void;
 }
 
 export interface GroupHandle {
-  /** Adds to the window, where `autoCredit` is off. */
+  /** Grants credit, for use without `autoCredit`. */
   credit(records: number, bytes: number): void;
   pause(): void;
   resume(): void;
@@ -120,13 +124,12 @@ export interface GroupHandle {
 }
 
 export interface RecordsEvent {
-  /** The topic of the batch. */
   readonly topic: string;
   readonly partition: number;
   readonly records: readonly TailRecord[];
   readonly highWatermark: number;
   readonly lag: number;
-  /** What the message cost of the window. */
+  /** The credit that the message used. */
   readonly bytes: number;
 }
 
@@ -134,29 +137,31 @@ export interface RecordsGap {
   readonly topic: string;
   readonly partition: number;
   readonly from: number;
-  /** With `truncated` and `topic_recreated` at or below `from`: undo what came from here on. */
+  /**
+   * For `truncated` and `topic_recreated`, this is at most `from`, and records received from here on must be discarded.
+   */
   readonly to: number;
   readonly reason: string;
 }
 
 export interface RecordsHandlers {
-  /** Processed when it returns, or when its promise resolves: only then is the cursor moved and credit given back. */
+  /** The cursor advances and credit is returned only after this returns or its promise resolves. */
   records(batch: RecordsEvent): void | Promise<void>;
   gap?(gap: RecordsGap): void;
   caughtUp?(topic: string): void;
-  /** The subscription (again, after a reconnect) stands; `start` is where it reads from. */
+  /** Called when the server confirms the subscription, including after reconnects. `start` has the cursors by topic. */
   opened?(start: ReadonlyMap<string, string>): void;
-  /** It was refused or ended for good. */
+  /** The subscription was rejected or has failed permanently. */
   failed?(problem: Problem): void;
 }
 
 export interface RecordsHandle {
-  /** Adds to the window, where `autoCredit` is off. */
+  /** Grants credit, for use without `autoCredit`. */
   credit(records: number, bytes: number): void;
   seek(from: string): void;
   pause(): void;
   resume(): void;
   close(): void;
-  /** Where a new subscription would go on: topic to cursor; empty before it is known. */
+  /** The cursors to resume from, by topic. Empty until they are known. */
   cursors(): ReadonlyMap<string, string>;
 }

@@ -4,15 +4,15 @@ import { LiveSocket } from "./live-socket.ts";
 import type { OpenTransport } from "./transport.ts";
 import { socketTransport, webSocketUrl } from "./ws-transport.ts";
 
-/** What comes over a line to one broker. */
+/** Callbacks of the gateway's connection to one broker. */
 export interface NodeLineHandlers {
   frame(frame: ViewMessageFrame): void;
-  /** Something was heard, a frame or the second's clock. */
+  /** Called for every view or clock frame. */
   heard(): void;
   down(): void;
 }
 
-/** Watches the `node` view of one broker, for the gateway's merge; comes back by itself until closed. */
+/** Watches one broker's `node` view for the gateway, and reconnects until closed. */
 export function openNodeLine(
   baseUrl: string,
   handlers: NodeLineHandlers,
@@ -24,7 +24,7 @@ export function openNodeLine(
   const socket = new LiveSocket({ gateways: [baseUrl], client: "vitrine-gateway", transport: "websocket", open });
   socket.onStatus((status) => {
     if (status.state === "waiting" || status.state === "refused") handlers.down();
-    // A broker has nobody to refuse us for good; whatever stood in the way may be gone in a while.
+    // A broker's rejection of its own gateway can only be temporary.
     if (status.state === "refused") setTimeout(() => socket.retryNow(), REFUSED_MS);
   });
   socket.onClock(() => handlers.heard());

@@ -16,7 +16,7 @@ export class ProblemError extends Error {
   }
 }
 
-/** The problem of an answer that is not a success; made up where the server (or a proxy before it) sent something else. */
+/** Parses an error response. If the body is not a problem document, as from a proxy, it creates one. */
 export function problemOf(status: number, text: string): Problem {
   try {
     const value: unknown = JSON.parse(text);
@@ -24,7 +24,7 @@ export function problemOf(status: number, text: string): Problem {
     if (isServiceError(value))
       return httpProblem({ status, slug: "service-refusal", title: "Refused", detail: value.message });
   } catch {
-    // Not JSON: a proxy's page. Its status is all that can be said.
+    // The body is not JSON, such as a proxy's error page.
   }
   return httpProblem({
     status,
@@ -38,7 +38,7 @@ export function problemOf(status: number, text: string): Problem {
   });
 }
 
-/** Nobody answered: the request may or may not have been carried out. */
+/** The problem for a request without a response, which may or may not have been applied. */
 export function noAnswer(method: string, what: string): Problem {
   const reads = method === "GET" || method === "HEAD";
   return httpProblem({
@@ -51,7 +51,7 @@ export function noAnswer(method: string, what: string): Problem {
   });
 }
 
-/** The caller's own handler threw or rejected: the subscription ends. `after`: what becomes of the batch. */
+/** The problem that ends a subscription whose handler threw. `after` states what happens to the batch. */
 export function handlerFailed(error: unknown, after: string): Problem {
   const cause = error instanceof Error ? error.message : String(error);
   return httpProblem({
@@ -62,7 +62,7 @@ export function handlerFailed(error: unknown, after: string): Problem {
   });
 }
 
-/** As the Schema Registry and Kafka Connect tell their errors. */
+/** The error format of Schema Registry and Kafka Connect. */
 function isServiceError(value: unknown): value is { readonly error_code: number; readonly message: string } {
   return (
     typeof value === "object" &&

@@ -3,7 +3,7 @@ import { itemSlices, memberSlices } from "./json-slices.ts";
 
 type Filter = NonNullable<SubRecordsFrame["filter"]>;
 
-/** The `records` of a stream, which has no filter of its own, with the records that a server would have sent over a WebSocket. Positions stay. */
+/** Filters an SSE `records` event as the server does for a WebSocket. The positions are unchanged. */
 export function withoutOthers(frame: string, filter: Filter): string {
   const members = memberSlices(frame, 0);
   const wanted = itemSlices(members.get("r") ?? "[]", 0).filter((record) => isWanted(record, filter));

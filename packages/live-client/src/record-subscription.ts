@@ -24,7 +24,7 @@ export class RecordSubscription extends Subscription {
   readonly #cursors = new Map<string, Cursor>();
   #from: RecordsRequest["from"];
   #gen = 0;
-  /** Number that frames of the present connection carry; null: no seek was asked for on it. */
+  /** The `gen` expected in frames, or null if there has been no seek on this connection. */
   #lineGen: number | null = null;
 
   constructor(request: RecordsRequest, handlers: RecordsHandlers, line: SubscriptionLine) {
@@ -51,7 +51,7 @@ export class RecordSubscription extends Subscription {
     };
   }
 
-  /** Frames to send after `subbed`: what the new connection cannot know. */
+  /** Initializes the cursors from the start positions, and reapplies a pause. */
   onSubbed(frame: SubbedFrame): void {
     this.topicIds.learn(frame.topic_ids);
     for (const [topic, text] of this.#perTopic(frame.start)) {

@@ -17,7 +17,7 @@ import { withoutOthers } from "./record-filter.ts";
 import { sseEvents } from "./sse-events.ts";
 import type { Transport, TransportEvents } from "./transport.ts";
 
-/** Views that come within this time are asked for in one stream. */
+/** View changes within this period reopen the stream only once. */
 const GATHER_MS = 30;
 
 interface StreamOptions {
@@ -38,7 +38,7 @@ class SseTransport implements Transport {
   readonly #events: TransportEvents;
   readonly #views = new Map<SubId, SubViewFrame>();
   readonly #records = new Map<SubId, AbortController>();
-  /** Frames given per view: opening the stream again for another view must not look like a hole in this one. */
+  /** Each view's sequence number, which must continue when the shared stream is reopened. */
   readonly #sent = new Map<SubId, number>();
   #viewStream: AbortController | null = null;
   #timer: ReturnType<typeof setTimeout> | null = null;
@@ -77,7 +77,7 @@ class SseTransport implements Transport {
         return;
       case "pause":
       case "resume":
-        // A stream cannot be paused by half: it is closed, and opened again with a snap.
+        // SSE has no pause, so the stream is closed, and reopened with a snapshot.
         if (frame.id === undefined) this.#changeViews(() => (this.#paused = frame.t === "pause"));
         return;
       case "seek":
@@ -110,7 +110,7 @@ class SseTransport implements Transport {
     return this.#token === undefined ? { accept } : { accept, authorization: `Bearer ${this.#token}` };
   }
 
-  /** Asks for something small, so that a gateway that is away shows at once. */
+  /** Sends a small request to detect an unreachable gateway immediately. */
   async #hello(): Promise<void> {
     try {
       const response = await fetch(`${this.#baseUrl}/v1/live?view=clusters`, {
@@ -217,7 +217,7 @@ class SseTransport implements Transport {
       });
       if (!response.ok || response.body === null) {
         const problem = problemOf(response.status, await response.text());
-        // Only this subscription is wrong: the others on the connection need not start again.
+        // A permanent error ends only this stream's subscriptions.
         if (!isFinal(response.status)) throw new ProblemError(problem);
         for (const id of ids) this.#emit({ t: "error", id, problem });
         return;
@@ -263,7 +263,7 @@ function isForGood(status: number): boolean {
   return status >= 400 && status < 500 && status !== 429 && status !== 401;
 }
 
-/** Characters; servers and proxies take some thousand of an address. */
+/** A longer cursor is sent in the body, because servers and proxies limit URLs to a few thousand characters. */
 const ADDRESS_CURSOR_MAX = 1_000;
 
 /** The parameter of the REST route that takes this position. */
@@ -284,7 +284,7 @@ function groupNeedsSocket() {
   return httpProblem({ status: 501, slug: "no-groups", title: "Groups are not supported over SSE", detail });
 }
 
-/** Type of the problem of a subscription to several topics: each is to be asked for by itself. */
+/** The problem type for a multi-topic subscription over SSE. The caller must subscribe to each topic separately. */
 export const ONE_TOPIC = "/problems/one-topic";
 
 function oneTopicOnly() {

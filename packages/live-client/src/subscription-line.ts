@@ -1,9 +1,9 @@
 import type { ClientFrame } from "@vitrine/api";
 
-/** What a record subscription needs of the connection that it is on. */
+/** A subscription's handle on its connection. */
 export interface SubscriptionLine {
-  /** Only where the server knows the subscription by now. */
+  /** Drops the frame unless the subscription is active on the current connection. */
   send(frame: ClientFrame): void;
-  /** It ended by itself: no later connection asks for it again. */
+  /** Removes a failed subscription, so that it is not resumed after a reconnect. */
   ended(): void;
 }

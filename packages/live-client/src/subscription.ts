@@ -10,7 +10,7 @@ import { WorkQueue } from "./work-queue.ts";
 
 type Handlers = Pick<RecordsHandlers | GroupHandlers, "records" | "failed">;
 
-/** What record and group subscriptions share: sequential processing, credit and pausing. */
+/** The base of record and group subscriptions: sequential processing, credit and pausing. */
 export abstract class Subscription {
   id: SubId = 0;
   readonly topicIds = new TopicIds();
@@ -21,7 +21,7 @@ export abstract class Subscription {
   readonly #credit: CreditAccount;
   #paused = false;
 
-  /** `afterFailure` tells the user what happens to a batch whose handler throws. */
+  /** `afterFailure` is the part of the error message that states what happens to a batch whose handler throws. */
   constructor(
     request: RecordsRequest | GroupRequest,
     handlers: Handlers,
@@ -57,7 +57,7 @@ export abstract class Subscription {
     };
   }
 
-  /** A new connection does not know of an earlier pause. */
+  /** A pause must be sent again on a new connection. */
   restorePause(): void {
     if (this.#paused) this.pause();
   }

@@ -1,23 +1,23 @@
 import type { ReadRecord } from "@vitrine/api";
 import { itemSlices, memberSlices } from "./json-slices.ts";
 
-/** A record of a tail. The value stays text: a 64-bit number keeps every digit. */
+/** A received record. Its value is unparsed, so that 64-bit numbers retain their precision. */
 export interface TailRecord {
   readonly offset: number;
   /** Milliseconds since 1970. */
   readonly timestampMs: number;
-  /** null: no key. Bytes that are no UTF-8 are base64, see `keyBase64`. */
+  /** Null if there is no key. A binary key is base64-encoded; see `keyBase64`. */
   readonly key: string | null;
   readonly keyBase64: boolean;
   /** JSON text of the key, if it was decoded with a schema. */
   readonly keyJson?: string;
   readonly headers: readonly (readonly [name: string, value: string | null])[];
-  /** JSON as it was produced, else the text, else base64; null: a tombstone. */
+  /** JSON, text or base64, according to `encoding`. Null for a tombstone. */
   readonly value: string | null;
   readonly encoding: "json" | "text" | "base64";
-  /** Bytes of the whole value where `value` is a preview of it; null: it is whole. */
+  /** The full size if `value` is a truncated preview, and otherwise null. */
   readonly cutFromBytes: number | null;
-  /** What the value was read by; null: it is as it was written. */
+  /** The schema that decoded the value, if any. */
   readonly schema: NonNullable<ReadRecord["schema"]> | null;
 }
 
@@ -25,14 +25,14 @@ export interface RecordBatch {
   readonly topic: string | null;
   readonly partition: number;
   readonly records: readonly TailRecord[];
-  /** Position after them, `0:1043@7`. */
+  /** The position after the records, such as `0:1043@7`. */
   readonly next: string;
   readonly highWatermark: number;
   readonly lag: number;
   readonly gen: number | null;
 }
 
-/** A `records` frame as text to a batch, values untouched. */
+/** Parses a `records` frame without parsing the record values. */
 export function parseRecordsFrame(text: string): RecordBatch {
   const frame = memberSlices(text, 0);
   const field = (name: string): unknown => JSON.parse(frame.get(name) ?? "null");

@@ -8,17 +8,17 @@ import { type Cursor, parseCursor } from "@vitrine/api";
 export class TopicIds {
   readonly #ids = new Map<string, string>();
 
-  /** Topic to id, as a frame tells them. */
+  /** Stores a frame's `topic_ids`. */
   learn(ids: Readonly<Record<string, string>> = {}): void {
     for (const [topic, id] of Object.entries(ids)) this.#ids.set(topic, id);
   }
 
-  /** Another topic has the name now; undefined: the same. */
+  /** Stores the new id if the topic was recreated. */
   follow(topic: string, id: string | undefined): void {
     if (id !== undefined) this.#ids.set(topic, id);
   }
 
-  /** The positions of a frame that arrives now; null when the text is no cursor. */
+  /** Parses a cursor and adds the current topic id. Returns null if it is invalid. */
   read(topic: string, text: string): Cursor | null {
     const cursor = parseCursor(text);
     const id = this.#ids.get(topic);

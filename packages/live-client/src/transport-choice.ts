@@ -11,30 +11,30 @@ const DOUBTED_AFTER_SUCCESS = 7;
 export class TransportChoice {
   #failures = 0;
   #doubtedAfter = DOUBTED_AFTER;
-  #finding: "none" | "server answers" | "blocked" = "none";
+  #finding: "none" | "reachable" | "blocked" = "none";
 
-  /** A WebSocket was refused where SSE had just got through: nothing is to be waited for. */
+  /** A WebSocket failed right after SSE connected, so SSE can be used without a backoff. */
   get isBlocked(): boolean {
     return this.#finding === "blocked";
   }
 
-  /** `attempt`: how many failed before, by any way. Every third tries the WebSocket again. */
+  /** `attempt` counts earlier failures of both transports. Every third attempt uses a WebSocket. */
   next(attempt: number): "websocket" | "sse" {
     if (this.#finding !== "none") return this.isBlocked ? "sse" : "websocket";
     return this.#failures >= this.#doubtedAfter && attempt % 3 !== 0 ? "sse" : "websocket";
   }
 
-  /** False: the connection is not to be kept, `next` says what to try at once. */
+  /** Returns false if the caller should reconnect immediately with the transport from `next`. */
   welcomed(kind: "websocket" | "sse"): boolean {
     const isKept = kind === "websocket" || this.isBlocked;
     if (kind === "websocket") [this.#failures, this.#doubtedAfter] = [0, DOUBTED_AFTER_SUCCESS];
-    this.#finding = isKept ? "none" : "server answers";
+    this.#finding = isKept ? "none" : "reachable";
     return isKept;
   }
 
-  /** Nobody said welcome. */
+  /** Records a connection that ended before `welcome`. */
   failed(kind: "websocket" | "sse"): void {
     if (kind === "websocket") this.#failures++;
-    this.#finding = kind === "websocket" && this.#finding === "server answers" ? "blocked" : "none";
+    this.#finding = kind === "websocket" && this.#finding === "reachable" ? "blocked" : "none";
   }
 }

@@ -1,14 +1,14 @@
 import type { ClientFrame } from "@vitrine/api";
 
-/** What a connection tells its owner. `text` is one frame (never an array), `chars` what it cost of a record window. */
+/** Transport callbacks. `text` is a single frame, never an array, and `chars` is the credit that it used. */
 export interface TransportEvents {
   open(): void;
   frame(text: string, chars: number): void;
-  /** It is over; `code` as in WebSocket close codes, 1006 for a loss. */
+  /** `code` is a WebSocket close code, or 1006 for a lost connection. */
   closed(code: number, reason: string): void;
 }
 
-/** A connection that carries frames both ways: a WebSocket, or SSE over fetch that plays the same part. */
+/** A bidirectional frame connection: a WebSocket, or its emulation with SSE. */
 export interface Transport {
   readonly kind: "websocket" | "sse";
   /** Never raises an event before it returns: the caller may be in the middle of updating its subscriptions. */

@@ -7,7 +7,7 @@ import { tellAll } from "./tell-all.ts";
 export class ViewSubscription {
   readonly view: string;
   readonly watchers = new Map<WatchHandlers, WatchOptions>();
-  /** Id on the present connection; changes with every subscribing. */
+  /** Changes on every resubscription. */
   id: SubId = 0;
   #seq = 0;
   #next: string | null = null;
@@ -30,7 +30,7 @@ export class ViewSubscription {
     return { t: "sub", id, view: this.view, ...definedFields({ hz: this.hz, from }) };
   }
 
-  /** Gives a frame to those who watch; false: frames are missing, subscribe again. */
+  /** Delivers a frame to the watchers. Returns false after a sequence gap, which requires resubscribing. */
   take(frame: ViewMessageFrame): boolean {
     const seq = frame.seq ?? this.#seq + 1;
     if (seq !== this.#seq + 1) return false;
@@ -41,7 +41,6 @@ export class ViewSubscription {
   }
 }
 
-/** Whether a frame of the server is one of a view's. */
 export function isViewFrame(frame: ServerFrame): frame is ViewMessageFrame & { id: SubId } {
   return (
     (frame.t === "snap" ||

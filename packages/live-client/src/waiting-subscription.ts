@@ -4,23 +4,25 @@ import type { RecordsEvent, RecordsHandle, RecordsHandlers, RecordsRequest } fro
 import { ONE_TOPIC } from "./sse-transport.ts";
 import { watchRows } from "./watch-rows.ts";
 
-/** A topic that is there and still refused is asked for again this seldom. */
+/** The minimum interval between retries for a topic that exists but is still rejected. */
 const AGAIN_MS = 1_000;
-/** Over SSE each topic is a stream of its own. A browser has six connections to a server, and needs one for views and one to write. */
+/**
+ * SSE needs one stream per topic. Browsers allow six connections per server, of which views and writes need one each.
+ */
 const STREAMS_MAX = 4;
 
 /**
- * Subscribes to records of topics that need not exist yet, as a Kafka consumer does: a page is often opened before anybody has written, and one that
- * is open sees topics go and come back. What was waited for is read from its beginning, or from where the subscription was; the other topics go on meanwhile.
+ * Subscribes to topics that need not exist yet, or may be recreated, as a Kafka consumer does. A missing topic is read
+ * once it appears, from its beginning or its last cursor. The other topics continue meanwhile.
  */
 export function subscribeWaiting(
   socket: LiveSocket,
   request: RecordsRequest & { readonly from?: string },
   handlers: RecordsHandlers,
 ): Pick<RecordsHandle, "pause" | "resume" | "close" | "cursors"> {
-  /** Where topics begin, or go on, that no open subscription has. */
+  /** The start positions of topics without an open subscription. */
   const starts = new Map(request.topics.map((topic) => [topic, request.from ?? "latest"]));
-  /** Of subscriptions that ended. */
+  /** The last cursors of ended subscriptions. */
   const cursors = new Map<string, string>();
   const subscriptions = new Set<RecordsHandle>();
   const away = new Set<string>();
@@ -31,7 +33,7 @@ export function subscribeWaiting(
   let isClosed = false;
   let openedAt = 0;
 
-  /** Topics that came later have a subscription of their own, and all share one handler. */
+  /** Serializes the handler calls, because topics that appear later have separate subscriptions. */
   const inTurn = (event: RecordsEvent): Promise<void> => {
     const done = turn.then(() => (isClosed ? undefined : handlers.records(event)));
     turn = done.catch(() => undefined);

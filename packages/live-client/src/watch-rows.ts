@@ -1,8 +1,8 @@
 import type { LiveSocket } from "./live-socket.ts";
 
 /**
- * Watches a view whose first column is its key, and tells all its rows, by key, after each change. `read` makes a row from its cells by their
- * columns' names. Returns the way to stop. Smaller than `watchView`, which knows every view and its events.
+ * Calls the listener with all rows of a view, sorted by the key in the first column, after each change. Returns a
+ * function that stops watching. It adds much less to a bundle than `watchView`.
  */
 export function watchRows<Row>(
   socket: LiveSocket,

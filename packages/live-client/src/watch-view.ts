@@ -4,14 +4,14 @@ import type { WatchOptions } from "./live-types.ts";
 
 /** A view that keeps itself up to date. */
 export interface WatchedView {
-  /** Changed in place; compare its versions. */
+  /** Mutated in place, so compare its versions to detect changes. */
   readonly state: ClusterView;
-  /** Called after each frame with the keys that changed; returns the way to stop. */
+  /** Calls the listener with the changed keys after each frame. Returns a function that removes it. */
   onChange(listener: (keys: readonly string[]) => void): () => void;
   close(): void;
 }
 
-/** Watches a view through the reducer `cluster-view`. Throws when there is no view of that name. */
+/** Maintains a view's state with `foldFrame`. Throws for an unknown view. */
 export function watchView(socket: LiveSocket, name: string, options: WatchOptions = {}): WatchedView {
   const state = newClusterView(name);
   if (state === null) throw new RangeError(`unknown view ${JSON.stringify(name)}`);

@@ -1,6 +1,5 @@
 /**
- * `stands()` returns false once the queue has been restarted or closed, so that a task that was waiting can tell it is
- * stale.
+ * `isCurrent` returns false once the queue has been restarted or closed, so that a task can detect that it is stale.
  */
 export type Work = (stands: () => boolean) => void | Promise<void>;
 
@@ -11,11 +10,11 @@ export type Work = (stands: () => boolean) => void | Promise<void>;
 export class WorkQueue {
   readonly #onFailed: (error: unknown) => void;
   #tail: Promise<void> = Promise.resolve();
-  /** What was queued in an earlier run is not worked off any more. */
+  /** Incremented by `restart`. Tasks from an earlier run are skipped. */
   #run = 0;
   #isClosed = false;
 
-  /** `onFailed`: work threw or rejected. */
+  /** `onFailed` is called if a task throws or rejects. */
   constructor(onFailed: (error: unknown) => void) {
     this.#onFailed = onFailed;
   }
@@ -30,12 +29,11 @@ export class WorkQueue {
     this.#tail = this.#tail.then(() => (stands() ? work(stands) : undefined)).catch(this.#onFailed);
   }
 
-  /** Forgets what is queued: it comes again on a new connection, or from another place. */
+  /** Discards the queued tasks, after a reconnect or a seek. */
   restart(): void {
     this.#run++;
   }
 
-  /** For good. */
   close(): void {
     this.#isClosed = true;
   }

@@ -2,7 +2,7 @@ import { type ClientFrame, WS_BEARER_PREFIX, WS_SUBPROTOCOL } from "@vitrine/api
 import { itemSlices } from "./json-slices.ts";
 import type { Transport, TransportEvents } from "./transport.ts";
 
-/** A WebSocket of the platform, browser or Node. */
+/** Uses the global WebSocket of the browser or Node. */
 export function openWebSocket(baseUrl: string, events: TransportEvents, token?: string): Transport {
   const protocols = token === undefined ? [WS_SUBPROTOCOL] : [WS_SUBPROTOCOL, WS_BEARER_PREFIX + token];
   return socketTransport(new WebSocket(webSocketUrl(baseUrl), protocols), events);
@@ -31,7 +31,7 @@ export function socketTransport(socket: WebSocket, events: TransportEvents): Tra
   });
   socket.addEventListener("close", (event) => finish(event.code, event.reason));
   socket.addEventListener("error", () => {
-    // In some places a refused connection gives an error and no close.
+    // On some platforms, a failed connection emits `error` but not `close`.
     if (!opened) finish(1006, "cannot connect");
   });
   const send = (message: ClientFrame | readonly ClientFrame[]) => {
@@ -48,7 +48,7 @@ export function socketTransport(socket: WebSocket, events: TransportEvents): Tra
   };
 }
 
-/** Takes a message apart; the message's length is what the server charged, so the first frame of it carries it all. */
+/** Splits a message into frames. The server charges credit per message, so the first frame carries all of it. */
 function deliver(text: string, events: TransportEvents): void {
   if (!text.startsWith("[")) {
     events.frame(text, text.length);

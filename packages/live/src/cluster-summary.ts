@@ -46,7 +46,7 @@ export class ClusterSummary {
 
   update(nowMs: number, topics: number): void {
     const { tables, nodes, engine } = this.#parts;
-    // A cluster that has never answered has no name, and nothing to sum up.
+    // An attached cluster that has never responded has no id or rows.
     if (engine.clusterId === "") return;
     const all = this.#parts.sums.all();
     for (const id of nodes.ids()) nodes.setLoad(id, all.loadOf(id), nowMs);
@@ -74,7 +74,7 @@ export class ClusterSummary {
     tables.set("clusters", engine.clusterId, this.#clusterRow(judged, counts));
   }
 
-  /** Adds a sample of this second to the table `metrics`; the oldest goes after five minutes. */
+  /** Adds this second's sample to the `metrics` table, and removes those older than five minutes. */
   sample(nowMs: number): void {
     const { tables } = this.#parts;
     const ts = Math.floor(nowMs / 1000) * 1000;

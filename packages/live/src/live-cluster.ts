@@ -35,36 +35,39 @@ export interface LiveClusterOptions {
   readonly version: string;
   /** Letters a-z and digits that differ at every start, for event cursors. */
   readonly run: string;
-  /** Nodes of the configuration; controllers of their own are known by it alone. */
+  /** The configured nodes. Dedicated controllers are not in the metadata. */
   readonly nodes?: readonly KnownNode[];
   /** Voters of the metadata quorum. Default: the nodes with the role controller, by configuration or by process control. */
   readonly voters?: () => readonly NodeId[];
-  /** Keeps a day of figures for the charts; null or absent: nobody does. */
+  /** Stores a day of chart data. Without it, there is no chart history. */
   readonly minutes?: KeptMinutes | null;
-  /** The engine tells of one moment that has passed. */
+  /** The engine represents a past point in time. */
   readonly isPast?: boolean;
-  /** Nothing shows whether the cluster had a quorum at that moment, or was running at all. */
+  /** It is unknown whether the cluster had a quorum at that time, or was running at all. */
   readonly isQuorumUnknown?: boolean;
   /**
-   * For a broker behind a gateway, which asks it for its `node` view alone: until somebody looks at another one, there are rows of the partitions
-   * that it leads, and no sums.
+   * For a broker behind a gateway. Until a view other than `node` is watched, it maintains only the rows of partitions
+   * that it leads, and no totals.
    */
   readonly restsUntilWatched?: boolean;
   /** Whether processes can be controlled through this node. */
   readonly processControl?: boolean;
-  /** The process's boundary for errors; without it they are counted, and told nowhere. */
+  /** The process's handler for non-fatal errors. Without it, they are counted but not logged. */
   readonly errors?: ContainedErrors;
   /** Wall clock; tests pass their own. */
   readonly nowMs?: () => number;
 }
 
-/** From so many partitions on, changes of metadata are taken over together: this long after the first, and after so many times what the last round took. */
+/**
+ * From this many partitions on, metadata changes are batched. The delay is ROUND_PAUSE_MS, or ROUNDS_PAUSED times the
+ * last round's duration if that is longer.
+ */
 const LARGE_PARTITIONS = 2_000;
 const ROUND_PAUSE_MS = 200;
 const ROUNDS_PAUSED = 4;
 /** Partition rows that change in one iteration of the event loop, which this process shares with writes. */
 export const ROWS_PER_SLICE = 250;
-/** The pause after a slice, as a multiple of its duration, leaves the processors to the brokers. */
+/** The pause after a slice, as a multiple of its duration. It leaves CPU time for the brokers. */
 const SLICES_PAUSED = 4;
 const SLICE_PAUSE_MAX_MS = 50;
 /** Queued row changes beyond this number are applied immediately. */
@@ -72,9 +75,9 @@ const PENDING_ROWS_MAX = 200_000;
 /** Changes of process states that are retained for views of the past. */
 const PROCESS_LOG_MAX = 1_000;
 
-/** Something that brings positions: a broker's own, or the brokers' node views in the gateway. */
+/** A source of partition positions: the local broker, the brokers' `node` views, or polling. */
 export interface PositionFeed {
-  /** Puts what changed on the boards; called before rows are read. */
+  /** Applies pending changes. Called before rows are read. */
   refresh(nowMs: number): void;
   /** Once a second: rates, node reports. */
   second(nowMs: number): void;
@@ -82,7 +85,7 @@ export interface PositionFeed {
 }
 
 /**
- * The cluster's live state as this process knows it: the boards that assemble rows, the event ring and the aggregates.
+ * The cluster's live state in this process: the trackers that assemble rows, the event ring and the aggregates.
  * Metadata and events come directly from this process's engine, positions from a feed, and process states from the
  * supervisor.
  */
@@ -176,7 +179,7 @@ export class LiveCluster implements LiveSource {
     return past;
   }
 
-  /** Compaction of a topic, as far as its leaders are heard. */
+  /** A topic's compaction progress, from the leaders that are reporting. */
   compactionOf(topic: string): Compaction | null {
     return topicCompaction(this.tables, topic);
   }
@@ -185,7 +188,7 @@ export class LiveCluster implements LiveSource {
     return topicDamage(this.tables, topic);
   }
 
-  /** Records per second of every topic that is written to, the cluster's own left out. */
+  /** Records per second for each non-internal topic that is being written to. */
   topicRates(): ReadonlyMap<string, number> {
     const rates = new Map<string, number>();
     for (const row of this.tables.rows("topics")) {
@@ -226,8 +229,8 @@ export class LiveCluster implements LiveSource {
   }
 
   /**
-   * A round looks at all partitions of the topics that changed. In a large cluster many changes share one, so that in an uproar, above all at a
-   * start, the processors work for the partitions instead of for pictures of them.
+   * A round visits all partitions of the changed topics. Large clusters batch changes, so that during start-up or a
+   * failover the views do not take CPU time from the brokers.
    */
   #applySoon(): void {
     if (this.#nextRound !== null) return;
@@ -235,7 +238,7 @@ export class LiveCluster implements LiveSource {
     else this.#nextRound = setTimeout(() => this.#part("metadata", () => this.applyMetadata()), this.#pauseMs).unref();
   }
 
-  /** Takes over what the engine says now; events of it go out at once. */
+  /** Applies the engine's current metadata, and publishes the resulting events immediately. */
   applyMetadata(): void {
     clearTimeout(this.#nextRound ?? undefined);
     this.#nextRound = null;
@@ -244,7 +247,7 @@ export class LiveCluster implements LiveSource {
     const wasCaughtUp = this.#caughtUp;
     const { events, topics } = this.#metadata.sync(nowMs);
     this.#showRows();
-    // What is read of the log at the start happened long ago: it makes rows, not news.
+    // Metadata replayed at start-up is old, so it produces rows but no events.
     this.#caughtUp ||= this.#engine.hasCaughtUp?.() ?? this.#engine.controllerId() >= 0;
     this.nodes.setController(this.#engine.controllerId(), nowMs);
     this.#updateTopics(topics);
@@ -276,7 +279,7 @@ export class LiveCluster implements LiveSource {
     }, pauseMs).unref();
   }
 
-  /** Takes the rows of process control; changes of state become events. */
+  /** Applies the supervisor's process rows, and publishes state changes as events. */
   applyProcesses(rows: readonly ProcessRow[]): void {
     const nowMs = this.#nowMs();
     if (this.#processLog.push({ atMs: nowMs, rows: structuredClone(rows) }) > PROCESS_LOG_MAX) this.#processLog.shift();
@@ -288,7 +291,7 @@ export class LiveCluster implements LiveSource {
       if (event !== null) events.push(event);
     }
     this.#push(events, nowMs);
-    // With these processes the quorum may have gone.
+    // The change may have cost the quorum.
     if (events.length > 0) this.applyMetadata();
   }
 
@@ -315,15 +318,15 @@ export class LiveCluster implements LiveSource {
       .catch((error: unknown) => this.errors.take("view", "the live views: groups", error));
   }
 
-  /** Adds events that are not in the metadata: those of groups and repairs. */
+  /** Publishes events that are not derived from metadata: those of groups and repairs. */
   tell(events: readonly LiveEvent[]): void {
     this.#push(events, this.#nowMs());
   }
 
-  /** The work of every second: rates, sums, the sample for the charts, the verdict with its "for 41 s". */
+  /** Updates rates, totals, chart samples and the health status, whose message includes elapsed times. */
   second(): void {
     const nowMs = this.#nowMs();
-    // Losing the quorum may show by nothing but silence, so the engine is asked again.
+    // A lost quorum causes no metadata change, so it must be polled for.
     this.#part("metadata", () => this.#applySoon());
     this.#part("positions", () => this.#feed?.refresh(nowMs));
     this.#part("nodes", () => this.#feed?.second(nowMs));
@@ -358,19 +361,22 @@ export class LiveCluster implements LiveSource {
     });
   }
 
-  /** Says that node states or positions changed so that the sums must be made again at the next read. */
+  /** Marks the cluster summary for recomputation at the next read. */
   markSummary(): void {
     this.#summaryDirty = true;
   }
 
-  /** Who leads the partition by the metadata, if its process is there; whoever told, where the metadata has no such partition. */
+  /**
+   * Returns the partition's leader, or the reporting broker if the metadata lacks the partition. Returns -1 if that
+   * broker cannot serve clients.
+   */
   #coordinatorOf(partition: number, told: NodeId): NodeId {
     const leader = this.#engine.topic(OFFSETS_TOPIC)?.partitions[partition]?.leader ?? told;
     const state = leader < 0 ? "down" : this.nodes.stateOf(leader);
     return state !== null && isGone(state) ? -1 : leader;
   }
 
-  /** Views are made of parts that know nothing of each other: where one fails, the others are drawn. */
+  /** Contains errors, so that one failing part does not stop the others from updating. */
   #part(name: string, draw: () => void): void {
     this.errors.run("view", `the live views: ${name}`, draw);
   }

@@ -12,15 +12,15 @@ import {
 import type { NodeBoard } from "./nodes/node-board.ts";
 import type { PartitionBoard } from "./topics/partition-board.ts";
 
-/** What one round of comparing found. */
+/** The result of one metadata diff. */
 export interface MetadataChanges {
   /** In order: brokers, topics, partitions, controller. */
   readonly events: readonly LiveEvent[];
-  /** Names of topics whose rows must be made again; also those that went. */
+  /** Topics whose rows must be rebuilt, including deleted ones. */
   readonly topics: ReadonlySet<string>;
 }
 
-/** A change of a partition's row that is not yet on the board. */
+/** A queued change to a partition's row. */
 interface RowChange {
   readonly topic: string;
   readonly info: PartitionInfo;
@@ -29,9 +29,9 @@ interface RowChange {
 }
 
 /**
- * Diffs the engine's current metadata against the previous state, applies the difference to the boards and emits it as
- * events. An engine replaces objects instead of mutating them, so an unchanged topic costs one reference comparison if
- * the engine retains its objects. Changes of partition rows are queued in order, and `showPending` applies them.
+ * Diffs the engine's current metadata against the previous state, applies the difference to the trackers and emits it
+ * as events. An engine replaces objects instead of mutating them, so an unchanged topic costs one reference comparison
+ * if the engine retains its objects. Changes of partition rows are queued in order, and `showPending` applies them.
  */
 export class MetadataRows {
   readonly #engine: Engine;
@@ -66,14 +66,14 @@ export class MetadataRows {
     return this.#topics;
   }
 
-  /** Partitions that the metadata names, with a row or without. */
+  /** Includes partitions without a row. */
   get partitionCount(): number {
     let count = 0;
     for (const { partitions } of this.#topics.values()) count += partitions.length;
     return count;
   }
 
-  /** Every partition gets a row, from now on too. */
+  /** Creates rows for all current and future partitions. */
   showAll(): void {
     this.showPending(Infinity);
     this.#onlyLedBy = null;
@@ -102,7 +102,7 @@ export class MetadataRows {
     if (this.#pending.length === 0) this.#deleted.clear();
   }
 
-  /** One round. Call it after each change of metadata. */
+  /** Call after each metadata change. */
   sync(nowMs: number): MetadataChanges {
     const events: LiveEvent[] = [];
     const changed = new Set<string>();
@@ -170,7 +170,7 @@ export class MetadataRows {
     if (differs) changed.add(topic.name);
   }
 
-  /** Who has led it once keeps its row up to date. */
+  /** A former leader continues to update its existing row. */
   #isShown(topic: string, { partition, leader }: PartitionInfo): boolean {
     return this.#onlyLedBy === null || leader === this.#onlyLedBy || this.#partitions.has(topic, partition);
   }
@@ -183,7 +183,8 @@ export class MetadataRows {
     const controller = this.#engine.controllerId();
     const hasQuorum = this.#judgeQuorum(nowMs);
     const lost = hasQuorum !== this.#hasQuorum;
-    // Between two controllers none is known for a moment: the event is the arrival of the next, or the loss of the quorum.
+    // No controller is known during an election. Only the new controller, or a change in quorum availability, is an
+    // event.
     const moved = controller >= 0 && controller !== this.#controller;
     if (lost || moved) {
       const epoch = this.#engine.metadataPosition().epoch;

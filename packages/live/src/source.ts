@@ -21,29 +21,29 @@ import type { StageSums } from "./nodes/recent-writes.ts";
 export interface LiveSource {
   readonly tables: LiveTables;
   readonly events: EventRing;
-  /** Milliseconds since each node was last heard of: what a page shows as the age of its data. */
+  /** Milliseconds since the last contact with each node, which the console shows as the age of its data. */
   ages(): ReadonlyMap<NodeId, number>;
-  /** Brings the tables up to date with what was marked since the last call; called before rows are read, at most 20 times a second. */
+  /** Applies pending changes to the tables. Called before rows are read, at most 20 times per second. */
   refresh(): void;
-  /** Somebody looks at a view, for what is worth its work only then; returns the way to stop. */
+  /** Registers a viewer, because some rows are computed only on demand. Returns a function that removes it. */
   watch?(view: ViewSpec): () => void;
-  /** Resolves when what is asked of others for a watched view has come, or will not. Never rejects. */
+  /** Resolves when a watched view's requests to other brokers have completed or failed. Never rejects. */
   gathered?(view: ViewSpec): Promise<void>;
-  /** Called after events were added to the ring, so that they go out at once. */
+  /** Calls the listener after events are added to the ring. */
   onEvents(listener: () => void): () => void;
-  /** The broker this process is; null in the gateway. The `node` view holds its rows. */
+  /** The local broker, whose rows the `node` view has. Null in the gateway. */
   readonly selfId: NodeId | null;
   readonly clusterId: string;
-  /** What charts of an hour and a day are made of. */
+  /** The data for hourly and daily charts. */
   readonly minutes?: KeptMinutes | null;
-  /** The same views of a moment that has passed; it stands still. */
+  /** Returns a static source for a past point in time. */
   past?(past: PastCluster): LiveSource;
 }
 
-/** How the process is. Counters run since its start; null where it cannot be known. */
+/** Process metrics. Counters are totals since its start, and null means unknown. */
 export interface NodeMetrics {
   readonly pid: number;
-  /** Wall clock of its start. */
+  /** The wall-clock start time. */
   readonly upSinceMs: number;
   readonly rss: number;
   /** Percent of one core over the last second. */
@@ -53,12 +53,12 @@ export interface NodeMetrics {
   readonly diskFree: number | null;
   /** Bytes appended and not yet committed to disk. */
   readonly uncommittedBytes: number;
-  /** "fsync", or what was chosen instead. */
+  /** The durability mode, such as "fsync". */
   readonly durability: string;
   readonly commitMs: number | null;
-  /** Stages of the writes that were followed (W1 to W3 of packages/broker). */
+  /** Stage timings of the sampled writes (W1 to W3 in packages/broker). */
   readonly writeStages: StageSums;
-  /** Records and bytes served to readers since the start; replication between brokers not counted. */
+  /** Records and bytes served to consumers, excluding replication. */
   readonly recordsOut: number;
   readonly bytesOut: number;
 }
@@ -68,7 +68,7 @@ export type ClientReport = Omit<ConnectedClient, "lastApiVersion" | "refusals">;
 /** A group that this node coordinates. */
 export interface CoordinatedGroup {
   readonly groupId: string;
-  /** Of `__consumer_offsets`, and its leader epoch. */
+  /** The group's `__consumer_offsets` partition, and its leader epoch. */
   readonly coordinatorPartition: number;
   readonly coordinatorEpoch: number;
   readonly type: "classic" | "consumer";
@@ -101,7 +101,7 @@ export interface CoordinatedGroup {
   }[];
 }
 
-/** What happened to a group that this node coordinates. */
+/** A change to a group that this node coordinates. */
 export type GroupNotice =
   | {
       readonly type: "stateChanged";
@@ -123,11 +123,11 @@ export type GroupNotice =
   | { readonly type: "groupDeleted"; readonly groupId: string; readonly reason: string }
   | { readonly type: "loaded" | "unloaded"; readonly groupIds: readonly string[] };
 
-/** The groups that a node coordinates; `broker.groups` is one. */
+/** The groups that a node coordinates. `broker.groups` implements it. */
 export interface NodeGroups {
-  /** Ids that changed since the last call, those of groups gone included. */
+  /** Ids of the groups changed or removed since the last call. */
   takeChanged(): ReadonlySet<string>;
-  /** null when it is not coordinated here (any more), or does not exist. */
+  /** Returns null if the group does not exist on this coordinator. */
   describe(groupId: string): CoordinatedGroup | null;
   ids(): Iterable<string>;
   /** Partitions of `__consumer_offsets` that it coordinates and has loaded. */
@@ -152,24 +152,24 @@ export interface NodeRepairs {
   };
 }
 
-/** What a broker knows of itself. Every method is called on a tick, so it reads what is at hand and waits for nothing. */
+/** A broker's local state. The methods are called on every tick, so they must not block. */
 export interface NodePositions {
   /** Every partition that this node leads. */
   partitions(): Iterable<PartitionPositions>;
-  /** Those whose positions changed since the last call. */
+  /** The led partitions whose positions changed since the last call. */
   drainDirty(): Iterable<PartitionPositions>;
   node(): NodeMetrics;
-  /** null where this process takes no part in the quorum. */
+  /** Null if this process does not take part in the quorum. */
   quorum(): QuorumReport | null;
-  /** Whoever is connected to Kafka's port, and who was refused lately. */
+  /** Connected Kafka clients, and recently rejected ones. */
   clients(): readonly ClientReport[];
-  /** Whoever pushes metrics of its own. */
+  /** Clients that push their own metrics (KIP-714). */
   clientMetrics?(): readonly PushingClient[];
-  /** Topics that are compacted and of which it leads a partition. */
+  /** Compacted topics with a partition that this node leads. */
   compactions?(): readonly CompactionReport[];
-  /** Producers of a partition that this node leads, the newest batch first, at most `limit`; null where it leads it no more. */
+  /** A partition's most recent producers, newest first. Null if this node is not its leader. */
   producers(topic: string, partition: number, limit: number): readonly ProducerReport[] | null;
-  /** Absent where the node is no broker. */
+  /** Absent on a dedicated controller. */
   readonly groups?: NodeGroups;
   readonly repairs?: NodeRepairs;
 }

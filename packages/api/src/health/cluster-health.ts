@@ -8,11 +8,11 @@ export interface VerdictCause {
   readonly kind: "no-quorum" | "offline" | "below-min-isr" | "under-replicated" | "node" | "catching-up";
   readonly level: VerdictLevel;
   readonly text: string;
-  /** Path of the console below `/c/:id` that shows the cause. */
+  /** The console path, relative to `/c/:id`, that shows the cause. */
   readonly link: string;
 }
 
-/** The one sentence at the top of the console, and what it rests on. */
+/** The cluster's health status as shown at the top of the console, with its causes. */
 export interface Verdict {
   readonly level: VerdictLevel;
   readonly text: string;
@@ -27,26 +27,26 @@ export interface VerdictInput {
   readonly nowMs: number;
 }
 
-/** Counts over all partitions; recomputed when leaders, replicas or node states change, not when positions do. */
+/** Counts over all partitions. They depend on leaders, replicas and node states, but not on offsets. */
 export interface ClusterHealth {
   readonly partitions: number;
   readonly underReplicated: number;
-  /** Without a leader that works: none elected, or its process is gone. */
+  /** Partitions with no elected leader, or whose leader's process has exited. */
   readonly offline: number;
   readonly belowMinIsr: number;
-  /** Node to the number of partitions from whose in-sync replicas it is missing. */
+  /** For each node, the number of its replicas that are not in the ISR. */
   readonly missing: ReadonlyMap<number, number>;
-  /** Name and number of one offline and one refusing partition, as examples to link to. */
+  /** The topics of the first offline partition and of the first one below min.insync.replicas, for links. */
   readonly firstOffline: string | null;
   readonly firstBelowMinIsr: string | null;
 }
 
-/** States in which a node serves nobody. */
+/** Whether a node in this state cannot serve clients. */
 export function isGone(state: NodeState): boolean {
   return state === "down" || state === "stopped" || state === "frozen" || state === "fenced" || state === "starting";
 }
 
-/** Ids of the nodes whose process is gone. Without a quorum they stay the leaders of what they led. */
+/** Ids of the nodes whose process has exited. Without a quorum, the metadata still lists them as leaders. */
 export function deadNodes(nodes: Iterable<Row>): ReadonlySet<number> {
   const dead = new Set<number>();
   for (const node of nodes) {
@@ -56,12 +56,11 @@ export function deadNodes(nodes: Iterable<Row>): ReadonlySet<number> {
   return dead;
 }
 
-/** Whether a partition has no leader that works: none is elected, or its process is gone. */
+/** Whether a partition has no elected leader, or its leader's process has exited. */
 export function isWithoutLeader(partition: Row, dead: ReadonlySet<number>): boolean {
   return isOffline(partition) || dead.has(partitionColumns.get(partition, "leader"));
 }
 
-/** Counts the partition rows against the states of the nodes. */
 export function clusterHealth(partitions: Iterable<Row>, nodes: Iterable<Row>): ClusterHealth {
   const dead = deadNodes(nodes);
   const missing = new Map<number, number>();
@@ -87,9 +86,12 @@ export function clusterHealth(partitions: Iterable<Row>, nodes: Iterable<Row>): 
   return { partitions: count, underReplicated, offline, belowMinIsr, missing, firstOffline, firstBelowMinIsr };
 }
 
-/** "Writable; 3 partitions are under-replicated because broker 2 has been down for 41 s": the state of the cluster in a sentence. */
+/**
+ * Summarizes the cluster's health: "Writable; 3 partitions are under-replicated because broker 2 has been down for 41
+ * s".
+ */
 export function verdict(input: VerdictInput): Verdict {
-  // Rows come in the order in which they changed: a sentence must not change with it.
+  // Rows arrive in order of last change, which must not affect the message.
   const nodes = [...input.nodes].toSorted((a, b) => nodeColumns.get(a, "id") - nodeColumns.get(b, "id"));
   const causes: VerdictCause[] = [];
   const { health } = input;
@@ -139,7 +141,7 @@ function because(input: VerdictInput, nodes: readonly Row[]): string {
     if (state !== "online") reasons.push(nodeText(node, input.nowMs));
     else if (input.health.missing.has(id)) behind.push(`broker ${id} is catching up`);
   }
-  // Who is behind is told only where nobody is away: that is then the whole reason.
+  // Lagging brokers are listed only if all brokers are online.
   const told = reasons.length === 0 ? behind : reasons;
   return told.length === 0 ? "" : ` because ${list(told)}`;
 }

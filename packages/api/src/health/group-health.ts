@@ -9,7 +9,7 @@ export interface GroupJudgement {
   readonly verdict: GroupVerdictKind;
   readonly level: VerdictLevel;
   readonly text: string;
-  /** Seconds until the lag is gone at the speed of the window; null: it does not shrink. */
+  /** Estimated seconds until the lag reaches zero, or null if it is not shrinking. */
   readonly drainS: number | null;
 }
 
@@ -17,7 +17,7 @@ export interface GroupLook {
   readonly state: GroupState;
   readonly members: number;
   readonly coordinator: number;
-  /** Since when it is in its state; null: not known. */
+  /** When the group entered its state, or null if unknown. */
   readonly stateSinceMs: number | null;
   readonly partitions: readonly (PartitionJudgement & { readonly name: string; readonly lag: number | null })[];
   readonly lag: number | null;
@@ -25,7 +25,6 @@ export interface GroupLook {
   readonly nowMs: number;
 }
 
-/** What is worst decides for the group; earlier is worse. */
 const WORST_FIRST: readonly GroupVerdictKind[] = [
   "stalled",
   "stopped",
@@ -39,7 +38,6 @@ const WORST_FIRST: readonly GroupVerdictKind[] = [
   "idle",
 ];
 
-/** Judges a group by its partitions. */
 export function judgeGroup(look: GroupLook): GroupJudgement {
   const worst = WORST_FIRST.find((kind) => look.partitions.some((partition) => partition.verdict === kind));
   const drainS = worst === "draining" ? drainOf(look) : null;
@@ -74,7 +72,7 @@ const LEVELS: Record<GroupVerdictKind, VerdictLevel> = {
   unknown: "ok",
 };
 
-/** Partitions that nobody reads, of a group that reads others, are often of a topic it has left. */
+/** If the group has members, its unassigned partitions often belong to a topic that it no longer subscribes to. */
 function levelOf(worst: GroupVerdictKind, { members: count }: GroupLook): VerdictLevel {
   return worst === "stopped" && count > 0 ? "warning" : LEVELS[worst];
 }
@@ -122,7 +120,7 @@ function noPartitions(look: GroupLook): string {
   return "No partitions assigned yet";
 }
 
-/** Partitions drain side by side: the slowest one decides. */
+/** Partitions drain in parallel, so the slowest one determines the time. */
 function drainOf({ partitions }: GroupLook): number | null {
   const seconds = partitions.flatMap(({ verdict, lag, lagRate }) =>
     verdict === "draining" && lag !== null && lagRate < 0 ? [lag / -lagRate] : [],

@@ -5,37 +5,36 @@
  */
 import type { GroupVerdictKind } from "./health-status.ts";
 
-/** One look at a partition. */
 export interface LagSample {
   readonly atMs: number;
-  /** -1: nothing is committed. */
+  /** -1 if no offset is committed. */
   readonly committed: number;
   readonly lag: number;
 }
 
-/** The window a verdict looks at. */
+/** The period of samples that a health status is based on. */
 export const VERDICT_WINDOW_MS = 60_000;
-/** Less history than this says nothing about movement. */
+/** The minimum span of samples needed to detect a trend. */
 const ENOUGH_MS = 10_000;
-/** A commit that moved so lately is of somebody who reads: twice the interval at which consumers commit by themselves. */
+/** A commit this recent indicates an active consumer. It is twice the default auto-commit interval. */
 const COMMITTING_MS = 10_000;
-/** Who is where the end was so lately keeps up: three commits of such a consumer. */
+/** A consumer at most this far behind the end is caught up. It is three times the default auto-commit interval. */
 const KEEPS_UP_MS = 15_000;
-/** A reader that has committed nothing for so long stands still, unless it was seen to commit more seldom. */
+/** A consumer is stalled after this long without a commit, or twice its observed commit interval if that is longer. */
 const STALLED_MS = 30_000;
 
-/** Who reads a partition: a member that it is assigned to, nobody, or it is just being handed on. */
+/** Whether a partition is assigned to a member, unassigned, or being reassigned. */
 export type PartitionReader = "member" | "nobody" | "changing";
 
 export interface PartitionJudgement {
   readonly verdict: GroupVerdictKind;
   /** Records committed per second over the window. */
   readonly rate: number;
-  /** Change of the lag per second, between the averages of the window's halves; negative: it shrinks. */
+  /** Change in lag per second, between the averages of the window's two halves. Negative if the lag is shrinking. */
   readonly lagRate: number;
 }
 
-/** Judges one partition by its samples, oldest first, the newest being now. */
+/** `samples` are ordered oldest first, and the last one is current. */
 export function judgePartition(samples: readonly LagSample[], reader: PartitionReader): PartitionJudgement {
   const first = samples[0];
   const last = samples.at(-1);
@@ -51,7 +50,7 @@ export function judgePartition(samples: readonly LagSample[], reader: PartitionR
 }
 
 interface Trend {
-  /** How much larger the lag is on average in the newer half. */
+  /** The average lag in the newer half of the window minus that in the older half. */
   readonly change: number;
   readonly perSecond: number;
 }
@@ -61,7 +60,7 @@ interface Window {
   readonly last: LagSample;
   readonly spanMs: number;
   readonly reader: PartitionReader;
-  /** By a member, or by somebody who commits without being one. */
+  /** Whether a member, or a standalone consumer that commits offsets, reads the partition. */
   readonly isRead: boolean;
   readonly commits: Commits;
   readonly trend: Trend;
@@ -79,23 +78,23 @@ function verdictOf(
   if (spanMs < ENOUGH_MS) return "unknown";
   if (last.atMs - (commits.lastMs ?? first.atMs) >= Math.max(STALLED_MS, 2 * commits.apartMs)) return "stalled";
   if (commits.lastMs === null) return first.lag === 0 ? "caught_up" : "unknown";
-  // What comes between two commits is the height of the saw, and half of it may be in one half of the window alone.
+  // The sawtooth's amplitude is the inflow between two commits. It can skew either average by up to half of that.
   const inflow = (last.committed + last.lag - Math.max(0, first.committed) - first.lag) / spanMs;
   const tolerance = (inflow * Math.max(commits.apartMs, KEEPS_UP_MS / 3)) / 2;
   if (Math.abs(trend.change) <= tolerance) return "behind";
   return trend.change < 0 ? "draining" : "growing";
 }
 
-/** Somebody without membership reads: a single commit may be a reset of the offsets. */
+/** Detects a standalone consumer. Two commits are required, because a single one may be an offset reset. */
 function goesOn({ count, lastMs }: Commits, nowMs: number): boolean {
   return count > 1 && lastMs !== null && nowMs - lastMs <= COMMITTING_MS;
 }
 
 interface Commits {
   readonly count: number;
-  /** When the newest was seen; null: none was. */
+  /** When the last commit was observed, or null if there was none. */
   readonly lastMs: number | null;
-  /** The longest time from one to the next. */
+  /** The longest interval between two commits. */
   readonly apartMs: number;
   readonly wentBack: boolean;
 }
@@ -117,7 +116,7 @@ function commitsIn(samples: readonly LagSample[]): Commits {
   return { count, lastMs, apartMs, wentBack };
 }
 
-/** How long ago the end was where the group is now; Infinity: longer than the window. */
+/** How long ago the end offset was at the current committed offset. Infinity if that was before the window. */
 function behindMs(samples: readonly LagSample[], { atMs, committed }: LagSample): number {
   const there = samples.findLast((sample) => Math.max(0, sample.committed) + sample.lag <= committed);
   return there === undefined ? Infinity : atMs - there.atMs;

@@ -25,9 +25,9 @@ export interface PreflightTopic {
 export interface PreflightNode {
   readonly id: NodeId;
   readonly roles: readonly ("broker" | "controller")[];
-  /** Its process runs and its peers can hear it (not frozen, isolated or gone). */
+  /** The process is running and reachable by its peers. */
   readonly alive: boolean;
-  /** Brokers: registered and not fenced. */
+  /** The node is a registered, unfenced broker. */
   readonly active: boolean;
 }
 
@@ -37,18 +37,21 @@ export interface PreflightInput {
   readonly topics: readonly PreflightTopic[];
   readonly nodes: readonly PreflightNode[];
   readonly voters: readonly NodeId[];
-  /** -1: none known. */
+  /** -1 if unknown. */
   readonly controllerId: NodeId;
 }
 
-/** none: nothing changes. notice: leaders move. warning: writes or redundancy suffer. danger: data or the quorum stops. */
+/**
+ * none: no effect. notice: leaders move. warning: acks=all writes fail. danger: partitions go offline or the quorum is
+ * lost.
+ */
 export type PreflightSeverity = "none" | "notice" | "warning" | "danger";
 
 export interface LeaderMove {
   readonly topic: string;
   readonly partition: PartitionIndex;
   readonly from: NodeId;
-  /** -1: nobody can take over. */
+  /** -1 if no replica is eligible. */
   readonly to: NodeId;
   /** The leader epoch after the move. */
   readonly epoch: number;
@@ -65,13 +68,13 @@ export interface PreflightReport {
   readonly verb: ProcessAction;
   readonly node: NodeId;
   readonly severity: PreflightSeverity;
-  /** One sentence for the head of the dialog. */
+  /** The summary at the top of the confirmation dialog. */
   readonly verdict: string;
   readonly sentences: readonly string[];
   readonly moves: readonly LeaderMove[];
-  /** Partitions that would refuse acks=all afterwards and do not now. */
+  /** Partitions that would start to reject acks=all writes. */
   readonly below_min_isr: readonly PartitionLoss[];
-  /** Partitions that would have no leader afterwards and have one now. */
+  /** Partitions that would become leaderless. */
   readonly leaderless: readonly PartitionLoss[];
   readonly quorum: {
     readonly voters: readonly NodeId[];
@@ -79,12 +82,15 @@ export interface PreflightReport {
     readonly alive_before: number;
     readonly alive_after: number;
     readonly lost: boolean;
-    /** The quorum is lost only because brokers are the voters: separate controllers (`--controllers`) would have kept it. */
+    /**
+     * The quorum is lost only because the voters are brokers. Dedicated controllers (`--controllers`) would preserve
+     * it.
+     */
     readonly saved_by_controllers: boolean;
     /** The active controller moves. */
     readonly controller_moves: boolean;
   };
-  /** The dialog asks to type the id: writes or the quorum would be lost. */
+  /** The user must confirm by typing the node id, because writes would fail or the quorum would be lost. */
   readonly confirm: boolean;
 }
 
@@ -134,7 +140,7 @@ export function preflight(input: PreflightInput): PreflightReport {
 type Quorum = PreflightReport["quorum"];
 type Findings = Pick<PreflightReport, "moves" | "below_min_isr" | "leaderless" | "quorum">;
 
-/** A restart of a process that is away takes nothing away. */
+/** Whether the action returns a node to the cluster. This includes restarting a node that is not alive. */
 function bringsBack({ verb, node, nodes }: Pick<PreflightInput, "verb" | "node" | "nodes">): boolean {
   if (verb === "unfreeze" || verb === "rejoin") return true;
   return verb === "restart" && nodes.some((row) => row.id === node && !row.alive);
@@ -169,7 +175,10 @@ interface Fate {
   readonly refusesWrites: boolean;
 }
 
-/** Without a quorum nobody can shrink an ISR or elect: what the node led stays without a leader, and acks=all waits for it in vain. */
+/**
+ * Without a quorum there are no elections or ISR changes, so the node's partitions stay leaderless and acks=all writes
+ * time out.
+ */
 function fateOf(
   topic: PreflightTopic,
   partition: PreflightPartition,
@@ -177,7 +186,7 @@ function fateOf(
   active: ReadonlySet<NodeId>,
   quorumLost: boolean,
 ): Fate {
-  // The smaller of the setting and the replica count counts, as in Kafka's leader.
+  // As in Kafka, min.insync.replicas is capped at the replica count.
   const minIsr = Math.min(topic.minInsyncReplicas, partition.replicas.length);
   const inSync = partition.isr.includes(node);
   if (quorumLost)
@@ -188,7 +197,7 @@ function fateOf(
       refusesWrites: inSync,
     };
   const isr = partition.isr.filter((id) => id !== node);
-  // The last member of an ISR stays in it (KIP-966): nobody else may hold all committed records.
+  // The last ISR member is not removed (KIP-966), because it may be the only replica with all committed records.
   const isrAfter = isr.length === 0 ? partition.isr : isr;
   const leader = partition.leader === node ? nextLeader(topic, partition, isr, active) : partition.leader;
   return { leader, isr: isrAfter, minIsr, refusesWrites: isr.length < minIsr };

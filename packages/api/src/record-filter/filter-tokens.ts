@@ -3,7 +3,7 @@ export type FilterToken =
   | { readonly kind: "open" | "close"; readonly at: number; readonly text: string }
   | { readonly kind: "logic"; readonly at: number; readonly text: "&&" | "||" | "!" }
   | { readonly kind: "operator"; readonly at: number; readonly text: FilterOperator }
-  /** `isQuoted`: it is text, whatever it looks like. */
+  /** A quoted word is always a string, never a keyword or number. */
   | { readonly kind: "word"; readonly at: number; readonly text: string; readonly isQuoted: boolean };
 
 export const FILTER_OPERATORS = ["===", "!==", "==", "!=", "<>", "<=", ">=", "<", ">", "="] as const;
@@ -14,7 +14,7 @@ export const TEXT_OPERATORS = ["contains", "startswith", "endswith"] as const;
 
 export interface FilterFault {
   readonly ok: false;
-  /** Where in the text it is. */
+  /** The character position in the filter. */
   readonly at: number;
   readonly detail: string;
 }
@@ -67,7 +67,7 @@ export function tokenizeFilter(text: string): readonly FilterToken[] | FilterFau
       at = quoted.end;
     } else {
       let end = at + 1;
-      // Names of members may be quoted within a path: value["a b"].
+      // Property names may be quoted within a path: value["a b"].
       while (end < text.length && (!BOUNDARY.test(text.slice(end, end + 2)) || text[end - 1] === "[")) {
         const quoted = text[end] === '"' ? readQuoted(text, end) : null;
         end = quoted === null ? end + 1 : quoted.end;
@@ -89,7 +89,7 @@ function expectsOperand(words: readonly FilterToken[]): boolean {
   return field?.kind === "word" && logicOf(field) === null && TEXT_OPERATORS.some((known) => isWord(last, known));
 }
 
-/** Ends at the mark with which it began. A backslash takes the next letter as it is. */
+/** Reads up to the matching quotation mark. A backslash escapes the next character. */
 function readQuoted(text: string, from: number): { readonly text: string; readonly end: number } | null {
   let read = "";
   for (let at = from + 1; at < text.length; at++) {

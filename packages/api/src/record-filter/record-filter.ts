@@ -28,7 +28,7 @@ const FOREIGN_SYMBOL = /^[&|~^]+$/;
 const FOREIGN_AFTER_MEMBER = /^(?:i?like|between|regexp?|eq|ne|[gl][te])$/i;
 const FOREIGN_AFTER_NUMBER = /^(?:[-+*/%,;]+|xor)$/i;
 
-/** The filter, or what is wrong with it and where. An empty one lets everything pass. */
+/** Returns the predicate, or the first syntax error. An empty filter matches all records. */
 export function parseRecordFilter(text: string): { readonly ok: true; readonly matches: RecordFilter } | FilterFault {
   if (text.length > FILTER_CHARS_MAX)
     return { ok: false, at: FILTER_CHARS_MAX, detail: `a filter can have at most ${FILTER_CHARS_MAX} characters` };
@@ -62,7 +62,7 @@ class FilterParser {
     return terms.length === 1 ? terms[0]! : (record) => terms.some((term) => term(record));
   }
 
-  /** `and` may be left out. */
+  /** `and` is optional between terms. */
   #all(): RecordFilter {
     const terms = [this.#one()];
     while (this.#fault === null && (this.#takeLogic("and") || this.#beginsTerm())) terms.push(this.#one());
@@ -115,7 +115,7 @@ class FilterParser {
       this.#wrong(`${text} needs a comparison, such as = 1, contains x or exists; quote it to search for the text`, at);
   }
 
-  /** Any word is a literal. Only a number that arithmetic or a list of conditions continues is rejected. */
+  /** Any word is a valid literal, except a number followed by an arithmetic operator or a list separator. */
   #checkOperand({ text, at }: FilterToken): void {
     if (isDecimal(text)) this.#rejectNext(FOREIGN_AFTER_NUMBER);
     else if (/^\d+[,;]$/.test(text) && this.#words[this.#next + 1]?.kind === "operator")
@@ -169,7 +169,7 @@ class FilterParser {
     return true;
   }
 
-  /** The first fault counts. */
+  /** Only the first error is reported. */
   #wrong(detail: string, at: number): RecordFilter {
     this.#fault ??= { ok: false, at, detail };
     return () => false;
@@ -178,7 +178,7 @@ class FilterParser {
 
 const STEP = /\.([^.[\]"]+)|\[(\d{1,9})\]|\["((?:[^"\\]|\\.)*)"\]/y;
 
-/** `value.items[0]["a b"]`; null where it does not begin with a field. */
+/** Parses a path such as `value.items[0]["a b"]`. Returns null if it is invalid. */
 function parsePath(text: string): { readonly field: FilterField; readonly path: readonly (string | number)[] } | null {
   const field = FILTER_FIELDS.find(
     (known) => text === known || text.startsWith(`${known}.`) || text.startsWith(`${known}[`),
@@ -250,7 +250,10 @@ function equals(value: FilterValue, text: string, isQuoted: boolean): boolean {
   return typeof value === "boolean" ? String(value) === text : compare(value, text, isQuoted) === 0;
 }
 
-/** Numbers by size, also where one of them is written as text; other texts by their letters. null: they have no order. */
+/**
+ * Compares numbers, including numeric strings, by value and other strings lexicographically. Returns null if the
+ * operands are not comparable.
+ */
 function compare(value: FilterValue, text: string, isQuoted: boolean): number | null {
   const found = value instanceof LongNumber ? value.text : typeof value === "number" ? String(value) : value;
   if (typeof found !== "string") return null;

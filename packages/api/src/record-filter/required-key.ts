@@ -1,8 +1,8 @@
 import { tokenizeFilter, logicOf } from "./filter-tokens.ts";
 
 /**
- * The key that every record must have which passes a filter (FL6); null where it may have another, or where the filter cannot be read. Only a condition counts that
- * stands by itself among others that must all be met.
+ * FL6: the key that every matching record must have, from a `key =` term of a top-level conjunction. Returns null if
+ * there is none or the filter cannot be tokenized.
  */
 export function requiredKey(text: string): string | null {
   const words = tokenizeFilter(text);

@@ -8,22 +8,25 @@
  */
 import type { Position } from "@vitrine/core";
 
-/** Partition to position. */
+/** Positions by partition. */
 export type Cursor = ReadonlyMap<number, Position>;
 
-/** More than any topic has; keeps a hostile string from making a large map. */
+/** Bounds the memory that an untrusted cursor can allocate. */
 const PARTITIONS_MAX = 10_000;
 
-/** Partitions and epochs are int32 on the wire: a larger one would fit no request. */
+/** Partitions and epochs are int32 in the Kafka protocol. */
 const INT32_MAX = 2_147_483_647;
 
-/** Characters of a topic's id in a cursor: 36 random bits tell a topic from the next one of its name. More are read, up to the whole id. */
+/**
+ * The length of the topic id prefix. 36 random bits are enough to detect a recreated topic. Longer prefixes are
+ * accepted.
+ */
 const ID_CHARS = 6;
 const ID = /^[A-Za-z0-9_-]{6,22}$/;
 
 const PART = /^(\d{1,9}):(\d{1,16})(?:@(\d{1,10}))?$/;
 
-/** Reads a cursor; null when the text is not one. */
+/** Returns null if the cursor is invalid. */
 export function parseCursor(text: string): Cursor | null {
   if (text.length === 0 || text.length > PARTITIONS_MAX * 40) return null;
   const cursor = new Map<number, Position>();
@@ -44,7 +47,7 @@ export function parseCursor(text: string): Cursor | null {
   return cursor;
 }
 
-/** Takes the topic's id off the end of a written position; `text` is null where what follows `~` is none. */
+/** Splits off the `~` topic id suffix. `text` is null if the suffix is invalid. */
 export function splitTopic(text: string): { readonly text: string | null; readonly topic?: string } {
   const at = text.indexOf("~");
   if (at < 0) return { text };
@@ -52,12 +55,12 @@ export function splitTopic(text: string): { readonly text: string | null; readon
   return ID.test(topic) ? { text: text.slice(0, at), topic } : { text: null };
 }
 
-/** Whether requests have room for a partition and a position that came from outside. */
+/** Whether a partition and position from a client fit the Kafka protocol's integer types. */
 export function isOnTheWire(partition: number, { offset, epoch }: Position): boolean {
   return partition <= INT32_MAX && Number.isSafeInteger(offset) && epoch <= INT32_MAX;
 }
 
-/** Writes a cursor, partitions of a topic in ascending order. `topicId`: of the topic that they are in, for positions that do not say it themselves. */
+/** Formats each topic's partitions in ascending order. `topicId` is the default for positions without one. */
 export function formatCursor(cursor: Cursor, topicId?: string): string {
   return [...positionsByTopic(cursor, topicId)]
     .map(([topic, positions]) => {
@@ -67,7 +70,7 @@ export function formatCursor(cursor: Cursor, topicId?: string): string {
     .join(",");
 }
 
-/** The positions of each topic, by the beginning of its id, partitions ascending; those in no certain topic come last, under an empty one. */
+/** Groups positions by topic id prefix, in partition order. Positions without an id come last, under "". */
 export function positionsByTopic(cursor: Cursor, topicId = ""): Map<string, Cursor> {
   const sorted = [...cursor].toSorted(([a], [b]) => a - b);
   const groups = Map.groupBy(sorted, ([, position]) => (position.topic ?? topicId).slice(0, ID_CHARS));
@@ -78,7 +81,7 @@ export function positionsByTopic(cursor: Cursor, topicId = ""): Map<string, Curs
   );
 }
 
-/** One partition of a cursor; a cursor by itself. */
+/** Formats a single-partition cursor. */
 export function formatPosition(partition: number, position: Position, topicId?: string): string {
   const topic = (position.topic ?? topicId ?? "").slice(0, ID_CHARS);
   return `${formatPlace(partition, position)}${topic === "" ? "" : `~${topic}`}`;
@@ -89,28 +92,29 @@ function formatPlace(partition: number, position: Position): string {
   return `${partition}:${position.offset}${epoch}`;
 }
 
-/** Moves a vector on: partitions that `next` names replace those of `cursor`. */
+/** Positions in `next` replace those in `cursor`. */
 export function mergeCursor(cursor: Cursor, next: Cursor): Cursor {
   return new Map([...cursor, ...next]);
 }
 
 /**
- * Cursor of events, opaque outside: `e:<metadata offset>@<epoch>~<run>.<index>`. Within one run of one process the index resumes exactly;
- * at another process, or after a restart, the metadata offset does, and what was seen twice is seen twice, but nothing is left out.
+ * An event cursor, opaque to clients: `e:<metadata offset>@<epoch>~<run>.<index>`. The process that issued it resumes
+ * exactly at the index. Another or a restarted process resumes at the metadata offset, which may repeat events but
+ * skips none.
  */
 export interface EventCursor {
-  /** Metadata log position that was applied, exclusive. */
+  /** The end offset of the applied metadata log. */
   readonly offset: number;
   readonly epoch: number;
-  /** Names the run of the process that made it; empty: not known. */
+  /** Identifies the process incarnation that issued the cursor. Empty if unknown. */
   readonly run: string;
-  /** Count of events of that run, exclusive. */
+  /** The index of that incarnation's next event. */
   readonly index: number;
 }
 
 const EVENT = /^e:(\d{1,16})@(\d{1,10})(?:~([0-9a-z]{1,16})\.(\d{1,16}))?$/;
 
-/** Reads a cursor of events; null when the text is not one. */
+/** Returns null if the cursor is invalid. */
 export function parseEventCursor(text: string): EventCursor | null {
   const match = EVENT.exec(text);
   if (!match) return null;
@@ -123,7 +127,6 @@ export function parseEventCursor(text: string): EventCursor | null {
   return Number.isSafeInteger(cursor.offset) && Number.isSafeInteger(cursor.index) ? cursor : null;
 }
 
-/** Writes a cursor of events. */
 export function formatEventCursor(cursor: EventCursor): string {
   const run = cursor.run === "" ? "" : `~${cursor.run}.${cursor.index}`;
   return `e:${cursor.offset}@${Math.max(0, cursor.epoch)}${run}`;

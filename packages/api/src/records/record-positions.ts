@@ -8,12 +8,12 @@ export interface OffsetRun {
   readonly upTo: number;
 }
 
-/** Partition to its runs, ascending, none touching the next. */
+/** Sorted, non-adjacent offset ranges by partition. */
 export type RecordPlaces = ReadonlyMap<number, readonly OffsetRun[]>;
 
 const PART = /^(\d{1,9}):(\d{1,15})(?:-(\d{1,15}))?$/;
 
-/** Reads such a text; null when it is none. */
+/** Returns null if the text is invalid. */
 export function parseRecordPlaces(text: string): RecordPlaces | null {
   const places = new Map<number, OffsetRun[]>();
   for (const part of text.split(",")) {
@@ -27,7 +27,7 @@ export function parseRecordPlaces(text: string): RecordPlaces | null {
   return new Map(Array.from(places, ([partition, runs]) => [partition, joined(runs)]));
 }
 
-/** Writes it as short as it goes. */
+/** Consecutive offsets are merged into ranges. */
 export function formatRecordPlaces(records: Iterable<{ readonly partition: number; readonly offset: number }>): string {
   return Array.from(Map.groupBy(records, ({ partition }) => partition))
     .toSorted(([a], [b]) => a - b)

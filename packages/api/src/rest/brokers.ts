@@ -23,7 +23,7 @@ export const BrokerSummary = Type.Object({
 export type BrokerSummary = Static<typeof BrokerSummary>;
 export const BrokerList = PageSchema(BrokerSummary);
 
-/** Body of `PATCH /cluster`: what is left out stays. */
+/** Body of `PATCH /cluster`. Omitted fields are unchanged. */
 export const LabelClusterBody = Type.Object(
   {
     name: Type.Optional(Type.Union([Type.String({ minLength: 1, maxLength: 60 }), Type.Null()])),

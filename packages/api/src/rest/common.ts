@@ -4,12 +4,12 @@ import type { TProperties, TSchema, TSchemaOptions, TUnsafe } from "typebox";
 /** An offset in JSON: a number in [0, 2^53). */
 export const OffsetSchema = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
 
-/** A broker or controller id; -1 where there is none. */
+/** A broker or controller id, or -1 for none. */
 export const NodeIdSchema = Type.Integer({ minimum: -1, maximum: 2_147_483_647 });
 
 export const PartitionSchema = Type.Integer({ minimum: 0, maximum: 2_147_483_647 });
 
-/** Every error answer (RFC 9457), content type application/problem+json. */
+/** The body of every error response (RFC 9457), with content type application/problem+json. */
 export const ProblemSchema = Type.Object(
   {
     type: Type.String({ description: "stable identifier of the problem type" }),
@@ -34,7 +34,7 @@ export function PageSchema<Item extends TSchema>(item: Item) {
   return Type.Object({ data: Type.Array(item), next: Type.Union([Type.String(), Type.Null()]) });
 }
 
-/** An object that has no other fields than these. */
+/** An object schema that rejects unknown fields. */
 export function strictObject<Properties extends TProperties>(properties: Properties) {
   return Type.Object(properties, { additionalProperties: false });
 }

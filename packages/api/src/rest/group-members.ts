@@ -59,7 +59,10 @@ export const JoinGroupBody = strictObject({
 });
 export type JoinGroupBody = Static<typeof JoinGroupBody>;
 
-/** joining: the group waits for its other members; poll on. stable: it has its assignment. */
+/**
+ * joining: the group is waiting for other members, and the client should continue polling. stable: the member has its
+ * assignment.
+ */
 export const MemberState = literals(["joining", "stable"]);
 export type MemberState = Static<typeof MemberState>;
 

@@ -23,7 +23,6 @@ export type GroupList = Static<typeof GroupList>;
 const partitionsByTopic = (description?: string) =>
   Type.Record(Type.String(), Type.Array(PartitionSchema), description === undefined ? {} : { description });
 
-/** Topic to partition numbers. */
 export const PartitionsByTopic = partitionsByTopic();
 export type PartitionsByTopic = Static<typeof PartitionsByTopic>;
 
@@ -41,7 +40,6 @@ export const GroupMember = Type.Object({
   assigned: partitionsByTopic("current assignment: partitions by topic"),
   target: partitionsByTopic("target assignment; equal to assigned in a classic group"),
   revoking: partitionsByTopic("partitions that the member must still release to other members"),
-  /** Only for members that this interface holds for a caller. */
   served_by: Type.Optional(
     Type.String({ description: "the process that hosts this member for an HTTP or WebSocket client" }),
   ),
@@ -98,7 +96,7 @@ export const GroupLagReply = Type.Object({
 });
 export type GroupLagReply = Static<typeof GroupLagReply>;
 
-/** Topic to partition to committed offset: what `GET .../offsets` gives, `PUT .../offsets` takes. */
+/** Committed offsets by topic and partition, as in `GET .../offsets` and `PUT .../offsets`. */
 export const OffsetsByTopic = Type.Record(Type.String(), Type.Record(Type.String(), OffsetSchema));
 export type OffsetsByTopic = Static<typeof OffsetsByTopic>;
 

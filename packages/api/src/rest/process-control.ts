@@ -6,21 +6,21 @@ import { literals } from "./common.ts";
 export const PROCESS_ACTIONS = ["stop", "kill", "restart", "freeze", "unfreeze", "isolate", "rejoin"] as const;
 
 /**
- * stop: SIGTERM, controlled shutdown. kill: SIGKILL. restart: start again (stops it first where it runs). freeze: SIGSTOP. unfreeze: SIGCONT.
- * isolate: cut from its peers, still reachable by clients. rejoin: the cut is healed.
+ * stop: SIGTERM, a controlled shutdown. kill: SIGKILL. restart: stop if running, then start. freeze: SIGSTOP. unfreeze:
+ * SIGCONT. isolate: disconnect from peers, but not from clients. rejoin: end the isolation.
  */
 export type ProcessAction = (typeof PROCESS_ACTIONS)[number];
 
 export const ProcessActionSchema = literals(PROCESS_ACTIONS);
 
-/** `isolated` is a running process whose peers are cut; `exited` is a process that is gone, by whatever cause (`exit`). */
+/** An `isolated` process is running but disconnected from its peers. For `exited`, the row's `exit` gives the cause. */
 export const ProcessState = literals(["starting", "running", "stopping", "frozen", "isolated", "exited"]);
 export type ProcessState = Static<typeof ProcessState>;
 
 export const ProcessRow = Type.Object({
   kind: literals(["broker", "controller"]),
   id: Type.Integer(),
-  /** Kafka's `process.roles`. A voter of the quorum has "controller" in it. */
+  /** Kafka's `process.roles`. Includes "controller" for quorum voters. */
   roles: Type.Array(literals(["broker", "controller"])),
   pid: Type.Union([Type.Integer(), Type.Null()]),
   state: ProcessState,

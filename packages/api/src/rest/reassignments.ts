@@ -7,7 +7,7 @@ const BrokerId = Type.Integer({ minimum: 0, maximum: 2_147_483_647 });
 const Bytes = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
 const TopicName = Type.String({ minLength: 1, maxLength: 249 });
 
-/** A partition as Kafka's tools write it into a reassignment file. */
+/** A partition entry in Kafka's reassignment file format. */
 export const ReassignablePartition = strictObject({
   topic: TopicName,
   partition: PartitionSchema,
@@ -67,7 +67,10 @@ export const BrokerShare = Type.Object({
 });
 export type BrokerShare = Static<typeof BrokerShare>;
 
-/** disk-full: a broker has no room for what comes. fewer-replicas: fewer than now. single-copy: one broker holds a partition alone afterwards. one-rack: all its replicas share a rack. */
+/**
+ * disk-full: a broker lacks space for its new replicas. fewer-replicas: the replication factor decreases. single-copy:
+ * a partition is left with one replica. one-rack: all replicas of a partition share a rack.
+ */
 export const ReassignmentRisk = Type.Object({
   kind: literals([
     "disk-full",
@@ -101,7 +104,7 @@ const PlannedPartition = Type.Object({
 });
 export type PlannedPartition = Static<typeof PlannedPartition>;
 
-/** A plan. Kafka's tools take it for a reassignment file, and `POST /reassignments` takes it back as its body. */
+/** Valid both as a Kafka reassignment file and as the body of `POST /reassignments`. */
 export const ReassignmentPlan = Type.Object({
   version: Type.Literal(1),
   partitions: Type.Array(PlannedPartition, { description: "only the partitions that change" }),
@@ -126,7 +129,7 @@ export const PartitionUnderWay = Type.Object({
 });
 export type PartitionUnderWay = Static<typeof PartitionUnderWay>;
 
-/** Answer of `GET /reassignments`. */
+/** Response of `GET /reassignments`. */
 export const ReassignmentsUnderWay = Type.Object({
   partitions: Type.Integer({ description: "number of reassignments in progress" }),
   ...LeftToCopy,
@@ -139,7 +142,7 @@ export type ReassignmentsUnderWay = Static<typeof ReassignmentsUnderWay>;
 
 const PartitionName = Type.Object({ topic: Type.String(), partition: PartitionSchema });
 
-/** Answer of `DELETE /reassignments`. */
+/** Response of `DELETE /reassignments`. */
 export const CancelledReassignments = Type.Object({
   cancelled: Type.Array(PartitionName, { description: "these partitions keep their original replicas" }),
 });
@@ -152,7 +155,7 @@ const LeaderChange = Type.Object({
   to: NodeIdSchema,
 });
 
-/** Answer of `POST /elections`. */
+/** Response of `POST /elections`. */
 export const ElectionReply = Type.Object({
   elected: Type.Array(LeaderChange, { description: "partitions whose leadership moved back to the preferred leader" }),
   unavailable: Type.Array(LeaderChange, {

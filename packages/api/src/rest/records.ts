@@ -7,7 +7,7 @@ import type { Static } from "typebox";
 import { DECODED_KEY, DECODED_VALUE } from "../records/decoded-fields.ts";
 import { literals, OffsetSchema, PartitionSchema, ProblemSchema, strictObject } from "./common.ts";
 
-/** Names repeat and have an order; what is no text is base64. */
+/** Headers are ordered, and names may repeat. Binary values are base64-encoded. */
 const HeaderPairs = Type.Array(
   Type.Union([
     Type.Tuple([Type.String(), Type.Union([Type.String(), Type.Null()])]),
@@ -15,7 +15,7 @@ const HeaderPairs = Type.Array(
   ]),
 );
 
-/** One record of a `/records` body. Exactly one of value, value_text, value_b64; none of them is a tombstone only with `"value":null`. */
+/** A record in a `/records` body. It has exactly one of value, value_text and value_b64, unless it is a tombstone. */
 export const RecordEnvelope = strictObject({
   key: Type.Optional(
     Type.Unknown({
@@ -38,7 +38,7 @@ export const RecordEnvelope = strictObject({
   tombstone: Type.Optional(Type.Boolean({ description: "true: a record with a null value, which deletes its key" })),
 });
 
-/** The members an envelope may have; everything else is refused with a hint. */
+/** The valid envelope fields. Any other is rejected with a hint. */
 export const ENVELOPE_MEMBERS = Object.keys(RecordEnvelope.properties);
 
 export const ProducedRange = Type.Object({
@@ -49,7 +49,7 @@ export const ProducedRange = Type.Object({
 });
 export type ProducedRange = Static<typeof ProducedRange>;
 
-/** Reply to a produce that was taken whole. */
+/** Response to a non-streaming produce request. */
 export const ProduceReply = Type.Object({
   topic: Type.String(),
   offsets: Type.Array(ProducedRange),
@@ -61,7 +61,10 @@ export const ProduceReply = Type.Object({
 });
 export type ProduceReply = Static<typeof ProduceReply>;
 
-/** One line of the reply to a streamed body: what became of a record, or of several that nobody read the receipts of, in the order of the body. */
+/**
+ * A line of a streaming produce response, in body order. It has the result of one record, or of several if the client
+ * does not read the receipts in time.
+ */
 export const ReceiptLine = Type.Object(
   {
     n: Type.Optional(
@@ -92,7 +95,7 @@ export const ReceiptLine = Type.Object(
 );
 export type ReceiptLine = Static<typeof ReceiptLine>;
 
-/** A record in an answer of type application/json. `value` is spliced text, so it has no schema. */
+/** A record in an application/json response. `value` is spliced in as text, so it has no schema. */
 export const ReadRecord = Type.Object({
   partition: PartitionSchema,
   offset: OffsetSchema,
@@ -110,7 +113,7 @@ export const ReadRecord = Type.Object({
 });
 export type ReadRecord = Static<typeof ReadRecord>;
 
-/** Offsets that a search has looked at, and what came of it. */
+/** Progress counters of a search. */
 export const SearchFigures = Type.Object({
   looked: Type.Integer(),
   total: Type.Integer({ description: "number of offsets to search" }),

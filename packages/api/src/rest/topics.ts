@@ -4,12 +4,12 @@ import type { Static } from "typebox";
 import { NodeIdSchema, OffsetSchema, PageSchema, PartitionSchema, strictObject } from "./common.ts";
 import { ReplicaDamage } from "./damage.ts";
 
-/** A longer text fits no request to a controller. */
+/** The longest string that the Kafka protocol can carry. */
 const SettingText = Type.String({ maxLength: 32_767 });
 
-/** Beyond it a number has lost digits when it is read; as text it has them all. */
+/** Larger JSON numbers lose precision and must be sent as strings. */
 const WHOLE_MAX = Number.MAX_SAFE_INTEGER;
-/** Kafka's settings are text; what JSON has numbers and booleans for may be written so. */
+/** Kafka's config values are strings, but JSON numbers and booleans are accepted too. */
 const SettingValue = Type.Union([
   SettingText,
   Type.Number({ minimum: -WHOLE_MAX, maximum: WHOLE_MAX }),
@@ -18,7 +18,7 @@ const SettingValue = Type.Union([
 
 const COUNT = { minimum: -1, description: "1 or more; -1 or absent: the cluster default" };
 
-/** Body of `PUT /topics/{topic}`; an empty body takes every default. */
+/** Body of `PUT /topics/{topic}`. An empty body uses all defaults. */
 export const CreateTopicBody = strictObject({
   partitions: Type.Optional(Type.Integer({ ...COUNT, maximum: 10_000 })),
   replication: Type.Optional(Type.Integer({ ...COUNT, maximum: 32_767 })),
@@ -34,11 +34,11 @@ export type CreateTopicBody = Static<typeof CreateTopicBody>;
 /** Body of `PATCH /topics/{topic}`: the count may only grow. */
 export const PatchTopicBody = strictObject({ partitions: Type.Integer({ minimum: 1, maximum: 10_000 }) });
 
-/** Body of `PATCH /topics/{topic}/config`: null takes a setting back to its default. */
+/** Body of `PATCH /topics/{topic}/config`. Null resets a setting to its default. */
 export const PatchConfigBody = Type.Record(Type.String(), Type.Union([SettingValue, Type.Null()]));
 export type PatchConfigBody = Static<typeof PatchConfigBody>;
 
-/** What other settings of retention would delete at once, as the leaders count it. */
+/** The records that new retention settings would delete immediately, as reported by the leaders. */
 export const WouldDelete = Type.Object({
   records: Type.Integer(),
   bytes: Type.Union([Type.Integer(), Type.Null()], { description: "null: a leader could not count the records" }),
@@ -55,7 +55,7 @@ export const WouldDelete = Type.Object({
 });
 export type WouldDelete = Static<typeof WouldDelete>;
 
-/** Answer of `PATCH /topics/{topic}/config?dry_run=1`. */
+/** Response of `PATCH /topics/{topic}/config?dry_run=1`. */
 export const WouldChangeConfig = Type.Object({
   topic: Type.String(),
   would_change: Type.Record(Type.String(), Type.Union([SettingText, Type.Null()])),
@@ -88,7 +88,7 @@ export const PartitionDetail = Type.Object({
 });
 export type PartitionDetail = Static<typeof PartitionDetail>;
 
-/** Of the partitions whose leaders are heard; what was done counts since these brokers began. */
+/** Totals over the partitions with a reachable leader. Counters reset when a broker restarts. */
 export const Compaction = Type.Object({
   partitions: Type.Integer({
     description: "partitions covered by these figures; a broker reports only those it leads",
@@ -134,7 +134,7 @@ const LeaderEpoch = Type.Object({
   }),
 });
 
-/** Which leader epochs the records of a partition were written in. */
+/** The leader epoch history of a partition. */
 export const LeaderEpochs = Type.Object({
   partition: PartitionSchema,
   leader: NodeIdSchema,

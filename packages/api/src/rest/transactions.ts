@@ -5,7 +5,7 @@ import { NodeIdSchema, Nullable, OffsetSchema, PageSchema, PartitionSchema } fro
 import { TRANSACTION_STATES } from "../transaction-states.ts";
 import { OffsetsByTopic, PartitionsByTopic } from "./groups.ts";
 
-/** Where an open transaction stands in one partition. */
+/** The offsets of an open transaction in one partition. */
 export const TransactionPosition = Type.Object({
   topic: Type.String(),
   partition: PartitionSchema,
@@ -51,7 +51,7 @@ export type Transaction = Static<typeof Transaction>;
 export const TransactionList = PageSchema(Transaction);
 export type TransactionList = Static<typeof TransactionList>;
 
-/** Answer to an abort, and to the question what it would do. */
+/** Response to an abort or its dry run. */
 export const AbortTransactionReply = Type.Object({
   transactional_id: Type.String(),
   dry_run: Type.Boolean(),
@@ -63,7 +63,7 @@ export const AbortTransactionReply = Type.Object({
 });
 export type AbortTransactionReply = Static<typeof AbortTransactionReply>;
 
-/** A producer that a partition's leader remembers. */
+/** An entry of a partition leader's producer state. */
 export const PartitionProducer = Type.Object({
   producer_id: Type.Integer(),
   producer_epoch: Type.Integer(),
@@ -91,7 +91,7 @@ export type PartitionProducer = Static<typeof PartitionProducer>;
 export const PartitionProducerList = PageSchema(PartitionProducer);
 export type PartitionProducerList = Static<typeof PartitionProducerList>;
 
-/** Answer to the abort of a transaction that hangs in one partition. */
+/** Response to aborting a hanging transaction in one partition. */
 export const AbortHangingReply = Type.Object({
   topic: Type.String(),
   partition: PartitionSchema,
@@ -103,7 +103,7 @@ export const AbortHangingReply = Type.Object({
 });
 export type AbortHangingReply = Static<typeof AbortHangingReply>;
 
-/** Answer to a transaction that is committed. */
+/** Response for a committed transaction. */
 export const RunTransactionReply = Type.Object({
   committed: Type.Literal(true),
   records: Type.Array(

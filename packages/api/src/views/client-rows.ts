@@ -5,16 +5,16 @@ import { columns } from "./columns.ts";
 export interface ClientFields {
   /** `broker/connection`. */
   readonly id: string;
-  /** `client.id` as the program set it; "" before its first request. */
+  /** `client.id`, or "" before the first request. */
   readonly client_id: string;
-  /** `client.software.name` and its version, as ApiVersions told (KIP-511); null: an older client that does not say. */
+  /** The software name and version from ApiVersions (KIP-511). Null for older clients. */
   readonly software: string | null;
   readonly software_version: string | null;
-  /** host:port it comes from. */
+  /** The client's host:port. */
   readonly remote: string;
   readonly broker: number;
   readonly since: number;
-  /** Time and name of its last request; null: none yet. */
+  /** The time and API name of the last request. Null before the first. */
   readonly last_request: number | null;
   readonly last_api: string | null;
   /** Requests since it connected. */
@@ -24,7 +24,7 @@ export interface ClientFields {
   readonly in_bytes: number;
   readonly out_bytes: number;
   readonly principal: string;
-  /** Why its last request or connection was refused, in words; null: nothing was. */
+  /** Why its last request or connection was rejected, or null if none was. */
   readonly refusal: string | null;
 }
 
@@ -46,28 +46,28 @@ export const clientColumns = columns<ClientFields>()([
   "refusal",
 ]);
 
-/** A row of `client-metrics:ID`: one number that a client with this id pushed to a broker (KIP-714). */
+/** A row of `client-metrics:ID`: a metric that a client with this id pushed to a broker (KIP-714). */
 export interface ClientMetricFields {
   /** `broker/instance/metric attributes`. */
   readonly id: string;
   readonly client_id: string;
-  /** Address it comes from, without port. */
+  /** The client's address, without the port. */
   readonly host: string;
   readonly broker: number;
   /** Time of its last report. */
   readonly pushed: number;
-  /** As the client calls it: `org.apache.kafka.consumer.poll.idle.ratio.avg`. */
+  /** The client's metric name, such as `org.apache.kafka.consumer.poll.idle.ratio.avg`. */
   readonly metric: string;
-  /** `partition=0,topic=orders`; "" without any. */
+  /** For example `partition=0,topic=orders`. May be empty. */
   readonly attributes: string;
   readonly kind: "sum" | "gauge";
-  /** A sum since its first report to this broker; a gauge as last reported. */
+  /** For a sum, the total since the first report to this broker. For a gauge, the last value. */
   readonly total: number;
-  /** Of its last reports, oldest first: a sum as growth per second, a gauge as it was. */
+  /** Recent reports, oldest first: the rate per second for a sum, the value for a gauge. */
   readonly points: readonly number[];
-  /** Which of the clients of this id: each has an instance id of its own. */
+  /** The client instance id, which distinguishes clients with the same `client.id`. */
   readonly instance: string;
-  /** `remote` of the connection that the last report came by. */
+  /** `remote` of the connection that sent the last report. */
   readonly remote: string;
 }
 
@@ -86,27 +86,27 @@ export const clientMetricColumns = columns<ClientMetricFields>()([
   "remote",
 ]);
 
-/** Connections that a broker tells of, those of the newest request first; the others are counted in `info` of `clients`. */
+/** The maximum number of connections that a broker reports, most recently active first. The rest are only counted. */
 export const CLIENTS_SHOWN = 1_000;
 
 /** `info` of `clients`. */
 export interface ClientsViewInfo {
-  /** Connections that are not in the rows, all brokers together. */
+  /** The number of connections omitted from the rows, over all brokers. */
   readonly omitted: number;
 }
 
-/** An idempotent producer as the leader of a partition remembers it. */
+/** The state of an idempotent producer at a partition leader. */
 export interface ProducerFields {
   readonly topic: string;
   readonly p: number;
   readonly producer_id: number;
   readonly epoch: number;
-  /** Sequence number and offset of its newest record; -1: only a marker of a transaction is known. */
+  /** The sequence number and offset of its last record, or -1 if only a transaction marker is known. */
   readonly last_sequence: number;
   readonly last_offset: number;
-  /** Time of its newest batch, as the batch says. */
+  /** The timestamp of its last batch. */
   readonly last_ts: number;
-  /** The leader epoch in which this was told. */
+  /** The leader epoch in which this was reported. */
   readonly leader_epoch: number;
 }
 
@@ -121,5 +121,5 @@ export const producerColumns = columns<ProducerFields>()([
   "leader_epoch",
 ]);
 
-/** Producers of one partition that are told, the newest first. */
+/** The maximum number of producers reported per partition, most recent first. */
 export const PRODUCERS_SHOWN = 100;

@@ -14,7 +14,7 @@ import type { DeltaFrame, EventFrame, GapFrame, SnapFrame } from "../ws/ws.ts";
 
 export interface ViewRow {
   row: Row;
-  /** Number of the change of the view that brought this row. */
+  /** The view version at which this row last changed. */
   version: number;
 }
 
@@ -27,18 +27,18 @@ export interface ViewEvent {
 
 export interface ClusterView {
   readonly view: ViewSpec;
-  /** Columns of `rows`: ours, whatever order the server sent. */
+  /** The columns of `rows`, in the client's order, which may differ from the server's. */
   readonly cols: readonly string[];
   readonly rows: Map<string, ViewRow>;
   info: unknown;
   infoVersion: number;
   /** Newest last; at most EVENTS_MAX. */
   readonly events: ViewEvent[];
-  /** Rises with every change of rows, info or events. */
+  /** Increases with every change to rows, info or events. */
   version: number;
-  /** Version of the last change in which a row came or went: list selectors compare this one. */
+  /** The version at which a row was last added or removed. List selectors compare this. */
   membershipVersion: number;
-  /** A snap has been folded. */
+  /** Whether a snapshot has been applied. */
   ready: boolean;
   /** Sequence number of the last frame; 0 before the first. */
   seq: number;
@@ -50,19 +50,19 @@ export interface ClusterView {
   serverCols: readonly string[] | null;
 }
 
-/** What folding a frame did. `hole`: frames are missing before it, so subscribe again. */
+/** The result of applying a frame. If `hole` is set, earlier frames are missing and the caller must resubscribe. */
 export interface FoldResult {
   readonly hole: boolean;
-  /** Keys whose rows changed, came or went. */
+  /** Keys of the rows that were added, changed or removed. */
   readonly changed: readonly string[];
 }
 
-/** Events that a view keeps; the oldest go. The timeline asks `/cluster/events` for more. */
+/** The number of recent events that a view retains. The timeline fetches older ones from `/cluster/events`. */
 export const EVENTS_MAX = 1_000;
 
 export type ViewFrame = SnapFrame | DeltaFrame | EventFrame | GapFrame;
 
-/** An empty view by name; null when there is no such view. */
+/** Creates an empty view. Returns null for an unknown name. */
 export function newClusterView(name: string): ClusterView | null {
   const view = parseView(name);
   if (view === null) return null;
@@ -83,12 +83,12 @@ export function newClusterView(name: string): ClusterView | null {
   };
 }
 
-/** Call when a new subscription begins: sequence numbers start again, what is shown stays until the new snap. */
+/** Call on resubscribing. Sequence numbers restart, and the rows remain until the new snapshot. */
 export function restartSequence(state: ClusterView): void {
   state.seq = 0;
 }
 
-/** Folds one frame into the view, in place. */
+/** Applies a frame to the view, in place. */
 export function foldFrame(state: ClusterView, frame: ViewFrame): FoldResult {
   const seq = frame.seq ?? state.seq + 1;
   const hole = seq !== state.seq + 1;
@@ -105,7 +105,7 @@ export function foldFrame(state: ClusterView, frame: ViewFrame): FoldResult {
       foldEvent(state, frame, changed);
       break;
     case "gap":
-      // A snap follows; until then the rows stay as the last known.
+      // The rows remain until the snapshot that follows.
       break;
   }
   return { hole, changed };
@@ -141,7 +141,7 @@ function foldEvent(state: ClusterView, frame: EventFrame, changed: string[]): vo
   patchFromEvent(state, e, frame.ts, changed);
 }
 
-/** Shows what an event says before the next delta does; the delta then brings the whole row. */
+/** Applies an event to its row immediately. The next delta then replaces the whole row. */
 function patchFromEvent(state: ClusterView, e: LiveEvent, ts: number, changed: string[]): void {
   switch (e.type) {
     case "leader":
@@ -161,7 +161,7 @@ function patchFromEvent(state: ClusterView, e: LiveEvent, ts: number, changed: s
       if (state.view.kind !== "cluster" || e.state === null) return;
       const key = String(e.type === "broker" ? e.broker : e.node);
       const held = state.rows.get(key);
-      // The time goes with the state: what only says again what is shown changes neither.
+      // An event that repeats the current state must not reset `state_since`.
       if (held === undefined || nodeColumns.get(held.row, "state") === e.state) return;
       replaceRow(state, key, held, nodeColumns.patch(held.row, { state: e.state, state_since: ts }), changed);
       return;
@@ -223,7 +223,7 @@ function putInfo(state: ClusterView, info: unknown): void {
   state.infoVersion = state.version;
 }
 
-/** Which events a view gets; `events` gets all. */
+/** Whether the event is sent to subscribers of the view. */
 export function eventConcerns(view: ViewSpec, e: LiveEvent): boolean {
   switch (view.kind) {
     case "events":

@@ -33,12 +33,12 @@ export function compactionKey(broker: number, topic: string): string {
   return `${broker}/${topic}`;
 }
 
-/** The topic of such a key. */
+/** Extracts the topic from a `compactionKey`. */
 export function topicOfCompaction(key: string): string {
   return key.slice(key.indexOf("/") + 1);
 }
 
-/** The rows of one topic together; null where no broker tells of it. */
+/** Sums the rows of one topic. Returns null if no broker has reported it. */
 export function compactionOf(rows: readonly Row[]): Compaction | null {
   if (rows.length === 0) return null;
   const told = rows.map((row) => compactionColumns.fields(row));

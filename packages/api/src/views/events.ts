@@ -17,7 +17,7 @@ export interface LeaderEvent {
   readonly replicas: readonly number[];
 }
 
-/** The in-sync replicas of a partition changed while its leader stayed. */
+/** The ISR of a partition changed, without a leader change. */
 export interface IsrEvent {
   readonly type: "isr";
   readonly topic: string;
@@ -31,7 +31,7 @@ export interface IsrEvent {
   readonly removed: readonly number[];
 }
 
-/** A broker as the metadata log sees it. */
+/** A change to a broker's registration in the metadata log. */
 export interface BrokerEvent {
   readonly type: "broker";
   readonly broker: number;
@@ -47,14 +47,14 @@ export interface BrokerEvent {
     | "disk-full"
     | "disk-recovered";
   readonly epoch: number;
-  /** State of its row after the change; null when the row is gone. */
+  /** The node's state after the change, or null if its row was removed. */
   readonly state: NodeState | null;
 }
 
-/** The active controller changed, or the quorum was lost or found. */
+/** The active controller changed, or the quorum was lost or regained. */
 export interface ControllerEvent {
   readonly type: "controller";
-  /** -1: none known. */
+  /** -1 if unknown. */
   readonly controller: number;
   readonly from: number;
   /** Epoch of the metadata log. */
@@ -66,7 +66,7 @@ export interface ConfigEvent {
   readonly type: "config";
   readonly resource: "topic" | "broker" | "cluster";
   readonly name: string;
-  /** null: not set (the default holds). */
+  /** Null means that the default applies. */
   readonly changes: readonly { readonly key: string; readonly old: string | null; readonly value: string | null }[];
 }
 
@@ -75,29 +75,29 @@ export interface AdminEvent {
   readonly action: "topic-created" | "topic-deleted" | "partitions-added" | "replicas-changed";
   readonly topic: string;
   readonly topic_id: string;
-  /** Partitions after the act. */
+  /** The partition count after the change. */
   readonly partitions: number;
   readonly rf: number;
 }
 
-/** What whoever owns the processes did or saw. */
+/** A process state change, reported by the supervisor. */
 export interface ProcessEvent {
   readonly type: "process";
   readonly node: number;
   readonly state: NodeState;
-  /** When that began, by the clock of who owns the process; the event may be told later. */
+  /** When the state began, by the supervisor's clock. The event may be published later. */
   readonly since: number;
   readonly from: NodeState | null;
   readonly pid: number | null;
-  /** How it ended, in words, where it ended ("signal SIGKILL", "exit code 1"). */
+  /** Why the process exited, if it did: "signal SIGKILL", "exit code 1". */
   readonly reason: string | null;
 }
 
-/** What happened to a consumer group, as its coordinator tells. */
+/** A consumer group change, reported by its coordinator. */
 export interface GroupEvent {
   readonly type: "group";
   readonly group: string;
-  /** coordinator: another broker coordinates it now. */
+  /** "coordinator" means that the group moved to another broker. */
   readonly change: "state" | "member-joined" | "member-left" | "coordinator" | "deleted";
   readonly state: GroupState;
   readonly from: GroupState | null;
@@ -105,14 +105,14 @@ export interface GroupEvent {
   /** Members after the change. */
   readonly members: number;
   readonly coordinator: number;
-  /** The member that came or went. */
+  /** The member that joined or left. */
   readonly member: string | null;
   readonly client_id: string | null;
-  /** Why, in the coordinator's words ("session expired"); null: it did not say. */
+  /** The coordinator's reason, if it gave one: "session expired". */
   readonly reason: string | null;
 }
 
-/** A broker found, repaired or gave up damaged offsets of one of its replicas. */
+/** A broker detected or repaired damaged offsets in one of its replicas, or could not recover them. */
 export interface RepairEvent {
   readonly type: "repair";
   readonly id: string;
@@ -125,7 +125,7 @@ export interface RepairEvent {
   readonly ranges: readonly OffsetSpan[];
 }
 
-/** A discrete change, pushed at once and never sampled. */
+/** A discrete change, pushed immediately and never sampled. */
 export type LiveEvent =
   | LeaderEvent
   | IsrEvent
@@ -151,7 +151,7 @@ export const LIVE_EVENT_TYPES = [
   "repair",
 ] as const;
 
-/** The one sentence for an event: timeline, log line and screen reader say the same. */
+/** The event's message, shared by the timeline, the log and screen readers. */
 export function describeEvent(e: LiveEvent): string {
   switch (e.type) {
     case "leader":

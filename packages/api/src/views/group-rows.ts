@@ -2,7 +2,7 @@
 import type { GroupVerdictKind, VerdictLevel } from "../health/health-status.ts";
 import { columns } from "./columns.ts";
 
-/** Kafka's states: the two in which partitions change hands are other ones for classic groups than for those of the consumer protocol. */
+/** Kafka's group states. The classic and consumer protocols each have their own two rebalancing states. */
 export const GROUP_STATES = [
   "Empty",
   "PreparingRebalance",
@@ -14,7 +14,6 @@ export const GROUP_STATES = [
 ] as const;
 export type GroupState = (typeof GROUP_STATES)[number];
 
-/** Whether partitions change hands. */
 export function isRebalancing(state: GroupState): boolean {
   return !["Empty", "Stable", "Dead"].includes(state);
 }
@@ -23,7 +22,7 @@ export function isRebalancing(state: GroupState): boolean {
 export interface GroupFields {
   readonly id: string;
   readonly state: GroupState;
-  /** Since when it is in this state, as its coordinator knows; null: not known. */
+  /** When the group entered this state, according to its coordinator. */
   readonly state_since: number | null;
   /** `classic`, or `consumer` (KIP-848). */
   readonly type: string;
@@ -33,27 +32,27 @@ export interface GroupFields {
   readonly protocol: string | null;
   readonly generation: number;
   readonly members: number;
-  /** The broker that coordinates it; -1: none can be reached now, what is shown is the last known. */
+  /** The coordinator's broker id, or -1 if it is unreachable and the row shows the last known state. */
   readonly coordinator: number;
   /** Topics that it has committed or is assigned, sorted, at most TOPICS_SHOWN of them. */
   readonly topics: readonly string[];
   readonly topics_count: number;
   /** Partitions of those topics that it has committed or is assigned. */
   readonly partitions: number;
-  /** Records behind, all partitions together; null: no end is known yet. */
+  /** Total lag in records. Null until an end offset is known. */
   readonly lag: number | null;
-  /** Records that the worst partition is behind, and which it is (`orders/3`); null: none is behind, or not known. */
+  /** The largest lag of any partition, and that partition (`orders/3`). Null if there is no lag or it is unknown. */
   readonly worst_lag: number | null;
   readonly worst: string | null;
-  /** Seconds that the oldest record not yet committed has waited, over all partitions; 0: nothing waits; null: not known. */
+  /** The age in seconds of the oldest unconsumed record in any partition, or 0 without lag. */
   readonly lag_s: number | null;
   /** Time of the newest commit. */
   readonly commit_ts: number | null;
   readonly level: VerdictLevel;
   readonly verdict: GroupVerdictKind;
-  /** The verdict as a sentence. */
+  /** The health status message. */
   readonly verdict_text: string;
-  /** Seconds until the lag is gone at the speed of the last minute; null: it does not shrink. */
+  /** Estimated seconds until the lag reaches zero, based on the last minute. Null if it is not shrinking. */
   readonly drain_s: number | null;
 }
 
@@ -81,27 +80,27 @@ export const groupColumns = columns<GroupFields>()([
   "drain_s",
 ]);
 
-/** Names of topics in a row of `groups`; more are counted. */
+/** The maximum number of topic names in a row of `groups`. */
 export const TOPICS_SHOWN = 20;
 
 /** A row of `group:ID`: one partition that the group has committed or is assigned. Its key is `topic/partition`. */
 export interface GroupPartitionFields {
   readonly topic: string;
   readonly p: number;
-  /** Next offset to read, as committed; -1: nothing is committed. */
+  /** The committed offset, or -1 if there is none. */
   readonly committed: number;
-  /** End of what can be read (high watermark); -1: not known. */
+  /** The high watermark, or -1 if unknown. */
   readonly end: number;
   readonly log_start: number;
-  /** Records that wait: from `committed`, or `log_start` where that is later, to `end`. null: not known. */
+  /** Lag in records: `end` minus the larger of `committed` and `log_start`. */
   readonly lag: number | null;
-  /** Seconds since the time of the first of them; 0: nothing waits. null: not known. */
+  /** The age in seconds of the oldest unconsumed record, or 0 without lag. */
   readonly lag_s: number | null;
-  /** The member that it is assigned to; null: nobody reads it. */
+  /** The assigned member, or null if the partition is unassigned. */
   readonly member: string | null;
   readonly client_id: string | null;
   readonly commit_ts: number | null;
-  /** What was committed beside the offset. */
+  /** The offset commit's metadata. */
   readonly metadata: string;
   /** Records committed per second over the last minute. */
   readonly rate: number;
@@ -126,7 +125,6 @@ export const groupPartitionColumns = columns<GroupPartitionFields>()([
   "leader",
 ]);
 
-/** A member as its coordinator knows it. */
 export interface GroupMemberInfo {
   readonly member_id: string;
   /** `group.instance.id` of a static member. */
@@ -139,22 +137,22 @@ export interface GroupMemberInfo {
   readonly protocols: readonly string[];
   /** Topics that it subscribes to. */
   readonly topics: readonly string[];
-  /** Topic to the partitions that it has now. */
+  /** The current assignment: partitions by topic. */
   readonly assigned: Readonly<Record<string, readonly number[]>>;
-  /** What it is to have. In classic groups the same: there nobody has anything while partitions change hands. */
+  /** The target assignment. Equal to `assigned` in classic groups. */
   readonly target: Readonly<Record<string, readonly number[]>>;
-  /** What it has and still has to give up, so that others get it. */
+  /** Partitions that the member must still release to other members. */
   readonly revoking: Readonly<Record<string, readonly number[]>>;
-  /** It made the assignment. */
+  /** Whether it is the group leader. */
   readonly leader: boolean;
 }
 
 /** `info` of `group:ID`. */
 export interface GroupViewInfo {
   readonly group: string;
-  /** The row of `groups`; null: there is no such group (any more). */
+  /** The row of `groups`, or null if the group does not exist. */
   readonly summary: GroupFields | null;
-  /** Of `__consumer_offsets`. */
+  /** The group's `__consumer_offsets` partition. */
   readonly coordinator_partition: number | null;
   /** At most MEMBERS_SHOWN, by client id and member id. */
   readonly members: readonly GroupMemberInfo[];

@@ -17,21 +17,21 @@ export type TableName =
   | "compactions"
   | "damage"
   | "repair_events"
-  /** What a broker tells of the groups it coordinates; see node-rows.ts. */
+  /** A broker's reports on the groups that it coordinates; see node-rows.ts. */
   | "coordinators"
   | "coordinated"
   | "commits";
 
-/** What changed in a table since a version, or "lost" where the tombstones no longer reach back: take a snapshot. */
+/** A table's changes since a version. "lost" means that tombstones were evicted, and the reader needs a snapshot. */
 export type TableChanges = { readonly rows: readonly Row[]; readonly gone: readonly string[] } | "lost";
 
 /**
- * A row or its tombstone. Entries of a table form a list in order of version, so that a tick reads what changed and nothing else.
+ * A row or its tombstone. A table's entries form a linked list in version order, so a tick reads only the changes.
  * Invariant: older.version < version < newer.version.
  */
 interface Entry {
   readonly key: string;
-  /** null: removed. */
+  /** Null for a tombstone. */
   row: Row | null;
   version: number;
   older: Entry | null;
@@ -45,11 +45,11 @@ interface Table {
   /** Live rows. */
   size: number;
   tombstones: number;
-  /** Version of the newest tombstone that was dropped: older readers cannot be told what went. */
+  /** The version of the newest evicted tombstone. Readers at an older version may have missed a removal. */
   floor: number;
 }
 
-/** Tombstones kept per table; at the bound the oldest goes, and readers older than it get a snapshot. */
+/** The tombstone limit per table. Beyond it, the oldest are evicted. */
 const TOMBSTONES_MAX = 10_000;
 
 /**
@@ -68,12 +68,12 @@ export class LiveTables {
     this.#tombstonesMax = options.tombstonesMax ?? TOMBSTONES_MAX;
   }
 
-  /** Number of the newest change. */
+  /** The version of the latest change. */
   get version(): number {
     return this.#version;
   }
 
-  /** Puts a row; true when it differs from what was there. The row must not be changed afterwards. */
+  /** Inserts or replaces a row, and returns whether it changed. The caller must not mutate the row afterwards. */
   set(table: TableName, key: string, row: Row): boolean {
     const held = this.#table(table);
     const entry = held.entries.get(key);
@@ -95,7 +95,7 @@ export class LiveTables {
     return true;
   }
 
-  /** Takes a row away; true when it was there. */
+  /** Returns whether the row existed. */
   remove(table: TableName, key: string): boolean {
     const held = this.#table(table);
     const entry = held.entries.get(key);
@@ -122,14 +122,13 @@ export class LiveTables {
     return this.#tables.get(table)?.newest?.version ?? 0;
   }
 
-  /** Live rows, least recently changed first; lazily, so the table must not be written while it is walked. */
+  /** Iterates over live rows, least recently changed first. The table must not be modified during iteration. */
   *rows(table: TableName): IterableIterator<Row> {
     for (let entry = this.#tables.get(table)?.oldest ?? null; entry !== null; entry = entry.newer) {
       if (entry.row !== null) yield entry.row;
     }
   }
 
-  /** All rows, optionally only those that the filter takes. */
   snapshot(table: TableName, filter?: (row: Row, key: string) => boolean): Row[] {
     const rows: Row[] = [];
     for (let entry = this.#tables.get(table)?.oldest ?? null; entry !== null; entry = entry.newer) {
@@ -138,10 +137,7 @@ export class LiveTables {
     return rows;
   }
 
-  /**
-   * Rows changed and keys removed after `version`. The filter for removed rows sees the key only. Costs as much as there are changes,
-   * not as there are rows.
-   */
+  /** Returns the rows changed and keys removed after `version`, in time proportional to the number of changes. */
   changesSince(
     table: TableName,
     version: number,
@@ -161,7 +157,7 @@ export class LiveTables {
     return { rows, gone: gone.reverse() };
   }
 
-  /** Puts a document beside the tables (`info` of a view); compared as JSON, so keep it small. */
+  /** Sets a view's `info` document. It is compared as JSON, so it should be small. */
   setInfo(name: string, value: unknown): boolean {
     const text = JSON.stringify(value);
     const held = this.#infos.get(name);
@@ -176,7 +172,10 @@ export class LiveTables {
     return true;
   }
 
-  /** A document, null where there is none, and the version of its last change; for a missing one that of the last removal of any. */
+  /**
+   * Returns a document and the version of its last change. A missing one is null, with the version of the latest
+   * removal.
+   */
   info(name: string): { readonly value: unknown; readonly version: number } {
     return this.#infos.get(name) ?? { value: null, version: this.#infoRemovedAt };
   }

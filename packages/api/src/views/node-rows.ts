@@ -5,16 +5,16 @@
 import { columns } from "./columns.ts";
 import type { GroupState } from "./group-rows.ts";
 
-/** A partition of `__consumer_offsets` that a broker coordinates and has loaded. Groups of it that it does not name do not exist. */
+/** A `__consumer_offsets` partition that a broker leads and has loaded. The broker reports all of its groups. */
 export interface CoordinatorFields {
   readonly partition: number;
-  /** Leader epoch in which it coordinates: a later one wins, whenever it arrives. */
+  /** The coordinator epoch. The highest one wins, regardless of arrival order. */
   readonly epoch: number;
 }
 
 export const coordinatorColumns = columns<CoordinatorFields>()(["partition", "epoch"]);
 
-/** A group as its coordinator knows it. */
+/** A group's state at its coordinator. */
 export interface CoordinatedFields {
   readonly group: string;
   readonly coordinator_partition: number;
@@ -25,7 +25,7 @@ export interface CoordinatedFields {
   readonly protocol_type: string;
   readonly protocol: string | null;
   readonly generation: number;
-  /** Members as JSON, `GroupMemberInfo[]`: they change together. */
+  /** `GroupMemberInfo[]` as JSON, so that all members are updated atomically. */
   readonly members: string;
 }
 
@@ -63,7 +63,7 @@ export const commitColumns = columns<CommitFields>()([
   "metadata",
 ]);
 
-/** Key of a commit row: a group id may hold any character, so the topic, which may not hold a slash, comes first. */
+/** The topic comes first because, unlike a group id, it cannot contain a slash. */
 export function commitKey(group: string, topic: string): string {
   return `${topic}/${group}`;
 }

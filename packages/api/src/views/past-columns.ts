@@ -4,7 +4,10 @@ const OF_NODES: ReadonlySet<string> = new Set(["state_since", "disk_used", "disk
 const OF_PARTITIONS: ReadonlySet<string> = new Set(["log_start", "hw", "lso", "size", "in_msgs", "in_bytes"]);
 const OF_TOPICS: ReadonlySet<string> = new Set(["in_msgs", "in_bytes", "size", "records", "groups", "group_lag"]);
 
-/** Columns of a view that the metadata log does not tell, so that they are null in the past; null: it tells nothing of the view. */
+/**
+ * The columns that are null in a historical view, because the metadata log does not record them. Returns null if the
+ * view has no history.
+ */
 export function unknownColumns(view: ViewSpec): ReadonlySet<string> | null {
   switch (view.kind) {
     case "cluster":

@@ -6,19 +6,19 @@ export interface TransactionFields {
   readonly id: string;
   /** One of OPEN_TRANSACTION_STATES. */
   readonly state: string;
-  /** Wall clock at which it was begun; null: not known (yet). */
+  /** The wall-clock start time, or null if unknown. */
   readonly since: number | null;
-  /** transaction.timeout.ms: open for longer, its coordinator aborts it. */
+  /** transaction.timeout.ms, after which the coordinator aborts the transaction. */
   readonly timeout_ms: number | null;
   readonly producer_id: number;
   readonly producer_epoch: number | null;
-  /** The broker that coordinates it; -1: none can be reached now, what is shown is the last known. */
+  /** The coordinator's broker id, or -1 if it is unreachable and the row shows the last known state. */
   readonly coordinator: number;
-  /** Partitions that take part (`orders/3`), at most TRANSACTION_PARTITIONS_SHOWN; the next two are in this order. */
+  /** At most TRANSACTION_PARTITIONS_SHOWN partitions (`orders/3`). The next two arrays are parallel to this one. */
   readonly partitions: readonly string[];
-  /** Its first record in each; -1: it has written none, or the leader did not say. */
+  /** The transaction's first offset in each partition, or -1 if there is none or it is unknown. */
   readonly first_offsets: readonly number[];
-  /** Offsets from there to the high watermark, which readers of committed records do not get before it ends; -1: not known. */
+  /** The number of offsets from there to the high watermark, hidden from read_committed consumers. -1 if unknown. */
   readonly held_back: readonly number[];
   readonly partitions_count: number;
 }
@@ -37,7 +37,7 @@ export const transactionColumns = columns<TransactionFields>()([
   "partitions_count",
 ]);
 
-/** A partition whose last stable offset is behind its high watermark: readers of committed records wait at it. */
+/** A partition whose last stable offset is below its high watermark, which blocks read_committed consumers. */
 export interface HeldPartition {
   readonly topic: string;
   readonly p: number;
@@ -45,13 +45,13 @@ export interface HeldPartition {
   readonly hw: number;
 }
 
-/** `info` of `transactions`; null until the coordinators were asked for the first time. */
+/** `info` of `transactions`. Null until the coordinators have been polled once. */
 export interface TransactionsViewInfo {
   /** Open transactions that are not in the rows. */
   readonly omitted: number;
-  /** Brokers that did not answer: what they coordinate is shown as last known, and what is new there is missing. */
+  /** Brokers that did not respond. Their transactions show the last known state, and new ones are missing. */
   readonly unavailable: readonly number[];
-  /** The one that is held back most first, at most HELD_PARTITIONS_SHOWN. */
+  /** At most HELD_PARTITIONS_SHOWN, largest backlog first. */
   readonly held: readonly HeldPartition[];
   readonly held_omitted: number;
 }

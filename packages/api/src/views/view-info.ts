@@ -6,14 +6,14 @@ import type { Verdict } from "../health/cluster-health.ts";
 /** `info` of the views `cluster`, `quorum` and `events`. */
 export interface ClusterInfo {
   readonly cluster_id: string;
-  /** What people call it; null: nothing. */
+  /** The display name, if set. */
   readonly name: string | null;
-  /** One of CLUSTER_COLOURS; null: none was chosen. */
+  /** One of CLUSTER_COLOURS, if set. */
   readonly colour: string | null;
   /** Version of Vitrine. */
   readonly version: string;
   readonly verdict: Verdict;
-  /** The active controller; -1: none known. */
+  /** The active controller, or -1 if unknown. */
   readonly controller: number;
   readonly quorum: {
     readonly leader: number;
@@ -31,9 +31,9 @@ export interface ClusterInfo {
     readonly offline: number;
     readonly below_min_isr: number;
   };
-  /** Whether processes can be stopped, killed, frozen ... through this node. */
-  /** Only of the past: the quorum at that time is unknown, and the rest is the last recorded state. */
+  /** Only in historical views: the quorum at that time is unknown, and the rest is the last recorded state. */
   readonly health_unknown?: true;
+  /** Whether this node offers process control. */
   readonly process_control: boolean;
 }
 
@@ -43,9 +43,9 @@ export interface TopicViewInfo {
   readonly topic_id: string;
   readonly internal: boolean;
   readonly min_isr: number;
-  /** Partition to its replicas, the preferred leader first. */
+  /** Replicas by partition, preferred leader first. */
   readonly replicas: Readonly<Record<string, readonly number[]>>;
-  /** null: it is not compacted, or no broker has looked at it yet. */
+  /** Null if the topic is not compacted, or no broker has checked it yet. */
   readonly compaction: Compaction | null;
   /** Present while a running broker has a damaged replica. */
   readonly damage?: readonly ReplicaDamage[];
@@ -53,6 +53,6 @@ export interface TopicViewInfo {
 
 /** `info` of `partition:NAME/N`. */
 export interface PartitionViewInfo extends TopicViewInfo {
-  /** Idempotent producers that its leader remembers, the newest batch first; at most PRODUCERS_SHOWN. */
+  /** At most PRODUCERS_SHOWN idempotent producers from the leader's producer state, most recent first. */
   readonly producers: readonly ProducerFields[];
 }

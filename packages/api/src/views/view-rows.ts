@@ -22,17 +22,17 @@ export interface QuorumFields {
   readonly role: QuorumRole;
   readonly voter: boolean;
   readonly epoch: number;
-  /** Whom it voted for in its epoch; -1: nobody. */
+  /** The candidate that it voted for in its epoch, or -1. */
   readonly voted: number;
-  /** Whom it takes for the leader; -1: nobody. */
+  /** The leader according to this node, or -1. */
   readonly leader: number;
-  /** -1: not known. */
+  /** -1 if unknown. */
   readonly leo: number;
   readonly durable: number;
   readonly hw: number;
-  /** Records behind the leader, as the leader sees it; null where no leader told. */
+  /** Lag in records according to the leader, or null if no leader has reported it. */
   readonly lag: number | null;
-  /** Milliseconds since its last fetch reached the leader, as the leader sees it. */
+  /** Milliseconds since the leader received its last fetch. */
   readonly fetch_age: number | null;
   /** End offset of its newest snapshot; -1: none. */
   readonly snapshot: number;
@@ -53,14 +53,17 @@ export const quorumColumns = columns<QuorumFields>()([
   "snapshot",
 ]);
 
-/** A row of `metrics`: one sample a second of the whole cluster; the view holds the last five minutes, so a chart is full at once. */
+/**
+ * A row of `metrics`: a cluster-wide sample, taken every second. The view retains five minutes, so that charts start
+ * full.
+ */
 export interface MetricsFields {
   readonly ts: number;
   readonly in_msgs: number;
   readonly out_msgs: number;
   readonly in_bytes: number;
   readonly out_bytes: number;
-  /** Records that the slowest replica is behind its leader. */
+  /** The largest replica lag, in records. */
   readonly worst_lag: number;
   readonly urp: number;
   readonly offline: number;
@@ -109,7 +112,7 @@ export const clusterColumns = columns<ClusterFields>()([
   "partitions",
 ]);
 
-/** Columns of `node`: each row is a row of another table, with the table's name before it as the first cell. */
+/** Each row of `node` is a table name followed by a row of that table. */
 const NODE_VIEW_COLS = ["table"] as const;
 
 /** The names of a view's columns, as `snap` gives them. */
@@ -149,7 +152,7 @@ export function viewCols(view: ViewSpec): readonly string[] {
   }
 }
 
-/** The key of a row within its view: what `gone` names, and what the reducer's map is keyed by. */
+/** The key of a row within its view, as used in `gone` and by the reducer. */
 export function rowKey(view: ViewSpec, row: Row): string {
   if (view.kind === "all-topics")
     return partitionKey(partitionColumns.get(row, "topic"), partitionColumns.get(row, "p"));
@@ -159,12 +162,12 @@ export function rowKey(view: ViewSpec, row: Row): string {
   return String(row[0]);
 }
 
-/** Key of a group's partition where several groups meet: the group id, which may hold any character, comes last. */
+/** The key in the table of all groups' partitions. The group id comes last because it may contain any character. */
 export function groupPartitionKey(topic: string, partition: number, group: string): string {
   return `${topic}/${partition}/${group}`;
 }
 
-/** The key within `group:ID` of a key made by `groupPartitionKey`; null where it is another group's. */
+/** Converts a `groupPartitionKey` to its key in `group:ID`. Returns null if it belongs to another group. */
 export function partitionOfGroup(key: string, group: string): string | null {
   const topicEnd = key.indexOf("/");
   const end = key.indexOf("/", topicEnd + 1);
@@ -216,10 +219,10 @@ export interface ReplicaFields {
   readonly node: number;
   readonly isLeader: boolean;
   readonly inIsr: boolean;
-  /** null: not known. */
+  /** Null if unknown. */
   readonly logEnd: number | null;
   readonly durableEnd: number | null;
-  /** Records behind the leader's log end; null: not known. */
+  /** Records behind the leader's log end offset, or null if unknown. */
   readonly lag: number | null;
 }
 
@@ -254,22 +257,20 @@ function known(offset: number | undefined): number | null {
   return offset === undefined || offset < 0 ? null : offset;
 }
 
-/** Whether a partition has a replica out of sync. */
 export function isUnderReplicated(row: Row): boolean {
   return isrCount(row) < partitionColumns.get(row, "replicas").length;
 }
 
-/** Whether a partition has no leader: neither readable nor writable. */
 export function isOffline(row: Row): boolean {
   return partitionColumns.get(row, "leader") < 0;
 }
 
-/** Whether acks=all is refused for lack of in-sync replicas (a partition without a leader counts as offline instead). */
+/** Whether acks=all writes are rejected for lack of in-sync replicas. False for an offline partition. */
 export function isBelowMinIsr(row: Row): boolean {
   return !isOffline(row) && isrCount(row) < partitionColumns.get(row, "min_isr");
 }
 
-/** Records that the slowest replica is behind the leader. */
+/** The largest replica lag, in records. */
 export function worstLag(row: Row): number {
   const leo = partitionColumns.get(row, "leo");
   const leader = partitionColumns.get(row, "replicas").indexOf(partitionColumns.get(row, "leader"));

@@ -1,8 +1,8 @@
 import { columns } from "./columns.ts";
 
 /**
- * The live views of `/v1/ws` and `/v1/live`: what a row of each holds. A view is state: a `snap`, then `delta`s with the
- * rows that changed. Columns may grow at the end; nothing else may change within `vitrine.v1+json`.
+ * The live views of `/v1/ws` and `/v1/live`. Each is sent as a `snap`, followed by `delta`s with the changed rows.
+ * Within `vitrine.v1+json`, the only allowed change is to append columns.
  */
 export type ViewSpec =
   | { readonly kind: "clusters" }
@@ -18,14 +18,14 @@ export type ViewSpec =
   | { readonly kind: "group"; readonly group: string }
   | { readonly kind: "clients" }
   | { readonly kind: "transactions" }
-  /** What clients of this id push about themselves. */
+  /** The metrics pushed by clients with this id. */
   | { readonly kind: "client-metrics"; readonly client: string }
-  /** What this process knows by itself; the gateway merges these of all brokers. Not for people. */
+  /** Internal: a node's local state, which the gateway merges across brokers. */
   | { readonly kind: "node" };
 
 const CLIENT_METRICS = "client-metrics:";
 
-/** Reads the name of a view (`cluster`, `topic:orders`, `partition:orders/0`, `group:billing`); null when there is no such view. */
+/** Parses a view name, such as `cluster`, `topic:orders` or `partition:orders/0`. Returns null for an unknown view. */
 export function parseView(name: string): ViewSpec | null {
   switch (name) {
     case "clusters":
@@ -45,7 +45,7 @@ export function parseView(name: string): ViewSpec | null {
       break;
   }
   if (name.startsWith("topic:") && name.length > 6) return { kind: "topic", topic: name.slice(6) };
-  // A group id may hold anything: it is all that comes after the first colon.
+  // A group id may contain any character, including colons.
   if (name.startsWith("group:") && name.length > 6) return { kind: "group", group: name.slice(6) };
   if (name.startsWith(CLIENT_METRICS) && name.length > CLIENT_METRICS.length)
     return { kind: "client-metrics", client: name.slice(CLIENT_METRICS.length) };
@@ -89,7 +89,7 @@ export function defaultHz(view: ViewSpec): number {
   }
 }
 
-/** The most that the server grants: metrics stay at 1, others 4, one focused partition 10. */
+/** The highest frame rate that the server grants. */
 export function maxHz(view: ViewSpec): number {
   switch (view.kind) {
     case "events":
@@ -104,19 +104,19 @@ export function maxHz(view: ViewSpec): number {
 }
 
 /**
- * What a node does, as far as can be known. The first four come from the metadata and the process itself; `stopping`,
- * `stopped`, `down`, `frozen` and `isolated` from whoever owns the processes (the supervisor).
+ * `online`, `fenced` and `starting` are derived from the metadata and the node itself. The supervisor reports the other
+ * states.
  */
 export type NodeState = "online" | "fenced" | "starting" | "stopping" | "stopped" | "down" | "frozen" | "isolated";
 
 export type NodeRole = "broker" | "controller";
 
-/** A row of `cluster`: one node, broker or controller or both. null = not known (yet). Rates are per second. */
+/** A row of `cluster`: a broker, controller or combined node. Null means unknown. Rates are per second. */
 export interface NodeFields {
   readonly id: number;
   readonly roles: readonly NodeRole[];
   readonly state: NodeState;
-  /** Since when it is in this state. */
+  /** When the node entered this state. */
   readonly state_since: number | null;
   readonly pid: number | null;
   /** Start of the process. */
@@ -128,11 +128,10 @@ export interface NodeFields {
   readonly peer_port: number;
   readonly http_port: number;
   readonly rack: string | null;
-  /** It is the active controller. */
   readonly active_controller: boolean;
   readonly leaders: number;
   readonly replicas: number;
-  /** Partitions with a replica here that have a replica out of sync. */
+  /** Under-replicated partitions with a replica on this node. */
   readonly urp: number;
   readonly in_msgs: number | null;
   readonly in_bytes: number | null;
@@ -146,11 +145,14 @@ export interface NodeFields {
   readonly connections: number | null;
   /** Bytes appended and not yet on disk. */
   readonly uncommitted: number | null;
-  /** How an acknowledgement is made durable: `fsync`, or what was chosen instead. */
+  /** The durability mode, such as `fsync`. */
   readonly durability: string | null;
-  /** Time of a commit with its fsync, median of the last seconds. */
+  /** The median duration of recent commits, including the fsync. */
   readonly commit_ms: number | null;
-  /** Mean times of the writes that it led in the last ten seconds, in the order of `WRITE_PARTS`; -1: none went that way. null: there was none. */
+  /**
+   * Mean stage durations of its writes as leader in the last ten seconds, in the order of `WRITE_PARTS`. An entry is -1
+   * if no write had that stage. Null if there were no writes.
+   */
   readonly write_ms: readonly number[] | null;
 }
 
@@ -187,8 +189,8 @@ export const nodeColumns = columns<NodeFields>()([
 ]);
 
 /**
- * A row of `topic:NAME`, `topic:*` and `partition:NAME/N`. `isr` and `elr` are bit masks over `replicas`, `leo` and `durable` arrays in
- * its order; -1 = not known. `topic` is last, so that `topic:NAME` can leave it out.
+ * A row of `topic:NAME`, `topic:*` and `partition:NAME/N`. `isr` and `elr` are bit masks over `replicas`, and `leo` and
+ * `durable` are parallel to it. -1 means unknown. `topic` is last, so that `topic:NAME` can omit it.
  */
 export interface PartitionFields {
   readonly p: number;
@@ -200,17 +202,17 @@ export interface PartitionFields {
   readonly lso: number;
   readonly isr: number;
   readonly leo: readonly number[];
-  /** End offset that is on the replica's disk; behind `leo` where a disk is slow. */
+  /** Each replica's durable end offset, which trails `leo` on a slow disk. */
   readonly durable: readonly number[];
   /** Bytes on the leader's disk. */
   readonly size: number;
-  /** Records and bytes per second taken by the leader. */
+  /** Records and bytes per second appended by the leader. */
   readonly in_msgs: number;
   readonly in_bytes: number;
   readonly replicas: readonly number[];
   readonly elr: number;
   readonly partition_epoch: number;
-  /** min.insync.replicas in force. */
+  /** The effective min.insync.replicas. */
   readonly min_isr: number;
   /** Leader epoch that the positions (`log_start` ... `size`) were reported in; behind `epoch` right after an election. */
   readonly positions_epoch: number;
@@ -243,11 +245,11 @@ export interface TopicFields {
   readonly name: string;
   readonly topic_id: string;
   readonly partitions: number;
-  /** Replicas of the first partition, as `kafka-topics --describe` says it. */
+  /** The replica count of the first partition, as in `kafka-topics --describe`. */
   readonly rf: number;
   readonly urp: number;
   readonly offline: number;
-  /** Partitions with fewer in-sync replicas than min.insync.replicas: acks=all is refused there. */
+  /** Partitions that reject acks=all writes because their ISR is smaller than min.insync.replicas. */
   readonly below_min_isr: number;
   readonly min_isr: number;
   readonly in_msgs: number;
@@ -256,14 +258,14 @@ export interface TopicFields {
   readonly size: number;
   /** Offsets between log start and high watermark, all partitions. */
   readonly records: number;
-  /** null: the cluster's default; -1: for ever. */
+  /** Null for the cluster default, -1 for unlimited. */
   readonly retention_ms: number | null;
   readonly retention_bytes: number | null;
   readonly cleanup: string;
   readonly internal: boolean;
   /** Groups that have committed offsets in it or are assigned its partitions. */
   readonly groups: number;
-  /** Records that the group furthest behind on one of its partitions is behind; null: no group, or not known. */
+  /** The largest lag of any group on any of its partitions. Null if there are no groups or it is unknown. */
   readonly group_lag: number | null;
 }
 

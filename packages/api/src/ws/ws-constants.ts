@@ -7,9 +7,9 @@ export const WS_SUBPROTOCOL = "vitrine.v1+json";
 /** Followed by a token. Browsers cannot set headers on a WebSocket, so it is offered as a second subprotocol. */
 export const WS_BEARER_PREFIX = "vitrine.bearer.";
 
-/** Limits that `welcome` states, and those behind the close codes. */
+/** Connection limits. Some are announced in `welcome`. */
 export const WS_LIMITS = {
-  /** Bytes of one frame from a client; beyond it close 4413. */
+  /** The maximum size of a client frame in bytes. A larger one closes the connection with 4413. */
   frame: 1_048_576,
   subs: 64,
   /** Partitions of one record subscription. */
@@ -18,7 +18,9 @@ export const WS_LIMITS = {
   receives: 64,
   /** Acknowledgements of jobs in progress on one connection, summed over their frames. */
   acknowledgements: 4_000,
-  /** Frames per second from a client, excluding credits, pongs, produce and queue frames; beyond it close 4429. */
+  /**
+   * Client frames per second, excluding credits, pongs, produce and queue frames. More close the connection with 4429.
+   */
   messages_per_second: 100,
   hello_ms: 10_000,
   ping_ms: 25_000,
@@ -38,7 +40,7 @@ export const CLOSE_SHUTDOWN = 4000;
 export const CLOSE_UNAUTHENTICATED = 4401;
 export const CLOSE_HELLO_TIMEOUT = 4408;
 
-/** 4000-4099: connect again with jitter. Others are final until the user acts. */
+/** After codes 4000-4099, clients reconnect with jitter. Other codes require user action. */
 export const CLOSE = {
   shutdown: CLOSE_SHUTDOWN,
   idle: 4001,
@@ -55,7 +57,9 @@ export const CLOSE = {
   tooMany: 4429,
 } as const;
 
-/** Whether to connect again after a close code by oneself: network losses (1006) and 4000-4099. */
+/**
+ * Whether to reconnect automatically: after standard codes, such as 1006 for a network failure, and after 4000-4099.
+ */
 export function isReconnectable(code: number): boolean {
   return code < 4100;
 }

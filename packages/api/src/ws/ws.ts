@@ -101,7 +101,7 @@ export const PongFrame = strictObject({ t: Type.Literal("pong"), ts: Type.Option
 /** The union of the types of a table's schemas. */
 type StaticOf<Table extends Record<string, TSchema>> = { [Name in keyof Table]: Static<Table[Name]> }[keyof Table];
 
-/** Client frames by `t`; `sub` is two. */
+/** Client frames by `t`. `sub` has three variants. */
 export const CLIENT_FRAMES = {
   hello: HelloFrame,
   auth: AuthFrame,
@@ -137,7 +137,7 @@ export const AuthedFrame = Type.Object({ t: Type.Literal("authed"), expires_in_m
 export const WelcomeFrame = Type.Object({
   t: Type.Literal("welcome"),
   session: Type.String(),
-  /** The broker that serves; null: the gateway. */
+  /** The serving broker, or null for the gateway. */
   broker: Type.Union([Type.Integer(), Type.Null()]),
   cluster: Type.String(),
   ping_ms: Type.Integer(),
@@ -248,9 +248,9 @@ export const EventFrame = Type.Object({
 export const GapFrame = Type.Object({
   t: Type.Literal("gap"),
   id: Type.Optional(SubId),
-  /** Views. */
+  /** Only in view subscriptions. */
   seq: Type.Optional(Type.Integer()),
-  /** Records. */
+  /** Only in record subscriptions. */
   topic: Type.Optional(Type.String()),
   p: Type.Optional(PartitionSchema),
   from: Type.Optional(OffsetSchema),

@@ -1,7 +1,7 @@
 import type { Engine } from "@vitrine/engine";
 import { rejectAs, rejectRequest } from "@vitrine/operations";
 
-/** Refuses with 501 what an Apache Kafka does not do or tell; `what` begins the sentence. */
+/** Rejects a Vitrine-only feature with 501 on an attached cluster. `what` starts the error message. */
 export function refuseWhereAttached({ isAttached }: Engine, what: string): void {
   if (isAttached !== true) return;
   rejectRequest({
@@ -13,7 +13,7 @@ export function refuseWhereAttached({ isAttached }: Engine, what: string): void 
   });
 }
 
-/** A cluster that has never answered is no empty one: whoever asks for something of it is told since when it is away, and why. */
+/** Reports the outage of a cluster that has never responded, which would otherwise appear empty. */
 export function refuseUnattached(engine: Engine): void {
   const outage = engine.clusterId === "" ? (engine.outage?.() ?? null) : null;
   if (outage === null) return;

@@ -39,7 +39,7 @@ export function createControlGuard(options: GuardOptions, pathPrefix = ""): Cont
   const cookieName = `vitrine_${options.clusterId}`;
   const cookiePath = pathPrefix || "/";
   const sessions = new Set<string>();
-  /** Ticket to its deadline on the monotonic clock. */
+  /** Expiry times by ticket, on the monotonic clock. */
   const tickets = new Map<string, number>((options.tickets ?? []).map((ticket) => [ticket, Number.POSITIVE_INFINITY]));
   const tokenDigest = options.token === null ? null : digest(options.token);
 

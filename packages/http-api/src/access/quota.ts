@@ -10,7 +10,7 @@ import { refuse } from "@vitrine/operations";
 
 const PROBLEM_TYPE = "https://iana.org/assignments/http-problem-types#quota-exceeded";
 
-/** Names the quota in the answer; fails with 429 while it is used up for longer than a caller is kept waiting. */
+/** Sets RateLimit-Policy on the response. Fails with 429 if the throttle time exceeds QUOTA_WAIT_MS_MAX. */
 export function checkQuota(engine: Engine, reply: FastifyReply | null, kind: "produce" | "fetch"): void {
   const quota = engine.quota(kind);
   if (quota === null) return;

@@ -9,24 +9,24 @@ export class ChunkReader {
   readonly #idleMs: number;
   readonly #onIdle: () => void;
   readonly #onEvent = () => this.#wake?.();
-  /** Set while somebody waits. */
+  /** Set while `next` is waiting. */
   #wake: (() => void) | null = null;
   #timer: NodeJS.Timeout | null = null;
   #failure: Error | null = null;
 
-  /** `onIdle` is called when nothing came for `idleMs` while somebody waited. */
+  /** `onIdle` is called when `next` has waited `idleMs` without data. */
   constructor(source: Readable, idleMs: number, onIdle: () => void) {
     this.#source = source;
     this.#idleMs = idleMs;
     this.#onIdle = onIdle;
   }
 
-  /** What has come and is not taken yet; null when that is nothing. */
+  /** Returns the buffered data, or null if there is none. */
   take(): Buffer | null {
     return this.#source.destroyed ? null : (this.#source.read() as Buffer | null);
   }
 
-  /** The next chunk; null at the end. Rejects when the stream breaks, or with what `fail` was given. */
+  /** Returns the next chunk, or null at the end. Rejects with the stream's error, or the one passed to `fail`. */
   async next(): Promise<Buffer | null> {
     for (;;) {
       const chunk = this.take();
@@ -38,13 +38,13 @@ export class ChunkReader {
     }
   }
 
-  /** Nothing more will come, for this reason: who waits, now or later, is told. */
+  /** Makes pending and future calls to `next` reject once the buffer is empty. */
   fail(error: Error): void {
     this.#failure = error;
     this.#wake?.();
   }
 
-  /** Nobody reads on. The stream stays as it is. */
+  /** Removes the timer and listeners, without closing the stream. */
   stop(): void {
     if (this.#timer === null) return;
     clearTimeout(this.#timer);

@@ -22,15 +22,18 @@ import { syntaxProblem } from "./read-json.ts";
 
 export interface Envelope {
   readonly record: NewRecord;
-  /** As asked for in the envelope; null: by key, or sticky. */
+  /** The explicit partition. Null to use the key's partition or the sticky one. */
   readonly partition: number | null;
-  /** Where it stands in the body, as a JSON Pointer. */
+  /** Its location in the body, as a JSON Pointer. */
   readonly pointer: string;
-  /** The JSON text of its `key`, for a key schema; null: the key came as `key_b64`. Absent: it has no key of its own. */
+  /**
+   * The JSON text of `key`, for a key schema. Null if the key was sent as `key_b64`, and absent if the envelope has no
+   * key.
+   */
   readonly keyJson?: Uint8Array | null;
 }
 
-/** A record that says itself where it goes. */
+/** An envelope that names its topic. */
 export interface AddressedEnvelope extends Envelope {
   readonly topic: string;
 }
@@ -39,7 +42,7 @@ const OPEN_BRACE = 0x7b;
 const OPEN_BRACKET = 0x5b;
 const QUOTE = 0x22;
 
-/** A whole body: one envelope, an array of them, or `{"records":[...]}`. */
+/** Parses a buffered body: one envelope, an array of them, or `{"records":[...]}`. */
 export function parseRecordsBody(bytes: Uint8Array, now: number): Envelope[] {
   return withPosition(bytes, () => {
     const text = scanRecords(bytes);
@@ -62,7 +65,7 @@ export function parseRecordsBody(bytes: Uint8Array, now: number): Envelope[] {
   });
 }
 
-/** A text that is no JSON from its first letter on was sent without its type. */
+/** A syntax error at the first character suggests a missing Content-Type. */
 function scanRecords(bytes: Uint8Array): Span {
   try {
     return scanText(bytes);
@@ -73,7 +76,7 @@ function scanRecords(bytes: Uint8Array): Span {
   }
 }
 
-/** One line of NDJSON or one text of a sequence. */
+/** Parses one NDJSON line or json-seq item. */
 export function parseRecordLine(bytes: Uint8Array, now: number): Envelope {
   return withPosition(bytes, () => {
     const text = scanText(bytes);
@@ -83,7 +86,7 @@ export function parseRecordLine(bytes: Uint8Array, now: number): Envelope {
   });
 }
 
-/** Runs a parser; what it says is wrong with the text becomes 400 with the place. */
+/** Converts a syntax error from `parse` into a 400 problem with its position. */
 export function withPosition<Result>(bytes: Uint8Array, parse: () => Result): Result {
   try {
     return parse();
@@ -101,7 +104,7 @@ function parseList(bytes: Uint8Array, list: Span, now: number, pointer: string):
   return envelopes;
 }
 
-/** An array of envelopes for several topics: each has a `topic`. `list` is where it stands in the bytes. */
+/** Parses the array at `list`, whose envelopes each have a `topic`. */
 export function parseAddressedRecords(
   bytes: Uint8Array,
   list: Span,
@@ -318,7 +321,7 @@ export function wrong(pointer: string, detail: string, hint?: string): ProblemEr
   );
 }
 
-/** Members that only answers have: somebody writes again what was read. */
+/** Fields of read responses, which indicate that the client is posting one back. */
 const READ_MEMBERS = new Set(["offset", "encoding", "p", "o", "ts", "k", "h", "v", "enc"]);
 
 function unknownMember(pointer: string, name: string): ProblemError {
@@ -331,7 +334,7 @@ function unknownMember(pointer: string, name: string): ProblemError {
   return wrong(path, "is not an envelope field", hint);
 }
 
-/** The value of a JSON body for `/values`, without the white space around it. 400 with the position when it is not JSON. */
+/** Validates and trims a JSON body for `/values`. Fails with 400 if it is invalid. */
 export function jsonValue(bytes: Uint8Array): Uint8Array {
   return withPosition(bytes, () => {
     const { start, end } = scanText(bytes);
@@ -339,7 +342,6 @@ export function jsonValue(bytes: Uint8Array): Uint8Array {
   });
 }
 
-/** Whether a line holds nothing but white space. */
 export function isBlank(bytes: Uint8Array): boolean {
   return skipSpace(bytes, 0, bytes.length) === bytes.length;
 }

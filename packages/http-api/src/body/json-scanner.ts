@@ -11,7 +11,10 @@ export class JsonSyntaxError extends Error {
   readonly at: number;
   readonly hint: string | undefined;
 
-  /** Without a stack, which costs fifty times as much as the rest: a text that is no JSON is no fault of the program, and there are millions of them. */
+  /**
+   * Omits the stack trace, which would make it fifty times as expensive. Invalid JSON is ordinary input, and may occur
+   * in millions of records.
+   */
   constructor(message: string, at: number, hint?: string) {
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
@@ -22,7 +25,7 @@ export class JsonSyntaxError extends Error {
   }
 }
 
-/** Nesting beyond this is refused: no honest record is deeper, and readers of the values recurse. */
+/** Deeper nesting is rejected, because consumers of the values may parse recursively. */
 export const JSON_DEPTH_MAX = 512;
 
 const QUOTE = 0x22;
@@ -48,12 +51,12 @@ export function skipSpace(bytes: Uint8Array, at: number, end: number): number {
   return at;
 }
 
-/** Closing byte of each open container. Scanning is synchronous and never nests, so one serves all of it. */
+/** The closing byte of each open container. One stack is enough, because scanning is synchronous and not reentrant. */
 const open = new Uint8Array(JSON_DEPTH_MAX);
-/** All bytes of the strings scanned since it was set to 0, or-ed: below 0x80 they were ASCII. */
+/** The bitwise OR of all string bytes scanned since the last reset. It is below 0x80 if all were ASCII. */
 let stringBits = 0;
 
-/** Checks the value that begins at `at` (no white space before it) and gives the index after it. */
+/** Validates the value that starts exactly at `at`, and returns the index after it. */
 export function scanValue(bytes: Uint8Array, at: number, end: number): number {
   let depth = 0;
   for (;;) {
@@ -70,7 +73,7 @@ export function scanValue(bytes: Uint8Array, at: number, end: number): number {
       }
       at += 1;
     } else at = scanScalar(bytes, at, end, byte);
-    // A value ended before `at`: close what closes.
+    // A value ended before `at`. Pop the containers that end here.
     for (;;) {
       if (depth === 0) return at;
       const close = open[depth - 1]!;
@@ -88,7 +91,7 @@ export function scanValue(bytes: Uint8Array, at: number, end: number): number {
   }
 }
 
-/** A member's name and its colon; gives the index where the value begins. */
+/** Scans a property name and its colon, and returns the start of the value. */
 function scanName(bytes: Uint8Array, at: number, end: number): number {
   if (at >= end || bytes[at] !== QUOTE) throw unexpected(bytes, at, end, "a property name in double quotes");
   at = skipSpace(bytes, scanString(bytes, at, end), end);
@@ -112,7 +115,7 @@ function scanScalar(bytes: Uint8Array, at: number, end: number, byte: number): n
   }
 }
 
-/** Checks the string whose quote is at `at`; gives the index after its closing quote. */
+/** Validates the string that opens at `at`, and returns the index after its closing quote. */
 export function scanString(bytes: Uint8Array, at: number, end: number): number {
   const start = at;
   let bits = 0;
@@ -201,7 +204,10 @@ export interface Span {
   readonly end: number;
 }
 
-/** The one value of a text, without the white space around it. Fails on anything after it, and on bytes that are not UTF-8. */
+/**
+ * Returns the span of a document's value, excluding surrounding whitespace. Throws for trailing content or invalid
+ * UTF-8.
+ */
 export function scanText(bytes: Uint8Array, start = 0, end = bytes.length): Span {
   const from = skipSpace(bytes, start, end);
   stringBits = 0;
@@ -216,13 +222,13 @@ export function scanText(bytes: Uint8Array, start = 0, end = bytes.length): Span
       "send multiple JSON documents, one per line, as application/x-ndjson",
     );
   }
-  // Outside of strings nothing else than ASCII gets this far.
+  // The scanner accepts non-ASCII bytes only inside strings.
   const fault = stringBits < 0x80 ? -1 : firstNotUtf8(bytes.subarray(start, end));
   if (fault !== -1) throw new JsonSyntaxError("the text is not UTF-8", start + fault);
   return { start: from, end: to };
 }
 
-/** Whether the bytes are one JSON value, with nothing but white space around it. */
+/** Whether the bytes are exactly one JSON value, with optional whitespace. */
 export function isJson(bytes: Uint8Array): boolean {
   if (!hasEndsOfJson(bytes)) return false;
   try {
@@ -234,7 +240,7 @@ export function isJson(bytes: Uint8Array): boolean {
   }
 }
 
-/** Whether the first and the last byte allow it: that tells most texts from JSON, and costs a look instead of an error. */
+/** A cheap check of the first and last byte, which rules out most non-JSON text without throwing. */
 function hasEndsOfJson(bytes: Uint8Array): boolean {
   const start = skipSpace(bytes, 0, bytes.length);
   let end = bytes.length;
@@ -258,7 +264,7 @@ function hasEndsOfJson(bytes: Uint8Array): boolean {
   }
 }
 
-/** Whether the bytes begin an array that is not closed where they end. */
+/** Whether the bytes are the start of an unterminated array. */
 export function opensArray(bytes: Uint8Array): boolean {
   const at = skipSpace(bytes, 0, bytes.length);
   if (bytes[at] !== OPEN_BRACKET) return false;
@@ -271,7 +277,7 @@ export function opensArray(bytes: Uint8Array): boolean {
   }
 }
 
-/** Walks the members of the object at `at`: decoded name, and where the value lies. Gives the index after the object. */
+/** Calls `member` for each property of the object at `at`, and returns the index after the object. */
 export function walkObject(
   bytes: Uint8Array,
   at: number,
@@ -292,7 +298,7 @@ export function walkObject(
   }
 }
 
-/** Walks the elements of the array at `at`. Gives the index after the array. */
+/** Calls `element` for each item of the array at `at`, and returns the index after the array. */
 export function walkArray(bytes: Uint8Array, at: number, end: number, element: (value: Span) => void): number {
   at = skipSpace(bytes, at + 1, end);
   if (at < end && bytes[at] === CLOSE_BRACKET) return at + 1;
@@ -306,7 +312,7 @@ export function walkArray(bytes: Uint8Array, at: number, end: number, element: (
   }
 }
 
-/** The text of a checked string literal, escapes resolved. Fails on a lone surrogate: it has no UTF-8 form. */
+/** Decodes a validated string literal. Throws for a lone surrogate, which has no UTF-8 encoding. */
 export function decodeString(bytes: Uint8Array, start: number, end: number): string {
   const raw = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString("utf8");
   if (!raw.includes("\\")) return raw.slice(1, -1);
@@ -321,10 +327,13 @@ interface KnownName {
 }
 
 const NAME_BYTES_MAX = 32;
-/** Names repeat from one record to the next, and comparing one is several times faster than decoding it. Each place has the name seen there last. */
+/**
+ * A direct-mapped cache of property names. They repeat across records, and comparing is several times faster than
+ * decoding.
+ */
 const knownNames: (KnownName | null)[] = Array.from({ length: 64 }, () => null);
 
-/** `decodeString` for names of members. */
+/** A cached `decodeString` for property names. */
 function decodeName(bytes: Uint8Array, start: number, end: number): string {
   const length = end - start;
   if (length > NAME_BYTES_MAX) return decodeString(bytes, start, end);
@@ -342,13 +351,13 @@ function isAt(bytes: Uint8Array, start: number, length: number, wanted: Uint8Arr
   return true;
 }
 
-/** The same text as UTF-8: where nothing is escaped, the very bytes that were sent. */
+/** Decodes a string literal to UTF-8. Without escapes, it returns a view of the input. */
 export function decodeBytes(bytes: Uint8Array, start: number, end: number): Uint8Array {
   const text = bytes.subarray(start + 1, end - 1);
   return text.includes(BACKSLASH) ? Buffer.from(decodeString(bytes, start, end)) : text;
 }
 
-/** Line and column (from 1; columns count bytes) of a byte. */
+/** The 1-based line and column of a byte. Columns count bytes. */
 export function lineAndColumn(bytes: Uint8Array, at: number): { line: number; column: number } {
   let line = 1;
   let lineStart = 0;

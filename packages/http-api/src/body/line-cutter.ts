@@ -16,11 +16,11 @@ const CR = 0x0d;
 export interface LineCutterOptions {
   readonly mode: SplitMode;
   readonly recordBytes: number;
-  /** `bytes` are taken as they are. */
+  /** `bytes` are not transcoded. */
   readonly content: "bytes" | "text" | "json";
-  /** Of the content type. */
+  /** From the Content-Type header. */
   readonly charset: string | null;
-  /** null: LF alone ends a line, and a CR before it belongs to the line. */
+  /** If null, only LF ends a line, and a preceding CR is part of the line. */
   readonly ends: LineEndRule | null;
 }
 
@@ -29,7 +29,7 @@ export class LineCutter implements RecordCutter<Uint8Array> {
   readonly #splitter: RecordSplitter;
   readonly #converter: Utf8Converter | null;
   readonly #ends: LineEnds | null;
-  /** Whether a line that is not blank was cut. */
+  /** Whether a non-blank line has been returned. */
   #begun = false;
 
   constructor(options: LineCutterOptions) {
@@ -68,7 +68,7 @@ export class LineCutter implements RecordCutter<Uint8Array> {
     return lines;
   }
 
-  /** Text without any LF, but with CRs inside, is not one long line. */
+  /** Rejects text with CR-only line endings, which would otherwise become one long record. */
   #checkLineEnds(text: Uint8Array): void {
     const { content } = this.#options;
     const at = text.indexOf(CR);
@@ -76,7 +76,7 @@ export class LineCutter implements RecordCutter<Uint8Array> {
   }
 }
 
-/** Files that were joined bring marks of their own. Before a JSON text they are as little data as at the start. */
+/** Strips a byte-order mark, which concatenated files can have at the start of any line. */
 function withoutMark(line: Uint8Array): Uint8Array {
   return line[0] === 0xef && line[1] === 0xbb && line[2] === 0xbf ? line.subarray(3) : line;
 }

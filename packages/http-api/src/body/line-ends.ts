@@ -6,7 +6,7 @@ const CR = 0x0d;
 export type LineEndRule = "any" | "first";
 
 export class LineEnds {
-  /** null: no line has ended yet. */
+  /** Whether a lone CR ends a line. Null until the first line ending decides it. */
   #crEnds: boolean | null;
   #afterCr = false;
 
@@ -20,7 +20,7 @@ export class LineEnds {
     const out = new Uint8Array(chunk.length);
     let length = 0;
     for (const byte of chunk) {
-      // The LF of a CR LF was written when its CR came.
+      // The CR of a CR LF pair has already been written as LF.
       if (byte !== LF || !this.#afterCr) out[length++] = byte === CR ? LF : byte;
       this.#afterCr = byte === CR;
     }
@@ -30,7 +30,7 @@ export class LineEnds {
   #decide(chunk: Uint8Array): Uint8Array {
     if (this.#afterCr && chunk.length > 0) {
       this.#afterCr = false;
-      // The CR was held back: what follows it decides.
+      // The previous chunk ended in a CR that was held back. This byte shows whether it was part of CR LF.
       return this.#settle(chunk[0] !== LF, Buffer.concat([Buffer.of(CR), chunk]));
     }
     const cr = chunk.indexOf(CR);

@@ -3,7 +3,7 @@ export interface MediaType {
   /** Lower case, without parameters; "" when there is none. */
   readonly name: string;
   readonly charset: string | null;
-  /** Of text/csv (RFC 4180): `absent` when the first row is data. */
+  /** The `header` parameter of text/csv (RFC 4180): `absent` if the first row is data. */
   readonly header: string | null;
 }
 

@@ -5,10 +5,10 @@ import { rejectRequest } from "@vitrine/operations";
 export const BYTES_HINT = "send binary data to /values as application/octet-stream";
 export const ENCODING_HINT = `save it as UTF-8, or specify its encoding in the Content-Type, for example charset=windows-1252; ${BYTES_HINT}`;
 
-/** Index of the first byte that is not UTF-8; -1 when all are. */
+/** The index of the first invalid UTF-8 byte, or -1. */
 export function firstNotUtf8(bytes: Uint8Array): number {
   if (isUtf8(bytes)) return -1;
-  // Halving finds the longest good prefix; only faulty texts pay for it.
+  // Binary search for the longest valid prefix.
   let good = 0;
   let bad = bytes.length;
   while (bad - good > 1) {
@@ -19,7 +19,7 @@ export function firstNotUtf8(bytes: Uint8Array): number {
   return trimmed(bytes, good).length;
 }
 
-/** The first `length` bytes without a character cut at the end. */
+/** The first `length` bytes, excluding an incomplete final character. */
 function trimmed(bytes: Uint8Array, length: number): Uint8Array {
   let cut = length;
   for (let i = 1; i <= 3 && i <= length; i++) {
@@ -34,13 +34,16 @@ function trimmed(bytes: Uint8Array, length: number): Uint8Array {
   return bytes.subarray(0, cut);
 }
 
-/** What stands around the byte, in the code page that Windows and spreadsheets of the West save in: its sender sees whether that is right. */
+/**
+ * Shows the bytes around `at` as windows-1252, the usual encoding of Western spreadsheets, so that the sender can check
+ * that guess.
+ */
 export function readAsWindows1252(bytes: Uint8Array, at: number): string {
   const around = new TextDecoder("windows-1252").decode(bytes.subarray(Math.max(0, at - 12), at + 12));
   return `as windows-1252 it reads ${JSON.stringify(around)}`;
 }
 
-/** A line as it is. 400 when it is not UTF-8: readers could not show it as text. */
+/** Returns the line unchanged, or fails with 400 if it is not UTF-8. */
 export function textLine(line: Uint8Array): Uint8Array {
   const at = firstNotUtf8(line);
   if (at === -1) return line;

@@ -10,28 +10,28 @@ import { ProblemError, refuse } from "@vitrine/operations";
 import { ChunkReader } from "./chunk-reader.ts";
 
 export interface BodyLimits {
-  /** Decompressed bytes; null: no limit in total (streams). */
+  /** The limit after decompression. Null for streams, which are unlimited. */
   readonly bytesMax: number | null;
-  /** Silence beyond it ends the body. */
+  /** Reading fails after this long without data. */
   readonly idleMs: number;
 }
 
-/** Bodies being read, so that a socket whose bytes stop making sense can tell its reader. */
+/** The abort function of the body being read from each socket, for use after an HTTP parse error. */
 const openBodies = new WeakMap<object, (why: string) => void>();
 
-/** The reply that a socket is for at the moment; what Node keeps to itself. */
+/** Each socket's current response, which Node does not expose. */
 const replies = new WeakMap<object, ServerResponse>();
 
 export function rememberReply(socket: object, reply: ServerResponse): void {
   replies.set(socket, reply);
 }
 
-/** Calls back when the reply that has begun on the socket has been written. */
+/** Calls back when the socket's current response has been written. */
 export function afterReply(socket: object, then: () => void): void {
   replies.get(socket)?.once("finish", then);
 }
 
-/** Tells the reader of the socket's body that nothing more will come; false when nobody reads one. */
+/** Aborts the body being read from the socket. Returns false if there is none. */
 export function cutBody(socket: object, why: string): boolean {
   const cut = openBodies.get(socket);
   cut?.(why);
@@ -46,7 +46,10 @@ export function rejectBody(request: IncomingMessage, problem: Problem): void {
   if (!request.complete) cutBody(request.socket, problem.detail);
 }
 
-/** Chunks of the body as they come, content codings removed. Leaving the loop early stops reading. Throws ProblemError, or BodyCut. */
+/**
+ * Yields decompressed chunks as they arrive. Leaving the loop stops reading. Throws `ProblemError` or
+ * `IncompleteBodyError`.
+ */
 export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits): AsyncGenerator<Buffer> {
   const declared = declaredBytes(request);
   const codings = contentCodings(request.headers["content-encoding"]);
@@ -65,7 +68,7 @@ export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits):
       total += chunk.length;
       if (limits.bytesMax !== null && total > limits.bytesMax) tooLarge(limits.bytesMax);
       yield chunk;
-      // Nobody waits to be told of an end that is known.
+      // Content-Length is reached, so there is no need to wait for the end event.
       if (source === request && total === declared) return;
     }
   } catch (error) {
@@ -75,18 +78,19 @@ export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits):
   } finally {
     reader.stop();
     openBodies.delete(socket);
-    // The reply still has to go out on this socket, so the body is abandoned, never destroyed.
+    // The request stream must not be destroyed, because the response uses the same socket.
     if (source !== request) source.destroy();
     else if (total === declared) letEnd(request);
   }
 }
 
-/** 0: the headers do not say. */
 function declaredBytes({ headers }: IncomingMessage): number {
   return Number(headers["content-length"] ?? 0);
 }
 
-/** The body where all of it has come already, as short ones do with their headers; null: somebody has to wait for it, or to look at it closer. */
+/**
+ * Fast path for a body that is already fully buffered, as short ones are. Returns null if the general path is needed.
+ */
 function bodyAtHand(request: IncomingMessage, bytesMax: number): Buffer | null {
   const declared = declaredBytes(request);
   if (declared === 0 || declared > bytesMax || request.headers["content-encoding"] !== undefined) return null;
@@ -96,7 +100,7 @@ function bodyAtHand(request: IncomingMessage, bytesMax: number): Buffer | null {
   return body;
 }
 
-/** All of the body is read: its stream comes to its end by itself, as Node wants it of each request. */
+/** Lets a fully read request emit its end event, which Node expects of every request. */
 function letEnd(request: IncomingMessage): void {
   request.resume();
 }
@@ -107,7 +111,7 @@ function letEnd(request: IncomingMessage): void {
  */
 export class BodyCut extends Error {
   override readonly name = "BodyCut";
-  /** False for a damaged coding: the same bytes are as damaged the next time. */
+  /** False for corrupt compression, which a retry would repeat. */
   readonly retriable: boolean;
 
   constructor(message: string, retriable = true) {
@@ -116,7 +120,7 @@ export class BodyCut extends Error {
   }
 }
 
-/** The whole body. Over the limit: 413; cut off: 400 or 408. */
+/** Reads the whole body. Fails with 413 over the limit, and with 400 if it is incomplete. */
 export async function readBody(
   request: IncomingMessage,
   limits: { bytesMax: number; idleMs: number },
@@ -164,14 +168,14 @@ function contentCodings(header: string | undefined): string[] {
     .split(",")
     .map((coding) => coding.trim())
     .filter((coding) => coding !== "" && coding !== "identity");
-  // Nested codings multiply what a bomb can do; nobody sends more than one on purpose.
+  // Nested codings amplify decompression bombs, and are rarely intended.
   if (codings.length > CODINGS_MAX) unsupportedCoding(codings.join(", "));
   return codings;
 }
 
 function decoded(request: IncomingMessage, codings: readonly string[]): Readable {
   let source: Readable = request;
-  // All are made before the first is connected: an unknown coding leaves the body as it is.
+  // All decoders are created before any is piped, so that an unknown coding leaves the body unread.
   for (const decoder of codings.toReversed().map(decoderOf)) {
     const before = source;
     before.on("error", (error: Error) => decoder.destroy(error));

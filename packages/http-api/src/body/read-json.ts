@@ -18,19 +18,22 @@ import { readBody } from "./read-body.ts";
 import { toUtf8 } from "./text-encoding.ts";
 
 const ADMIN_BODY_BYTES_MAX = 1024 * 1024;
-/** What JSON comes as: clients say something else where nobody told them. */
+/** Content types that are parsed as JSON, including the defaults of common clients. */
 export const JSON_TYPES: ReadonlySet<string> = new Set([
   "",
   "application/json",
   "application/x-www-form-urlencoded",
   "application/merge-patch+json",
   "text/json",
-  // What fetch() says of a body that is a string.
+  // The default of fetch() for a string body.
   "text/plain",
 ]);
 const compiled = new WeakMap<object, Validator>();
 
-/** The body as the schema's type. Absent: `empty`, where the route has one. 415, 400 with the position, 422 with pointers. */
+/**
+ * Reads and validates the body, or returns `empty` if there is none. Fails with 415 for the content type, 400 for
+ * syntax errors and 422 for schema violations.
+ */
 export async function readJson<Schema extends TSchema>(
   request: IncomingMessage,
   schema: Schema,
@@ -56,7 +59,7 @@ export async function readJson<Schema extends TSchema>(
   return value as Static<Schema>;
 }
 
-/** JSON.parse with positions in faults. `__proto__` becomes a member like any other: users may have called a topic so. */
+/** JSON.parse with error positions. `__proto__` becomes an ordinary property, because it is a valid topic name. */
 export function parseJson(bytes: Uint8Array): unknown {
   try {
     scanText(bytes);
@@ -67,9 +70,9 @@ export function parseJson(bytes: Uint8Array): unknown {
   return JSON.parse(new TextDecoder().decode(bytes)) as unknown;
 }
 
-/** 400 with byte, line and column. */
+/** A 400 problem with the byte, line and column. */
 export function syntaxProblem(bytes: Uint8Array, error: JsonSyntaxError) {
-  // In another encoding a letter may look like a fault of syntax.
+  // A wrong encoding can cause a misleading syntax error, so it is reported first.
   const notUtf8 = firstNotUtf8(bytes);
   const at = notUtf8 === -1 ? error.at : notUtf8;
   const message = notUtf8 === -1 ? error.message : "the text is not UTF-8";
@@ -118,7 +121,7 @@ function schemaProblem(schema: object, faults: readonly SchemaFault[]) {
   });
 }
 
-/** Where members have fixed names, only who reaches for a prototype gives one of these. */
+/** In an object with fixed fields, these names can only be an attempt at prototype pollution. */
 function forbiddenMember(name: string) {
   return httpProblem({
     status: 400,

@@ -1,11 +1,11 @@
 /** The interface for splitting the chunks of a streamed body into records: lines, json-seq items or CSV rows. */
 export interface RecordCutter<Piece> {
-  /** Pieces that the chunk completes. Throws ProblemError when nothing of the rest can be read. */
+  /** Returns the pieces that the chunk completes. Throws `ProblemError` if the rest of the body is unreadable. */
   push(chunk: Uint8Array): readonly Piece[] | Promise<readonly Piece[]>;
-  /** What is left when the body has ended. Throws as `push` does. */
+  /** Returns the remaining pieces at the end of the body. Throws like `push`. */
   end(): readonly Piece[] | Promise<readonly Piece[]>;
-  /** A record was longer than the limit: nothing after it is cut. */
+  /** Set when a record exceeds the size limit, which stops the splitting. */
   readonly overflow: boolean;
-  /** Asked when the body has ended: what its sender should know, although nothing of it was refused. */
+  /** A warning for the sender about a body that was accepted. Read it after `end`. */
   readonly remark?: string | null;
 }

@@ -9,14 +9,14 @@ import type { Problem } from "@vitrine/api";
 import { refuse, rejectRequest } from "@vitrine/operations";
 import { BYTES_HINT } from "./not-utf8.ts";
 
-/** How a text can begin. `markBytes` of it are the mark. */
+/** A byte prefix that identifies an encoding. Its first `markBytes` are a byte-order mark. */
 interface TextBeginning {
   readonly bytes: readonly number[];
   readonly encoding: string;
   readonly markBytes: number;
 }
 
-/** How a file begins that is often sent for the text inside it. */
+/** The magic number of a container format that is often sent instead of the text inside it. */
 interface FileBeginning {
   readonly bytes: readonly number[];
   readonly file: string;
@@ -25,7 +25,7 @@ interface FileBeginning {
 
 type Beginning = TextBeginning | FileBeginning;
 
-/** Stands for any ASCII character but NUL: in UTF-16 every second byte of such text is 0. */
+/** Matches any ASCII character except NUL. In UTF-16, such characters alternate with zero bytes. */
 const ASCII = -1;
 const BEGINNINGS: readonly Beginning[] = [
   { bytes: [0xef, 0xbb, 0xbf], encoding: "utf-8", markBytes: 3 },
@@ -42,18 +42,18 @@ const BEGINNINGS: readonly Beginning[] = [
     hint: "export the table as CSV, or extract the archive, and send the result",
   },
 ];
-/** Names of encodings that are UTF-8, or part of it. The standard takes ASCII for windows-1252, which would bend UTF-8 that is called ASCII. */
+/** The Encoding standard maps ASCII to windows-1252, which would corrupt UTF-8 text labelled as ASCII. */
 const UTF8_NAMES = new Set(["utf-8", "utf8", "us-ascii", "ascii"]);
 
 /** Converts a body chunk by chunk, buffering only a few bytes. For plain UTF-8 it only inspects the first bytes. */
 export class Utf8Converter {
-  /** null: the text is UTF-8 already, or says so. */
+  /** Null for UTF-8 input. */
   #decoder: TextDecoder | null;
   readonly #declared: boolean;
-  /** The first bytes, until they say how the text begins; null afterwards. */
+  /** Buffers the first bytes until the encoding is determined, and is null afterwards. */
   #head: Uint8Array | null = new Uint8Array(0);
 
-  /** `charset`: of the content type. 415 when it is not known. */
+  /** Fails with 415 for an unknown charset. */
   constructor(charset: string | null) {
     this.#declared = charset !== null && !UTF8_NAMES.has(charset);
     this.#decoder = this.#declared ? decoderOf(charset!) : null;
@@ -70,7 +70,7 @@ export class Utf8Converter {
     return this.#begin(head, beginning);
   }
 
-  /** What is left. 400 when the text ends in the middle of a character. */
+  /** Returns the remaining bytes. Fails with 400 if the text ends inside a character. */
   end(): Uint8Array {
     const head = this.#head;
     const rest =
@@ -94,7 +94,7 @@ export class Utf8Converter {
   }
 }
 
-/** A whole text as UTF-8. What is neither declared nor UTF-8 is for the reader of the text to refuse: it knows the place. */
+/** Converts a whole text. Undeclared invalid UTF-8 passes through, so that the parser can reject it with a position. */
 export function toUtf8(bytes: Uint8Array, charset: string | null): Uint8Array {
   const converter = new Utf8Converter(charset);
   const first = converter.push(bytes);
@@ -106,14 +106,14 @@ function begins(head: Uint8Array, { bytes }: Beginning): boolean {
   return head.length >= bytes.length && beginsAsFar(head, bytes);
 }
 
-/** As far as both go. */
+/** Compares up to the shorter length. */
 function beginsAsFar(head: Uint8Array, bytes: readonly number[]): boolean {
   for (let i = 0; i < head.length && i < bytes.length; i++)
     if (bytes[i] === ASCII ? head[i]! === 0 || head[i]! >= 0x80 : head[i] !== bytes[i]) return false;
   return true;
 }
 
-/** null: as UTF-8 without a mark, or in a code page. "unknown": the next bytes will tell. */
+/** Returns null if no signature matches, and "unknown" if more bytes are needed. */
 function beginningOf(head: Uint8Array): Beginning | null | "unknown" {
   for (const known of BEGINNINGS)
     if (beginsAsFar(head, known.bytes)) return head.length >= known.bytes.length ? known : "unknown";
@@ -137,7 +137,7 @@ function decoderOf(name: string): TextDecoder {
   }
 }
 
-/** `null` ends the text. */
+/** A null chunk flushes the decoder. */
 function decode(decoder: TextDecoder, chunk: Uint8Array | null): Uint8Array {
   try {
     return Buffer.from(chunk === null ? decoder.decode() : decoder.decode(chunk, { stream: true }));

@@ -6,16 +6,16 @@ import type { ServedCluster } from "@vitrine/api";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { readClusterPath } from "./cluster-path.ts";
 
-/** The clusters that one server serves side by side. */
+/** The clusters that share one server. */
 export interface ServedClusters {
   rows(): readonly ServedCluster[];
-  /** Who answers below `/clusters/NAME`; null: there is none of the name. It need not listen. */
+  /** The instance that serves `/clusters/NAME`, or null for an unknown name. It need not be listening. */
   instanceOf(name: string): FastifyInstance | null;
 }
 
 const passedOn = new WeakSet<FastifyRequest>();
 
-/** Whether another instance answers it, and counts it. */
+/** Whether the request was dispatched to a cluster's instance, which then counts it in its own metrics. */
 export function isPassedOn(request: FastifyRequest): boolean {
   return passedOn.has(request);
 }
@@ -26,9 +26,9 @@ export function passOnToClusters(app: FastifyInstance, clusters: ServedClusters)
     const path = readClusterPath(request.url);
     const instance = path === null ? null : clusters.instanceOf(path.name);
     if (path === null || instance === null) return done();
-    // The console of the first is at the root, and knows no other place of itself.
+    // The first cluster's console works only at the root path.
     if (instance === app && request.headers.accept?.includes("text/html") === true) {
-      // Two slashes would lead to another host.
+      // Two leading slashes would redirect to another host.
       void reply.redirect(path.rest.replace(/^[/\\]+/, "/"), 307);
       return;
     }

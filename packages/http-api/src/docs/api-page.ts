@@ -36,7 +36,7 @@ interface AsyncApi {
   };
 }
 
-/** Both documents as one page. */
+/** Renders the OpenAPI and AsyncAPI documents as one page. */
 export function apiPage(openapi: object, asyncapi: unknown): string {
   const doc = openapi as OpenApi;
   const operations = Object.entries(doc.paths).flatMap(([path, methods]) =>

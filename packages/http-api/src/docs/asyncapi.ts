@@ -1,7 +1,7 @@
 import { CLIENT_FRAMES, SERVER_FRAMES, WS_SUBPROTOCOL } from "@vitrine/api";
 import { FRAME_PERMISSIONS } from "../subscriptions/frame-permissions.ts";
 
-/** The AsyncAPI 3 document of `/v1/ws`, made from the schemas by which frames are checked. */
+/** Generates the AsyncAPI 3 document of `/v1/ws` from the frame schemas. */
 export function asyncApiDocument(version: string, pathPrefix = ""): Record<string, unknown> {
   const fromClient = Object.entries(CLIENT_FRAMES);
   const fromServer = Object.entries(SERVER_FRAMES);

@@ -51,7 +51,7 @@ export async function addOpenApi(app: FastifyInstance, context: HttpContext): Pr
   });
 }
 
-/** The document as text; built once all routes are known. */
+/** Call this after all routes are registered. */
 export function openApiText(app: FastifyInstance): string {
   return `${JSON.stringify(app.swagger(), (_key, value: unknown) => withOptionalBody(withoutTupleItems(value)))}\n`;
 }

@@ -11,11 +11,10 @@ import { revocationProblem } from "../access/revocation.ts";
 import { pathHint } from "./path-hint.ts";
 import { toProblem } from "./to-problem.ts";
 
-/** After which an EventSource comes back. */
+/** The reconnection delay for EventSource clients. */
 export const RETRY_MS = 2_000;
 const RETRY_AFTER = new Set([429, 503]);
 
-/** Sends a problem document. */
 export function sendProblem(
   reply: FastifyReply,
   problem: Problem,
@@ -30,21 +29,21 @@ export function sendProblem(
       .headers(headers)
       .header("cache-control", "no-store")
       .header("content-type", "application/problem+json")
-      // As bytes: to text Fastify would add a charset, which the type does not have.
+      // Sent as bytes, because Fastify would add a charset parameter to a string, and this media type has none.
       .send(Buffer.from(problemText(problem, reply.request.id)))
   );
 }
 
-/** The document as text, with its `instance` and a newline at the end. */
+/** Serializes a problem with its `instance` and a trailing newline. */
 export function problemText(problem: Problem, requestId?: string): string {
   const instance = requestId === undefined ? {} : { instance: `/v1/requests/${requestId}` };
   return `${JSON.stringify({ ...problem, ...instance })}\n`;
 }
 
-/** What nobody foresaw costs the request its answer, and is told under the id that the answer names. */
+/** An unexpected error fails only its request, and is logged with the request id that the response includes. */
 export function setErrorReplies(app: FastifyInstance, routes: RouteTable, errors: ContainedErrors): void {
   app.setErrorHandler((error, request, reply) => {
-    // Fastify asks a QUERY for its type before it knows that nobody takes it.
+    // Fastify validates a QUERY request's content type even if no route matches.
     if (request.is404) {
       void sendProblem(reply, ...routes.missing(request));
       return;
@@ -65,15 +64,15 @@ export function setErrorReplies(app: FastifyInstance, routes: RouteTable, errors
 }
 
 /**
- * An EventSource: of any status but 200 it would make an end for good, whatever the page says (HTML Standard, 9.2.3). It asks past all caches, so a
- * browser's has this header from its first request on; other readers of streams are known by the position from which they go on.
+ * Detects an EventSource, which stops reconnecting after any status but 200 (HTML Standard, 9.2.3). Browsers send
+ * `Cache-Control: no-cache` from the first request on. Other SSE clients are recognized by Last-Event-ID.
  */
 function isEventSource({ headers }: FastifyRequest): boolean {
   const isKnown = headers["cache-control"] === "no-cache" || Boolean(headers["last-event-id"]);
   return isKnown && headers.accept === "text/event-stream";
 }
 
-/** A stream that only says why there is none: its reader comes back after a while, with the position that it has. */
+/** Sends a stream with only an error event, so that the client reconnects later from its last position. */
 function sendEnd(reply: FastifyReply, problem: Problem): FastifyReply {
   const data = problemText(problem, reply.request.id).trimEnd();
   return reply
@@ -82,7 +81,10 @@ function sendEnd(reply: FastifyReply, problem: Problem): FastifyReply {
     .send(Buffer.from(`retry: ${RETRY_MS}\nevent: error\ndata: ${data}\n\n`));
 }
 
-/** Fastify drops the error of a stream that has begun, and its reader would wait for ever: the connection breaks, so that what came is seen not to be whole. */
+/**
+ * Fastify ignores handler errors once a stream has started, which would leave the client waiting. This destroys the
+ * connection instead, so that the client sees an incomplete response.
+ */
 export function breakFailedStreams(app: FastifyInstance, errors: ContainedErrors): void {
   app.addHook("onRoute", (route) => {
     const { handler } = route;
@@ -103,7 +105,7 @@ export class RouteTable {
   readonly #routes: { readonly segments: readonly string[]; readonly method: string }[] = [];
   readonly #words = new Set<string>();
 
-  /** `url` as the router takes it: `::` there is a colon in the path. */
+  /** `url` is in router syntax, where `::` is a literal colon. */
   add(url: string, methods: readonly string[]): void {
     const segments = url
       .split("/")
@@ -113,19 +115,19 @@ export class RouteTable {
     for (const method of methods) this.#routes.push({ segments, method });
   }
 
-  /** Whether a path of ours begins with this word, or has it behind /v1. */
+  /** Whether this is the first or second segment of a registered path. */
   knows(word: string): boolean {
     return this.#words.has(word);
   }
 
-  /** Methods that some route takes for this path. */
+  /** The methods that the path supports. */
   methodsOf(path: string): string[] {
     const segments = path.split("/").slice(1);
     const methods = this.#routes.filter((route) => matches(route.segments, segments)).map((route) => route.method);
     return [...new Set(methods)].sort();
   }
 
-  /** What curl does unasked: -T sends a PUT, -d a POST. */
+  /** Explains common mistakes with curl, where -T implies PUT and -d implies POST. */
   #methodHint(path: string, method: string, allow: readonly string[]): string | null {
     if (method === "PUT" && allow.includes("POST")) return "curl -T sends a PUT: add -X POST";
     if (method === "POST" && this.methodsOf(`${path}/records`).includes("POST"))

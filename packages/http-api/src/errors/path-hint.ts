@@ -1,14 +1,17 @@
 /** Builds the hint for an unknown path: where it diverges from the registered paths, and what is available there. */
 import { closest } from "@vitrine/core";
 
-/** More than any path of ours has. */
+/** More than any registered path has. */
 const SEGMENTS_MAX = 16;
 
 type Pattern = readonly string[];
 
 const isNamed = (segment: string) => !/^[:*]/.test(segment);
 
-/** `patterns`: the served paths in segments, `:name` for what callers choose. null: not even the first word is one of ours. */
+/**
+ * `patterns` are the registered paths as segments, with `:name` for parameters. Returns null if even the first segment
+ * is unknown.
+ */
 export function pathHint(path: string, patterns: readonly Pattern[]): string | null {
   const segments = path.split("/", SEGMENTS_MAX).slice(1);
   for (let known = segments.length; known > (segments[0] === "v1" ? 1 : 0); known--) {

@@ -2,13 +2,16 @@
 export interface SchemaFault {
   readonly keyword: string;
   readonly schemaPath: string;
-  /** JSON pointer to the value at fault. */
+  /** The JSON Pointer of the invalid value. */
   readonly instancePath: string;
   readonly message: string;
   readonly params: unknown;
 }
 
-/** A value that is none of the constants it may be has several faults, none of which names them: one that does takes their place. */
+/**
+ * A value that matches none of a union's constants has one error per constant. This merges them into one error that
+ * lists the choices.
+ */
 export function nameChoices<Fault extends SchemaFault>(faults: readonly Fault[]): readonly Fault[] {
   const told = new Set<string>();
   return faults.flatMap((fault) => {
@@ -22,7 +25,7 @@ export function nameChoices<Fault extends SchemaFault>(faults: readonly Fault[])
   });
 }
 
-/** Null where the value might also be something that is no constant. */
+/** Returns null if the union has non-constant alternatives. */
 function choicesAt(path: string, faults: readonly SchemaFault[]): readonly string[] | null {
   const here = faults.filter((fault) => fault.instancePath === path && fault.keyword !== "anyOf");
   const constants = here.filter((fault) => fault.keyword === "const");

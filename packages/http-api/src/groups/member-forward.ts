@@ -8,12 +8,12 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { ProblemError } from "@vitrine/operations";
 import { NoAnswer, passOn } from "../http/pass-on.ts";
 
-/** Set on what was passed on already. */
+/** The header that marks a forwarded request. */
 export const HOP = "vitrine-hop";
 /** Longer than the longest poll. */
 const ANSWER_MS = 75_000;
 
-/** The broker that holds a member of this name, where it is another one that can be asked; null: it is for this process to answer. */
+/** The other broker that hosts the member, or null if this process should handle the request. */
 export function holderOf(engine: Engine, member: string, request: FastifyRequest): BrokerInfo | null {
   const id = /^broker(\d{1,10})-[0-9a-f]{10}$/.exec(member)?.[1];
   if (id === undefined || Number(id) === engine.selfId || request.headers[HOP] !== undefined) return null;
@@ -22,7 +22,7 @@ export function holderOf(engine: Engine, member: string, request: FastifyRequest
 }
 
 interface PassedOn {
-  /** Why it is that broker's to answer. */
+  /** Why the request goes to this broker, for error messages. */
   readonly has?: "hosts this member" | "leads the partition";
   readonly broker: BrokerInfo;
   readonly signal: AbortSignal;
@@ -30,7 +30,7 @@ interface PassedOn {
   readonly body?: Uint8Array | undefined;
 }
 
-/** Fails with 503 where the broker cannot be reached, 502 where it broke off. */
+/** Fails with 503 if the broker is unreachable, and with 502 if its response is lost. */
 export async function passToBroker(
   request: FastifyRequest,
   reply: FastifyReply,

@@ -46,7 +46,7 @@ interface PollOptions {
 
 export interface PollResult {
   readonly batches: readonly ConsumerBatch[];
-  /** Of all partitions, after these batches. */
+  /** The positions of all assigned partitions after these batches. */
   readonly positions: readonly TopicPosition[];
   readonly lag: number;
   readonly rebalanced: boolean;
@@ -69,7 +69,7 @@ export class MemberSession {
   readonly #delivered = new Set<string>();
   /** Partitions that the client has seen in a response since they were assigned. */
   #reported = new Set<string>();
-  /** Taken away and not reported as assigned since, so an offset that the client names for them is out of date. */
+  /** Partitions that were revoked and not reported as assigned since. The client's offsets for them are stale. */
   readonly #lost = new Set<string>();
   #reportedAssignment = "";
   #ended: { readonly error: ErrorName | null; readonly reason: string } | null = null;
@@ -285,7 +285,10 @@ export class MemberSession {
     return this.#consumer.positions().filter((at) => this.#delivered.has(partitionId(at)));
   }
 
-  /** Commits where `latest` is without waiting for a poll, because until then it would be lost with this process. */
+  /**
+   * Resolves and commits the `latest` start offsets before the first poll, so that they survive a crash of this
+   * process.
+   */
   #loadStart(): void {
     if (this.#from === "earliest") return;
     // The next poll retries and reports a failure.

@@ -12,9 +12,9 @@ import { waitAtMost } from "@vitrine/operations";
 import { SharedLimit } from "../access/shared-limit.ts";
 import { memberGone, MemberSession } from "./member-session.ts";
 
-/** Members of REST and WebSocket callers in one process; each costs a heartbeat every three seconds. Beyond it 503. */
+/** The limit on REST and WebSocket group members per process. Each sends a heartbeat every three seconds. */
 const MEMBERS_MAX = 1_000;
-/** Names of members that are gone and why, to be told; the oldest is forgotten first. */
+/** The number of departed members whose reason for leaving is retained. */
 const GONE_MAX = 1_000;
 
 /** Counts the members that this process hosts across all callers. */
@@ -45,7 +45,7 @@ export class MemberSessions {
     return this.#sessions.size === 0;
   }
 
-  /** The member of that name, joined anew where it is not here; `created` says which. */
+  /** Returns the session with that name, or creates one and joins the group. */
   join(group: string, body: JoinGroupBody): { readonly session: MemberSession; readonly created: boolean } {
     const member = body.member ?? `${this.#prefix()}${randomBytes(5).toString("hex")}`;
     const key = keyOf(group, member);
@@ -64,13 +64,13 @@ export class MemberSessions {
     return { session, created: true };
   }
 
-  /** The member; 404 with words where it is not here. */
+  /** Fails with an explanatory 404 if this process does not host the member. */
   async find(group: string, member: string): Promise<MemberSession> {
     const known = this.#sessions.get(keyOf(group, member));
     return known ?? fail(memberGone(group, member, await this.#why(group, member)));
   }
 
-  /** The member of this process that has the partition; null: another process's, or nobody. */
+  /** The local member that owns the partition, if any. */
   ownerOf(group: string, { topic, partition }: TopicPartition): MemberSession | null {
     for (const session of this.#sessions.values()) {
       if (session.names.group === group && ownValue(session.assigned, topic)?.includes(partition) === true)
@@ -79,14 +79,14 @@ export class MemberSessions {
     return null;
   }
 
-  /** All leave, so that others get their partitions at once and not after a session timeout. */
+  /** Leaves all groups, so that partitions are reassigned without waiting for the session timeout. */
   async closeAll(): Promise<void> {
     const all = [...this.#sessions.values()];
     const left = Promise.all(all.map((session) => session.leave(`${this.servedBy} is stopping`)));
     await waitAtMost(CLOSE_MS, left);
   }
 
-  /** What this process is called in answers. */
+  /** This process's name in responses. */
   get servedBy(): string {
     const { selfId } = this.#engine;
     return selfId === null ? "gateway" : `broker ${selfId}`;
@@ -100,7 +100,7 @@ export class MemberSessions {
   #forget(session: MemberSession, reason: string): void {
     const { group, member } = session.names;
     const key = keyOf(group, member);
-    // One that is over before it was put there is put there all the same, and found to be over.
+    // A session that ends during construction is registered after this, and fails on its next use.
     this.#sessions.delete(key);
     this.#gone.delete(key);
     this.#gone.set(key, reason);

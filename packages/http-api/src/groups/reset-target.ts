@@ -3,7 +3,7 @@ import type { ResetOffsetsBody } from "@vitrine/api";
 import { invalidField, refuse, type ResetTarget } from "@vitrine/operations";
 import { durationMs, parseDateMs } from "../http/parse-date.ts";
 
-/** Reads `to` and `shift`. Fails with 422 when they say nothing, or two things. */
+/** Fails with 422 unless exactly one of `to` and `shift` is set. */
 export function resetTarget(body: ResetOffsetsBody, nowMs: number): ResetTarget {
   if (body.shift !== undefined && body.to !== undefined)
     refuse(invalidField("/shift", "cannot be combined with to; specify only one"));

@@ -24,7 +24,7 @@ export function isEvent(headers: HttpHeaders): boolean {
   return headers["ce-specversion"] !== undefined;
 }
 
-/** Attributes as a record keeps them. 400 for one that is not percent-encoded UTF-8. */
+/** Converts `ce-` HTTP headers to record headers. Fails with 400 for a value that is not percent-encoded UTF-8. */
 export function attributesIn(headers: HttpHeaders): RecordHeader[] {
   const attributes: RecordHeader[] = [];
   for (const name of Object.keys(headers)) {
@@ -36,7 +36,7 @@ export function attributesIn(headers: HttpHeaders): RecordHeader[] {
 }
 
 function decodeAttribute(name: string, value: string): string {
-  // Node reads headers as Latin-1; who sends bytes beyond ASCII means UTF-8 more often than not.
+  // Node decodes headers as Latin-1, but non-ASCII bytes are usually UTF-8.
   const bytes = Buffer.from(value, "latin1");
   const text = isUtf8(bytes) ? bytes.toString() : value;
   const quoted = /^"(.*)"$/s.exec(text)?.[1]?.replaceAll(/\\(.)/gs, "$1");
@@ -54,10 +54,10 @@ function decodeAttribute(name: string, value: string): string {
   });
 }
 
-/** Clients take 16 KiB of headers, ours among them; what is longer is read as a record. */
+/** Clients accept 16 KiB of headers in total. An event with larger attributes must be read as a record. */
 const ATTRIBUTES_BYTES_MAX = 8 * 1024;
 
-/** Headers of an answer that gives an event back in binary mode; none where the record is no event. */
+/** The response headers of an event in binary mode. Empty if the record is not a CloudEvent. */
 export function attributesOut(headers: readonly RecordHeader[]): ReadonlyMap<string, string> {
   const attributes = new Map<string, string>();
   let bytes = 0;
@@ -81,7 +81,7 @@ function encodeAttribute(value: Uint8Array): string {
   return text;
 }
 
-/** The events of a JSON batch, each as structured mode has it, and the type that each of them has then. */
+/** Splits a JSON batch into structured-mode events, and returns them with their content type. */
 export function eventsOfBatch(body: Uint8Array): { readonly events: readonly Uint8Array[]; readonly type: string } {
   const events: Uint8Array[] = [];
   withPosition(body, () => {

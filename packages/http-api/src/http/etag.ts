@@ -4,8 +4,8 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 const TAGS = /(?:W\/)?"[^"]*"/g;
 
 /**
- * Whether a list of tags, or `*`, holds the present one. `weak`, for If-None-Match: W/ makes no difference. `strong`, for If-Match: a weak tag
- * equals nothing. `current`: null where there is nothing yet.
+ * Whether a tag list or `*` matches `current`, which is null if the resource does not exist. Weak comparison
+ * (If-None-Match) ignores W/. In strong comparison (If-Match), a weak tag never matches.
  */
 export function matchesTag(header: string, current: string | null, comparison: "weak" | "strong"): boolean {
   if (current === null) return false;
@@ -16,7 +16,7 @@ export function matchesTag(header: string, current: string | null, comparison: "
   return tags.some((tag) => opaque(tag) === opaque(current));
 }
 
-/** Whether the caller has this version already: then the answer is 304, without a body. The reply has its ETag by now. */
+/** Whether to respond with 304. The reply's ETag must already be set. */
 export function isNotModified(request: FastifyRequest, reply: FastifyReply): boolean {
   const wanted = request.headers["if-none-match"];
   const etag = reply.getHeader("etag");

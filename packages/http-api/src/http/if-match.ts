@@ -18,12 +18,15 @@ export const IfMatchHeaders = Type.Object({
   ),
 });
 
-/** A strong ETag: the same for the same content. */
+/** A strong ETag, hashed from the content. */
 export function tagOf(content: unknown): string {
   return `"${createHash("sha256").update(JSON.stringify(content)).digest("base64url").slice(0, 22)}"`;
 }
 
-/** Refuses with 412 where the caller meant another state. `current`: null where there is nothing yet. `what` begins the sentence. */
+/**
+ * Fails with 412 unless If-Match is absent or matches `current`, which is null if the resource does not exist. `what`
+ * starts the error message.
+ */
 export function checkIfMatch(request: FastifyRequest, current: string | null, what: string): void {
   const wanted = request.headers["if-match"];
   if (wanted === undefined) return;

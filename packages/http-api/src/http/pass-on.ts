@@ -23,23 +23,24 @@ export interface Onward {
   readonly isHttps?: boolean;
   readonly hostname: string;
   readonly port: number;
-  /** With its query. It is never put together with an address: one that begins with two slashes would name another host. */
+  /**
+   * Includes the query. It must not be resolved against a base URL, where two leading slashes would change the host.
+   */
   readonly path: string;
-  /** Besides those that are sent on. */
+  /** Added to the forwarded request headers. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** Told to the caller with the answer. */
+  /** The value of the Vitrine-Served-By response header. */
   readonly servedBy?: string;
   /** The decompressed body, if it has already been read. */
   readonly body?: Uint8Array | undefined;
   readonly signal?: AbortSignal;
-  /** So long it may say nothing. */
   readonly silenceMs: number;
-  /** Once the response has begun, it may be silent for any length of time. */
+  /** Disables the idle timeout once the response has started. */
   readonly isEndless?: boolean;
 }
 
 export class NoAnswer extends Error {
-  /** Whether the request has reached anybody: it may have had its effect. */
+  /** If true, the request may have taken effect. */
   readonly wasConnected: boolean;
 
   constructor(why: string, wasConnected: boolean) {
@@ -48,7 +49,7 @@ export class NoAnswer extends Error {
   }
 }
 
-/** Rejects with NoAnswer. What was sent is never sent again. */
+/** Rejects with `NoResponseError`. The request is never retried. */
 export async function passOn(request: FastifyRequest, reply: FastifyReply, onward: Onward): Promise<FastifyReply> {
   const answer = await sendOnward(request, onward);
   for (const name of GIVEN_BACK) {
@@ -86,7 +87,7 @@ export function requestAsCaller(
   return outgoing.once("close", () => clearInterval(timer));
 }
 
-/** Resolves with the response, which the caller must read. Rejects with NoAnswer. */
+/** Resolves with the response, which the caller must read. Rejects with `NoResponseError`. */
 export function sendOnward(request: FastifyRequest, onward: Onward): Promise<IncomingMessage> {
   const { raw, method } = request;
   const { hostname, port, path, body, signal, silenceMs } = onward;
@@ -118,11 +119,11 @@ export function sendOnward(request: FastifyRequest, onward: Onward): Promise<Inc
       return;
     }
     raw.pipe(outgoing);
-    // A body that ends too early ends the request.
+    // A truncated body aborts the upstream request.
     raw.once("close", () => {
       if (!raw.readableEnded) outgoing.destroy();
     });
-    // Where nobody reads the rest, the next request on the connection would wait behind it.
+    // An unread body would block the next request on the client's connection.
     outgoing.once("close", () => {
       void discardRest(raw).then((isRead) => {
         if (!isRead) raw.destroy();

@@ -5,7 +5,7 @@
  */
 import type { FastifyInstance } from "fastify";
 
-/** The address of a request without the prefix, where it has it. */
+/** Strips the prefix from a request URL, if present. */
 export function withoutPrefix(url: string, prefix: string): string {
   if (prefix === "" || !url.startsWith(prefix)) return url;
   const rest = url.slice(prefix.length);
@@ -26,7 +26,7 @@ export function addPrefix(app: FastifyInstance, prefix: string): void {
   });
 }
 
-/** A path of ours, not `//another.host`. */
+/** Whether the URL is a local path, unlike `//another.host`. */
 function isOwn(url: string): boolean {
   return url.startsWith("/") && !url.startsWith("//");
 }

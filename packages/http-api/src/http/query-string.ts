@@ -5,7 +5,7 @@
 import { isUtf8 } from "node:buffer";
 import { parse, type ParsedUrlQuery } from "node:querystring";
 
-/** Stands for a text whose bytes are no UTF-8. A lone surrogate, which no text decodes to. */
+/** The marker for invalid UTF-8: a lone surrogate, which valid input cannot decode to. */
 export const NOT_UTF8 = "\uD800";
 
 export function parseQueryString(text: string): ParsedUrlQuery {
@@ -17,7 +17,7 @@ function decode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    // A percent sign that encodes nothing stands for itself.
+    // A percent sign without two hex digits is literal.
     const byte = (_: string, hex: string) => String.fromCharCode(Number.parseInt(hex, 16));
     const bytes = Buffer.from(text.replaceAll(/%([\da-f]{2})/gi, byte), "latin1");
     return isUtf8(bytes) ? bytes.toString() : NOT_UTF8;

@@ -26,14 +26,14 @@ interface FieldSchema {
   readonly enum?: readonly string[];
   readonly maxLength?: number;
   readonly errorMessage?: string;
-  /** Kafka's name for a value that is none of the enum. */
+  /** The Kafka error for a value outside the enum. */
   readonly "x-kafka-error"?: ErrorName;
 }
 
 interface ObjectSchema {
   readonly properties?: Readonly<Record<string, FieldSchema>>;
   readonly required?: readonly string[];
-  /** true: other names are let through unread (pages whose address carries their own state). */
+  /** If true, unknown parameters are ignored, as for pages that store state in their URL. */
   readonly additionalProperties?: unknown;
 }
 
@@ -97,7 +97,10 @@ function unknown(name: string, pointer: string, names: Iterable<string>): FieldE
   };
 }
 
-/** 422 with one sentence for the first fault and all of them in `errors`; under Kafka's name where the only fault has one. */
+/**
+ * A 422 problem with the first error in `detail` and all in `errors`. The Kafka error code is used only for a single
+ * error.
+ */
 export function parameterProblem(errors: readonly FieldError[], kafka?: ErrorName) {
   const first = errors[0]!;
   const detail = `${first.pointer} ${first.detail}${errors.length > 1 ? `, and ${errors.length - 1} more` : ""}`;

@@ -3,7 +3,10 @@ import { randomBytes } from "node:crypto";
 const prefix = randomBytes(5).toString("hex");
 let counter = 0;
 
-/** Id of a request, unique over restarts: a random prefix per process and a counter. Never taken from the caller. */
+/**
+ * A request id that is unique across restarts: a random per-process prefix and a counter. Client-supplied ids are never
+ * used.
+ */
 export function requestId(): string {
   counter += 1;
   return `${prefix}-${counter.toString(36)}`;

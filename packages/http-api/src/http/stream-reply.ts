@@ -9,10 +9,10 @@ import { Latch } from "../latch.ts";
 
 export class StreamReply {
   readonly #reply: FastifyReply;
-  /** Aborted when the peer is gone or the reply has ended. */
+  /** Aborted when the client disconnects or the response ends. */
   readonly gone: AbortSignal;
   readonly #gone = new AbortController();
-  /** Pieces of `writeAhead` that the socket has not taken. */
+  /** `writeAhead` calls whose data has not been flushed. */
   #onTheirWay = 0;
   readonly #taken = new Latch();
   /** Called if the caller loses access. By default the connection is closed, because bare data has no error format. */
@@ -29,7 +29,7 @@ export class StreamReply {
     reply.headers({
       "content-type": type,
       "cache-control": "no-store",
-      // nginx would collect the stream into blocks.
+      // Disables response buffering in nginx.
       "x-accel-buffering": "no",
       ...headers,
     });
@@ -39,7 +39,8 @@ export class StreamReply {
       this.#gone.abort();
       this.#taken.open();
     };
-    // Who left while the reply was being prepared does not leave again; whoever waits for it begins to in this turn.
+    // If the client has already disconnected, no close event follows. The microtask lets the caller add its listeners
+    // first.
     if (raw.destroyed) queueMicrotask(onGone);
     else raw.on("close", onGone);
     const revocation = revocationOf(reply);
@@ -56,17 +57,19 @@ export class StreamReply {
     return this.gone.aborted || this.#reply.raw.writableEnded;
   }
 
-  /** Bytes that the socket has not taken. */
   get bufferedBytes(): number {
     return this.#reply.raw.writableLength;
   }
 
-  /** Writes; false when the reader is slower than the writer: wait for `drained`. */
+  /** Returns false under backpressure. The caller should then wait for `drained`. */
   write(data: string | Uint8Array): boolean {
     return this.ended ? true : this.#reply.raw.write(data);
   }
 
-  /** Writes, and resolves when the socket has taken all before it, or is gone: one piece is on its way while the next is made. */
+  /**
+   * Resolves when all earlier writes are flushed or the socket closes, so that the next write is prepared while this
+   * one is in flight.
+   */
   async writeAhead(data: string | Uint8Array): Promise<void> {
     if (this.ended) return;
     this.#onTheirWay += 1;
@@ -77,7 +80,7 @@ export class StreamReply {
     while (this.#onTheirWay > 1 && !this.gone.aborted) await this.#taken.wait();
   }
 
-  /** Resolves when the socket has taken what was written, or is gone. */
+  /** Resolves when the socket has drained or closed. */
   drained(): Promise<void> {
     const { raw } = this.#reply;
     if (this.ended || !raw.writableNeedDrain) return Promise.resolve();
@@ -92,7 +95,7 @@ export class StreamReply {
     return promise;
   }
 
-  /** Whether the connection goes on after the reply. */
+  /** Whether the connection stays open after the response. */
   get staysOpen(): boolean {
     return this.#reply.raw.shouldKeepAlive;
   }
@@ -109,7 +112,7 @@ export class StreamReply {
     };
   }
 
-  /** Closes the connection behind what was written and without the end of the reply, so that nobody takes it for whole. */
+  /** Flushes and closes the connection without ending the response, so that the client sees it as incomplete. */
   breakOff(): void {
     this.#reply.raw.socket?.end();
     this.#gone.abort();

@@ -19,19 +19,19 @@ interface RequestLine {
   readonly headers: IncomingHttpHeaders;
 }
 
-/** Whether the caller wants to speak WebSocket, wherever it asks. */
+/** Whether the request offers a WebSocket upgrade, on any path. */
 export function offersWebSocket({ method, headers }: RequestLine): boolean {
   return method === "GET" && headers.upgrade?.toLowerCase() === "websocket";
 }
 
-/** Whether Node takes the request out of HTTP and hands over its socket. It asks before the path prefix and the name of a cluster were taken off. */
+/** Whether Node should treat the request as an upgrade. Its URL still includes the path prefix and cluster name. */
 export function isUpgrade(request: IncomingMessage, pathPrefix: string): boolean {
   const { method, headers, url = "" } = request;
   const line = { method, headers, url: withoutCluster(withoutPrefix(url, pathPrefix)) };
   return offersWebSocket(line) && isWebSocketPath(line);
 }
 
-/** The problem for a WebSocket that is offered where none is served, or null. */
+/** The problem for a WebSocket upgrade on the wrong path, or null. */
 export function misplacedWebSocket(request: RequestLine): Problem | null {
   if (!offersWebSocket(request) || isWebSocketPath(request)) return null;
   const detail = `no WebSocket endpoint exists at ${JSON.stringify(pathOf(request).slice(0, 100))}; use ${WS_PATHS[0]}`;
@@ -67,7 +67,10 @@ export function releaseRequest(socket: WebSocket): void {
 
 function ignore(): void {}
 
-/** Upgrades go through the hooks and routes of the instance like any request; a refused one is answered as such and its socket closed. */
+/**
+ * Upgrades pass through the usual hooks and routes. A rejected one gets an HTTP error response, and its socket is
+ * closed.
+ */
 export async function acceptWebSockets(app: FastifyInstance): Promise<void> {
   await app.register(websocket, {
     options: {
@@ -80,7 +83,7 @@ export async function acceptWebSockets(app: FastifyInstance): Promise<void> {
       handleProtocols: () => WS_SUBPROTOCOL,
     },
     errorHandler(error, socket, request) {
-      // A fault on the line has closed it already, with its code; one of ours has not.
+      // After a protocol error, `ws` has already closed the socket. After a handler error, it is still open.
       if (socket.readyState !== WebSocket.OPEN) return;
       request.log.error({ err: error }, "WebSocket error");
       socket.terminate();

@@ -19,7 +19,7 @@ interface Options extends LiveEndpointsOptions {
   readonly sourceOf?: (principal: Principal) => LiveSource | undefined;
 }
 
-/** The WebSocket and the SSE twin over one source: `createHttpServer({ ..., live: liveEndpoints(cluster) })`. */
+/** The WebSocket and SSE endpoints for a source: `createHttpServer({ ..., live: liveEndpoints(cluster) })`. */
 export function liveEndpoints(source: LiveSource, { sourceOf, ...options }: Options = {}): HttpExtension {
   return (app, context, gate) => {
     const hub = new ViewHub(source, { errors: context.errors });

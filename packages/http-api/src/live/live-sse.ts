@@ -29,7 +29,7 @@ import { badEventCursor, unknownView } from "../subscriptions/subscription-probl
 import { viewDenial } from "./view-permissions.ts";
 
 const VIEWS_MAX = 16;
-/** Bytes that may wait in a stream before ticks are skipped, as for the socket. */
+/** Ticks are skipped while a stream has more unsent bytes than this. */
 const BUFFER_MAX = 1024 * 1024;
 /** Lower than the limit of tails, because each stream may fill its own buffer. */
 const STREAMS_MAX = 2_000;
@@ -113,7 +113,7 @@ export function registerLiveRoutes(app: FastifyInstance, context: HttpContext, p
   }
 }
 
-/** `view` may be given more than once, so these parameters are read here. */
+/** Bypasses the shared parameter parser, because `view` may be repeated. */
 const asTheyAre = { validatorCompiler: () => (value: unknown) => ({ value }) };
 
 function asksForMetadata({ query }: FastifyRequest): boolean {
@@ -221,7 +221,7 @@ function clusterEvents(request: FastifyRequest, reply: FastifyReply, parts: Part
   );
 }
 
-/** Events as they happen: the view `events`. Lines of NDJSON are events only, and gaps, so that each can be read alike. */
+/** Streams the `events` view. NDJSON omits the snapshot, so every line is an event or a gap. */
 function followEvents(
   stream: StreamReply,
   { views, from, type }: { readonly views: LiveViews; readonly from: string | undefined; readonly type: string },
@@ -243,7 +243,7 @@ function followEvents(
   subscription.begin();
 }
 
-/** With the sentence, for people who read it in a terminal. */
+/** Includes the event's message, for reading in a terminal. */
 function eventLine(entry: RingEntry): string {
   return `{${entry.body},"text":${JSON.stringify(describeEvent(entry.e))}}\n`;
 }
@@ -284,7 +284,7 @@ function sseText(message: ViewMessage, name: string): string {
   return `event: ${message.t}\n${id}data: {${name}"seq":${message.seq},${message.body}}\n\n`;
 }
 
-/** Last-Event-ID, else `?from=`; undefined: from now. */
+/** Last-Event-ID takes precedence over `?from=`. Undefined means the current position. */
 function cursorOf(request: FastifyRequest, query: Query): string | undefined {
   const header = request.headers["last-event-id"];
   const text = typeof header === "string" && header !== "" ? header : query.one("from");
@@ -292,7 +292,7 @@ function cursorOf(request: FastifyRequest, query: Query): string | undefined {
   return text;
 }
 
-/** Parameters as they came, strictly: unknown names are refused. */
+/** Raw query parameters. Unknown names are rejected. */
 class Query {
   readonly #values: Readonly<Record<string, string | string[] | undefined>>;
 

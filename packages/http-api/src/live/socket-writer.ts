@@ -28,7 +28,7 @@ export class UnsentBytes {
   readonly #streams = new Set<Writable>();
   #total = 0;
 
-  /** It rises at once, and falls at the next recount. */
+  /** Increases immediately, and decreases at the next recount. */
   get total(): number {
     return this.#total;
   }
@@ -71,7 +71,7 @@ export class SocketWriter {
     return this.#stream.writableLength;
   }
 
-  /** Without the large messages. */
+  /** Unsent bytes, excluding large messages. */
   get piledUpBytes(): number {
     return this.#stream.writableLength - this.#largeBytes;
   }

@@ -19,14 +19,14 @@ import { gaugesIn } from "../metrics/metrics.ts";
 import { SocketWriter, UnsentBytes } from "./socket-writer.ts";
 
 export interface LiveEndpointsOptions {
-  /** Other gateways to go to when this one closes, as `ws://host:port/v1/ws`. */
+  /** Alternative gateways that clients are offered at shutdown, as `ws://host:port/v1/ws`. */
   readonly alt?: () => readonly string[];
   readonly timing?: Partial<SessionTiming>;
   readonly socketsMax?: number;
 }
 
 const RECONNECT_MS = 2_000;
-/** Bytes waiting in all sockets together; above it new data waits. */
+/** The limit on unsent bytes across all sockets. Above it, delivery pauses. */
 const BUFFERED_MAX = 64 * 1024 * 1024;
 
 /** Serves the WebSocket on the instance's server until it closes. */
@@ -61,7 +61,7 @@ export function serveWebSocket(
     for (const session of sessions)
       session.drain("restart", randomInt(timing.reconnectMs / 8, timing.reconnectMs), options.alt?.() ?? []);
   });
-  // Members that wait for their sockets to come back would wait in vain.
+  // Members in their reconnection grace period must leave too.
   app.addHook("preClose", () => groups.closeAll("its server is stopping"));
   app.addHook("onClose", (_app, done) => {
     clearInterval(clock);
@@ -72,7 +72,7 @@ export function serveWebSocket(
       method: "GET",
       url,
       config: { permission: { checkedBy: "each frame has its own permission" } },
-      // Parameters in a socket's address are its client's own.
+      // Query parameters of a WebSocket URL are ignored.
       schema: { hide: true, querystring: { type: "object", additionalProperties: true } },
       preHandler(request, reply, done) {
         const problem = request.ws ? refusal(request, sockets) : null;

@@ -7,7 +7,7 @@ import { Counter, Gauge } from "prom-client";
 import { type HistogramReading, readHistogram } from "./read-histogram.ts";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 
-/** Numbers since the process began; they only grow. */
+/** Counters since process start. */
 export interface BrokerTraffic {
   readonly recordsIn: number;
   readonly bytesIn: number;
@@ -20,7 +20,7 @@ export interface LedPartition {
   readonly isr: number;
   readonly replicas: number;
   readonly minIsr: number;
-  /** Follower to the records it is behind the leader's end; followers that were not heard of in this leader epoch are left out. */
+  /** Lag in records by follower. Followers that have not fetched in this leader epoch are omitted. */
   readonly lag: ReadonlyMap<number, number>;
 }
 
@@ -28,13 +28,13 @@ export interface BrokerReading {
   readonly total: BrokerTraffic;
   /** Bytes that followers fetched. */
   readonly replicationBytesOut: number;
-  /** Records that were written anew on their way in; 0 where batches are kept as sent. */
+  /** Records that were re-encoded on produce instead of being stored as sent. */
   readonly decodedRecords: number;
   readonly byTopic: ReadonlyMap<string, BrokerTraffic>;
-  /** Requests by name of the API. */
+  /** Request counts by API name. */
   readonly requests: ReadonlyMap<string, number>;
   readonly connections: number;
-  /** Of the listeners that use TLS. */
+  /** One for each TLS listener. */
   readonly certificates?: readonly { readonly listener: string; readonly expiresMs: number }[];
   readonly repair: {
     readonly replicas: readonly { readonly state: "repairing" | "no-copy" }[];
@@ -53,13 +53,13 @@ export interface BrokerReading {
     readonly uncommittedBytesMax: number;
     readonly commits: number;
     readonly committedBytes: number;
-    /** Of the newest commits. */
+    /** Durations of recent commits. */
     readonly commitMs: { readonly p50: number; readonly p99: number; readonly max: number };
   };
   readonly led: readonly LedPartition[];
-  /** Where the time of writes went, by stage. */
+  /** Write latency by stage. */
   readonly writeStages: ReadonlyMap<string, HistogramReading>;
-  /** What clients push about themselves (KIP-714). */
+  /** Metrics pushed by clients (KIP-714). */
   readonly pushing?: readonly PushingClient[];
   readonly safeguards?: {
     readonly strayLogs: number;
@@ -68,7 +68,7 @@ export interface BrokerReading {
     readonly metadataRepairs: number;
     readonly clockJumpMs: number;
   };
-  /** Compaction, by Kafka's names. */
+  /** Log cleaner metrics, named as in Kafka. */
   readonly cleaner: {
     readonly maxDirtyPercent: number;
     readonly recopyPercent: number;
@@ -78,7 +78,7 @@ export interface BrokerReading {
     readonly sinceLastLookMs: number;
     readonly compactions: number;
   };
-  /** null where the process has no part in it. */
+  /** Null if the process does not take part in the quorum. */
   readonly quorum: {
     readonly role: string;
     readonly epoch: number;
@@ -88,22 +88,27 @@ export interface BrokerReading {
   } | null;
 }
 
-/** Topics with series of their own: the first so many that had traffic; the others are summed under `(other)`, which is no name of a topic. */
+/**
+ * The first topics with traffic get their own series. The rest are summed under `(other)`, which is not a valid topic
+ * name.
+ */
 const TOPIC_SERIES_MAX = 200;
 const OTHER = "(other)";
-/** Series of clients in one scrape; those beyond it are left out. */
+/** The limit on client metric series per scrape. The rest are omitted. */
 const CLIENT_SERIES_MAX = 5_000;
 
 const QUORUM_ROLES = ["leader", "follower", "candidate", "prospective", "unattached", "resigned", "observer"];
 
 type Metrics = Registry<OpenMetricsContentType>;
-/** Puts a reading into the families it has made. */
+/** Updates a group of metric families from a reading. */
 type Show = (now: BrokerReading) => void;
 
-/** Adds the families; `read` is called once per scrape. Where it fails, the broker is not up and its numbers stay the last known. */
+/**
+ * Calls `read` once per scrape. If it throws, `vitrine_broker_up` is 0 and the other metrics retain their last values.
+ */
 export function brokerMetrics(registry: Metrics, read: () => BrokerReading, errors: ContainedErrors): void {
   const shows: Show[] = [];
-  // Families are asked in the order in which they were made: the first one reads for all.
+  // Families are collected in registration order, so this first one updates all the others.
   new Gauge({
     name: "vitrine_broker_up",
     help: "1 if the broker's metrics could be read",
@@ -280,7 +285,7 @@ function partitionFamilies(registry: Metrics): Show {
   };
 }
 
-/** Metrics of clients keep their names as a label: what a client sends must not meet the broker's own families. */
+/** A client's metric name is a label, so that it cannot collide with the broker's families. */
 function clientFamilies(registry: Metrics): Show {
   const labels = ["client_id", "client_instance_id", "metric", "attributes"];
   const help =
@@ -356,7 +361,9 @@ const TEXTS = {
   bytes_out: "Bytes of batches fetched by consumers from",
 } as const;
 
-/** Once named a topic stays named while it exists, so that its series and that of the others never shrink. */
+/**
+ * A topic retains its series for as long as it exists, so that neither its counters nor those of `(other)` decrease.
+ */
 function bounded(byTopic: ReadonlyMap<string, BrokerTraffic>, named: Set<string>): Map<string, BrokerTraffic> {
   for (const topic of named) if (!byTopic.has(topic)) named.delete(topic);
   const shown = new Map<string, BrokerTraffic>();
@@ -374,7 +381,7 @@ function bounded(byTopic: ReadonlyMap<string, BrokerTraffic>, named: Set<string>
   return shown;
 }
 
-/** Its sum is kept elsewhere. */
+/** A counter whose total is set from a reading. */
 function counter(registry: Metrics, name: string, help: string, labelNames: string[] = []) {
   return new Counter({ name, help, labelNames, registers: [registry] });
 }

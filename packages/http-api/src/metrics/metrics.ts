@@ -58,10 +58,10 @@ export function gaugesIn({ registry, errors }: HttpContext) {
     });
 }
 
-/** The cluster as the engine knows it. */
+/** Gauges from the engine's cached metadata. */
 export function clusterGauges(context: HttpContext, engine: Engine): void {
   const gauge = gaugesIn(context);
-  // Zero would be taken for a fact.
+  // NaN while the metadata is loading, because zero would be misleading.
   const ofMetadata = (name: string, help: string, read: () => number) =>
     gauge(name, help, () => (isCatchingUp(engine) ? Number.NaN : read()));
   const count =
@@ -152,7 +152,7 @@ export function visibleSeries(exposition: string, { visibility }: Engine): strin
   return exposition.split("\n").filter(isVisible).join("\n");
 }
 
-/** Under the names that Prometheus' dashboards look for. */
+/** Uses the standard names that Prometheus dashboards expect. */
 function processMetrics(
   gauge: (name: string, help: string, read: () => number) => void,
   registry: HttpContext["registry"],

@@ -7,7 +7,7 @@ import type { Metric, OpenMetricsContentType, Registry } from "prom-client";
 export interface HistogramReading {
   /** Upper bounds, ascending. */
   readonly boundsSeconds: readonly number[];
-  /** One for each bound, and one for what is above the last. */
+  /** One count per bound, plus one for the +Inf bucket. */
   readonly counts: readonly number[];
   readonly sumSeconds: number;
 }
@@ -15,7 +15,7 @@ export interface HistogramReading {
 export interface ReadHistogramOptions {
   readonly name: string;
   readonly help: string;
-  /** What tells its series apart. */
+  /** The label that distinguishes its series. */
   readonly label: string;
   readonly read: () => ReadonlyMap<string, HistogramReading>;
 }
@@ -29,7 +29,7 @@ interface Sample {
 export function readHistogram(registry: Registry<OpenMetricsContentType>, options: ReadHistogramOptions): void {
   const { name, help } = options;
   const get = () => Promise.resolve({ name, help, type: "histogram", aggregator: "sum", values: samplesOf(options) });
-  // What a registry calls of a metric, and no more.
+  // The minimal interface that the registry uses.
   const metric = { name, help, get, reset: () => {} };
   registry.registerMetric(metric as unknown as Metric);
 }

@@ -18,10 +18,12 @@ export const AtQuery = {
   ),
 };
 
-/** Clocks of pages and controllers may differ by this much; a later time has not come yet. */
+/** The tolerated clock skew between clients and controllers. A later time is rejected as being in the future. */
 const CLOCKS_DIFFER_MS = 60_000;
 
-/** The context of a read: the present one without `at`. Of the past there is metadata only: no processes, no compaction. */
+/**
+ * The context at `at`, or the current one. A historical context has only metadata, without process or compaction state.
+ */
 export function contextAt(context: RequestContext, at: string | undefined): RequestContext {
   return at === undefined ? context : contextOf(context, clusterAt(context.engine, at));
 }
@@ -30,7 +32,7 @@ export function contextOf(context: RequestContext, { engine }: PastCluster): Req
   return { ...context, engine, processControl: null, compactionOf: () => null, damageOf: () => [] };
 }
 
-/** A topic as it is, or as it was; nothing is waited for in the past. */
+/** Finds a topic now or at `at`. A historical lookup does not wait for metadata. */
 export async function topicAt({ engine }: RequestContext, name: string, at: string | undefined): Promise<TopicInfo> {
   if (at === undefined) return findTopic(engine, name);
   checkName(name);
@@ -44,7 +46,7 @@ export async function topicAt({ engine }: RequestContext, name: string, at: stri
   );
 }
 
-/** Refuses with a reason what is no moment, what is not known any more, and what has not happened yet. */
+/** Rejects the request if `at` is invalid, before the retained history, or in the future. */
 export function clusterAt(engine: Engine, at: string): PastCluster {
   refuseWhereAttached(engine, "cluster history is not available to Kafka clients");
   const { history } = engine;
@@ -95,7 +97,7 @@ function notYet(detail: string) {
   });
 }
 
-/** Nothing is shown of what lies before: the nearest moment would be a wrong answer. */
+/** An earlier time is an error, because the nearest retained state could be wrong for it. */
 function beforeHistory({ offset, timestampMs }: ClusterMoment) {
   const since = new Date(timestampMs).toISOString();
   return httpProblem({

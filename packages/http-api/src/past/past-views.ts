@@ -7,7 +7,7 @@ import type { PastCluster, Visibility } from "@vitrine/engine";
 import type { LiveSource } from "@vitrine/live";
 import { refuse } from "@vitrine/operations";
 
-/** A page asks for several views of the same moment one after the other. */
+/** The console requests several views of the same point in time in succession. */
 const MOMENTS_HELD = 4;
 
 export class PastViews {
@@ -30,7 +30,7 @@ export class PastViews {
   }
 }
 
-/** Rows of a view without what the metadata log does not tell; refuses views of which it tells nothing. */
+/** Sets the columns that the metadata log does not record to null. Rejects views without history. */
 export function pastRows(view: ViewSpec, rows: readonly Row[]): readonly Row[] {
   const unknown = unknownColumns(view) ?? refuse(notKept(`the view ${viewName(view)}`));
   const isUnknown = viewCols(view).map((name) => unknown.has(name));

@@ -10,7 +10,7 @@ import { Admin, checkName, FRESHNESS_MS, hiddenTopic, KafkaError, sleep, untilMe
 import { problemOf, refuse, rejectAs } from "@vitrine/operations";
 
 const ASK_MS = 2_000;
-/** How long this process's metadata may take to show a new topic before the controller is asked again. */
+/** How long to wait for a new topic to appear in the local metadata before retrying the creation. */
 const ECHO_MS = 1_000;
 const PAUSE_MS = 100;
 

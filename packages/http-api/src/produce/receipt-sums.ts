@@ -1,6 +1,6 @@
 /**
  * Summarizes unread receipts. Adjacent records become one line: the first record's receipt, with `last_n`,
- * `last_offset` and `records` giving its extent. Beyond ROWS_MAX there is one line per partition, and beyond FAULTS_MAX
+ * `last_offset` and `records` giving its extent. Beyond ROWS_MAX there is one line per partition, and beyond ERRORS_MAX
  * one line for all rejected records. The ranges of those lines overlap other lines, so only `records` is exact.
  */
 import type { Problem } from "@vitrine/api";

@@ -32,7 +32,7 @@ interface Run {
 }
 
 export class StreamRun<Piece> {
-  /** Why the stream ended early; the records before it stand. */
+  /** Why the stream ended early. The preceding records are unaffected. */
   cut: Problem | null = null;
   readonly #context: RequestContext;
   readonly #producer: Producer;

@@ -4,7 +4,7 @@ import { readBody } from "../body/read-body.ts";
 
 const BYTES_MAX = 64 * 1024;
 
-/** Most requests of workers have none, and reading an empty stream is not free. */
+/** Most worker requests have no body, and this avoids the cost of reading an empty stream. */
 export function hasBody({ headers, httpVersionMajor }: IncomingMessage): boolean {
   // HTTP/2 needs no header to announce a body.
   if (httpVersionMajor > 1) return true;

@@ -9,10 +9,10 @@ import type { DecodedRecord } from "../schemas/decoded-records.ts";
 import type { ReadOptions } from "./read-options.ts";
 import type { ReadResult } from "./read-records.ts";
 
-/** It may be kept, and is not shown without asking. */
+/** The response may be cached, but must be revalidated before each use. */
 const ASK_AGAIN = "no-cache";
 
-/** Sets the headers; true when the answer has an ETag and may be answered by 304. The tag of a compacted topic is weak. */
+/** Sets the cache headers, and returns whether the response has an ETag. The tag is weak for a compacted topic. */
 export function cacheHeaders(
   reply: FastifyReply,
   topic: TopicInfo,
@@ -22,7 +22,7 @@ export function cacheHeaders(
 ): boolean {
   const part = result.parts[0];
   const named = options.start.from === "cursor" && options.until !== null && result.parts.length === 1;
-  // Closed: everything up to `until` is below what readers may see, so it will not grow.
+  // A range that ends within the readable log cannot grow.
   const isOpen = !named || part === undefined || options.until! > part.end;
   // A browser's cache would mix the results of tokens with different keys.
   if (isOpen || reply.request.identity.keyLimit !== undefined) {
@@ -40,7 +40,7 @@ export function cacheHeaders(
     options.bytes,
     options.isolation,
     format + decodingTag(part.records),
-    // Every replica compacts at its own time: which records are left is what tells one answer from another.
+    // Replicas compact independently, so the tag must cover which records remain.
     ...(compacted ? part.records.map(({ offset }) => offset) : []),
   ].join("-");
   const digest = createHash("sha256").update(identity).digest("base64url").slice(0, 22);
@@ -62,7 +62,7 @@ export function decodingTag(records: readonly DecodedRecord[]): string {
   return `-${createHash("sha256").update(JSON.stringify(results)).digest("base64url").slice(0, 22)}`;
 }
 
-/** Sets the headers of one record: what is at an offset changes only with the topic, or when an election cut the log back. */
+/** The record at an offset changes only if the topic is recreated or the log is truncated after an election. */
 export function recordCacheHeaders(
   reply: FastifyReply,
   topic: TopicInfo,
@@ -75,7 +75,7 @@ export function recordCacheHeaders(
   });
 }
 
-/** On a secured server, a response is for its caller alone. A proxy cannot know that of one that a cookie authorized. */
+/** Marks a secured server's responses as private. Proxies do not infer that for cookie-authenticated requests. */
 export function preventSharedCaching(app: FastifyInstance): void {
   app.addHook("onSend", (request, reply, payload, done) => {
     const current = reply.getHeader("cache-control");

@@ -5,7 +5,7 @@
 import type { Position } from "@vitrine/core";
 import { type Cursor, isOnTheWire, positionsByTopic, splitTopic } from "@vitrine/api";
 
-/** `topicId`: of the topic that the positions are in, where they do not say it themselves. */
+/** `topicId` is the default for positions without one. */
 export function encodeCompactCursor(cursor: Cursor, topicId?: string): string {
   return Array.from(
     positionsByTopic(cursor, topicId),

@@ -4,10 +4,10 @@ import { csvTextCell } from "@vitrine/core";
 import { headersJson } from "./format.ts";
 import { type DecodedRecord, jsonOf } from "../schemas/decoded-records.ts";
 
-/** With a byte-order mark: without it, spreadsheets take UTF-8 for something else. */
+/** Spreadsheets need the byte-order mark to recognize UTF-8. */
 export const CSV_HEAD = "\uFEFFpartition,offset,time,key,value,headers\r\n";
 
-/** What is null is an empty cell, an empty text is `""`, and what is no text is a data URL (RFC 2397). */
+/** Null becomes an empty cell, an empty string `""`, and binary data a data URL (RFC 2397). */
 export function csvRow(
   { offset, timestampMs, key, decodedKey, headers, value }: DecodedRecord,
   partition: number,

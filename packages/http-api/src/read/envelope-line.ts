@@ -5,7 +5,7 @@ import { type DecodedRecord, jsonOf } from "../schemas/decoded-records.ts";
 
 const MEMBER = { json: "value", text: "value_text", base64: "value_b64" } as const;
 
-/** One line of NDJSON, with the record's time. Without a partition, the key chooses one again. */
+/** Returns an NDJSON line that includes the timestamp. If `partition` is null, producing it partitions by key. */
 export function envelopeLine(
   { timestampMs, key, decodedKey, headers, value }: DecodedRecord,
   partition: number | null,
@@ -27,7 +27,7 @@ export function envelopeLine(
   return `{${members.join(",")}}\n`;
 }
 
-/** JSON keeps its bytes in an envelope only without line breaks and without blanks around it. */
+/** An envelope preserves a JSON value exactly only if it has no line breaks or surrounding whitespace. */
 function isOneLine(value: Uint8Array): boolean {
   const [first, last] = [value[0] ?? 0, value.at(-1) ?? 0];
   return first > 0x20 && last > 0x20 && !value.includes(0x0a) && !value.includes(0x0d);

@@ -7,7 +7,7 @@ import { isUtf8 } from "node:buffer";
 import { isJson } from "../body/json-scanner.ts";
 import type { LogRecord, RecordHeader } from "@vitrine/kafka-client";
 
-/** `schema`: as `auto`, after `inFormat` has read what names a schema. */
+/** `schema` is like `auto`, after `inFormat` has decoded the values that have a schema id. */
 export type ValueFormat = "auto" | "json" | "text" | "base64" | "schema";
 export const VALUE_FORMATS = ["auto", "json", "text", "base64", "schema"] as const;
 
@@ -19,7 +19,7 @@ export interface ValueText {
   readonly encoding: ValueEncoding;
 }
 
-/** A value as JSON text. `auto` and `json`: JSON as it is, else text, else base64; `text` and `base64` are what they say. */
+/** Formats a value as JSON text. `auto` and `json` try unchanged JSON, then a string, then base64. */
 export function valueText(value: Uint8Array, format: ValueFormat): ValueText {
   if (format !== "base64") {
     if (format !== "text" && isJson(value)) return { json: oneLine(utf8(value)), encoding: "json" };
@@ -29,7 +29,9 @@ export function valueText(value: Uint8Array, format: ValueFormat): ValueText {
   return { json: `"${base64(value)}"`, encoding: "base64" };
 }
 
-/** A JSON string; null where it is longer than a string can be: a control character takes six letters, so 90 MB of them are too many. */
+/**
+ * Returns null if the result would exceed V8's string limit. A control character expands to six, so 90 MB of them do.
+ */
 function quoted(text: string): string | null {
   try {
     return JSON.stringify(text);
@@ -39,7 +41,7 @@ function quoted(text: string): string | null {
   }
 }
 
-/** JSON holds line breaks only between tokens, where a space says the same. */
+/** Valid JSON has line breaks only between tokens, where a space is equivalent. */
 export function oneLine(json: string): string {
   return /[\r\n]/.test(json) ? json.replace(/[\r\n]/g, " ") : json;
 }
@@ -57,7 +59,7 @@ export function textOrNull(bytes: Uint8Array): string | null {
   return isUtf8(bytes) ? JSON.stringify(utf8(bytes)) : null;
 }
 
-/** Pairs of name and value; what is no text has a third member, `base64`. */
+/** Formats headers as name-value pairs. A binary value gets a third element, `base64`. */
 export function headersJson(headers: readonly RecordHeader[]): string {
   const pairs = headers.map(({ key, value }) => {
     const name = JSON.stringify(key);
@@ -71,12 +73,12 @@ export function headersJson(headers: readonly RecordHeader[]): string {
 const NOTHING = new Uint8Array(0);
 const LF = Buffer.from("\n");
 
-/** Bare values, one per line as they are: what went in as lines comes out byte for byte. A tombstone is an empty line. */
+/** Raw values, one per line, so that a body produced as lines round-trips exactly. A tombstone is an empty line. */
 export function valueLines(records: readonly LogRecord[]): Buffer {
   return Buffer.concat(records.flatMap((record) => [record.value ?? NOTHING, LF]));
 }
 
-/** Bare values with nothing between them. */
+/** Raw values without separators. */
 export function valuesRaw(records: readonly LogRecord[]): Buffer {
   return Buffer.concat(records.map((record) => record.value ?? NOTHING));
 }

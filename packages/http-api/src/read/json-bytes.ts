@@ -12,29 +12,29 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const ZERO = 0x30;
 
-/** Letters of the program itself, which are written for each record: as words, four at once. */
+/** A constant string, pre-encoded so that it can be written four bytes at a time. */
 export interface Piece {
   readonly words: Int32Array;
   readonly length: number;
 }
 
-/** ASCII. */
+/** `text` must be ASCII. */
 export function pieceOf(text: string): Piece {
   const words = new Int32Array(Math.ceil(text.length / 4));
   for (let i = 0; i < text.length; i++) words[i >> 2]! |= text.charCodeAt(i) << (8 * (i & 3));
   return { words, length: text.length };
 }
 
-/** There is always so much room beyond the end: whole words and pairs of digits are written. */
+/** Spare capacity at the end, because `raw` always writes whole 32-bit words. */
 const BEYOND_BYTES = 4;
 
-/** Numbers are written in groups of so many digits, which fit 32 bits. */
+/** Integers are formatted in groups of this many digits, which fit in 32 bits. */
 const GROUP_DIGITS = 9;
 const GROUP = 10 ** GROUP_DIGITS;
-/** Of a safe integer, with its sign. */
+/** The maximum length of a safe integer, including its sign. */
 const INTEGER_BYTES_MAX = 17;
 
-/** 00, 01 ... 99: two digits at once. */
+/** The digit pairs 00 to 99. */
 const PAIRS = Uint16Array.from({ length: 100 }, (_, number) => {
   const [tens, ones] = [Math.floor(number / 10), number % 10];
   return ZERO + tens + ((ZERO + ones) << 8);
@@ -44,10 +44,10 @@ export class JsonBytes {
   #bytes: Buffer;
   #view: DataView;
   #at = 0;
-  /** Of the memory in which the last value lay, mostly that of one answer. */
+  /** A cached view of the previous value's buffer. Values from one fetch response usually share it. */
   #from: DataView | null = null;
 
-  /** Grows beyond `expectedBytes` where it must. */
+  /** `expectedBytes` is the initial capacity. */
   constructor(expectedBytes: number) {
     this.#bytes = Buffer.allocUnsafe(expectedBytes + BEYOND_BYTES);
     this.#view = viewOf(this.#bytes);
@@ -57,12 +57,11 @@ export class JsonBytes {
     return this.#at;
   }
 
-  /** Takes back what was written since it had this length. */
   cut(length: number): void {
     this.#at = length;
   }
 
-  /** What was written so far, as a view. */
+  /** Returns a view of the output, without copying. */
   bytes(): Buffer {
     return this.#bytes.subarray(0, this.#at);
   }
@@ -71,23 +70,22 @@ export class JsonBytes {
     return this.#bytes.toString("utf8", 0, this.#at);
   }
 
-  /** A few letters as they are: names, commas, braces. */
   raw({ words, length }: Piece): void {
     this.#makeRoom(length);
     const view = this.#view;
     const at = this.#at;
-    // What is written beyond its end is written over by what follows.
+    // The next write overwrites the last word's padding.
     for (let i = 0; i < words.length; i++) view.setInt32(at + 4 * i, words[i]!, true);
     this.#at = at + length;
   }
 
-  /** Any text, as it is. */
+  /** Writes text without escaping. */
   text(text: string): void {
     this.#makeRoom(Buffer.byteLength(text));
     this.#at += this.#bytes.write(text, this.#at);
   }
 
-  /** A safe integer. */
+  /** `value` must be a safe integer. */
   integer(value: number): void {
     this.#makeRoom(INTEGER_BYTES_MAX);
     if (value < 0) {
@@ -103,7 +101,7 @@ export class JsonBytes {
     }
   }
 
-  /** As a JSON string where the bytes are UTF-8; else nothing is written, and the answer is false. */
+  /** Writes a JSON string. For invalid UTF-8, it writes nothing and returns false. */
   string(value: Uint8Array): boolean {
     if (this.#plain(value)) return true;
     const text = textOrNull(value);
@@ -111,7 +109,7 @@ export class JsonBytes {
     return text !== null;
   }
 
-  /** What `valueText` gives for it, on one line; says how it was written. */
+  /** Writes the same output as `valueText`, and returns the encoding used. */
   value(value: Uint8Array, format: ValueFormat): ValueEncoding {
     if (format !== "base64") {
       if (format !== "text" && isJson(value)) {
@@ -130,12 +128,12 @@ export class JsonBytes {
     const start = this.#at;
     this.#bytes.set(value, start);
     this.#at += value.length;
-    // Line breaks lie only between tokens, where a space says the same.
+    // Line breaks occur only between tokens, where a space is equivalent.
     if (value.includes(LF) || value.includes(CR))
       for (let i = start; i < this.#at; i++) if (this.#bytes[i] === LF || this.#bytes[i] === CR) this.#bytes[i] = SPACE;
   }
 
-  /** Writes it between quotes when each byte can stand for itself there. */
+  /** Writes the value in quotes if it is ASCII that needs no escaping. Otherwise returns false. */
   #plain(value: Uint8Array): boolean {
     const { length } = value;
     this.#makeRoom(length + 2);
@@ -148,7 +146,7 @@ export class JsonBytes {
     return true;
   }
 
-  /** A number below 10^9, with zeros before it up to `digitsMin`. */
+  /** Writes a number below 10^9, zero-padded to `digitsMin`. */
   #digits(value: number, digitsMin: number): void {
     let digits = 1;
     for (let bound = 10; digits < GROUP_DIGITS && value >= bound; bound *= 10) digits++;
@@ -169,7 +167,7 @@ export class JsonBytes {
   #makeRoom(bytes: number): void {
     const neededBytes = this.#at + bytes + BEYOND_BYTES;
     if (neededBytes <= this.#bytes.length) return;
-    // Twice the room, so that not each record moves all before it.
+    // Doubling amortizes the copying.
     const more = Buffer.allocUnsafe(2 * neededBytes);
     more.set(this.#bytes.subarray(0, this.#at));
     this.#bytes = more;
@@ -177,12 +175,12 @@ export class JsonBytes {
   }
 }
 
-/** Four bytes at once; false at the first that cannot stand for itself in a JSON string, or is no ASCII. */
+/** Copies four bytes at a time. Returns false at the first byte that needs escaping or is not ASCII. */
 function copyPlain(from: DataView, start: number, length: number, to: DataView, at: number): boolean {
   let i = 0;
   for (; i + 4 <= length; i += 4) {
     const four = from.getInt32(start + i, true);
-    // The highest bit of a byte tells of one below a space, a quote, a backslash, or of itself.
+    // Sets a high bit if any byte is a control character, a quote, a backslash or non-ASCII.
     const marks =
       (four - 0x2020_2020) | ((four ^ 0x2222_2222) - 0x0101_0101) | ((four ^ 0x5c5c_5c5c) - 0x0101_0101) | four;
     if ((marks & 0x8080_8080) !== 0) return false;

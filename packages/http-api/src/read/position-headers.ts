@@ -17,7 +17,7 @@ export function positionHeaders(url: string, topic: TopicInfo, result: ReadResul
   const positions = new Map(result.parts.map((part) => [part.partition, part.next]));
   const cursors = [formatCursor(positions, topic.topicId), encodeCompactCursor(positions, topic.topicId)];
   const known = result.parts.filter((part) => part.end !== -1);
-  // In order of what is missed most.
+  // Most important first.
   const forms: readonly (readonly [string, readonly string[]])[] = [
     ["vitrine-unavailable", [result.unavailable.map((row) => row.partition).join(",")]],
     ["next-cursor", cursors],
@@ -40,6 +40,6 @@ function nextUrl(requested: string, cursor: string): string {
   for (const name of ["offset", "since", "timestamp", "cursor", "clamp"]) url.searchParams.delete(name);
   url.searchParams.set("cursor", cursor);
   url.searchParams.sort();
-  // Where the cursor came in a body it has room in the address again.
+  // The link is a GET with the cursor in its query, even if this request was a POST to /read.
   return `${url.pathname.replace(/\/read$/, "")}${url.search}`;
 }

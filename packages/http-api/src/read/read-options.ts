@@ -74,10 +74,10 @@ export const BYTES_DEFAULT = 1024 * 1024;
 
 export interface ReadOptions {
   readonly partitions: readonly number[];
-  /** All partitions of the topic: a tail takes in those added later. */
+  /** Whether all partitions are read. A tail then includes partitions that are added later. */
   readonly whole: boolean;
   readonly start: TailStart;
-  /** The caller named the offset: outside the log it is 410 or 416. */
+  /** Whether an out-of-range offset fails with 410 or 416 instead of being clamped. */
   readonly strict: boolean;
   readonly until: number | null;
   readonly limit: number;
@@ -88,7 +88,7 @@ export interface ReadOptions {
   readonly filter?: KeyFilter;
 }
 
-/** `fallback` is where reading starts when nothing is said: a read at the earliest record, a tail now. */
+/** `fallback` is the default start: earliest for a bounded read, latest for a tail. */
 export function readOptions(
   query: ReadQuery & KeyFilter,
   context: {
@@ -137,7 +137,10 @@ export function listedPartitions(topic: TopicInfo, listed: string | undefined): 
   return wanted;
 }
 
-/** Id of an event whose positions are too many for a header. Who comes back with it is refused: going on anywhere would repeat records or lose some. */
+/**
+ * The event id used when the cursor is too long for a header. Resuming with it is rejected, because any position would
+ * repeat or skip records.
+ */
 export const TOO_LONG_ID = "too-long";
 
 const POSITIONS = ["offset", "since", "timestamp", "cursor"] as const;
@@ -147,7 +150,7 @@ function startOf(
   context: { topic: TopicInfo; fallback: "earliest" | "latest"; resume: string | undefined },
   partitions: readonly number[],
 ): TailStart {
-  // A reconnecting EventSource repeats the first URL; its Last-Event-ID knows better.
+  // A reconnecting EventSource repeats its original URL, so Last-Event-ID takes precedence.
   if (context.resume !== undefined && context.resume !== "")
     return cursorStart(context.resume, "Last-Event-ID", context, partitions);
   const given = POSITIONS.filter((name) => query[name] !== undefined);
@@ -194,13 +197,13 @@ function cursorStart(
       "is not a valid cursor",
       "use `next` from an earlier response, or comma-separated partition:offset pairs",
     );
-  // A topic that was made again may have fewer partitions than the one before.
+  // A recreated topic may have fewer partitions than its predecessor.
   for (const [partition, position] of cursor)
     if (context.topic.partitions[partition] === undefined && isInTopic(position, context.topic.topicId))
       fail(noPartition(context.topic, partition));
   const wanted = new Set(partitions);
   const positions = new Map([...cursor].filter(([partition]) => wanted.has(partition)));
-  // Partitions that the cursor does not name were added later, or never read: all of them is news.
+  // Partitions missing from the cursor were added later or never read, so they start at the earliest offset.
   return { from: "cursor", positions, otherwise: "earliest" };
 }
 
@@ -209,7 +212,7 @@ export function preferredWait(prefer: string | undefined): number | null {
   return match === null ? null : Number(match[1]) * 1000;
 }
 
-/** 422 for a tail with parameters that only closed reads know. */
+/** Fails with 422 if a tail has parameters that apply only to bounded reads. */
 export function refuseClosedParameters(query: ReadQuery): void {
   const closed = (["until", "limit", "wait"] as const).filter((name) => query[name] !== undefined);
   if (closed.length > 0)

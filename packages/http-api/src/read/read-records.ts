@@ -26,9 +26,9 @@ import { isSelected, type KeySet, selectKeys } from "../shared-tail/state/key-in
 import { type TailContext, TailMember } from "../shared-tail/tail-member.ts";
 import type { ReadOptions } from "./read-options.ts";
 
-/** How long a read waits for leaders to say where it begins: without that there is no answer, and a silent leader has a successor sooner. */
+/** How long to retry resolving the start offsets. It is long enough for an unresponsive leader to be replaced. */
 const START_RETRY_TIMEOUT_MS = 5_000;
-/** The same for records: one partition may be worth waiting for, one of many is reported instead. */
+/** How long to retry fetches. With several partitions, an unavailable one is reported sooner. */
 const RETRY_TIMEOUT_ONE_MS = 5_000;
 const RETRY_TIMEOUT_MANY_MS = 1_000;
 /** A read with keys may find nothing in a long log. After this long, it returns its cursor. */
@@ -40,13 +40,13 @@ export interface PartRead {
   readonly records: LogRecord[];
   start: Position;
   next: Position;
-  /** Readers may read below it; -1: not learnt. */
+  /** The end of the readable log, or -1 if unknown. */
   end: number;
   highWatermark: number;
   logStart: number;
 }
 
-/** The cursor was of an earlier topic of that name: reading went on at `to`, the first record of this one. */
+/** The cursor belongs to a deleted topic with the same name. Reading resumed at `to`, the new topic's first offset. */
 export interface RecreatedGap {
   readonly partition: number;
   readonly from: number;
@@ -55,11 +55,11 @@ export interface RecreatedGap {
 }
 
 export interface ReadResult {
-  /** In the order asked for. */
+  /** In the requested order. */
   readonly parts: readonly PartRead[];
   readonly upToDate: boolean;
   readonly gaps: readonly RecreatedGap[];
-  /** Partitions whose leader does not answer; their cursor stays. */
+  /** Partitions that could not be read. Their positions do not advance. */
   readonly unavailable: readonly { readonly partition: number; readonly problem: Problem }[];
 }
 
@@ -227,7 +227,7 @@ class ClosedRead {
     return this.#count >= this.#options.limit || this.#bytes >= this.#options.bytes;
   }
 
-  /** Partitions with something left to read, as far as is known. */
+  /** Partitions that may have more records. */
   #open(): PartRead[] {
     return [...this.#parts.values()].filter(
       (part) => !this.#done(part) && (part.end === -1 || part.next.offset < part.end),
@@ -242,7 +242,10 @@ class ClosedRead {
     return this.#options.until !== null && part.next.offset >= this.#options.until && part.end !== -1;
   }
 
-  /** One fetch per leader, in parallel. With a wait, the first leader that has something ends it for all. */
+  /**
+   * Sends one fetch per leader, in parallel. In a long poll, the first response with records or an error cancels the
+   * others.
+   */
   async #round(parts: readonly PartRead[], waitMs: number): Promise<void> {
     const topic = this.#engine.topicById(this.#topic.topicId);
     if (topic === undefined)
@@ -305,7 +308,8 @@ class ClosedRead {
     part.end = chunk.end;
     part.highWatermark = chunk.highWatermark;
     part.logStart = chunk.logStart;
-    // Beyond the high watermark lies what a leader elected just now has, and does not know yet to be committed: there is nothing to read, and nothing wrong.
+    // An offset above the high watermark is not an error, because a new leader's high watermark may still be catching
+    // up.
     const isHeldBack = part.next.offset > chunk.end && part.next.offset <= chunk.highWatermark;
     if (isHeldBack && this.#options.strict && part.records.length === 0)
       refuse(

@@ -7,7 +7,7 @@ import { encodeOnce } from "../shared-tail/state/shared-record.ts";
 import { headersJson, type ValueEncoding, oneLine, type ValueFormat } from "./format.ts";
 import { JsonBytes, type Piece, pieceOf } from "./json-bytes.ts";
 
-/** Names, numbers and marks of one record. */
+/** The estimated JSON size of a record, excluding its key and value. */
 const MEMBERS_BYTES = 120;
 
 export interface WireFormat {
@@ -16,12 +16,12 @@ export interface WireFormat {
   readonly partition?: number;
 }
 
-/** The names of members, with what stands around them. */
+/** Pre-encoded field names, with their punctuation. */
 interface Names {
   readonly noKey: Piece;
   readonly key: Piece;
   readonly keyBase64: Piece;
-  /** What the members of a decoded key begin with. */
+  /** The prefix of a decoded key's field names. */
   readonly keyPrefix: string;
   readonly encodings: Readonly<Record<ValueEncoding, Piece>>;
 }
@@ -125,7 +125,7 @@ export function wireLines(records: readonly DecodedRecord[], format: WireFormat)
   return to.bytes();
 }
 
-/** Room for the records as long as their values can stay as they are, and for `besideBytes`. */
+/** Allocates an output buffer for the records, assuming no escaping, plus `extraBytes`. */
 export function roomFor(records: readonly DecodedRecord[], besideBytes = 0): JsonBytes {
   let bytes = besideBytes;
   for (const { key, value } of records) bytes += MEMBERS_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
@@ -148,7 +148,7 @@ function putDecodedKey(to: JsonBytes, { decodedKey: read }: DecodedRecord, { key
   else to.text(`,"${keyPrefix}_json":${oneLine(read.json)},"${keyPrefix}_schema":${JSON.stringify(read.schema)}`);
 }
 
-/** With how it was written, by which schema it was read, and the end of the record. */
+/** Writes the value, its encoding and schema, and the record's closing brace. */
 function putValue(
   to: JsonBytes,
   { schema, schemaFault }: DecodedRecord,

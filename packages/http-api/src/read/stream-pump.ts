@@ -8,7 +8,7 @@ import type { RecordsEvent } from "../shared-tail/state/partition-buffer.ts";
 import type { TailReader } from "../shared-tail/tail-reader.ts";
 
 interface StreamFormat {
-  /** null: values stay as they are. */
+  /** Null if values are not decoded. */
   readonly decoder: RecordDecoder | null;
   /** Text that depends on the tail's positions, and precedes the event. */
   prefix?(event: TailEvent): string;

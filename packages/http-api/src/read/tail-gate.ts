@@ -13,7 +13,7 @@ const ENDED = new DOMException("This operation was aborted", "AbortError");
 export class TailGate {
   readonly #limit: SharedLimit;
   readonly #closing: AbortSignal;
-  /** Of the open responses. */
+  /** One for each open response. */
   readonly #controllers = new Set<AbortController>();
 
   constructor(max: number, closing: AbortSignal) {

@@ -30,12 +30,12 @@ interface Exchange {
 
 /** Keeps proxies from closing a quiet stream. */
 const COMMENT_MS = 15_000;
-/** Of one fetch. A reader that takes nothing holds up to three of them: one fetched, two on their way. */
+/** A stalled client retains up to three fetches: one buffered and two being written. */
 const FETCH_BYTES = 512 * 1024;
 const COMMA = pieceOf(",");
 /** Above this many partitions, ids use the compact form. */
 const TEXT_IDS_MAX = 8;
-/** Browsers send the id back in a header, and nginx takes 8 KiB of one: some 1,200 partitions. */
+/** Browsers send the id back in a header, which nginx limits to 8 KiB. That is about 1,200 partitions. */
 const ID_CHARS_MAX = 7_500;
 
 const SSE_RECORDS = new LastResult<RecordsEvent, string | Uint8Array>();
@@ -153,7 +153,7 @@ export async function followNdjson(
   out.end();
 }
 
-/** Bare values as they come: `tail -f` over HTTP. */
+/** Streams raw values, like `tail -f`. */
 export async function followValues(
   context: RequestContext,
   exchange: Exchange,
@@ -162,7 +162,7 @@ export async function followValues(
   ndjson: boolean,
 ): Promise<void> {
   const tail = await open(context, topic, options);
-  // Between bare values there is no place to say it.
+  // A stream of raw values cannot report a gap in its body.
   if (earlierPositions(tail, options.start).size > 0) exchange.reply.header("vitrine-gap", "topic_recreated");
   const out = new StreamReply(
     exchange.request,

@@ -3,7 +3,7 @@ import type { LogRecord } from "@vitrine/kafka-client";
 import type { ValueFormat } from "./format.ts";
 import { JsonBytes, pieceOf } from "./json-bytes.ts";
 
-/** Beside a value: two quotes and the end of the line; or `null` and the end of the line. */
+/** The overhead per value: two quotes or `null`, and a newline. */
 const AROUND_BYTES = 5;
 const NULL = pieceOf("null");
 const LF = pieceOf("\n");

@@ -1,4 +1,4 @@
-/** Gives up the damaged offsets of a partition that no replica can repair. */
+/** Accepts the loss of damaged offsets that no replica can repair. */
 import { AcceptLossReply, describeSpans, offsetSpanOf } from "@vitrine/api";
 import { fail, findTopic, noPartition } from "@vitrine/kafka-client";
 import { rejectRequest } from "@vitrine/operations";

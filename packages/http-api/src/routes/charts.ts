@@ -17,7 +17,7 @@ const JSON_TYPE = "application/json";
 const NDJSON = "application/x-ndjson";
 const CSV = "text/csv";
 
-/** As far back as there is a sample a second. */
+/** The period for which per-second samples are retained. */
 const SECONDS_MS = 5 * MINUTE_MS;
 const LAST_DEFAULT = "1h";
 
@@ -87,7 +87,7 @@ export function chartRoutes(app: FastifyInstance, prefix: string): void {
   });
 }
 
-/** The gateway hears of all brokers; a broker beside it knows its own share only. */
+/** Only the gateway has the metrics of all brokers. */
 function refuseOnBroker(): never {
   const detail = "chart history is stored by the gateway, not by this broker";
   return rejectRequest({ status: 501, slug: "kept-elsewhere", title: "Not available on this broker", detail });

@@ -13,7 +13,7 @@ export function clientFileRoutes(app: FastifyInstance, clientFile: string): void
   serveFile(app, "queues.js", join(dirname(clientFile), "queues.js"));
 }
 
-/** Serves the built file; it is read once, for a process outlives no build of its own. */
+/** The file is read once, because a rebuild restarts the process. */
 function serveFile(app: FastifyInstance, name: string, path: string): void {
   let file: { readonly bytes: Buffer; readonly etag: string } | null = null;
   app.get(`/${name}`, { config: PUBLIC, schema: { hide: true } }, async (request, reply) => {

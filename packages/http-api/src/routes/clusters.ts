@@ -54,7 +54,7 @@ export function clusterListRoutes(app: FastifyInstance, context: HttpContext, op
   );
 }
 
-/** A cluster as its engine knows it; `name` and `colour`: where nobody has chosen others. */
+/** `name` and `colour` are defaults, which the cluster's own settings override. */
 export function servedCluster(
   engine: Engine,
   at: Pick<ServedCluster, "name" | "path"> & Partial<Pick<ServedCluster, "colour">>,

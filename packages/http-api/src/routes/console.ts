@@ -43,7 +43,7 @@ const TYPES = new Map(
 const COMPRESSED = new Set([".html", ".js", ".mjs", ".css", ".json", ".map", ".svg", ".txt"]);
 const COMPRESS_BYTES_MIN = 1_000;
 
-/** Names without a dot in front and without anything that could climb out of the directory. */
+/** Excludes dotfiles and path traversal. */
 const SAFE = /^(?:[\w-][\w.-]*\/)*[\w-][\w.-]*$/;
 
 const RootQuery = querySchema({ ticket: Type.String({ maxLength: 100 }) });
@@ -119,7 +119,7 @@ async function sendShell(reply: FastifyReply, consoleDir: string): Promise<Fasti
   return reply.type("text/html; charset=utf-8").header("cache-control", "no-cache").send(fromRoot(html));
 }
 
-/** The page is served at many paths and built to lie anywhere: its own links begin with `./`. */
+/** The built page has relative links, but is served at many paths, so they are made absolute. */
 function fromRoot(html: string): string {
   return html.replaceAll('="./', '="/');
 }
@@ -140,7 +140,7 @@ async function sendFile(
   if (isNotModified(request, reply)) return reply.code(304).send();
   reply.type(type!);
   if (!isCompressed) return reply.header("content-length", info.size).send(createReadStream(path));
-  // Who hangs up ends both.
+  // A client disconnect destroys both streams.
   const compressed = pipeline(createReadStream(path), createGzip(), () => {});
   return reply.header("content-encoding", "gzip").send(compressed);
 }

@@ -48,7 +48,7 @@ const RecordTypes = ["application/json", "application/x-ndjson"] as const;
 
 export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {
   const idleMs = context.limits.closedBodyIdleMs;
-  /** What is for a member that another broker holds goes there. */
+  /** Forwards requests for a member that another broker hosts. */
   const preHandler = async (request: FastifyRequest, reply: FastifyReply) => {
     const { member } = request.params as Static<typeof MemberParams>;
     const broker = holderOf(request.engine, member, request);
@@ -108,7 +108,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
     params: MemberParams,
     querystring: PollQuery,
     response: replies({ 200: MemberRecordsReply }, [404, 406, 409, 422, 429, 502, 503]),
-    // A poll delivers: an answer without a body would lose what it delivered.
+    // A poll advances the member's position, so a HEAD request would lose records.
     options: { exposeHeadRoute: false, preHandler },
     async handler(request, reply) {
       const { query } = request;

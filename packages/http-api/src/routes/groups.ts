@@ -232,7 +232,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
   });
 }
 
-/** Checks a commit body against the topics there are. */
+/** Validates a commit body against the topic metadata. */
 export async function offsetsOf(
   { engine, identity }: FastifyRequest,
   body: CommitOffsetsBody,
@@ -265,7 +265,7 @@ export async function offsetsOf(
   return offsets;
 }
 
-/** Each offset as the member that has its partition, where that is one of ours; the others in nobody's name. */
+/** Commits each offset as the local member that owns its partition, or otherwise without a member id. */
 async function commitOffsets(
   admin: Admin,
   group: string,
@@ -280,7 +280,7 @@ async function commitOffsets(
   return asOffsets(offsets);
 }
 
-/** The version of what a group has committed. */
+/** The ETag of a group's committed offsets. */
 function offsetsTag(committed: readonly Committed[]): string {
   const rows = committed.map((row) => [row.topic, row.partition, row.offset, row.leaderEpoch, row.metadata] as const);
   return tagOf(rows.toSorted((a, b) => (a[0] < b[0] ? -1 : a[0] > b[0] ? 1 : a[1] - b[1])));

@@ -34,7 +34,7 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
       querystring: VerboseQuery,
       response: replies({ 200: Text, 503: Text }, [422]),
       handler(request, reply) {
-        // What the process knows better of itself takes the place of what its metadata says.
+        // The process's own checks override metadata checks with the same name.
         const own = options.health?.() ?? [];
         const known = clusterChecks(request.engine, context).filter((check) =>
           own.every(({ name }) => name !== check.name),

@@ -10,7 +10,7 @@ import { addRoute } from "./add-route.ts";
 import { replies } from "./schemas.ts";
 
 const STEPS_DEFAULT = 500;
-/** A broker that dies moves thousands of partitions in one step: so many are named. */
+/** The limit on events listed per step. A broker failure can move thousands of partitions in one. */
 const EVENTS_NAMED = 20;
 
 const HistoryQuery = querySchema({

@@ -51,7 +51,7 @@ export function apiRoutes(app: FastifyInstance, context: HttpContext, options: R
   tokenRoutes(app, context);
   healthRoutes(app, context, options);
   serviceRoutes(app, options.services ?? (() => ({})));
-  // What needs the cluster.
+  // Routes that need a connection to the cluster.
   void app.register((asking, _options, done) => {
     asking.addHook("onRequest", (request, _reply, next) => {
       refuseUnattached(request.engine);
@@ -104,7 +104,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   resetRoutes(app, options);
 }
 
-/** The index for programs, also at /v1. */
+/** Serves the JSON index at /v1. */
 export function v1Index(app: FastifyInstance): void {
   const permission = { checkedBy: "shows only the cluster id, the version and links" };
   app.get("", { config: { permission }, schema: { hide: true } }, (request, reply) =>

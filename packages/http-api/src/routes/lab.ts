@@ -79,7 +79,7 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
       const outlook = await outlookOf(request.context, theLab(), name, topicRates?.() ?? new Map());
       if (request.query.dry_run === true) return reply.header("cache-control", "no-store").send(outlook);
       requireStartupToken(request, context);
-      // Asked again: something else may have begun meanwhile.
+      // Checked again, because another scenario may have started during the await.
       const { hindrance } = theLab().prognosis(name, request.engine);
       if (hindrance !== null) refuse(cannot(name, hindrance));
       if (outlook.under_load.length > 0 && request.query.disturb !== true) refuse(wouldDisturb(outlook));
@@ -114,7 +114,7 @@ async function play(
 ): Promise<FastifyReply> {
   const out = new StreamReply(request, reply, "application/x-ndjson");
   out.endIfRevoked(errorLine);
-  // Lines are few and short, and a run is: what nobody reads needs no bound of its own.
+  // A run's output is small, so backpressure is ignored.
   await lab.run(name, {
     // A scenario's own topics and groups stay out of the audit log.
     engine: request.services.engine,

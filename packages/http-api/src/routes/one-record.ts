@@ -29,7 +29,7 @@ const OffsetParams = Type.Object({
 });
 const OneQuery = querySchema({ value_format: ReadQuery.properties.value_format });
 
-/** How long a new leader may take to learn what is committed. */
+/** How long a new leader's high watermark may take to catch up. */
 const END_KNOWN_MS = 5_000;
 
 export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
@@ -108,7 +108,10 @@ async function oneRecord(
   return { record, epoch: part.next.epoch };
 }
 
-/** Where readers end. A leader elected just now says it when it knows again what is committed; until then a record that was acknowledged looks as if it were not there. */
+/**
+ * Returns the end of the readable log. It waits for a new leader's high watermark to catch up, because an acknowledged
+ * record would appear to be missing until then.
+ */
 async function endOf({ engine }: RequestContext, topic: TopicInfo, partition: number): Promise<number> {
   const deadline = performance.now() + END_KNOWN_MS;
   const question = { topic, partitions: [partition], start: { from: "latest" }, isolation: "committed" } as const;
@@ -123,11 +126,11 @@ function valueOf(topic: TopicInfo, partition: number, { value, offset, headers }
   return rejectAs("INVALID_RECORD", detail, { status: 404 });
 }
 
-/** Types that a browser shows without running anything; all others are downloads, and every value is sent as one. */
+/** Every value is sent as a sandboxed download, so that a browser never executes it. */
 function sendRawValue(reply: FastifyReply, name: string, record: LogRecord, value: Uint8Array) {
   const stored = record.headers.findLast((header) => header.key.toLowerCase() === "content-type")?.value;
   const said = stored === null || stored === undefined ? "" : Buffer.from(stored).toString("latin1");
-  // A header value from a record must not break out of ours.
+  // The stored type is validated to prevent header injection.
   const type = /^[\w.+-]+\/[\w.+-]+(?:; ?[\w-]+=[\w."-]+)*$/.test(said)
     ? said
     : isJson(value)

@@ -20,7 +20,9 @@ export const ListQuery = Type.Object({
 
 const LIMIT_DEFAULT = 1_000;
 
-/** Sends one page of rows, ordered by their key; the cursor is the last key, so that rows may come and go between pages. */
+/**
+ * Sends one page of rows in key order. The cursor is the last key, so it stays valid when rows are added or removed.
+ */
 export function page<Row>(
   request: FastifyRequest,
   reply: FastifyReply,
@@ -37,7 +39,7 @@ export function page<Row>(
   return reply.header("cache-control", "no-store").send({ data, next });
 }
 
-/** The rows of one page and the cursor of the next, for lists whose rows are filled in only where they are shown. */
+/** Selects a page without sending it, for lists that load details only for the returned rows. */
 export function pageOf<Row>(
   rows: readonly Row[],
   keyOf: (row: Row) => string,

@@ -31,7 +31,7 @@ const Report = Type.Object(
 
 type ActionRequest = FastifyRequest<{ Params: Static<typeof ActionParams>; Querystring: Static<typeof DryRunQuery> }>;
 
-/** Topic defaults that the preflight needs where the topic sets nothing. */
+/** The cluster defaults that the preflight uses for topics without an override. */
 interface TopicDefaults {
   readonly uncleanLeaderElection: boolean;
 }
@@ -84,7 +84,7 @@ async function act(
     return reply
       .header("cache-control", "no-store")
       .send(preflightOf(request.engine, control, { verb, node: id }, await topicDefaults(request.engine)));
-  // What nobody can do needs no token to be told so.
+  // An unsupported action is reported without requiring the token.
   const unsupported = row.unsupported[verb];
   if (unsupported !== undefined)
     refuse(refusal({ ok: false, reason: "unsupported", detail: unsupported }, kind, id, verb));
@@ -170,7 +170,10 @@ function isAlive(row: ProcessRow): boolean {
   return row.state === "running" || row.state === "starting";
 }
 
-/** The cluster's defaults for topics, from a broker's own table; Kafka's when none answers, for the preflight is most wanted when brokers are dying. */
+/**
+ * Reads the defaults from a broker. It falls back to Kafka's if none responds, because the preflight matters most when
+ * brokers are failing.
+ */
 export async function topicDefaults(engine: Engine): Promise<TopicDefaults> {
   const settings = await new Admin(engine).brokerConfigs(["unclean.leader.election.enable"]);
   return { uncleanLeaderElection: settings.get("unclean.leader.election.enable")?.value === "true" };

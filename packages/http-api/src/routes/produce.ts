@@ -163,7 +163,7 @@ async function produceBuffered(request: WriteRequest, reply: FastifyReply, write
   return produceWhole(services.producer, reply, { topic, options: write.options, records, identity: write.identity });
 }
 
-/** Reads a body that is not a stream, once the producers have room for it. */
+/** Reads a buffered body, after waiting for space in the produce buffer. */
 export async function readWholeBody({ raw, context: { limits }, services }: FastifyRequest): Promise<Buffer> {
   await services.producer.budget.room();
   return readBody(raw, { bytesMax: limits.closedBodyBytes, idleMs: limits.closedBodyIdleMs });
@@ -181,7 +181,8 @@ function valuesOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array
     return events.map((value) => ({ value, headers: [{ key: "content-type", value: Buffer.from(each) }] }));
   }
   const isPlain = UNCHOSEN.has(type.name);
-  // The type of an event's data is one of its attributes; other JSON and bytes are known by themselves.
+  // A CloudEvent's content type is an attribute, and is always stored. Plain JSON and binary values do not need the
+  // header.
   const isTold = !isPlain && (isEvent(headers) || !SELF_EVIDENT.has(type.name));
   const said = headers["content-type"] ?? "";
   const isConverted = isJson && type.charset !== null && type.charset !== "utf-8";

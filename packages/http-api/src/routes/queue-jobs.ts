@@ -56,7 +56,7 @@ const SUMMARIES: Readonly<Record<Acknowledgement["action"], string>> = {
   extend: "Restart a job's lock",
   return: "Give a job back without using an attempt, as a worker does when it stops",
 };
-/** Room for the most acknowledgements, each with the longest reason in escaped characters. */
+/** Fits the maximum number of acknowledgements, each with the longest reason, fully escaped. */
 const ACKNOWLEDGE_BYTES_MAX = 8 * 1024 * 1024;
 
 export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {

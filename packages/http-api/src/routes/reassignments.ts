@@ -87,7 +87,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
   });
 }
 
-/** The topics that are meant. A partition needs its topic. */
+/** The topics that the query selects. */
 async function scopeOf(engine: Engine, { topic: name, partition }: Static<typeof ScopeQuery>) {
   if (name === undefined) {
     if (partition !== undefined) rejectAs("INVALID_REQUEST", "the partition parameter requires the topic parameter");

@@ -16,9 +16,9 @@ import { POSITION_HEADERS_MAX } from "../read/position-headers.ts";
 import { BYTES_DEFAULT, LIMIT_DEFAULT, ReadQuery } from "../read/read-options.ts";
 import { planOf } from "../search/search-plan.ts";
 
-/** A page ends after so long, with what was found: without an index all records are looked at. */
+/** A page ends after this long, even if it is not full. Without a key index, all records must be scanned. */
 const PAGE_MS = 5_000;
-/** What says where or how another read goes on. */
+/** Read parameters that cannot be combined with a key lookup. */
 const OF_OTHER_READS = ["offset", "until", "wait", "follow", "clamp", "ids", "key_prefix"] as const;
 
 export const RecordsQuery = querySchema({
@@ -41,7 +41,7 @@ export type RecordsQuery = Static<typeof RecordsQuery>;
 
 export interface KeyRead {
   readonly topic: TopicInfo;
-  /** null: all, or those that the query names. */
+  /** Null for all partitions, or those in `?partitions=`. */
   readonly partition: number | null;
   readonly query: RecordsQuery;
   readonly type: "application/json" | "application/x-ndjson";

@@ -109,7 +109,10 @@ interface CursorRead {
   read(request: ReadRequest, reply: FastifyReply): Promise<FastifyReply>;
 }
 
-/** The same read with its cursor in the body: positions of hundreds of partitions are longer than servers and proxies take in an address. */
+/**
+ * Adds a POST variant of a read route, because a cursor for hundreds of partitions exceeds the URL limits of servers
+ * and proxies.
+ */
 function cursorInBody(app: FastifyInstance, context: HttpContext, route: CursorRead): void {
   const { offset: _offset, since: _since, timestamp: _timestamp, cursor: _cursor, ...rest } = route.query.properties;
   addRoute(app, "POST", `/topics/:topic/${route.path}/read`, {
@@ -144,7 +147,10 @@ function optionsOf(request: ReadRequest, topic: TopicInfo, fallback: "earliest" 
   });
 }
 
-/** What is asked, and of which topic. A cursor of another one may be of that which took the name a moment ago. */
+/**
+ * Resolves the topic and read options. A cursor with another topic id triggers a metadata refresh, because the topic
+ * may just have been recreated.
+ */
 async function askedFor(
   context: RequestContext,
   request: ReadRequest,
@@ -197,7 +203,6 @@ function isKeyLookup({ query, headers }: Pick<FastifyRequest<{ Querystring: Reco
   return negotiate(headers.accept, query.accept, RecordTypes) !== "text/event-stream";
 }
 
-/** The records of one key alone. */
 async function keyed(
   gate: TailGate,
   { params, query, headers, context }: FastifyRequest<{ Params: ReadRequest["params"]; Querystring: RecordsQuery }>,
@@ -249,7 +254,7 @@ async function values(gate: TailGate, request: ReadRequest, reply: FastifyReply)
   }
 }
 
-/** As bytes: to text Fastify would add a charset, which the type does not have. */
+/** Sent as bytes, because Fastify would add a charset parameter to a string, and this media type has none. */
 function sendNdjson(reply: FastifyReply, lines: Uint8Array): FastifyReply {
   return reply.header("content-type", "application/x-ndjson").send(lines);
 }
@@ -283,7 +288,7 @@ function cursorText(topic: TopicInfo, result: ReadResult): string {
   return formatCursor(new Map(result.parts.map((part) => [part.partition, part.next])), topic.topicId);
 }
 
-/** The members after the records. */
+/** The response fields that follow the records. */
 function tail(topic: TopicInfo, result: ReadResult): string {
   const numbers = (pick: (part: ReadResult["parts"][number]) => number) =>
     JSON.stringify(
@@ -302,6 +307,6 @@ function resultHeaders(request: ReadRequest, reply: FastifyReply, topic: TopicIn
     "up-to-date": String(result.upToDate),
     vary: "Accept, Accept-Encoding, Origin",
   });
-  // Bare values have no other place to say it.
+  // A body of raw values cannot report a gap.
   if (result.gaps.length > 0) reply.header("vitrine-gap", result.gaps[0]!.reason);
 }

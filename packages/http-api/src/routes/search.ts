@@ -24,7 +24,7 @@ import type { TailGate } from "../read/tail-gate.ts";
 import { addRoute } from "./add-route.ts";
 import { bodies, InTypes, replies, TopicParams } from "./schemas.ts";
 
-/** How often a search that finds nothing says how far it is. */
+/** The interval between progress lines while no records match. */
 const PROGRESS_MS = 250;
 
 const { since, timestamp, partitions, isolation, value_format: valueFormat, limit } = ReadQuery.properties;
@@ -169,7 +169,7 @@ async function stream(
     const lines = records.map(
       ({ partition, record }) => `${wireRecord(record, previewBytes, { format, partition })}\n`,
     );
-    // With the records also the place behind them, so that nobody who breaks off finds them again.
+    // A cursor always follows the records, so that a client that resumes does not receive them again.
     const isDue = lines.length > 0 || performance.now() - saidMs >= PROGRESS_MS;
     if (isDue) saidMs = performance.now();
     const text = lines.join("") + (isDue ? say("looking") : "");
@@ -184,7 +184,7 @@ const FILES = {
   csv: { type: "text/csv; charset=utf-8", head: CSV_HEAD },
 } as const;
 
-/** Nothing but the records. A file has no place to say that it is not whole, so the connection breaks off at its end. */
+/** Sends only the records. A file cannot report that it is incomplete, so the connection is aborted in that case. */
 async function download(
   context: RequestContext,
   { request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply },

@@ -1,4 +1,4 @@
-/** The caller's session: who it is, signing in and out, changing the password, and tickets for another window. */
+/** Session routes: describing the caller, signing in and out, changing the password, and issuing tickets. */
 import { aclRow, ChangePasswordBody, grantRow, SessionReply, type SessionUser, SignInBody } from "@vitrine/api";
 import { isNode, principalText } from "@vitrine/core";
 import { credentialsIn, type Identity, isSameOriginOrNoPage, SIGNED_OUT } from "@vitrine/http-server";
@@ -48,7 +48,7 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
       const isReported = credentialsIn(headers) !== null || authenticationFailure?.problem.status === 503;
       if (authenticationFailure !== null && isReported && !guard.mayControl(headers))
         rejectUnauthenticated(authenticationFailure);
-      // HA17: a service asks about a user whom it authenticated earlier.
+      // HA17: a service is looking up a user that it authenticated earlier.
       const { method, principal } = identity;
       if (method === "node" && !isNode(principal) && security?.authenticator?.mayExist(principal.name) === false)
         rejectUnauthenticated(INVALID_TOKEN);
@@ -109,7 +109,7 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
       const checked = await authenticator.checkPassword(request, user, body.current_password);
       if ("problem" in checked) {
         if (checked.problem.status !== 401) rejectUnauthenticated(checked);
-        // A 401 would tell the client that its session has ended.
+        // Clients would interpret a 401 as an expired session.
         const detail = "current_password is wrong";
         rejectRequest({ status: 403, slug: "wrong-password", title: "Wrong password", detail });
       }

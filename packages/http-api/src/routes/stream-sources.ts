@@ -16,7 +16,7 @@ import { rejectParameter } from "../http/query.ts";
 
 const NDJSON = new Set(["application/x-ndjson", "application/jsonl", "application/ndjson", "application/x-jsonlines"]);
 const SEQUENCES = new Set(["application/json-seq"]);
-/** What curl and forms send when nobody chose a type. */
+/** The types that curl and HTML forms send by default. */
 export const UNCHOSEN: ReadonlySet<string> = new Set(["", "application/x-www-form-urlencoded"]);
 const CSV_PARAMETERS = ["separator", "header_line", "types"] as const;
 const NO_HEADERS: readonly never[] = [];
@@ -32,7 +32,7 @@ interface ValuesBody extends JsonBody {
   readonly options: WriteOptions;
 }
 
-/** Each row of a CSV, as the JSON object that its column names make of it. null: the body is no CSV, or is not to be read as one. */
+/** Converts each CSV row to a JSON object. Returns null if the body is not to be read as CSV rows. */
 export function csvSource(
   type: MediaType,
   query: ValuesQuery,
@@ -53,7 +53,7 @@ export function csvSource(
     headerLine,
     named: type.header !== "absent",
     key,
-    // A schema takes the cells as text and gives them its own types.
+    // A schema converts the cells from strings itself.
     types: types === "infer" && query.schema === undefined ? "infer" : "text",
   });
   return {
@@ -65,7 +65,7 @@ export function csvSource(
   };
 }
 
-/** Bare values: each line, or each text of a sequence. null: the body is one value. */
+/** One value per line or json-seq item. Returns null if the whole body is one value. */
 export function valueSource(body: ValuesBody): StreamSource<Uint8Array> | null {
   const { type, split, options, recordBytes } = body;
   const bare = (value: Uint8Array, timestampMs: number) => ({
@@ -95,7 +95,7 @@ function notSplit(split: string, takes: string, { name }: MediaType) {
   return httpProblem({ status: 415, slug: "unsupported-media-type", title: "Unsupported media type", detail });
 }
 
-/** Envelopes, one for each line or text of a sequence. null: the body is no stream. */
+/** One envelope per line or json-seq item. Returns null if the body is not a stream. */
 export function envelopeSource(
   body: JsonBody,
   withKey: (envelope: Envelope) => Envelope,
@@ -106,7 +106,7 @@ export function envelopeSource(
 }
 
 function jsonCutter({ type: { name, charset }, recordBytes }: JsonBody): LineCutter | null {
-  // Between JSON texts a CR is white space, so it may end a line without being asked to.
+  // CR is whitespace in JSON, so CR-only line endings can safely be detected automatically.
   if (NDJSON.has(name)) return new LineCutter({ mode: "lines", content: "json", ends: "first", charset, recordBytes });
   if (!SEQUENCES.has(name)) return null;
   return new LineCutter({ mode: "json-seq", content: "json", ends: null, charset, recordBytes });

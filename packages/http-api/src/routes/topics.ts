@@ -17,7 +17,7 @@ import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
 
-/** Answers to `dry_run=1`. */
+/** Responses for `dry_run=1`. */
 const WouldCreate = Type.Object({ topic: Type.String(), would_create: Type.Boolean() });
 const WouldHave = Type.Object({ topic: Type.String(), would_have: Type.Integer({ description: "partitions" }) });
 const ChangeQuery = querySchema({ dry_run: Type.Boolean({ description: "validate without applying" }) });

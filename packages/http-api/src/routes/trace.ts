@@ -109,7 +109,7 @@ async function trace(
   }
 }
 
-/** Until whoever asked hangs up. */
+/** Streams commits past the offset until the caller disconnects or the timeout expires. */
 async function tellCommits(
   follower: RecordFollower,
   { request, reply, topic, behind }: Asked & { readonly behind: number },
@@ -136,7 +136,7 @@ function timeOf(text: string | undefined, usualMs: number): number {
   return Math.min(TIME_MS_MAX, text === undefined ? usualMs : (durationMs(text) ?? usualMs));
 }
 
-/** Brokers that are not ours keep the way of a record to themselves. */
+/** Only Vitrine brokers with an HTTP listener can trace records. */
 function noTrace(topic: string, { partition, leader }: PartitionInfo) {
   return httpProblem({
     status: 501,

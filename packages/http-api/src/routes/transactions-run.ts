@@ -23,7 +23,7 @@ import { bodies, replies } from "./schemas.ts";
 const RunQuery = querySchema({ timeout: WriteQuery.properties.timeout });
 
 export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void {
-  // Two colons are one in the path: what follows a single one would be a parameter.
+  // In router syntax, `::` is a literal colon.
   addRoute(app, "POST", "/transactions::run", {
     tags: ["transactions"],
     operationId: "runTransaction",
@@ -53,7 +53,8 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
       const { charset } = mediaType(request.headers["content-type"]);
       const transaction = parseTransactionBody(toUtf8(body, charset), Date.now());
       authorizeTransaction(request.identity, producers, transaction);
-      // Who holds the member knows its generation. Of members in several places, those that are not there are refused there.
+      // Only the process that hosts a member knows its generation. If the members are on different brokers, the target
+      // rejects those that it does not host.
       const names = [...transaction.members.values()].filter((member) => typeof member === "string");
       const broker = names.map((name) => holderOf(engine, name, request)).find((holder) => holder !== null);
       if (broker)
@@ -85,7 +86,7 @@ function authorizeTransaction(
     });
 }
 
-/** Fails with a problem where a member is no more, or has not got the partitions. */
+/** Fails if a member has left its group or does not own the partitions. */
 async function identitiesOf(
   sessions: MemberSessions,
   { offsets, members }: TransactionBody,

@@ -7,7 +7,7 @@ import type { ValueFormat } from "../read/format.ts";
 import type { ReadValue, RecordPart, SchemaOfValue } from "./schema-values.ts";
 import { registryOf } from "./write-with-schema.ts";
 
-/** A record whose value is JSON now, or with the reason why it is not. Its key stays as stored, beside the decoded one. */
+/** A record with its value decoded to JSON, or with the decoding error. It has both the stored and the decoded key. */
 export interface DecodedRecord extends LogRecord {
   readonly schema?: SchemaOfValue;
   readonly schemaFault?: string;
@@ -90,7 +90,7 @@ export class RecordDecoder implements ValueDecoder {
   }
 }
 
-/** null: it was not decoded. */
+/** Returns null if the value was not decoded. */
 export function jsonOf(read: ReadValue | null | undefined): string | null {
   return read && "json" in read ? read.json : null;
 }
@@ -111,7 +111,7 @@ export async function inFormat(
   return records.map((record) => decoder.decode(record));
 }
 
-/** The same for records of several partitions, or topics: the registry is asked once for each topic. */
+/** Like `inFormat`, for records of several partitions or topics. It decodes one batch per topic. */
 export async function inFormatEach<Found extends { readonly record: LogRecord; readonly topic?: string }>(
   context: RequestContext,
   topic: string,

@@ -10,7 +10,7 @@ export interface SchemaOfValue {
   readonly type: string;
   readonly subject: string;
   readonly version: number;
-  /** What the schema calls it: `shop.Order`; null: nothing. */
+  /** The full type name, such as `shop.Order`, if the schema has one. */
   readonly name: string | null;
 }
 
@@ -20,14 +20,14 @@ export type ReadValue =
   | { readonly fault: string; readonly isUnfinished?: true };
 
 /**
- * `fault`: what does not fit the schema, with its path in the value. With `unfinished`, the value was not checked:
- * it needs more than the time budget, or the server is busy.
+ * `fault` describes the schema violation, with its path in the value. With `unfinished`, the value was not checked,
+ * because it exceeded the time budget or the server is busy.
  */
 export type Encoded =
   | { readonly bytes: Uint8Array }
   | { readonly fault: string; readonly unfinished?: "budget" | "busy" };
 
-/** One result for each input. A call costs about as much as a hundred values, so pass all that are at hand. */
+/** Returns one result per input. A call's overhead equals about a hundred values, so batch them. */
 export interface ValueWriter {
   encode(jsons: readonly string[]): Promise<readonly Encoded[]>;
   /** The inverse of `decodeForEdit`. */

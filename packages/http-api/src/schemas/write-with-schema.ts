@@ -13,7 +13,7 @@ import type { Encoded, RecordPart, SchemaValues, ValueWriter, WriterOptions } fr
 
 type Given = Pick<Envelope, "record" | "keyJson">;
 
-/** One result for each record. A tombstone stays one, and so does a record without a key. */
+/** Returns one result per record. Null keys and values stay null. */
 export type WithSchema = (records: readonly Given[]) => Promise<readonly (NewRecord | ProblemError)[]>;
 
 /** If not, `withSchemaOf` resolves with null. */
@@ -155,7 +155,7 @@ export async function writerOf(
   return writer;
 }
 
-/** Every record or none: what does not fit is named by its place in the body. */
+/** Encodes all records, or fails with the JSON Pointer of the first invalid one. */
 export async function encodeAll(
   records: readonly Envelope[],
   withSchema: WithSchema | null,
@@ -172,7 +172,7 @@ export async function encodeAll(
 
 type Parsed = ReturnType<StreamSource<unknown>["parse"]>;
 
-/** Each record succeeds or fails alone. Those of one chunk are encoded together, as soon as they are cut. */
+/** Each record succeeds or fails independently. The records of one chunk are encoded as a batch. */
 export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithSchema): StreamSource<Parsed | Error> {
   const { cutter } = source;
   const encode = async (pieces: readonly Piece[]) => {

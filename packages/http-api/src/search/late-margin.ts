@@ -16,7 +16,7 @@ interface MarginRequest {
   readonly deadline: number;
 }
 
-/** Ends each range with its margin. Offsets say nothing about sizes, so the margin is read to measure it. */
+/** Extends each range by its margin. The margin is limited in bytes, so it must be fetched to be measured. */
 export async function withLateMargins(
   engine: Engine,
   request: MarginRequest,
@@ -34,7 +34,10 @@ export async function withLateMargins(
   return ranges;
 }
 
-/** A margin that cannot be measured stays whole, so no record is lost; the search itself retries or reports errors. */
+/**
+ * If the margin cannot be measured, all of it is searched, so no record is missed. The search retries or reports
+ * errors.
+ */
 async function marginEnd(
   engine: Engine,
   { topic, deadline }: MarginRequest,

@@ -24,7 +24,7 @@ import { withLateMargins } from "./late-margin.ts";
 
 const START_MS = 5_000;
 
-/** Query parameters as they come. */
+/** The raw query parameters. */
 export interface SearchTerms {
   readonly filter?: string;
   readonly key?: string;
@@ -41,7 +41,7 @@ export interface SearchTerms {
   readonly isolation?: string;
 }
 
-/** Refuses what makes no sense; asks the leaders where the partitions begin and end. */
+/** Validates the query, and lists the partitions' start and end offsets. */
 export async function planOf(
   context: RequestContext,
   topic: TopicInfo,
@@ -75,7 +75,7 @@ export async function planOf(
   };
 }
 
-/** Which keys were seen is known within one answer alone. */
+/** The set of keys seen lasts for only one request, so such a search cannot be resumed. */
 function refuseWithLatest({ cursor }: SearchTerms, order: SearchOrder): void {
   if (order === "oldest") rejectParameter("?order", "must be newest when latest_by_key is set");
   if (cursor !== undefined)
@@ -99,7 +99,7 @@ function placesOf({ records }: SearchTerms): RecordPlaces | null {
   return places;
 }
 
-/** What is no UTF-8 is read as this letter: then the text does not say which bytes the key has. */
+/** Invalid UTF-8 decodes to this character, so a key that contains it cannot be hashed for the index. */
 const UNREADABLE = "\ufffd";
 
 /** A key with a schema begins with one of these, and JSON has none. */
@@ -131,7 +131,7 @@ interface RangeQuestion {
   readonly end: TailStart;
 }
 
-/** What of each partition is looked at: between two times, and from the cursor on. */
+/** The offset range to scan in each partition, bounded by the times, cursors and record list. */
 async function rangesOf(
   engine: Engine,
   { topic, query, places, order, isolation, start: first, end }: RangeQuestion,

@@ -4,11 +4,11 @@ import type { Identity } from "@vitrine/http-server";
 import type { Permissions } from "@vitrine/security";
 
 export interface Accounts {
-  /** While false, credentials get 503, because valid ones cannot be told from invalid ones. */
+  /** While false, authentication fails with 503, because credentials cannot be verified yet. */
   isLoaded(): boolean;
   /**
    * Resolves with the fingerprint of the credential that matched, or with null if the user or the password is wrong.
-   * Rejects if it cannot tell; the caller then gets 503. Results are cached and attempts are limited by the caller.
+   * Rejects if verification is unavailable, which results in a 503. The caller caches results and limits attempts.
    */
   verifyPassword(user: string, password: string): Promise<string | null>;
   /** How many `verifyPassword` calls may run at once. The default of 2 leaves half of Node's thread pool free. */

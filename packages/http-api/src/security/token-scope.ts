@@ -10,7 +10,7 @@ import type { KeyLimit } from "../access/key-limit.ts";
 /** A scope travels in one header, and proxies commonly limit a header to 8 KiB. Base64 adds a third. */
 const PACKED_BYTES_MAX = 5_000;
 
-/** Rejects the request with 403 if the creator may not do something that it asks for. */
+/** Rejects the request with 403 if the creator lacks a requested permission. */
 export function pageTokenScope(creator: Identity, body: CreatePageTokenBody): Grant[] {
   const { topics, operations = ["READ"], groups = [] } = body;
   const requested = [

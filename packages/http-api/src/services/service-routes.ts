@@ -9,10 +9,10 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { NoAnswer, type Onward, passOn } from "../http/pass-on.ts";
 
-/** Name to address; null: its port could not be had. */
+/** Addresses by service name. Null if the service could not bind its port. */
 export type ServiceAddresses = Readonly<Partial<Record<string, string | null>>>;
 
-/** A first call starts the service, and some questions reach outside. */
+/** The first call starts the service, and some requests contact external systems. */
 const ANSWER_MS = 90_000;
 
 export function serviceRoutes(app: FastifyInstance, addresses: () => ServiceAddresses): void {

@@ -125,7 +125,7 @@ function relay(response: IncomingMessage, reply: FastifyReply): void {
   if (isStream) reply.header("x-accel-buffering", "no");
   reply.hijack();
   raw.writeHead(response.statusCode ?? 502, reply.getHeaders() as Record<string, string>);
-  // A result that turns out to be incomplete says so in a trailer.
+  // A trailer reports an incomplete result.
   response.once("end", () => raw.addTrailers(response.trailers));
   response.pipe(raw);
   if (!isStream) return void response.once("error", () => raw.destroy());

@@ -46,7 +46,7 @@ export class TailMember {
   readonly #tail: SharedTail;
   #cursor: SharedCursor | null = null;
   #releaseSlot: (() => void) | null = null;
-  /** What `#isAllowed` was last checked with. */
+  /** The versions at the last `#isAllowed` check. */
   #permissionsVersion: object | null = null;
   #metadataVersion = -1;
 
@@ -117,7 +117,7 @@ export class TailMember {
     return state.take(this.#cursor!);
   }
 
-  /** It must have been attached. They stay as they are when it is detached. */
+  /** Requires an earlier attach. The positions remain valid after detaching. */
   positions(): Positions {
     return this.#cursor!.state.positionsOf(this.#cursor!);
   }

@@ -169,7 +169,9 @@ export class TailReader {
     return null;
   }
 
-  /** Returns false if the topic was deleted. A change between a substitute id and a real one is not that (CO8). */
+  /**
+   * Returns false if the topic was deleted. Switching between a substitute id and a real one is not a deletion (CO8).
+   */
   #refreshTopic(): boolean {
     const { name, topicId, hasSubstituteId = false } = this.#topic;
     const topic = this.#context.engine.topic(name);

@@ -61,7 +61,7 @@ export async function planFrame(context: RequestContext, identity: Identity, top
   return { parts, results };
 }
 
-/** One that has a leader, if any has. */
+/** Prefers partitions that have a leader. */
 export function randomPartition({ partitions }: TopicInfo): number {
   const led = partitions.filter(({ leader }) => leader !== -1);
   return led[Math.floor(Math.random() * led.length)]?.partition ?? 0;

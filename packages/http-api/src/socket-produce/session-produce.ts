@@ -31,7 +31,7 @@ const RANDOM_ID_LENGTH_MIN = 24;
 /** Estimates the objects of a frame or a write, so that empty ones count too. */
 const OVERHEAD_BYTES = 256;
 
-/** Of all connections, including closed ones whose frames are still being written. */
+/** The total over all connections, including closed ones whose frames are still being written. */
 let pendingBytes = 0;
 
 export class SessionProduce {

@@ -9,7 +9,7 @@ const FORGET_MS = 10 * 60_000;
 
 export interface InstanceReports {
   readonly latest: StatusReport;
-  /** Of the same run; null if there is none. */
+  /** The preceding report from the same run, or null. */
   readonly previous: StatusReport | null;
   /** When `latest` was written, by this process's monotonic clock. */
   readonly writtenMs: number;

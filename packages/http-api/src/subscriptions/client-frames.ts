@@ -4,13 +4,13 @@ import { closest } from "@vitrine/core";
 import { nameChoices } from "../errors/schema-faults.ts";
 import { subSchemaName } from "./frame-permissions.ts";
 
-/** A frame as it came in, or why it is none. */
+/** A validated frame, or its validation problem. */
 export type ReadFrame =
   | { readonly ok: true; readonly frame: ClientFrame }
   | { readonly ok: false; readonly problem: Problem };
 
 const SCHEMAS = new Map(Object.entries(CLIENT_FRAMES));
-/** Compiled when the first frame of a kind comes: most starts never see one. */
+/** Compiled on first use, because most processes never receive a frame. */
 const validators = new Map<string, Validator>();
 
 function validatorOf(name: string): Validator | undefined {
@@ -37,7 +37,7 @@ function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Checks one frame against its schema, strictly: unknown members are refused with a hint. */
+/** Validates a frame against its schema. Unknown fields are rejected with a hint. */
 export function readFrame(value: Record<string, unknown>): ReadFrame {
   const name = value["t"];
   const validator = typeof name === "string" ? validatorOf(schemaName(name, value)) : undefined;
@@ -69,7 +69,7 @@ function subWords(value: Record<string, unknown>): string {
   return "group" in value ? "a group subscription" : "a record subscription";
 }
 
-/** A forbidden member is told as what it is; the schema has two faults for it, and neither is in words. */
+/** Replaces the validator's two generic errors for an unknown field with one readable error. */
 function fieldErrors(validator: Validator, value: unknown, what: string): FieldError[] {
   return nameChoices(validator.Errors(value)).flatMap((error): FieldError[] => {
     if (error.keyword === "boolean") return [];

@@ -24,7 +24,7 @@ export class DeferredFrames {
     return this.#frames.length >= DEFERRED_FRAMES_MAX;
   }
 
-  /** Carries the frame out now or, in order, later. */
+  /** Dispatches the frame now, or defers it in order. */
   take(frame: ClientFrame): void {
     const id = "id" in frame ? frame.id : undefined;
     if (
@@ -36,13 +36,13 @@ export class DeferredFrames {
       this.#stopWatching ??= this.#engine.onMetadata(() => this.#release());
     }
     const isHeld = id !== undefined && this.#ids.has(id);
-    // Without an id these apply to all views, the held ones included.
+    // Without an id, these frames apply to all views, including deferred ones.
     const isForAll = id === undefined && this.#ids.size > 0 && (frame.t === "pause" || frame.t === "resume");
     if (isHeld || isForAll) this.#frames.push(frame);
     if (!isHeld) this.#carryOut(frame);
   }
 
-  /** Drops what is held. */
+  /** Discards the deferred frames. */
   clear(): void {
     this.#stopWatching?.();
     this.#stopWatching = null;

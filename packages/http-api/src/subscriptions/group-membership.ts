@@ -115,7 +115,7 @@ export class GroupMembership {
     const id = partitionId(at);
     if (!this.#isServed(at)) return;
     this.#consumer.seek(at, at.next);
-    // After a truncation or a recreation of the topic, higher offsets mean nothing.
+    // After a truncation or a recreation of the topic, higher offsets are invalid.
     if (at.next.offset < this.#committed.get(id)!) this.#committed.set(id, at.next.offset);
     if (at.next.offset < this.#ackFloors.get(id)!) this.#ackFloors.set(id, 0);
   }
@@ -126,7 +126,7 @@ export class GroupMembership {
 
   /** The subscriber has processed everything before these positions, or with null everything that was sent. */
   async ack(next: readonly TopicPosition[] | null, commit: boolean): Promise<OffsetToCommit[] | Failure> {
-    // An ack can cross a `revoked` frame, so what it says of a lost partition is skipped and is not an error.
+    // An ack can race with a `revoked` frame, so offsets of lost partitions are ignored.
     const current = next?.filter((at) => this.#isServed(at) && at.next.offset >= this.#ackFloors.get(partitionId(at))!);
     const result = await this.#commit(commit ? (current ?? this.positions()) : []);
     if (this.#isProcessed(this.#revoking, next)) this.#release(this.#revoking, "rebalance");
@@ -141,7 +141,7 @@ export class GroupMembership {
     return this.#committed.has(partitionId(at)) && this.#consumer.position(at) !== null;
   }
 
-  /** Whether everything that was sent of these partitions is acknowledged by `next`, or committed. */
+  /** Whether all records sent from these partitions are committed, or acknowledged by `next`. */
   #isProcessed(partitions: readonly TopicPartition[], next: readonly TopicPosition[] | null = []): boolean {
     if (next === null) return true;
     const acked = new Map(next.map((at) => [partitionId(at), at.next.offset]));

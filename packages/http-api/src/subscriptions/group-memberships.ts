@@ -19,8 +19,8 @@ export class GroupMemberships {
   }
 
   /**
-   * The membership for a subscription: that of its member name, or one that the session `resumed` left behind, or a new one.
-   * Fails with a ProblemError where there is no room.
+   * Returns the membership with the frame's static member name, or a parked one from the `resumed` session, or a new
+   * one. Throws a `ProblemError` at the member limit.
    */
   take(
     { principal, engine }: { readonly principal: Principal; readonly engine: Engine },
@@ -44,7 +44,7 @@ export class GroupMemberships {
     return made;
   }
 
-  /** All leave; those that the coordinator does not answer are not waited for long. */
+  /** Leaves all groups, waiting at most CLOSE_MS for the coordinators. */
   async closeAll(reason: string): Promise<void> {
     const left = Promise.all(Array.from(this.#held.keys(), (membership) => membership.leave(reason)));
     await waitAtMost(CLOSE_MS, left);
@@ -61,7 +61,7 @@ export class GroupMemberships {
 
 const CLOSE_MS = 2_000;
 
-/** The same group, member and settings, so that the one can go on as the other. */
+/** Whether one subscription can resume the other's membership. */
 function isSame(a: SubGroupFrame, b: SubGroupFrame): boolean {
   const settings = (frame: SubGroupFrame) =>
     JSON.stringify([

@@ -22,7 +22,7 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
   /** For each topic, the partitions that its pump was opened with. */
   readonly #partitions = new Map<string, ReadonlySet<number>>();
   #closed = false;
-  /** Rises with each change of partitions: tails that were opened for an earlier one are closed. */
+  /** Incremented on each assignment change, so that tails opened for an older assignment are closed. */
   #run = 0;
 
   constructor(frame: SubGroupFrame, socket: RecordSocket, context: RequestContext, membership: GroupMembership) {
@@ -30,13 +30,13 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
     this.#membership = membership;
   }
 
-  /** Tells that it stands; what it is assigned comes by itself. */
+  /** Confirms the subscription. The assignment follows asynchronously. */
   open(): void {
     this.socket.send(JSON.stringify({ t: "subbed", id: this.id }));
     this.#membership.bind(this);
   }
 
-  /** `grace`: the socket is gone and may come back; else the member leaves at once. */
+  /** With `grace`, the member waits for the client to reconnect. Otherwise it leaves immediately. */
   close(grace: boolean): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -44,7 +44,7 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
     this.#membership.unbind(this, grace ? (this.frame.grace_ms ?? DEFAULT_GRACE_MS) : 0);
   }
 
-  /** Throws a ProblemError when `next` is no cursor of its topics. */
+  /** Throws a `ProblemError` if `next` is not a valid cursor for the subscribed topics. */
   ack(frame: AckFrame): void {
     const next = frame.next === undefined ? null : this.#positionsOf(frame.next);
     void this.#ack(next, frame.commit ?? true);
@@ -84,7 +84,7 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
 
   revoking(partitions: readonly TopicPartition[], generation: number, leftMs: number): void {
     const deadline_ms = Math.round(leftMs);
-    // Reading stops first, so that what the subscriber finishes is all there was.
+    // Reading stops first, so that no records of these partitions follow the `revoking` frame.
     this.#stopReading(partitions);
     this.#send("revoking", { partitions: byTopic(partitions), generation, deadline_ms });
   }
@@ -106,7 +106,7 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
     void this.#read(this.#membership.positions().filter((at) => !stopped.has(partitionId(at))));
   }
 
-  /** Tails over exactly these partitions. One whose partitions stay the same goes on undisturbed. */
+  /** Opens tails for exactly these partitions. A topic whose partitions are unchanged retains its tail. */
   async #read(positions: readonly TopicPosition[]): Promise<void> {
     const run = ++this.#run;
     const wanted = Map.groupBy(positions, (at) => at.topic);
@@ -153,7 +153,7 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
     pump.start();
   }
 
-  /** It cannot read: it leaves, so that another one may. */
+  /** Leaves the group after a read error, so that another member can take over the partitions. */
   #fail(problem: Problem): void {
     if (this.#closed) return;
     this.#closed = true;

@@ -1,12 +1,12 @@
 import { type SubRecordsFrame, wholeText } from "@vitrine/api";
 import type { LogRecord } from "@vitrine/kafka-client";
 
-/** Whether a record is wanted. `keyJson`: its key as its schema decodes it; null: it was not decoded. */
+/** `keyJson` is the schema-decoded key, or null if it was not decoded. */
 export type RecordFilter = (record: LogRecord, keyJson: string | null) => boolean;
 
 /**
- * The filter of a subscription; null: every record. All members that are given must match. Bytes are compared as UTF-8,
- * and a key matches as it is stored or as it is decoded.
+ * Returns null if there are no conditions. All conditions must match. Strings are compared as UTF-8 bytes, and a key
+ * may match in its stored or decoded form.
  */
 export function recordFilter(spec: SubRecordsFrame["filter"]): RecordFilter | null {
   if (spec === undefined) return null;

@@ -18,7 +18,7 @@ import { wireRecord } from "./wire-record.ts";
 export interface PumpWindow {
   /** Records that may be sent now; 0 while starved or paused. */
   room(): number;
-  /** Text that may be sent now, in characters; the record that goes beyond it is the last one. */
+  /** The remaining credit in characters. The last record sent may exceed it. */
   roomChars(): number;
   /** Sends `records` frames, and takes the records and the message's length off the window. */
   sendRecords(message: string, records: number, caughtUp: string | null): void;
@@ -28,28 +28,28 @@ export interface PumpWindow {
 /** The settings and callbacks of one pump. */
 export interface PumpHost {
   readonly id: SubId;
-  /** null where the subscription has one topic only. */
+  /** Null if the subscription has only one topic. */
   readonly topic: string | null;
   readonly maxWaitMs: number;
   readonly previewBytes: number;
   readonly filter: RecordFilter | null;
-  /** null: values stay as they are. */
+  /** Null if values are not decoded. */
   readonly decoder: RecordDecoder | null;
-  /** Records a second, mode sample. */
+  /** Records per second in sample mode. */
   readonly maxRate: number | null;
-  /** What a frame that is about to be sent leaves behind it: a reader that goes on there misses nothing. */
+  /** Called before a frame is sent, with the position at which to resume after it. */
   moved?(partition: number, next: Position): void;
-  /** The tail cannot go on. */
+  /** Called when the tail fails permanently. */
   failed(problem: Problem): void;
 }
 
-/** Text of one message at most, so that a socket never holds much more than its limit. */
+/** The size limit of one message, which bounds how far a socket can exceed its buffer limit. */
 const MESSAGE_CHARS = 128 * 1024;
 
 /** Indexes into a batch. */
 interface Selection {
   readonly indexes: readonly number[];
-  /** The first record that the sampler left out; Infinity: none. */
+  /** The first record that the sampler skipped, or Infinity. */
   readonly skippedAt: number;
   readonly until: number;
 }
@@ -59,13 +59,16 @@ interface Cut {
   readonly records: number;
 }
 
-/** A record on the wire has at least this much besides its value. */
+/** The minimum size of a record's JSON, excluding its value. */
 const FRAMING_CHARS = 20;
 
 /** A blocked socket is checked again after this long, because the process-wide limit has no notification. */
 const BLOCKED_RETRY_MS = 100;
 const QUIET_MS = 1_000;
-/** Of `maxWaitMs`. With the whole, a feed of exactly that period would never recover from one late record. */
+/**
+ * A fraction of `maxWaitMs`. With the full interval, a feed of exactly that period would never recover from one late
+ * record.
+ */
 const INTERVAL_SHARE = 0.9;
 
 /** Subscriptions with the same id get the same strings, so that the socket can reuse their bytes. */
@@ -85,7 +88,7 @@ export class RecordPump {
   readonly #sampler: Sampler | null;
   /** Every record is sent as it is stored. */
   readonly #isPlain: boolean;
-  /** The members that begin and end each frame, and both together. */
+  /** The fields at the start and end of each frame, and their concatenation as a cache key. */
   readonly #head: string;
   #gen = "";
   #variant: string;
@@ -115,7 +118,7 @@ export class RecordPump {
     this.wake();
   }
 
-  /** Something changed: records, credit, pause, the socket drained. */
+  /** Call when records or credit arrive, the subscription resumes, or the socket drains. */
   wake(): void {
     runSoon(this.#run);
   }
@@ -228,7 +231,7 @@ export class RecordPump {
       await decoder.learn(event.records, this.#host.filter === null ? [] : ["key"]);
       if (this.#held !== event) return;
       const selection = this.#select(event, this.#window.room(), Math.min(MESSAGE_CHARS, this.#window.roomChars()));
-      // Only what is sent is decoded, so that a sample of a busy topic costs no more than itself.
+      // Only the selected records are decoded, so sampling a busy topic is cheap.
       await decoder.learn(selection.indexes.map((index) => event.records[index]!));
       if (this.#held === event) this.#decoded = selection;
     } catch (error) {
@@ -245,7 +248,7 @@ export class RecordPump {
     this.#host.failed(problem);
   }
 
-  /** The next records of the held batch that pass the filter and the sampler, as far as the room may go. */
+  /** Selects the next records of the held batch that pass the filter and the sampler, within the credit. */
   #select({ records }: RecordsEvent, room: number, chars: number): Selection {
     const indexes: number[] = [];
     let [at, used, skippedAt] = [this.#heldAt, 0, Infinity];
@@ -263,7 +266,7 @@ export class RecordPump {
     return { indexes, skippedAt, until: at };
   }
 
-  /** Takes the selected records off the held batch, as far as `chars` goes. */
+  /** Builds a frame from the selected records, up to `chars`, and advances within the held batch. */
   #cut(event: RecordsEvent, selection: Selection, chars: number): Cut {
     const texts: string[] = [];
     let [at, used] = [selection.until, 0];
@@ -283,13 +286,17 @@ export class RecordPump {
     if (skippedFrom >= 0) this.#sendSampledGap(event.partition, skippedFrom, next);
     this.#heldAt = at;
     if (done) this.#release();
-    // Records that the filter left out move the cursor once in a while, so that a resume does not read them all again.
+    // If the filter removed all records, an empty frame occasionally advances the cursor, so that resuming does not
+    // rescan them.
     if (texts.length === 0 && performance.now() - this.#lastSentMs < QUIET_MS) return { frame: null, records: 0 };
     this.#host.moved?.(event.partition, next);
     return { frame: this.#recordsFrame(event, texts.join(","), next), records: texts.length };
   }
 
-  /** The epoch of the whole batch's end: never earlier than the record's own, so it cannot make a later check see a truncation that was none. */
+  /**
+   * Uses the epoch at the end of the batch. It is at least the record's own, so it cannot cause a false truncation
+   * report.
+   */
   #positionAfter(event: RecordsEvent, at: number): Position {
     return { offset: event.records[at]!.offset, epoch: event.next.epoch };
   }

@@ -31,7 +31,7 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     startsOf(frame.topics, frame.from);
   }
 
-  /** Opens the tails and gives the `subbed` frame; records flow after `start`. Rejects with a ProblemError. */
+  /** Opens the tails and returns the `subbed` frame. Delivery begins at `start`. Rejects with a `ProblemError`. */
   async open(): Promise<string> {
     const starts = startsOf(this.frame.topics, this.frame.from);
     const opened = new Map<string, OpenedTopic>();
@@ -84,7 +84,6 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     return this.frame.topics.length === 1 ? pairs[0]![1] : Object.fromEntries(pairs);
   }
 
-  /** Lets records flow. */
   start(): void {
     for (const pump of this.pumps.values()) pump.start();
   }
@@ -93,7 +92,7 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     return this.#closed;
   }
 
-  /** Throws a ProblemError when `from` is no position. */
+  /** Throws a `ProblemError` if `from` is invalid. */
   seek(frame: SeekFrame): void {
     const starts = startsOf(this.frame.topics, frame.from);
     this.#seek = frame;
@@ -131,7 +130,7 @@ function checkPartitions(partitions: number): void {
   rejectRequest({ status: 422, slug: "too-many-partitions", title: "Too many partitions", detail });
 }
 
-/** Where each topic begins. Throws a ProblemError. */
+/** Parses each topic's start position. Throws a `ProblemError` if one is invalid. */
 function startsOf(topics: readonly string[], from: SubRecordsFrame["from"]): Map<string, TailStart> {
   const starts = new Map<string, TailStart>();
   for (const topic of topics) {

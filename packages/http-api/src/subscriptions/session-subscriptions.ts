@@ -34,15 +34,15 @@ export interface SubscriptionHost {
   readonly live: LiveViews;
   readonly context: RequestContext;
   readonly groups: GroupMemberships;
-  /** All sockets of the process together hold more than they may. */
+  /** Whether the process-wide limit on unsent bytes is exceeded. */
   overfull(): boolean;
 }
 
-/** The connection that they are on. */
+/** The connection that carries the subscriptions. */
 export interface SubscriptionLine {
-  /** Who knows it may go on with its group members. */
+  /** The session id, with which a later connection can resume this one's group members. */
   readonly id: string;
-  /** Session of an earlier connection that this one goes on with. */
+  /** The id of the earlier session that this connection resumes. */
   readonly resumed: string | undefined;
   /** Replaced when the client renews its token. */
   readonly identity: Identity;
@@ -60,7 +60,7 @@ type Subscription =
   | { readonly kind: "view"; readonly view: ViewSubscription; readonly frame: SubViewFrame }
   | { readonly kind: "records"; readonly records: RecordSubscription | GroupSubscription };
 
-/** Bytes that may wait in a socket before record subscriptions stop reading the log, and before ticks of views are skipped. */
+/** Unsent bytes per socket at which record subscriptions pause, and at which views skip ticks. */
 export const RECORDS_BUFFER = 256 * 1024;
 export const VIEWS_BUFFER = 1024 * 1024;
 
@@ -95,7 +95,7 @@ export class SessionSubscriptions {
     return false;
   }
 
-  /** A new subscription. One that cannot be is answered with an error; an id that is in use closes the socket. */
+  /** An invalid subscription gets an `error` frame. A duplicate id closes the socket. */
   subscribe(frame: SubRecordsFrame | SubViewFrame | SubGroupFrame): void {
     if (this.#subs.has(frame.id)) {
       this.#line.close(CLOSE.duplicateId, `subscription ${String(frame.id).slice(0, 40)} already exists`);
@@ -140,7 +140,7 @@ export class SessionSubscriptions {
     subscription.begin();
   }
 
-  /** One `partition:` view a connection may have 10 Hz. */
+  /** Only one `partition:` view per connection may exceed 4 Hz. */
   #hasFastPartition(): boolean {
     for (const sub of this.#subs.values())
       if (sub.kind === "view" && sub.frame.view.startsWith("partition:") && sub.view.hz > 4) return true;
@@ -165,7 +165,6 @@ export class SessionSubscriptions {
     records.open();
   }
 
-  /** Only record subscriptions without a group can. */
   seek(frame: SeekFrame): void {
     const records = this.#records(frame.id);
     if (records instanceof RecordSubscription) records.seek(frame);
@@ -176,7 +175,6 @@ export class SessionSubscriptions {
       );
   }
 
-  /** Only members of groups can. */
   ack(frame: AckFrame): void {
     const records = this.#records(frame.id);
     if (records instanceof GroupSubscription) records.ack(frame);
@@ -187,7 +185,7 @@ export class SessionSubscriptions {
       );
   }
 
-  /** Rejects never. */
+  /** Never rejects. */
   async #openRecords(records: RecordSubscription): Promise<void> {
     try {
       const subbed = await records.open();
@@ -195,14 +193,14 @@ export class SessionSubscriptions {
       this.#line.send(subbed);
       records.start();
     } catch (error) {
-      // It was ended meanwhile.
+      // The subscription was closed while it was opening.
       if (this.#records(records.id) !== records) return;
       this.#subs.delete(records.id);
       this.#line.error(records.id, toProblem(error));
     }
   }
 
-  /** One subscription, or all views. */
+  /** Without an id, this applies to all views. */
   pauseOrResume(what: "pause" | "resume", id: SubId | undefined): void {
     const subs =
       id === undefined ? [...this.#subs.values()].filter((sub) => sub.kind === "view") : [this.#subs.get(id)];
@@ -217,7 +215,7 @@ export class SessionSubscriptions {
     this.#records(frame.id)?.credit(frame);
   }
 
-  /** The socket has room again. */
+  /** Called when the socket has drained. */
   wake(): void {
     for (const sub of this.#subs.values()) if (sub.kind === "records") sub.records.wake();
   }
@@ -247,7 +245,7 @@ export class SessionSubscriptions {
     return sub?.kind === "records" ? sub.records : undefined;
   }
 
-  /** Ends one; unknown ids mean nothing. `grace`: the socket is gone, so a member of a group waits a while for it to come back. */
+  /** Ends a subscription, ignoring unknown ids. With `grace`, a group member waits for the client to reconnect. */
   drop(id: SubId, grace = false): void {
     const sub = this.#subs.get(id);
     this.#subs.delete(id);

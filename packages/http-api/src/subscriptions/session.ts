@@ -31,16 +31,16 @@ export interface SessionHost extends SubscriptionHost, AccessHost, QueueHost, Pr
 export interface SessionTiming {
   readonly helloMs: number;
   readonly pingMs: number;
-  /** When the server closes, its clients come back spread over up to this time. */
+  /** At shutdown, client reconnects are spread over this period. */
   readonly reconnectMs: number;
 }
 
-/** A peer that asks and never reads the answers is closed here. */
+/** The connection is closed when this many bytes of responses are unread. */
 const ANSWERS_BUFFER = 4 * 1024 * 1024;
 
-/** What a close frame has room for (RFC 6455, section 5.5). */
+/** The maximum size of a close reason (RFC 6455, section 5.5). */
 const REASON_BYTES_MAX = 123;
-/** A peer that does not answer the close by then is cut off. */
+/** The socket is terminated if the close handshake takes longer than this. */
 const CLOSE_WAIT_MS = 2_000;
 
 /** Their rate follows the throughput. Produce and queue requests are limited by the number in progress instead. */
@@ -56,7 +56,7 @@ const UNCOUNTED_FRAMES: ReadonlySet<unknown> = new Set([
 const CONNECTION_IDS = { count: 0 };
 
 export class Session implements SubscriptionLine {
-  /** With random letters: who knows it may go on with its group members. */
+  /** Includes a random part, because the id allows resuming this session's group members. */
   readonly id = `s-${++CONNECTION_IDS.count}-${randomUUID().slice(-12)}`;
   readonly #socket: WebSocket;
   readonly #writer: SocketWriter;
@@ -72,7 +72,7 @@ export class Session implements SubscriptionLine {
   #resumed: string | undefined;
   #ended = false;
   #missedPings = 0;
-  /** Frames that counted in the second that began at `#windowMs`. */
+  /** Rate-limited frames received in the second that began at `#windowMs`. */
   #frames = 0;
   #windowMs = 0;
 
@@ -90,7 +90,6 @@ export class Session implements SubscriptionLine {
     socket.on("close", () => this.#end());
   }
 
-  /** Session of an earlier connection that this one goes on with. */
   get resumed(): string | undefined {
     return this.#resumed;
   }
@@ -103,7 +102,7 @@ export class Session implements SubscriptionLine {
     return this.#writer.unsentBytes;
   }
 
-  /** Has a view subscription, so it is told the ages. */
+  /** Only sessions with a view subscription receive `clock` frames. */
   get watches(): boolean {
     return this.#subs.hasView;
   }
@@ -112,12 +111,12 @@ export class Session implements SubscriptionLine {
     return this.#host.live.ages();
   }
 
-  /** Sends a text that many sessions share; dropped where views are blocked. */
+  /** Sends a broadcast message, unless the socket's view buffer is full. */
   sendShared(text: string): void {
     if (this.#ready && this.bufferedAmount <= VIEWS_BUFFER) this.send(text);
   }
 
-  /** Says goodbye and closes. */
+  /** Sends `goodbye` and closes the connection. */
   drain(reason: string, reconnectMs: number, alt: readonly string[]): void {
     this.send(JSON.stringify({ t: "goodbye", reason, reconnect_ms: reconnectMs, alt }));
     this.close(CLOSE.shutdown, reason);
@@ -126,7 +125,7 @@ export class Session implements SubscriptionLine {
   close(code: number, reason: string): void {
     if (this.#ended) return;
     this.#socket.close(code, fitting(reason));
-    // A peer that never reads never answers the close either.
+    // A client that does not read never completes the close handshake.
     const socket = this.#socket;
     const timer = setTimeout(() => socket.terminate(), CLOSE_WAIT_MS);
     timer.unref();
@@ -149,7 +148,7 @@ export class Session implements SubscriptionLine {
     }
   }
 
-  /** Counts a frame against the rate; false when the socket was closed for it. */
+  /** Applies the rate limit. Returns false if that closed the socket. */
   #count(t: unknown): boolean {
     if (UNCOUNTED_FRAMES.has(t)) return true;
     const nowMs = performance.now();
@@ -313,7 +312,7 @@ function textOf(data: WebSocket.RawData): string {
   return (data instanceof ArrayBuffer ? Buffer.from(data) : data).toString("utf8");
 }
 
-/** As much of a reason as a close frame takes, in whole characters: `ws` throws on a longer one. */
+/** Truncates a close reason at a character boundary, because `ws` throws if it is too long. */
 function fitting(reason: string): string {
   const { read } = new TextEncoder().encodeInto(reason, new Uint8Array(REASON_BYTES_MAX));
   return reason.slice(0, read);

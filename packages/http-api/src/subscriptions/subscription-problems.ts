@@ -4,13 +4,11 @@ export function invalidFrame(detail: string): Problem {
   return httpProblem({ status: 422, slug: "invalid-frame", title: "Invalid frame", detail });
 }
 
-/** The problem for a subscription beyond those that one connection may have. */
 export function tooManySubs(): Problem {
   const detail = `this connection has reached its limit of ${WS_LIMITS.subs} subscriptions; end one with unsub first`;
   return httpProblem({ status: 429, slug: "too-many-subscriptions", title: "Too many subscriptions", detail });
 }
 
-/** The problem for a view that there is not; SSE says it too. */
 export function unknownView(name: string): Problem {
   return httpProblem({
     status: 404,
@@ -21,7 +19,6 @@ export function unknownView(name: string): Problem {
   });
 }
 
-/** The problem for a text that is no place in the events; SSE says it too. */
 export function badEventCursor(text: string): Problem {
   return httpProblem({
     status: 422,

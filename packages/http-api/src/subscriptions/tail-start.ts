@@ -2,7 +2,7 @@ import { httpProblem, parseCursor, type Problem } from "@vitrine/api";
 import type { TailStart } from "@vitrine/kafka-client";
 import { parseDateMs } from "../http/parse-date.ts";
 
-/** Reads `from` of a subscription: a cursor, earliest, latest, -N, or a time. null: none of these. */
+/** Parses a subscription's `from`: a cursor, earliest, latest, -N, or a time. Returns null if it is invalid. */
 export function parseFrom(text: string | undefined): TailStart | null {
   if (text === undefined || text === "latest") return { from: "latest" };
   if (text === "earliest") return { from: "earliest" };

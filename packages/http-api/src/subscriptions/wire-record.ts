@@ -3,8 +3,8 @@ import { type WireFormat, wireRecord as wholeRecord } from "../read/record-json.
 import type { DecodedRecord } from "../schemas/decoded-records.ts";
 
 /**
- * A record as JSON text of a `records` frame, as in streams. Values longer than `previewBytes` are cut, shown as text or base64, and marked
- * by `size`, the bytes of the whole value: a page that lists records need not carry two megabytes of one of them.
+ * Formats a record for a `records` frame. A value longer than `previewBytes` is truncated and sent as text or base64,
+ * with its full length in `size`.
  */
 export function wireRecord(
   record: DecodedRecord,
@@ -21,7 +21,7 @@ export function wireRecord(
   return `${text.slice(0, -1)},"size":${value.length}}`;
 }
 
-/** Steps back to the beginning of a UTF-8 sequence, so that a cut does not make text look like bytes. */
+/** Moves back to a UTF-8 character boundary, so that truncated text is not mistaken for binary data. */
 function wholeCharacters(value: Uint8Array, end: number): number {
   let at = end;
   while (at > 0 && end - at < 4 && (value[at]! & 0xc0) === 0x80) at--;

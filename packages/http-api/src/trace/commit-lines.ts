@@ -1,6 +1,4 @@
-/**
- * Only a group's coordinator sees its commits, so every other broker is asked to report commits past the traced offset.
- */
+/** Only a group's coordinator sees its commits, so the trace subscribes to commits on every other broker. */
 import type { ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
 import { HOP } from "../groups/member-forward.ts";
@@ -18,7 +16,10 @@ export interface CommitLine {
   readonly client_id: string | null;
 }
 
-/** Tells what the others say, with the time at which it was heard here: one clock for the whole trace. Who cannot be asked is left out. */
+/**
+ * Reports other brokers' commits with their local arrival time, so that the whole trace uses one clock. Unreachable
+ * brokers are skipped.
+ */
 export function followCommits(
   { engine, send }: TraceCaller,
   at: { readonly topic: string; readonly partition: number; readonly offset: number },

@@ -17,15 +17,21 @@ export interface RecordMark {
   readonly remote?: string;
 }
 
-/** What the broker in this process can tell of single records. */
+/** Traces individual records through the local broker. */
 export interface RecordFollower {
-  /** Follows the next record of a partition that it leads, until `stop`; null: it does not lead it, or follows as many as it may. */
+  /**
+   * Traces a partition's next record until `stop`. Returns null if this broker is not the leader or is at its trace
+   * limit.
+   */
   nextRecord(
     topic: string,
     partition: number,
     tell: (mark: RecordMark) => void,
   ): { readonly offset: number; readonly stop: () => void } | null;
-  /** Tells of the groups that it coordinates when they commit behind an offset, until called; null: as many ask as may. */
+  /**
+   * Reports commits past an offset by groups that this broker coordinates. Returns a stop function, or null at the
+   * limit.
+   */
   commitsBehind(
     at: { readonly topic: string; readonly partition: number; readonly offset: number },
     tell: (mark: RecordMark) => void,

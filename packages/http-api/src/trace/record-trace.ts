@@ -11,19 +11,18 @@ export interface TracedPartition {
 }
 
 export interface TraceTimes {
-  /** For the record to come. */
+  /** How long to wait for the record. */
   readonly waitMs: number;
-  /** How long nothing more must have happened to it. */
+  /** The trace ends after this long without a new stage. */
   readonly quietMs: number;
 }
 
-/** Whoever passes a trace on gives up soon after. */
+/** Shorter than the timeout of a process that forwards the trace request. */
 const WHOLE_MS = 70_000;
 
-/** How a trace ended. */
 type TraceEnd = "done" | "nothing" | "moved" | "gone";
 
-/** A record that is followed and not told of yet; null: this broker cannot. */
+/** Starts tracing, and queues the marks for `streamTrace`. Returns null if this broker cannot trace the partition. */
 export function beginTrace(
   follower: RecordFollower,
   { topic, partition }: TracedPartition,
@@ -69,10 +68,10 @@ export async function tellTrace(
     if (mark.stage === "lost") return end("moved");
     const { visibility } = caller.engine;
     if (mark.group !== undefined && visibility?.canSee("group", mark.group) === false) return;
-    // Commits can only be behind a record that came, but a group may jump ahead.
+    // Marks before the record's arrival are ignored, because a group can commit beyond the log end.
     if (mark.stage === "received") receivedMs = mark.atMs;
     if (receivedMs === null) return;
-    // A group's description names its clients. Other clients are visible only with the cluster's.
+    // DESCRIBE on a group reveals its clients. Other clients require DESCRIBE on the cluster.
     const { clientId: _clientId, remote: _remote, ...anonymous } = mark;
     write(stageLine(visibility?.seesCluster === false && mark.group === undefined ? anonymous : mark, receivedMs));
     clearTimeout(timer);
@@ -95,7 +94,7 @@ export async function tellTrace(
   out.end();
 }
 
-/** `ms` counts from the moment at which the whole request was here. */
+/** `ms` is measured from when the complete request was received. */
 function stageLine({ stage, atMs, broker, group, clientId, remote }: RecordMark, receivedMs: number): object {
   return {
     stage,

@@ -20,7 +20,10 @@ interface Pooled {
 }
 
 export class ProducerPool {
-  /** Of the transactional ids. It names the user, so that an ACL for it gives no access to other users' producers. */
+  /**
+   * The prefix of the transactional ids. It names the user, so that an ACL for it gives no access to other users'
+   * producers.
+   */
   readonly idPrefix: string;
   readonly #newProducer: (transactionalId: string) => Producer;
   readonly #poolId = randomUUID();

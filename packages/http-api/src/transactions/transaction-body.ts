@@ -20,7 +20,7 @@ export interface OffsetOfGroup {
 export interface TransactionBody {
   readonly records: readonly AddressedEnvelope[];
   readonly offsets: readonly OffsetOfGroup[];
-  /** By group, in whose name its offsets are committed: the name of a member that joined over HTTP, or what the coordinator knows of any. */
+  /** The member that commits each group's offsets: the name of an HTTP member, or any member's id and generation. */
   readonly members: ReadonlyMap<string, string | MemberIdentity>;
 }
 
@@ -28,7 +28,10 @@ const OPEN_BRACE = 0x7b;
 const GENERATION_MAX = 2 ** 31 - 1;
 const PARTS = ["records", "offsets", "members"];
 
-/** `{"records":[{"topic":...,"value":...}], "offsets":{"group":{"topic":{"0":42}}}, "members":{"group":"name"}}`. Values are spliced out as they were sent. 422 with the place. */
+/**
+ * Parses `{"records":[{"topic":...,"value":...}], "offsets":{"group":{"topic":{"0":42}}}, "members":{"group":"name"}}`.
+ * Values retain their original bytes. Fails with 422 and a JSON Pointer.
+ */
 export function parseTransactionBody(bytes: Uint8Array, now: number): TransactionBody {
   return withPosition(bytes, () => {
     const text = scanText(bytes);
@@ -98,7 +101,7 @@ function entriesOf(value: unknown, pointer: string, form = '{"group":{"topic":{"
   return Object.entries(value);
 }
 
-/** Group to topic to partition to offset, as it was sent. */
+/** Nests offsets by group, topic and partition, as in the request. */
 export function offsetsByGroup(offsets: readonly OffsetOfGroup[]): Readonly<Record<string, OffsetsByTopic>> {
   return objectOf(
     Array.from(

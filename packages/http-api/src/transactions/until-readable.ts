@@ -6,11 +6,10 @@ import type { RunTransactionReply } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { Admin, LATEST, pollUntil } from "@vitrine/kafka-client";
 
-/** A transaction of somebody else that is open in the same partition may hold readers back for much longer. */
+/** Another producer's open transaction may hold back the last stable offset for much longer than this. */
 const READABLE_MS = 2_000;
 const LIST_MS = 1_000;
 
-/** Waits until readers of committed records get these, for two seconds at most. */
 export async function untilReadable(engine: Engine, ranges: readonly WrittenRange[]): Promise<void> {
   let open = ranges;
   const ask = async () => {

@@ -165,7 +165,7 @@ function lost({ name }: Topic): Problem {
   return noAnswer("produce", `to ${name}`);
 }
 
-/** The rejection of a resent frame says nothing about its first attempt. */
+/** A resent frame's first attempt may have been written, even if the resend is rejected. */
 function problemOf({ frame }: Sent, problem: Problem, isPartial?: boolean): Problem {
   return isPartial || frame.producer?.resent_partitions ? { ...problem, side_effects: "possible" } : problem;
 }

@@ -31,7 +31,7 @@ export function parseJobs<Value>(response: string): Job<Value>[] {
   });
 }
 
-/** The same for every delivery of a job. The timestamp tells apart the records of a topic that was created again. */
+/** The same for every delivery of a job. The timestamp distinguishes the records of a recreated topic. */
 export function jobKey({ topic, partition, offset, timestampMs }: Job): string {
   return `${topic} ${partition} ${offset} ${timestampMs}`;
 }

@@ -34,7 +34,7 @@ export function addDelayMs({ delay, delayMs, ...others }: AddOptions = {}): numb
   return checkedDelayMs("delay", delay);
 }
 
-/** Tells apart the workers that share an address. */
+/** Distinguishes workers that share an address. */
 export function defaultWorkerName(): string {
   const { process } = globalThis as {
     process?: { pid: number; getBuiltinModule?(id: "node:os"): { hostname(): string } };

@@ -1,4 +1,4 @@
-/** What a worker needs from its connection. */
+/** The queue requests that a worker sends, over either transport. */
 import type { Acknowledgement, AcknowledgementResult, ReceiveFrame } from "@vitrine/api";
 
 export type ReceiveRequest = Omit<ReceiveFrame, "t" | "id" | "queue">;

@@ -174,7 +174,7 @@ class Worker<Value> {
     this.#wake();
   }
 
-  /** What a new job must wait for, if no slot is free yet. */
+  /** If no slot is free, returns the promise that a new job must wait for. */
   #reserveSlot({ runsAlone }: Job<Value>): Promise<unknown> | undefined {
     if (runsAlone) return Promise.all(this.#accepting.values());
     const [oldest] = this.#accepting;

@@ -7,7 +7,7 @@ import type { LiveTables } from "@vitrine/api";
 import { type Minute, MINUTE_MS, MinuteSamples } from "./minute.ts";
 
 export const MINUTES_KEPT = 24 * 60;
-/** Long names of many topics: then fewer minutes are kept. */
+/** With many long topic names, this limit shortens the history. */
 const CHARS_MAX = 16 * 1024 * 1024;
 
 interface Line {
@@ -16,9 +16,9 @@ interface Line {
 }
 
 export interface KeptMinutesOptions {
-  /** null: nothing outlasts the process. */
+  /** Null to store the history only in memory. */
   readonly file: string | null;
-  /** The file cannot be read or written: told each time, and nothing else ends. */
+  /** Called for each failed file read or write. These errors are not fatal. */
   readonly onFault?: (error: unknown) => void;
 }
 
@@ -27,7 +27,7 @@ export class KeptMinutes {
   readonly #samples = new MinuteSamples();
   #lines: Line[] = [];
   #chars = 0;
-  /** Lines of the file; it is written anew when half of them are too old. */
+  /** The file's line count. The file is rewritten when half of its lines have expired. */
   #written = 0;
 
   constructor(options: KeptMinutesOptions) {
@@ -35,13 +35,13 @@ export class KeptMinutes {
     this.#load();
   }
 
-  /** Once a second. */
+  /** Call once per second. */
   take(tables: LiveTables, nowMs: number): void {
     const minute = this.#samples.take(tables, nowMs);
     if (minute !== null) this.#keep(minute);
   }
 
-  /** Keeps what there is of the minute under way: the process ends. */
+  /** Stores the current partial minute, at shutdown. */
   close(): void {
     const minute = this.#samples.end();
     if (minute !== null) this.#keep(minute);
@@ -64,7 +64,7 @@ export class KeptMinutes {
     });
   }
 
-  /** A process that was started again within a minute has two lines of it: the later one counts. */
+  /** A restart within a minute produces two lines for that minute. The later one wins. */
   #add(line: Line): void {
     const last = this.#lines.at(-1);
     if (last !== undefined && line.ts <= last.ts) {
@@ -121,7 +121,7 @@ function textOf(file: string): string {
   }
 }
 
-/** The time of a line; null: it is none, such as one that a killed process left half written. */
+/** Returns a line's timestamp, or null if it is invalid, as after a torn write. */
 function startOf(text: string): number | null {
   try {
     const minute: unknown = JSON.parse(text);

@@ -23,11 +23,13 @@ export const CLUSTER_SERIES = [
 export const TOPIC_SERIES = ["in_msgs", "in_bytes"] as const;
 export const GROUP_SERIES = ["lag", "lag_s"] as const;
 
-/** Rates are averages of the minute; of everything else the worst counts, or a minute would hide a failover. null: not known. */
+/**
+ * Rates are per-minute averages. Other values are maxima, because an average would hide a failover. Null means unknown.
+ */
 export type Figures = readonly (number | null)[];
 
 export interface Minute {
-  /** Its beginning. */
+  /** The start of the minute. */
   readonly ts: number;
   readonly cluster: Figures;
   readonly topics: Readonly<Record<string, Figures>>;
@@ -35,9 +37,9 @@ export interface Minute {
 }
 
 export const MINUTE_MS = 60_000;
-/** Topics with most traffic and groups furthest behind, so that a minute costs a few kilobytes at most. */
+/** Only the busiest topics and the groups with the most lag are stored, which limits a minute to a few kilobytes. */
 const NAMED_MAX = 100;
-/** Rows of topics and groups are read at this pace: a cluster may have thousands. */
+/** Topics and groups are sampled less often, because there may be thousands. */
 const NAMED_EVERY_MS = 10_000;
 
 const RATES: ReadonlySet<string> = new Set(["in_msgs", "out_msgs", "in_bytes", "out_bytes"]);
@@ -50,7 +52,7 @@ export class MinuteSamples {
   #topics = new Map<string, Series>();
   #groups = new Map<string, Series>();
 
-  /** Takes what the tables say now; gives the minute before where this one begins another. */
+  /** Samples the tables. Returns the previous minute if this sample starts a new one. */
   take(tables: LiveTables, nowMs: number): Minute | null {
     const startMs = Math.floor(nowMs / MINUTE_MS) * MINUTE_MS;
     const ended = startMs === this.#startMs ? null : this.end();
@@ -61,7 +63,7 @@ export class MinuteSamples {
       this.#cluster.add(
         CLUSTER_SERIES.map((name) => (isHeard || !RATES.has(name) ? metricsColumns.get(sample, name) : null)),
       );
-    // Without a broker that tells, the rows are the last that were known.
+    // If no broker is reporting, the rows are stale.
     if (isHeard && nowMs - this.#namedMs >= NAMED_EVERY_MS) {
       this.#namedMs = nowMs;
       addTo(this.#topics, TOPIC_SERIES, largest(tables.rows("topics"), topicFigures));
@@ -70,7 +72,7 @@ export class MinuteSamples {
     return ended;
   }
 
-  /** What there is of the minute under way, which is over with that; null: nothing. */
+  /** Ends and returns the current minute, or null if it has no samples. */
   end(): Minute | null {
     if (this.#cluster.isEmpty) return null;
     const minute = {
@@ -108,7 +110,7 @@ function addTo(held: Map<string, Series>, names: readonly string[], sample: read
   for (const [name, figures] of sample) {
     let series = held.get(name);
     if (series === undefined) {
-      // Others may lead by the next look: those that came first in this minute stay.
+      // The ranking may change between samples, but the names seen first in a minute stay.
       if (held.size >= NAMED_MAX) continue;
       held.set(name, (series = new Series(names)));
     }

@@ -2,7 +2,7 @@ import { type EventCursor, formatEventCursor, type LiveEvent, parseEventCursor }
 import type { MetadataPosition } from "@vitrine/engine";
 
 export interface RingEntry {
-  /** Number of the event in this run, from 0. */
+  /** The event's sequence number since process start. */
   readonly index: number;
   readonly ts: number;
   readonly e: LiveEvent;
@@ -13,13 +13,13 @@ export interface RingEntry {
   readonly offset: number;
 }
 
-/** Where a reader begins: at `index`, after telling the gap where something is missing. */
+/** A reader's start index, and the gap to report first if events are missing. */
 export interface RingStart {
   readonly index: number;
   readonly gap: "expired" | "restarted" | null;
 }
 
-/** Events kept; the oldest goes, and who wanted it is told a gap. A few MB at most. */
+/** A few megabytes at most. Readers of evicted events get a gap. */
 const EVENTS_KEPT = 10_000;
 
 /** A ring buffer of recent cluster events, shared by all readers. The only state per reader is an index. */
@@ -29,10 +29,10 @@ export class EventRing {
   readonly #run: string;
   #end = 0;
   #position: MetadataPosition;
-  /** Metadata offset from which on nothing is missing. */
+  /** The ring has all events after this metadata offset. */
   #floor: number;
 
-  /** `run` names this run of this process: letters a-z and digits, different at every start. */
+  /** `run` consists of lower-case letters and digits, and must differ at every process start. */
   constructor(options: { readonly run: string; readonly position: MetadataPosition; readonly capacity?: number }) {
     this.#run = options.run;
     this.#position = options.position;
@@ -45,22 +45,22 @@ export class EventRing {
     return this.#end;
   }
 
-  /** Index of the oldest event kept. */
+  /** The index of the oldest retained event. */
   get begin(): number {
     return this.#end - this.#entries.length;
   }
 
-  /** Cursor after everything so far. */
+  /** The cursor after the newest event. */
   get cursor(): string {
     return formatEventCursor({ ...this.#position, run: this.#run, index: this.#end });
   }
 
-  /** Takes note of how far the metadata log has been applied; events pushed from now on carry it. */
+  /** Sets the applied metadata position, which later events carry in their cursors. */
   advance(position: MetadataPosition): void {
     this.#position = position;
   }
 
-  /** Begins after a state that was loaded without events: cursors from before it are told a gap. */
+  /** Call after loading state without events. Earlier cursors then get a gap. */
   restartAt(position: MetadataPosition): void {
     this.#position = position;
     if (this.#entries.length === 0) this.#floor = position.offset;
@@ -73,7 +73,7 @@ export class EventRing {
     const body = ['"ts":', ts, ',"next":', JSON.stringify(next), ',"e":', JSON.stringify(e)].join("");
     const entry = { index, ts, e, next, body, offset: this.#position.offset };
     this.#entries.push(entry);
-    // Shifting one of ten thousand per event would cost; dropping a tenth at once costs a tenth of that.
+    // Evicts a tenth at a time, to amortize the cost of shifting the array.
     if (this.#entries.length > this.#capacity * 1.1) {
       const dropped = this.#entries.splice(0, this.#entries.length - this.#capacity);
       this.#floor = dropped[dropped.length - 1]!.offset;
@@ -90,7 +90,7 @@ export class EventRing {
     for (let i = Math.max(0, index - this.begin); i < this.#entries.length; i++) yield this.#entries[i]!;
   }
 
-  /** Where a reader with this cursor goes on, or with `earliest` (as far back as the ring reaches) or `-N`; null when the text is neither. */
+  /** Resolves a cursor, `earliest` or `-N` to a start index. Returns null if the text is invalid. */
   resume(text: string): RingStart | null {
     if (text === "earliest") return { index: this.begin, gap: null };
     const last = /^-(\d{1,6})$/.exec(text);
@@ -105,9 +105,10 @@ export class EventRing {
     return cursor.index < this.begin ? { index: this.begin, gap: "expired" } : { index: cursor.index, gap: null };
   }
 
-  /** The cursor is of another process, or of an earlier run: only the metadata offset says something. */
+  /** In a cursor from another process or an earlier run, only the metadata offset is meaningful. */
   #resumeElsewhere(cursor: EventCursor): RingStart {
-    // Ahead of us: another cluster's, or that of a gateway that knows more; what we have yet to see cannot be told from what it saw.
+    // The cursor is ahead of this process, so it is from another cluster or a more current gateway, and cannot be
+    // resumed exactly.
     if (cursor.offset > this.#position.offset) return { index: this.#end, gap: "restarted" };
     if (cursor.offset < this.#floor) return { index: this.begin, gap: "restarted" };
     const index = this.#entries.findIndex((entry) => entry.offset > cursor.offset);

@@ -2,7 +2,7 @@ import type { LiveEvent, NodeState } from "@vitrine/api";
 import { sameItems } from "@vitrine/core";
 import type { BrokerInfo, PartitionInfo, TopicInfo } from "@vitrine/engine";
 
-/** What a partition's change means: a new leader or epoch, else a new ISR, else nothing for the timeline. */
+/** Returns a leader event if the leader or its epoch changed, or else an ISR event if the ISR did. */
 export function partitionEvent(topic: string, before: PartitionInfo, after: PartitionInfo): LiveEvent | null {
   const common = {
     topic,
@@ -22,7 +22,7 @@ export function partitionEvent(topic: string, before: PartitionInfo, after: Part
   return { type: "isr", added, removed, ...common };
 }
 
-/** Whether anything that a row shows is different; `partitionEpoch` moves with every change of a partition. */
+/** Whether any metadata in the partition's row has changed. */
 export function partitionChanged(before: PartitionInfo, after: PartitionInfo): boolean {
   return (
     before.partitionEpoch !== after.partitionEpoch ||
@@ -34,7 +34,7 @@ export function partitionChanged(before: PartitionInfo, after: PartitionInfo): b
   );
 }
 
-/** A topic that came, grew, or whose replicas moved; `before` is undefined for one that came. */
+/** The event for a topic that was created, expanded or reassigned. `before` is undefined for a new topic. */
 export function topicEvent(before: TopicInfo | undefined, after: TopicInfo): LiveEvent | null {
   const common = { topic: after.name, topic_id: after.topicId, partitions: after.partitions.length, rf: rfOf(after) };
   if (before === undefined) return { type: "admin", action: "topic-created", ...common };
@@ -47,7 +47,6 @@ export function topicEvent(before: TopicInfo | undefined, after: TopicInfo): Liv
   return moved ? { type: "admin", action: "replicas-changed", ...common } : null;
 }
 
-/** A topic that went. */
 export function topicDeletedEvent(topic: TopicInfo): LiveEvent {
   return {
     type: "admin",
@@ -59,7 +58,7 @@ export function topicDeletedEvent(topic: TopicInfo): LiveEvent {
   };
 }
 
-/** Settings of a topic that were set, changed or removed; null where none was. */
+/** Returns null if the topic's config is unchanged. */
 export function configEvent(before: TopicInfo, after: TopicInfo): LiveEvent | null {
   const changes: { key: string; old: string | null; value: string | null }[] = [];
   for (const key of new Set([...before.config.keys(), ...after.config.keys()])) {
@@ -70,7 +69,7 @@ export function configEvent(before: TopicInfo, after: TopicInfo): LiveEvent | nu
   return changes.length === 0 ? null : { type: "config", resource: "topic", name: after.name, changes };
 }
 
-/** What a broker's change means; `state` is what its row shows afterwards. */
+/** `state` is the node's state after the change. */
 export function brokerEvent(
   before: BrokerInfo | undefined,
   after: BrokerInfo,

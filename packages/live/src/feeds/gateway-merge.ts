@@ -33,23 +33,23 @@ export interface NodeLineHandlers {
   down(): void;
 }
 
-/** Opens a line to the `node` view of a broker by its base URL, and keeps it up; `openNodeLine` of the client package does. */
+/** Opens and maintains a subscription to a broker's `node` view. live-client implements it. */
 export type OpenNodeLine = (baseUrl: string, handlers: NodeLineHandlers) => { close(): void };
 
 interface Line {
   readonly baseUrl: string;
   readonly close: () => void;
-  /** Monotonic; null: never heard. */
+  /** On the monotonic clock. Null before the first frame. */
   heardAt: number | null;
   quiet: boolean;
-  /** Partitions that it reported, to stop their rates with it. */
+  /** The partitions that it reported, whose rates are reset if it goes silent. */
   readonly partitions: Map<string, { readonly topic: string; readonly partition: number }>;
   readonly quorum: Map<NodeId, QuorumFields>;
   /** The ids of its recent repair events, which arrive both as events and as rows. */
   readonly repairEvents: Set<string>;
 }
 
-/** A broker speaks every second; after this silence nothing of it counts as flowing. */
+/** A broker sends a frame every second. After this much silence, its rates are reset. */
 const QUIET_MS = 2_500;
 
 export class GatewayMerge implements PositionFeed {
@@ -60,7 +60,7 @@ export class GatewayMerge implements PositionFeed {
   readonly #brokerRows: BrokerRows;
   readonly #producers: ProducerMerge;
   #stopEngine: (() => void) | null = null;
-  /** The controller whose answer is shown, where it is a process of its own. */
+  /** The dedicated controller whose polled quorum state is shown. */
   #polled: NodeId | null = null;
 
   constructor(parts: { readonly cluster: LiveCluster; readonly engine: Engine; readonly openLine: OpenNodeLine }) {
@@ -71,7 +71,7 @@ export class GatewayMerge implements PositionFeed {
     this.#producers = new ProducerMerge(parts.cluster.tables);
   }
 
-  /** Opens lines to the brokers that the metadata knows, and follows their coming and going. */
+  /** Connects to all registered brokers, and follows changes to that set. */
   start(): void {
     this.#cluster.setFeed(this);
     this.#stopEngine = this.#engine.onMetadata(() => this.#syncLines());
@@ -85,7 +85,7 @@ export class GatewayMerge implements PositionFeed {
   }
 
   refresh(): void {
-    // Frames are put on the boards as they come.
+    // Frames are applied as they arrive.
   }
 
   second(nowMs: number): void {
@@ -97,7 +97,7 @@ export class GatewayMerge implements PositionFeed {
     void this.#askController();
   }
 
-  /** A controller that is a process of its own has no line; it is asked in Kafka's protocol. */
+  /** A dedicated controller has no HTTP listener, so it is polled over the Kafka protocol. */
   async #askController(): Promise<void> {
     const controller = this.#engine.controllerId();
     if (this.#polled !== null && this.#polled !== controller) {
@@ -187,7 +187,7 @@ export class GatewayMerge implements PositionFeed {
     if (quorumMoved) this.#cluster.quorum.setReport(id, line.quorum.values());
   }
 
-  /** Partitions and nodes are not told as gone: their metadata says it, and who led before is the wrong one to ask. */
+  /** Removals of partitions and nodes are ignored, because the metadata is authoritative for those. */
   #onGone(id: NodeId, line: Line, key: string): void {
     const { table, key: rest } = splitKey(key);
     if (isBrokerTable(table)) return this.#brokerRows.remove(id, table, rest);
@@ -212,12 +212,12 @@ export class GatewayMerge implements PositionFeed {
 
   #onProducer(id: NodeId, row: Row): void {
     const [topic, partition] = [producerColumns.get(row, "topic"), producerColumns.get(row, "p")];
-    // The topic may have gone while the row was on its way.
+    // The topic may have been deleted while the row was in flight.
     if (this.#cluster.hasPartition(topic, partition)) this.#producers.set(id, row);
     else this.#producers.forget(topic, partition);
   }
 
-  /** Coordinators first: what a broker lost with its coordinator's role was not deleted. */
+  /** Coordinator rows are applied first, so that groups that moved to another broker are not treated as deleted. */
   #onGroups(id: NodeId, frame: SnapFrame | DeltaFrame): void {
     const { groups } = this.#cluster;
     const gone = ((frame.t === "delta" && frame.gone) || []).map(splitKey);
@@ -243,7 +243,7 @@ export class GatewayMerge implements PositionFeed {
     this.#cluster.partitions.setPositions(topic, partition, positions);
   }
 
-  /** Nothing flows any more: rates fall to zero, the role in the quorum is unknown, positions stay as the last known. */
+  /** Resets a silent broker's rates and marks its quorum role as unknown. Its last positions remain. */
   #goQuiet(id: NodeId, line: Line, nowMs: number): void {
     if (line.quiet) return;
     line.quiet = true;
@@ -258,19 +258,19 @@ export class GatewayMerge implements PositionFeed {
     this.#cluster.nodes.stopRates(id, nowMs);
   }
 
-  /** Another broker leads it by now and its report is the one that is shown. */
+  /** Whether the partition's current leader has reported it. */
   #leaderIsHeard(topic: string, partition: number): boolean {
     const leader = this.#engine.topic(topic)?.partitions[partition]?.leader ?? -1;
     return this.#lines.get(leader)?.partitions.has(`${topic}/${partition}`) === true;
   }
 }
 
-/** Our own brokers are the only ones that are asked, so one telling field is proof enough. */
+/** The info comes from a Vitrine broker, so checking one field is enough. */
 function isOmitted(info: unknown): info is { readonly omitted: number } {
   return typeof info === "object" && info !== null && "omitted" in info && typeof info.omitted === "number";
 }
 
-/** A key of the `node` view: the table's name, a slash, the key within it. */
+/** Splits a `node` view key of the form `table/key`. */
 function splitKey(key: string): { readonly table: string; readonly key: string } {
   const slash = key.indexOf("/");
   return { table: key.slice(0, slash), key: key.slice(slash + 1) };
@@ -282,7 +282,7 @@ function baseUrlOf(broker: BrokerInfo): string {
   return `http://${host}:${broker.httpPort}`;
 }
 
-/** The columns of a broker's own row that it knows best. */
+/** Extracts the columns that a broker reports about itself. */
 function reportOf(row: Row): NodeReport {
   const reported = Object.entries(nodeColumns.fields(row)).filter(([name]) => Object.hasOwn(NO_REPORT, name));
   return Object.fromEntries(reported) as NodeReport;

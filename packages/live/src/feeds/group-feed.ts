@@ -20,7 +20,7 @@ import { revokingOf } from "@vitrine/operations";
 import type { GroupBoard } from "../groups/group-board.ts";
 import type { CoordinatedGroup, GroupNotice, NodeGroups } from "../source.ts";
 
-/** Events of one coordinator that takes over or hands on: beyond these groups the rows tell it alone. */
+/** The limit on events per coordinator change. Further groups are updated only in their rows. */
 const MOVES_TOLD_MAX = 50;
 
 export class GroupFeed {
@@ -46,7 +46,7 @@ export class GroupFeed {
     this.#groups = parts.groups;
     this.#selfId = parts.selfId;
     this.#errors = parts.errors;
-    // Inside the broker's turn nothing is read of the group yet: it is described after it.
+    // Events fire during the broker's turn, so reading the group is deferred until after it.
     this.#stop = parts.groups.onEvent((notice) =>
       queueMicrotask(() => this.#errors.run("view", "group events", () => parts.onEvents(this.#eventsOf(notice)))),
     );
@@ -74,7 +74,7 @@ export class GroupFeed {
     }
   }
 
-  /** A group brings what its members say of themselves: one that cannot be shown hides no other. */
+  /** Member metadata comes from clients and may be invalid, so errors are contained per group. */
   #show(id: string): void {
     this.#errors.run("view", `group ${id}`, () => this.#describe(id));
   }

@@ -11,9 +11,9 @@ import { PolledGroups } from "./polled-groups.ts";
 import { pollQuorum } from "./quorum-poll.ts";
 
 const ASK_MS = 3_000;
-/** Of the time between two rounds one tenth is work. */
+/** Polling takes at most a tenth of the time. */
 const REST_PER_WORK = 9;
-/** Sizes change slowly, and brokers look at every file for them. */
+/** Sizes change slowly, and DescribeLogDirs makes brokers check every file. */
 const SIZES_EVERY_MS = 5_000;
 
 interface Seen {
@@ -21,7 +21,7 @@ interface Seen {
   readonly end: number;
 }
 
-/** What a broker's directories hold. */
+/** Totals over a broker's log directories. */
 interface Disk {
   readonly usedBytes: number;
   readonly freeBytes: number | null;
@@ -45,14 +45,14 @@ export class PolledFeed implements PositionFeed {
     this.#groups = new PolledGroups(parts);
   }
 
-  /** From now on the live cluster asks for it. */
+  /** Registers the feed with the live cluster, and starts the first round. */
   begin(): void {
     this.#cluster.setFeed(this);
     this.second();
   }
 
   refresh(): void {
-    // Answers are put on the boards as they come.
+    // Responses are applied as they arrive.
   }
 
   second(): void {
@@ -63,13 +63,13 @@ export class PolledFeed implements PositionFeed {
       this.#isAsking = false;
       const nowMs = performance.now();
       const workMs = nowMs - startedMs;
-      // One slow round is a broker that was silent, two are a large cluster.
+      // One slow round may be due to an unresponsive broker. Two in a row indicate a large cluster.
       this.#restUntilMs = nowMs + Math.min(workMs, this.#workBeforeMs) * REST_PER_WORK;
       this.#workBeforeMs = workMs;
     });
   }
 
-  /** Rejects never: a broker that does not answer leaves what it said last. */
+  /** Never rejects. An unresponsive broker's last values remain. */
   async #round(): Promise<void> {
     const { errors } = this.#cluster;
     const part = (name: string, work: () => Promise<void>) =>
@@ -133,7 +133,7 @@ export class PolledFeed implements PositionFeed {
       const seconds = before === undefined ? 0 : (atMs - before.atMs) / 1_000;
       const perSecond = (growth: number) => (seconds > 0 ? Math.max(0, Math.round(growth / seconds)) : 0);
       const inMsgs = perSecond(end - (before?.end ?? end));
-      // Sizes are read now and then: until the next time the bytes of a record are those of the average one.
+      // Sizes are polled rarely, so the byte rate is estimated from the average record size.
       const records = Math.max(1, end - (starts.get(key) ?? 0));
       const inBytes = Math.round((inMsgs * sizeBytes) / records);
       total.inMsgs += inMsgs;
@@ -144,7 +144,7 @@ export class PolledFeed implements PositionFeed {
         logStart: starts.get(key) ?? 0,
         highWatermark: end,
         lastStableOffset: stable.get(key) ?? end,
-        // A follower's own end is told to nobody but the leader: who is in sync has what is below the high watermark.
+        // Only the leader knows its followers' end offsets. In-sync replicas have at least the high watermark.
         replicas: info.replicas.map((id) => ({ node: id, logEnd: info.isr.includes(id) ? end : -1, durableEnd: -1 })),
         sizeBytes,
         inMsgs,
@@ -178,7 +178,7 @@ export class PolledFeed implements PositionFeed {
     this.#forgetGone();
   }
 
-  /** Topics come and go: what is kept of them goes too. */
+  /** Removes the state of deleted partitions. */
   #forgetGone(): void {
     for (const key of this.#seen.keys()) {
       const slash = key.lastIndexOf("/");
@@ -193,7 +193,7 @@ export class PolledFeed implements PositionFeed {
   }
 }
 
-/** What a broker tells clients of itself; its process, its memory and its readers it does not. */
+/** Kafka clients cannot get a broker's process, memory or fetch metrics. */
 function reportOf(rates: { inMsgs: number; inBytes: number } | undefined, disk: Disk | undefined): NodeReport {
   return {
     ...NO_REPORT,

@@ -15,23 +15,23 @@ import { groupDetail } from "@vitrine/operations";
 import type { LiveCluster } from "../live-cluster.ts";
 
 const OFFSETS_TOPIC = "__consumer_offsets";
-/** Groups asked for in one round; with more of them each has its turn in one of the next. */
+/** With more groups than this, they are polled in rotation. */
 const GROUPS_PER_ROUND = 50;
 const AT_ONCE = 8;
 /** ACLs usually hide the offsets topic. All groups are then filed under this partition, with this as its leader. */
 const UNKNOWN = -1;
 const UNKNOWN_PARTITION = { partition: UNKNOWN, epoch: 0 };
 
-/** A group as it was when last asked for. */
+/** A group's state at its last poll. */
 interface Known {
   readonly state: string;
   stateSinceMs: number;
-  /** Topic and partition to offset and when it was first seen there: brokers do not tell clients when something was committed. */
+  /** Each partition's committed offset and when it was first observed, because OffsetFetch returns no commit time. */
   readonly commits: Map<string, { readonly offset: number; readonly seenMs: number }>;
   readonly topics: ReadonlySet<string>;
 }
 
-/** Fills the group board by polling the coordinators in turn. */
+/** Fills the group tracker by polling the coordinators in turn. */
 export class PolledGroups {
   readonly #cluster: LiveCluster;
   readonly #engine: Engine;
@@ -54,7 +54,7 @@ export class PolledGroups {
     // Share groups have no committed offsets; /queues reports them.
     const groups = list.groups.filter(({ type }) => type !== "share");
     const listed = new Map(groups.map((group) => [group.group, group]));
-    // A coordinator that does not answer takes its groups with it only once another speaks for them.
+    // An unlisted group counts as deleted only if all brokers responded.
     if (list.unavailable.length === 0)
       for (const id of this.#known.keys()) if (!listed.has(id)) this.#forget(id, partitions.length);
     const due = this.#turn(groups);
@@ -145,7 +145,7 @@ export class PolledGroups {
   }
 }
 
-/** Kafka's words for both protocols; a state that is newer than we are counts as rebalancing. */
+/** An unknown state from a newer Kafka version is treated as rebalancing. */
 function stateOf(text: string): GroupState {
   return GROUP_STATES.find((state) => state === text) ?? "PreparingRebalance";
 }
@@ -157,7 +157,7 @@ function memberInfo(member: GroupDetail["members"][number]): GroupMemberInfo {
     instance_id,
     client_id,
     host,
-    // Told to the coordinator alone.
+    // Group descriptions do not include these.
     session_timeout_ms: 0,
     rebalance_timeout_ms: 0,
     protocols: [],

@@ -13,7 +13,7 @@ import type { NodeMetrics, NodePositions } from "../source.ts";
 
 interface Tracked {
   positions: PartitionPositions;
-  /** At the last second, to make rates of. */
+  /** The values one second ago, for computing rates. */
   logEnd: number;
   bytesIn: number;
   epoch: number;
@@ -157,7 +157,7 @@ export class BrokerPositionFeed implements PositionFeed {
   }
 }
 
-/** Growth over a time to a rate, rounded so that noise does not make rows differ. */
+/** Rounded, so that noise does not cause row updates. */
 function perSecond(growth: number, elapsedMs: number): number {
   return elapsedMs <= 0 ? 0 : Math.max(0, Math.round((growth * 1000) / elapsedMs));
 }

@@ -1,7 +1,7 @@
 import type { Ends } from "@vitrine/core";
 import type { HeldCommit } from "./group-board.ts";
 
-/** A commit and the ends of its partition that belong together. */
+/** A committed offset and log bounds that are consistent with each other. */
 export interface InStep {
   readonly commit: HeldCommit | null;
   readonly bounds: Ends;
@@ -9,13 +9,15 @@ export interface InStep {
 
 interface Shown {
   readonly commit: HeldCommit | null;
-  /** Since when the newest commit is ahead of the end that the leader told; null: it is not. */
+  /** When the committed offset first exceeded the reported end offset, or null if it does not. */
   readonly aheadSinceMs: number | null;
 }
 
-/** A leader's word on a partition comes several times a second, asked for once a second; a commit still ahead after this is past the end. */
+/**
+ * End offsets are updated at least once per second, so a commit that is still ahead after this is really past the end.
+ */
 const END_FOLLOWS_MS = 3_000;
-/** Partitions of all groups together; what is beyond it is shown as it is told. */
+/** The limit on tracked partitions, over all groups. */
 const PARTITIONS_MAX = 100_000;
 
 /**
@@ -40,7 +42,6 @@ export class CommitsInStep {
     return before === null ? { commit, bounds: { ...bounds, end: null } } : { commit: before, bounds };
   }
 
-  /** Forgets all but these. */
   keepOnly(keys: ReadonlySet<string>): void {
     for (const key of this.#shown.keys()) if (!keys.has(key)) this.#shown.delete(key);
   }

@@ -8,21 +8,21 @@ import {
 } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 
-/** What a partition of a group has committed. */
+/** A group's committed offset in one partition. */
 export interface HeldCommit {
   readonly offset: number;
   readonly commitMs: number;
   readonly metadata: string;
 }
 
-/** A group as its coordinator told last. */
+/** A group as last reported by its coordinator. */
 export interface HeldGroup {
   readonly id: string;
   fields: CoordinatedFields;
   members: readonly GroupMemberInfo[];
-  /** Who told. */
+  /** The reporting broker. */
   node: NodeId;
-  /** Topic to partition to commit. */
+  /** Commits by topic and partition. */
   readonly commits: Map<string, Map<number, HeldCommit>>;
 }
 
@@ -31,10 +31,10 @@ interface Coordinator {
   readonly epoch: number;
 }
 
-/** A broker of an earlier version knows classic groups only, and tells just what a member has. */
+/** Brokers of earlier releases have only classic groups, and report no `target` or `revoking`. */
 type ToldMember = Omit<GroupMemberInfo, "target" | "revoking"> & Partial<GroupMemberInfo>;
 
-/** Groups kept; beyond it new ones are not shown. More than any cluster was reported with. */
+/** Groups beyond this limit are not shown. */
 const GROUPS_MAX = 20_000;
 
 /**
@@ -55,21 +55,21 @@ export class GroupBoard {
     return this.#groups.get(id);
   }
 
-  /** Ids of groups that changed, came or went since the last call. */
+  /** Ids of the groups added, changed or removed since the last call. */
   takeChanged(): ReadonlySet<string> {
     const changed = new Set(this.#changed);
     this.#changed.clear();
     return changed;
   }
 
-  /** Takes a row of a broker's tables `coordinators`, `coordinated` or `commits`. */
+  /** Applies a row of a broker's `coordinators`, `coordinated` or `commits` table. */
   take(node: NodeId, table: string, row: Row): void {
     if (table === "coordinators") this.#takeCoordinator(node, row);
     else if (table === "coordinated") this.#takeGroup(node, row);
     else if (table === "commits") this.#takeCommits(node, row);
   }
 
-  /** A broker took a row away. It is believed only of partitions that it still coordinates: else it merely lost them. */
+  /** Applies a row removal, but only if the broker is still the coordinator. Otherwise the group has just moved. */
   gone(node: NodeId, table: string, key: string): void {
     if (table === "coordinators") {
       const partition = Number(key);
@@ -86,7 +86,7 @@ export class GroupBoard {
     }
   }
 
-  /** A broker told everything it knows: groups of its partitions that it did not name are gone. */
+  /** After a broker's snapshot, removes the groups of its partitions that the snapshot did not include. */
   snapped(node: NodeId, named: ReadonlySet<string>): void {
     for (const group of this.#groups.values()) {
       if (!named.has(group.id) && this.#isCoordinatedBy(group, node)) this.#drop(group.id);

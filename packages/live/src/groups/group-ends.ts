@@ -1,5 +1,5 @@
 /**
- * Fetches the log data that group rows need and the boards lack: end offsets of partitions led by other brokers, and
+ * Fetches the log data that group rows need and the tables lack: end offsets of partitions led by other brokers, and
  * the timestamps of the records at committed offsets. Leaders are queried at most once per second, with bounded
  * concurrency, and only while a view is open or a small lag may consist of transaction markers.
  */
@@ -9,7 +9,7 @@ import type { Engine } from "@vitrine/engine";
 import { CommittedTimes, type TimeQuery, endsOf } from "@vitrine/operations";
 import { Admin } from "@vitrine/kafka-client";
 
-/** Times read per round; the others are unknown until their turn comes. */
+/** The limit on timestamp lookups per round. The rest wait for a later one. */
 const TIMES_MAX = 500;
 const NOTHING: Ends = { logStart: null, end: null };
 
@@ -26,7 +26,7 @@ export class GroupEnds {
     this.#times = new CommittedTimes(engine);
   }
 
-  /** From the leader's own report where there is one, else as last asked. */
+  /** Uses the leader's report if there is one, and otherwise the last fetched offsets. */
   endsOf(topic: string, partition: number): Ends {
     const row = this.#tables.get("partitions", partitionKey(topic, partition));
     if (row !== undefined && partitionColumns.get(row, "positions_epoch") >= 0)
@@ -34,22 +34,22 @@ export class GroupEnds {
     return this.#remote.get(topic)?.get(partition) ?? NOTHING;
   }
 
-  /** The lag of a committed offset; transaction markers alone are no lag. */
+  /** The lag of a committed offset. It is 0 if only transaction markers follow. */
   lagOf(at: Omit<TimeQuery, "offset">, committed: number | null, ends: Ends): number | null {
     return this.#times.lagOf(at, committed, ends);
   }
 
-  /** Reads at the offsets whose time is not known yet. Never rejects. */
+  /** Fetches the timestamps that are not cached. Never rejects. */
   readTimes(times: readonly TimeQuery[]): Promise<void> {
     return this.#times.read(times.filter((question) => this.#times.known(question) === undefined).slice(0, TIMES_MAX));
   }
 
-  /** Time of a record; undefined: not read (yet). */
+  /** A record's timestamp, or undefined if it has not been fetched. */
   timeAt(question: TimeQuery): number | null | undefined {
     return this.#times.known(question);
   }
 
-  /** Asks for what is missing; resolves when it is there, at once when an earlier round still runs. Rejects never. */
+  /** Fetches missing end offsets and timestamps. Returns immediately if a round is in progress. Never rejects. */
   async ask(unknown: ReadonlyMap<string, ReadonlySet<number>>, times: readonly TimeQuery[]): Promise<void> {
     if (this.#isAsking) return;
     this.#isAsking = true;
@@ -57,7 +57,7 @@ export class GroupEnds {
       const [ends] = await Promise.all([endsOf(new Admin(this.#engine), unknown), this.readTimes(times)]);
       this.#remote = ends;
     } catch {
-      // A topic that was deleted meanwhile: the next round has another list.
+      // A topic may have been deleted. The next round uses a new list.
     } finally {
       this.#isAsking = false;
     }

@@ -30,7 +30,7 @@ import type { GroupEnds } from "./group-ends.ts";
 import { LagSamples } from "./lag-samples.ts";
 import { type RowQuestion, WaitingTimes } from "./waiting-times.ts";
 
-/** One partition of a group as it stands now. */
+/** A group's current progress in one partition. */
 interface Standing {
   readonly topic: string;
   readonly partition: number;
@@ -44,7 +44,7 @@ interface Standing {
   readonly judged: PartitionJudgement;
 }
 
-/** What a topic's row says of its groups. */
+/** The group columns of a topic's row. */
 export interface TopicGroups {
   readonly groups: number;
   readonly lag: number | null;
@@ -55,14 +55,17 @@ export interface GroupRowsParts {
   readonly board: GroupBoard;
   readonly ends: GroupEnds;
   readonly errors: ContainedErrors;
-  /** The broker that coordinates a partition of `__consumer_offsets`, as the metadata and the processes have it; -1: none that can be reached. */
+  /** The coordinator of a `__consumer_offsets` partition, or -1 if it is unreachable. */
   readonly coordinatorOf: (partition: number, told: NodeId) => NodeId;
   readonly leaderOf: (topic: string, partition: number) => NodeId;
 }
 
-/** A round over 40,000 partitions costs 0.13 CPU-seconds; the verdicts want a look this often. */
+/**
+ * The update interval without viewers, as needed for health samples. A round over 40,000 partitions costs 0.13 CPU
+ * seconds.
+ */
 const UNWATCHED_MS = 5_000;
-/** A lag up to this that does not go away may be transaction markers alone, so it is checked even without a viewer. */
+/** A persistent lag up to this size may consist only of transaction markers, so it is checked even without a viewer. */
 const MARKER_LAG_MAX = 100;
 /** A snapshot waits this long for the leaders, then shows the offsets as they are. */
 const GATHER_MS = 1_000;
@@ -75,7 +78,7 @@ export class GroupRows {
   readonly #times: WaitingTimes;
   readonly #history = new Map<string, [ts: number, lag: number | null, lagS: number | null][]>();
   readonly #shown = new Set<string>();
-  /** Group to how many look at its partitions. */
+  /** The number of viewers of each `group:ID` view. */
   readonly #watched = new Map<string, number>();
   #listWatchers = 0;
   #topics = new Map<string, TopicGroups>();
@@ -87,7 +90,7 @@ export class GroupRows {
     this.#times = new WaitingTimes(parts.ends);
   }
 
-  /** Somebody looks; returns the way to stop. */
+  /** Registers a viewer, and returns a function that removes it. */
   watch(view: ViewSpec, nowMs: number): () => void {
     if (view.kind === "groups" || view.kind === "topics") {
       this.#listWatchers++;
@@ -108,12 +111,15 @@ export class GroupRows {
     return this.#topics.get(topic) ?? { groups: 0, lag: null };
   }
 
-  /** Groups that coordinators marked. */
+  /** Updates the groups that have changed. */
   refresh(nowMs: number): void {
     for (const id of this.#parts.board.takeChanged()) this.#contained(id, () => this.#showOne(id, nowMs));
   }
 
-  /** Once a second: all groups, the samples, and what is still to be asked; less often while nobody looks. Returns topics whose groups changed. */
+  /**
+   * Updates and samples all groups, and fetches missing data, every second or less often without viewers. Returns the
+   * topics whose group columns changed.
+   */
   second(nowMs: number): ReadonlySet<string> {
     this.refresh(nowMs);
     const isWatched = this.#listWatchers > 0 || this.#watched.size > 0;
@@ -164,7 +170,7 @@ export class GroupRows {
     for (const group of groups) this.#contained(group.id, () => this.#showOne(group.id, nowMs()));
   }
 
-  /** A group that cannot be shown hides no other. */
+  /** An error in one group must not affect the others. */
   #contained(id: string, show: () => void): void {
     this.#parts.errors.run("view", `group ${id}`, show);
   }
@@ -296,7 +302,7 @@ export class GroupRows {
       lag,
       worst_lag: worst?.lag ?? null,
       worst: worst === null ? null : partitionKey(worst.topic, worst.partition),
-      // Null rather than too small: a partition whose time is not known may be the one that waits longest.
+      // Null if any timestamp is unknown, because that partition may have the largest time lag.
       lag_s: seconds.length < lags.length || lag === null ? null : Math.max(0, ...seconds),
       commit_ts: commitMs,
       level: judged.level,

@@ -6,16 +6,16 @@ import {
   VERDICT_WINDOW_MS,
 } from "@vitrine/api";
 
-/** Looks at a partition lie so far apart; the newest is always now. */
+/** The interval between retained samples. The newest sample is always current. */
 const SAMPLE_MS = 5_000;
-/** Partitions of all groups together that are looked at; those beyond it are judged by the present alone. */
+/** The limit on sampled partitions over all groups. Others are evaluated from their current sample only. */
 const PARTITIONS_MAX = 20_000;
 
 /** The last minute of lag samples for each group and partition, used for the health status. */
 export class LagSamples {
   readonly #byKey = new Map<string, LagSample[]>();
 
-  /** Takes a look, and judges by it and those before. */
+  /** Adds a sample, and evaluates the partition's health. */
   judge(key: string, now: LagSample, reader: PartitionReader): PartitionJudgement {
     let samples = this.#byKey.get(key);
     if (samples === undefined) {
@@ -25,7 +25,7 @@ export class LagSamples {
     }
     const last = samples.at(-1);
     const before = samples.at(-2);
-    // Between two marks only the newest is kept; a commit that went back is one of its own, so that it is not missed.
+    // Within an interval, the newest sample replaces the last one, unless that would hide a rewind.
     const replaces = last !== undefined && before !== undefined && now.atMs - before.atMs < SAMPLE_MS;
     if (replaces && now.committed >= last.committed) samples.pop();
     samples.push(now);
@@ -33,7 +33,6 @@ export class LagSamples {
     return judgePartition(samples, reader);
   }
 
-  /** Forgets all but these. */
   keepOnly(keys: ReadonlySet<string>): void {
     for (const key of this.#byKey.keys()) if (!keys.has(key)) this.#byKey.delete(key);
   }

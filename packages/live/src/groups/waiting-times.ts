@@ -6,7 +6,7 @@
 import type { TimeQuery } from "@vitrine/operations";
 import type { GroupEnds } from "./group-ends.ts";
 
-/** A question with the key of the row that it is for. */
+/** A timestamp lookup, with the key of its row. */
 export interface RowQuestion extends TimeQuery {
   readonly key: string;
 }
@@ -16,7 +16,7 @@ interface Held {
   readonly readAtMs: number;
 }
 
-/** Three rounds: then nobody can say any more how long the first record waits. */
+/** A previous timestamp is reused for three rounds, after which the time lag is unknown. */
 const HELD_MS = 3_000;
 
 export class WaitingTimes {
@@ -27,7 +27,7 @@ export class WaitingTimes {
     this.#ends = ends;
   }
 
-  /** Milliseconds since 1970; null: the record has no time; undefined: not read (yet). */
+  /** Returns null if the record has no timestamp, and undefined if it has not been fetched. */
   timeOf(question: RowQuestion, nowMs: number): number | null | undefined {
     const known = this.#ends.timeAt(question);
     if (known !== undefined) return known;
@@ -35,12 +35,12 @@ export class WaitingTimes {
     return held !== undefined && nowMs - held.readAtMs <= HELD_MS ? held.time : undefined;
   }
 
-  /** Nothing waits in this row: what does next is younger. */
+  /** Records that the row has no lag now, so its next unconsumed record must be newer. */
   nothingWaits(key: string, nowMs: number): void {
     this.#held.set(key, { time: nowMs, readAtMs: nowMs });
   }
 
-  /** Reads what is open, and the ends that nobody told. */
+  /** Fetches missing timestamps and end offsets. */
   async ask(
     unknownEnds: ReadonlyMap<string, ReadonlySet<number>>,
     questions: readonly RowQuestion[],
@@ -53,7 +53,6 @@ export class WaitingTimes {
     }
   }
 
-  /** Forgets the rows that are gone. */
   keepOnly(keys: ReadonlySet<string>): void {
     for (const key of this.#held.keys()) if (!keys.has(key)) this.#held.delete(key);
   }

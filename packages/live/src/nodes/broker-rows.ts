@@ -1,11 +1,11 @@
 import type { LiveTables, Row, TableName } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 
-/** Tables of which each row is one broker's, by a key that begins the row and names the broker. */
+/** Tables whose rows each belong to one broker. The first cell is a key that includes the broker id. */
 const TABLES = ["clients", "client_metrics", "compactions", "damage"] as const satisfies readonly TableName[];
 export type BrokerTable = (typeof TABLES)[number];
 
-/** What one broker told. */
+/** The rows that one broker reported. */
 interface Held {
   readonly rows: Readonly<Record<BrokerTable, Map<string, Row>>>;
   omitted: number;
@@ -35,13 +35,13 @@ export class BrokerRows {
     if (this.#byNode.get(node)?.rows[table].delete(key) === true) this.#tables.remove(table, key);
   }
 
-  /** Connections that the broker did not tell of. */
+  /** Sets the number of connections that the broker omitted from its report. */
   setOmitted(node: NodeId, omitted: number): void {
     this.#of(node).omitted = omitted;
     this.#showOmitted();
   }
 
-  /** Nothing is heard of it, and its line still stands. */
+  /** Hides the rows of a broker that is connected but silent. */
   silence(node: NodeId): void {
     const held = this.#byNode.get(node);
     if (held === undefined || held.isSilent) return;
@@ -50,7 +50,7 @@ export class BrokerRows {
     this.#showOmitted();
   }
 
-  /** It speaks again on the same line. */
+  /** Restores the rows when the broker reports again on the same connection. */
   speak(node: NodeId): void {
     const held = this.#byNode.get(node);
     if (held?.isSilent !== true) return;
@@ -59,7 +59,7 @@ export class BrokerRows {
     this.#showOmitted();
   }
 
-  /** Its line is gone, or begins anew. */
+  /** Discards the rows, after a disconnect or before a new snapshot. */
   clear(node: NodeId): void {
     this.silence(node);
     this.#byNode.delete(node);

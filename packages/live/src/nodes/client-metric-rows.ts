@@ -18,7 +18,7 @@ export class ClientMetricRows {
     this.#selfId = selfId;
   }
 
-  /** Shows these clients and no others. */
+  /** Replaces the table's rows with those of these clients. */
   second(clients: readonly PushingClient[]): void {
     const shown: Shown = new Map();
     for (const client of clients) {

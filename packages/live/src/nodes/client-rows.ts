@@ -21,7 +21,7 @@ export class ClientRows {
     this.#selfId = selfId;
   }
 
-  /** Shows these connections and no others; beyond CLIENTS_SHOWN those whose newest request is oldest are only counted. */
+  /** Replaces the table's rows. Beyond CLIENTS_SHOWN, the least recently active connections are only counted. */
   second(nowMs: number, clients: readonly ClientReport[]): void {
     const shown = clients.length <= CLIENTS_SHOWN ? clients : newestFirst(clients).slice(0, CLIENTS_SHOWN);
     const counted = new Map<string, Counted>();
@@ -41,7 +41,7 @@ export class ClientRows {
   }
 
   #row(key: string, client: ClientReport, before: Counted, nowMs: number) {
-    // A connection that is gone does nothing any more, however its last second was.
+    // A closed connection's rates are zero.
     const elapsedMs = client.closedMs === null ? nowMs - before.atMs : 0;
     return clientColumns.row({
       id: key,
@@ -63,7 +63,7 @@ export class ClientRows {
   }
 }
 
-/** What a connection is measured against in its first second. */
+/** The baseline for a connection's first rates. */
 function sinceStart(client: ClientReport): Counted {
   return { atMs: client.connectedSinceMs, requests: 0, bytesIn: 0, bytesOut: 0 };
 }
@@ -73,7 +73,7 @@ function newestFirst(clients: readonly ClientReport[]): ClientReport[] {
   return clients.toSorted((a, b) => newest(b) - newest(a));
 }
 
-/** To a tenth, so that noise does not make rows differ and a slow client is not at rest. */
+/** Rounded to a tenth, so that noise causes no row updates but a slow client does not appear idle. */
 function perSecond(growth: number, elapsedMs: number): number {
   return elapsedMs <= 0 ? 0 : Math.max(0, Math.round((growth * 10_000) / elapsedMs) / 10);
 }

@@ -9,7 +9,7 @@ import {
 import type { NodeId } from "@vitrine/core";
 import type { BrokerInfo } from "@vitrine/engine";
 
-/** A node that is in the configuration, whether it has registered or not: controllers of their own never register. */
+/** A configured node, which may not be registered. Dedicated controllers never register. */
 export interface KnownNode {
   readonly id: NodeId;
   readonly roles: readonly NodeRole[];
@@ -17,10 +17,10 @@ export interface KnownNode {
   readonly peerPort: number;
 }
 
-/** What a process says of itself; the columns of a row that come from there. */
+/** The columns that a process reports about itself. */
 export type NodeReport = Pick<NodeFields, keyof typeof NO_REPORT>;
 
-/** Partitions that touch a node. */
+/** A node's partition counts. */
 export interface NodeLoad {
   readonly leaders: number;
   readonly replicas: number;
@@ -65,7 +65,7 @@ export class NodeBoard {
   readonly #knowsSince: boolean;
   #controller: NodeId = -1;
 
-  /** `knowsSince` false: the nodes are seen for one moment, and nobody can say for how long they have been as they are. */
+  /** `knowsSince` is false for a historical view, in which the time of each state change is unknown. */
   constructor(tables: LiveTables, { knowsSince = true }: { readonly knowsSince?: boolean } = {}) {
     this.#tables = tables;
     this.#knowsSince = knowsSince;
@@ -79,7 +79,7 @@ export class NodeBoard {
     this.#change(broker.id, nowMs, (held) => (held.broker = broker));
   }
 
-  /** It was removed from the metadata; the row stays as long as somebody else knows the node. */
+  /** The row remains if the configuration or the supervisor still lists the node. */
   removeBroker(id: NodeId, nowMs: number): void {
     this.#change(id, nowMs, (held) => (held.broker = null));
     const held = this.#held.get(id);
@@ -96,7 +96,7 @@ export class NodeBoard {
     this.#change(id, nowMs, (held) => (held.report = report));
   }
 
-  /** It is no longer heard: what flowed does not, what it holds stays. */
+  /** Clears a silent node's live metrics, retaining its disk usage and process identity. */
   stopRates(id: NodeId, nowMs: number): void {
     this.#change(id, nowMs, (held) => {
       if (held.report !== null)
@@ -115,12 +115,11 @@ export class NodeBoard {
     for (const node of [before, id]) if (this.#held.has(node)) this.#change(node, nowMs, () => undefined);
   }
 
-  /** What the row shows; null where there is no row. */
+  /** Returns null for an unknown node. */
   stateOf(id: NodeId): NodeState | null {
     return this.#held.get(id)?.state ?? null;
   }
 
-  /** Nodes that have the role controller, as far as is known here. */
   controllers(): NodeId[] {
     const controllers: NodeId[] = [];
     for (const [id, held] of this.#held)
@@ -147,7 +146,7 @@ export class NodeBoard {
   }
 }
 
-/** The owner of the process knows best whether it runs; of a running one the metadata knows whether it serves. */
+/** The supervisor's process state takes precedence. For a running process, the metadata determines the state. */
 function stateOf({ process, broker, known }: Held): NodeState {
   switch (process?.state) {
     case "exited":
@@ -176,7 +175,7 @@ function rolesOf(process: ProcessRow | null, known: KnownNode | null): readonly 
 function fieldsOf(id: NodeId, held: Held, controller: NodeId): NodeFields {
   const { broker, known, process, load } = held;
   const gone = process?.state === "exited";
-  // What it said last was said by the process before.
+  // In these states, the last report came from the previous process.
   const isSilent = gone || process?.state === "starting";
   const report = isSilent || held.report === null ? { ...NO_REPORT, ...keptOf(held.report) } : held.report;
   return {
@@ -198,7 +197,7 @@ function fieldsOf(id: NodeId, held: Held, controller: NodeId): NodeFields {
   };
 }
 
-/** What stays true of a process that is gone: its files. */
+/** The storage columns, which remain valid after the process exits. */
 function keptOf(report: NodeReport | null): Partial<NodeReport> {
   return report === null
     ? {}

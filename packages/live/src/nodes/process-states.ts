@@ -5,7 +5,7 @@ import type { NodeId } from "@vitrine/core";
 export class ProcessStates {
   readonly #seen = new Map<NodeId, { readonly state: ProcessRow["state"]; readonly pid: number | null }>();
 
-  /** `from` and `state` are what the node's row showed before and shows now. The first sight of a process is no event. */
+  /** `from` and `state` are the node's states before and after. A process's first row produces no event. */
   take(
     row: ProcessRow,
     shown: { readonly from: NodeState | null; readonly state: NodeState | null },

@@ -7,7 +7,7 @@ import type { NodeId, QuorumReport } from "@vitrine/core";
  */
 export class QuorumBoard {
   readonly #tables: LiveTables;
-  /** Reporter to what it says of each node. */
+  /** By reporting node, and then by reported node. */
   readonly #reports = new Map<NodeId, ReadonlyMap<NodeId, QuorumFields>>();
   readonly #silent = new Set<NodeId>();
 
@@ -15,14 +15,14 @@ export class QuorumBoard {
     this.#tables = tables;
   }
 
-  /** Takes all that one node says. */
+  /** Replaces a node's report. */
   setReport(reporter: NodeId, fields: Iterable<QuorumFields>): void {
     this.#reports.set(reporter, new Map(Array.from(fields, (row) => [row.node, row])));
     this.#silent.delete(reporter);
     this.#show();
   }
 
-  /** A reporter is no longer heard: its log positions stay, its role is unknown. */
+  /** Marks a silent node's role as unknown. Its log positions remain. */
   setSilent(reporter: NodeId): void {
     if (!this.#reports.has(reporter) || this.#silent.has(reporter)) return;
     this.#silent.add(reporter);
@@ -71,7 +71,7 @@ export class QuorumBoard {
   }
 }
 
-/** A node's report as rows: its own, and where it leads one for each peer. */
+/** Converts a report to the node's own row and, for a leader, one row per peer. */
 export function quorumFieldsOf(report: QuorumReport): QuorumFields[] {
   const leads = report.role === "leader";
   const own: QuorumFields = {

@@ -1,6 +1,6 @@
 import type { NodeState } from "@vitrine/api";
 
-/** Longer than an ordinary election: while one runs nobody leads, and that is no loss. */
+/** Longer than a normal election, during which having no leader is not a quorum loss. */
 const ELECTION_MS = 1_000;
 
 const UNHEARD: ReadonlySet<NodeState> = new Set<NodeState>(["down", "stopped", "frozen", "isolated"]);
@@ -10,7 +10,7 @@ const UNHEARD: ReadonlySet<NodeState> = new Set<NodeState>(["down", "stopped", "
  * longer than an election. If a majority of the voter processes is known to be down, the loss is reported immediately.
  */
 export class QuorumWatch {
-  /** null: heard. Before it was heard for the first time there is nothing to wait for. */
+  /** Null while the quorum is reachable. There is no grace period before the first contact. */
   #silentSinceMs: number | null = Number.NEGATIVE_INFINITY;
 
   judge(nowMs: number, heard: boolean, voters: readonly (NodeState | null)[]): boolean {

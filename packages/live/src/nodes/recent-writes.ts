@@ -1,7 +1,7 @@
 /** Recent latency of each write stage, derived from cumulative sums. */
 import { WRITE_PARTS, type WritePart } from "@vitrine/core";
 
-/** Of one stage, since the process began. */
+/** One stage's totals since process start. */
 export interface StageSum {
   readonly count: number;
   readonly sumMs: number;
@@ -9,15 +9,18 @@ export interface StageSum {
 
 export type StageSums = ReadonlyMap<string, StageSum>;
 
-/** Readings of one second each: a single write says little. */
+/** The averaging window, in one-second readings. */
 const READINGS = 10;
 const NONE: StageSum = { count: 0, sumMs: 0 };
 
 export class RecentWrites {
-  /** The oldest is what the newest is compared with. */
+  /** Oldest first. */
   readonly #readings: StageSums[] = [];
 
-  /** Call it once a second. Means over the last ten, in the order of `WRITE_PARTS`, -1 where no write went that way; null while there was none. */
+  /**
+   * Call once per second. Returns the mean durations in the order of `WRITE_PARTS`, with -1 for a stage without writes,
+   * or null if there were no writes.
+   */
   second(now: StageSums): readonly number[] | null {
     this.#readings.push(now);
     if (this.#readings.length > READINGS + 1) this.#readings.shift();

@@ -34,7 +34,7 @@ export class ProducerMerge {
     this.#tables.set("producers", key, row);
   }
 
-  /** Its leader forgot it; what another broker says of the partition stays. */
+  /** Ignored unless the partition's rows came from this broker. */
   remove(node: NodeId, key: string): void {
     const partition = key.slice(0, key.lastIndexOf("/"));
     const held = this.#byPartition.get(partition);
@@ -43,7 +43,7 @@ export class ProducerMerge {
     if (held.keys.size === 0) this.#byPartition.delete(partition);
   }
 
-  /** The partition is gone with its topic. */
+  /** Removes the rows of a deleted partition. */
   forget(topic: string, partition: number): void {
     const name = partitionKey(topic, partition);
     for (const key of this.#byPartition.get(name)?.keys ?? []) this.#tables.remove("producers", key);

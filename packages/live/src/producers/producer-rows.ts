@@ -6,7 +6,7 @@ import type { NodePositions } from "../source.ts";
 export class ProducerRows {
   readonly #tables: LiveTables;
   readonly #node: NodePositions;
-  /** By partition: which, and the keys of its rows. */
+  /** The row keys of each partition. */
   readonly #shown = new Map<string, { topic: string; partition: number; keys: readonly string[] }>();
 
   constructor(tables: LiveTables, node: NodePositions) {
@@ -14,7 +14,7 @@ export class ProducerRows {
     this.#node = node;
   }
 
-  /** Shows the producers of one partition anew; called for partitions that were written to. */
+  /** Rebuilds a partition's rows. Called for partitions that were written to. */
   refresh(topic: string, partition: number, leaderEpoch: number): void {
     const producers = this.#node.producers(topic, partition, PRODUCERS_SHOWN) ?? [];
     const key = partitionKey(topic, partition);
@@ -40,7 +40,7 @@ export class ProducerRows {
     else this.#shown.set(key, { topic, partition, keys });
   }
 
-  /** Drops what belongs to partitions that are no more. */
+  /** Removes the rows of deleted partitions. */
   sweep(exists: (topic: string, partition: number) => boolean): void {
     for (const [key, { topic, partition, keys }] of this.#shown) {
       if (exists(topic, partition)) continue;

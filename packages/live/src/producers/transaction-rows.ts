@@ -21,9 +21,9 @@ import type { Engine } from "@vitrine/engine";
 import { describeTransactions, isOpen, withPositions } from "@vitrine/operations";
 import { Admin } from "@vitrine/kafka-client";
 
-/** A broker that does not answer must not hold up the rows of the others. */
+/** Short, so that an unresponsive broker does not delay the others' rows. */
 const ASK_MS = 1_000;
-/** Where there are too many to show, those open for longer come first. */
+/** If there are too many transactions to show, those open for longer than this take priority. */
 const LONG_MS = 10_000;
 
 export interface TransactionRowsParts {
@@ -42,7 +42,7 @@ export class TransactionRows {
     this.#parts = parts;
   }
 
-  /** Somebody looks; returns the way to stop. */
+  /** Registers a viewer, and returns a function that removes it. */
   watch(view: ViewSpec): () => void {
     if (view.kind !== "transactions") return () => {};
     this.#watchers++;
@@ -56,7 +56,7 @@ export class TransactionRows {
     };
   }
 
-  /** Begins a round, unless one is under way or nobody looks. */
+  /** Starts a poll, unless one is in progress or there are no viewers. */
   second(): void {
     if (this.#watchers === 0 || this.#round !== null) return;
     this.#round = this.#ask()
@@ -66,7 +66,7 @@ export class TransactionRows {
       });
   }
 
-  /** Resolves when the round that is under way is over. */
+  /** Resolves when the current poll has finished. */
   async gathered(): Promise<void> {
     await this.#round;
   }
@@ -75,7 +75,7 @@ export class TransactionRows {
     const { engine } = this.#parts;
     const admin = new Admin(engine);
     const lost = Array.from(this.#shown.values()).filter(({ coordinator }) => coordinator < 0);
-    // Before the lists: whoever coordinates by then and lists it not, knows that it has ended.
+    // Looked up before listing, so that a transaction missing from its coordinator's list is known to have ended.
     const successors = await admin.findTransactionCoordinators(lost.map(({ id }) => id));
     const asked = engine.brokers().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
     const listed = await admin.listTransactions({ states: OPEN_TRANSACTION_STATES }, ASK_MS);
@@ -89,7 +89,7 @@ export class TransactionRows {
     const answered = new Set(asked.filter((id) => !listed.unavailable.includes(id)));
     for (const row of this.#shown.values()) {
       if (told.has(row.id)) continue;
-      // While somebody does not answer, the transaction may just have gone there.
+      // If any broker did not respond, the transaction may have moved to it.
       const coordinator = successors.get(row.id) ?? (listed.unavailable.length === 0 ? row.coordinator : -1);
       if (!answered.has(coordinator)) rows.push({ ...row, coordinator: -1 });
     }
@@ -125,7 +125,7 @@ export class TransactionRows {
   }
 }
 
-/** What did not come this time stays as it was in the same transaction. */
+/** Missing values are carried over from the previous row of the same transaction. */
 function fieldsOf(transaction: Transaction, before: TransactionFields | undefined): TransactionFields {
   const { transactional_id: id, state, coordinator, since_ms: since, positions = [] } = transaction;
   if (transaction.timeout_ms === null && before !== undefined) return { ...before, state, coordinator };
@@ -150,8 +150,8 @@ function fieldsOf(transaction: Transaction, before: TransactionFields | undefine
 }
 
 /**
- * From the leaders' own reports, so that also what no coordinator knows is seen to hold readers back; where none is at hand, as on a broker for partitions
- * that others lead, from where the open transactions began.
+ * Prefers the leaders' reports, which also reveal hanging transactions. For partitions without a report, such as those
+ * led by other brokers, it uses the first offsets of the open transactions.
  */
 function heldPartitions(
   tables: LiveTables,
@@ -175,7 +175,7 @@ function heldPartitions(
   return { held: held.slice(0, HELD_PARTITIONS_SHOWN), held_omitted: Math.max(0, held.length - HELD_PARTITIONS_SHOWN) };
 }
 
-/** Partitions in which transactions are open: where the first began, and the high watermark. */
+/** For each partition with open transactions, their lowest first offset and the high watermark. */
 function begunIn(
   transactions: readonly TransactionFields[],
 ): ReadonlyMap<string, { readonly lso: number; readonly hw: number }> {

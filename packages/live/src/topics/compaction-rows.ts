@@ -20,7 +20,7 @@ export class CompactionRows {
     this.#selfId = selfId;
   }
 
-  /** Shows these topics and no others. */
+  /** Replaces the table's rows with these reports. */
   second(reports: readonly CompactionReport[]): void {
     const shown = new Set<string>();
     for (const report of reports) {
@@ -44,7 +44,7 @@ export class CompactionRows {
   }
 }
 
-/** null: the topic is not compacted, or no broker has looked at it yet. */
+/** Returns null if the topic is not compacted, or no broker has checked it yet. */
 export function topicCompaction(tables: LiveTables, topic: string): Compaction | null {
   const rows = [];
   for (const node of tables.rows("nodes")) {

@@ -2,13 +2,13 @@ import { partitionKey, type PartitionPositions } from "@vitrine/core";
 import { LiveTables, maskOf, partitionColumns, type Row } from "@vitrine/api";
 import type { PartitionInfo } from "@vitrine/engine";
 
-/** Positions as they are shown: those that a leader reported, and how fast they grow. */
+/** A leader's reported positions, with their rates. */
 export type ShownPositions = Omit<PartitionPositions, "topic" | "partition" | "bytesIn"> & {
   readonly inMsgs: number;
   readonly inBytes: number;
 };
 
-/** Partitions whose metadata is awaited. */
+/** The limit on reports that are waiting for metadata. */
 const EARLY_MAX = 20_000;
 
 interface Held {
@@ -27,14 +27,13 @@ interface Held {
 export class PartitionBoard {
   readonly #tables: LiveTables;
   readonly #held = new Map<string, Held>();
-  /** Reports that know more than our metadata does yet; they are shown when it arrives. At the bound the oldest goes. */
+  /** Reports that are ahead of the local metadata, applied when it catches up. At the limit, the oldest is dropped. */
   readonly #early = new Map<string, ShownPositions>();
 
   constructor(tables: LiveTables) {
     this.#tables = tables;
   }
 
-  /** Takes metadata of a partition that is new or has changed. */
   setMetadata(topic: string, info: PartitionInfo, minIsr: number): void {
     const key = partitionKey(topic, info.partition);
     const held = this.#held.get(key);
@@ -51,7 +50,7 @@ export class PartitionBoard {
     this.#show(key);
   }
 
-  /** Takes a leader's report; nothing changes where a later epoch has already spoken. */
+  /** Applies a leader's report, unless one from a later epoch has been applied. */
   setPositions(topic: string, partition: number, positions: ShownPositions): void {
     const key = partitionKey(topic, partition);
     const held = this.#held.get(key);
@@ -70,7 +69,7 @@ export class PartitionBoard {
     return this.#held.has(partitionKey(topic, partition));
   }
 
-  /** Shows that nothing comes in: the leader is gone. */
+  /** Resets the rates of a partition whose leader is unreachable. */
   stopRates(topic: string, partition: number): void {
     const key = partitionKey(topic, partition);
     const held = this.#held.get(key);
@@ -122,7 +121,7 @@ function rowOf({ topic, info, minIsr, positions }: Held): Row {
   });
 }
 
-/** A row of another process's `partitions` back to what its leader reported; null where no leader spoke. */
+/** Recovers the leader's report from another process's row. Returns null if it has none. */
 export function positionsOfRow(row: Row): ShownPositions | null {
   const fields = partitionColumns.fields(row);
   if (fields.positions_epoch < 0) return null;

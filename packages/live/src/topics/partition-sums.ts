@@ -19,12 +19,12 @@ import type { NodeLoad } from "../nodes/node-board.ts";
 
 interface NodeCounts {
   leaders: number;
-  /** Of those that it leads. */
+  /** Among the partitions that it leads. */
   belowMinIsr: number;
   replicas: number;
-  /** Of those that it has a replica of. */
+  /** Among the partitions with a replica on it. */
   underReplicated: number;
-  /** Partitions from whose in-sync replicas it is missing. */
+  /** Its replicas that are not in the ISR. */
   missing: number;
 }
 
@@ -39,7 +39,7 @@ export class PartitionTally {
   #leaderless = 0;
   readonly #nodes = new Map<NodeId, NodeCounts>();
 
-  /** `sign` -1 takes a row away that was put before. */
+  /** A `sign` of -1 subtracts a previously added row. */
   put(row: Row, sign: 1 | -1): void {
     const isUnder = isUnderReplicated(row);
     this.partitions += sign;
@@ -63,14 +63,14 @@ export class PartitionTally {
     });
   }
 
-  /** Without a leader that works. */
+  /** Counts partitions with no leader or a dead one. */
   offline(dead: ReadonlySet<NodeId>): number {
     let count = this.#leaderless;
     for (const id of dead) count += this.#nodes.get(id)?.leaders ?? 0;
     return count;
   }
 
-  /** Of those whose leader is not among the dead. */
+  /** Excludes partitions with a dead leader. */
   belowMinIsr(dead: ReadonlySet<NodeId>): number {
     let count = 0;
     for (const [id, node] of this.#nodes) if (!dead.has(id)) count += node.belowMinIsr;
@@ -101,16 +101,15 @@ export class PartitionSums {
   #version = 0;
   #all = new PartitionTally();
   readonly #topics = new Map<string, PartitionTally>();
-  /** What was put: rows are never changed, so each can be taken away as it was. */
+  /** The rows included in the sums. Rows are immutable, so each can be subtracted exactly. */
   readonly #rows = new Map<string, Row>();
-  /** Partitions with a replica that lacks something; few, and all when a broker is gone. */
+  /** The largest replica lag of each partition that has any. It is usually small, unless a broker is down. */
   readonly #lags = new Map<string, number>();
 
   constructor(tables: LiveTables) {
     this.#tables = tables;
   }
 
-  /** Of all partitions. */
   all(): PartitionTally {
     this.refresh();
     return this.#all;
@@ -146,7 +145,7 @@ export class PartitionSums {
     };
   }
 
-  /** Adds the rows that changed. Every read does so first. */
+  /** Applies the changed rows. Every read calls it first. */
   refresh(): void {
     const { version } = this.#tables;
     if (version === this.#version) return;

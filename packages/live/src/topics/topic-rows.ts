@@ -29,7 +29,7 @@ export class TopicRows {
     this.#groupsOf = groupsOf;
   }
 
-  /** Makes the rows of these topics again; those that are gone lose theirs. */
+  /** Rebuilds the rows of these topics, and removes those of deleted ones. */
   update(names: Iterable<string>, topics: ReadonlyMap<string, TopicInfo>): void {
     for (const name of names) {
       const topic = topics.get(name);
@@ -43,7 +43,7 @@ export class TopicRows {
     }
   }
 
-  /** Makes the rows of topics with a partition that changed since the last call; of all when a process went or came. */
+  /** Rebuilds the rows of topics with changed partitions, or all rows if the set of dead nodes changed. */
   refresh(topics: ReadonlyMap<string, TopicInfo>): void {
     const changes = this.#tables.changesSince("partitions", this.#version);
     const compactions = this.#tables.changesSince("compactions", this.#version);

@@ -22,7 +22,7 @@ export class LiveViews {
     this.#visibility = visibility;
   }
 
-  /** Milliseconds since each node was last heard from, by node id. */
+  /** Milliseconds since the last contact with each node, by node id. */
   ages(): Record<NodeId, number> {
     return Object.fromEntries([...this.#source.ages()].map(([node, ms]) => [node, Math.round(ms)]));
   }

@@ -5,7 +5,7 @@ import type { LiveSource } from "../source.ts";
 import { type ViewQuery, viewQuery } from "./view-query.ts";
 import { visibleEntry } from "./visible.ts";
 
-/** A message of a view without its envelope: `body` is the JSON of its members but `t`, `id` and `seq`. */
+/** A view message. `body` is the JSON of all its fields except `t`, `id` and `seq`. */
 export interface ViewMessage {
   readonly t: "snap" | "delta" | "event" | "gap";
   readonly seq: number;
@@ -14,12 +14,12 @@ export interface ViewMessage {
   readonly next: string | null;
 }
 
-/** Where messages of a view go: a WebSocket or an SSE stream. */
+/** The destination of a view's messages: a WebSocket or an SSE stream. */
 export interface ViewSink {
   write(messages: readonly ViewMessage[]): void;
-  /** More must not be written now; state will be newer when it is read again. */
+  /** Backpressure. Skipped changes are included in a later message. */
   blocked(): boolean;
-  /** The view cannot be drawn: the subscription has ended, and this is the last that comes. */
+  /** The subscription ended with an error. No messages follow. */
   failed?(error: unknown): void;
 }
 
@@ -31,13 +31,13 @@ export interface ViewRequest {
 }
 
 export interface ViewSubscription {
-  /** Frames a second that were granted; 0: pushed only. */
+  /** The granted frames per second. 0 if the view only pushes events. */
   readonly hz: number;
-  /** Sends the first messages; called once, after the subscriber was told of its subscription. */
+  /** Sends the first messages. Call it once, after confirming the subscription to the client. */
   begin(): void;
-  /** Deltas stop, events go on. */
+  /** Stops deltas. Events continue. */
   pause(): void;
-  /** One snap, then deltas again. */
+  /** Sends a snapshot, and resumes deltas. */
   resume(): void;
   close(): void;
 }
@@ -52,7 +52,7 @@ interface Sub {
   readonly intervalMs: number;
   readonly sink: ViewSink;
   seq: number;
-  /** Version of the tables that it holds. */
+  /** The table version that the subscriber has. */
   since: number;
   eventIndex: number;
   dueMs: number;
@@ -61,17 +61,23 @@ interface Sub {
   unwatch: () => void;
 }
 
-/** A delta encoded for all who hold the same version; text null: nothing changed. */
+/** A delta, encoded once for all subscribers at the same version. `text` is null if nothing changed. */
 type DeltaBody = { readonly lost: true } | { readonly lost: false; readonly text: string | null };
 /** The deltas of one tick, by visibility and then by version and view. */
 type DeltaBodies = Map<Visibility | undefined, Map<string, DeltaBody>>;
 
-/** Steps of the ticker: 10 Hz and 4 Hz are multiples. */
+/** Divides the intervals of both 10 Hz and 4 Hz. */
 const TICK_MS = 50;
-/** After so many ticks without a frame the next ones come later, until there is one: a cluster in which nothing happens costs next to nothing. */
+/**
+ * After this many ticks without a frame, the ticker slows down until the next frame, so an idle cluster costs almost
+ * nothing.
+ */
 const QUIET_TICKS = 4;
 const QUIET_TICK_MS = 150;
-/** Up to this interval a view is watched closely: a change that follows on quiet is told at the next tick. Slower views hold sums, which always change. */
+/**
+ * Views with at most this interval stay due while idle, so their first change is sent at the next tick. Slower views
+ * have totals that change constantly.
+ */
 const CLOSE_MS = 250;
 
 /**
@@ -160,11 +166,11 @@ export class ViewHub {
         if (sub.needsSnap) this.#snap(sub);
         else this.#delta(sub, nowMs, version, bodies);
       });
-      // In each stretch of its interval it gets one frame: who has had none yet is still due.
+      // At most one frame is sent per interval. A fast view that has not had one stays due.
       if (sub.seq !== seq || sub.intervalMs > CLOSE_MS)
         sub.dueMs = (Math.floor(nowMs / sub.intervalMs) + 1) * sub.intervalMs;
     }
-    // Those that are only pushed to, and were blocked when something came.
+    // Push-only subscribers catch up on events that they missed while blocked.
     for (const sub of waiting) {
       this.#draw(sub, () => {
         this.#sendEvents(sub);
@@ -173,7 +179,7 @@ export class ViewHub {
     }
   }
 
-  /** A view that cannot be drawn ends for whoever looks at it, and they are told; nobody else notices. */
+  /** An error ends only this subscription, and is reported to its sink. */
   #draw(sub: Sub, draw: () => void): void {
     try {
       this.#followVisibility(sub);
@@ -289,7 +295,7 @@ export class ViewHub {
   }
 }
 
-/** The members of a `snap` but `t`, `id` and `seq`. */
+/** The JSON of a `snap` frame's fields, except `t`, `id` and `seq`. */
 export function snapBody(snap: {
   readonly view: ViewSpec;
   readonly nowMs: number;

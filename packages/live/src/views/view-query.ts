@@ -16,21 +16,21 @@ import { isKeyVisible, isViewVisible, visibleInfo, visibleRow } from "./visible.
 
 export interface ViewContent {
   readonly rows: readonly Row[];
-  /** undefined: the view has none. */
+  /** Undefined if the view has no info. */
   readonly info: unknown;
 }
 
 export interface ViewChange {
   readonly rows: readonly Row[];
   readonly gone: readonly string[];
-  /** undefined: it did not change. */
+  /** Undefined if unchanged. */
   readonly info: unknown;
 }
 
-/** Reads one view out of the tables: whole, or what changed since a version. */
+/** Reads one view from the tables, as a snapshot or as changes since a version. */
 export interface ViewQuery {
   snapshot(): ViewContent;
-  /** "lost": too long ago, take a snapshot. null: nothing changed. */
+  /** Returns null if nothing changed, and "lost" if the caller needs a snapshot. */
   changesSince(version: number): ViewChange | "lost" | null;
 }
 
@@ -38,12 +38,12 @@ interface Source {
   readonly table: TableName;
   readonly row?: (row: Row, key: string) => boolean;
   readonly gone?: (key: string) => boolean;
-  /** Row and key as the view shows them. */
+  /** Convert a table's row and key to the view's format. */
   readonly show?: (row: Row) => Row;
   readonly showKey?: (key: string) => string;
 }
 
-/** The query of a view. `selfId` is the broker that this process is, for its `node` view. */
+/** `selfId` is the local broker, for the `node` view. */
 export function viewQuery(
   tables: LiveTables,
   view: ViewSpec,
@@ -114,7 +114,7 @@ function changesOf(tables: LiveTables, source: Source, version: number): TableCh
 }
 
 interface InfoQuery {
-  /** undefined: the view has none. */
+  /** Returns undefined if the view has no info. */
   readonly read: () => unknown;
   readonly changedSince: (version: number) => boolean;
 }
@@ -171,7 +171,7 @@ function infoOf(view: ViewSpec): string | null {
     case "transactions":
       return "transactions";
     case "clients":
-    // What a broker leaves out of its connections, for the gateway's sum.
+    // The gateway sums the brokers' counts of omitted connections.
     case "node":
       return "clients";
     default:
@@ -214,7 +214,7 @@ function sourcesOf(view: ViewSpec, selfId: NodeId | null): readonly Source[] {
   }
 }
 
-/** One topic's partitions; the topic's name, last in the row, is left out. */
+/** One topic's partitions, without the final topic column. */
 function topicSource(topic: string, wanted: (partition: number) => boolean): Source {
   return {
     table: "partitions",
@@ -239,8 +239,8 @@ function groupSource(group: string): Source {
 }
 
 /**
- * What this broker knows by itself: its own row, the partitions whose positions it reports, its part of the quorum. A partition that it leads
- * no more is not told as gone: the reader takes positions by leader epoch anyway.
+ * A broker's local state: its own row, the partitions that it leads, and its local tables. Losing leadership sends no
+ * removal, because the gateway orders positions by leader epoch.
  */
 function nodeSources(selfId: NodeId): readonly Source[] {
   const own = String(selfId);
@@ -265,7 +265,7 @@ function nodeSources(selfId: NodeId): readonly Source[] {
   ];
 }
 
-/** Tables of a broker that hold nothing but what it knows by itself. */
+/** Tables that contain only the broker's local state. */
 const OWN_TABLES: readonly TableName[] = [
   "quorum",
   "coordinators",

@@ -149,7 +149,7 @@ export function visibleEntry(visibility: Visibility | undefined, entry: RingEntr
   const { e, ts, next } = entry;
   if (!isEventVisible(visibility, e)) return null;
   if (visibility === undefined || visibility.seesCluster || e.type !== "group" || e.reason === null) return entry;
-  // Clients word the reason for a rebalance themselves, and often name their topics in it.
+  // Clients supply the reason for a rebalance, and often name their topics in it.
   const event = { ...e, reason: null };
   return { ...entry, e: event, body: JSON.stringify({ ts, next, e: event }).slice(1, -1) };
 }

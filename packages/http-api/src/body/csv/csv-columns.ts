@@ -9,31 +9,34 @@ import { refuse, rejectRequest } from "@vitrine/operations";
 import { ENCODING_HINT, readAsWindows1252 } from "../not-utf8.ts";
 
 export interface CsvRow {
-  /** Each byte of the UTF-8 text as one character (latin1), so that what is not UTF-8 can be told. */
+  /** Decoded as latin1, one character per byte, so that invalid UTF-8 can be detected later. */
   readonly cells: readonly string[];
-  /** In which the row begins, from 1. */
+  /** The 1-based line on which the row starts. */
   readonly line: number;
 }
 
 export interface CsvRecord {
-  /** null: no key column, or an empty cell in it. */
+  /** Null if there is no key column or its cell is empty. */
   readonly key: Uint8Array | null;
   readonly value: Uint8Array;
 }
 
-/** `text`: every value is a string. `infer`: numbers and booleans that lose nothing by it become JSON's. */
+/** `text`: every value is a string. `infer`: numbers and booleans are converted if that is lossless. */
 export type CsvTypes = "text" | "infer";
 
 export class CsvColumns {
-  /** Of each column `"name":`; null: the table has no names, and rows become arrays. */
+  /** The `"name":` prefix of each column. Null without a header, in which case rows become arrays. */
   readonly #members: readonly string[] | null;
-  /** Cells that have a column. Cells after them are nothing while they are empty: many programs end each row with a separator. */
+  /** The column count. Extra empty cells are ignored, because many programs end each row with a separator. */
   readonly #count: number;
   readonly #firstLine: number;
   readonly #key: number;
   readonly #types: CsvTypes;
 
-  /** `first`: the row of names, or the first of the data where `named` is false. 422 for names that are missing or double, and an unknown key column. */
+  /**
+   * `first` is the header, or the first data row if `named` is false. Fails with 422 for missing or duplicate names, or
+   * an unknown key column.
+   */
   constructor(first: CsvRow, options: { named: boolean; key: string | null; types: CsvTypes }) {
     const names = options.named ? namesOf(first) : null;
     this.#members = names?.map((name) => `${JSON.stringify(name)}:`) ?? null;
@@ -43,7 +46,7 @@ export class CsvColumns {
     this.#types = options.types;
   }
 
-  /** 422 for a row with another number of cells, 400 for one that is not UTF-8. */
+  /** Fails with 422 for the wrong number of cells, and with 400 for invalid UTF-8. */
   record({ cells, line }: CsvRow): CsvRecord {
     if (
       cells.length !== this.#count &&
@@ -73,11 +76,10 @@ export class CsvColumns {
   }
 }
 
-/** Blanks around a name are not part of it. */
 function namesOf({ cells, line }: CsvRow): string[] {
   const names = cells.map((cell) => cellText(cell, line).trim());
   const count = names.findLastIndex((name) => name !== "") + 1;
-  // One name alone, with nothing beside it, is rather a title.
+  // A single name followed by empty cells is probably a title, so those cells stay and fail the check.
   const named = count > 1 ? names.slice(0, count) : names;
   checkNames(named, line);
   return named;
@@ -125,7 +127,7 @@ function keyColumn(key: string, names: readonly string[]): number {
   });
 }
 
-/** What a file calls its columns goes into an answer only so far. */
+/** Limits on the column names that are echoed in error messages. */
 const SHOWN_NAMES_MAX = 50;
 const SHOWN_LENGTH_MAX = 100;
 
@@ -134,7 +136,7 @@ function shown(name: string): string {
 }
 
 function cellText(cell: string, line: number): string {
-  // Bytes of ASCII are the same in UTF-8: most cells are done here.
+  // Fast path: ASCII is the same in latin1 and UTF-8.
   // oxlint-disable-next-line no-control-regex
   if (!/[^\0-\x7f]/.test(cell)) return cell;
   const bytes = Buffer.from(cell, "latin1");
@@ -149,7 +151,10 @@ function cellText(cell: string, line: number): string {
   });
 }
 
-/** JSON of a cell. A number is one only where its text comes back from it: 007, 1e5, 1.50 and what has too many digits stay text. */
+/**
+ * Converts a cell to JSON. Only numbers that round-trip are converted: 007, 1e5, 1.50 and very long numbers stay
+ * strings.
+ */
 function inferred(text: string): string {
   if (/^(?:true|false|TRUE|FALSE)$/.test(text)) return text.toLowerCase();
   return /^-?\d+(?:\.\d+)?$/.test(text) && String(Number(text)) === text ? text : JSON.stringify(text);

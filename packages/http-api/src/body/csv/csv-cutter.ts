@@ -17,16 +17,16 @@ const LF = 0x0a;
 const CR = 0x0d;
 
 export interface CsvOptions {
-  /** Of the content type. */
+  /** From the Content-Type header. */
   readonly charset: string | null;
   readonly recordBytes: number;
-  /** null: found out from the first rows. */
+  /** Null to detect it from the first rows. */
   readonly separator: string | null;
-  /** Line of the column names; null: the first that holds anything. */
+  /** The header's line number. Null for the first non-empty line. */
   readonly headerLine: number | null;
-  /** false: there are no names (`header=absent`). */
+  /** False with `header=absent`. */
   readonly named: boolean;
-  /** Column that makes the key; where there are no names its number, from 1. */
+  /** The key column's name, or its 1-based number if there is no header. */
   readonly key: string | null;
   readonly types: CsvTypes;
 }
@@ -36,18 +36,18 @@ export interface CsvPiece extends CsvRow {
 }
 
 export class CsvCutter implements RecordCutter<CsvPiece> {
-  /** A row that is too long ends the cutting with a problem that names its line. */
+  /** Never set, because an oversized row throws a problem with its line number instead. */
   readonly overflow = false;
-  /** Whether the text has a line break, as far as it was read; null: none of it was. */
+  /** Whether a line break has been read. Null before any input. */
   #isBroken: boolean | null = null;
   readonly #options: CsvOptions;
   readonly #converter: Utf8Converter;
   readonly #head: CsvHead;
   #parser: Parser | null = null;
   #columns: CsvColumns | null = null;
-  /** Where the next row begins. */
+  /** The line on which the next row starts. */
   #line = 1;
-  /** Ended the parser; told when the rows before it have been handed out. */
+  /** A fatal parser error, thrown after the preceding rows have been returned. */
   #fault: Problem | null = null;
 
   constructor(options: CsvOptions) {
@@ -57,7 +57,7 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
     this.#head = new CsvHead({ separator, headerLine, bytesMax: recordBytes });
   }
 
-  /** All of a table without line breaks is column names: nothing is written of it. */
+  /** A CSV without line breaks is parsed as a header only, and produces no records. */
   get remark(): string | null {
     return this.#columns !== null && this.#options.named && this.#isBroken === false
       ? `the CSV has a header line but no rows; ${LINE_BREAKS_HINT}`
@@ -72,7 +72,7 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
     return this.#hinted(() => this.#end());
   }
 
-  /** Whatever is wrong with a table of one line is most likely wrong with its line breaks. */
+  /** Adds a hint to errors in a single-line CSV, whose line breaks were probably stripped. */
   async #hinted(work: () => Promise<readonly CsvPiece[]>): Promise<readonly CsvPiece[]> {
     try {
       return await work();
@@ -119,12 +119,12 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
       encoding: "latin1",
       record_delimiter: ["\r\n", "\n", "\r"],
       max_record_size: this.#options.recordBytes,
-      // A quote inside a cell that does not begin with one is text: 5" pipe.
+      // A quote inside an unquoted cell is literal: 5" pipe.
       relax_quotes: true,
-      // Told here, for each row by itself.
+      // `CsvColumns` checks the count, so that only the affected row fails.
       relax_column_count: true,
     });
-    // A fault is told where it is written to or read from; without a listener it would end the process.
+    // Errors are handled at `write` and during iteration. An unhandled error event would crash the process.
     this.#parser.on("error", () => {});
     return this.#parser;
   }
@@ -134,14 +134,14 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
     const pieces: CsvPiece[] = [];
     const { promise: written, resolve } = Promise.withResolvers<Error | null | undefined>();
     parser.write(text, resolve);
-    // The parser works while it is written to: its rows are there before a fault ends it.
+    // `write` parses synchronously, so the rows can be read before an error destroys the parser.
     for (let cells = read(parser); cells !== null; cells = read(parser)) this.#add(cells, pieces);
     const error = await written;
     if (error != null) this.#fault = this.#faultOf(error);
     return pieces;
   }
 
-  /** Rows without any text are nothing: spreadsheets write them as separators alone. */
+  /** Skips blank rows, which spreadsheets export as separators only. */
   #add(cells: readonly string[], pieces: CsvPiece[]): void {
     const line = this.#line;
     this.#line += 1;

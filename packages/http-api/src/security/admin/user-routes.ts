@@ -22,7 +22,7 @@ import { awaitPropagation } from "./propagation.ts";
 
 interface User {
   readonly name: string;
-  /** Kafka's numbers. */
+  /** Kafka's SCRAM mechanism codes. */
   readonly mechanisms: number[];
   readonly acls: Acl[];
 }

@@ -110,7 +110,7 @@ export class PartitionBuffer {
     this.#last = null;
   }
 
-  /** Of the first record at or after the offset. */
+  /** The index of the first record at or after the offset. */
   #indexOf(offset: number): number {
     let [low, high] = [0, this.#records.length];
     while (low < high) {

@@ -73,7 +73,7 @@ export class TailState {
     return this.#idleCursors > 0;
   }
 
-  /** What was appended since a cursor last had read everything (TL7). */
+  /** Bytes appended since any cursor was last caught up (TL7). */
   get unreadBytes(): number {
     return this.#unreadBytes;
   }
