@@ -1,7 +1,7 @@
 /**
- * The client port, which opens once the broker has registered. Until then connections are refused, as in Kafka: on a refusal every client
- * tries its next bootstrap address, whereas kafkajs keeps retrying one that accepts and closes. Other brokers list this one only after it
- * is unfenced, so no client is directed to a closed port.
+ * The client port, which opens once the broker has registered. Until then connections are refused, as in Kafka: every
+ * client then tries its next bootstrap address, whereas kafkajs keeps retrying an address that accepts and closes.
+ * Other brokers list this one only after it is unfenced, so no client is directed to a closed port.
  */
 import type { Broker } from "@vitrine/broker";
 import { listen, type Listener, type ListenerOptions } from "@vitrine/kafka-listener";

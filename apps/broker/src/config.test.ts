@@ -17,7 +17,7 @@ const sentence = (changes: Record<string, unknown>) => {
   return result.ok ? "" : result.sentence;
 };
 
-test("a node's file says roles, quorum, listeners and directory; what is advertised is what is bound", () => {
+test("the file sets roles, quorum, listeners and directory, and bound addresses are advertised by default", () => {
   const result = read({});
   if (!result.ok) throw new Error(result.sentence);
   const client = { name: "CLIENT", host: "127.0.0.1", port: 9093 };
@@ -42,7 +42,7 @@ test("a controller without the broker role has no client listener", () => {
   expect(result.ok && result.config.listen).toEqual({ clients: [], peer: { host: "::1", port: 9193 }, http: null });
 });
 
-test("advertised.listeners names what others are told", () => {
+test("advertised.listeners overrides the advertised addresses", () => {
   const result = read({ "advertised.listeners": "CLIENT://kafka.example:19093" });
   expect(result.ok && result.config.advertised.clients).toEqual([
     { name: "CLIENT", host: "kafka.example", port: 19093 },
@@ -50,7 +50,7 @@ test("advertised.listeners names what others are told", () => {
   expect(result.ok && result.config.advertised.peer).toEqual({ host: "::1", port: 9193 });
 });
 
-test("the environment wins over the file", () => {
+test("environment variables override the file", () => {
   const env = { VITRINE_SET_MIN_INSYNC_REPLICAS: "2", VITRINE_SET_BROKER_RACK: "r1", PATH: "/bin" };
   expect([...environmentSettings(env)]).toEqual([
     ["min.insync.replicas", "2"],
@@ -60,7 +60,7 @@ test("the environment wins over the file", () => {
   expect(result.ok && [result.config.rack, result.config.properties.get("min.insync.replicas")]).toEqual(["r1", "2"]);
 });
 
-test("a wrong value from the environment is not looked for in the file alone, and a name that no setting has is told", () => {
+test("an invalid variable's error mentions the environment, and unknown settings are reported", () => {
   const wrong = read({}, { VITRINE_SET_LOG_RETENTION_MS: "abc" });
   expect(wrong.ok ? "" : wrong.sentence).toMatch(/^broker\.json with the environment's VITRINE_SET_ variables: .*abc/);
   const unknown = read({ "vitrine.log.level": "info" }, { VITRINE_SET_LOG_RETENTIN_MS: "5" });
@@ -69,7 +69,7 @@ test("a wrong value from the environment is not looked for in the file alone, an
   expect(unknownVariables({ ...env, PATH: "/bin" })).toEqual(["VITRINE_SET_LOG_RETENTIN_MS"]);
 });
 
-test("settings are taken as scripts write them", () => {
+test("setting values are normalized", () => {
   const result = read({
     "auto.create.topics.enable": "False",
     "log.retention.ms": " 60000 ",
@@ -81,7 +81,7 @@ test("settings are taken as scripts write them", () => {
   expect(durability).toBe("os");
 });
 
-test("a node that the first release started goes on starting: numbers and lists that Kafka would refuse stay as they are", () => {
+test("numbers and lists that the first release accepted stay valid, although Kafka rejects them", () => {
   const given = {
     "log.segment.bytes": 3_000_000_000,
     "log.retention.ms": "6e4",
@@ -108,11 +108,11 @@ test.each([
   [{ "auto.create.topics.enable": "yes" }, "auto.create.topics.enable: expected true or false"],
   [{ "vitrine.http.allowed.origins": "http://a.example, *" }, "list of origins such as https://shop.example.org"],
   [{ listeners: { a: 1 } }, "listeners must be a string, a number or a boolean"],
-])("%j is refused in words", (changes, expected) => {
+])("%j is rejected", (changes, expected) => {
   expect(sentence(changes)).toContain(expected);
 });
 
-test("JSON that is none is refused with the place", () => {
+test("the error for invalid JSON names the file", () => {
   const result = parseNodeConfig("{", {}, "broker.json");
   expect(result.ok ? "" : result.sentence).toContain("broker.json is not valid JSON");
 });

@@ -38,7 +38,7 @@ export interface NodeConfig extends NodeListeners {
   readonly unknown: readonly string[];
 }
 
-/** Settings of a node that Kafka does not have. */
+/** Vitrine-specific node settings. */
 const OWN_NAMES: ReadonlySet<string> = new Set([
   "cluster.id",
   "vitrine.admin.file",
@@ -57,7 +57,7 @@ const OWN_NAMES: ReadonlySet<string> = new Set([
   "vitrine.quorum.established",
 ]);
 
-/** Settings without a definition of Kafka's. DescribeConfigs never returns them. */
+/** Settings that Kafka does not define. DescribeConfigs never returns them. */
 function isOwnName(name: string): boolean {
   return OWN_NAMES.has(name) || PROVIDER_SETTINGS.has(name);
 }

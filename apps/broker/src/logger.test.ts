@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { FILE_BYTES_MAX, openLogger } from "./logger.ts";
 
-test("a log that has grown long is put aside once, and goes on in a new file", async () => {
+test("the log is rotated at its size limit, and one old file is retained", async () => {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-journal-"));
   const file = join(dir, "logs", "broker-1.log");
   try {

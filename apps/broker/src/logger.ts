@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import type { Logger } from "@vitrine/broker";
 import { destination, pino } from "pino";
 
-/** Lines that wait to be written; beyond it they are dropped. */
+/** Lines that would exceed this buffer size are dropped. */
 const BUFFERED_BYTES_MAX = 1 << 20;
 /** At this size the file is rotated to `NAME.log.1`, replacing the previous one. */
 export const FILE_BYTES_MAX = 16 << 20;
@@ -21,7 +21,7 @@ export function openLogger(options: { file: string | null; level: string; node: 
   const { file, level, node } = options;
   if (file !== null) mkdirSync(dirname(file), { recursive: true });
   const out = destination({ dest: file ?? 1, sync: false, minLength: 0, maxLength: BUFFERED_BYTES_MAX });
-  // On a full disk a synchronous flush would wait for room for ever: while lines cannot be written, they wait in memory or are dropped.
+  // On a full disk a synchronous flush would block forever, so it is skipped while writes fail.
   let cannotWrite = false;
   out.on("error", () => (cannotWrite = true));
   out.on("write", () => (cannotWrite = false));
@@ -34,7 +34,7 @@ export function openLogger(options: { file: string | null; level: string; node: 
       try {
         out.flushSync();
       } catch {
-        // Not open yet, or closed: nothing to lose.
+        // The file is not open, so there is nothing to flush.
       }
     },
   };
@@ -51,7 +51,7 @@ function putAsideWhenLong(out: Destination, file: string): void {
       renameSync(file, `${file}.1`);
       out.reopen();
     } catch {
-      // Windows lets nobody rename an open file; it is tried again after as many bytes more.
+      // Windows cannot rename an open file. Rotation is retried after another FILE_BYTES_MAX.
     }
   });
 }

@@ -10,13 +10,13 @@ import { joinSupervision } from "./supervision.ts";
 
 enableCompileCache();
 
-/** A supervisor that died left nobody to wait for; the files are whole at every moment. */
+/** Shutdown timeout after the supervisor has died. It can be short, because the log files are crash-safe. */
 const ORPHAN_STOP_WITHIN_MS = 1_000;
 const SIGNAL_STOP_WITHIN_MS = 10_000;
 
 async function main(): Promise<void> {
   const { values } = parseArgs({ options: { config: { type: "string" } } });
-  // Signals and the supervisor's word may come while the rest is still being loaded.
+  // Signals and supervisor messages can arrive before the node has started.
   let node: {
     stop(options: { handOver: boolean; withinMs: number }): Promise<void>;
     isolate(on: boolean): void;
@@ -27,7 +27,7 @@ async function main(): Promise<void> {
   const end = (options: { handOver: boolean; withinMs: number }) => {
     if (ending) return;
     ending = true;
-    // Whatever hangs, the process ends.
+    // Exit even if the shutdown hangs.
     setTimeout(() => process.exit(2), options.withinMs + 500).unref();
     void (node?.stop(options) ?? Promise.resolve()).then(
       () => process.exit(0),

@@ -22,7 +22,7 @@ export function nodeMetricsReader(parts: NodeMetricsParts): () => NodeMetrics {
   let disk = { commits: -1, usedBytes: 0 };
   return () => {
     const atMs = performance.now();
-    // Too short a time gives noise: the last share stands.
+    // A shorter interval is too noisy, so the previous value is reused.
     if (atMs - last.atMs >= 500) {
       const cpu = process.cpuUsage();
       const usedMs = (cpu.user - last.cpu.user + cpu.system - last.cpu.system) / 1000;
@@ -30,7 +30,7 @@ export function nodeMetricsReader(parts: NodeMetricsParts): () => NodeMetrics {
     }
     const { health } = store;
     const { commits, commitMs } = stats();
-    // All partitions are looked at for it, so not while nothing is written.
+    // Summing the sizes visits every partition, so it is done only after a commit.
     if (commits !== disk.commits) disk = { commits, usedBytes: usedBytesOf(store) };
     return {
       pid: process.pid,
@@ -104,7 +104,7 @@ export function brokerReading({
   };
 }
 
-/** Of every log that is here, led or not: a counter must not fall when the leader moves. */
+/** Includes follower replicas, because a counter must not decrease when leadership moves. */
 function trafficByTopic(broker: Broker, store: BrokerOptions["store"]): Map<string, BrokerTraffic> {
   const byTopic = new Map<string, BrokerTraffic>();
   for (const log of store.logs.values()) {

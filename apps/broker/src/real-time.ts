@@ -22,7 +22,7 @@ export function realScheduler(): HaltableScheduler {
   const arm = (deadlineMs: number) => {
     if (timer) clearTimeout(timer);
     firesAtMs = deadlineMs;
-    // Timers have whole milliseconds and a bound of 2^31; a timer that fires early is armed again.
+    // Timer delays are integers below 2^31. A timer that fires early is rearmed.
     const inMs = Math.min(2 ** 31 - 1, Math.max(0, Math.ceil(deadlineMs - performance.now())));
     timer = setTimeout(fire, inMs);
   };

@@ -43,7 +43,7 @@ export function joinSupervision(handlers: SupervisionHandlers): Supervision {
       wake(frozen);
       handlers.onOrphaned();
     });
-    // The terminal sends Ctrl-C to the whole group. Order is the supervisor's: it hears of it from us as well, and decides.
+    // Ctrl-C signals the whole process group. The node only reports it; the supervisor decides the shutdown order.
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
       process.on(signal, () => void send({ type: "signal", signal }));
     }
@@ -56,13 +56,13 @@ export function joinSupervision(handlers: SupervisionHandlers): Supervision {
   };
 }
 
-/** A frozen process cannot see that its channel closed; awake, it sees it and ends. */
+/** A frozen process cannot notice that its IPC channel has closed. Once resumed, it does, and exits. */
 function wake(pids: readonly number[]): void {
   for (const pid of pids) {
     try {
       process.kill(pid, "SIGCONT");
     } catch {
-      // It is gone already: just what we want.
+      // The process has already exited.
     }
   }
 }

@@ -113,7 +113,8 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   followPasswordChanges(broker, nodeSecurity);
   const openHttpListener = (await httpListener)?.openHttpListener ?? null;
   const { embeddedGateway = null } = options;
-  // A gateway looks for a broker's HTTP as soon as that has registered. Where there is none, election and registration go on while HTTP opens.
+  // A gateway process connects to a broker's HTTP port as soon as the broker registers. Without one, the election and
+  // registration can overlap with opening that port.
   const startsEarly = embeddedGateway !== null;
   const beforeHttp = () => (startsEarly ? broker.start() : undefined);
   const parts = {
@@ -134,7 +135,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   if (!listeners.ok) {
     nodeSecurity.close();
     network.close();
-    // A running broker would take a closed store for a broken disk.
+    // A running broker would treat a closed store as a disk failure.
     scheduler.halt();
     await Promise.all([batchChecks.close(), store.close(-1)]);
     return listeners;
@@ -154,7 +155,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     () => whenReady(broker, onReady),
     (error: unknown) => options.onFatal(reportListenError(config, logger, error)),
   );
-  // The turn and the log directory end the node by themselves: what is thrown beside them is a timer's or a socket's (B59).
+  // Errors in the turn or the log directory are fatal and handled there, so these come from timers or sockets (B59).
   process.on("uncaughtException", (error) => broker.errors.take("callback", "a timer or a socket", error));
   return {
     ok: true,
@@ -282,7 +283,7 @@ function reportListenError(config: NodeConfig, logger: NodeLogger, error: unknow
   return message;
 }
 
-/** Readiness has no event of its own yet; a look costs nothing. */
+/** Polls, because the broker has no readiness event. */
 function whenReady(broker: Broker, onReady: () => void): void {
   const timer = setInterval(() => {
     if (!broker.isReady) return;
@@ -332,7 +333,7 @@ function runningNode(parts: {
   };
 }
 
-/** Waits, but not for ever: connections of others cannot hold up the end. */
+/** Waits at most `ms`, so that open connections cannot block the shutdown. */
 async function within(ms: number, work: Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   await Promise.race([work, new Promise((resolve) => (timer = setTimeout(resolve, ms)))]);

@@ -28,14 +28,14 @@ function stopWorkers(): Promise<void> {
 function end(withinMs: number): void {
   if (ending) return;
   ending = true;
-  // Tails and sockets of others cannot hold up the end.
+  // Open streams and WebSockets must not block the shutdown.
   setTimeout(() => process.exit(0), withinMs).unref();
   void (gateway?.close() ?? Promise.resolve()).finally(() => process.exit(0));
 }
 
 async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
   try {
-    // Loaded while the brokers load, after the first message has been heard.
+    // Imported lazily, so that the IPC handlers are installed first.
     const { openGateway } = await import("./wire.ts");
     control = new RemoteProcessControl(send, start.rows);
     const onAdminPassword = (password: string | null) => send({ type: "admin-password", password });
@@ -58,7 +58,7 @@ function fail(reason: string): void {
   process.exit(2);
 }
 
-/** The supervisor is our parent and made these messages; the types are those of control-messages.ts. */
+/** Messages from the supervisor are trusted, so they are not validated. */
 process.on("message", (message: ToGateway) => {
   switch (message.type) {
     case "start":
@@ -83,17 +83,17 @@ process.on("message", (message: ToGateway) => {
 });
 
 process.on("disconnect", () => {
-  // The supervisor died. A frozen process cannot see it: woken, it does, and ends.
+  // The supervisor died. Frozen processes must be resumed to notice that and exit.
   for (const pid of frozen) {
     try {
       process.kill(pid, "SIGCONT");
     } catch {
-      // It is gone already.
+      // The process has already exited.
     }
   }
   end(ORPHAN_STOP_WITHIN_MS);
 });
 
-// The terminal's Ctrl-C goes to the whole group; the gateway is the last to leave, and the supervisor says when.
+// Ctrl-C signals the whole process group. The gateway only reports it; the supervisor stops the gateway last.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
   process.on(signal, () => send({ type: "signal", signal }));

@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 const HERE = import.meta.dirname;
 const ROOT = resolve(HERE, "../../..");
 const isBuilt = !import.meta.url.endsWith(".ts");
-/** A build that a checkout made for itself is told where that is; a package is nobody's checkout. */
+/** The checkout's root, which is compiled into a checkout's cached build. null in the published package. */
 const checkout = isBuilt ? (process.env.VITRINE_CHECKOUT ?? null) : ROOT;
 
 export interface Installation {
@@ -14,7 +14,7 @@ export interface Installation {
   readonly gatewayEntry: string;
   /** The console's built files. */
   readonly consoleDir: string;
-  /** The console's sources, from which `consoleDir` is made; null where there are none. */
+  /** The sources from which `consoleDir` is built; null in the published package. */
   readonly consoleSources: string | null;
   /** The browser client; exists only in a build. */
   readonly clientFile: string;

@@ -8,9 +8,9 @@ interface Entry {
   /** Read for each listing. */
   readonly engine: Engine;
   readonly instance: HttpInstance;
-  /** `/` for the first, `/clusters/prod/` for another, behind the path prefix. */
+  /** The path prefix, then `/` for the first cluster or `/clusters/NAME/` for the others. */
   readonly path: string;
-  /** Where nobody has chosen one for everybody. */
+  /** Used if the cluster has no configured colour. */
   readonly colour?: ClusterColour;
 }
 

@@ -179,7 +179,7 @@ export async function openGateway({
   broker.start();
   merge.start();
   live.start();
-  // Its turn ends the process by itself: what is thrown beside it is a timer's or a socket's.
+  // Errors in the turn are fatal and handled there, so these come from timers or sockets.
   process.on("uncaughtException", (error) => broker.errors.take("callback", "a timer or a socket", error));
   return {
     url: `${scheme}://${spec.host}:${spec.port}`,
@@ -209,7 +209,7 @@ async function nodeLines(security: ApiSecurity | undefined): Promise<typeof open
   return (baseUrl, handlers) => openNodeLine(baseUrl, handlers, (url, protocols) => nodeSocket(calls, url, protocols));
 }
 
-/** Each behind its name; one that is down is there as soon as it answers. */
+/** Serves each attached cluster at `/clusters/NAME`. One that is down becomes available once it responds. */
 async function serveBeside(
   { spec: { host }, httpAccess, attached }: GatewayStart,
   clusters: ClusterList,

@@ -10,7 +10,7 @@ import {
   unchecked,
 } from "./messages.ts";
 
-/** Answers wait for each other no longer than this: one message costs less than many. */
+/** Results are batched for at most this long, because one message costs less than many. */
 const ANSWER_AFTER_MS = 0.5;
 
 const port = parentPort!;
@@ -37,14 +37,14 @@ port.on("message", (asked: readonly AskedCheck[] | DeadLetterRequest) => {
       check: check.ok && check.bytes === records ? "kept" : check,
       ...(schemaIds === undefined ? {} : { schemaIds }),
     });
-    // What was written anew changes hands, and is not copied.
+    // A rewritten batch is transferred instead of copied.
     if (check.ok && check.bytes.buffer instanceof ArrayBuffer) moved.push(check.bytes.buffer);
     if (performance.now() - postedMs > ANSWER_AFTER_MS) post();
   }
   if (answers.length > 0) post();
 });
 
-/** A mistake of ours costs the batch that shows it, not those that wait beside it. */
+/** An exception fails only the batch that caused it, not the others in the same message. */
 function checkOf(records: Uint8Array, { rules }: AskedCheck): ProduceCheck {
   try {
     return validateProduceBatch(records, rules);

@@ -40,28 +40,31 @@ afterAll(() => threads.close());
 
 const checked = (batch: Uint8Array, change: Partial<ProduceRules> = {}) =>
   new Promise<ProduceCheck>((resolve) => threads.check(batch, { ...rules, ...change }, resolve));
-/** Bytes as bytes, whatever kind of memory they are in. */
+/** Normalizes the bytes, so that shared and unshared memory compare equal. */
 const plain = (check: ProduceCheck) =>
   check.ok ? { ...check, bytes: Buffer.from(check.bytes).toString("hex") } : check;
 
-describe("B60 checks in other threads", () => {
-  test.each(COMPRESSIONS)("%s: what comes back is what the check says, whatever is asked", async (compression) => {
-    const sent = buildBatch(records, { compression });
-    const changes: readonly Partial<ProduceRules>[] = [
-      {},
-      { compacted: true },
-      { timestampType: "LogAppendTime" },
-      { compression: { type: "lz4" } },
-      { maxMessageBytes: 100 },
-    ];
-    const answers = await Promise.all(changes.map((change) => checked(sent, change)));
-    expect(answers.map(plain)).toEqual(
-      changes.map((change) => plain(validateProduceBatch(sent, { ...rules, ...change }))),
-    );
-  });
+describe("B60 batch validation threads", () => {
+  test.each(COMPRESSIONS)(
+    "%s: a thread returns the same result as an inline check, for every set of rules",
+    async (compression) => {
+      const sent = buildBatch(records, { compression });
+      const changes: readonly Partial<ProduceRules>[] = [
+        {},
+        { compacted: true },
+        { timestampType: "LogAppendTime" },
+        { compression: { type: "lz4" } },
+        { maxMessageBytes: 100 },
+      ];
+      const answers = await Promise.all(changes.map((change) => checked(sent, change)));
+      expect(answers.map(plain)).toEqual(
+        changes.map((change) => plain(validateProduceBatch(sent, { ...rules, ...change }))),
+      );
+    },
+  );
 
   test.each(COMPRESSIONS)(
-    "B88 %s: records that name no schema of their topic are refused, one by one",
+    "B88 %s: each record without a schema registered for its topic is rejected",
     async (compression) => {
       const schemas = { topic: "orders", keys: false, values: true };
       const values = [[0, 0, 0, 0, 7, 1], null, [0, 0, 0, 0, 8], [1, 2]].map((value) => value && Buffer.from(value));
@@ -80,7 +83,7 @@ describe("B60 checks in other threads", () => {
     },
   );
 
-  test("a batch in shared memory passes as the very bytes that were given", async () => {
+  test("a valid batch in shared memory is returned without a copy", async () => {
     const sent = buildBatch(records, { compression: "zstd" });
     const shared = new Uint8Array(new SharedArrayBuffer(sent.length));
     shared.set(sent);
@@ -88,7 +91,7 @@ describe("B60 checks in other threads", () => {
     expect(check.ok && check.bytes).toBe(shared);
   });
 
-  test("a mistake of ours costs the batch that shows it, and is told; others are checked", async () => {
+  test("an exception fails only its own batch, and is logged", async () => {
     const sent = buildBatch(records, { compression: "gzip" });
     const nonsense = { type: "no codec" } as unknown as NonNullable<ProduceRules["compression"]>;
     const answers = await Promise.all([checked(sent), checked(sent, { compression: nonsense }), checked(sent)]);
@@ -96,7 +99,7 @@ describe("B60 checks in other threads", () => {
     expect(logger).toEqual([expect.stringMatching(/could not be validated and was not written/)]);
   });
 
-  test("B68 once closed nobody is answered", async () => {
+  test("B68 no callback runs after close", async () => {
     const sent = buildBatch(records, { compression: "gzip" });
     const closed = open();
     let answers = 0;

@@ -18,7 +18,7 @@ import {
   unchecked,
 } from "./messages.ts";
 
-/** One processor is for the broker's own thread; more threads than this wait for the disk. */
+/** One CPU is left for the broker's main thread. Beyond four threads, the disk is the bottleneck. */
 const THREADS_MAX = Math.min(4, Math.max(1, availableParallelism() - 1));
 
 interface Pending {
@@ -31,7 +31,7 @@ interface CheckThread {
   readonly worker: Worker;
   readonly pending: Map<number, Pending>;
   readonly building: Map<number, (batch: DeadLetterBatch | null) => void>;
-  /** To be asked at the end of this turn, with one message. */
+  /** Sent in one message at the end of this turn. */
   unsent: AskedCheck[];
 }
 
@@ -136,7 +136,7 @@ export class CheckThreads implements BatchChecks {
 
   #answer({ pending }: CheckThread, id: number, check: ProduceCheck | "kept"): void {
     const asked = pending.get(id);
-    // Its thread ended while its schemas were looked up.
+    // The thread exited during the schema lookup, which already failed this check.
     if (asked === undefined) return;
     const { records, onChecked } = asked;
     pending.delete(id);

@@ -17,7 +17,7 @@ export interface AskedCheck {
 
 export interface AnsweredCheck {
   readonly id: number;
-  /** "kept": the batch is accepted unchanged. */
+  /** "unchanged": the batch is valid and was not rewritten. */
   readonly check: ProduceCheck | "kept";
   /** Present if the rules require schemas and the batch is otherwise valid. */
   readonly schemaIds?: SchemaIds;

@@ -20,7 +20,7 @@ export async function schemaRefusal(
     const subject = `${topic}-${what}`;
     const missing = await schemas.unregistered(subject, [...ids.keys()]);
     if ("message" in missing)
-      // Clients try this one again.
+      // Clients treat this error as retriable.
       return {
         ok: false,
         error: "LEADER_NOT_AVAILABLE",

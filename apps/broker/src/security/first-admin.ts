@@ -71,7 +71,7 @@ async function follow(file: string, initial: AdminFile, options: FirstAdminOptio
   }
 }
 
-/** As costly to guess from as the SCRAM credential that is stored beside it. */
+/** Uses SCRAM's key derivation, so the fingerprint is as hard to brute-force as the stored credential. */
 async function fingerprintOf({ username, password, id }: AdminFile, clusterId: string): Promise<string> {
   const { saltedPassword } = await saltPassword(password, 1, Buffer.from(JSON.stringify([clusterId, username, id])));
   return createHash("sha256").update(saltedPassword).digest("hex").slice(0, 32);

@@ -18,7 +18,7 @@ export class IdentityProvider {
   constructor(properties: Properties, logger: Logger) {
     this.#properties = properties;
     this.#logger = logger;
-    // A mistake must stop a node before it opens its data.
+    // Invalid settings must stop a node before it opens its data.
     readJwtSettings(properties);
   }
 

@@ -76,7 +76,7 @@ function readTls(name: string, hasSasl: boolean, { config, nodeSecurity, logger 
   const clientAuth = (own ?? (hasSasl ? "none" : general)).toLowerCase();
   if (clientAuth !== "none" && clientAuth !== "requested" && clientAuth !== "required")
     throw invalid(name, `ssl.client.auth must be none, requested or required, not ${clientAuth}`);
-  // Node would trust every public CA.
+  // Without a trust store, Node would accept client certificates from every public CA.
   if (clientAuth !== "none" && source.options.ca === undefined)
     throw invalid(name, `ssl.client.auth=${clientAuth} needs a trust store; set ssl.truststore.location`);
   return { source, clientAuth };

@@ -12,7 +12,7 @@ type OpenedSecurity =
   | { readonly ok: true; readonly nodeSecurity: NodeSecurity; readonly kafkaListeners: SecuredListeners }
   | { readonly ok: false; readonly sentence: string };
 
-/** Loads every listener's certificates, so that a mistake stops the node before it opens its data. */
+/** Loads every listener's certificates, so that an invalid setting stops the node before it opens its data. */
 export function openSecurity(parts: {
   readonly config: NodeConfig;
   readonly secret: string;

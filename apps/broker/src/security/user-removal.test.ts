@@ -29,7 +29,7 @@ interface Credential {
   readonly kind: string;
   readonly names: readonly string[];
   readonly tokenId?: string | undefined;
-  /** Whom it authenticates now. */
+  /** The principal that the credential currently authenticates. */
   readonly principal: () => Principal | null | Promise<Principal | null>;
 }
 

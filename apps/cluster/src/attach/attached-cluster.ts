@@ -76,7 +76,7 @@ function readOrThrow(file: string | null): ClientProperties {
   return properties.value;
 }
 
-/** The live views of what an engine sees. Polling begins with the first metadata. */
+/** Opens the live views for an engine. Polling begins once it has metadata. */
 export function openLive(engine: KafkaEngine, errors: ContainedErrors) {
   const live = new LiveCluster({
     engine,

@@ -13,7 +13,7 @@ const file = (name: string) => {
   return path;
 };
 
-test("one cluster needs no name; several have names, colours that differ, and files of their own", () => {
+test("a single cluster needs no name; several have names, distinct colours and separate files", () => {
   expect(parseAttached(["a:9092,b"], {})).toEqual({
     ok: true,
     value: [
@@ -52,11 +52,11 @@ test.each([
   [["a=x"], { colour: ["b=red"] }, "--colour refers to b, but no attached cluster has that name."],
   [["a=x"], { colour: ["a=mauve"] }, "--colour must be one of blue, green"],
   [["a=x"], { commandConfig: ["/nowhere/x.properties"] }, "--command-config /nowhere/x.properties cannot be read"],
-])("%j with %j is refused", (clusters, raw, sentence) => {
+])("%j with %j is rejected", (clusters, raw, sentence) => {
   expect(parseAttached(clusters, raw)).toEqual({ ok: false, sentence: expect.stringContaining(sentence) as string });
 });
 
-test("beside a cluster that is started here others need names, and not its", () => {
+test("clusters attached to a local cluster need names other than local", () => {
   expect(parseAttachedBeside(["x:9092"], {})).toMatchObject({ ok: false });
   expect(parseAttachedBeside(["local=x:9092"], {})).toMatchObject({ ok: false });
 });

@@ -106,7 +106,7 @@ function byName(items: readonly string[]): ReadonlyMap<string | null, string> {
   );
 }
 
-/** Red is reserved for production. Other colours are assigned in order, without repeats while they last. */
+/** Red is reserved for production. Other colours are assigned in order, and are not repeated until all are used. */
 function colourOf(
   name: string | null,
   chosen: string | undefined,

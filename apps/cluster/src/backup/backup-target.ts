@@ -14,7 +14,7 @@ import { createWhole, writeWhole } from "../data-directory/whole-file.ts";
 import { ignoreClusterFiles } from "../data-directory/own-files.ts";
 import { SECURITY_DIRECTORY } from "../secure/security-files.ts";
 
-/** For people who list the directory. */
+/** Makes an incomplete backup obvious in a directory listing. */
 const NOTICE_FILE = "BACKUP-INCOMPLETE";
 const NOTICE = "This backup is still running or was interrupted. It cannot be restored.\n";
 

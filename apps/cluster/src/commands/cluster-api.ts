@@ -9,7 +9,7 @@ import type { ClusterLocation } from "./locate-cluster.ts";
 
 type RequestOptions = CallOptions & { readonly timeoutMs?: number };
 
-/** Longer than the server tries to write, so that its response gives the reason for a failure. */
+/** Longer than the server's produce timeout, so that the server reports the cause of a failure. */
 const TIMEOUT_MS = 40_000;
 const RETRY_PAUSE_MS = 250;
 /** Long enough for a leader election or a restart of the gateway. */

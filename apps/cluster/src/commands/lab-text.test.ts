@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { labLineText, scenarioListText } from "./lab-text.ts";
 import { PLAIN } from "../up/summary.ts";
 
-test("the end of a scenario is a table of what was counted, what was seen, and how the cluster is", () => {
+test("a scenario ends with a table of counts, the observations and the cluster's health", () => {
   const text = labLineText(
     {
       lab: "ends",
@@ -32,7 +32,7 @@ test("the end of a scenario is a table of what was counted, what was seen, and h
   );
 });
 
-test("steps are told with their time, and counts are for programs", () => {
+test("steps are printed with their time, and counts only as JSON", () => {
   expect(labLineText({ lab: "step", at_ms: 1_520, text: "Broker 2 dies." }, PLAIN)).toBe("  1.5 s  Broker 2 dies.");
   expect(labLineText({ lab: "counts", at_ms: 1_520, clients: [] }, PLAIN)).toBeNull();
 });

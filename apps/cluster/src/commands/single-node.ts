@@ -4,7 +4,7 @@ import { INSTALLATION } from "../installation.ts";
 
 export function startNode(config: string): Promise<void> {
   const child = spawn(process.execPath, [INSTALLATION.brokerEntry, "--config", config], { stdio: "inherit" });
-  // The terminal's Ctrl-C reaches the child too; ours waits for it. Signals sent to this process alone are passed on.
+  // Ctrl-C also reaches the child, so this process only waits for it to exit. SIGTERM is forwarded.
   process.on("SIGINT", () => {});
   process.on("SIGTERM", () => void child.kill("SIGTERM"));
   return new Promise((done) => {

@@ -8,7 +8,7 @@ import { isDirectoryLocked, tryLockDirectory } from "@vitrine/log-sqlite/lock";
 import { attempt, makeDirectory, nodeDirectories } from "../data-directory/data-directory.ts";
 import { type Outcome, refused } from "../outcome.ts";
 
-/** Without a wait, two containers that start at the same moment could both be refused. */
+/** Without a wait, two containers that start simultaneously could both fail to get the lock. */
 const LOCK_WITHIN_MS = 500;
 
 /** Locks the data directory until this process exits. */

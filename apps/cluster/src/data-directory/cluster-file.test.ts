@@ -22,18 +22,18 @@ test.each([
   expect(made(brokers).voters).toEqual(voters);
 });
 
-test("controllers in processes of their own are the voters", () => {
+test("dedicated controllers are the voters", () => {
   expect(made(2, 3)).toMatchObject({ brokers: [1, 2], controllers: [101, 102, 103], voters: [101, 102, 103] });
 });
 
-test("a directory without a word starts as it was; brokers may be added and the quorum stays", () => {
+test("without options a cluster is unchanged, and adding brokers does not change the quorum", () => {
   const known = made(null);
   expect(fitClusterFile(known, { brokers: null, controllers: null }, "/d")).toEqual({ ok: true, value: known });
   const grown = fitClusterFile(known, { brokers: 5, controllers: null }, "/d");
   expect(grown).toMatchObject({ ok: true, value: { brokers: [1, 2, 3, 4, 5], voters: [1, 2, 3] } });
 });
 
-test("fewer brokers and another quorum are refused", () => {
+test("removing brokers or changing the quorum is rejected", () => {
   const known = made(3);
   expect(sentenceOf(fitClusterFile(known, { brokers: 2, controllers: null }, "/d"))).toContain(
     "has 3 brokers; --brokers 2 would remove replicas",
@@ -43,7 +43,7 @@ test("fewer brokers and another quorum are refused", () => {
   );
 });
 
-test("what is written is read back; damage, a newer format and gaps are refused", () => {
+test("the file round-trips, and corrupt, newer or incomplete files are rejected", () => {
   const known: ClusterFile = made(3, 1);
   for (const value of [known, { ...known, isSecured: true as const }])
     expect(parseClusterFile(JSON.stringify(storedClusterFile(value)), "/d/cluster.json")).toEqual({ ok: true, value });

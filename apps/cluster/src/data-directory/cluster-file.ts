@@ -39,7 +39,6 @@ export interface WantedCluster extends ClusterIdentity {
 const DEFAULT_BROKERS = 3;
 const FIRST_CONTROLLER = 101;
 
-/** A new cluster. */
 export function newClusterFile(wanted: WantedCluster, random: { clusterId: string; secret: string }): ClusterFile {
   const brokers = sequence(wanted.firstBrokerId ?? 1, wanted.brokers ?? DEFAULT_BROKERS);
   const controllers = sequence(FIRST_CONTROLLER, wanted.controllers ?? 0);
@@ -92,7 +91,6 @@ export function storedClusterFile({ clusterId, isSecured, secret, ...nodes }: Cl
     : { formatVersion: UNSECURED_FORMAT_VERSION, clusterId, secret, ...nodes };
 }
 
-/** Reads the text of cluster.json. */
 export function parseClusterFile(text: string, path: string): Outcome<ClusterFile> {
   let parsed: unknown;
   try {
@@ -132,7 +130,7 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
   return { ok: true, value: withSecurity({ clusterId, secret, brokers, controllers, voters }, isSecured) };
 }
 
-/** An odd number, five at most: an even one tolerates no more losses than the odd one below it. */
+/** An odd number, at most five: an even number of voters tolerates no more failures than one voter fewer. */
 function voterCount(brokers: number): number {
   return Math.min(5, brokers % 2 === 0 ? brokers - 1 : brokers);
 }

@@ -11,7 +11,7 @@ const fresh = () => mkdtempSync(join(base, "d"));
 
 afterAll(() => rmSync(base, { recursive: true, force: true }));
 
-test("a lock is taken, read, and given back without a trace", () => {
+test("a lock can be acquired and read, and releasing it leaves no files", () => {
   const dir = fresh();
   const lock = takeLock(dir);
   if ("heldBy" in lock) throw new Error("held");
@@ -22,7 +22,7 @@ test("a lock is taken, read, and given back without a trace", () => {
   expect(readdirSync(dir)).toEqual([]);
 });
 
-test("half a lock, left by a power cut, stops nobody", () => {
+test("a truncated lock file does not block a start", () => {
   for (const text of ["", '{"pid":12', "[]"]) {
     const dir = fresh();
     writeFileSync(join(dir, LOCK_NAME), text);
@@ -30,16 +30,16 @@ test("half a lock, left by a power cut, stops nobody", () => {
   }
 });
 
-test("a lock that cannot be read is not taken for none", () => {
+test("an unreadable lock is an error, not a missing lock", () => {
   const dir = fresh();
   expect(askLock(dir)).toEqual({ ok: true, value: null });
   expect(askLock(join(dir, "not", "there"))).toEqual({ ok: true, value: null });
-  // Root may read every file, but no directory as one.
+  // Even root cannot read a directory as a file.
   mkdirSync(join(dir, LOCK_NAME));
   expect(askLock(dir)).toEqual({ ok: false, sentence: expect.stringContaining("cluster.lock (EISDIR)") });
 });
 
-test("a living supervisor's lock stays; one whose pid belongs to somebody else by now is taken over", () => {
+test("a running supervisor keeps its lock, and a lock whose pid was reused is taken over", () => {
   const dir = fresh();
   const pid = process.ppid;
   writeFileSync(join(dir, LOCK_NAME), JSON.stringify({ pid, identity: processIdentity(pid), processes: [] }));
@@ -48,10 +48,10 @@ test("a living supervisor's lock stays; one whose pid belongs to somebody else b
   expect("heldBy" in takeLock(dir)).toBe(false);
 });
 
-test("a lock that was copied with its directory says nothing of the copy; one that was moved with it goes on", () => {
+test("a lock is ignored in a copied directory, and stays valid in a moved one", () => {
   const dir = fresh();
   if ("heldBy" in takeLock(dir)) throw new Error("held");
-  // Another living process in our place: our own lock would not stop us.
+  // Uses another running process, because a process is not blocked by its own lock.
   const pid = process.ppid;
   const lock = { ...readLock(dir), pid, identity: processIdentity(pid) };
   writeFileSync(join(dir, LOCK_NAME), JSON.stringify(lock));
@@ -67,7 +67,7 @@ test("a lock that was copied with its directory says nothing of the copy; one th
 
 const hasPs = spawnSync("ps", ["-o", "lstart=", "-p", String(process.pid)]).status === 0;
 
-test("where a process's start time has to be asked for, a pid that began after the note is another's", ({ skip }) => {
+test("without /proc, a process that started after the lock was written counts as a different one", ({ skip }) => {
   skip(!hasPs, "ps is not installed");
   expect(isSameProcess(process.pid, `alive-at-${Date.now()}`)).toBe(true);
   expect(isSameProcess(process.pid, `alive-at-${performance.timeOrigin - 60_000}`)).toBe(false);

@@ -6,16 +6,15 @@ import { isSameProcess, processIdentity, processSpace } from "../supervisor/proc
 import type { ReadyReport } from "../up/ready-file.ts";
 import { createWhole, removeFile, writeWhole } from "./whole-file.ts";
 
-/** The name of the lock file in a data directory. */
 export const LOCK_NAME = "cluster.lock";
 
 interface NotedProcess {
   readonly pid: number;
-  /** Tells this life of the pid from another's. */
+  /** Distinguishes this process from a later one that reuses its pid. */
   readonly identity: string;
 }
 
-/** A directory's two names: moved or mounted elsewhere it keeps one of them, and a copy has neither. */
+/** Identifies a directory. Moving or remounting it preserves one of the two values; copying preserves neither. */
 interface DirectoryNames {
   readonly path: string;
   readonly inode: string;
@@ -42,7 +41,7 @@ export interface Lock {
   readonly release: () => void;
 }
 
-/** As many starts may take over one dead cluster's directory at the same moment; more is something else. */
+/** Limits the retries when concurrent starts compete for a stale lock. */
 const TAKEOVERS_MAX = 10;
 
 /** Returns the lock, or the pid of the supervisor that holds it. Throws file system errors. */
@@ -70,7 +69,7 @@ export function takeLock(directory: string): Lock | { readonly heldBy: number } 
       try {
         writeWhole(file, { ...own, processes, ready });
       } catch {
-        // See Lock.
+        // A full disk must not stop the cluster.
       }
     },
     release: () => removeFile(file),
@@ -82,7 +81,7 @@ const isHeld = ({ pid, identity }: LockFile) => pid !== process.pid && isSamePro
 export const livingOf = (processes: readonly NotedProcess[]): number[] =>
   processes.filter(({ pid, identity }) => isSameProcess(pid, identity)).map(({ pid }) => pid);
 
-/** Takes the lock away that was read as `text`. Another start may have done so just now, and have its own there: that one is put back. */
+/** Removes the stale lock whose content is `text`. If a concurrent start has replaced it, that lock is restored. */
 function removeStale(directory: string, text: string): void {
   const file = join(directory, LOCK_NAME);
   const aside = `${file}.${process.pid}.old`;
@@ -116,7 +115,7 @@ export function askLock(directory: string): Outcome<LockFile | null> {
   }
 }
 
-/** Like `askLock`, but returns null for an unreadable lock. */
+/** Like `inspectLock`, but returns null for an unreadable lock. */
 export function readLock(directory: string): LockFile | null {
   const asked = askLock(directory);
   return asked.ok ? asked.value : null;
@@ -148,14 +147,17 @@ function namesOf(directory: string): DirectoryNames {
   return { path: realpathSync(directory), inode: `${dev}:${ino}` };
 }
 
-/** The directory was copied while its cluster ran: the lock tells of that cluster, and stopping it here would stop the other one. */
+/** Whether the lock was copied from a running cluster's directory. Using its pids would stop the original cluster. */
 function isCopied({ directory: made }: LockFile, directory: string): boolean {
   if (made === null) return false;
   const here = namesOf(directory);
   return made.path !== here.path && made.inode !== here.inode;
 }
 
-/** null for what is no lock of this directory: a copy of another's, or empty, as a power cut may have left an older version's. */
+/**
+ * null if the lock is invalid or was copied from another directory. Older versions could leave an empty file after a
+ * power failure.
+ */
 function parseLock(text: string, directory: string): LockFile | null {
   try {
     const parsed: unknown = JSON.parse(text);

@@ -30,7 +30,7 @@ function opened(path: string) {
   return result.value;
 }
 
-test("a new directory gets a cluster of three, kept at the next start, readable by its owner alone", () => {
+test("a new directory gets three brokers, in a file that persists and that only its owner can read", () => {
   const path = fresh();
   const first = opened(path);
   expect([first.isNew, first.cluster.brokers, first.cluster.clusterId.length]).toEqual([true, [1, 2, 3], 22]);
@@ -41,7 +41,7 @@ test("a new directory gets a cluster of three, kept at the next start, readable 
   expect(statSync(join(path, "cluster.json")).mode & 0o777).toBe(0o600);
 });
 
-test("a start that is refused after it looked leaves all as it was: no new directory, and no broker more", () => {
+test("a start that fails before saving creates no directory and adds no broker", () => {
   const parent = fresh();
   const path = join(parent, "below");
   const refusedLater = openDataDirectory(path, wanted);
@@ -77,7 +77,7 @@ test("discarding a failed start removes only what that start created", () => {
   expect(failedStart(existing)).toEqual(expect.arrayContaining(["broker-1", "broker-2", "cluster.json"]));
 });
 
-test("a directory whose supervisor lives is refused, with its pid", async () => {
+test("a directory in use is rejected with its supervisor's pid", async () => {
   const path = fresh();
   opened(path).release();
   const other = spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"]);
@@ -97,7 +97,7 @@ test("a directory whose supervisor lives is refused, with its pid", async () => 
   expect(existsSync(join(path, "cluster.lock"))).toBe(false);
 });
 
-test("processes that a killed supervisor left behind are told, unless their pids belong to others now", () => {
+test("children of a killed supervisor are reported, unless their pids were reused", () => {
   const path = fresh();
   opened(path).release();
   const own = { pid: process.pid, identity: processIdentity(process.pid) };
@@ -113,7 +113,7 @@ test("processes that a killed supervisor left behind are told, unless their pids
   directory.release();
 });
 
-test("a path that is a file, and one below a file, get one sentence", () => {
+test("a path that is a file, or is below one, is rejected", () => {
   const path = fresh();
   writeFileSync(path, "x");
   for (const bad of [path, join(path, "below")]) {
@@ -122,8 +122,8 @@ test("a path that is a file, and one below a file, get one sentence", () => {
   }
 });
 
-test("a directory that cannot be written to gets one sentence", () => {
-  // Root may write anywhere but where the kernel itself says no.
+test("a directory that is not writable is rejected", () => {
+  // Root ignores file permissions, so it needs a path that the kernel protects.
   const isRoot = process.getuid?.() === 0;
   const path = isRoot ? "/proc/vitrine" : fresh();
   if (!isRoot) {

@@ -70,7 +70,7 @@ export function removeEmpty(path: string, outermost: string | null): void {
   if (path !== outermost) removeEmpty(dirname(path), outermost);
 }
 
-/** Opens or creates the directory, locks it, and loads or plans its cluster. The cluster is saved only by `keep`. */
+/** Opens or creates the directory, locks it, and loads or plans its cluster. Only `save` writes `cluster.json`. */
 export function openDataDirectory(given: string, wanted: WantedCluster): Outcome<DataDirectory> {
   const path = resolve(given);
   const logs = join(path, "logs");
@@ -100,7 +100,7 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
   const before = attempt(path, () => new Set([...entriesOf(path), ...entriesOf(logs)]));
   const discard: DataDirectory["discard"] = ({ keepLogs }) => {
     if (!isNew || !before.ok) return;
-    // The reason for the failed start is what the user needs, not an error from cleaning up.
+    // A cleanup error must not hide the cause of the failed start.
     attempt(path, () => {
       const own = [...entriesOf(path, CLUSTER_ENTRY), ...(keepLogs ? [] : entriesOf(logs, LOG_ENTRY))];
       if (!keepLogs) own.push(join(path, GIT_IGNORE_FILE));
@@ -136,7 +136,7 @@ interface DecidedCluster {
   readonly cluster: ClusterFile;
   readonly isNew: boolean;
   readonly wasSecured: boolean;
-  /** Something is there to be written down. */
+  /** `cluster.json` needs to be written. */
   readonly isChanged: boolean;
 }
 
@@ -182,7 +182,7 @@ export function attempt<Value>(path: string, act: () => Value): Outcome<Value> {
   }
 }
 
-/** Words for the codes of the system that people meet. */
+/** Descriptions of common system error codes. */
 const WHY_NOT = new Map(
   Object.entries({
     ENOENT: "it cannot be created",
@@ -196,7 +196,7 @@ function cannotUse(path: string, error: unknown): { readonly ok: false; readonly
   const code = errorCodeOf(error);
   if (code === "EEXIST" || code === "ENOTDIR")
     return refused(`${path} is not a directory; choose another one with --data-dir.`);
-  // Another directory would have none of the records.
+  // Does not suggest another directory, which would lack the existing records.
   if (code === "ENOSPC")
     return refused(
       `The disk that holds ${path} is full; free some space without deleting files in that directory, and start again.`,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { littleRoomSentence } from "./disk-room.ts";
 
-test("a disk that is nearly full gets one sentence, which sends nobody to the records", () => {
+test("the low disk space warning does not suggest deleting data files", () => {
   expect(littleRoomSentence("/srv/data", 300 * 1024 * 1024, false)).toBe(
     "Only 300 MB are free on the disk that holds /srv/data: writes are rejected until 640 MB are free, but reads " +
       "still work; free some space without deleting files in that directory.",

@@ -21,7 +21,7 @@ function opened() {
   return directory.value;
 }
 
-/** A directory with our name and a lock of a process that is no more. */
+/** Creates an ephemeral directory with the given lock. */
 function leftover(name: string, lock: object): string {
   const path = join(parent, name);
   mkdirSync(path);
@@ -29,7 +29,7 @@ function leftover(name: string, lock: object): string {
   return path;
 }
 
-test("it is below the system's temporary directory and goes whole when it is released", () => {
+test("the directory is created in the system's temporary directory and deleted on release", () => {
   const directory = opened();
   expect(directory.path.startsWith(parent)).toBe(true);
   expect(existsSync(join(directory.path, "cluster.json"))).toBe(true);
@@ -37,7 +37,7 @@ test("it is below the system's temporary directory and goes whole when it is rel
   expect(existsSync(directory.path)).toBe(false);
 });
 
-test("what a killed cluster left is removed; what may be anybody else's stays", () => {
+test("only directories that a killed local cluster left are removed", () => {
   const gone = { pid: 2 ** 22 + 1, identity: "started-1", space: processSpace(), processes: [] };
   const living = opened();
   const killed = leftover("vitrine-ephemeral-killed", gone);

@@ -32,7 +32,10 @@ export function openEphemeralDirectory(wanted: WantedCluster): Outcome<DataDirec
   return { ok: true, value: { ...opened.value, release: () => remove(path) } };
 }
 
-/** Only what is ours beyond doubt: a directory of this user with our name, whose lock names processes of this machine that are all gone. */
+/**
+ * Removes only directories that have the prefix, belong to this user, and have a lock whose processes ran on this host
+ * and have all exited.
+ */
 function removeAbandoned(parent: string): void {
   let names: string[];
   try {
@@ -47,19 +50,19 @@ function removeAbandoned(parent: string): void {
 }
 
 function isOwnDirectory(path: string): boolean {
-  // Not statSync: a link with our name may lead anywhere.
+  // Not statSync: a symbolic link with the prefix could point anywhere.
   const found = lstatSync(path, { throwIfNoEntry: false });
   return found !== undefined && found.isDirectory() && found.uid === (process.getuid?.() ?? found.uid);
 }
 
-/** What resists stays for the next start: the cluster's end must not hang on it. */
+/** Ignores errors, so that the shutdown completes. The next start removes any remaining files. */
 function remove(path: string): void {
   const options = { recursive: true, force: true, maxRetries: 3, retryDelay: 50 };
   try {
-    // The lock goes last: what is left of a removal that was cut short is ours to the next start, too.
+    // The lock is removed last, so that the next start recognizes a partly removed directory.
     for (const name of readdirSync(path)) if (name !== LOCK_NAME) rmSync(join(path, name), options);
     rmSync(path, options);
   } catch {
-    // Somebody has a file open (Windows), or took the directory away at the same moment.
+    // Another process has a file open (Windows), or removed the directory concurrently.
   }
 }

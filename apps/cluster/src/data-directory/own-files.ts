@@ -4,7 +4,7 @@ import { securityPatterns } from "../secure/security-files.ts";
 
 const NODES = ["broker-[0-9]*", "controller-[0-9]*"];
 const PROCESSES = [...NODES, "gateway", "schema-registry", "connect", "ksql", "up"];
-/** Each may have a suffix, as drafts and journals do. */
+/** Prefixes: temporary files and SQLite's rollback files add a suffix. */
 const FILES = ["cluster.json", "cluster.lock", "directory.lock", "charts.ndjson", "BACKUP-INCOMPLETE"];
 
 /** What a failed first start removes. */

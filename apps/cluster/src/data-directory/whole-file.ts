@@ -2,19 +2,19 @@
 import { linkSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { errorCodeOf } from "../outcome.ts";
 
-/** Virus scanners and indexers of Windows have a new file open for some milliseconds; nobody may rename or remove it then. */
+/** On Windows, virus scanners and indexers briefly open new files, which blocks renaming and deleting them. */
 const HELD_OPEN = new Set(["EBUSY", "EPERM", "EACCES"]);
 const RETRIES = 20;
 const RETRY_AFTER_MS = 50;
 
-/** Only this user may read: such files hold the cluster's secret, or its token. */
+/** Only the owner can read the file, because it may contain the cluster's secret or token. */
 function draftOf(file: string, content: unknown): string {
   const draft = `${file}.${process.pid}.new`;
   try {
     writeFileSync(draft, `${JSON.stringify(content, null, 2)}\n`, { mode: 0o600, flush: true });
     return draft;
   } catch (error) {
-    // A full disk takes the name and not the text.
+    // On a full disk, the file may have been created without its content.
     removeFile(draft);
     throw error;
   }
@@ -44,7 +44,7 @@ export function createWhole(file: string, content: unknown): boolean {
   }
 }
 
-/** Some file systems (FAT, some of networks) have no links. */
+/** FAT and some network file systems have no hard links. */
 function createWithoutLinks(file: string, content: unknown): boolean {
   try {
     writeFileSync(file, `${JSON.stringify(content, null, 2)}\n`, { flag: "wx", mode: 0o600, flush: true });

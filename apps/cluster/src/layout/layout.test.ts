@@ -35,7 +35,7 @@ test("three brokers are the quorum by default, each with its three listeners", (
   ]);
 });
 
-test("controllers of their own take the quorum, and brokers do not vote", () => {
+test("dedicated controllers form the quorum, and brokers do not vote", () => {
   const { nodes } = planned(2, 3);
   expect(nodes.map(({ id, roles }) => [id, roles.join()])).toEqual([
     [101, "controller"],
@@ -50,11 +50,11 @@ test("controllers of their own take the quorum, and brokers do not vote", () => 
   );
 });
 
-test("a group starts with its first member, in clusters that are kept too", () => {
+test("persistent clusters have no initial rebalance delay either", () => {
   expect(planned(3, 0).nodes[0]!.properties).toMatchObject({ "group.initial.rebalance.delay.ms": "0" });
 });
 
-test("racks are given only when asked for", () => {
+test("racks are assigned only on request", () => {
   expect(planned(1, 0).nodes[0]!.properties["broker.rack"]).toBeUndefined();
   expect(planned(2, 0, "rack-").nodes[1]!.properties["broker.rack"]).toBe("rack-2");
 });

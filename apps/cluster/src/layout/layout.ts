@@ -15,7 +15,7 @@ export interface NodeSpec {
   readonly kind: NodeKind;
   readonly id: number;
   readonly roles: readonly NodeKind[];
-  /** Its own directory below the data directory. */
+  /** The node's subdirectory of the data directory. */
   readonly dir: string;
   readonly host: string;
   /** null: the node has no such listener. */
@@ -107,12 +107,12 @@ export function upProfile(brokerCount: number): Record<string, string> {
     "min.insync.replicas": brokerCount >= 3 ? "2" : "1",
     "broker.heartbeat.interval.ms": "250",
     "broker.session.timeout.ms": "3000",
-    // As Kafka's own server.properties has it: who starts one consumer is not to wait for others that never come.
+    // As in Kafka's sample server.properties: a group's first consumer does not wait for more members.
     "group.initial.rebalance.delay.ms": "0",
   };
 }
 
-/** Nothing is kept, so nothing waits for the disk. */
+/** The data is deleted on exit, so writes do not wait for fsync. */
 const EPHEMERAL_PROFILE = { "vitrine.durability": "os", "vitrine.ephemeral": "true" };
 
 function brokerSpec(request: LayoutRequest, voters: string, id: number, index: number): NodeSpec {

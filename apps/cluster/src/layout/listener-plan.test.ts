@@ -38,7 +38,7 @@ test("each broker adds one to every port, and only the client listeners leave lo
   expect(plan.notes).toEqual([expect.stringContaining("listener A, B"), expect.stringContaining("CONTROLLER://:9093")]);
 });
 
-test("--host 0.0.0.0 advertises the host name and says so, unless --advertised-host is given", () => {
+test("--host 0.0.0.0 advertises the host name with a notice, unless --advertised-host is given", () => {
   const { plan, last } = planned({}, { host: "0.0.0.0" });
   expect(last["advertised.listeners"]).toBe(`CLIENT://box:9094,${OWN}`);
   expect(plan.notes).toEqual([expect.stringMatching(/host name, box, .* --advertised-host/)]);

@@ -4,7 +4,7 @@ import { choosePorts, portBlock } from "./ports.ts";
 
 const request = { brokers: 3, controllers: 0, host: "127.0.0.1" };
 
-test("the block of 8080 is the one of the manual, and moves as a whole", () => {
+test("the port block of 8080 matches the manual, and shifts with --port", () => {
   expect(portBlock(8080, 3, 1)).toEqual({
     gateway: 8080,
     brokers: [
@@ -17,25 +17,25 @@ test("the block of 8080 is the one of the manual, and moves as a whole", () => {
   expect(portBlock(18080, 1, 0).brokers[0]).toEqual({ kafka: 19092, peer: 19192, http: 18092 });
 });
 
-test("no two faces of the largest cluster share a port", () => {
+test("no two listeners of the largest cluster share a port", () => {
   const { gateway, brokers, controllers } = portBlock(8080, 32, 9);
   const all = [gateway, ...controllers, ...brokers.flatMap(({ kafka, peer, http }) => [kafka, peer, http])];
   expect(new Set(all).size).toBe(all.length);
 });
 
-test("port 0 gives free ports, each once", async () => {
+test("port 0 picks distinct free ports", async () => {
   const chosen = await choosePorts({ ...request, port: 0, controllers: 2 });
   if (!chosen.ok) throw new Error(chosen.sentence);
   const { gateway, brokers, controllers } = chosen.value;
   const all = [gateway, ...controllers, ...brokers.flatMap(({ kafka, peer, http }) => [kafka, peer, http])];
   expect(all.length).toBe(12);
   expect(new Set(all).size).toBe(12);
-  // In one stretch, which another process would not look in first.
+  // All ports come from the cluster's reserved range.
   expect(Math.max(...all) - Math.min(...all)).toBeLessThan(256);
 });
 
-test("a taken port is named with its face", async () => {
-  // Below the range from which the system deals out ports, so that nobody else takes one of the block meanwhile.
+test("the error for a port in use names its listener", async () => {
+  // Below the OS's ephemeral range, so that no outgoing connection takes a port of the block.
   let gateway = 11_000 + (process.pid % 1_000);
   while (!(await choosePorts({ ...request, port: gateway })).ok) gateway += 1_501;
   const taken = portBlock(gateway, 3, 0).brokers[1]!.peer;
@@ -46,12 +46,12 @@ test("a taken port is named with its face", async () => {
   expect(chosen.ok ? "" : chosen.sentence).toContain(`Port ${taken} (broker 2, peers) on 127.0.0.1 is in use`);
 });
 
-test("an address that is not ours is refused in words", async () => {
+test("an address of another host is rejected", async () => {
   const chosen = await choosePorts({ ...request, port: 0, host: "203.0.113.7" });
   expect(chosen.ok ? "" : chosen.sentence).toContain("203.0.113.7 is not an address of this machine");
 });
 
-test("clusters that choose at the same time have nothing in common", async () => {
+test("clusters that start concurrently get disjoint ports", async () => {
   const chosen = await Promise.all(Array.from({ length: 12 }, () => choosePorts({ ...request, port: 0 })));
   const ports = chosen.flatMap((one) =>
     one.ok ? one.value.brokers.flatMap(({ kafka, peer, http }) => [kafka, peer, http]) : [],

@@ -21,7 +21,7 @@ export interface ClusterPorts {
   readonly controllers: readonly number[];
 }
 
-/** Distances from the gateway's port: 8080 gives 8092, 9092, 9192 and, for controllers, 9292. */
+/** Offsets from the gateway's port: 8080 gives 8092, 8392, 9092, 9192 and, for controllers, 9292. */
 const HTTP_AT = 12;
 const INTERNAL_AT = 312;
 const KAFKA_AT = 1_012;
@@ -58,7 +58,7 @@ export async function choosePorts(request: {
   readonly brokers: number;
   readonly controllers: number;
   readonly host: string;
-  /** The brokers' HTTP is the gateway's, on its port: one process does both. */
+  /** The broker and the gateway run in one process and share the gateway's HTTP port. */
   readonly sharesHttp?: boolean;
   readonly listeners?: ListenerPlan | null;
   readonly isSecured?: boolean;
@@ -145,19 +145,19 @@ interface Held {
   readonly port: number;
   readonly error: string | null;
   release(): Promise<void>;
-  /** Leaves it open until the process ends, which does not wait for it. */
+  /** Holds the port until the process exits, without keeping the process alive. */
   keep(): void;
 }
 
-/** Below the ports that systems give to outgoing connections: one of those could be taken between our look and the broker's start. */
+/** Below the OS's ephemeral range, where an outgoing connection could take a port before the broker binds it. */
 const FREE_PORTS = { from: 16_384, count: 16_384 };
-/** Stretches of them, one for each cluster. */
+/** Each cluster picks its ports from one range of this size. */
 const OWN_PORTS = 256;
 const TRIES_MAX = 50;
 
 /**
- * A stretch that no other cluster takes ports of: the first one stays open for as long as this process lives. What a cluster chose is free until its brokers
- * listen there, and again while one of them is down; others that start just then must not come upon it.
+ * Reserves a port range by holding its first port until this process exits. A cluster's ports are unbound before a
+ * broker starts and while it is down, so other clusters must not pick from the same range.
  */
 async function ownStretch(host: string): Promise<number> {
   const stretches = FREE_PORTS.count / OWN_PORTS;

@@ -26,7 +26,7 @@ export function hostConfigs(bundle: Bundle, id: number, security: Settings): { b
   const { hosts, clusterId } = bundle;
   const host = hosts[id - 1]!;
   const ports = portsOf(bundle);
-  // Behind NAT a host cannot bind the address that others use. Loopback addresses let one machine play several hosts.
+  // Behind NAT a host cannot bind its public address. Loopback addresses let one machine simulate several hosts.
   const bound = isLoopback(host) ? host : host.includes(":") ? "::" : "0.0.0.0";
   const listeners = (at: string) =>
     Object.entries({

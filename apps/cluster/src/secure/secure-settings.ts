@@ -135,7 +135,7 @@ function serviceResources(worker: Properties): string[] {
   return [...ofConnect, ...REGISTRY_RESOURCES, ...SQL_RESOURCES];
 }
 
-/** The settings that name files. `ownListeners` show the user's own certificate. */
+/** The settings that name files. `ownListeners` present the user's own certificate. */
 export function fileSettings(files: SecurityFiles, commonName: string, ownListeners: readonly string[]): Settings {
   return {
     "ssl.keystore.type": "PEM",

@@ -34,7 +34,9 @@ export function securityFiles(dataDir: string) {
   };
 }
 
-/** `.gitignore` patterns for these files and their drafts. A project may have a `security` directory of its own. */
+/**
+ * `.gitignore` patterns for these files and their temporary copies. A project may have its own `security` directory.
+ */
 export function securityPatterns(): string[] {
   const { directory: _directory, keyStoreOf, ...files } = securityFiles("");
   const paths = [...Object.values(files), keyStoreOf("node-[0-9]*"), keyStoreOf(GATEWAY_NAME)];

@@ -43,7 +43,7 @@ export interface RelayedClient {
 
 export type ToService =
   | { readonly type: "start"; readonly start: ServiceStart }
-  /** Its socket comes with it; `taken` says that it has come. */
+  /** Sent with the socket. The service acknowledges it with `taken`. */
   | { readonly type: "connection"; readonly id: number; readonly relayed: RelayedClient | undefined }
   | { readonly type: "stop" };
 
@@ -51,5 +51,5 @@ export type FromService =
   | { readonly type: "ready" }
   | { readonly type: "taken"; readonly id: number }
   | { readonly type: "failed"; readonly sentence: string }
-  /** Whether it has something to do that nobody has to call for: then it is started again when it dies. */
+  /** Whether the service has background work. If so, it is restarted after a crash. */
   | { readonly type: "work"; readonly hasWork: boolean };

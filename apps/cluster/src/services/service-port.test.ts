@@ -44,7 +44,7 @@ interface Echo {
   readonly text: string;
 }
 
-/** Each call may have a connection of its own, which `fetch` does not promise. */
+/** Uses a new connection for each request, which `fetch` does not guarantee. */
 function call(url: string, body = "", headers: Record<string, string> = {}): Promise<Echo> {
   return new Promise((resolve, reject) => {
     const asked = request(url, { method: "POST", agent: new Agent(), headers }, (reply) => {
@@ -57,7 +57,7 @@ function call(url: string, body = "", headers: Record<string, string> = {}): Pro
   });
 }
 
-test("the first calls start the process, which answers whom the door lets in; after a crash the next call starts another", async () => {
+test("the first request starts the process, which checks Host and Origin; after a crash the next one restarts it", async () => {
   const { port, url } = await openPort();
   expect(port.pid).toBeNull();
   const large = "x".repeat(300_000);
@@ -81,7 +81,7 @@ test("the first calls start the process, which answers whom the door lets in; af
   expect(isAlive(after.pid)).toBe(false);
 });
 
-test("a service that cannot start says why to those who wait", async () => {
+test("a service that cannot start returns the reason to waiting clients", async () => {
   const { url } = await openPort("nowhere");
   const { status, text } = await call(url, "something");
   expect(status).toBe(503);
@@ -149,7 +149,7 @@ test("TLS handshakes finish before the service is ready, and it sees the client'
 
 const pidIn = ({ text }: Echo) => (JSON.parse(text) as { pid: number }).pid;
 
-test("a service whose log cannot be written serves all the same", async () => {
+test("a service keeps serving if its log cannot be written", async () => {
   for (const file of ["/dev/null/service.out", "/dev/full"]) {
     const { url } = await openPort("127.0.0.1", file);
     const [first, second] = [await call(`${url}/a`), await call(`${url}/b`)];
@@ -158,7 +158,7 @@ test("a service whose log cannot be written serves all the same", async () => {
   }
 });
 
-test("a port that is taken is an answer", async () => {
+test("a port in use is returned as an error", async () => {
   const { url } = await openPort();
   const other = new ServicePort({
     title: "Echo",

@@ -6,7 +6,7 @@ import { createServer, type Socket } from "node:net";
 import { errorCodeOf } from "../outcome.ts";
 import type { ServicePlan, ServiceProcess } from "./service-process.ts";
 
-/** A process that dies at once would else be started without end: each time in vain takes twice as long until the next. */
+/** The restart backoff doubles after each failed start, to avoid a tight crash loop. */
 const AGAIN_MS = 1_000;
 const AGAIN_MS_MAX = 30_000;
 
@@ -23,10 +23,10 @@ export class ServicePort {
     this.#plan = plan;
   }
 
-  /** Resolves with the port that it has, or with the system's code where it cannot have it. */
+  /** Resolves with the bound port, or with the system error code. */
   listen(port: number, host: string): Promise<{ readonly port: number } | { readonly error: string }> {
     return new Promise((resolve) => {
-      // Also later: a connection that the system has no room for is no reason to end.
+      // The handler stays installed, because a later accept error, such as EMFILE, must not crash this process.
       this.#server.on("error", (error) => resolve({ error: errorCodeOf(error) || error.message }));
       this.#server.listen({ port, host }, () => {
         const address = this.#server.address();
@@ -36,19 +36,19 @@ export class ServicePort {
     });
   }
 
-  /** The process of the service, while there is one. */
+  /** null while the service is not running. */
   get pid(): number | null {
     return this.#process?.pid ?? null;
   }
 
-  /** Starts its process without a caller, where there is none: it has work to go on with. */
+  /** Starts the process without waiting for a connection, so that it resumes its background work. */
   async wake(): Promise<void> {
     const { ServiceProcess: Process } = await import("./service-process.ts");
     this.#hasWork = true;
     if (!this.#closed) this.#running(Process);
   }
 
-  /** Resolves when the port is free and the process gone. */
+  /** Resolves when the port is closed and the process has exited. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#server.close();
@@ -63,7 +63,7 @@ export class ServicePort {
   }
 
   async #take(socket: Socket): Promise<void> {
-    // A caller that is gone before anybody answers is nobody's fault.
+    // A client may disconnect before the service has started.
     socket.on("error", () => socket.destroy());
     const { ServiceProcess: Process } = await import("./service-process.ts");
     if (this.#closed) {
@@ -78,7 +78,7 @@ export class ServicePort {
     const process = new Process(this.#plan, this.#port);
     this.#process = process;
     void process.gone().then((hasWork) => {
-      // One that could not start, because the brokers are away, leaves the work of those before it.
+      // A process that failed to start, for example because the brokers are down, leaves the earlier value unchanged.
       this.#hasWork = hasWork ?? this.#hasWork;
       this.#againMs = hasWork === null ? Math.min(2 * this.#againMs, AGAIN_MS_MAX) : AGAIN_MS;
       for (const socket of process.takeBack())

@@ -9,12 +9,12 @@ import { heapFlags } from "../supervisor/heap-flags.ts";
 import { acceptTls, relay } from "./early-tls.ts";
 import type { FromService, RelayedClient, ServiceStart, ToService } from "./service-messages.ts";
 
-/** Connections that wait for a process that is loading; more are refused. */
+/** Connections that may wait for the process to start. Further ones get a 503 response. */
 const WAITING_MAX = 1_000;
 /** A start needs two seconds of CPU time, which an overloaded machine supplies slowly. The gateway waits for 90 s. */
 const READY_WITHIN_MS = 80_000;
 const STOP_WITHIN_MS = 3_000;
-/** For the last words to a caller that does not read. */
+/** How long a rejected client has to read its error response. */
 const FINAL_OUTPUT_MS = 2_000;
 
 /** Shared by all runs, because a socket that one run did not take goes to the next. */
@@ -25,13 +25,13 @@ export class ServiceProcess {
   readonly #child: ChildProcess;
   readonly #gone: Promise<void>;
   readonly #timer: NodeJS.Timeout;
-  /** null: it is ready. */
+  /** Connections that wait for the process; null once it is ready. */
   #waiting: Socket[] | null = [];
   #handshakes = 0;
   #ended = false;
-  /** null: it has not said. */
+  /** null until the process has reported it. */
   #hasWork: boolean | null = null;
-  /** Sent, and not taken yet: should it die now, nobody has read a byte of them. */
+  /** Sockets that were sent but not acknowledged. They are unread, so after a crash the next process can serve them. */
   readonly #handed = new Map<number, Socket>();
   #connections = 0;
   #failure: string | null = null;
@@ -41,7 +41,7 @@ export class ServiceProcess {
     const output = openOutput(plan.outputFile);
     const log = output === null ? null : { file: plan.outputFile!, startByte: fstatSync(output).size };
     const child = fork(plan.entry, [], {
-      // What it says on its standard output belongs to no protocol of ours.
+      // The service must not write to this process's standard output, which may carry `--json` events.
       stdio: output === null ? ["ignore", "ignore", "inherit", "ipc"] : ["ignore", output, output, "ipc"],
       env: plan.env,
       execArgv: [...heapFlags(plan.env, process.versions.node, plan.halfOfYoungMib)],
@@ -76,20 +76,20 @@ export class ServiceProcess {
     return this.#child.pid ?? null;
   }
 
-  /** Resolves when it is gone, with whether it left work that somebody has to go on with; null: it has not said. */
+  /** Resolves on exit with whether the process had background work; null if it never reported that. */
   async gone(): Promise<boolean | null> {
     await this.#gone;
     return this.#hasWork;
   }
 
-  /** Connections for the next one, once it is gone. */
+  /** After the exit, returns the unacknowledged connections for the next process. */
   takeBack(): readonly Socket[] {
     const untaken = [...this.#handed.values()];
     this.#handed.clear();
     return untaken;
   }
 
-  /** Nothing can be handed to it any more. */
+  /** Whether the process can no longer accept connections. */
   get ended(): boolean {
     return this.#ended;
   }
@@ -102,7 +102,7 @@ export class ServiceProcess {
     else this.#waiting.push(socket);
   }
 
-  /** Resolves when it is gone; a process that does not go is killed. */
+  /** Resolves when the process has exited. Kills it after a timeout. */
   async stop(): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     this.#say({ type: "stop" });
@@ -136,7 +136,7 @@ export class ServiceProcess {
       return;
     }
     if (message.type === "taken") {
-      // Its process has the connection now; this is our copy.
+      // The service now owns the connection; this closes only the parent's descriptor.
       this.#handed.get(message.id)?.destroy();
       this.#handed.delete(message.id);
       return;
@@ -158,7 +158,7 @@ export class ServiceProcess {
   }
 
   #say(message: ToService, socket?: Socket): void {
-    // What cannot be said any more is told by the end of the process.
+    // A send fails only if the process is exiting, which the exit handler covers.
     this.#child.send(message, socket, { keepOpen: true }, () => {});
   }
 
@@ -172,7 +172,7 @@ export class ServiceProcess {
     this.#waiting = [];
   }
 
-  /** In the form that clients of these services read errors in. */
+  /** Responds with 503, in the error format of Confluent's REST APIs. */
   async #refuse(connection: Socket, why: string): Promise<void> {
     const { tls, nodeTls } = this.#plan;
     setTimeout(() => connection.destroy(), FINAL_OUTPUT_MS).unref();
@@ -196,7 +196,7 @@ export class ServiceProcess {
       return;
     }
     const head = `HTTP/1.1 503 Service Unavailable\r\ncontent-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}`;
-    // What the caller sent has to be read, or the system throws the answer away with it.
+    // Closing a socket with unread input resets the connection, which would discard the response.
     socket.resume();
     socket.end(`${head}\r\nretry-after: 1\r\nconnection: close\r\n\r\n${body}`);
   }
@@ -208,22 +208,22 @@ function openOutput(file: string | null): number | null {
     mkdirSync(dirname(file), { recursive: true });
     return openSync(file, "a", 0o600);
   } catch {
-    // On a full disk it says what it has to say where its parent does.
+    // On a full disk, the service uses the parent's standard error instead.
     return null;
   }
 }
 
 /** The certificates are for connections that arrive before the service is ready. */
 export interface ServicePlan extends Pick<HttpSecurity, "tls" | "nodeTls"> {
-  /** For people: "Schema Registry". */
+  /** The name in messages, such as "Schema Registry". */
   readonly title: string;
   /** The module that calls `runService`. */
   readonly entry: URL;
   readonly start: Omit<ServiceStart, "port">;
-  /** Standard output and error; null: those of this process. */
+  /** Receives standard output and error. If null, standard error is inherited. */
   readonly outputFile: string | null;
   readonly env: NodeJS.ProcessEnv;
-  /** For one that holds much for moments; by default as every process of a cluster. */
+  /** Overrides the default size of V8's young generation. */
   readonly halfOfYoungMib?: number;
   readonly supportsHttp2?: boolean;
 }

@@ -13,7 +13,7 @@ import type { HttpAccessOptions } from "../up/up-options.ts";
 
 /** To every child. */
 export type ToChild =
-  /** Shut down gracefully. `handOver`: transfer leadership first, because the rest of the cluster keeps running. */
+  /** Shut down gracefully. `transferLeadership` is set if the rest of the cluster keeps running. */
   | { readonly type: "stop"; readonly handOver: boolean; readonly withinMs: number }
   /** The currently frozen processes. A child whose channel closes resumes them, so that they exit too. */
   | { readonly type: "frozen"; readonly pids: readonly number[] };

@@ -146,7 +146,7 @@ export class GatewayProcess {
       this.#started.resolve();
       return;
     }
-    // Sessions of browsers die with the process; a new ticket lets a person in again.
+    // Browser sessions end with the process, so users need a new ticket to sign in.
     const ticket = randomBytes(24).toString("base64url");
     setTimeout(() => {
       if (this.#stopping) return;

@@ -1,8 +1,10 @@
-/** In MiB. Under heavy allocation V8 grows each semi-space to twice this size and rarely releases the memory. */
+/** Without this limit, V8 grows each semi-space to twice this size under load and rarely releases the memory. */
 const HALF_OF_YOUNG_MIB = 16;
-/** So much garbage may lie beside what is alive before all of it is collected; V8 itself waits for up to four times what is alive. */
+/**
+ * Heap growth over the live size that triggers a full collection. V8's default allows up to four times the live size.
+ */
 const GARBAGE_PERCENT = 50;
-/** The newest Node that is known to take the flag for that: one that does not would not start. */
+/** The newest Node known to accept `--heap-growing-percent`. An unknown flag would prevent the start. */
 const NODE_MAJOR_TRIED = 26;
 
 /** V8 flags for a cluster's processes. A young generation size in NODE_OPTIONS takes precedence. */

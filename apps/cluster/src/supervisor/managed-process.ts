@@ -32,7 +32,7 @@ export interface StartPlace {
   readonly env: NodeJS.ProcessEnv;
 }
 
-/** Why it is going away, as far as we asked for it. */
+/** How the supervisor ended the process; null if it did not. The API reports these values. */
 type ExitReason = "asked" | "killed" | null;
 
 export class ManagedProcess {
@@ -48,7 +48,7 @@ export class ManagedProcess {
   #outputStartByte = 0;
   #failure: string | null = null;
   #startedAtMs = 0;
-  /** Where it goes on when it wakes. */
+  /** The state to restore when the process is unfrozen. */
   #beforeFreeze: ProcessState = "running";
   #waiters: { done: (state: ProcessState) => boolean; resolve: () => void }[] = [];
 
@@ -120,7 +120,7 @@ export class ManagedProcess {
   }
 
   send(message: ToNode | ToGateway): void {
-    // The callback takes the error of a channel that has just closed: the exit event tells the rest.
+    // A send fails only if the process is exiting, which the exit handler covers.
     if (this.#child?.connected) this.#child.send(message, () => {});
   }
 
@@ -214,7 +214,7 @@ export class ManagedProcess {
   }
 
   #onSpawnError(child: ChildProcess, error: Error): void {
-    // A process that never came to be has no exit event.
+    // A process that failed to spawn has no exit event.
     if (child.pid !== undefined) return;
     this.#failure = `${this.name} could not be started: ${error.message}`;
     this.#onExit(child, null, null);

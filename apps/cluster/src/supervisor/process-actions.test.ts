@@ -3,24 +3,24 @@ import { expect, test } from "vitest";
 import { readFromChild } from "./control-messages.ts";
 import { unsupportedOn, actionConflict, actionsAllowedIn } from "./process-actions.ts";
 
-test("a frozen process can be woken, killed or started anew, an exited one only started", () => {
+test("a frozen process can be unfrozen, killed or restarted, and an exited one only restarted", () => {
   expect(actionsAllowedIn("frozen", "linux")).toEqual(["unfreeze", "kill", "restart"]);
   expect(actionsAllowedIn("exited", "linux")).toEqual(["restart"]);
 });
 
-test("Windows says why it cannot freeze", () => {
+test("on Windows, freezing is unsupported, with a reason", () => {
   expect(actionsAllowedIn("running", "win32")).toEqual(["stop", "kill", "restart", "isolate"]);
   expect(unsupportedOn("win32").freeze).toContain("no signals to suspend and resume");
 });
 
-test("a verb out of place is answered with what is possible", () => {
+test("the error for an invalid action lists the available ones", () => {
   expect(actionConflict("kill", "running", "broker 2")).toBe(null);
   expect(actionConflict("rejoin", "running", "broker 2")).toBe(
     "cannot rejoin broker 2 while it is running; available actions: stop, kill, restart, freeze, isolate",
   );
 });
 
-test("only commands that make sense are read from the gateway", () => {
+test("malformed commands from the gateway are ignored", () => {
   for (const verb of PROCESS_ACTIONS) {
     const command = { verb, kind: "broker", id: 2, lent: true };
     expect(readFromChild({ type: "command", requestId: 1, command })).toEqual({

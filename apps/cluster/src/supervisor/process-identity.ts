@@ -4,7 +4,7 @@ import { readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 
 const ALIVE_AT = "alive-at-";
-/** `ps` tells whole seconds. */
+/** `ps` reports start times in seconds. */
 const START_TOLERANCE_MS = 2_000;
 const ASK_WITHIN_MS = 10_000;
 
@@ -38,7 +38,7 @@ function exists(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    // EPERM: it lives and belongs to somebody else.
+    // EPERM: the process exists and belongs to another user.
     return error instanceof Error && "code" in error && error.code === "EPERM";
   }
 }
@@ -46,7 +46,7 @@ function exists(pid: number): boolean {
 function statOf(pid: number): { readonly state: string; readonly startTicks: string } | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-    // The second field is the name in parentheses and may hold blanks; the state is the third, the start time the 22nd.
+    // Field 2 is the name in parentheses, which may contain spaces. Field 3 is the state and field 22 the start time.
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     return { state: fields[0] ?? "", startTicks: fields[19] ?? "" };
   } catch {
@@ -54,7 +54,7 @@ function statOf(pid: number): { readonly state: string; readonly startTicks: str
   }
 }
 
-/** Milliseconds since 1970; null when the system does not say. Starts a program, so it is for the rare case of a lock whose pid lives. */
+/** Milliseconds since 1970, or null if unknown. Spawns a program, so it is called only if a lock's pid is in use. */
 function askStartTime(pid: number): number | null {
   const [program, args]: [string, string[]] =
     process.platform === "win32"

@@ -22,13 +22,13 @@ export interface SupervisorOptions {
   onGatewayRestart(ticket: string): void;
 }
 
-/** A broker that hands its leaders over needs a few round trips for it; after that it is killed, which loses nothing acknowledged. */
+/** Time for a controlled shutdown. The broker is then killed, which loses no acknowledged records. */
 const STOP_WITHIN_MS = 10_000;
-/** All stop at once: nothing to hand over, only files to close. */
+/** Shorter, because no leadership is transferred when the whole cluster stops. */
 const STOP_ALL_WITHIN_MS = 5_000;
 const READY_WITHIN_MS = 60_000;
 const ISOLATE_WITHIN_MS = 5_000;
-/** Between two starts of a process that keeps crashing: doubled each time up to the bound, forgotten after a quiet minute. */
+/** The restart backoff doubles with each crash, and is reset once a process has run for a minute. */
 const RESTART_BACKOFF_MIN_MS = 500;
 const RESTART_BACKOFF_MAX_MS = 30_000;
 const QUIET_MS = 60_000;
@@ -47,7 +47,7 @@ export class Supervisor {
   readonly #options: SupervisorOptions;
   readonly #backoffs = new Map<ManagedProcess, number>();
   readonly #restarts = new Set<NodeJS.Timeout>();
-  /** Whom the gateway has frozen, cut off or ended, and promised to bring back. */
+  /** Processes that a lab scenario has frozen, isolated or stopped. They are restored if the gateway exits. */
   readonly #lent = new Set<ManagedProcess>();
   #stopping = false;
 
@@ -94,7 +94,7 @@ export class Supervisor {
       this.gateway.waitUntilReady(READY_WITHIN_MS),
     ];
     const settled = Promise.withResolvers<string | null>();
-    // The others may wait for the one that cannot start, for a minute.
+    // Reports the first failure immediately: the other nodes could wait for the failed one until they time out.
     for (const each of served) void each.then((sentence) => sentence !== null && settled.resolve(sentence));
     void Promise.all(served).then((sentences) => settled.resolve(sentences.find((one) => one !== null) ?? null));
     return settled.promise;
@@ -122,7 +122,7 @@ export class Supervisor {
   async stopAll(): Promise<void> {
     this.#stopping = true;
     for (const timer of this.#restarts) clearTimeout(timer);
-    // A process that has no quorum or is cut off could not hand over anyway, and nobody stays to take it.
+    // Leadership is not transferred, because no broker would remain to take it.
     await this.#stopEach(this.processes.filter(({ spec }) => spec.kind === "broker"));
     await this.#stopEach(this.processes.filter(({ spec }) => spec.kind === "controller"));
     await this.gateway.stop(STOP_ALL_WITHIN_MS);
@@ -152,7 +152,7 @@ export class Supervisor {
       case "restart":
         return this.#restart(process);
       case "freeze":
-        // The others learn of it first: should we die the next moment, they wake it.
+        // The other children get the pid first, so that they can resume the process if the supervisor dies.
         this.#tellFrozen(process.pid);
         process.freeze();
         return null;
@@ -169,7 +169,7 @@ export class Supervisor {
     }
   }
 
-  /** The gateway died in the middle of what it wanted to show. */
+  /** Reverts the faults of a lab scenario that the gateway's exit interrupted. */
   async #bringBackLent(): Promise<void> {
     const lent = [...this.#lent];
     this.#lent.clear();
@@ -234,7 +234,10 @@ export class Supervisor {
     this.#restarts.add(timer);
   }
 
-  /** A child got SIGTERM or SIGINT. If the whole group did, we have it too, or will in a moment; else somebody means this one process. */
+  /**
+   * Stops a child that received a signal. The delay lets a signal to the whole process group reach the supervisor,
+   * which then stops the cluster in order.
+   */
   #onChildSignal(process: ManagedProcess): void {
     setTimeout(() => {
       if (!this.#stopping && process.state !== "exited" && process.state !== "stopping") void this.#stopOne(process);

@@ -29,7 +29,7 @@ export function prepareConsole({ consoleSources: consoleApp, consoleDir: distDir
   if (consoleApp === null) return READY;
   if (isFresh(consoleApp, distDir)) return READY;
   if (!existsSync(join(distDir, "index.html"))) placeholder(distDir);
-  // Built in a directory of its own, moved in place when whole: a browser never gets half a build. What a killed start leaves there is in nobody's way.
+  // Builds into a temporary directory, so that a browser never receives a partial build.
   const draft = join(consoleApp, "node_modules/.cache", `console-${process.pid}`);
   const vite = viteEntry(consoleApp);
   if (vite === null) {
@@ -50,7 +50,7 @@ export function prepareConsole({ consoleSources: consoleApp, consoleDir: distDir
   };
 }
 
-/** Sources: everything that Vite reads, apart from packages, which change with a new checkout. */
+/** Compares modification times with the console's own sources. Workspace packages are not checked. */
 function isFresh(consoleApp: string, distDir: string): boolean {
   const index = join(distDir, "index.html");
   if (!existsSync(index) || existsSync(join(distDir, PLACEHOLDER))) return false;
@@ -73,7 +73,7 @@ function newestMs(path: string): number {
 
 const PLACEHOLDER = ".being-built";
 
-/** No script, so that the page is at home under the gateway's content security policy. */
+/** The page has no script, to comply with the gateway's content security policy. */
 function placeholder(distDir: string): void {
   mkdirSync(distDir, { recursive: true });
   writeFileSync(join(distDir, PLACEHOLDER), "");
@@ -116,7 +116,7 @@ async function finished(child: ChildProcess, draft: string, distDir: string): Pr
 
 function install(draft: string, distDir: string): string | null {
   try {
-    // Assets first, the page that names them last; the directory itself stays, because the gateway serves from it.
+    // index.html is installed after its assets. The directory is not replaced, because the gateway is serving it.
     const entries = readdirSync(draft).sort((a, b) => Number(a === "index.html") - Number(b === "index.html"));
     for (const name of entries) {
       if (name === "index.html") renameSync(join(draft, name), join(distDir, name));
@@ -148,12 +148,12 @@ function lastLine(text: string): string {
   );
 }
 
-/** A first start is waited for by someone: the processor goes to the brokers as long as they want it. */
+/** Lowers the build's CPU priority, so that it does not slow down the brokers. */
 function yieldToBrokers(pid: number | undefined): void {
   if (pid === undefined) return;
   try {
     setPriority(pid, constants.priority.PRIORITY_LOW);
   } catch {
-    // It has ended already, or the system knows no priorities: the build is as good.
+    // The build has already exited, or the OS does not support priorities.
   }
 }

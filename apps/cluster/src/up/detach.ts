@@ -36,7 +36,7 @@ export async function upDetached(raw: RawUpOptions, args: readonly string[]): Pr
     stdio: ["ignore", fd, fd],
     windowsHide: true,
   });
-  // It has a session of its own, so that Ctrl-C during the start has to be passed on.
+  // The supervisor has its own session, so Ctrl-C during the start must be forwarded.
   let interrupted = false;
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.on(signal, () => (interrupted = child.kill("SIGTERM")));
@@ -48,11 +48,14 @@ export async function upDetached(raw: RawUpOptions, args: readonly string[]): Pr
 
 interface Output {
   readonly fd: number;
-  /** Called when nobody reads it any more. */
+  /** Removes the log if it is no longer needed. */
   readonly forget: () => void;
 }
 
-/** A file and no pipe: it outlives us. Beside the cluster's other logs; an ephemeral cluster has no place for it yet, and needs it only until it serves. */
+/**
+ * Opens the supervisor's output. It is a file, because a pipe would close when this process exits. An ephemeral cluster
+ * has no log directory yet, so it uses a temporary file.
+ */
 function openOutput({ ephemeral, dataDir }: UpOptions): Outcome<Output> {
   return ephemeral ? attempt(tmpdir(), openForNow) : attempt(resolve(dataDir), () => openBeside(resolve(dataDir)));
 }
@@ -68,7 +71,7 @@ function openBeside(dataDir: string): Output {
   return {
     fd: openLog(dir),
     forget() {
-      // The start was refused before there was a cluster.
+      // The log is removed only if the start failed before it created a cluster.
       if (made === null || existsSync(join(dataDir, "cluster.json"))) return;
       removeFile(join(dir, UP_LOG));
       removeEmpty(dir, made);
@@ -79,7 +82,7 @@ function openBeside(dataDir: string): Output {
 const UP_LOG = "up.log";
 const openLog = (dir: string): number => openSync(join(dir, UP_LOG), "a+", 0o600);
 
-/** Each call gives the whole lines that were added since the last one. */
+/** Returns a function that reads the complete lines appended since its previous call. */
 function linesFrom(fd: number, start: number): () => string[] {
   let at = start;
   let rest = Buffer.alloc(0);
@@ -109,7 +112,7 @@ async function tellUntilReady(
   });
   child.once("exit", (code) => (ended = code ?? 1));
   for (;;) {
-    // Asked before the last look, so that its last words are heard.
+    // Read before the output, so that the supervisor's final lines are not missed.
     const code = ended;
     for (const line of newLines()) {
       say(line);

@@ -4,7 +4,7 @@ import { onPackageManagerGone } from "./package-manager.ts";
 /** Shuts the cluster down, then exits with the code. Only the first call has an effect. */
 export type Stop = ((exitCode: number) => Promise<void>) & { begun: boolean };
 
-/** Asked at once: a channel that breaks while the rest is loaded leaves no trace. */
+/** Checked at load time, because `process.channel` is cleared when the parent disconnects. */
 const hadParentChannel = process.channel !== undefined && process.channel !== null;
 
 /** Stops the cluster on a signal, or when the package manager or the IPC parent that started it exits. */
@@ -20,7 +20,7 @@ export function endWith(stopAll: () => Promise<void>): Stop {
   );
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => void stop(0));
   onPackageManagerGone(() => void stop(0));
-  // With them may go the terminal or pipe that we write to; the end has to be in order all the same.
+  // The terminal or pipe may close with the parent. Write errors must not interrupt the shutdown.
   for (const out of [process.stdout, process.stderr]) out.on("error", () => {});
   if (hadParentChannel) {
     process.once("disconnect", () => void stop(0));

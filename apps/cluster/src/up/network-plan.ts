@@ -62,7 +62,7 @@ async function listenersFor(
   return planResolvableListeners({ properties, host, advertisedHost, hostname: hostname(), brokerCount }, resolves);
 }
 
-/** A name that the resolver does not look up in time is not ruled out. */
+/** A lookup that times out counts as successful. */
 async function resolves(name: string): Promise<boolean> {
   const { lookup } = await import("node:dns/promises");
   const isFound = lookup(name).then(

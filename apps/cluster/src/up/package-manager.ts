@@ -8,7 +8,7 @@ import { isAlive } from "../supervisor/process-identity.ts";
 
 const LOOK_EVERY_MS = 500;
 const ASK_WITHIN_MS = 10_000;
-/** More than any chain of managers that call each other. */
+/** Longer than any realistic chain of package managers. */
 const ANCESTORS_MAX = 16;
 
 export interface Ancestor {
@@ -31,11 +31,11 @@ function isManager([program, ...args]: readonly string[]): boolean {
   return RUNTIME.test(nameOf(program)) && MANAGER.test(nameOf(args.find((arg) => !arg.startsWith("-"))));
 }
 
-/** Managers run a script by a shell that is told the command; a person's shell is told nothing. */
+/** Package managers run scripts with `sh -c` or `cmd /c`, unlike an interactive shell. */
 const isScriptShell = ([program, ...args]: readonly string[]) =>
   SHELL.test(nameOf(program)) && args.some((arg) => /^(-c|\/c)$/i.test(arg));
 
-/** Who gets the children of the dead. */
+/** Whether this process adopts orphans. */
 const isReaper = ({ pid, words: [program] }: Ancestor) => pid === 1 || nameOf(program) === "systemd";
 
 /**
@@ -70,11 +70,11 @@ const NAMES_MANAGER = /(^|\0)npm_(config_user_agent|execpath)=/;
  * this process was detached.
  */
 export function onPackageManagerGone(callback: () => void): void {
-  // All managers tell their children who they are.
+  // Every package manager sets one of these variables for its children.
   if (process.env["npm_config_user_agent"] === undefined && process.env["npm_execpath"] === undefined) return;
   const self = { pid: process.pid, parentPid: process.ppid, hasManager: () => true };
   const watch = (managers: readonly number[] | "gone") => {
-    // Later, as a signal would come: the caller has not finished what it is about to begin.
+    // Asynchronous, like a signal, so that the caller can finish its setup first.
     if (managers === "gone") return void setImmediate(callback);
     if (managers.length === 0) return;
     const timer = setInterval(() => {
@@ -92,7 +92,7 @@ function fromProc(pid: number): Ancestor | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     const parentPid = Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
-    // npm writes over its own command line: one text with blanks.
+    // npm overwrites its command line with one space-separated string.
     const words = readFileSync(`/proc/${pid}/cmdline`, "utf8").replace(/\0+$/, "").split("\0");
     return {
       pid,
@@ -116,7 +116,7 @@ function isTold(pid: number): boolean {
 const WINDOWS_QUERY =
   'Get-CimInstance Win32_Process | ForEach-Object { "$($_.ProcessId) $($_.ParentProcessId) $($_.CommandLine)" }';
 
-/** One list of all processes, beside the start and not before it: Windows takes a second for it. */
+/** Lists all processes asynchronously, because that takes a second on Windows and would delay the start. */
 function askForAll(done: (find: (pid: number) => Ancestor | null) => void): void {
   const [program, args]: [string, string[]] =
     process.platform === "win32"

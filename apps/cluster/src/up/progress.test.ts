@@ -3,7 +3,7 @@ import { createProgress } from "./progress.ts";
 
 afterEach(() => vi.unstubAllEnvs());
 
-/** What is written to both outputs, of which each is a terminal or a file. */
+/** Returns the text written to standard output and standard error. */
 function told(outIsTTY: boolean, errIsTTY: boolean): string[] {
   const texts = ["", ""];
   const output = (at: number, isTTY: boolean) => ({ isTTY, write: (text: string) => (texts[at] += text) });
@@ -15,7 +15,7 @@ function told(outIsTTY: boolean, errIsTTY: boolean): string[] {
 
 const isColoured = (text: string) => text.includes("\u001b[");
 
-test("colours go to terminals alone, each output by itself, unless NO_COLOR or a dumb terminal says no", () => {
+test("each output is coloured only if it is a terminal, unless NO_COLOR or TERM=dumb is set", () => {
   vi.stubEnv("NO_COLOR", "");
   vi.stubEnv("TERM", "xterm");
   expect(told(true, false).map(isColoured)).toEqual([true, false]);

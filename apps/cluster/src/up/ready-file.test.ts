@@ -7,7 +7,7 @@ import { gitExposureWarning, noteReady, removeReadyFile } from "./ready-file.ts"
 
 const REPORT = { pid: process.pid, gateway: "http://127.0.0.1:8080", cluster_id: "c", brokers: [] };
 
-test("the ready file goes, and a directory that was named in its place stays with what is in it", () => {
+test("the ready file is removed, but a directory at its path is not", () => {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-ready-"));
   try {
     const file = join(dir, "ready.json");

@@ -150,6 +150,6 @@ export function removeReadyFile(path: string | null): void {
   try {
     if (path !== null) removeFile(path);
   } catch {
-    // Where nothing can be removed nothing can be written, which `noteReady` tells.
+    // The path is then not writable either, which `saveReadyFile` reports.
   }
 }

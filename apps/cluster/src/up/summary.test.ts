@@ -22,7 +22,7 @@ const ready = readyReport({
   nodes,
 });
 
-test("the ready file says what other programs need", () => {
+test("the ready file has the addresses, pids and token", () => {
   expect(ready).toEqual({
     pid: 4700,
     gateway: "http://127.0.0.1:8080",

@@ -117,7 +117,7 @@ export function attachedText({ ready, startedInMs, consoleState }: AttachedSumma
   ].join("\n");
 }
 
-/** Where the services beside the cluster are, of those whose port could be had. */
+/** One line for each service whose port is open. */
 function serviceLines({ schema_registry: schemas, connect, ksql }: ServiceAddresses, width = 9): readonly string[] {
   const services = [["Schemas", schemas] as const, ["Connect", connect] as const, ["SQL", ksql] as const];
   return services.flatMap(([name, address]) => (address ? [`  ${name.padEnd(width)}  ${address}`] : []));

@@ -47,7 +47,7 @@ export function untilReady(cluster: ChildProcess, warn: (sentence: string) => vo
       if (event?.event === "ready") resolve({ ok: true, value: withSecrets(event) });
     });
     cluster.once("error", (error) => resolve(refused(`The cluster cannot be started: ${error.message}`)));
-    // Not at "close", which Node never tells where this side has closed the channel.
+    // Node emits no "close" event if this process has closed the IPC channel.
     cluster.once("exit", async () => {
       await Promise.allSettled([finished(cluster.stdout!), finished(cluster.stderr!)]);
       resolve(refused(`The cluster exited during start-up.${said === "" ? "" : `\n${said.trimEnd()}`}`));

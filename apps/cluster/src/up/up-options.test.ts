@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parseUpOptions } from "./up-options.ts";
 
-test("nothing said gives Kafka's ports on loopback, three brokers by the data directory, no restart", () => {
+test("the defaults are Kafka's ports on loopback, the data directory's brokers and no restarts", () => {
   expect(parseUpOptions({})).toEqual({
     ok: true,
     value: {
@@ -42,33 +42,36 @@ test.each([
   [{ ephemeral: true, dataDir: "kept" }, "omit --data-dir kept"],
   [{ allowOrigin: ["*"] }, "--allow-origin must be one origin, such as http://localhost:5173"],
   [{ pathPrefix: "kafka" }, "--path-prefix must be a path such as /kafka, not kafka."],
-])("%j is refused with a sentence", (raw, sentence) => {
+])("%j is rejected", (raw, sentence) => {
   const parsed = parseUpOptions(raw);
   expect(parsed.ok ? "" : parsed.sentence).toContain(sentence);
 });
 
-test.each(["127.0.0.1", "127.1.2.3", "localhost", "::1"])("--host %s is loopback and needs no word", (host) => {
-  expect(parseUpOptions({ host }).ok).toBe(true);
-});
+test.each(["127.0.0.1", "127.1.2.3", "localhost", "::1"])(
+  "--host %s is loopback and does not need --insecure",
+  (host) => {
+    expect(parseUpOptions({ host }).ok).toBe(true);
+  },
+);
 
-test("--rack-per-broker takes a prefix, and has one of its own", () => {
+test("--rack-per-broker takes an optional prefix", () => {
   expect(parseUpOptions({ rackPerBroker: true })).toMatchObject({ value: { rackPrefix: "rack-" } });
   expect(parseUpOptions({ rackPerBroker: "zone" })).toMatchObject({ value: { rackPrefix: "zone" } });
 });
 
-test("--allowed-host and --path-prefix say how a proxy in front of it is called", () => {
+test("--allowed-host and --path-prefix are normalized", () => {
   expect(parseUpOptions({ allowedHost: ["Kafka.Example.org", "kafka"], pathPrefix: "/ops/kafka/" })).toMatchObject({
     value: { httpAccess: { allowedHosts: ["kafka.example.org", "kafka"], pathPrefix: "/ops/kafka" } },
   });
 });
 
-test("--allow-origin takes an address as it is copied", () => {
+test("--allow-origin normalizes a URL copied from a browser", () => {
   const allowOrigin = ["http://localhost:5173/", "https://Shop.example.org:443"];
   expect(parseUpOptions({ allowOrigin })).toMatchObject({
     value: { httpAccess: { allowedOrigins: ["http://localhost:5173", "https://shop.example.org"] } },
   });
 });
 
-test("--insecure lets any host pass", () => {
+test("--insecure allows any host", () => {
   expect(parseUpOptions({ host: "0.0.0.0", insecure: true }).ok).toBe(true);
 });

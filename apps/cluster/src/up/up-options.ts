@@ -179,7 +179,7 @@ export function isAdvertisable(host: string): boolean {
   return (/^\w[\w.-]{0,252}$/.test(host) || isIPv6(host)) && host !== "0.0.0.0" && host !== "::";
 }
 
-/** null = not given, undefined = not a number in the range. */
+/** null if the option is absent; undefined if it is invalid. */
 function wholeNumber(text: string | undefined, min: number, max: number): number | null | undefined {
   if (text === undefined) return null;
   if (!/^\d{1,6}$/.test(text)) return undefined;

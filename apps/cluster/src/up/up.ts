@@ -22,7 +22,7 @@ import { topicCheck } from "../secure/node-access.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
 
-/** A supervisor that was killed a moment ago leaves children that are just ending. */
+/** How long to wait for the children of a recently killed supervisor to exit. */
 const LEFTOVERS_WITHIN_MS = 5_000;
 /** With `--port 0`, another program can take a port between our check and the start of its listener. */
 const START_ATTEMPTS = 5;
@@ -116,7 +116,7 @@ async function startWithRetries(
   }
 }
 
-/** What reads them is loaded only where there are any. */
+/** Loads the parser only if one of these options is given. */
 async function attachedBeside(raw: RawUpOptions): Promise<Outcome<readonly AttachedSpec[]>> {
   const { attach = [], commandConfig = [], colour = [] } = raw;
   if (attach.length + commandConfig.length + colour.length === 0 && raw.readOnly !== true)
@@ -125,7 +125,7 @@ async function attachedBeside(raw: RawUpOptions): Promise<Outcome<readonly Attac
   return parseAttachedBeside(attach, raw);
 }
 
-/** What knows all settings is loaded only where some are given. */
+/** Loads the setting definitions only if a `VITRINE_SET_` variable exists. */
 async function warnOfUnknownSettings(progress: Progress): Promise<void> {
   if (!Object.keys(process.env).some((name) => name.startsWith("VITRINE_SET_"))) return;
   const { unknownVariables } = await import("@vitrine/app-broker/config");
@@ -270,7 +270,7 @@ function headline(brokers: number, controllers: number, directory: DataDirectory
   return `Vitrine: starting ${parts.join(", ")} and a gateway for ${where}`;
 }
 
-/** Each process's changes of state, once. */
+/** Reports each process's state if it differs from the last reported one in `states`. */
 function tellChanges(
   supervisor: Supervisor,
   states: Map<ManagedProcess, string>,

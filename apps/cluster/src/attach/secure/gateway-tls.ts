@@ -14,7 +14,7 @@ import type { AttachOptions, AttachSecurity } from "../attach-options.ts";
 export interface GatewayTls {
   /** For the gateway and the services. */
   readonly settings: Settings;
-  /** What clients must trust. */
+  /** The CA certificates that clients must trust. */
   readonly caFile: string;
   /** The host in the URLs that users are given, for which the certificate is valid. */
   readonly urlHost: string;

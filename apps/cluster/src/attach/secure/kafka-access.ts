@@ -31,7 +31,7 @@ export function isNamedType(type: AclResourceType): type is NamedType {
   return NAMED_TYPES.includes(type as NamedType);
 }
 
-/** "unknown": only the request itself can tell. */
+/** "unknown": the outcome is not known until Kafka handles the request. */
 export function decideAccess(
   access: Access,
   operation: AclOperation,

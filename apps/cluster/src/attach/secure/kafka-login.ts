@@ -21,7 +21,7 @@ export interface LoginFailure {
   readonly reason: string;
 }
 
-/** The cluster, as the logins reach it. */
+/** How logins connect to the cluster. */
 export interface LoginTarget {
   /** Authenticates on a new connection. Resolves with null on success. */
   check(credentials: UserCredentials, engine: KafkaEngine | null): Promise<LoginFailure | null>;

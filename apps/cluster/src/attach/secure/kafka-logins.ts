@@ -9,7 +9,7 @@ export const LOGINS_MAX = 100;
 /** A user can have many tokens, and must not displace other users with them. */
 export const LOGINS_PER_USER_MAX = 10;
 const IDLE_MS = 60_000;
-/** At the limit, a login that was idle for this long gives way to a new one. */
+/** At the limit, a login that has been idle for this long is evicted for a new one. */
 const DISPLACEABLE_MS = 5_000;
 const SWEEP_MS = 10_000;
 

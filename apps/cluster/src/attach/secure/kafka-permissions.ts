@@ -112,7 +112,7 @@ export class KafkaPermissions implements Permissions {
   async #withTracked(type: NamedType, listed: ReadonlyMap<string, number>): Promise<ReadonlyMap<string, number>> {
     const tracked = this.#tracked[type];
     const before = this.#access[type];
-    // Only a probe tells a deleted resource, whose last events stay visible, from one that is now denied.
+    // Only a probe distinguishes a deleted resource, whose last events stay visible, from one that is now denied.
     for (const name of before.keys()) if (!listed.has(name) && !tracked.has(name)) this.#track(type, name);
     for (const [name, usedMs] of tracked)
       if (this.#nowMs() - usedMs > (before.get(name) === HIDDEN ? DENIED_TRACKED_MS : TRACKED_MS)) tracked.delete(name);

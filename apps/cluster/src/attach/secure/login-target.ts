@@ -1,4 +1,4 @@
-/** Connects to an attached cluster with a user's own credentials, and with nothing of the configured user's. */
+/** Connects to an attached cluster with a user's own credentials, never with those of the configured user. */
 import { describeConnectionError, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
 import { type TlsChoice, tryLogin } from "@vitrine/kafka-connections";
 import type { LoginTarget } from "./kafka-login.ts";

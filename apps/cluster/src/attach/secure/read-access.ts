@@ -19,7 +19,7 @@ import { type Access, HIDDEN, type NamedType, UNREPORTED } from "./kafka-access.
 export interface AccessReader {
   /** The cluster and every resource that Kafka lists for the user; null if no broker responds. */
   list(): Promise<Access | null>;
-  /** The operations on resources that may not exist. A name is left out if the response does not decide. */
+  /** The authorized operations on resources that may not exist. A name is omitted if the response is inconclusive. */
   probe(type: NamedType, names: readonly string[]): Promise<ReadonlyMap<string, number>>;
 }
 
@@ -121,7 +121,7 @@ export class KafkaAccessReader implements AccessReader {
     return listed?.transactionStates.flatMap(({ transactionalId }) => entryOf(transactionalId, 0)) ?? [];
   }
 
-  /** The live brokers, the one that responded last first. */
+  /** The live brokers, starting with the most recent one to respond. */
   #brokers(): NodeId[] {
     const live = this.#engine.brokers().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
     return live.toSorted((a, b) => Number(b === this.#lastResponder) - Number(a === this.#lastResponder));

@@ -22,7 +22,7 @@ export interface UserClusterParts extends Omit<KafkaAuthenticationOptions, "acco
 }
 
 export interface UserCluster extends Pick<AttachedParts, "engine" | "security" | "perUser"> {
-  /** The engine that knows the cluster's state best, for the list of clusters. */
+  /** The engine with the freshest metadata, for the cluster list. */
   observer(): KafkaEngine;
   close(): void;
 }
@@ -36,7 +36,7 @@ export function openUserCluster({ engineOptions, properties, configured, errors,
     internal: configured ?? closed,
     engineFor: (caller) => sharedCluster(engineOf(caller.principal)).engineFor(caller),
   };
-  /** Creates something on a login's first need for it. Returns undefined without a login. */
+  /** Creates one value per login, on first use. The getter returns undefined without a login. */
   const perLogin = <Value>(create: (login: KafkaLogin) => Value) => {
     const values = new WeakMap<KafkaLogin, Value>();
     return (principal: Principal) => {

@@ -1,4 +1,4 @@
-/** What the definitions of all commands that call a cluster's HTTP API share. */
+/** Shared by the definitions of all commands that call a cluster's HTTP API. */
 import { type Command, InvalidArgumentError } from "commander";
 import type { ClusterApi } from "../cluster-api.ts";
 import type { CommonOptions } from "../run-command.ts";

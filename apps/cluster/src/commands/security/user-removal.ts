@@ -25,7 +25,7 @@ export async function disableUser(api: ClusterApi, name: string, options: Common
 
 export async function enableUser(api: ClusterApi, name: string, options: CommonOptions): Promise<void> {
   const user = await api.json<UserRow>("PUT", userPath(name), { json: { disabled: false } }).catch((error: unknown) => {
-    // The route takes this for an attempt to create a user.
+    // The route treats this as an attempt to create a user.
     if (!(error instanceof ApiError) || error.problem.status !== 422) throw error;
     throw new CommandError(`No user named ${name} is disabled or deleted; check the name with \`vitrine users list\`.`);
   });

@@ -191,7 +191,7 @@ function table<Item>(names: readonly string[], items: readonly Item[], cellsOf: 
   return { names, rows: items.map(cellsOf) };
 }
 
-/** Leaves out what has no value. */
+/** Omits empty values. */
 function facts(values: Readonly<Record<string, Cell>>): string {
   const known = Object.entries(values).filter(([, value]) => (value ?? "") !== "");
   const width = Math.max(...known.map(([label]) => label.length)) + 1;
