@@ -15,7 +15,6 @@ import {
 } from "@vitrine/http-api";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 import type { openSqliteLogStore } from "@vitrine/log-sqlite";
-import type { ProcessControl } from "@vitrine/operations";
 import type { NodeConfig } from "./config.ts";
 import type { NodeLogger } from "./logger.ts";
 import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
@@ -25,19 +24,7 @@ import type { NodeSecurity } from "./security/node-security.ts";
 type LogStore = Awaited<ReturnType<typeof openSqliteLogStore>>;
 
 /** Makes a broker's HTTP listener act as the gateway, in a cluster that has no gateway process. */
-export interface EmbeddedGateway extends Pick<HttpApiOptions, "aroundReset"> {
-  /** Start-up token. */
-  readonly token: string;
-  /** One-time ticket for the first console URL. */
-  readonly ticket: string;
-  /** Replaces the allowed hosts of the node's configuration. */
-  readonly allowedHosts: readonly string[];
-  /** Addresses of Schema Registry and Connect, by name. */
-  readonly services: () => Readonly<Partial<Record<string, string | null>>>;
-  readonly consoleDir: string;
-  readonly docsDir: string;
-  readonly processControl: ProcessControl;
-}
+export type EmbeddedGateway = Pick<HttpApiOptions, "role" | "guard"> & Partial<HttpApiOptions>;
 
 export interface HttpListenerParts {
   readonly config: NodeConfig;
@@ -74,7 +61,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     secret: parts.secret,
     host: address.host,
     pathPrefix: config.pathPrefix,
-    ticket: embeddedGateway?.ticket ?? null,
+    ticket: embeddedGateway?.guard.tickets?.[0] ?? null,
     logger: parts.logger.write,
   });
   const live = new LiveCluster({
@@ -102,7 +89,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   const app = await createHttpServer({
     cluster,
     security,
-    ...(embeddedGateway === null ? brokerRoutes(config, address) : openGatewayRoutes(config, embeddedGateway)),
+    ...(embeddedGateway ?? brokerRoutes(config, address)),
     pathPrefix: config.pathPrefix,
     clientFile: join(import.meta.dirname, "client.js"),
     version: VERSION,
@@ -127,15 +114,10 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   };
 }
 
-type PublicRoutes = Pick<
-  HttpApiOptions,
-  "role" | "guard" | "processControl" | "services" | "consoleDir" | "docsDir" | "ephemeral" | "aroundReset"
->;
-
 function brokerRoutes(
   { clusterId, advertised, allowedHosts, allowedOrigins }: NodeConfig,
   { host }: HostPort,
-): PublicRoutes {
+): Pick<HttpApiOptions, "role" | "guard"> {
   return {
     role: "broker",
     guard: {
@@ -145,15 +127,6 @@ function brokerRoutes(
       allowedOrigins,
     },
   };
-}
-
-function openGatewayRoutes(
-  { clusterId, ephemeral, allowedOrigins }: NodeConfig,
-  embeddedGateway: EmbeddedGateway,
-): PublicRoutes {
-  const { token, ticket, allowedHosts, ...rest } = embeddedGateway;
-  const guard = { clusterId, token, tickets: [ticket], allowedHosts, allowedOrigins };
-  return { role: "gateway", guard, ephemeral, ...rest };
 }
 
 function healthOf(broker: Broker): HealthCheck[] {

@@ -11,3 +11,7 @@ export function readPropertiesFile(file: string | null, contents: string): Outco
     return refused(`Cannot read ${contents} in ${file}: ${errorMessageOf(error)}`);
   }
 }
+
+export const readWorkerProperties = (file: string | null) =>
+  readPropertiesFile(file, "the Kafka Connect worker settings");
+export const readSqlProperties = (file: string | null) => readPropertiesFile(file, "the SQL server settings");

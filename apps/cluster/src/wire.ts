@@ -30,10 +30,9 @@ import { type AttachedCluster, engineOptions, serveAttached } from "./attach/att
 import { OWN_COLOUR, OWN_NAME } from "./attach/attached-specs.ts";
 import type { GatewayStart } from "./supervisor/control-messages.ts";
 import { resetHook } from "./init/init-hooks.ts";
-import { INSTALLATION } from "./installation.ts";
 import { hostPort, reachable } from "./layout/layout.ts";
 import { ClusterList } from "./served-clusters.ts";
-import { acceptedHosts } from "./up/up-options.ts";
+import { gatewayHttpOptions } from "./server-options.ts";
 
 export interface RunningGateway {
   readonly url: string;
@@ -68,7 +67,8 @@ export async function openGateway({
   onAdminPassword,
   onFatal,
 }: GatewayParts): Promise<RunningGateway> {
-  const { spec } = start;
+  const { spec, options } = start;
+  const { pathPrefix } = options.httpAccess;
   const { write: logger } = openLogger({ file: start.logFile, level: "info", node: "gateway" });
   const properties = new Map(Object.entries(start.security ?? {}));
   const nodeSecurity = openNodeSecurity(properties, logger);
@@ -109,7 +109,7 @@ export async function openGateway({
     clusterId: spec.clusterId,
     secret: start.secret,
     host: spec.host,
-    pathPrefix: start.httpAccess.pathPrefix,
+    pathPrefix,
     ticket: start.ticket,
     logger,
   });
@@ -138,15 +138,7 @@ export async function openGateway({
     cluster,
     security,
     ...(clusters === null ? {} : { clusters }),
-    role: "gateway",
-    guard: {
-      clusterId: spec.clusterId,
-      token: start.token,
-      tickets: start.ticket === null ? [] : [start.ticket],
-      allowedHosts: acceptedHosts({ host: spec.host, httpAccess: start.httpAccess }),
-      allowedOrigins: start.httpAccess.allowedOrigins,
-    },
-    pathPrefix: start.httpAccess.pathPrefix,
+    ...gatewayHttpOptions(options, spec.clusterId, start),
     version: VERSION,
     ...(processControl
       ? {
@@ -160,18 +152,15 @@ export async function openGateway({
     compactionOf: (topic) => live.compactionOf(topic),
     damageOf: (topic) => live.damageOf(topic),
     errors: broker.errors,
-    asyncapi: () => asyncApiDocument(VERSION, start.httpAccess.pathPrefix),
+    asyncapi: () => asyncApiDocument(VERSION, pathPrefix),
     ephemeral: start.ephemeral,
     ...(stopWorkers && { aroundReset: resetHook(start.declared ?? null, ownUrl, stopWorkers, start) }),
     services: () => start.services,
-    consoleDir: start.consoleDir,
-    clientFile: INSTALLATION.clientFile,
-    docsDir: start.docsDir,
     health: () => healthOf(broker),
   });
   const attached =
     clusters === null ? [] : await serveBeside(start, clusters, { errors: broker.errors, logger, security });
-  clusters?.add(OWN_NAME, { engine, instance: app, path: `${start.httpAccess.pathPrefix}/`, colour: OWN_COLOUR });
+  clusters?.add(OWN_NAME, { engine, instance: app, path: `${pathPrefix}/`, colour: OWN_COLOUR });
   const adminFile = onAdminPassword && properties.get("vitrine.admin.file");
   const watchAdmin = adminFile ? (await import("@vitrine/app-broker/first-admin")).prepareFirstAdmin(adminFile) : null;
   const adminApplied = watchAdmin?.({ broker, logger, applies: false, onPassword: onAdminPassword });
@@ -211,7 +200,7 @@ async function nodeLines(security: ApiSecurity | undefined): Promise<typeof open
 
 /** Serves each attached cluster at `/clusters/NAME`. One that is down becomes available once it responds. */
 async function serveBeside(
-  { spec: { host }, httpAccess, attached }: GatewayStart,
+  { options, attached }: GatewayStart,
   clusters: ClusterList,
   { errors, logger, security: own }: { errors: ContainedErrors; logger: Logger; security: ApiSecurity | undefined },
 ): Promise<readonly AttachedCluster[]> {
@@ -220,17 +209,8 @@ async function serveBeside(
     attached.map(async (one) => {
       const engine = awaitKafkaEngine(engineOptions(one, { errors, tell: (sentence) => logger("warn", sentence) }));
       const path = `/clusters/${one.name}`;
-      const served = await serveAttached({
-        engine,
-        host,
-        httpAccess,
-        path,
-        clusters,
-        errors,
-        security,
-        services: () => ({}),
-      });
-      clusters.add(one.name!, { engine, instance: served.instance, path: `${httpAccess.pathPrefix}${path}/` });
+      const served = await serveAttached({ engine, options, path, clusters, errors, security, services: () => ({}) });
+      clusters.add(one.name!, { engine, instance: served.instance, path: `${options.httpAccess.pathPrefix}${path}/` });
       return served;
     }),
   );

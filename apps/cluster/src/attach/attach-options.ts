@@ -8,15 +8,12 @@ import {
   readProperties,
   readSignIn,
 } from "./attached-specs.ts";
-import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
-import { parseSqlConfig, type RawSqlOptions } from "../sql/sql-properties.ts";
 import { type Outcome, refused } from "../outcome.ts";
 import { parsePort } from "../layout/ports.ts";
 import { type OwnCertificatePaths, parseSecureOptions, type RawSecureOptions } from "../secure/secure-options.ts";
-import { type HttpAccessOptions, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
+import { parseServerOptions, type RawServerOptions, type ServerOptions } from "../server-options.ts";
 
-export interface RawAttachOptions
-  extends RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions, RawSqlOptions, RawSecureOptions {
+export interface RawAttachOptions extends RawServerOptions, RawAttachedOptions, RawSecureOptions {
   readonly port: string;
   readonly host: string;
   readonly readyFile?: string;
@@ -24,17 +21,10 @@ export interface RawAttachOptions
   readonly json?: boolean;
 }
 
-export interface AttachOptions {
+export interface AttachOptions extends ServerOptions {
   /** At least one. The first is served at the root path. */
   readonly clusters: readonly AttachedSpec[];
-  readonly port: number;
-  readonly host: string;
   readonly readyFile: string | null;
-  readonly httpAccess: HttpAccessOptions;
-  /** The Kafka Connect worker properties file; null for the defaults. */
-  readonly connectConfig: string | null;
-  /** The SQL server's properties file; null for the defaults. */
-  readonly sqlConfig: string | null;
   /** null without `--secure`. */
   readonly secure: AttachSecurity | null;
 }
@@ -59,25 +49,11 @@ export function parseAttachOptions(clusters: readonly string[], raw: RawAttachOp
       `--host ${raw.host} would expose the gateway to other machines without TLS or authentication; ` +
         "add --secure, or add --insecure to allow it.",
     );
-  const httpAccess = parseHttpAccessOptions(raw);
-  if (!httpAccess.ok) return httpAccess;
   if (raw.readOnly === true && raw.connectConfig !== undefined)
     return refused("--connect-config cannot be combined with --read-only: Kafka Connect writes to the cluster.");
-  const connectConfig = parseConnectConfig(raw);
-  if (!connectConfig.ok) return connectConfig;
-  const sqlConfig = parseSqlConfig(raw);
-  if (!sqlConfig.ok) return sqlConfig;
-  const { host, readyFile = null } = raw;
-  const value = {
-    clusters: specs.value,
-    port: port.value,
-    host,
-    readyFile,
-    httpAccess: httpAccess.value,
-    connectConfig: connectConfig.value,
-    sqlConfig: sqlConfig.value,
-    secure: secure.value,
-  };
+  const server = parseServerOptions(raw, raw.host, port.value);
+  if (!server.ok) return server;
+  const value = { ...server.value, clusters: specs.value, readyFile: raw.readyFile ?? null, secure: secure.value };
   return { ok: true, value };
 }
 

@@ -57,23 +57,11 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
   // A service reads this when it starts, which is after a free port was chosen.
   const apiUrls = [urlOf(port, reachable(host))];
   const [{ bootstrap, commandConfig, readOnly }] = clusters as readonly [AttachedSpec];
+  const secured = secure && { security: secure.settings, secret: secure.secret, apiUrls };
+  const context = { options, bootstrap, commandConfig, readOnly, dataDir: null, ...secured };
   // The services need a Kafka user of their own.
   const services =
-    targets[0]!.configured === null
-      ? NO_SERVICES
-      : await openServices({
-          port,
-          host,
-          httpAccess,
-          bootstrap,
-          commandConfig,
-          readOnly,
-          connectConfig: options.connectConfig,
-          sqlConfig: options.sqlConfig,
-          dataDir: null,
-          tell: (sentence) => progress.line(sentence),
-          ...(secure && { security: secure.settings, secret: secure.secret, apiUrls }),
-        });
+    targets[0]!.configured === null ? NO_SERVICES : await openServices(context, (message) => progress.line(message));
   const list = new ClusterList();
   const served: AttachedCluster[] = [];
   const userClusters: UserCluster[] = [];
@@ -85,8 +73,7 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
     const users = secure?.openCluster({ ...target, pathPrefix, errors });
     const one = await serveAttached({
       ...(users ?? { engine: target.configured! }),
-      host,
-      httpAccess,
+      options,
       path,
       clusters: name === null ? null : list,
       services: () => beside,

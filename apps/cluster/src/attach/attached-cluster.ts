@@ -16,14 +16,12 @@ import type { HttpInstance } from "@vitrine/http-server";
 import { KeptMinutes, LiveCluster, type LiveSource, PolledFeed } from "@vitrine/live";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type AttachedSpec, readProperties } from "./attached-specs.ts";
-import { INSTALLATION } from "../installation.ts";
-import type { ServiceAddresses } from "../services/open-services.ts";
-import { acceptedHosts, type HttpAccessOptions } from "../up/up-options.ts";
+import type { ServiceAddresses } from "../services/services.ts";
+import { gatewayHttpOptions, type ServerOptions } from "../server-options.ts";
 
 export interface AttachedParts {
   readonly engine: KafkaEngine;
-  readonly host: string;
-  readonly httpAccess: HttpAccessOptions;
+  readonly options: ServerOptions;
   /** Appended to the path prefix; empty for the first cluster. */
   readonly path: string;
   readonly clusters: ServedClusters | null;
@@ -102,22 +100,15 @@ export function openLive(engine: KafkaEngine, errors: ContainedErrors) {
 }
 
 export async function serveAttached(parts: AttachedParts): Promise<AttachedCluster> {
-  const { engine, host, httpAccess, path, clusters, services, errors, perUser } = parts;
-  const pathPrefix = `${httpAccess.pathPrefix}${path}`;
+  const { engine, options, path, clusters, services, errors, perUser } = parts;
+  const pathPrefix = `${options.httpAccess.pathPrefix}${path}`;
   const cluster = perUser?.cluster ?? sharedCluster(engine);
   const own = perUser?.ownCaches ?? null;
   const { live, stop } = openLive(engine, errors);
   const instance = await createHttpServer({
     cluster,
     security: parts.security,
-    role: "gateway",
-    guard: {
-      clusterId: engine.clusterId || path.replaceAll("/", "_"),
-      token: null,
-      tickets: [],
-      allowedHosts: acceptedHosts({ host, httpAccess }),
-      allowedOrigins: httpAccess.allowedOrigins,
-    },
+    ...gatewayHttpOptions(options, engine.clusterId || path.replaceAll("/", "_"), { token: null, ticket: null }),
     pathPrefix,
     version: VERSION,
     live: liveEndpoints(live, own === null ? {} : { sourceOf: own.liveOf }),
@@ -127,9 +118,6 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
     ...(clusters === null ? {} : { clusters }),
     services,
     asyncapi: () => asyncApiDocument(VERSION, pathPrefix),
-    consoleDir: INSTALLATION.consoleDir,
-    clientFile: INSTALLATION.clientFile,
-    docsDir: INSTALLATION.docsDir,
     health: () => {
       if (perUser !== undefined) return perUser.health();
       const brokers = engine.brokers();

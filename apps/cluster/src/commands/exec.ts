@@ -10,6 +10,7 @@ import { errorCodeOf } from "../outcome.ts";
 import { onPackageManagerGone } from "../up/package-manager.ts";
 import type { ReadySecurity } from "../up/ready-file.ts";
 import { untilReady } from "../up/up-events.ts";
+import { availableServices } from "../services/services.ts";
 
 const STOP_WITHIN_MS = 10_000;
 const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -50,7 +51,7 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
     if (asked === null) process.stderr.write(`vitrine: ${ready.sentence}\n`);
     process.exit(asked === null ? 1 : codeOf(null, asked));
   }
-  const { brokers: nodes, gateway, token, schema_registry: schemas, connect, ksql, security } = ready.value;
+  const { brokers: nodes, gateway, token, security } = ready.value;
   const child = crossSpawn(command[0]!, command.slice(1), {
     stdio: "inherit",
     env: {
@@ -58,9 +59,7 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
       KAFKA_BOOTSTRAP_SERVERS: nodes.map(({ kafka }) => kafka).join(","),
       VITRINE_URL: gateway,
       VITRINE_TOKEN: token,
-      ...(schemas && { SCHEMA_REGISTRY_URL: schemas }),
-      ...(connect && { CONNECT_URL: connect }),
-      ...(ksql && { KSQL_URL: ksql }),
+      ...Object.fromEntries(availableServices(ready.value).map(({ urlVariable, url }) => [urlVariable, url])),
       ...(security && securityVariables(security)),
     },
   });

@@ -4,9 +4,6 @@
  */
 import { errorMessageOf, isLoopback } from "@vitrine/core";
 import { parseServers } from "@vitrine/engine-kafka/client-properties";
-import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
-import { parseSqlConfig, type RawSqlOptions } from "../sql/sql-properties.ts";
-import { INSTALLATION } from "../installation.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf, failCommand, refused } from "../outcome.ts";
 import { parsePort, portSentence } from "../layout/ports.ts";
@@ -15,41 +12,29 @@ import { readSecret } from "../secure/secret-file.ts";
 import { httpSchemeOf, protectsHttp } from "../secure/secure-settings.ts";
 import { openServices } from "../services/open-services.ts";
 import type { GatewayStart } from "../supervisor/control-messages.ts";
-import { parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
 import { openGateway } from "../wire.ts";
 import { readGatewayConfig } from "./gateway-config.ts";
+import { parseServerOptions, type RawServerOptions } from "../server-options.ts";
 
-export interface RawGatewayOptions extends RawHttpAccessOptions, RawConnectOptions, RawSqlOptions {
+export interface RawGatewayOptions extends RawServerOptions {
   readonly config?: string;
   readonly controllers?: string;
   readonly clusterId?: string;
   readonly secretFile?: string;
   readonly port?: string;
   readonly host?: string;
-  readonly insecure?: boolean;
 }
 
 export async function startGateway(raw: RawGatewayOptions): Promise<void> {
   const plan = planGateway(raw);
   if (!plan.ok) return failCommand(plan.sentence);
-  const { start, bootstrap, connectConfig, sqlConfig } = plan.value;
-  const { spec, httpAccess, secret, security } = start;
-  const { host, port } = spec;
+  const { start, bootstrap } = plan.value;
+  const { options, secret, security } = start;
+  const { host, port } = options;
   const ownUrl = `${httpSchemeOf(security)}://${hostPort(reachable(host), port)}`;
-  const services =
-    bootstrap &&
-    (await openServices({
-      port,
-      host,
-      httpAccess,
-      bootstrap,
-      connectConfig,
-      sqlConfig,
-      dataDir: null,
-      commandConfig: null,
-      ...(security && { security, secret, apiUrls: [ownUrl] }),
-      tell: (sentence) => process.stderr.write(`vitrine: ${sentence}\n`),
-    }));
+  const secured = security && { security, secret, apiUrls: [ownUrl] };
+  const context = bootstrap && { options, bootstrap, dataDir: null, commandConfig: null, ...secured };
+  const services = context && (await openServices(context, (message) => process.stderr.write(`vitrine: ${message}\n`)));
   try {
     const gateway = await openGateway({
       start: { ...start, services: services?.addresses ?? {} },
@@ -92,15 +77,9 @@ function planGateway(raw: RawGatewayOptions) {
         "add --insecure to allow this.",
     );
   }
-  const httpAccess = parseHttpAccessOptions({
-    ...raw,
-    allowedHost: [...defaults.allowedHost, ...(raw.allowedHost ?? [])],
-  });
-  if (!httpAccess.ok) return httpAccess;
-  const connectConfig = parseConnectConfig(raw);
-  if (!connectConfig.ok) return connectConfig;
-  const sqlConfig = parseSqlConfig(raw);
-  if (!sqlConfig.ok) return sqlConfig;
+  const allowedHost = [...defaults.allowedHost, ...(raw.allowedHost ?? [])];
+  const options = parseServerOptions({ ...raw, allowedHost }, host, asked.value);
+  if (!options.ok) return options;
   const bootstrap = config.value.bootstrap === undefined ? undefined : parseServers(config.value.bootstrap);
   if (bootstrap === null)
     return refused(`${raw.config}: bootstrap.servers must look like host:8392, not ${config.value.bootstrap}.`);
@@ -114,25 +93,19 @@ function planGateway(raw: RawGatewayOptions) {
     peerPort,
   }));
   const start: Omit<GatewayStart, "services"> = {
+    options: options.value,
     spec: { host, port: asked.value, clusterId, voters, nodes, minInsyncReplicas },
     secret,
     ...(security && { security }),
     token: null,
     ticket: null,
-    insecure: raw.insecure ?? false,
     ephemeral: false,
-    httpAccess: httpAccess.value,
     attached: [],
-    consoleDir: INSTALLATION.consoleDir,
-    docsDir: INSTALLATION.docsDir,
     logFile: null,
     chartsFile: null,
     rows: [],
   };
-  return {
-    ok: true as const,
-    value: { start, bootstrap, connectConfig: connectConfig.value, sqlConfig: sqlConfig.value },
-  };
+  return { ok: true as const, value: { start, bootstrap } };
 }
 
 /** `1@127.0.0.1:9192,2@127.0.0.1:9193` */

@@ -7,6 +7,7 @@ import { errorCodeOf, failCommand, type Outcome } from "../outcome.ts";
 import { expiryLines, readExpiry } from "../secure/certificate-expiry.ts";
 import { isAlive } from "../supervisor/process-identity.ts";
 import { withoutSecrets } from "../up/ready-file.ts";
+import { serviceLines } from "../up/summary.ts";
 
 /** Longer than the supervisor's shutdown timeout for its processes. */
 const DOWN_WITHIN_MS = 60_000;
@@ -46,13 +47,11 @@ export function status(options: { readonly dataDir: string; readonly json?: bool
     return void say(JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)), ...expiry }));
   if (lock === null) return void say(`No cluster is running in ${dataDir}.`);
   if (lock.ready === null) return void say(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
-  const { gateway, brokers, schema_registry: schemas, connect, ksql, security } = lock.ready;
+  const { gateway, brokers, security } = lock.ready;
   say(`The cluster in ${dataDir} is running (supervisor process ${lock.pid}).`);
   say(`  Console    ${gateway}`);
   say(`  Kafka      ${brokers.map(({ kafka }) => kafka).join(",")}`);
-  if (schemas) say(`  Schemas    ${schemas}`);
-  if (connect) say(`  Connect    ${connect}`);
-  if (ksql) say(`  SQL        ${ksql}`);
+  for (const line of serviceLines(lock.ready)) say(line);
   if (security) say(`  Secured    certificates and client files are in ${dirname(security.ca_file)}`);
   if (expiry) for (const line of expiryLines(expiry)) say(`  Expires    ${line}`);
   say(`  To stop    ${commandFor("down", dataDir)}`);

@@ -12,28 +12,27 @@ import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf, failCommand } from "../outcome.ts";
 import { parsePort, portSentence } from "../layout/ports.ts";
 import { openStandaloneSecurity } from "../services/standalone-security.ts";
-import { acceptedHosts, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
 import { openConnect } from "./open-connect.ts";
-import { readWorkerProperties } from "./worker-properties.ts";
+import { readWorkerProperties } from "../properties-file.ts";
+import { accessOf, parseServerOptions, type RawServerOptions } from "../server-options.ts";
 
 /** The default of `task.shutdown.graceful.timeout.ms`. */
 const GRACE_MS = 5_000;
 /** Time to write the final statuses and leave the worker group. */
 const LEAVE_MS = 5_000;
 
-export interface RawWorkerOptions extends RawHttpAccessOptions {
+export interface RawWorkerOptions extends RawServerOptions {
   readonly config?: string;
   readonly port: string;
   readonly host: string;
-  readonly insecure?: boolean;
 }
 
 export async function runWorker(servers: string | undefined, raw: RawWorkerOptions): Promise<void> {
   const { host } = raw;
   const port = parsePort(raw.port, 0);
   if (!port.ok) return failCommand(port.sentence);
-  const httpAccess = parseHttpAccessOptions(raw);
-  if (!httpAccess.ok) return failCommand(httpAccess.sentence);
+  const options = parseServerOptions(raw, host, port.value);
+  if (!options.ok) return failCommand(options.sentence);
   const settings = readWorkerProperties(raw.config ?? null);
   if (!settings.ok) return failCommand(settings.sentence);
   const security = await openStandaloneSecurity(settings.value, raw);
@@ -67,10 +66,7 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
       port: boundPort,
       settings: settings.value,
       security: authenticate && { authenticate },
-      access: {
-        allowedHosts: acceptedHosts({ host, httpAccess: httpAccess.value }),
-        allowedOrigins: httpAccess.value.allowedOrigins,
-      },
+      access: accessOf(options.value),
     });
     await connect.ready();
     handle = (request, response) => connect.routing(request, response);

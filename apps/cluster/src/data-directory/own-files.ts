@@ -1,15 +1,19 @@
 /** Distinguishes a cluster's files from the user's, because a project may already have a `./data`. */
 import { ignoreInGit } from "@vitrine/app-broker/git-ignore";
 import { securityPatterns } from "../secure/security-files.ts";
+import { logNameOf, SERVICES } from "../services/services.ts";
 
 const NODES = ["broker-[0-9]*", "controller-[0-9]*"];
-const PROCESSES = [...NODES, "gateway", "schema-registry", "connect", "ksql", "up"];
+const SERVICE_LOGS = SERVICES.map(logNameOf);
+const PROCESSES = [...NODES, "gateway", ...SERVICE_LOGS, "up"];
 /** Prefixes: temporary files and SQLite's rollback files add a suffix. */
 const FILES = ["cluster.json", "cluster.lock", "directory.lock", "charts.ndjson", "BACKUP-INCOMPLETE"];
 
 /** What a failed first start removes. */
 export const CLUSTER_ENTRY = /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|security|sql-state)$/;
-export const LOG_ENTRY = /^(?:(?:broker|controller)-\d+|gateway|schema-registry|connect|ksql)\.(?:log|out)$/;
+export const LOG_ENTRY = new RegExp(
+  String.raw`^(?:(?:broker|controller)-\d+|gateway|${SERVICE_LOGS.join("|")})\.(?:log|out)$`,
+);
 const UNREMARKABLE_ENTRIES = new Set(["logs", "lost+found", ".gitignore", ".gitkeep", ".DS_Store"]);
 
 /** Makes git ignore the cluster's files in a data directory or backup, and no others. */

@@ -8,12 +8,13 @@ import { newClusterFile } from "../data-directory/cluster-file.ts";
 import { randomIdentity } from "../data-directory/data-directory.ts";
 import { hostPort } from "../layout/layout.ts";
 import { failCommand, type Outcome } from "../outcome.ts";
-import { BROKERS_MAX, isAdvertisable, parseHttpAccessOptions, parseUpOptions } from "../up/up-options.ts";
+import { BROKERS_MAX, isAdvertisable, parseUpOptions } from "../up/up-options.ts";
 import { chosenPassword, newAdmin, writeAdminFile, writeClientFiles } from "./administrator.ts";
 import { type Bundle, hostConfigs, portsOf, SECRET_FILE } from "./bundle-plan.ts";
 import { issueKeyStore, openAuthority } from "./node-certificates.ts";
 import { planSecureSettings } from "./secure-settings.ts";
 import { GATEWAY_NAME, makePrivateDirectory, readIfExists, securityFiles, writePrivate } from "./security-files.ts";
+import { parseHttpAccessOptions } from "../server-options.ts";
 
 const OPERATOR = "operator";
 

@@ -1,14 +1,15 @@
 /** Entry point of the Kafka Connect service process. The parent process specifies the cluster. */
 import { shareOwnRegistry } from "@vitrine/connectors/module";
 import { openConnect } from "../connect/open-connect.ts";
-import { readWorkerProperties } from "../connect/worker-properties.ts";
+import { readWorkerProperties } from "../properties-file.ts";
 import { runService } from "./run-service.ts";
 import { openServiceAccess } from "./service-access.ts";
 
 runService(async (start, onWork) => {
-  const { bootstrap, connectConfig, schemaRegistry, port, access } = start;
+  const { bootstrap, options, port, access } = start;
+  const schemaRegistry = start.services.schema_registry ?? null;
   const { client, security, node } = await openServiceAccess("Kafka Connect", start);
-  const settings = readWorkerProperties(connectConfig);
+  const settings = readWorkerProperties(options.connectConfig);
   if (!settings.ok) throw new Error(settings.sentence);
   if (node !== undefined && schemaRegistry !== null) shareOwnRegistry({ url: schemaRegistry, ...node });
   const own = schemaRegistry === null ? [] : [["schema.registry.url", schemaRegistry] as const];

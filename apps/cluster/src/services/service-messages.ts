@@ -1,38 +1,33 @@
 /** The messages between a service's port and its process. */
 import type { KafkaAddress } from "@vitrine/engine-kafka";
 import type { AccessOptions } from "@vitrine/http-server";
+import type { ServerOptions } from "../server-options.ts";
+import type { ServiceAddresses } from "./services.ts";
 
-/** Where the cluster is, and who may call. */
-export interface ServiceStart {
-  /** As `bootstrap.servers`. */
+/** What all services of a cluster have in common. */
+export interface ServiceContext {
+  readonly options: ServerOptions;
   readonly bootstrap: readonly KafkaAddress[];
-  /** Kafka's own file of client settings, where the cluster asks for them. */
+  /** The Kafka client properties file of an attached cluster. */
   readonly commandConfig: string | null;
-  /** The service must not change the cluster. */
+  /** The cluster must not be changed, so services that need to write are not opened. */
   readonly readOnly?: boolean;
-  /** Settings of Kafka Connect's worker; null: its defaults. */
-  readonly connectConfig: string | null;
-  /** The address of the cluster's own Schema Registry; null: it has none. */
-  readonly schemaRegistry: string | null;
-  /** For the SQL service. */
-  readonly sql?: {
-    /** Its properties file. */
-    readonly config: string | null;
-    readonly stateDir: string;
-    /** The service deletes the directory when it stops. */
-    readonly isStateTemporary: boolean;
-    /** The address of the cluster's own Kafka Connect worker; null if it has none. */
-    readonly connect: string | null;
-  };
-  /** The port that the service has; with the name of the machine it is known by that to others. */
-  readonly port: number;
-  readonly access: AccessOptions;
+  /** Holds the logs and the SQL state. Without it, logs go to standard error and the state is temporary. */
+  readonly dataDir: string | null;
   /** The nodes' security settings, with the `gateway` certificate. Absent if nothing is secured. */
   readonly security?: Readonly<Record<string, string>>;
   /** The cluster secret. Present with `security`. */
   readonly secret?: string;
   /** HTTP addresses of the gateway, then of the brokers. Present with `security`. */
   readonly apiUrls?: readonly string[];
+}
+
+export interface ServiceStart extends ServiceContext {
+  /** The service's own port. */
+  readonly port: number;
+  readonly access: AccessOptions;
+  readonly services: ServiceAddresses;
+  readonly sqlStateDir: string;
 }
 
 /** The client of a connection that the parent decrypts. Host ACLs and login limits need its real address. */

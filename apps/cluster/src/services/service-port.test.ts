@@ -13,6 +13,16 @@ import { afterEach, expect, onTestFinished, test } from "vitest";
 import { isAlive } from "../supervisor/process-identity.ts";
 import { ServicePort } from "./service-port.ts";
 
+const httpAccess = { allowedHosts: [], allowedOrigins: [], pathPrefix: "" };
+const START = {
+  options: { host: "127.0.0.1", port: 0, httpAccess, connectConfig: null, sqlConfig: null },
+  commandConfig: null,
+  dataDir: null,
+  access: {},
+  services: {},
+  sqlStateDir: "",
+};
+
 const ports: ServicePort[] = [];
 afterEach(() => Promise.all(ports.splice(0).map((port) => port.close())));
 
@@ -23,13 +33,7 @@ async function openPort(
   const port = new ServicePort({
     title: "Echo",
     entry: new URL("../../test/echo-service.ts", import.meta.url),
-    start: {
-      bootstrap: [{ host, port: 1 }],
-      commandConfig: null,
-      connectConfig: null,
-      schemaRegistry: null,
-      access: {},
-    },
+    start: { bootstrap: [{ host, port: 1 }], ...START },
     outputFile,
     env: process.env,
   });
@@ -97,7 +101,7 @@ test("a secured service that cannot start responds over TLS, without the reason"
     const { key, certificate } = await issueCertificate(authority, { commonName: "test", hosts: [host] });
     return { options: { key, cert: certificate }, onChange: () => () => {} };
   };
-  const start = { commandConfig: null, connectConfig: null, schemaRegistry: null, access: {}, security: {} };
+  const start = { ...START, security: {} };
   const port = new ServicePort({
     title: "Echo",
     entry: new URL("../../test/echo-service.ts", import.meta.url),
@@ -126,7 +130,7 @@ test("TLS handshakes finish before the service is ready, and it sees the client'
   const port = new ServicePort({
     title: "Slow",
     entry: new URL("../../test/slow-tls-service.ts", import.meta.url),
-    start: { bootstrap: [], commandConfig: null, connectConfig: null, schemaRegistry: null, access: {}, security: {} },
+    start: { bootstrap: [], ...START, security: {} },
     outputFile: null,
     env: { ...process.env, READY_FILE: join(dir, "ready") },
     tls: { options: { key, cert: certificate }, onChange: () => () => {} },
@@ -163,13 +167,7 @@ test("a port in use is returned as an error", async () => {
   const other = new ServicePort({
     title: "Echo",
     entry: new URL("../../test/echo-service.ts", import.meta.url),
-    start: {
-      bootstrap: [],
-      commandConfig: null,
-      connectConfig: null,
-      schemaRegistry: null,
-      access: {},
-    },
+    start: { bootstrap: [], ...START },
     outputFile: null,
     env: process.env,
   });

@@ -1,24 +1,24 @@
 /** Entry point of the SQL service process. The parent process specifies the cluster. */
+import { readSqlProperties } from "../properties-file.ts";
 import { openSql } from "../sql/open-sql.ts";
-import { readSqlProperties, SQL_RESOURCES } from "../sql/sql-properties.ts";
+import { SQL_RESOURCES } from "../sql/sql-properties.ts";
 import { runService } from "./run-service.ts";
 import { openServiceAccess } from "./service-access.ts";
 
 runService(async (start, onWork) => {
-  const { bootstrap, access, readOnly = false, schemaRegistry, sql } = start;
-  if (sql === undefined) throw new TypeError("the SQL service needs a state directory");
+  const { bootstrap, access, readOnly = false, options, services } = start;
   requireReservation(start.security?.["vitrine.admin.resources"]);
   const { client, security, cluster } = await openServiceAccess("SQL", start);
-  const settings = readSqlProperties(sql.config);
+  const settings = readSqlProperties(options.sqlConfig);
   if (!settings.ok) throw new Error(settings.sentence);
   return openSql({
     bootstrap,
     client,
     readOnly,
     settings: settings.value,
-    stateDir: sql.stateDir,
-    isStateTemporary: sql.isStateTemporary,
-    ownServices: { schemaRegistry, connect: sql.connect },
+    stateDir: start.sqlStateDir,
+    isStateTemporary: start.dataDir === null,
+    ownServices: { schemaRegistry: services.schema_registry ?? null, connect: services.connect ?? null },
     access,
     tls: security,
     cluster,

@@ -6,20 +6,20 @@ import { parseServers } from "@vitrine/engine-kafka/client-properties";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { parsePort, portSentence } from "../layout/ports.ts";
 import { errorCodeOf, failCommand, type Outcome, refused } from "../outcome.ts";
-import { readPropertiesFile } from "../properties-file.ts";
+import { readPropertiesFile, readSqlProperties } from "../properties-file.ts";
 import { readSecret } from "../secure/secret-file.ts";
 import type { SecuredCluster } from "../services/service-access.ts";
 import { AUTHENTICATION_SETTING, type ClusterApi, openStandaloneSecurity } from "../services/standalone-security.ts";
 import { endWith } from "../up/end-with.ts";
-import { acceptedHosts, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
 import { openSql, type SqlStart } from "./open-sql.ts";
-import { readSqlProperties, REGISTRY_SETTING, SERVICE_ID_SETTING, STATE_DIR_SETTING } from "./sql-properties.ts";
+import { REGISTRY_SETTING, SERVICE_ID_SETTING, STATE_DIR_SETTING } from "./sql-properties.ts";
+import { accessOf, parseServerOptions, type RawServerOptions } from "../server-options.ts";
 
 const SECRET_SETTING = "vitrine.authentication.secret.file";
 /** If the brokers are down, the queries can neither commit nor leave their groups. */
 const STOP_WITHIN_MS = 10_000;
 
-export interface RawServerOptions extends RawHttpAccessOptions {
+export interface RawSqlServerOptions extends RawServerOptions {
   readonly bootstrapServer?: string;
   readonly serviceId?: string;
   readonly stateDir?: string;
@@ -28,14 +28,13 @@ export interface RawServerOptions extends RawHttpAccessOptions {
   readonly config?: string;
   readonly port: string;
   readonly host: string;
-  readonly insecure?: boolean;
 }
 
-export async function runSqlServer(raw: RawServerOptions): Promise<void> {
+export async function runSqlServer(raw: RawSqlServerOptions): Promise<void> {
   const { host } = raw;
   const port = parsePort(raw.port, 0);
   if (!port.ok) return failCommand(port.sentence);
-  const start = await planServer(raw);
+  const start = await planServer(raw, port.value);
   if (!start.ok) return failCommand(start.sentence);
   try {
     const server = await openSql(start.value);
@@ -55,9 +54,9 @@ export async function runSqlServer(raw: RawServerOptions): Promise<void> {
   }
 }
 
-async function planServer(raw: RawServerOptions): Promise<Outcome<SqlStart>> {
-  const httpAccess = parseHttpAccessOptions(raw);
-  if (!httpAccess.ok) return httpAccess;
+async function planServer(raw: RawSqlServerOptions, port: number): Promise<Outcome<SqlStart>> {
+  const options = parseServerOptions(raw, raw.host, port);
+  if (!options.ok) return options;
   const own = readSqlProperties(raw.config ?? null);
   if (!own.ok) return own;
   const ofClient = readPropertiesFile(raw.commandConfig ?? null, "the client properties");
@@ -85,10 +84,7 @@ async function planServer(raw: RawServerOptions): Promise<Outcome<SqlStart>> {
   const cluster = securedCluster(api, settings.get(SECRET_SETTING)?.trim());
   if (!cluster.ok) return cluster;
   const serviceAt = (name: string) => (api === undefined ? null : `${api.apiUrls[0]}/services/${name}`);
-  const access = {
-    allowedHosts: acceptedHosts({ host: raw.host, httpAccess: httpAccess.value }),
-    allowedOrigins: httpAccess.value.allowedOrigins,
-  };
+  const access = accessOf(options.value);
   const ownServices = { schemaRegistry: serviceAt("schema_registry"), connect: serviceAt("connect") };
   const connections = { bootstrap, client: client.value, ownServices, cluster: cluster.value };
   return { ok: true, value: { ...connections, settings, stateDir: "sql-state", access, tls: { tls } } };

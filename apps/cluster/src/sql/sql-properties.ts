@@ -1,7 +1,4 @@
-/** The SQL server's properties file and resource names. The supervisor uses them without loading the SQL package. */
-import { resolve } from "node:path";
-import { type Outcome, refused } from "../outcome.ts";
-import { readPropertiesFile } from "../properties-file.ts";
+/** The SQL server's setting and resource names. The supervisor uses them without loading the SQL package. */
 
 export const SERVICE_ID_SETTING = "ksql.service.id";
 export const STATE_DIR_SETTING = "ksql.streams.state.dir";
@@ -17,29 +14,12 @@ const PROCESS_SETTINGS: ReadonlySet<string> = new Set([
   CONNECT_SETTING,
 ]);
 /** Only a standalone server has connections and a listener of its own. */
-const CONNECTION_SETTING = /^(?:bootstrap\.servers$|(?:security|sasl|ssl|listeners\.https|vitrine\.authentication)\.)/;
+export const CONNECTION_SETTING =
+  /^(?:bootstrap\.servers$|(?:security|sasl|ssl|listeners\.https|vitrine\.authentication)\.)/;
 const PREFIX = "_vitrine-sql-";
 
 /** For `vitrine.admin.resources`. A command names the user as whom its query runs, so users must not write one. */
 export const SQL_RESOURCES = ["TOPIC", "GROUP", "TRANSACTIONAL_ID"].map((type) => `${type}:${PREFIX}*`);
-
-export interface RawSqlOptions {
-  readonly sqlConfig?: string;
-}
-
-/** The absolute path of a readable file, or null if none was given. */
-export function parseSqlConfig({ sqlConfig }: RawSqlOptions): Outcome<string | null> {
-  if (sqlConfig === undefined) return { ok: true, value: null };
-  const read = readSqlProperties(sqlConfig);
-  if (!read.ok) return read;
-  const unused = [...read.value.keys()].find((name) => CONNECTION_SETTING.test(name));
-  if (unused === undefined) return { ok: true, value: resolve(sqlConfig) };
-  return refused(`${unused} in ${sqlConfig} applies only to vitrine sql server; remove it.`);
-}
-
-export function readSqlProperties(file: string | null): Outcome<ReadonlyMap<string, string>> {
-  return readPropertiesFile(file, "the SQL server settings");
-}
 
 /** The settings that the SQL service validates, and shows in SHOW PROPERTIES. */
 export function queryPropertiesIn(settings: ReadonlyMap<string, string>): ReadonlyMap<string, string> {

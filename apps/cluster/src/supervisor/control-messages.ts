@@ -8,8 +8,8 @@ import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
 import type { DeclaredState } from "../init/declared-state.ts";
 import type { GatewaySpec } from "../layout/layout.ts";
-import type { ServiceAddresses } from "../services/open-services.ts";
-import type { HttpAccessOptions } from "../up/up-options.ts";
+import type { ServiceAddresses } from "../services/services.ts";
+import type { ServerOptions } from "../server-options.ts";
 
 /** To every child. */
 export type ToChild =
@@ -28,25 +28,22 @@ export type ToNode =
   | { readonly type: "full-disk"; readonly forMs: number };
 
 export interface GatewayStart {
+  readonly options: ServerOptions;
   readonly spec: GatewaySpec;
   readonly secret: string;
   /** The token for process control; null for `vitrine gateway`, which has none. */
   readonly token: string | null;
   readonly ticket: string | null;
-  readonly insecure: boolean;
   /** The nodes' security settings, with the `gateway` certificate. Absent if nothing is secured. */
   readonly security?: Readonly<Record<string, string>>;
   /** The cluster's data is deleted on exit. */
   readonly ephemeral: boolean;
   /** State to restore after a reset. */
   readonly declared?: DeclaredState;
-  readonly httpAccess: HttpAccessOptions;
   /** Attached Apache Kafka clusters that the gateway also serves. */
   readonly attached: readonly AttachedSpec[];
   /** Addresses of Schema Registry, Connect and SQL. */
   readonly services: ServiceAddresses;
-  readonly consoleDir: string;
-  readonly docsDir: string;
   /** null: standard output. */
   readonly logFile: string | null;
   /** The file that stores a day of chart data; null keeps it in memory. */

@@ -17,7 +17,8 @@ import { httpSchemeOf } from "../secure/secure-settings.ts";
 import { ADMIN_USERNAME } from "../secure/security-files.ts";
 import { openServices } from "../services/open-services.ts";
 import type { Summary } from "./summary.ts";
-import { acceptedHosts, type UpOptions } from "./up-options.ts";
+import { accessOf } from "../server-options.ts";
+import type { UpOptions } from "./up-options.ts";
 
 /** Everything that is resolved before a cluster's processes start. */
 export interface Run {
@@ -48,10 +49,11 @@ export interface StartFailure {
 
 /** Plans the nodes and opens the services' ports, which both kinds of start do before their first broker. */
 export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly hasGatewayProcess: boolean }) {
-  const { options, directory, ports, listeners, security, progress } = run;
-  const { port, host, rackPrefix, ephemeral, connectConfig, sqlConfig, readyFile } = options;
-  const { cluster, path: dataDir } = directory;
+  const { directory, ports, listeners, security, progress } = run;
   const { httpAccess, brokerHosts } = httpAccessOf(run);
+  const options = { ...run.options, httpAccess };
+  const { host, rackPrefix, ephemeral, readyFile } = options;
+  const { cluster, path: dataDir } = directory;
   const layout = planLayout({
     cluster,
     ports,
@@ -74,18 +76,9 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
   const brokerUrls = layout.nodes.flatMap(({ listeners: own }) =>
     own === null ? [] : [urlAt(reachable(own.http.host), own.http.port)],
   );
-  const services = await openServices({
-    port,
-    host,
-    httpAccess,
-    bootstrap: layout.internalBootstrap,
-    commandConfig: null,
-    connectConfig,
-    sqlConfig,
-    ...(security && { ...access, apiUrls: [...new Set([gateway, ...brokerUrls])] }),
-    dataDir,
-    tell: (sentence) => progress.line(sentence),
-  });
+  const secured = security && { ...access, apiUrls: [...new Set([gateway, ...brokerUrls])] };
+  const context = { options, bootstrap: layout.internalBootstrap, commandConfig: null, dataDir, ...secured };
+  const services = await openServices(context, (message) => progress.line(message));
 
   const urlOf = (boundHost: string, boundPort: number) => urlAt(security?.urlHost ?? boundHost, boundPort);
   const publicUrl = (url: string) => (security ? urlOf(host, Number(/\d+$/.exec(url))) : url);
@@ -124,7 +117,7 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
   };
   const setAdminPassword = (current: string | null) => void (password = current);
   const reporting = { reportOf, writeReadyFile, announce, setAdminPassword };
-  return { layout, console, token, ticket, gateway, access, httpAccess, services, ...reporting };
+  return { layout, console, token, ticket, gateway, access, options, services, ...reporting };
 }
 
 /** A secured cluster's HTTP ports also accept the names that it gives to clients. */
@@ -133,6 +126,6 @@ function httpAccessOf({ options, listeners, security }: Run) {
   if (security === null) return { httpAccess, brokerHosts: httpAccess.allowedHosts };
   const advertised = listeners?.clients.map(({ advertisedHost }) => advertisedHost) ?? [];
   const allowedHosts = [...new Set([...httpAccess.allowedHosts, ...advertised])];
-  const acceptsAll = acceptedHosts(options).includes("*");
+  const acceptsAll = accessOf(options).allowedHosts.includes("*");
   return { httpAccess: acceptsAll ? httpAccess : { ...httpAccess, allowedHosts }, brokerHosts: allowedHosts };
 }

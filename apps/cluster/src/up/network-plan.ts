@@ -1,6 +1,6 @@
 /** Decides the listeners and the security of a start. Each part is loaded only if an option or a setting needs it. */
 import { hostname } from "node:os";
-import { readWorkerProperties } from "../connect/worker-properties.ts";
+import { readWorkerProperties } from "../properties-file.ts";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { reachable } from "../layout/layout.ts";

@@ -8,9 +8,8 @@ import type { ProcessControl } from "@vitrine/operations";
 import { childEnv } from "../supervisor/child-env.ts";
 import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
 import { createDeclared, resetHook } from "../init/init-hooks.ts";
-import { INSTALLATION } from "../installation.ts";
 import type { NodeSpec } from "../layout/layout.ts";
-import { acceptedHosts } from "./up-options.ts";
+import { gatewayHttpOptions } from "../server-options.ts";
 
 const STOP_WITHIN_MS = 2_000;
 const NO_PROCESS_CONTROL =
@@ -18,11 +17,11 @@ const NO_PROCESS_CONTROL =
   "start it without --ephemeral, or with more brokers";
 
 export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
-  const { options, directory, progress, stop, onStop } = plan;
+  const { directory, progress, stop, onStop } = plan;
   const { cluster } = directory;
   progress.line(`Vitrine: starting one broker in this process for a new cluster in ${directory.path}`);
   const prepared = await prepareRun(plan, { hasGatewayProcess: false });
-  const { layout, console, token, ticket, gateway, access, httpAccess, services, reportOf, announce } = prepared;
+  const { layout, console, gateway, access, options, services, reportOf, announce } = prepared;
   const spec = layout.nodes[0]!;
   const report = () => reportOf([{ spec, pid: process.pid }]);
   let isAnnounced = false;
@@ -35,20 +34,20 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const refuse = (sentence: string): StartFailure => ({ sentence, hasServed: false, needsLogs: false });
 
   const { parseNodeConfig, startNode } = await import("@vitrine/app-broker");
-  const properties = { ...spec.properties, "vitrine.http.path.prefix": httpAccess.pathPrefix };
+  const properties = { ...spec.properties, "vitrine.http.path.prefix": options.httpAccess.pathPrefix };
   const parsed = parseNodeConfig(JSON.stringify(properties), childEnv(cluster.isSecured), "the broker configuration");
   if (!parsed.ok) return refuse(parsed.sentence);
+  const { config } = parsed;
+  // `VITRINE_SET_` variables can override these in the node's configuration.
+  const httpAccess = { ...options.httpAccess, allowedOrigins: config.allowedOrigins, pathPrefix: config.pathPrefix };
   const served = Promise.withResolvers<void>();
   const started = await startNode({
-    config: parsed.config,
+    config,
     secret: cluster.secret,
     embeddedGateway: {
-      token,
-      ticket,
-      allowedHosts: acceptedHosts({ host: options.host, httpAccess }),
+      ...gatewayHttpOptions({ ...options, httpAccess }, config.clusterId, prepared),
+      ephemeral: config.ephemeral,
       services: () => services.addresses,
-      consoleDir: INSTALLATION.consoleDir,
-      docsDir: INSTALLATION.docsDir,
       processControl: noProcessControl(spec),
       aroundReset: resetHook(plan.declared, gateway, () => services.stopWorkers(), access),
     },

@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import type { BrokerListeners } from "../layout/broker-listeners.ts";
 import { hostPort, type NodeSpec } from "../layout/layout.ts";
-import type { ServiceAddresses } from "../services/open-services.ts";
+import type { ServiceAddresses } from "../services/services.ts";
 import { removeFile, replaceFile } from "../data-directory/whole-file.ts";
 
 export interface ReadySecurity {

@@ -1,7 +1,7 @@
 /** The start-up summary of `vitrine up` and `vitrine attach`. No I/O. */
 import type { AttachedReport, ReadyReport } from "./ready-file.ts";
 import { clientLines, curlCommand, shellPath, signInLine } from "../secure/secure-summary.ts";
-import type { ServiceAddresses } from "../services/open-services.ts";
+import { availableServices, type ServiceAddresses } from "../services/services.ts";
 
 export interface Summary {
   readonly ready: ReadyReport;
@@ -118,9 +118,8 @@ export function attachedText({ ready, startedInMs, consoleState }: AttachedSumma
 }
 
 /** One line for each service whose port is open. */
-function serviceLines({ schema_registry: schemas, connect, ksql }: ServiceAddresses, width = 9): readonly string[] {
-  const services = [["Schemas", schemas] as const, ["Connect", connect] as const, ["SQL", ksql] as const];
-  return services.flatMap(([name, address]) => (address ? [`  ${name.padEnd(width)}  ${address}`] : []));
+export function serviceLines(addresses: ServiceAddresses, width = 9): string[] {
+  return availableServices(addresses).map(({ label, url }) => `  ${label.padEnd(width)}  ${url}`);
 }
 
 /** One line per client listener, with the bootstrap servers for its clients. */

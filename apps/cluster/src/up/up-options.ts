@@ -1,25 +1,20 @@
 /** Validates the options of `vitrine up` and fills in the defaults that do not depend on the data directory. */
 import { isIPv6 } from "node:net";
 import { isLoopback } from "@vitrine/core";
-import { readHostName, readOrigin, readPathPrefix } from "@vitrine/api";
 import type { RawAttachedOptions } from "../attach/attached-specs.ts";
-import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
-import { parseSqlConfig, type RawSqlOptions } from "../sql/sql-properties.ts";
 import type { InitOptions } from "../init/load-declared.ts";
 import { type Outcome, refused } from "../outcome.ts";
 import { parseSecureOptions, type RawSecureOptions, type SecureOptions } from "../secure/secure-options.ts";
+import { parseServerOptions, type RawServerOptions, type ServerOptions } from "../server-options.ts";
 
-export interface UpOptions extends SecureOptions {
+export interface UpOptions extends ServerOptions, SecureOptions {
   /** null: as in the data directory, or three for a new cluster. */
   readonly brokers: number | null;
   /** Dedicated controllers. null: as in the data directory, or none for a new cluster. */
   readonly controllers: number | null;
-  /** The gateway's port; the other ports shift with it. 0 picks free ports. */
-  readonly port: number;
   readonly dataDir: string;
   /** Use a temporary directory without fsync, deleted on exit. `dataDir` is then ignored. */
   readonly ephemeral: boolean;
-  readonly host: string;
   /** The host that brokers advertise to Kafka clients. null: the bound host, or this machine's name for a wildcard. */
   readonly advertisedHost: string | null;
   /** Each broker's rack is this prefix plus its ID. null: no racks. */
@@ -27,34 +22,11 @@ export interface UpOptions extends SecureOptions {
   readonly restartOnCrash: boolean;
   readonly readyFile: string | null;
   readonly insecure: boolean;
-  readonly httpAccess: HttpAccessOptions;
-  /** The Connect worker's properties file; null for the defaults. */
-  readonly connectConfig: string | null;
-  /** The SQL server's properties file; null for the defaults. */
-  readonly sqlConfig: string | null;
   readonly json: boolean;
 }
 
-/** The hosts, origins and path through which clients reach a gateway. */
-export interface HttpAccessOptions {
-  /** Host names besides loopback. */
-  readonly allowedHosts: readonly string[];
-  /** Other origins whose pages may call: `http://localhost:5173`. */
-  readonly allowedOrigins: readonly string[];
-  /** A reverse proxy's path, such as `/kafka`; empty if there is none. */
-  readonly pathPrefix: string;
-}
-
-/** The options as parsed by commander. */
-export interface RawHttpAccessOptions {
-  readonly allowedHost?: readonly string[];
-  readonly allowOrigin?: readonly string[];
-  readonly pathPrefix?: string;
-}
-
 /** The options as parsed by commander: strings and flags. */
-export interface RawUpOptions
-  extends InitOptions, RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions, RawSqlOptions, RawSecureOptions {
+export interface RawUpOptions extends InitOptions, RawServerOptions, RawAttachedOptions, RawSecureOptions {
   readonly attach?: readonly string[];
   readonly brokers?: string;
   readonly controllers?: string;
@@ -112,12 +84,8 @@ export function parseUpOptions(raw: RawUpOptions, isSecured = (_dataDir: string)
         `not ${raw.advertisedHost}.`,
     );
   }
-  const httpAccess = parseHttpAccessOptions(raw);
-  if (!httpAccess.ok) return httpAccess;
-  const connectConfig = parseConnectConfig(raw);
-  if (!connectConfig.ok) return connectConfig;
-  const sqlConfig = parseSqlConfig(raw);
-  if (!sqlConfig.ok) return sqlConfig;
+  const server = parseServerOptions(raw, host, port);
+  if (!server.ok) return server;
   const { rackPerBroker = false, json = false, ephemeral = false } = raw;
   if (ephemeral && raw.dataDir !== undefined)
     return refused(
@@ -130,49 +98,20 @@ export function parseUpOptions(raw: RawUpOptions, isSecured = (_dataDir: string)
   return {
     ok: true,
     value: {
+      ...server.value,
       brokers,
       controllers,
-      port,
       dataDir,
       ephemeral,
-      host,
       advertisedHost,
       rackPrefix,
       restartOnCrash,
       readyFile,
       insecure,
       ...security.value,
-      httpAccess: httpAccess.value,
-      connectConfig: connectConfig.value,
-      sqlConfig: sqlConfig.value,
       json,
     },
   };
-}
-
-export function parseHttpAccessOptions(raw: RawHttpAccessOptions): Outcome<HttpAccessOptions> {
-  const allowedHosts: string[] = [];
-  for (const text of raw.allowedHost ?? []) {
-    const name = readHostName(text);
-    if (name === null)
-      return refused(
-        `--allowed-host must be one host name, such as kafka.example.org, without scheme, port or *, not ${text}.`,
-      );
-    allowedHosts.push(name);
-  }
-  const allowedOrigins: string[] = [];
-  for (const text of raw.allowOrigin ?? []) {
-    const origin = readOrigin(text);
-    if (origin === null)
-      return refused(
-        "--allow-origin must be one origin, such as http://localhost:5173 or https://shop.example.org, " +
-          `without path or *, not ${text}.`,
-      );
-    allowedOrigins.push(origin);
-  }
-  const pathPrefix = readPathPrefix(raw.pathPrefix ?? "");
-  if (pathPrefix === null) return refused(`--path-prefix must be a path such as /kafka, not ${raw.pathPrefix}.`);
-  return { ok: true, value: { allowedHosts, allowedOrigins, pathPrefix } };
 }
 
 export function isAdvertisable(host: string): boolean {
@@ -185,9 +124,4 @@ function wholeNumber(text: string | undefined, min: number, max: number): number
   if (!/^\d{1,6}$/.test(text)) return undefined;
   const value = Number(text);
   return value >= min && value <= max ? value : undefined;
-}
-
-/** With a non-loopback host and no `--allowed-host`, any Host header is accepted. */
-export function acceptedHosts({ host, httpAccess }: Pick<UpOptions, "host" | "httpAccess">): readonly string[] {
-  return isLoopback(host) || httpAccess.allowedHosts.length > 0 ? [host, ...httpAccess.allowedHosts] : ["*"];
 }

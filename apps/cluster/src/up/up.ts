@@ -166,11 +166,11 @@ async function leftoversGone(pids: readonly number[]): Promise<void> {
 }
 
 async function run(plan: Run): Promise<StartFailure | null> {
-  const { options, attached, directory, progress, startedAtMs, stop, onStop } = plan;
+  const { attached, directory, progress, startedAtMs, stop, onStop } = plan;
   const { cluster } = directory;
   progress.line(headline(cluster.brokers.length, cluster.controllers.length, directory));
   const prepared = await prepareRun(plan, { hasGatewayProcess: true });
-  const { layout, console, token, ticket, gateway, access, httpAccess, services, reportOf, announce } = prepared;
+  const { layout, console, token, ticket, gateway, access, options, services, reportOf, announce } = prepared;
   const report = () => reportOf(supervisor.processes);
   let pids: readonly number[] = [];
   let serves = false;
@@ -193,17 +193,14 @@ async function run(plan: Run): Promise<StartFailure | null> {
         prepared.writeReadyFile(report());
       },
       start: {
+        options,
         spec: layout.gateway,
         ...access,
         token,
-        insecure: options.insecure,
         ephemeral: options.ephemeral,
         ...(options.ephemeral && plan.declared !== null && { declared: plan.declared }),
-        httpAccess,
         attached,
         services: services.addresses,
-        consoleDir: INSTALLATION.consoleDir,
-        docsDir: INSTALLATION.docsDir,
         logFile: join(directory.path, "logs", "gateway.log"),
         chartsFile: join(directory.path, "charts.ndjson"),
       },

@@ -2,17 +2,13 @@
 import type { Command } from "commander";
 import {
   ADMIN_PASSWORD_FILE,
-  ALLOW_ORIGIN,
-  ALLOWED_HOST,
   collect,
   COLOUR,
   COMMAND_CONFIG,
-  CONNECT_CONFIG,
   HOST,
-  INSECURE,
   JSON_PROGRESS,
-  PATH_PREFIX,
-  SQL_CONFIG,
+  withGatewayOptions,
+  withServiceOptions,
 } from "./shared-options.ts";
 
 const PORT = "HTTP port; the Kafka and other ports shift by the same amount; 0 picks free ports";
@@ -21,7 +17,7 @@ const INIT =
   "YAML or JSON file of topics, schemas, records, connectors, users and ACLs to create (default: $VITRINE_INIT)";
 
 export function defineClusterCommands(program: Command): void {
-  program
+  const up = program
     .command("up", { isDefault: true })
     .alias("start")
     .summary("start a cluster (the default command)")
@@ -37,9 +33,8 @@ export function defineClusterCommands(program: Command): void {
     .option("--rack-per-broker [prefix]", "put each broker in its own rack, named prefix + broker ID (default: rack-)")
     .option("--restart <when>", "restart policy for crashed processes: never or on-crash", "never")
     .option("--topic <topic>", TOPIC, collect)
-    .option("--init <file>", INIT)
-    .option("--connect-config <file>", CONNECT_CONFIG)
-    .option("--sql-config <file>", SQL_CONFIG)
+    .option("--init <file>", INIT);
+  withServiceOptions(up)
     .option("--ready-file <file>", "write addresses, process IDs and the token to this file once the cluster is ready")
     .option("--detach", "run in the background and return once the cluster is ready; `vitrine down` stops it")
     .option("--json", JSON_PROGRESS)
@@ -49,11 +44,8 @@ export function defineClusterCommands(program: Command): void {
     .option(
       "--advertised-host <name>",
       "host that Kafka clients are told to connect to (default: --host; for 0.0.0.0, the host name)",
-    )
-    .option("--insecure", INSECURE)
-    .option("--allowed-host <name>", ALLOWED_HOST, collect)
-    .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
-    .option("--path-prefix <path>", PATH_PREFIX)
+    );
+  withGatewayOptions(up)
     .optionsGroup("Security options:")
     .option("--secure", "turn on TLS, authentication and ACLs on every port; the data directory stays secured")
     .option("--no-secure", "turn security off in a secured data directory")

@@ -2,29 +2,26 @@
 import type { Command } from "commander";
 import {
   ADMIN_PASSWORD_FILE,
-  ALLOW_ORIGIN,
-  ALLOWED_HOST,
   collect,
   CONNECT_CONFIG,
   HOST,
-  INSECURE,
-  PATH_PREFIX,
-  SQL_CONFIG,
+  withAccessOptions,
+  withGatewayOptions,
+  withServiceOptions,
 } from "./shared-options.ts";
 
 export function defineComponentCommands(program: Command): void {
-  program
+  const connect = program
     .command("connect")
     .summary("run an additional Kafka Connect worker")
     .description("Run a Kafka Connect worker on any machine. It shares tasks with the other workers in its group.")
     .argument("[servers]", "bootstrap servers (default: bootstrap.servers in the --config file)")
     .option("--config <file>", CONNECT_CONFIG)
     .option("--port <p>", "port of the worker's REST API; 0 picks a free port", "8083")
-    .option("--host <h>", HOST, "127.0.0.1")
-    .option("--insecure", INSECURE)
-    .option("--allowed-host <name>", ALLOWED_HOST, collect)
-    .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
-    .action(async (servers, options) => (await import("../../connect/run-worker.ts")).runWorker(servers, options));
+    .option("--host <h>", HOST, "127.0.0.1");
+  withAccessOptions(connect).action(async (servers, options) =>
+    (await import("../../connect/run-worker.ts")).runWorker(servers, options),
+  );
 
   program
     .command("bundle")
@@ -51,24 +48,19 @@ export function defineComponentCommands(program: Command): void {
     .requiredOption("--config <file>", "JSON file of settings, using Kafka's setting names")
     .action(async (options) => (await import("../single-node.ts")).startNode(options.config));
 
-  program
+  const gateway = program
     .command("gateway")
     .summary("run the HTTP gateway for a remote Vitrine cluster")
     .description("Serve the console, HTTP API and WebSocket API for a Vitrine cluster that runs elsewhere.")
     .option(
       "--config <file>",
       "a host's gateway.json from `vitrine bundle`; also starts Schema Registry, Connect and SQL",
-    )
-    .option("--connect-config <file>", CONNECT_CONFIG)
-    .option("--sql-config <file>", SQL_CONFIG)
+    );
+  withServiceOptions(gateway)
     .option("--controllers <voters>", "controller quorum voters, as id@host:port,id@host:port")
     .option("--cluster-id <id>", "cluster ID, from cluster.json")
     .option("--secret-file <file>", "cluster.json, or a file that contains the cluster's secret")
     .option("--port <p>", "port to listen on (default: as in --config, or 8080)")
-    .option("--host <h>", `${HOST} (default: as in --config, or 127.0.0.1)`)
-    .option("--insecure", INSECURE)
-    .option("--allowed-host <name>", ALLOWED_HOST, collect)
-    .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
-    .option("--path-prefix <path>", PATH_PREFIX)
-    .action(async (options) => (await import("../single-gateway.ts")).startGateway(options));
+    .option("--host <h>", `${HOST} (default: as in --config, or 127.0.0.1)`);
+  withGatewayOptions(gateway).action(async (options) => (await import("../single-gateway.ts")).startGateway(options));
 }

@@ -1,22 +1,18 @@
 /** Defines the commands that operate on existing clusters. Implementations are imported when a command runs. */
 import type { Command } from "commander";
 import {
-  ALLOW_ORIGIN,
-  ALLOWED_HOST,
   collect,
   COLOUR,
   COMMAND_CONFIG,
-  CONNECT_CONFIG,
   HOST,
-  INSECURE,
   JSON_PROGRESS,
-  PATH_PREFIX,
   withClusterOptions,
-  SQL_CONFIG,
+  withGatewayOptions,
+  withServiceOptions,
 } from "./shared-options.ts";
 
 export function defineOperationCommands(program: Command): void {
-  program
+  const attach = program
     .command("attach")
     .summary("serve the console and HTTP API for an Apache Kafka cluster")
     .description(
@@ -29,9 +25,8 @@ export function defineOperationCommands(program: Command): void {
     )
     .option("--read-only", "reject every change and create nothing in the attached clusters; disables Kafka Connect")
     .option("--command-config <file>", COMMAND_CONFIG, collect)
-    .option("--colour <name=colour>", COLOUR, collect)
-    .option("--connect-config <file>", CONNECT_CONFIG)
-    .option("--sql-config <file>", SQL_CONFIG)
+    .option("--colour <name=colour>", COLOUR, collect);
+  withServiceOptions(attach)
     .option("--ready-file <file>", "write the addresses to this file once the server is ready")
     .option("--json", JSON_PROGRESS)
     .optionsGroup("Security options:")
@@ -43,12 +38,10 @@ export function defineOperationCommands(program: Command): void {
     .option("--tls-ca <file>", "root certificate of --tls-cert, unless it is a public CA")
     .optionsGroup("Network options:")
     .option("--port <p>", "port to listen on; 0 picks a free port", "8080")
-    .option("--host <h>", HOST, "127.0.0.1")
-    .option("--insecure", INSECURE)
-    .option("--allowed-host <name>", ALLOWED_HOST, collect)
-    .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
-    .option("--path-prefix <path>", PATH_PREFIX)
-    .action(async (clusters, options) => (await import("../../attach/attach.ts")).attach(clusters, options));
+    .option("--host <h>", HOST, "127.0.0.1");
+  withGatewayOptions(attach).action(async (clusters, options) =>
+    (await import("../../attach/attach.ts")).attach(clusters, options),
+  );
 
   program
     .command("backup")

@@ -1,9 +1,9 @@
 /** Options and help texts that several commands share. */
 import type { Command } from "commander";
 
-export const ALLOWED_HOST = "additional host name to accept in HTTP requests, such as a reverse proxy's; repeatable";
-export const ALLOW_ORIGIN = "additional browser origin to allow (CORS), such as http://localhost:5173; repeatable";
-export const PATH_PREFIX =
+const ALLOWED_HOST = "additional host name to accept in HTTP requests, such as a reverse proxy's; repeatable";
+const ALLOW_ORIGIN = "additional browser origin to allow (CORS), such as http://localhost:5173; repeatable";
+const PATH_PREFIX =
   "path under which a reverse proxy serves the gateway, such as /kafka; the proxy may keep or strip it";
 export const COMMAND_CONFIG =
   "Kafka client properties file (security.protocol, sasl.*, ssl.*); use prod=FILE for one of several clusters";
@@ -13,11 +13,29 @@ export const SQL_CONFIG = "SQL server properties file (ksql.service.id, ksql.str
 export const ADMIN_PASSWORD_FILE =
   "file with the administrator's password (default: $VITRINE_ADMIN_PASSWORD, or a random one)";
 export const HOST = "address to listen on";
-export const INSECURE = "allow a --host that other machines can reach, without TLS or authentication";
+const INSECURE = "allow a --host that other machines can reach, without TLS or authentication";
 export const JSON_PROGRESS = "print progress as JSON, one object per line";
 
 /** Option parser for a repeatable option. */
 export const collect = (value: string, before: readonly string[] = []): string[] => [...before, value];
+
+/** Adds the server options for the services of `up`, `attach` and `gateway`. */
+export function withServiceOptions(command: Command): Command {
+  return command.option("--connect-config <file>", CONNECT_CONFIG).option("--sql-config <file>", SQL_CONFIG);
+}
+
+/** Adds the server options for the gateway of `up`, `attach` and `gateway`. */
+export function withGatewayOptions(command: Command): Command {
+  return withAccessOptions(command).option("--path-prefix <path>", PATH_PREFIX);
+}
+
+/** Adds the server options for every HTTP port, including those of `connect` and `sql server`. */
+export function withAccessOptions(command: Command): Command {
+  return command
+    .option("--insecure", INSECURE)
+    .option("--allowed-host <name>", ALLOWED_HOST, collect)
+    .option("--allow-origin <origin>", ALLOW_ORIGIN, collect);
+}
 
 /** Adds the options that `locateCluster` reads. */
 export function withClusterOptions(command: Command): Command {

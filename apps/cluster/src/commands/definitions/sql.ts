@@ -1,7 +1,7 @@
 /** Defines the SQL commands. Implementations are imported when a command runs. */
 import { type Command, Option } from "commander";
 import { dataCommand, run } from "./data-command.ts";
-import { ALLOW_ORIGIN, ALLOWED_HOST, collect, HOST, INSECURE, SQL_CONFIG } from "./shared-options.ts";
+import { collect, HOST, SQL_CONFIG, withAccessOptions } from "./shared-options.ts";
 
 const EXAMPLES = `
 Examples:
@@ -32,7 +32,7 @@ export function defineSqlCommands(program: Command): void {
       if (given !== undefined) server.error(`error: sql server does not take ${given.long}`);
     });
 
-  sql
+  const sqlServer = sql
     .command("server")
     .summary("run an additional SQL server")
     .description("Run a SQL server on any machine. Servers with the same service id share their persistent queries.")
@@ -43,9 +43,8 @@ export function defineSqlCommands(program: Command): void {
     .option("--command-config <file>", "Kafka client properties file (security.protocol, sasl.*, ssl.*)")
     .option("--config <file>", SQL_CONFIG)
     .option("--port <p>", "port of the REST API; 0 picks a free port", "8088")
-    .option("--host <h>", HOST, "127.0.0.1")
-    .option("--insecure", INSECURE)
-    .option("--allowed-host <name>", ALLOWED_HOST, collect)
-    .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
-    .action(async (options) => (await import("../../sql/run-server.ts")).runSqlServer(options));
+    .option("--host <h>", HOST, "127.0.0.1");
+  withAccessOptions(sqlServer).action(async (options) =>
+    (await import("../../sql/run-server.ts")).runSqlServer(options),
+  );
 }
