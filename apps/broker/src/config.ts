@@ -108,11 +108,11 @@ export function parseNodeConfig(
   for (const [name, value] of fromEnvironment) properties.set(name, value);
   // An invalid value may come from the environment rather than the file.
   const source = fromEnvironment.size === 0 ? path : `${path} with the environment's VITRINE_SET_ variables`;
-  const spelled = parseStaticProperties(properties);
-  const built = build(spelled.ok ? spelled.properties : properties, source);
+  const normalized = parseStaticProperties(properties);
+  const built = build(normalized.ok ? normalized.properties : properties, source);
   if (!built.ok) return built;
-  if (!spelled.ok) return refuse(`${source}: ${spelled.message}.`);
-  const unknown = spelled.unknown.filter((name) => !isOwnName(name));
+  if (!normalized.ok) return invalid(`${source}: ${normalized.message}.`);
+  const unknown = normalized.unknown.filter((name) => !isOwnName(name));
   return { ok: true, config: { ...built.config, unknown } };
 }
 
@@ -128,8 +128,8 @@ export function environmentSettings(env: Readonly<Record<string, string | undefi
 
 /** The `VITRINE_SET_` variables that match no setting. Nodes log them too, but test runs never show a node's log. */
 export function unknownVariables(env: Readonly<Record<string, string | undefined>>): readonly string[] {
-  const spelled = parseStaticProperties(environmentSettings(env));
-  const unknown = new Set(spelled.ok ? spelled.unknown.filter((name) => !isOwnName(name)) : []);
+  const normalized = parseStaticProperties(environmentSettings(env));
+  const unknown = new Set(normalized.ok ? normalized.unknown.filter((name) => !isOwnName(name)) : []);
   return Object.keys(env).filter((variable) => unknown.has(settingOf(variable) ?? ""));
 }
 
@@ -161,20 +161,21 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
     "log.dirs",
     "vitrine.cluster.secret.file",
   ].find((name) => !properties.has(name));
-  if (missing !== undefined) return refuse(`${path}: ${missing} is missing.`);
+  if (missing !== undefined) return invalid(`${path}: ${missing} is missing.`);
   const text = (name: string) => properties.get(name) ?? "";
   const nodeId = Number(text("node.id"));
   if (!Number.isSafeInteger(nodeId) || nodeId < 0)
-    return refuse(`${path}: node.id must be a non-negative integer, not ${text("node.id")}.`);
+    return invalid(`${path}: node.id must be a non-negative integer, not ${text("node.id")}.`);
   const roles = parseRoles(text("process.roles"));
-  if (!roles) return refuse(`${path}: process.roles must be broker, controller or both, not ${text("process.roles")}.`);
+  if (!roles)
+    return invalid(`${path}: process.roles must be broker, controller or both, not ${text("process.roles")}.`);
   const voters = parseVoters(text("controller.quorum.voters"));
   if (!voters)
-    return refuse(
+    return invalid(
       `${path}: controller.quorum.voters must look like 1@host:port,2@host:port, not ${text("controller.quorum.voters")}.`,
     );
   if (roles.controller && !voters.some((voter) => voter.nodeId === nodeId)) {
-    return refuse(`${path}: node ${nodeId} is a controller but is not listed in controller.quorum.voters.`);
+    return invalid(`${path}: node ${nodeId} is a controller but is not listed in controller.quorum.voters.`);
   }
   let listeners: NodeListeners;
   try {
@@ -182,26 +183,26 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
     listeners = nodeListeners(properties, { roles, voter, hostname: hostname() });
   } catch (error) {
     if (!(error instanceof ListenerSettingError)) throw error;
-    return refuse(`${path}: ${error.message}.`);
+    return invalid(`${path}: ${error.message}.`);
   }
   if (text("log.dirs").includes(","))
-    return refuse(`${path}: log.dirs lists several directories; Vitrine supports one per node.`);
+    return invalid(`${path}: log.dirs lists several directories; Vitrine supports one per node.`);
   const durability = properties.get("vitrine.durability") ?? "fsync";
   if (durability !== "fsync" && durability !== "os")
-    return refuse(`${path}: vitrine.durability must be fsync or os, not ${durability}.`);
+    return invalid(`${path}: vitrine.durability must be fsync or os, not ${durability}.`);
   const scrubRate = properties.get("vitrine.scrub.bytes.per.second");
   if (scrubRate !== undefined && !/^\d+$/.test(scrubRate))
-    return refuse(`${path}: vitrine.scrub.bytes.per.second must be a non-negative integer, not ${scrubRate}.`);
+    return invalid(`${path}: vitrine.scrub.bytes.per.second must be a non-negative integer, not ${scrubRate}.`);
   const pathPrefix = readPathPrefix(text("vitrine.http.path.prefix"));
   if (pathPrefix === null)
-    return refuse(
+    return invalid(
       `${path}: vitrine.http.path.prefix must be a path such as /kafka, not ${text("vitrine.http.path.prefix")}.`,
     );
   const allowedOrigins: string[] = [];
   for (const item of listOf(text("vitrine.http.allowed.origins"))) {
     const origin = readOrigin(item);
     if (origin === null)
-      return refuse(
+      return invalid(
         `${path}: vitrine.http.allowed.origins must be a comma-separated list of origins such as ` +
           `https://shop.example.org, not ${item}.`,
       );
@@ -282,6 +283,6 @@ export function secretFrom(text: string, field: "secret" | "securedSecret" = "se
   }
 }
 
-function refuse(sentence: string): ConfigResult {
+function invalid(sentence: string): ConfigResult {
   return { ok: false, sentence };
 }

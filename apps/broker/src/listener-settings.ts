@@ -53,7 +53,7 @@ export function isWildcard(host: string): boolean {
   return host === "" || host === "0.0.0.0" || host === "::";
 }
 
-/** The address that a client listener advertises. `hostname` stands in for a host that is not routable. */
+/** The address that a client listener advertises. `hostname` replaces a host that is not routable. */
 export function advertisedAddress(settings: ListenerSettings, bound: NamedEndpoint, hostname: string): HostPort {
   const given = settings.advertised.find(({ name }) => name === bound.name);
   if (given) return { host: given.host || hostname, port: given.port };

@@ -25,7 +25,7 @@ export function openLogger(options: { file: string | null; level: string; node: 
   let cannotWrite = false;
   out.on("error", () => (cannotWrite = true));
   out.on("write", () => (cannotWrite = false));
-  if (file !== null) putAsideWhenLong(out, file);
+  if (file !== null) rotateWhenFull(out, file);
   const logger = pino({ level, base: { node }, timestamp: () => `,"time":"${new Date().toISOString()}"` }, out);
   return {
     write: (severity, message, fields) => logger[severity](fields ?? {}, message),
@@ -40,7 +40,7 @@ export function openLogger(options: { file: string | null; level: string; node: 
   };
 }
 
-function putAsideWhenLong(out: Destination, file: string): void {
+function rotateWhenFull(out: Destination, file: string): void {
   let sizeBytes = 0;
   out.on("ready", () => (sizeBytes = statSync(file, { throwIfNoEntry: false })?.size ?? 0));
   out.on("write", (writtenBytes) => {

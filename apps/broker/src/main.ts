@@ -18,13 +18,13 @@ async function main(): Promise<void> {
   const { values } = parseArgs({ options: { config: { type: "string" } } });
   // Signals and supervisor messages can arrive before the node has started.
   let node: {
-    stop(options: { handOver: boolean; withinMs: number }): Promise<void>;
+    stop(options: { transferLeadership: boolean; withinMs: number }): Promise<void>;
     isolate(on: boolean): void;
     playFullDisk(forMs: number): void;
     damageLabReplica(): void;
   } | null = null;
   let ending = false;
-  const end = (options: { handOver: boolean; withinMs: number }) => {
+  const end = (options: { transferLeadership: boolean; withinMs: number }) => {
     if (ending) return;
     ending = true;
     // Exit even if the shutdown hangs.
@@ -49,34 +49,34 @@ async function main(): Promise<void> {
           return node?.playFullDisk(message.forMs);
       }
     },
-    onOrphaned: () => end({ handOver: false, withinMs: ORPHAN_STOP_WITHIN_MS }),
+    onOrphaned: () => end({ transferLeadership: false, withinMs: ORPHAN_STOP_WITHIN_MS }),
   });
   if (!supervision.isSupervised) {
     for (const signal of ["SIGINT", "SIGTERM"] as const)
-      process.on(signal, () => end({ handOver: true, withinMs: SIGNAL_STOP_WITHIN_MS }));
+      process.on(signal, () => end({ transferLeadership: true, withinMs: SIGNAL_STOP_WITHIN_MS }));
   }
-  const refuse = async (sentence: string) => {
+  const fail = async (sentence: string) => {
     process.stderr.write(`vitrine: ${sentence}\n`);
     await supervision.failed(sentence);
     process.exit(1);
   };
 
   const path = values.config;
-  if (path === undefined) return refuse("a configuration file is required: --config broker.json");
+  if (path === undefined) return fail("a configuration file is required: --config broker.json");
   const text = readText(path);
-  if (text === null) return refuse(`cannot read the configuration file ${path}`);
+  if (text === null) return fail(`cannot read the configuration file ${path}`);
   const parsed = parseNodeConfig(text, process.env, path);
-  if (!parsed.ok) return refuse(parsed.sentence);
+  if (!parsed.ok) return fail(parsed.sentence);
   const { config } = parsed;
   const secretText = readText(config.secretFile) ?? "";
   const securedSecret = secretText.trimStart().startsWith("{") ? secretFrom(secretText, "securedSecret") : null;
   if (securedSecret !== null && config.properties.get("vitrine.http.authentication.enable") !== "true")
-    return refuse(
+    return fail(
       `${config.secretFile} belongs to a secured cluster, but ${path} has no security settings; use the broker.json ` +
         "in the node's directory, or turn security off with `vitrine up --no-secure`.",
     );
   const secret = securedSecret ?? secretFrom(secretText);
-  if (secret === null) return refuse(`cannot read the cluster secret from ${config.secretFile}`);
+  if (secret === null) return fail(`cannot read the cluster secret from ${config.secretFile}`);
   const { startNode } = await import("./wire.ts");
   const started = await startNode({
     config,
@@ -87,7 +87,7 @@ async function main(): Promise<void> {
       process.exit(2);
     },
   });
-  if (!started.ok) return refuse(started.sentence);
+  if (!started.ok) return fail(started.sentence);
   node = started.node;
 }
 

@@ -98,7 +98,7 @@ function controllerListener({ listeners, controllerNames }: ListenerSettings, ro
   );
 }
 
-/** Where other Vitrine processes reach a listener. `nodeHost` stands in for a wildcard. */
+/** Where other Vitrine processes reach a listener. `nodeHost` replaces a wildcard. */
 function internalAddress(settings: ListenerSettings, bound: NamedEndpoint, nodeHost: string): HostPort {
   const { host, port } = settings.advertised.find(({ name }) => name === bound.name) ?? bound;
   return { host: isWildcard(host) ? nodeHost : host, port };

@@ -129,12 +129,12 @@ function ledPartitions(broker: Broker, engine: Engine): LedPartition[] {
     const assigned = image.topicsByName.get(topic)?.partitions.get(partition);
     if (!assigned) continue;
     const end = replicas.find(({ node }) => node === config.nodeId)?.logEnd ?? 0;
-    const heard = replicas.filter(({ node, logEnd }) => node !== config.nodeId && logEnd >= 0);
+    const followers = replicas.filter(({ node, logEnd }) => node !== config.nodeId && logEnd >= 0);
     led.push({
       isr: assigned.isr.length,
       replicas: assigned.replicas.length,
       minIsr: engine.topic(topic)?.minInsyncReplicas ?? 1,
-      lag: new Map(heard.map(({ node, logEnd }) => [node, lagOf(logEnd, { logStart, end }) ?? 0])),
+      lag: new Map(followers.map(({ node, logEnd }) => [node, lagOf(logEnd, { logStart, end }) ?? 0])),
     });
   }
   return led;

@@ -3,7 +3,7 @@
  * signals itself. When the channel closes, the node resumes any frozen siblings and exits.
  */
 export type ControlMessage =
-  | { readonly type: "stop"; readonly handOver: boolean; readonly withinMs: number }
+  | { readonly type: "stop"; readonly transferLeadership: boolean; readonly withinMs: number }
   | { readonly type: "isolate" }
   | { readonly type: "rejoin" }
   | { readonly type: "damage-lab-replica" }
@@ -40,7 +40,7 @@ export function joinSupervision(handlers: SupervisionHandlers): Supervision {
       if (message) handlers.onControl(message);
     });
     process.on("disconnect", () => {
-      wake(frozen);
+      resumeProcesses(frozen);
       handlers.onOrphaned();
     });
     // Ctrl-C signals the whole process group. The node only reports it; the supervisor decides the shutdown order.
@@ -57,7 +57,7 @@ export function joinSupervision(handlers: SupervisionHandlers): Supervision {
 }
 
 /** A frozen process cannot notice that its IPC channel has closed. Once resumed, it does, and exits. */
-function wake(pids: readonly number[]): void {
+function resumeProcesses(pids: readonly number[]): void {
   for (const pid of pids) {
     try {
       process.kill(pid, "SIGCONT");
@@ -85,8 +85,8 @@ function readControl(raw: unknown): ControlMessage | null {
     case "full-disk":
       return { type: "full-disk", forMs: "forMs" in raw ? Number(raw.forMs) : 0 };
     case "stop": {
-      const { handOver, withinMs } = { handOver: true, withinMs: 10_000, ...raw };
-      return { type: "stop", handOver: handOver === true, withinMs: Number(withinMs) };
+      const { transferLeadership, withinMs } = { transferLeadership: true, withinMs: 10_000, ...raw };
+      return { type: "stop", transferLeadership: transferLeadership === true, withinMs: Number(withinMs) };
     }
     default:
       return null;

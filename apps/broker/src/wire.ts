@@ -9,7 +9,7 @@ import { listen, type Listener } from "@vitrine/kafka-listener";
 import { LOG_FILE_GLOBS, openSqliteLogStore } from "@vitrine/log-sqlite";
 import { addonWarnings } from "@vitrine/protocol";
 import { CheckThreads } from "./batch-checks/check-threads.ts";
-import { schemaRefusal } from "./batch-checks/registered-schemas.ts";
+import { checkSchemaIds } from "./batch-checks/registered-schemas.ts";
 import { type SchemaValues, schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type ClientListener, listenOnceRegistered } from "./client-listener.ts";
 import type { NodeConfig } from "./config.ts";
@@ -37,7 +37,7 @@ export interface NodeOptions {
 }
 
 export interface RunningNode {
-  stop(options: { handOver: boolean; withinMs: number }): Promise<void>;
+  stop(options: { transferLeadership: boolean; withinMs: number }): Promise<void>;
   /** Silently drops all peer traffic in both directions; clients can still connect. */
   isolate(on: boolean): void;
   /** Simulates a full disk for the given time; 0 ends the simulation. */
@@ -90,7 +90,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const batchChecks = new CheckThreads({
     allocate: (sizeBytes) => store.allocate(sizeBytes),
     logger: logger.write,
-    schemaRefusal: async (rules, ids) => schemaRefusal(await schemas(), rules, ids),
+    checkSchemaIds: async (rules, ids) => checkSchemaIds(await schemas(), rules, ids),
   });
   const scheduler = realScheduler();
   const broker: Broker = new Broker({
@@ -303,9 +303,9 @@ function runningNode(parts: {
 }): RunningNode {
   const { broker, batchChecks, network, store, logger, listeners } = parts;
   return {
-    async stop({ handOver, withinMs }) {
-      logger.write("info", handOver ? "stopping: transferring leadership" : "stopping");
-      if (handOver) await new Promise<void>((resolve) => broker.stop(withinMs * 0.6, resolve));
+    async stop({ transferLeadership, withinMs }) {
+      logger.write("info", transferLeadership ? "stopping: transferring leadership" : "stopping");
+      if (transferLeadership) await new Promise<void>((resolve) => broker.stop(withinMs * 0.6, resolve));
       else broker.retire();
       await within(
         withinMs * 0.2,

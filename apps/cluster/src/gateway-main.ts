@@ -2,7 +2,7 @@
 import { enableCompileCache } from "node:module";
 import type { GatewayStart, ToGateway } from "./supervisor/control-messages.ts";
 import { errorCodeOf } from "./outcome.ts";
-import { portSentence } from "./layout/ports.ts";
+import { portErrorMessage } from "./layout/ports.ts";
 import { RemoteProcessControl } from "./supervisor/remote-process-control.ts";
 import type { RunningGateway } from "./wire.ts";
 
@@ -47,7 +47,7 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
     // Node's own codes, such as ERR_MODULE_NOT_FOUND, are not about the port.
     const sentence = !/^E(?!RR_)/.test(code)
       ? `The gateway cannot start: ${String(error)}`
-      : portSentence({ name: "gateway", port: start.spec.port }, start.spec.host, code);
+      : portErrorMessage({ name: "gateway", port: start.spec.port }, start.spec.host, code);
     process.stderr.write(`${error instanceof Error ? error.stack : sentence}\n`);
     process.send?.({ type: "failed", sentence }, () => process.exit(1));
   }

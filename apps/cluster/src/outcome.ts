@@ -3,7 +3,7 @@ export type Outcome<Value> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly sentence: string };
 
-export function refused(sentence: string): { readonly ok: false; readonly sentence: string } {
+export function failure(sentence: string): { readonly ok: false; readonly sentence: string } {
   return { ok: false, sentence };
 }
 

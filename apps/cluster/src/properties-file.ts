@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { errorMessageOf, parseProperties } from "@vitrine/core";
-import { type Outcome, refused } from "./outcome.ts";
+import { type Outcome, failure } from "./outcome.ts";
 
 /** Without a file, there are no properties. `contents` names them in the error message. */
 export function readPropertiesFile(file: string | null, contents: string): Outcome<ReadonlyMap<string, string>> {
@@ -8,7 +8,7 @@ export function readPropertiesFile(file: string | null, contents: string): Outco
   try {
     return { ok: true, value: parseProperties(readFileSync(file, "utf8")) };
   } catch (error) {
-    return refused(`Cannot read ${contents} in ${file}: ${errorMessageOf(error)}`);
+    return failure(`Cannot read ${contents} in ${file}: ${errorMessageOf(error)}`);
   }
 }
 

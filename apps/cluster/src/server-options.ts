@@ -7,7 +7,7 @@ import { readHostName, readOrigin, readPathPrefix } from "@vitrine/api";
 import { isLoopback } from "@vitrine/core";
 import type { HttpApiOptions } from "@vitrine/http-api";
 import { INSTALLATION } from "./installation.ts";
-import { type Outcome, refused } from "./outcome.ts";
+import { type Outcome, failure } from "./outcome.ts";
 import { readSqlProperties, readWorkerProperties } from "./properties-file.ts";
 import { CONNECTION_SETTING } from "./sql/sql-properties.ts";
 
@@ -52,7 +52,7 @@ export function parseServerOptions(raw: RawServerOptions, host: string, port: nu
   const sql = readSqlProperties(sqlConfig);
   if (!sql.ok) return sql;
   const unused = [...sql.value.keys()].find((name) => CONNECTION_SETTING.test(name));
-  if (unused !== undefined) return refused(`${unused} in ${sqlConfig} applies only to vitrine sql server; remove it.`);
+  if (unused !== undefined) return failure(`${unused} in ${sqlConfig} applies only to vitrine sql server; remove it.`);
   const value = {
     host,
     port,
@@ -68,7 +68,7 @@ export function parseHttpAccessOptions(raw: RawServerOptions): Outcome<HttpAcces
   for (const text of raw.allowedHost ?? []) {
     const name = readHostName(text);
     if (name === null)
-      return refused(
+      return failure(
         `--allowed-host must be one host name, such as kafka.example.org, without scheme, port or *, not ${text}.`,
       );
     allowedHosts.push(name);
@@ -77,14 +77,14 @@ export function parseHttpAccessOptions(raw: RawServerOptions): Outcome<HttpAcces
   for (const text of raw.allowOrigin ?? []) {
     const origin = readOrigin(text);
     if (origin === null)
-      return refused(
+      return failure(
         "--allow-origin must be one origin, such as http://localhost:5173 or https://shop.example.org, " +
           `without path or *, not ${text}.`,
       );
     allowedOrigins.push(origin);
   }
   const pathPrefix = readPathPrefix(raw.pathPrefix ?? "");
-  if (pathPrefix === null) return refused(`--path-prefix must be a path such as /kafka, not ${raw.pathPrefix}.`);
+  if (pathPrefix === null) return failure(`--path-prefix must be a path such as /kafka, not ${raw.pathPrefix}.`);
   return { ok: true, value: { allowedHosts, allowedOrigins, pathPrefix } };
 }
 

@@ -76,14 +76,14 @@ export async function openGateway({
   const peers = new TcpPeerNetwork({ clientId: "gateway", auth, tls: nodeSecurity.peerTls, logger });
   // Only the peer listener accepts requests on behalf of a principal.
   const clients = start.security === undefined ? anonymousClients(logger) : null;
-  const nobody = { host: spec.host, port: 0 };
+  const unusedAddress = { host: spec.host, port: 0 };
   const broker = new Broker({
     config: {
       nodeId: GATEWAY_NODE_ID,
       clusterId: spec.clusterId,
       roles: { broker: false, controller: false },
       voters: spec.voters,
-      advertised: { clients: [], peer: nobody, http: null },
+      advertised: { clients: [], peer: unusedAddress, http: null },
       rack: null,
       incarnationId: uniqueUuid(),
       properties: new Map([
@@ -159,7 +159,7 @@ export async function openGateway({
     health: () => healthOf(broker),
   });
   const attached =
-    clusters === null ? [] : await serveBeside(start, clusters, { errors: broker.errors, logger, security });
+    clusters === null ? [] : await serveAttachedClusters(start, clusters, { errors: broker.errors, logger, security });
   clusters?.add(OWN_NAME, { engine, instance: app, path: `${pathPrefix}/`, colour: OWN_COLOUR });
   const adminFile = onAdminPassword && properties.get("vitrine.admin.file");
   const watchAdmin = adminFile ? (await import("@vitrine/app-broker/first-admin")).prepareFirstAdmin(adminFile) : null;
@@ -172,7 +172,7 @@ export async function openGateway({
   process.on("uncaughtException", (error) => broker.errors.take("callback", "a timer or a socket", error));
   return {
     url: `${scheme}://${spec.host}:${spec.port}`,
-    following: follows(broker).then(() => adminApplied),
+    following: untilClusterReady(broker).then(() => adminApplied),
     async close() {
       merge.stop();
       live.stop();
@@ -199,7 +199,7 @@ async function nodeLines(security: ApiSecurity | undefined): Promise<typeof open
 }
 
 /** Serves each attached cluster at `/clusters/NAME`. One that is down becomes available once it responds. */
-async function serveBeside(
+async function serveAttachedClusters(
   { options, attached }: GatewayStart,
   clusters: ClusterList,
   { errors, logger, security: own }: { errors: ContainedErrors; logger: Logger; security: ApiSecurity | undefined },
@@ -207,7 +207,7 @@ async function serveBeside(
   const security = own && (await import("@vitrine/http-api/security")).administratorsOnly(own);
   return Promise.all(
     attached.map(async (one) => {
-      const engine = awaitKafkaEngine(engineOptions(one, { errors, tell: (sentence) => logger("warn", sentence) }));
+      const engine = awaitKafkaEngine(engineOptions(one, { errors, warn: (sentence) => logger("warn", sentence) }));
       const path = `/clusters/${one.name}`;
       const served = await serveAttached({ engine, options, path, clusters, errors, security, services: () => ({}) });
       clusters.add(one.name!, { engine, instance: served.instance, path: `${options.httpAccess.pathPrefix}${path}/` });
@@ -216,17 +216,17 @@ async function serveBeside(
   );
 }
 
-function follows(broker: Broker): Promise<void> {
-  const isThere = () =>
+function untilClusterReady(broker: Broker): Promise<void> {
+  const isReady = () =>
     broker.hasCaughtUp && broker.hasQuorum() && [...broker.image.brokers.values()].some(({ fenced }) => !fenced);
   return new Promise((resolve) => {
-    const look = () => {
-      if (!isThere()) return;
+    const check = () => {
+      if (!isReady()) return;
       for (const stop of stops) stop();
       resolve();
     };
-    const stops = [broker.onDelta(look), broker.onQuorumChange(look)];
-    look();
+    const stops = [broker.onDelta(check), broker.onQuorumChange(check)];
+    check();
   });
 }
 

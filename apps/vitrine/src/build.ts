@@ -66,11 +66,11 @@ const adjacentFiles: Plugin = {
   transform: {
     filter: { id: /\.ts$/, code: "import.meta.url" },
     handler(code, id) {
-      return code.replaceAll(/new URL\("\.\/([^"]+)", import\.meta\.url\)/g, (whole, file: string) => {
+      return code.replaceAll(/new URL\("\.\/([^"]+)", import\.meta\.url\)/g, (match, file: string) => {
         const path = join(dirname(id), file);
         if (!file.endsWith(".ts")) {
           this.emitFile({ type: "asset", fileName: basename(file), source: readFileSync(path) });
-          return whole;
+          return match;
         }
         const entry = Object.entries(ENTRIES).find(([, source]) => join(ROOT, source) === path)?.[0];
         if (entry === undefined)
@@ -111,7 +111,7 @@ const builtinsByRequire: Plugin = {
     const lines: string[] = [];
     const rest = code.replaceAll(
       /^import (.+) from "(node:(?!module")[\w/]+)";$/gm,
-      (_whole, names: string, id: string) => {
+      (_match, names: string, id: string) => {
         for (const part of names.match(/\{[^}]*\}|[^,{}]+/g)?.map((text) => text.trim()) ?? [])
           if (part !== "")
             lines.push(`const ${part.replace("* as ", "").replaceAll(" as ", ": ")} = requireBuiltin("${id}");`);

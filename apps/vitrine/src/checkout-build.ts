@@ -9,7 +9,7 @@ import { ROOT } from "./root.ts";
 
 const BUILDS = join(ROOT, "apps/vitrine/.cache");
 /** A cluster that was started a few changes ago needs its build to restart brokers. */
-const KEPT_MAX = 10;
+const BUILDS_MAX = 10;
 const SOURCES = [
   "packages/*/src/**/*.{ts,sql}",
   "apps/{broker,cluster,vitrine}/src/**/*.ts",
@@ -21,15 +21,15 @@ export async function checkoutBuild(): Promise<string> {
   const dir = join(BUILDS, sourcesKey());
   if (existsSync(dir)) return dir;
   mkdirSync(BUILDS, { recursive: true });
-  forgetOldest();
-  const draft = mkdtempSync(join(BUILDS, "draft-"));
+  removeOldestBuilds();
+  const temporary = mkdtempSync(join(BUILDS, "draft-"));
   try {
     const { build } = await import("./build.ts");
-    await build(draft, ROOT);
+    await build(temporary, ROOT);
     // The rename is atomic, so a concurrent build never sees a partial directory.
-    if (!existsSync(dir)) renameSync(draft, dir);
+    if (!existsSync(dir)) renameSync(temporary, dir);
   } finally {
-    rmSync(draft, { recursive: true, force: true });
+    rmSync(temporary, { recursive: true, force: true });
   }
   return dir;
 }
@@ -44,9 +44,9 @@ function sourcesKey(): string {
   return hash.digest("hex").slice(0, 16);
 }
 
-function forgetOldest(): void {
+function removeOldestBuilds(): void {
   const builds = readdirSync(BUILDS)
     .map((name) => join(BUILDS, name))
     .toSorted((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs);
-  for (const dir of builds.slice(KEPT_MAX - 1)) rmSync(dir, { recursive: true, force: true });
+  for (const dir of builds.slice(BUILDS_MAX - 1)) rmSync(dir, { recursive: true, force: true });
 }

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessageOf } from "../../../packages/core/src/error-message.ts";
-import { type Outcome, refused } from "../../cluster/src/outcome.ts";
+import { type Outcome, failure } from "../../cluster/src/outcome.ts";
 import { type ReadyEvent, untilReady } from "../../cluster/src/up/up-events.ts";
 import { adminRequest } from "./admin-request.ts";
 import type { InitAcl, InitUser, VitrineInit } from "./init-types.ts";
@@ -158,7 +158,7 @@ async function readyWithin(child: ChildProcess, timeoutMs: number): Promise<Read
   let timer: NodeJS.Timeout | undefined;
   const timedOut = new Promise<Outcome<ReadyEvent>>((resolve) => {
     const message = `the cluster was not ready after ${timeoutMs} ms; increase startTimeoutMs`;
-    timer = setTimeout(() => resolve(refused(message)), timeoutMs);
+    timer = setTimeout(() => resolve(failure(message)), timeoutMs);
   });
   const ready = await Promise.race([
     untilReady(child, (sentence) => process.emitWarning(`Vitrine: ${sentence}`)),

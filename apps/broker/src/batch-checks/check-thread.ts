@@ -3,53 +3,53 @@ import { parentPort } from "node:worker_threads";
 import { collectPeriodically } from "@vitrine/log-sqlite/shared-garbage";
 import { buildDeadLetterBatch, type ProduceCheck, validateProduceBatch } from "@vitrine/protocol/produce-check";
 import {
-  type AnsweredCheck,
-  type AskedCheck,
+  type CheckResponse,
+  type CheckRequest,
   type DeadLetterRequest,
   type DeadLetterResponse,
-  unchecked,
+  failedCheck,
 } from "./messages.ts";
 
 /** Results are batched for at most this long, because one message costs less than many. */
-const ANSWER_AFTER_MS = 0.5;
+const RESPONSE_DELAY_MS = 0.5;
 
 const port = parentPort!;
 
 collectPeriodically();
 
-port.on("message", (asked: readonly AskedCheck[] | DeadLetterRequest) => {
-  if ("spec" in asked) return port.postMessage(deadLettersOf(asked));
-  let answers: AnsweredCheck[] = [];
-  let moved: ArrayBuffer[] = [];
+port.on("message", (requests: readonly CheckRequest[] | DeadLetterRequest) => {
+  if ("spec" in requests) return port.postMessage(deadLettersOf(requests));
+  let responses: CheckResponse[] = [];
+  let transferred: ArrayBuffer[] = [];
   let postedMs = performance.now();
   const post = () => {
-    port.postMessage(answers, moved);
-    answers = [];
-    moved = [];
+    port.postMessage(responses, transferred);
+    responses = [];
+    transferred = [];
     postedMs = performance.now();
   };
-  for (const question of asked) {
-    const records = new Uint8Array(question.memory, question.at, question.length);
-    const check = checkOf(records, question);
+  for (const request of requests) {
+    const records = new Uint8Array(request.memory, request.at, request.length);
+    const check = checkOf(records, request);
     const schemaIds = check.ok ? check.schemaIds : undefined;
-    answers.push({
-      id: question.id,
-      check: check.ok && check.bytes === records ? "kept" : check,
+    responses.push({
+      id: request.id,
+      check: check.ok && check.bytes === records ? "unchanged" : check,
       ...(schemaIds === undefined ? {} : { schemaIds }),
     });
     // A rewritten batch is transferred instead of copied.
-    if (check.ok && check.bytes.buffer instanceof ArrayBuffer) moved.push(check.bytes.buffer);
-    if (performance.now() - postedMs > ANSWER_AFTER_MS) post();
+    if (check.ok && check.bytes.buffer instanceof ArrayBuffer) transferred.push(check.bytes.buffer);
+    if (performance.now() - postedMs > RESPONSE_DELAY_MS) post();
   }
-  if (answers.length > 0) post();
+  if (responses.length > 0) post();
 });
 
 /** An exception fails only the batch that caused it, not the others in the same message. */
-function checkOf(records: Uint8Array, { rules }: AskedCheck): ProduceCheck {
+function checkOf(records: Uint8Array, { rules }: CheckRequest): ProduceCheck {
   try {
     return validateProduceBatch(records, rules);
   } catch (error) {
-    return unchecked(String(error));
+    return failedCheck(String(error));
   }
 }
 

@@ -9,7 +9,7 @@ import {
 } from "@vitrine/protocol";
 import { afterAll, describe, expect, test } from "vitest";
 import { CheckThreads } from "./check-threads.ts";
-import { schemaRefusal } from "./registered-schemas.ts";
+import { checkSchemaIds } from "./registered-schemas.ts";
 
 const NOW_MS = 1_700_000_000_000;
 const rules: ProduceRules = {
@@ -31,7 +31,7 @@ const open = () =>
   new CheckThreads({
     allocate: (sizeBytes) => new Uint8Array(new SharedArrayBuffer(sizeBytes)),
     logger: (_level, message) => void logger.push(message),
-    schemaRefusal: ({ topic }, ids) => schemaRefusal({ unregistered }, { topic, keys: false, values: true }, ids),
+    checkSchemaIds: ({ topic }, ids) => checkSchemaIds({ unregistered }, { topic, keys: false, values: true }, ids),
   });
 /** Schema 7 is the only one. */
 const unregistered = <Id>(_subject: string, ids: readonly Id[]) => Promise.resolve(ids.filter((id) => id !== 7));
@@ -56,8 +56,8 @@ describe("B60 batch validation threads", () => {
         { compression: { type: "lz4" } },
         { maxMessageBytes: 100 },
       ];
-      const answers = await Promise.all(changes.map((change) => checked(sent, change)));
-      expect(answers.map(plain)).toEqual(
+      const responses = await Promise.all(changes.map((change) => checked(sent, change)));
+      expect(responses.map(plain)).toEqual(
         changes.map((change) => plain(validateProduceBatch(sent, { ...rules, ...change }))),
       );
     },
@@ -93,20 +93,24 @@ describe("B60 batch validation threads", () => {
 
   test("an exception fails only its own batch, and is logged", async () => {
     const sent = buildBatch(records, { compression: "gzip" });
-    const nonsense = { type: "no codec" } as unknown as NonNullable<ProduceRules["compression"]>;
-    const answers = await Promise.all([checked(sent), checked(sent, { compression: nonsense }), checked(sent)]);
-    expect(answers.map((answer) => (answer.ok ? "ok" : answer.error))).toEqual(["ok", "UNKNOWN_SERVER_ERROR", "ok"]);
+    const invalid = { type: "no codec" } as unknown as NonNullable<ProduceRules["compression"]>;
+    const responses = await Promise.all([checked(sent), checked(sent, { compression: invalid }), checked(sent)]);
+    expect(responses.map((response) => (response.ok ? "ok" : response.error))).toEqual([
+      "ok",
+      "UNKNOWN_SERVER_ERROR",
+      "ok",
+    ]);
     expect(logger).toEqual([expect.stringMatching(/could not be validated and was not written/)]);
   });
 
   test("B68 no callback runs after close", async () => {
     const sent = buildBatch(records, { compression: "gzip" });
     const closed = open();
-    let answers = 0;
-    closed.check(sent, rules, () => void (answers += 1));
+    let responses = 0;
+    closed.check(sent, rules, () => void (responses += 1));
     await closed.close();
-    closed.check(sent, rules, () => void (answers += 1));
-    expect(answers).toBe(0);
+    closed.check(sent, rules, () => void (responses += 1));
+    expect(responses).toBe(0);
   });
 });
 

@@ -11,11 +11,11 @@ import { copyInto } from "@vitrine/protocol/copy-into";
 import type { SchemaIds, SchemaRules } from "@vitrine/protocol/produce-check";
 import { isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
 import {
-  type AnsweredCheck,
-  type AskedCheck,
+  type CheckResponse,
+  type CheckRequest,
   type DeadLetterRequest,
   type DeadLetterResponse,
-  unchecked,
+  failedCheck,
 } from "./messages.ts";
 
 /** One CPU is left for the broker's main thread. Beyond four threads, the disk is the bottleneck. */
@@ -32,7 +32,7 @@ interface CheckThread {
   readonly pending: Map<number, Pending>;
   readonly building: Map<number, (batch: DeadLetterBatch | null) => void>;
   /** Sent in one message at the end of this turn. */
-  unsent: AskedCheck[];
+  unsent: CheckRequest[];
 }
 
 export interface CheckThreadsOptions {
@@ -40,7 +40,7 @@ export interface CheckThreadsOptions {
   readonly allocate: (sizeBytes: number) => Uint8Array;
   readonly logger: Logger;
   /** Validates the schema IDs that records use; null if they are valid. */
-  readonly schemaRefusal: (rules: SchemaRules, ids: SchemaIds) => Promise<ProduceCheck | null>;
+  readonly checkSchemaIds: (rules: SchemaRules, ids: SchemaIds) => Promise<ProduceCheck | null>;
 }
 
 /** Threads start on demand; most nodes never need one. */
@@ -103,16 +103,16 @@ export class CheckThreads implements BatchChecks {
     const worker = new Worker(new URL("./check-thread.ts", import.meta.url), { name: "vitrine checks" });
     const thread: CheckThread = { worker, pending: new Map(), building: new Map(), unsent: [] };
     this.#threads.add(thread);
-    let why = "the validation thread exited";
-    worker.on("message", (answers: readonly AnsweredCheck[] | DeadLetterResponse) => {
-      if ("result" in answers) return this.#built(thread, answers);
-      for (const answer of answers) this.#hear(thread, answer);
+    let reason = "the validation thread exited";
+    worker.on("message", (responses: readonly CheckResponse[] | DeadLetterResponse) => {
+      if ("result" in responses) return this.#built(thread, responses);
+      for (const response of responses) this.#onResponse(thread, response);
     });
-    worker.on("error", (error) => (why = `the validation thread exited: ${String(error)}`));
+    worker.on("error", (error) => (reason = `the validation thread exited: ${String(error)}`));
     worker.on("exit", () => {
       this.#threads.delete(thread);
-      for (const id of thread.pending.keys()) this.#answer(thread, id, unchecked(why));
-      for (const id of thread.building.keys()) this.#built(thread, { id, result: why });
+      for (const id of thread.pending.keys()) this.#complete(thread, id, failedCheck(reason));
+      for (const id of thread.building.keys()) this.#built(thread, { id, result: reason });
     });
     return thread;
   }
@@ -125,27 +125,28 @@ export class CheckThreads implements BatchChecks {
     onBuilt?.(typeof result === "string" ? null : result);
   }
 
-  #hear(thread: CheckThread, { id, check, schemaIds }: AnsweredCheck): void {
+  #onResponse(thread: CheckThread, { id, check, schemaIds }: CheckResponse): void {
     const schemas = thread.pending.get(id)?.rules.schemas;
-    if (schemas === undefined || schemaIds === undefined) return this.#answer(thread, id, check);
-    this.#options.schemaRefusal(schemas, schemaIds).then(
-      (refusal) => this.#answer(thread, id, refusal ?? check),
-      (error: unknown) => this.#answer(thread, id, unchecked(String(error))),
+    if (schemas === undefined || schemaIds === undefined) return this.#complete(thread, id, check);
+    this.#options.checkSchemaIds(schemas, schemaIds).then(
+      (rejection) => this.#complete(thread, id, rejection ?? check),
+      (error: unknown) => this.#complete(thread, id, failedCheck(String(error))),
     );
   }
 
-  #answer({ pending }: CheckThread, id: number, check: ProduceCheck | "kept"): void {
-    const asked = pending.get(id);
+  #complete({ pending }: CheckThread, id: number, check: ProduceCheck | "unchanged"): void {
+    const request = pending.get(id);
     // The thread exited during the schema lookup, which already failed this check.
-    if (asked === undefined) return;
-    const { records, onChecked } = asked;
+    if (request === undefined) return;
+    const { records, onChecked } = request;
     pending.delete(id);
     if (this.#closed) return;
-    if (check !== "kept" && !check.ok && check.error === "UNKNOWN_SERVER_ERROR")
+    if (check !== "unchanged" && !check.ok && check.error === "UNKNOWN_SERVER_ERROR")
       this.#options.logger("error", check.message);
     // Shared memory returns from a thread as a different object, whose references are not counted (L100).
-    if (check !== "kept" && check.ok && check.bytes.buffer instanceof SharedArrayBuffer) retainMemory(records.buffer);
-    onChecked(check === "kept" ? kept(records) : check);
+    if (check !== "unchanged" && check.ok && check.bytes.buffer instanceof SharedArrayBuffer)
+      retainMemory(records.buffer);
+    onChecked(check === "unchanged" ? unchanged(records) : check);
   }
 }
 
@@ -153,7 +154,7 @@ function loadOf({ pending, building }: CheckThread): number {
   return pending.size + building.size;
 }
 
-function kept(bytes: Uint8Array): ProduceCheck {
+function unchanged(bytes: Uint8Array): ProduceCheck {
   const facts = readBatchFacts(bytes);
   invariant(!isBatchError(facts), "a validated batch cannot be parsed");
   return { ok: true, bytes, facts, decodedRecords: 0 };

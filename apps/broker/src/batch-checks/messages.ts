@@ -7,7 +7,7 @@ import type {
 } from "@vitrine/protocol/produce-check";
 
 /** A batch to validate. Its bytes are read in place, from shared memory. */
-export interface AskedCheck {
+export interface CheckRequest {
   readonly id: number;
   readonly memory: SharedArrayBuffer;
   readonly at: number;
@@ -15,10 +15,10 @@ export interface AskedCheck {
   readonly rules: ProduceRules;
 }
 
-export interface AnsweredCheck {
+export interface CheckResponse {
   readonly id: number;
   /** "unchanged": the batch is valid and was not rewritten. */
-  readonly check: ProduceCheck | "kept";
+  readonly check: ProduceCheck | "unchanged";
   /** Present if the rules require schemas and the batch is otherwise valid. */
   readonly schemaIds?: SchemaIds;
 }
@@ -37,7 +37,7 @@ export interface DeadLetterResponse {
 }
 
 /** The result for a batch that could not be validated and must be rejected. */
-export function unchecked(why: string): ProduceCheck {
-  const message = `the batch could not be validated and was not written: ${why}`;
+export function failedCheck(reason: string): ProduceCheck {
+  const message = `the batch could not be validated and was not written: ${reason}`;
   return { ok: false, error: "UNKNOWN_SERVER_ERROR", message, recordErrors: [] };
 }

@@ -7,12 +7,12 @@ import type { SchemaIds, SchemaRules } from "@vitrine/protocol/produce-check";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 
 /** null if all schema IDs are valid. */
-export async function schemaRefusal(
+export async function checkSchemaIds(
   schemas: Pick<SchemaValues, "unregistered">,
   { topic }: SchemaRules,
   { keys, values, problems }: SchemaIds,
 ): Promise<ProduceCheck | null> {
-  if (problems.length > 0) return refused(topic, problems);
+  if (problems.length > 0) return invalidRecords(topic, problems);
   for (const [what, ids] of [
     ["key", keys],
     ["value", values],
@@ -28,7 +28,7 @@ export async function schemaRefusal(
         recordErrors: [],
       };
     if (missing.length > 0)
-      return refused(
+      return invalidRecords(
         topic,
         missing.map((id) => ({
           batchIndex: ids.get(id)!,
@@ -39,7 +39,7 @@ export async function schemaRefusal(
   return null;
 }
 
-function refused(topic: string, recordErrors: SchemaIds["problems"]): ProduceCheck {
+function invalidRecords(topic: string, recordErrors: SchemaIds["problems"]): ProduceCheck {
   const { batchIndex, message } = recordErrors[0]!;
   return {
     ok: false,

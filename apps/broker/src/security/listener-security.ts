@@ -30,8 +30,8 @@ export function secureListeners(parts: SecurityParts): SecuredListeners {
   const { config, secret, nodeSecurity, logger } = parts;
   const { properties, listen } = config;
   const tls = nodeSecurity.tlsOf(PEER_LISTENER);
-  const actsAsNode = tls !== undefined || hasAuthorizer(properties);
-  const peer = clusterSecurity({ secret, tls, ...(actsAsNode && { principal: NODE_PRINCIPAL }) });
+  const usesNodePrincipal = tls !== undefined || hasAuthorizer(properties);
+  const peer = clusterSecurity({ secret, tls, ...(usesNodePrincipal && { principal: NODE_PRINCIPAL }) });
   const clients = listen.clients.map((endpoint) => {
     if (endpoint.name !== INTERNAL_LISTENER) return { ...endpoint, security: secureClients(endpoint, parts) };
     return { ...endpoint, security: isSecured(properties) ? peer : clientSecurity() };

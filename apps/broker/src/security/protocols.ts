@@ -75,7 +75,7 @@ export function listenerSettings(properties: Properties, listenerName: string, m
     properties.get(name);
 }
 
-/** `listener.name.SCOPE.NAME`. A `VITRINE_SET_` variable cannot spell an underscore, so `-` and `.` stand in for it. */
+/** `listener.name.SCOPE.NAME`. A `VITRINE_SET_` variable cannot encode an underscore, so `-` and `.` also match it. */
 export function overrideOf(properties: Properties, scope: string, name: string): string | undefined {
   return ["_", "-", "."]
     .map((separator) => properties.get(`listener.name.${scope.toLowerCase().replaceAll("_", separator)}.${name}`))

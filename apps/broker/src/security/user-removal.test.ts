@@ -34,7 +34,7 @@ interface Credential {
 }
 
 /** Unlike logins, these work again once their user is enabled. */
-const LASTING = new Set(["certificate", "SCRAM password", "queue"]);
+const PERSISTENT = new Set(["certificate", "SCRAM password", "queue"]);
 
 const requestWith = (headers = {}) =>
   ({ method: "GET", headers, socket: { remoteAddress: HOST } }) as AuthenticatedRequest;
@@ -212,7 +212,7 @@ async function runSeed(seed: number): Promise<string[]> {
       const had = before.get(credential) ?? abilities;
       const isTarget = action === "revoke" ? tokenId === id : names.includes(user);
       const found = (what: string) => [`${kind} of ${names.join("/")} ${what}`];
-      if (ended.has(credential) && !LASTING.has(kind) && abilities.size > 0) return found("works again");
+      if (ended.has(credential) && !PERSISTENT.has(kind) && abilities.size > 0) return found("works again");
       if (fresh.includes(credential) && kind === "session" && abilities.size === 0) return found("does not work");
       if (!isTarget) return abilities.symmetricDifference(had).size > 0 ? found("has changed") : [];
       if (action === "enable") return [];
@@ -229,7 +229,7 @@ test("US1 US2 US4 deleting or disabling a user, or revoking a token, never incre
   const ended: string[] = [];
   for (let seed = 1; seed <= SEEDS; seed++) ended.push(...(await runSeed(seed)));
   const logins = ["JWT", "session", "API token", "page token", "stream", "OAUTHBEARER"];
-  expect(new Set(ended)).toEqual(new Set([...LASTING, ...logins, "SASL connection", "TLS connection"]));
+  expect(new Set(ended)).toEqual(new Set([...PERSISTENT, ...logins, "SASL connection", "TLS connection"]));
 }, 60_000);
 
 test("US3 a password creates a deleted user again, unless the user sets it, and leaves a disabled one disabled", () => {

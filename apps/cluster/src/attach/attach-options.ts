@@ -8,7 +8,7 @@ import {
   readProperties,
   readSignIn,
 } from "./attached-specs.ts";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 import { parsePort } from "../layout/ports.ts";
 import { type OwnCertificatePaths, parseSecureOptions, type RawSecureOptions } from "../secure/secure-options.ts";
 import { parseServerOptions, type RawServerOptions, type ServerOptions } from "../server-options.ts";
@@ -45,12 +45,12 @@ export function parseAttachOptions(clusters: readonly string[], raw: RawAttachOp
   const port = parsePort(raw.port, 0);
   if (!port.ok) return port;
   if (!isLoopback(raw.host) && raw.insecure !== true && secure.value === null)
-    return refused(
+    return failure(
       `--host ${raw.host} would expose the gateway to other machines without TLS or authentication; ` +
         "add --secure, or add --insecure to allow it.",
     );
   if (raw.readOnly === true && raw.connectConfig !== undefined)
-    return refused("--connect-config cannot be combined with --read-only: Kafka Connect writes to the cluster.");
+    return failure("--connect-config cannot be combined with --read-only: Kafka Connect writes to the cluster.");
   const server = parseServerOptions(raw, raw.host, port.value);
   if (!server.ok) return server;
   const value = { ...server.value, clusters: specs.value, readyFile: raw.readyFile ?? null, secure: secure.value };
@@ -63,7 +63,7 @@ function parseSecurity(raw: RawAttachOptions): Outcome<AttachSecurity | null> {
       (value) => value !== undefined,
     );
     return isGiven
-      ? refused("--tls-dir, --tls-cert, --tls-key, --tls-ca and --tls-password-file apply only with --secure; add it.")
+      ? failure("--tls-dir, --tls-cert, --tls-key, --tls-ca and --tls-password-file apply only with --secure; add it.")
       : { ok: true, value: null };
   }
   const parsed = parseSecureOptions(raw, false);

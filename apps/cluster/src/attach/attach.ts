@@ -9,27 +9,31 @@ import { type AttachedCluster, engineOptions, serveAttached } from "./attached-c
 import { type AttachedSpec, readSignIn } from "./attached-specs.ts";
 import type { UserCluster } from "./secure/user-cluster.ts";
 import { prepareConsole } from "../up/console-build.ts";
-import { endWith } from "../up/end-with.ts";
+import { onShutdown } from "../up/shutdown-triggers.ts";
 import { INSTALLATION } from "../installation.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf } from "../outcome.ts";
-import { portSentence } from "../layout/ports.ts";
+import { portErrorMessage } from "../layout/ports.ts";
 import { createProgress, type Progress } from "../up/progress.ts";
-import { noteReady, removeReadyFile } from "../up/ready-file.ts";
+import { saveReadyFile, removeReadyFile } from "../up/ready-file.ts";
 import { ClusterList } from "../served-clusters.ts";
 import { openServices, type OpenServices } from "../services/open-services.ts";
 
 /** With several clusters, the start waits this long for them to respond and then serves without the rest. */
-const FIRST_ANSWERS_MS = 3_000;
+const INITIAL_CONNECT_MS = 3_000;
 const TOPICS_KNOWN_MS = 10_000;
 
-const NO_SERVICES: Omit<OpenServices, "stopWorkers"> = { addresses: {}, goOn: async () => {}, close: async () => {} };
+const NO_SERVICES: Omit<OpenServices, "stopWorkers"> = {
+  addresses: {},
+  resumeWork: async () => {},
+  close: async () => {},
+};
 
 export async function attach(clusters: readonly string[], raw: RawAttachOptions): Promise<void> {
   const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
   const options = parseAttachOptions(clusters, raw);
   if (!options.ok) {
-    progress.refuse(options.sentence);
+    progress.fail(options.sentence);
     process.exitCode = 1;
     return;
   }
@@ -39,7 +43,7 @@ export async function attach(clusters: readonly string[], raw: RawAttachOptions)
     const code = errorCodeOf(error);
     const { port, host } = options.value;
     const reason = errorMessageOf(error);
-    progress.refuse(code === "" ? `${reason}.` : portSentence({ name: "gateway", port }, host, code));
+    progress.fail(code === "" ? `${reason}.` : portErrorMessage({ name: "gateway", port }, host, code));
     process.exit(1);
   }
 }
@@ -69,14 +73,14 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
     const { name } = target.spec;
     const path = index === 0 ? "" : `/clusters/${name}`;
     const pathPrefix = `${httpAccess.pathPrefix}${path}`;
-    const beside = index === 0 ? services.addresses : {};
+    const addresses = index === 0 ? services.addresses : {};
     const users = secure?.openCluster({ ...target, pathPrefix, errors });
     const one = await serveAttached({
       ...(users ?? { engine: target.configured! }),
       options,
       path,
       clusters: name === null ? null : list,
-      services: () => beside,
+      services: () => addresses,
       errors,
     });
     served.push(one);
@@ -97,7 +101,7 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
   const servedPort = address !== null && typeof address === "object" ? address.port : port;
   apiUrls[0] = urlOf(servedPort, reachable(host));
   const gateway = urlOf(servedPort, secure?.urlHost ?? reachable(host));
-  const stop = endWith(async () => {
+  const stop = onShutdown(async () => {
     removeReadyFile(readyFile);
     console.stop();
     await services.close();
@@ -111,7 +115,7 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
   // With several clusters this one may be down now, and a broker that has just started lists its topics late.
   const hasTopic = (topic: string) =>
     untilMetadata(engine, () => engine.topic(topic) !== undefined, performance.now() + TOPICS_KNOWN_MS, [topic]);
-  void engine.attached.then(() => services.goOn(hasTopic));
+  void engine.attached.then(() => services.resumeWork(hasTopic));
   const brokers = engine.brokers().map(({ id, host: at, kafkaPort }) => ({ id, kafka: hostPort(at, kafkaPort) }));
   const named = list.rows().map(({ name, path, state, reason }) => ({ name, url: `${gateway}${path}`, state, reason }));
   const ready = {
@@ -124,8 +128,8 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
     brokers,
     ...(named.length === 0 ? {} : { clusters: named }),
   };
-  const unwritten = readyFile === null ? null : noteReady(readyFile, ready);
-  if (unwritten !== null) progress.line(unwritten);
+  const writeError = readyFile === null ? null : saveReadyFile(readyFile, ready);
+  if (writeError !== null) progress.line(writeError);
   progress.attached({ ready, startedInMs: performance.now() - startedAtMs, consoleState: console.state });
   const failed = await console.run();
   if (failed !== null && !stop.begun) progress.line(failed);
@@ -146,7 +150,7 @@ async function openEngines(
 ): Promise<readonly Target[]> {
   const servers = clusters.flatMap(({ bootstrap }) => bootstrap.map((at) => hostPort(at.host, at.port)));
   progress.line(`Vitrine: connecting to ${servers.join(", ")}`);
-  const parts = { errors, tell: (text: string) => progress.line(`  ${text}`) };
+  const parts = { errors, warn: (text: string) => progress.line(`  ${text}`) };
   const open = async (spec: AttachedSpec): Promise<Target> => {
     const signIn = secure && readSignIn(spec.commandConfig);
     if (signIn?.ok === true && signIn.value.configured === null)
@@ -154,7 +158,7 @@ async function openEngines(
     const options = engineOptions(spec, parts);
     if (clusters.length === 1) return { spec, engineOptions: options, configured: await openKafkaEngine(options) };
     const configured = awaitKafkaEngine(options);
-    await waitAtMost(FIRST_ANSWERS_MS, configured.attached);
+    await waitAtMost(INITIAL_CONNECT_MS, configured.attached);
     return { spec, engineOptions: options, configured };
   };
   return Promise.all(clusters.map(open));

@@ -51,7 +51,7 @@ export interface AttachedCluster {
 /** Throws if the client properties file can no longer be read. */
 export function engineOptions(
   { name, colour, bootstrap, commandConfig, readOnly }: AttachedSpec,
-  { errors, tell }: { readonly errors: ContainedErrors; readonly tell: (sentence: string) => void },
+  { errors, warn }: { readonly errors: ContainedErrors; readonly warn: (sentence: string) => void },
   client: ClientProperties = readOrThrow(commandConfig),
 ): KafkaEngineOptions {
   return {
@@ -62,7 +62,7 @@ export function engineOptions(
     label: { name, colour },
     software: { name: "vitrine-http", version: VERSION },
     logger: (level, message) => {
-      if (level === "warn" || level === "error") tell(name === null ? message : `${name}: ${message}`);
+      if (level === "warn" || level === "error") warn(name === null ? message : `${name}: ${message}`);
     },
     errors,
   };

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { parseServers } from "@vitrine/engine-kafka/client-properties";
-import { parseAttached, parseAttachedBeside } from "./attached-specs.ts";
+import { parseAttached, parseAttachFlags } from "./attached-specs.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "vitrine-specs-"));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
@@ -40,8 +40,8 @@ test("a single cluster needs no name; several have names, distinct colours and s
     ["old", "green", own],
     ["test", "purple", all],
   ]);
-  const beside = parseAttachedBeside(["a=x", "b=y"], {});
-  expect(beside.ok && beside.value.map(({ colour }) => colour)).toEqual(["blue", "orange"]);
+  const withLocal = parseAttachFlags(["a=x", "b=y"], {});
+  expect(withLocal.ok && withLocal.value.map(({ colour }) => colour)).toEqual(["blue", "orange"]);
 });
 
 test.each([
@@ -57,15 +57,15 @@ test.each([
 });
 
 test("clusters attached to a local cluster need names other than local", () => {
-  expect(parseAttachedBeside(["x:9092"], {})).toMatchObject({ ok: false });
-  expect(parseAttachedBeside(["local=x:9092"], {})).toMatchObject({ ok: false });
+  expect(parseAttachFlags(["x:9092"], {})).toMatchObject({ ok: false });
+  expect(parseAttachFlags(["local=x:9092"], {})).toMatchObject({ ok: false });
 });
 
 test("--read-only applies to every attached cluster, and is rejected without one", () => {
-  expect(parseAttachedBeside(["a=x", "b=y"], { readOnly: true })).toMatchObject({
+  expect(parseAttachFlags(["a=x", "b=y"], { readOnly: true })).toMatchObject({
     value: [{ readOnly: true }, { readOnly: true }],
   });
-  expect(parseAttachedBeside([], { readOnly: true })).toMatchObject({ ok: false });
+  expect(parseAttachFlags([], { readOnly: true })).toMatchObject({ ok: false });
 });
 
 test.each([

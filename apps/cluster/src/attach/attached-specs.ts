@@ -11,7 +11,7 @@ import {
   readSignInProperties,
   type SignInProperties,
 } from "@vitrine/engine-kafka/client-properties";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 
 /** One attached cluster. Must be serializable, because it is sent to the gateway process. */
 export interface AttachedSpec {
@@ -45,12 +45,12 @@ const CLUSTERS_MAX = 32;
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,59}$/;
 
 /** Parses the clusters of `vitrine up --attach`. */
-export function parseAttachedBeside(
+export function parseAttachFlags(
   clusters: readonly string[],
   raw: RawAttachedOptions,
 ): Outcome<readonly AttachedSpec[]> {
   if (raw.readOnly === true && clusters.length === 0)
-    return refused("--read-only applies only to clusters given by --attach; the local cluster is always writable.");
+    return failure("--read-only applies only to clusters given by --attach; the local cluster is always writable.");
   return parseAttached(clusters, raw, new Map([[OWN_NAME, OWN_COLOUR]]));
 }
 
@@ -66,20 +66,20 @@ export function parseAttached(
   const chosen = byName(raw.colour ?? []);
   const files = byName(raw.commandConfig ?? []);
   if (clusters.length > CLUSTERS_MAX)
-    return refused(`At most ${CLUSTERS_MAX} clusters can be attached at once, not ${clusters.length}.`);
+    return failure(`At most ${CLUSTERS_MAX} clusters can be attached at once, not ${clusters.length}.`);
   for (const text of clusters) {
     const [, given = null, servers = text] = /^([^=]*)=(.*)$/.exec(text) ?? [];
     if (given === null && clusters.length + taken.size > 1)
-      return refused(`Each cluster needs a name when several are served, such as prod=${servers}.`);
+      return failure(`Each cluster needs a name when several are served, such as prod=${servers}.`);
     if (given !== null && !NAME.test(given))
-      return refused(
+      return failure(
         `Invalid cluster name in ${text}: use up to 60 letters, digits, dots, - and _, as in prod=host:9092.`,
       );
     if (specs.has(given) || taken.has(given ?? ""))
-      return refused(`The cluster name ${given} is already in use; choose another name for ${servers}.`);
+      return failure(`The cluster name ${given} is already in use; choose another name for ${servers}.`);
     const bootstrap = parseServers(servers);
     if (bootstrap === null)
-      return refused(`Invalid bootstrap servers ${servers}: expected a list such as host:9092,host:9093.`);
+      return failure(`Invalid bootstrap servers ${servers}: expected a list such as host:9092,host:9093.`);
     const file = files.get(given) ?? files.get(null);
     const properties = readFile(file ?? null);
     if (!properties.ok) return properties;
@@ -92,7 +92,7 @@ export function parseAttached(
   for (const [option, names] of [["--command-config", files.keys()] as const, ["--colour", chosen.keys()] as const])
     for (const name of names)
       if (name !== null && !specs.has(name))
-        return refused(`${option} refers to ${name}, but no attached cluster has that name.`);
+        return failure(`${option} refers to ${name}, but no attached cluster has that name.`);
   return { ok: true, value: [...specs.values()] };
 }
 
@@ -115,7 +115,7 @@ function colourOf(
   if (chosen !== undefined) {
     const colour = CLUSTER_COLOURS.find((one) => one === chosen);
     return colour === undefined
-      ? refused(
+      ? failure(
           `--colour must be one of ${CLUSTER_COLOURS.join(", ")}, as in --colour ${name ?? "prod"}=red, not ${chosen}.`,
         )
       : { ok: true, value: colour };
@@ -135,7 +135,7 @@ export function readProperties(file: string | null | undefined): Outcome<ClientP
 /** Reads the file for `attach --secure`, which needs SASL and may have no credentials. */
 export function readSignIn(file: string | null): Outcome<SignInProperties> {
   if (file !== null) return readCommandConfig(file, readSignInProperties);
-  return refused(
+  return failure(
     "--secure needs a --command-config file for each cluster, with security.protocol=SASL_SSL and sasl.mechanism: " +
       "without SASL, a cluster cannot identify the users who sign in.",
   );
@@ -146,10 +146,10 @@ function readCommandConfig<Value>(file: string, parse: (text: string) => ReadPro
   try {
     text = readFileSync(file, "utf8");
   } catch (error) {
-    return refused(
+    return failure(
       `--command-config ${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
     );
   }
   const read = parse(text);
-  return read.ok ? read : refused(`--command-config ${file}: ${read.sentence}`);
+  return read.ok ? read : failure(`--command-config ${file}: ${read.sentence}`);
 }

@@ -10,7 +10,7 @@ import { GIT_IGNORE_FILE, ignoreInGit } from "@vitrine/app-broker/git-ignore";
 import { type ClusterFile, INCOMPLETE_BACKUP, storedClusterFile } from "../data-directory/cluster-file.ts";
 import { makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
 import { errorCodeOf } from "../outcome.ts";
-import { createWhole, writeWhole } from "../data-directory/whole-file.ts";
+import { createAtomically, writeAtomically } from "../data-directory/atomic-file.ts";
 import { ignoreClusterFiles } from "../data-directory/own-files.ts";
 import { SECURITY_DIRECTORY } from "../secure/security-files.ts";
 
@@ -36,7 +36,7 @@ export class BackupTarget {
       this.#created = makeDirectory(path);
       // The root of an empty ext4 volume contains lost+found.
       const isEmpty = readdirSync(path).every((name) => name === "lost+found");
-      isClaimed = isEmpty && createWhole(this.#clusterFile, INCOMPLETE_BACKUP);
+      isClaimed = isEmpty && createAtomically(this.#clusterFile, INCOMPLETE_BACKUP);
       if (isClaimed) writeFileSync(join(path, NOTICE_FILE), NOTICE);
     } catch (error) {
       if (isClaimed) this.discard();
@@ -75,7 +75,7 @@ export class BackupTarget {
   /** Makes the backup startable. `mode` is the file mode of the original `cluster.json`. */
   complete(cluster: ClusterFile, mode: number): void {
     for (const path of [...this.#nodes, this.#path]) syncDirectory(path);
-    writeWhole(this.#clusterFile, storedClusterFile(cluster));
+    writeAtomically(this.#clusterFile, storedClusterFile(cluster));
     chmodSync(this.#clusterFile, mode & 0o777);
     rmSync(join(this.#path, NOTICE_FILE));
     syncDirectory(this.#path);

@@ -13,7 +13,7 @@ import { untilReady } from "../up/up-events.ts";
 import { availableServices } from "../services/services.ts";
 
 const STOP_WITHIN_MS = 10_000;
-const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /** The exit codes that shells use. */
 const NOT_FOUND = 127;
 const NOT_STARTED = 126;
@@ -37,19 +37,19 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
     windowsHide: true,
   });
   let running: ChildProcess | null = null;
-  let asked: NodeJS.Signals | null = null;
-  const passOn = (signal: NodeJS.Signals) => {
-    asked = signal;
+  let receivedSignal: NodeJS.Signals | null = null;
+  const forward = (signal: NodeJS.Signals) => {
+    receivedSignal = signal;
     if (running === null && cluster.connected) cluster.disconnect();
     // On a terminal the command has already received Ctrl-C, and may treat a second one as a forced exit.
     else if (signal !== "SIGINT" || !process.stdin.isTTY) running?.kill(signal);
   };
-  for (const signal of PASSED_ON) process.on(signal, () => passOn(signal));
-  onPackageManagerGone(() => passOn("SIGTERM"));
+  for (const signal of FORWARDED_SIGNALS) process.on(signal, () => forward(signal));
+  onPackageManagerGone(() => forward("SIGTERM"));
   const ready = await untilReady(cluster, (sentence) => process.stderr.write(`vitrine: ${sentence}\n`));
   if (!ready.ok) {
-    if (asked === null) process.stderr.write(`vitrine: ${ready.sentence}\n`);
-    process.exit(asked === null ? 1 : codeOf(null, asked));
+    if (receivedSignal === null) process.stderr.write(`vitrine: ${ready.sentence}\n`);
+    process.exit(receivedSignal === null ? 1 : codeOf(null, receivedSignal));
   }
   const { brokers: nodes, gateway, token, security } = ready.value;
   const child = crossSpawn(command[0]!, command.slice(1), {

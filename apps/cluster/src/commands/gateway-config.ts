@@ -1,7 +1,7 @@
 /** Reads the file of `vitrine gateway --config`, which `vitrine bundle` writes. It uses the broker's setting names. */
 import { readFileSync } from "node:fs";
 import { environmentSettings, parseConfigFile } from "@vitrine/app-broker/config";
-import { errorCodeOf, type Outcome, refused } from "../outcome.ts";
+import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import { securesAnything, securitySettingsIn, type Settings } from "../secure/secure-settings.ts";
 
 export interface GatewayConfig {
@@ -28,7 +28,7 @@ export function readGatewayConfig(path: string | undefined): Outcome<GatewayConf
     try {
       text = readFileSync(path, "utf8");
     } catch (error) {
-      return refused(`Cannot read the configuration file ${path} (${errorCodeOf(error)}).`);
+      return failure(`Cannot read the configuration file ${path} (${errorCodeOf(error)}).`);
     }
     const parsed = parseConfigFile(text, path);
     if (!parsed.ok) return parsed;
@@ -38,7 +38,7 @@ export function readGatewayConfig(path: string | undefined): Outcome<GatewayConf
   const listeners = properties.get("listeners");
   const address = /^HTTP:\/\/\[?([^,]*?)\]?:(\d+)$/.exec(listeners ?? "");
   if (listeners !== undefined && address === null)
-    return refused(`${path}: a gateway's listeners must be HTTP://host:port, not ${listeners}; use gateway.json.`);
+    return failure(`${path}: a gateway's listeners must be HTTP://host:port, not ${listeners}; use gateway.json.`);
   return {
     ok: true,
     value: {

@@ -28,10 +28,10 @@ export function labLineText(line: LabLine, paint: Paint): string | null {
       const health = line.healthy
         ? paint.green("Cluster recovered: all replicas are in sync.")
         : paint.red("The cluster has not recovered yet. See the console's Brokers page.");
-      const why = line.problem === undefined ? [] : [paint.red(line.problem.detail), ""];
+      const detail = line.problem === undefined ? [] : [paint.red(line.problem.detail), ""];
       const stopped = line.outcome === "stopped" ? ["The scenario was stopped early.", ""] : [];
       const seen = line.seen.length === 0 ? [] : ["Observed", ...line.seen.map((sentence) => `  ${sentence}`), ""];
-      return ["", ...clientTable(line.clients), "", ...why, ...stopped, ...seen, health].join("\n");
+      return ["", ...clientTable(line.clients), "", ...detail, ...stopped, ...seen, health].join("\n");
     }
   }
 }

@@ -21,9 +21,9 @@ const INTERRUPTED = 130;
 
 /** Sets the exit code: 0 if the scenario completed and the cluster recovered. */
 export async function lab(scenario: string | undefined, options: LabCommandOptions): Promise<void> {
-  const say = (text: string) => process.stdout.write(`${text}\n`);
+  const print = (text: string) => process.stdout.write(`${text}\n`);
 
-  if (scenario === undefined) return void say(scenarioListText(options.json === true));
+  if (scenario === undefined) return void print(scenarioListText(options.json === true));
   const found = locateCluster(options);
   if (!found.ok) return failCommand(found.sentence);
   const { url, token, login } = found.value;
@@ -50,12 +50,12 @@ export async function lab(scenario: string | undefined, options: LabCommandOptio
     void http.text("DELETE", "/lab").catch(() => {});
   });
   const paint = paintFor(process.stdout);
-  if (!options.json) say(scenarioHeadText(scenario, paint));
+  if (!options.json) print(scenarioHeadText(scenario, paint));
   process.exitCode = 1;
   for await (const text of createInterface({ input: Readable.fromWeb(response.body) })) {
     const line = JSON.parse(text) as LabLine;
     const shown = options.json ? text : labLineText(line, paint);
-    if (shown !== null) say(shown);
+    if (shown !== null) print(shown);
     if (line.lab === "ends")
       process.exitCode = line.outcome === "stopped" ? INTERRUPTED : line.outcome === "done" && line.healthy ? 0 : 1;
   }

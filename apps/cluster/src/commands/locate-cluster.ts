@@ -1,8 +1,8 @@
 /** Finds the HTTP address and credentials of the cluster that a command should use. */
 import { resolve } from "node:path";
-import { askLock, livingOf, readLock } from "../data-directory/cluster-lock.ts";
+import { inspectLock, runningPids, readLock } from "../data-directory/cluster-lock.ts";
 import { commandFor } from "../command-name.ts";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 import type { ReadyReport } from "../up/ready-file.ts";
 
 /** API and page tokens, as opposed to the start-up token. */
@@ -37,9 +37,9 @@ export function locateCluster(options: ClusterOptions, env = process.env): Outco
   const parsed = URL.parse(/^[a-z][a-z\d+.-]*:\/\//i.test(given) ? given : `http://${given}`);
   const source = options.url === undefined ? "VITRINE_URL" : "--url";
   if (parsed === null || !["http:", "https:"].includes(parsed.protocol))
-    return refused(`${source} must be an HTTP address such as http://localhost:8080, not ${given}.`);
+    return failure(`${source} must be an HTTP address such as http://localhost:8080, not ${given}.`);
   if (parsed.username !== "" || parsed.password !== "")
-    return refused(`${source} must not contain a user name or password; pass --user or --token.`);
+    return failure(`${source} must not contain a user name or password; pass --user or --token.`);
   const url = `${parsed.origin}${parsed.pathname.replace(/\/+$/, "")}`;
   // A data directory's credentials are only ever sent to that directory's own gateway.
   const local = readLock(dataDir)?.ready;
@@ -52,15 +52,15 @@ export function locateCluster(options: ClusterOptions, env = process.env): Outco
 }
 
 function locateLocal(dataDir: string, options: ClusterOptions, env: Environment): Outcome<ClusterLocation> {
-  const lock = askLock(dataDir);
+  const lock = inspectLock(dataDir);
   if (!lock.ok) return lock;
-  if (lock.value === null || livingOf([lock.value]).length === 0)
-    return refused(
+  if (lock.value === null || runningPids([lock.value]).length === 0)
+    return failure(
       `No cluster is running in ${resolve(dataDir)}. Start one with \`${commandFor("up", dataDir)}\`, ` +
         "or select another with --data-dir, --url or VITRINE_URL.",
     );
   const { ready } = lock.value;
-  if (ready === null) return refused(`The cluster in ${resolve(dataDir)} is still starting. Retry when it is ready.`);
+  if (ready === null) return failure(`The cluster in ${resolve(dataDir)} is still starting. Retry when it is ready.`);
   if (ready.security === undefined)
     return { ok: true, value: { url: ready.gateway, token: options.token ?? ready.token } };
   const token = options.token ?? (env.VITRINE_TOKEN || ready.token);

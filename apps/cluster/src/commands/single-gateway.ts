@@ -5,8 +5,8 @@
 import { errorMessageOf, isLoopback } from "@vitrine/core";
 import { parseServers } from "@vitrine/engine-kafka/client-properties";
 import { hostPort, reachable } from "../layout/layout.ts";
-import { errorCodeOf, failCommand, refused } from "../outcome.ts";
-import { parsePort, portSentence } from "../layout/ports.ts";
+import { errorCodeOf, failCommand, failure } from "../outcome.ts";
+import { parsePort, portErrorMessage } from "../layout/ports.ts";
 import { topicCheck } from "../secure/node-access.ts";
 import { readSecret } from "../secure/secret-file.ts";
 import { httpSchemeOf, protectsHttp } from "../secure/secure-settings.ts";
@@ -48,14 +48,14 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
     const close = () => Promise.all([services?.close(), gateway.close()]);
     for (const signal of ["SIGINT", "SIGTERM"] as const)
       process.once(signal, () => void close().then(() => process.exit(0)));
-    void gateway.following.then(() => services?.goOn(topicCheck(ownUrl, start)));
+    void gateway.following.then(() => services?.resumeWork(topicCheck(ownUrl, start)));
   } catch (error) {
     await services?.close();
     const code = errorCodeOf(error);
     failCommand(
       code === ""
         ? `The gateway cannot start: ${errorMessageOf(error)}`
-        : portSentence({ name: "gateway", port }, host, code),
+        : portErrorMessage({ name: "gateway", port }, host, code),
     );
   }
 }
@@ -66,26 +66,26 @@ function planGateway(raw: RawGatewayOptions) {
   const { options: defaults, security, minInsyncReplicas } = config.value;
   const { controllers, clusterId, secretFile, host = "127.0.0.1", port = "8080" } = { ...defaults, ...raw };
   if (controllers === undefined || clusterId === undefined || secretFile === undefined)
-    return refused("The gateway needs --controllers, --cluster-id and --secret-file, or a --config that has them.");
+    return failure("The gateway needs --controllers, --cluster-id and --secret-file, or a --config that has them.");
   const voters = parseVoters(controllers);
-  if (!voters) return refused(`--controllers must look like 1@host:9192,2@host:9193, not ${controllers}.`);
-  const asked = parsePort(port, 1);
-  if (!asked.ok) return asked;
+  if (!voters) return failure(`--controllers must look like 1@host:9192,2@host:9193, not ${controllers}.`);
+  const parsedPort = parsePort(port, 1);
+  if (!parsedPort.ok) return parsedPort;
   if (!isLoopback(host) && !raw.insecure && !protectsHttp(security)) {
-    return refused(
+    return failure(
       `--host ${host} would accept connections from other machines without encryption or authentication; ` +
         "add --insecure to allow this.",
     );
   }
   const allowedHost = [...defaults.allowedHost, ...(raw.allowedHost ?? [])];
-  const options = parseServerOptions({ ...raw, allowedHost }, host, asked.value);
+  const options = parseServerOptions({ ...raw, allowedHost }, host, parsedPort.value);
   if (!options.ok) return options;
   const bootstrap = config.value.bootstrap === undefined ? undefined : parseServers(config.value.bootstrap);
   if (bootstrap === null)
-    return refused(`${raw.config}: bootstrap.servers must look like host:8392, not ${config.value.bootstrap}.`);
+    return failure(`${raw.config}: bootstrap.servers must look like host:8392, not ${config.value.bootstrap}.`);
   const secret = readSecret(secretFile, protectsHttp(security));
   if (secret === null)
-    return refused(`Cannot read the cluster secret from ${secretFile}; a secured cluster also needs --config.`);
+    return failure(`Cannot read the cluster secret from ${secretFile}; a secured cluster also needs --config.`);
   const nodes = voters.map(({ nodeId: id, host: at, port: peerPort }) => ({
     id,
     roles: ["controller" as const],
@@ -94,7 +94,7 @@ function planGateway(raw: RawGatewayOptions) {
   }));
   const start: Omit<GatewayStart, "services"> = {
     options: options.value,
-    spec: { host, port: asked.value, clusterId, voters, nodes, minInsyncReplicas },
+    spec: { host, port: parsedPort.value, clusterId, voters, nodes, minInsyncReplicas },
     secret,
     ...(security && { security }),
     token: null,

@@ -1,7 +1,7 @@
 /** `vitrine status` and `vitrine down`: find a cluster by its data directory, whichever process started it. */
 import { dirname, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { askLock, livingOf, type LockFile } from "../data-directory/cluster-lock.ts";
+import { inspectLock, runningPids, type LockFile } from "../data-directory/cluster-lock.ts";
 import { commandFor } from "../command-name.ts";
 import { errorCodeOf, failCommand, type Outcome } from "../outcome.ts";
 import { expiryLines, readExpiry } from "../secure/certificate-expiry.ts";
@@ -11,7 +11,7 @@ import { serviceLines } from "../up/summary.ts";
 
 /** Longer than the supervisor's shutdown timeout for its processes. */
 const DOWN_WITHIN_MS = 60_000;
-const LOOK_EVERY_MS = 20;
+const POLL_INTERVAL_MS = 20;
 
 interface Found {
   readonly dataDir: string;
@@ -25,11 +25,11 @@ interface Found {
 
 function findCluster(given: string): Outcome<Found> {
   const dataDir = resolve(given);
-  const asked = askLock(dataDir);
-  if (!asked.ok) return asked;
-  const lock = asked.value;
-  const pids = lock === null ? [] : livingOf(lock.processes);
-  if (lock === null || livingOf([lock]).length === 0)
+  const result = inspectLock(dataDir);
+  if (!result.ok) return result;
+  const lock = result.value;
+  const pids = lock === null ? [] : runningPids(lock.processes);
+  if (lock === null || runningPids([lock]).length === 0)
     return { ok: true, value: { dataDir, state: "stopped", lock: null, pids } };
   const state = lock.ready === null ? "starting" : "running";
   return { ok: true, value: { dataDir, state, lock, pids: [lock.pid, ...pids] } };
@@ -41,20 +41,20 @@ export function status(options: { readonly dataDir: string; readonly json?: bool
   if (!found.ok) return failCommand(found.sentence);
   const { dataDir, state, lock } = found.value;
   process.exitCode = state === "running" ? 0 : 1;
-  const say = (text: string) => process.stdout.write(`${text}\n`);
+  const print = (text: string) => process.stdout.write(`${text}\n`);
   const expiry = lock?.ready?.security ? readExpiry(dataDir, Date.now()) : null;
   if (options.json)
-    return void say(JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)), ...expiry }));
-  if (lock === null) return void say(`No cluster is running in ${dataDir}.`);
-  if (lock.ready === null) return void say(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
+    return void print(JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)), ...expiry }));
+  if (lock === null) return void print(`No cluster is running in ${dataDir}.`);
+  if (lock.ready === null) return void print(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
   const { gateway, brokers, security } = lock.ready;
-  say(`The cluster in ${dataDir} is running (supervisor process ${lock.pid}).`);
-  say(`  Console    ${gateway}`);
-  say(`  Kafka      ${brokers.map(({ kafka }) => kafka).join(",")}`);
-  for (const line of serviceLines(lock.ready)) say(line);
-  if (security) say(`  Secured    certificates and client files are in ${dirname(security.ca_file)}`);
-  if (expiry) for (const line of expiryLines(expiry)) say(`  Expires    ${line}`);
-  say(`  To stop    ${commandFor("down", dataDir)}`);
+  print(`The cluster in ${dataDir} is running (supervisor process ${lock.pid}).`);
+  print(`  Console    ${gateway}`);
+  print(`  Kafka      ${brokers.map(({ kafka }) => kafka).join(",")}`);
+  for (const line of serviceLines(lock.ready)) print(line);
+  if (security) print(`  Secured    certificates and client files are in ${dirname(security.ca_file)}`);
+  if (expiry) for (const line of expiryLines(expiry)) print(`  Expires    ${line}`);
+  print(`  To stop    ${commandFor("down", dataDir)}`);
 }
 
 /** Shuts the cluster down and waits for its last process. Also exits with 0 if no cluster was running. */
@@ -71,7 +71,7 @@ export async function down(options: { readonly dataDir: string }): Promise<void>
       );
   }
   const deadlineMs = performance.now() + DOWN_WITHIN_MS;
-  while (pids.some(isAlive) && performance.now() < deadlineMs) await delay(LOOK_EVERY_MS);
+  while (pids.some(isAlive) && performance.now() < deadlineMs) await delay(POLL_INTERVAL_MS);
   const left = pids.filter(isAlive);
   if (left.length > 0)
     return failCommand(

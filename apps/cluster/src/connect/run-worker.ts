@@ -7,10 +7,10 @@ import { clientPropertiesOf } from "@vitrine/engine-kafka";
 import { CONNECTIONS_MAX, guardTlsPort, HANDSHAKE_MS } from "@vitrine/http-server";
 import { delegatedAuthentication } from "@vitrine/http-server/delegated";
 import { parseServers } from "@vitrine/engine-kafka/client-properties";
-import { endWith } from "../up/end-with.ts";
+import { onShutdown } from "../up/shutdown-triggers.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf, failCommand } from "../outcome.ts";
-import { parsePort, portSentence } from "../layout/ports.ts";
+import { parsePort, portErrorMessage } from "../layout/ports.ts";
 import { openStandaloneSecurity } from "../services/standalone-security.ts";
 import { openConnect } from "./open-connect.ts";
 import { readWorkerProperties } from "../properties-file.ts";
@@ -56,7 +56,7 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
     server.listen(port.value, host);
     await once(server, "listening");
   } catch (error) {
-    return failCommand(portSentence({ name: "Kafka Connect", port: port.value }, host, errorCodeOf(error)));
+    return failCommand(portErrorMessage({ name: "Kafka Connect", port: port.value }, host, errorCodeOf(error)));
   }
   const { port: boundPort } = server.address() as AddressInfo;
   try {
@@ -71,7 +71,7 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
     await connect.ready();
     handle = (request, response) => connect.routing(request, response);
     const graceMs = Number(settings.value.get("task.shutdown.graceful.timeout.ms") ?? GRACE_MS);
-    endWith(async () => {
+    onShutdown(async () => {
       // If the brokers are down, neither offsets nor statuses can be written.
       setTimeout(() => process.exit(1), graceMs + LEAVE_MS).unref();
       server.close();

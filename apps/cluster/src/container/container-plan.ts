@@ -1,6 +1,6 @@
 /** Translates the settings of the `apache/kafka` image into a one-broker `vitrine up`. No I/O. */
 import { checkSetting } from "@vitrine/app-broker/config";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 import { dataDirOf, type ImageSettings } from "./image-settings.ts";
 
 export interface ContainerPlan {
@@ -37,21 +37,21 @@ const NODE_ID_MAX = 1_999_999_999;
 export function planContainer(settings: ImageSettings, hasAdvertisedHost: boolean): Outcome<ContainerPlan> {
   const id = settings.get("node.id") ?? settings.get("broker.id");
   if (id !== undefined && !(/^\d+$/.test(id.value) && Number(id.value) <= NODE_ID_MAX))
-    return refused(`${id.source} must be an integer from 0 to ${NODE_ID_MAX}, not ${id.value}.`);
+    return failure(`${id.source} must be an integer from 0 to ${NODE_ID_MAX}, not ${id.value}.`);
   const nodeId = id === undefined ? null : Number(id.value);
   const problem = nodeProblem(settings, nodeId);
-  if (problem !== null) return refused(problem);
+  if (problem !== null) return failure(problem);
 
   const properties = new Map<string, string>();
   const ignored: string[] = [];
   for (const [name, { value, source }] of settings) {
     if (NODE_SETTINGS.has(name)) continue;
     const reason = UNSUPPORTED.get(name);
-    if (reason !== undefined) return refused(`${source} is not supported: ${reason}. Remove it to start without it.`);
+    if (reason !== undefined) return failure(`${source} is not supported: ${reason}. Remove it to start without it.`);
     if (source.startsWith("KAFKA_CFG_"))
-      return refused(`${source} is a variable of Bitnami's image; rename it to ${source.replace("_CFG_", "_")}.`);
+      return failure(`${source} is a variable of Bitnami's image; rename it to ${source.replace("_CFG_", "_")}.`);
     const checked = checkSetting(name, value);
-    if (!checked.ok) return refused(`${source}: ${checked.message}.`);
+    if (!checked.ok) return failure(`${source}: ${checked.message}.`);
     if (checked.effect !== "unknown") properties.set(name, value);
     if (checked.effect !== "applied") ignored.push(source);
   }

@@ -12,7 +12,7 @@ import { lockVolume } from "./volume-lock.ts";
 export async function runContainer(raw: RawUpOptions): Promise<void> {
   const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
   const fail = (message: string) => {
-    progress.refuse(message);
+    progress.fail(message);
     process.exitCode = 1;
   };
   const variable = process.env["VITRINE_SECURE"]?.trim().toLowerCase() || "false";

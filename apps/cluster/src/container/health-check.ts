@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
-import { livingOf, readLock } from "../data-directory/cluster-lock.ts";
+import { runningPids, readLock } from "../data-directory/cluster-lock.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { dataDirOf, readImageSettings } from "./image-settings.ts";
 
@@ -21,7 +21,7 @@ async function findProblem(): Promise<string | null> {
   if (!settings.ok) return settings.sentence;
   const dataDir = dataDirOf(settings.value);
   const lock = readLock(dataDir);
-  if (lock === null || livingOf([lock]).length === 0) return `no cluster is running in ${dataDir}`;
+  if (lock === null || runningPids([lock]).length === 0) return `no cluster is running in ${dataDir}`;
   if (lock.ready === null) return "the cluster is starting";
   const { brokers, gateway, security } = lock.ready;
   // The URLs of a secured cluster may have a name that resolves only outside the container.

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseProperties } from "@vitrine/core";
-import { errorCodeOf, type Outcome, refused } from "../outcome.ts";
+import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 
 export interface ImageSetting {
   readonly value: string;
@@ -40,7 +40,7 @@ export function withSecretFiles(settings: ImageSettings): Outcome<ImageSettings>
       const value = setting.endsWith(".location") ? path : readFileSync(path, "utf8").replace(/\r?\n$/, "");
       resolved.set(setting, { value, source: given.source }).delete(name);
     } catch (error) {
-      return refused(`${given.source}: cannot read ${path} (${errorCodeOf(error)}); mount the file there.`);
+      return failure(`${given.source}: cannot read ${path} (${errorCodeOf(error)}); mount the file there.`);
     }
   }
   return { ok: true, value: resolved };
@@ -51,7 +51,7 @@ export function readImageSettings(env: Environment): Outcome<ImageSettings> {
     return { ok: true, value: imageSettings(env, readFileSync(MOUNTED_FILE, "utf8")) };
   } catch (error) {
     if (errorCodeOf(error) === "ENOENT") return { ok: true, value: imageSettings(env, "") };
-    return refused(`Cannot read ${MOUNTED_FILE}: ${error instanceof Error ? error.message : String(error)}`);
+    return failure(`Cannot read ${MOUNTED_FILE}: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 

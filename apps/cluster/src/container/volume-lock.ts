@@ -6,7 +6,7 @@ import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
 import { isDirectoryLocked, tryLockDirectory } from "@vitrine/log-sqlite/lock";
 import { attempt, makeDirectory, nodeDirectories } from "../data-directory/data-directory.ts";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 
 /** Without a wait, two containers that start simultaneously could both fail to get the lock. */
 const LOCK_WITHIN_MS = 500;
@@ -37,7 +37,7 @@ export function checkNodesStopped(dataDir: string): Outcome<void> {
 }
 
 function inUse(path: string): Outcome<void> {
-  return refused(
+  return failure(
     `The data directory ${path} is in use by another cluster, in another container or on another host; ` +
       "stop that cluster, or give each cluster its own directory or volume.",
   );

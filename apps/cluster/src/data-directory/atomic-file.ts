@@ -3,44 +3,44 @@ import { linkSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { errorCodeOf } from "../outcome.ts";
 
 /** On Windows, virus scanners and indexers briefly open new files, which blocks renaming and deleting them. */
-const HELD_OPEN = new Set(["EBUSY", "EPERM", "EACCES"]);
+const BUSY_CODES = new Set(["EBUSY", "EPERM", "EACCES"]);
 const RETRIES = 20;
 const RETRY_AFTER_MS = 50;
 
 /** Only the owner can read the file, because it may contain the cluster's secret or token. */
-function draftOf(file: string, content: unknown): string {
-  const draft = `${file}.${process.pid}.new`;
+function writeTemporary(file: string, content: unknown): string {
+  const temporary = `${file}.${process.pid}.new`;
   try {
-    writeFileSync(draft, `${JSON.stringify(content, null, 2)}\n`, { mode: 0o600, flush: true });
-    return draft;
+    writeFileSync(temporary, `${JSON.stringify(content, null, 2)}\n`, { mode: 0o600, flush: true });
+    return temporary;
   } catch (error) {
     // On a full disk, the file may have been created without its content.
-    removeFile(draft);
+    removeFile(temporary);
     throw error;
   }
 }
 
 /** Writes a file atomically. Throws file system errors. */
-export function writeWhole(file: string, content: unknown): void {
-  replaceFile(draftOf(file, content), file);
+export function writeAtomically(file: string, content: unknown): void {
+  replaceFile(writeTemporary(file, content), file);
 }
 
 /** Renames a file, replacing the target. */
 export function replaceFile(from: string, to: string): void {
-  whileHeldOpen(() => renameSync(from, to));
+  retryWhileBusy(() => renameSync(from, to));
 }
 
 /** Creates a file atomically; returns false if it already exists. */
-export function createWhole(file: string, content: unknown): boolean {
-  const draft = draftOf(file, content);
+export function createAtomically(file: string, content: unknown): boolean {
+  const temporary = writeTemporary(file, content);
   try {
-    linkSync(draft, file);
+    linkSync(temporary, file);
     return true;
   } catch (error) {
     if (errorCodeOf(error) === "EEXIST") return false;
     return createWithoutLinks(file, content);
   } finally {
-    removeFile(draft);
+    removeFile(temporary);
   }
 }
 
@@ -58,18 +58,18 @@ function createWithoutLinks(file: string, content: unknown): boolean {
 /** Removes a file. Throws if the path is a directory. */
 export function removeFile(file: string): void {
   try {
-    whileHeldOpen(() => unlinkSync(file));
+    retryWhileBusy(() => unlinkSync(file));
   } catch (error) {
     if (errorCodeOf(error) !== "ENOENT") throw error;
   }
 }
 
-function whileHeldOpen(act: () => void): void {
+function retryWhileBusy(operation: () => void): void {
   for (let left = process.platform === "win32" ? RETRIES : 0; ; left--) {
     try {
-      return act();
+      return operation();
     } catch (error) {
-      if (left === 0 || !HELD_OPEN.has(errorCodeOf(error))) throw error;
+      if (left === 0 || !BUSY_CODES.has(errorCodeOf(error))) throw error;
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_AFTER_MS);
     }
   }

@@ -10,7 +10,7 @@ import {
 const random = { clusterId: "c", secret: "s" };
 const made = (brokers: number | null, controllers: number | null = null) =>
   newClusterFile({ brokers, controllers }, random);
-const sentenceOf = (result: { ok: true } | { ok: false; sentence: string }) => (result.ok ? "" : result.sentence);
+const messageOf = (result: { ok: true } | { ok: false; sentence: string }) => (result.ok ? "" : result.sentence);
 
 test.each([
   [1, [1]],
@@ -35,10 +35,10 @@ test("without options a cluster is unchanged, and adding brokers does not change
 
 test("removing brokers or changing the quorum is rejected", () => {
   const known = made(3);
-  expect(sentenceOf(fitClusterFile(known, { brokers: 2, controllers: null }, "/d"))).toContain(
+  expect(messageOf(fitClusterFile(known, { brokers: 2, controllers: null }, "/d"))).toContain(
     "has 3 brokers; --brokers 2 would remove replicas",
   );
-  expect(sentenceOf(fitClusterFile(known, { brokers: 3, controllers: 3 }, "/d"))).toContain(
+  expect(messageOf(fitClusterFile(known, { brokers: 3, controllers: 3 }, "/d"))).toContain(
     "was fixed at its first start (brokers 1, 2, 3)",
   );
 });
@@ -49,13 +49,11 @@ test("the file round-trips, and corrupt, newer or incomplete files are rejected"
     expect(parseClusterFile(JSON.stringify(storedClusterFile(value)), "/d/cluster.json")).toEqual({ ok: true, value });
   const stored = storedClusterFile(known);
   expect(stored).toMatchObject({ formatVersion: 1, secret: "s" });
-  expect(sentenceOf(parseClusterFile("{", "/d/cluster.json"))).toContain("is not valid JSON");
-  expect(sentenceOf(parseClusterFile(JSON.stringify({ ...stored, formatVersion: 3 }), "f"))).toContain(
+  expect(messageOf(parseClusterFile("{", "/d/cluster.json"))).toContain("is not valid JSON");
+  expect(messageOf(parseClusterFile(JSON.stringify({ ...stored, formatVersion: 3 }), "f"))).toContain(
     "written by a newer Vitrine (format 3; this version supports 2)",
   );
-  expect(sentenceOf(parseClusterFile(JSON.stringify({ ...stored, secret: undefined }), "f"))).toContain(
-    "is incomplete",
-  );
+  expect(messageOf(parseClusterFile(JSON.stringify({ ...stored, secret: undefined }), "f"))).toContain("is incomplete");
 });
 
 test("chosen IDs apply to a new cluster and must match an existing one", () => {

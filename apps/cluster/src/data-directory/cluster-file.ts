@@ -1,5 +1,5 @@
 /** `cluster.json`: the cluster ID, secret and node IDs of a data directory. Parsing and validation do no I/O. */
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 
 /** Incremented when the directory layout changes. Older formats are migrated; newer ones are rejected. */
 export const FORMAT_VERSION = 2;
@@ -56,11 +56,11 @@ export function fitClusterFile(known: ClusterFile, wanted: WantedCluster, dataDi
   ] as const;
   for (const [name, stored, given] of ids) {
     if ((given ?? stored) === stored) continue;
-    return refused(`The data in ${dataDir} has ${name} ${stored}, not ${given}; use that ID, or an empty directory.`);
+    return failure(`The data in ${dataDir} has ${name} ${stored}, not ${given}; use that ID, or an empty directory.`);
   }
   const brokers = wanted.brokers ?? known.brokers.length;
   if (brokers < known.brokers.length) {
-    return refused(
+    return failure(
       `The cluster in ${dataDir} has ${known.brokers.length} brokers; --brokers ${brokers} would remove replicas ` +
         `that may hold the only copy of some records. Use --brokers ${known.brokers.length} or more, or choose ` +
         "another --data-dir.",
@@ -68,7 +68,7 @@ export function fitClusterFile(known: ClusterFile, wanted: WantedCluster, dataDi
   }
   const controllers = wanted.controllers ?? known.controllers.length;
   if (controllers !== known.controllers.length) {
-    return refused(
+    return failure(
       `The controller quorum of the cluster in ${dataDir} was fixed at its first start ` +
         `(${describeQuorum(known)}); omit --controllers, or choose another --data-dir.`,
     );
@@ -96,16 +96,16 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
   try {
     parsed = JSON.parse(text);
   } catch {
-    return refused(`${path} is not valid JSON; restore it from a backup, or choose another --data-dir.`);
+    return failure(`${path} is not valid JSON; restore it from a backup, or choose another --data-dir.`);
   }
   if (typeof parsed !== "object" || parsed === null)
-    return refused(`${path} does not describe a cluster; choose another --data-dir.`);
+    return failure(`${path} does not describe a cluster; choose another --data-dir.`);
   if ("incompleteBackup" in parsed)
-    return refused(`${path} belongs to a backup that is still running or was interrupted; use a completed backup.`);
+    return failure(`${path} belongs to a backup that is still running or was interrupted; use a completed backup.`);
   const formatVersion = "formatVersion" in parsed ? parsed.formatVersion : undefined;
-  if (typeof formatVersion !== "number") return refused(`${path} has no format version; choose another --data-dir.`);
+  if (typeof formatVersion !== "number") return failure(`${path} has no format version; choose another --data-dir.`);
   if (formatVersion > FORMAT_VERSION) {
-    return refused(
+    return failure(
       `${path} was written by a newer Vitrine (format ${formatVersion}; this version supports ${FORMAT_VERSION}); ` +
         "use the newer version, or choose another --data-dir.",
     );
@@ -125,7 +125,7 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
     !controllers ||
     !voters
   ) {
-    return refused(`${path} is incomplete; restore it from a backup, or choose another --data-dir.`);
+    return failure(`${path} is incomplete; restore it from a backup, or choose another --data-dir.`);
   }
   return { ok: true, value: withSecurity({ clusterId, secret, brokers, controllers, voters }, isSecured) };
 }

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeF
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { askLock, LOCK_NAME, readLock, takeLock } from "./cluster-lock.ts";
+import { inspectLock, LOCK_NAME, readLock, takeLock } from "./cluster-lock.ts";
 import { isSameProcess, processIdentity } from "../supervisor/process-identity.ts";
 
 const base = mkdtempSync(join(tmpdir(), "vitrine-lock-"));
@@ -15,7 +15,7 @@ test("a lock can be acquired and read, and releasing it leaves no files", () => 
   const dir = fresh();
   const lock = takeLock(dir);
   if ("heldBy" in lock) throw new Error("held");
-  lock.note([process.pid], null);
+  lock.recordProcesses([process.pid], null);
   expect(readLock(dir)).toMatchObject({ pid: process.pid, ready: null, processes: [{ pid: process.pid }] });
   expect(readdirSync(dir)).toEqual([LOCK_NAME]);
   lock.release();
@@ -32,11 +32,11 @@ test("a truncated lock file does not block a start", () => {
 
 test("an unreadable lock is an error, not a missing lock", () => {
   const dir = fresh();
-  expect(askLock(dir)).toEqual({ ok: true, value: null });
-  expect(askLock(join(dir, "not", "there"))).toEqual({ ok: true, value: null });
+  expect(inspectLock(dir)).toEqual({ ok: true, value: null });
+  expect(inspectLock(join(dir, "not", "there"))).toEqual({ ok: true, value: null });
   // Even root cannot read a directory as a file.
   mkdirSync(join(dir, LOCK_NAME));
-  expect(askLock(dir)).toEqual({ ok: false, sentence: expect.stringContaining("cluster.lock (EISDIR)") });
+  expect(inspectLock(dir)).toEqual({ ok: false, sentence: expect.stringContaining("cluster.lock (EISDIR)") });
 });
 
 test("a running supervisor keeps its lock, and a lock whose pid was reused is taken over", () => {

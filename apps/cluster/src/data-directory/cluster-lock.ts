@@ -1,31 +1,31 @@
 /** `cluster.lock`: the process that owns a data directory, and its cluster's addresses. Written atomically. */
 import { readFileSync, realpathSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { errorCodeOf, type Outcome, refused } from "../outcome.ts";
+import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import { isSameProcess, processIdentity, processSpace } from "../supervisor/process-identity.ts";
 import type { ReadyReport } from "../up/ready-file.ts";
-import { createWhole, removeFile, writeWhole } from "./whole-file.ts";
+import { createAtomically, removeFile, writeAtomically } from "./atomic-file.ts";
 
 export const LOCK_NAME = "cluster.lock";
 
-interface NotedProcess {
+interface RecordedProcess {
   readonly pid: number;
   /** Distinguishes this process from a later one that reuses its pid. */
   readonly identity: string;
 }
 
 /** Identifies a directory. Moving or remounting it preserves one of the two values; copying preserves neither. */
-interface DirectoryNames {
+interface DirectoryIdentity {
   readonly path: string;
   readonly inode: string;
 }
 
-export interface LockFile extends NotedProcess {
+export interface LockFile extends RecordedProcess {
   /** The directory that the lock was created in; null in older locks. */
-  readonly directory: DirectoryNames | null;
+  readonly directory: DirectoryIdentity | null;
   /** The host and PID namespace of these pids; empty in older locks. */
   readonly space: string;
-  readonly processes: readonly NotedProcess[];
+  readonly processes: readonly RecordedProcess[];
   /** null until the cluster is ready, and in older locks. */
   readonly ready: ReadyReport | null;
 }
@@ -37,7 +37,7 @@ export interface Lock {
    * Records processes and addresses for `status`, `down` and the next start. Errors are ignored, because a full disk
    * must not stop the cluster.
    */
-  readonly note: (pids: readonly number[], ready: ReadyReport | null) => void;
+  readonly recordProcesses: (pids: readonly number[], ready: ReadyReport | null) => void;
   readonly release: () => void;
 }
 
@@ -51,23 +51,23 @@ export function takeLock(directory: string): Lock | { readonly heldBy: number } 
     pid: process.pid,
     identity: processIdentity(process.pid) ?? "",
     space: processSpace(),
-    directory: namesOf(directory),
+    directory: identityOf(directory),
   };
   let leftovers: readonly number[] = [];
-  for (let takeovers = 0; !createWhole(file, { ...own, processes: [], ready: null }); takeovers++) {
+  for (let takeovers = 0; !createAtomically(file, { ...own, processes: [], ready: null }); takeovers++) {
     const text = readText(file);
     const held = text === null ? null : parseLock(text, directory);
     if (held !== null && isHeld(held)) return { heldBy: held.pid };
     if (takeovers === TAKEOVERS_MAX) throw new Error(`${file} is recreated each time it is removed`);
-    if (held !== null) leftovers = livingOf(held.processes);
+    if (held !== null) leftovers = runningPids(held.processes);
     if (text !== null) removeStale(directory, text);
   }
   return {
     leftovers,
-    note(pids, ready) {
+    recordProcesses(pids, ready) {
       const processes = pids.map((pid) => ({ pid, identity: processIdentity(pid) ?? "" }));
       try {
-        writeWhole(file, { ...own, processes, ready });
+        writeAtomically(file, { ...own, processes, ready });
       } catch {
         // A full disk must not stop the cluster.
       }
@@ -78,7 +78,7 @@ export function takeLock(directory: string): Lock | { readonly heldBy: number } 
 
 const isHeld = ({ pid, identity }: LockFile) => pid !== process.pid && isSameProcess(pid, identity);
 
-export const livingOf = (processes: readonly NotedProcess[]): number[] =>
+export const runningPids = (processes: readonly RecordedProcess[]): number[] =>
   processes.filter(({ pid, identity }) => isSameProcess(pid, identity)).map(({ pid }) => pid);
 
 /** Removes the stale lock whose content is `text`. If a concurrent start has replaced it, that lock is restored. */
@@ -92,7 +92,8 @@ function removeStale(directory: string, text: string): void {
     throw error;
   }
   const found = readText(aside);
-  if (found !== null && found !== text && parseLock(found, directory) !== null) createWhole(file, JSON.parse(found));
+  if (found !== null && found !== text && parseLock(found, directory) !== null)
+    createAtomically(file, JSON.parse(found));
   removeFile(aside);
 }
 
@@ -100,7 +101,7 @@ function removeStale(directory: string, text: string): void {
  * Reads a directory's lock, whether or not its supervisor is running; null if there is none. Fails if the file is
  * unreadable, which it is for other users.
  */
-export function askLock(directory: string): Outcome<LockFile | null> {
+export function inspectLock(directory: string): Outcome<LockFile | null> {
   const file = join(directory, LOCK_NAME);
   try {
     const text = readText(file);
@@ -108,7 +109,7 @@ export function askLock(directory: string): Outcome<LockFile | null> {
   } catch (error) {
     const code = errorCodeOf(error);
     if (code === "ENOTDIR") return { ok: true, value: null };
-    return refused(
+    return failure(
       `Cannot read ${file} (${code || String(error)}), so the cluster's status is unknown; run the command as the ` +
         "user who started the cluster.",
     );
@@ -117,14 +118,14 @@ export function askLock(directory: string): Outcome<LockFile | null> {
 
 /** Like `inspectLock`, but returns null for an unreadable lock. */
 export function readLock(directory: string): LockFile | null {
-  const asked = askLock(directory);
-  return asked.ok ? asked.value : null;
+  const result = inspectLock(directory);
+  return result.ok ? result.value : null;
 }
 
 /** Whether the lock lists processes of this machine that have all exited, meaning that the cluster was killed. */
 export function isAbandoned(directory: string): boolean {
   const held = readLock(directory);
-  return held !== null && held.space === processSpace() && livingOf([held, ...held.processes]).length === 0;
+  return held !== null && held.space === processSpace() && runningPids([held, ...held.processes]).length === 0;
 }
 
 /** Whether the lock was written on another host or in another container, so that its pids cannot be checked here. */
@@ -142,7 +143,7 @@ function readText(file: string): string | null {
   }
 }
 
-function namesOf(directory: string): DirectoryNames {
+function identityOf(directory: string): DirectoryIdentity {
   const { dev, ino } = statSync(directory, { bigint: true });
   return { path: realpathSync(directory), inode: `${dev}:${ino}` };
 }
@@ -150,7 +151,7 @@ function namesOf(directory: string): DirectoryNames {
 /** Whether the lock was copied from a running cluster's directory. Using its pids would stop the original cluster. */
 function isCopied({ directory: made }: LockFile, directory: string): boolean {
   if (made === null) return false;
-  const here = namesOf(directory);
+  const here = identityOf(directory);
   return made.path !== here.path && made.inode !== here.inode;
 }
 

@@ -44,8 +44,8 @@ test("a new directory gets three brokers, in a file that persists and that only 
 test("a start that fails before saving creates no directory and adds no broker", () => {
   const parent = fresh();
   const path = join(parent, "below");
-  const refusedLater = openDataDirectory(path, wanted);
-  if (refusedLater.ok) refusedLater.value.release();
+  const failedLater = openDataDirectory(path, wanted);
+  if (failedLater.ok) failedLater.value.release();
   expect(existsSync(parent)).toBe(false);
 
   const first = opened(path);
@@ -84,8 +84,8 @@ test("a directory in use is rejected with its supervisor's pid", async () => {
   await new Promise<void>((resolve) => other.once("spawn", () => resolve()));
   const identity = processIdentity(other.pid!);
   writeFileSync(join(path, "cluster.lock"), JSON.stringify({ pid: other.pid, identity, processes: [] }));
-  const refused = openDataDirectory(path, wanted);
-  expect(refused.ok ? "" : refused.sentence).toContain(
+  const rejected = openDataDirectory(path, wanted);
+  expect(rejected.ok ? "" : rejected.sentence).toContain(
     `in use by another cluster (its supervisor is process ${other.pid})`,
   );
 
@@ -108,7 +108,7 @@ test("children of a killed supervisor are reported, unless their pids were reuse
   );
   const directory = opened(path);
   expect(directory.leftovers).toEqual([process.pid]);
-  directory.noteProcesses([process.pid], null);
+  directory.recordProcesses([process.pid], null);
   expect(JSON.parse(readFileSync(join(path, "cluster.lock"), "utf8")).processes).toEqual([own]);
   directory.release();
 });
@@ -117,8 +117,8 @@ test("a path that is a file, or is below one, is rejected", () => {
   const path = fresh();
   writeFileSync(path, "x");
   for (const bad of [path, join(path, "below")]) {
-    const refused = openDataDirectory(bad, wanted);
-    expect(refused.ok ? "" : refused.sentence).toBe(`${bad} is not a directory; choose another one with --data-dir.`);
+    const rejected = openDataDirectory(bad, wanted);
+    expect(rejected.ok ? "" : rejected.sentence).toBe(`${bad} is not a directory; choose another one with --data-dir.`);
   }
 });
 
@@ -130,7 +130,7 @@ test("a directory that is not writable is rejected", () => {
     opened(path).release();
     chmodSync(path, 0o500);
   }
-  const refused = openDataDirectory(path, wanted);
+  const rejected = openDataDirectory(path, wanted);
   if (!isRoot) chmodSync(path, 0o700);
-  expect(refused.ok ? "" : refused.sentence).toContain(`Cannot write to the data directory ${path}: `);
+  expect(rejected.ok ? "" : rejected.sentence).toContain(`Cannot write to the data directory ${path}: `);
 });

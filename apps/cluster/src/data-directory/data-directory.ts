@@ -13,9 +13,9 @@ import {
   type WantedCluster,
 } from "./cluster-file.ts";
 import { type Lock, takeLock } from "./cluster-lock.ts";
-import { errorCodeOf, type Outcome, refused } from "../outcome.ts";
+import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import type { ReadyReport } from "../up/ready-file.ts";
-import { writeWhole } from "./whole-file.ts";
+import { writeAtomically } from "./atomic-file.ts";
 import { CLUSTER_ENTRY, ignoreClusterFiles, LOG_ENTRY, sharingWarning } from "./own-files.ts";
 
 export interface DataDirectory {
@@ -31,7 +31,7 @@ export interface DataDirectory {
   /** Children of a recently killed supervisor that may still hold files and ports. */
   readonly leftovers: readonly number[];
   /** Records this run's processes, for the next start's `leftovers`, and the cluster's addresses once it is ready. */
-  noteProcesses(pids: readonly number[], ready: ReadyReport | null): void;
+  recordProcesses(pids: readonly number[], ready: ReadyReport | null): void;
   /** Creates or updates `.gitignore` and `cluster.json`. Until then, a failed start changes nothing. */
   keep(): Outcome<void>;
   /** Removes the files of a new cluster that never served. Whatever was there before this start stays. */
@@ -94,9 +94,9 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
   const { cluster, isNew, wasSecured, isChanged } = opened.value;
   const keep = () => {
     ignoreClusterFiles(path);
-    return isChanged ? attempt(path, () => writeWhole(file, storedClusterFile(cluster))) : DONE;
+    return isChanged ? attempt(path, () => writeAtomically(file, storedClusterFile(cluster))) : DONE;
   };
-  const { leftovers, note: noteProcesses } = lock.value;
+  const { leftovers, recordProcesses } = lock.value;
   const before = attempt(path, () => new Set([...entriesOf(path), ...entriesOf(logs)]));
   const discard: DataDirectory["discard"] = ({ keepLogs }) => {
     if (!isNew || !before.ok) return;
@@ -110,7 +110,7 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
   const warning = isNew && before.ok ? sharingWarning(path, readdirSync(path)) : null;
   return {
     ok: true,
-    value: { path, cluster, isNew, wasSecured, warning, leftovers, noteProcesses, keep, discard, release },
+    value: { path, cluster, isNew, wasSecured, warning, leftovers, recordProcesses, keep, discard, release },
   };
 }
 
@@ -168,22 +168,22 @@ function lockOf(path: string): Outcome<Lock> {
     return cannotUse(path, error);
   }
   if (!("heldBy" in taken)) return { ok: true, value: taken };
-  return refused(
+  return failure(
     `The data directory ${path} is in use by another cluster (its supervisor is process ${taken.heldBy}); ` +
       "stop that cluster, or choose another --data-dir.",
   );
 }
 
-export function attempt<Value>(path: string, act: () => Value): Outcome<Value> {
+export function attempt<Value>(path: string, operation: () => Value): Outcome<Value> {
   try {
-    return { ok: true, value: act() };
+    return { ok: true, value: operation() };
   } catch (error) {
     return cannotUse(path, error);
   }
 }
 
 /** Descriptions of common system error codes. */
-const WHY_NOT = new Map(
+const ERROR_DESCRIPTIONS = new Map(
   Object.entries({
     ENOENT: "it cannot be created",
     EACCES: "permission denied",
@@ -195,14 +195,14 @@ const WHY_NOT = new Map(
 function cannotUse(path: string, error: unknown): { readonly ok: false; readonly sentence: string } {
   const code = errorCodeOf(error);
   if (code === "EEXIST" || code === "ENOTDIR")
-    return refused(`${path} is not a directory; choose another one with --data-dir.`);
+    return failure(`${path} is not a directory; choose another one with --data-dir.`);
   // Does not suggest another directory, which would lack the existing records.
   if (code === "ENOSPC")
-    return refused(
+    return failure(
       `The disk that holds ${path} is full; free some space without deleting files in that directory, and start again.`,
     );
-  return refused(
-    `Cannot write to the data directory ${path}: ${WHY_NOT.get(code) ?? (code || String(error))}; choose another one with --data-dir.`,
+  return failure(
+    `Cannot write to the data directory ${path}: ${ERROR_DESCRIPTIONS.get(code) ?? (code || String(error))}; choose another one with --data-dir.`,
   );
 }
 

@@ -39,18 +39,18 @@ test("the directory is created in the system's temporary directory and deleted o
 
 test("only directories that a killed local cluster left are removed", () => {
   const gone = { pid: 2 ** 22 + 1, identity: "started-1", space: processSpace(), processes: [] };
-  const living = opened();
+  const running = opened();
   const killed = leftover("vitrine-ephemeral-killed", gone);
-  const kept = [
-    living.path,
+  const retained = [
+    running.path,
     leftover("vitrine-ephemeral-elsewhere", { ...gone, space: "another machine" }),
     leftover("vitrine-ephemeral-foreign", { made: "by somebody else" }),
     leftover("vitrine-other", gone),
   ];
   const link = join(parent, "vitrine-ephemeral-link");
-  symlinkSync(kept[3]!, link);
+  symlinkSync(retained[3]!, link);
   opened().release();
   expect(existsSync(killed)).toBe(false);
-  expect([...kept, link].filter((path) => !existsSync(path))).toEqual([]);
-  living.release();
+  expect([...retained, link].filter((path) => !existsSync(path))).toEqual([]);
+  running.release();
 });

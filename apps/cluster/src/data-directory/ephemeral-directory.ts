@@ -8,7 +8,7 @@ import { join } from "node:path";
 import type { WantedCluster } from "./cluster-file.ts";
 import { isAbandoned, LOCK_NAME } from "./cluster-lock.ts";
 import { type DataDirectory, openDataDirectory } from "./data-directory.ts";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 
 const PREFIX = "vitrine-ephemeral-";
 
@@ -20,7 +20,7 @@ export function openEphemeralDirectory(wanted: WantedCluster): Outcome<DataDirec
   try {
     path = mkdtempSync(join(parent, PREFIX));
   } catch (error) {
-    return refused(
+    return failure(
       `Cannot create a temporary directory in ${parent} (${String(error)}); set TMPDIR to a writable directory.`,
     );
   }

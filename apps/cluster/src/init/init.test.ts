@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { refused } from "../outcome.ts";
+import { failure } from "../outcome.ts";
 import { parseInit } from "./parse-init.ts";
 import { remainingBatches, startingPoint } from "./seed-plan.ts";
 import { parseTopicFlag } from "./topic-flag.ts";
 
 function parse(text: string) {
   const errors: string[] = [];
-  const state = parseInit({ text, name: "f", readFile: (path) => refused(`Cannot read ${path}.`) }, errors);
+  const state = parseInit({ text, name: "f", readFile: (path) => failure(`Cannot read ${path}.`) }, errors);
   return { ...state, errors };
 }
 

@@ -4,7 +4,7 @@ import { closeSync, openSync, readSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { escapeText } from "../commands/terminal-text.ts";
 import { errorMessageOf } from "@vitrine/core";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 import type { DeclaredState } from "./declared-state.ts";
 import type { InitSource } from "./parse-init.ts";
 import { parseTopicFlag } from "./topic-flag.ts";
@@ -35,7 +35,7 @@ export async function loadDeclared({ topic = [], init }: InitOptions): Promise<O
   if (errors.length === 0) return { ok: true, value: { schemas, topics, connectors, users, acls } };
   const shown = errors.slice(0, ERRORS_SHOWN_MAX).map(escapeText);
   if (errors.length > shown.length) shown.push(`and ${errors.length - shown.length} more`);
-  return refused(["The declared state is invalid, so the cluster was not started:", ...shown].join("\n  "));
+  return failure(["The declared state is invalid, so the cluster was not started:", ...shown].join("\n  "));
 }
 
 async function sourceOf(option: string | undefined, variable = ""): Promise<Outcome<InitSource | null>> {
@@ -56,7 +56,7 @@ async function readInput(): Promise<Outcome<string>> {
     chunks.push(chunk);
     if ((size += chunk.length) > FILE_BYTES_MAX) break;
   }
-  if (size === 0) return refused("--init - found no input. With --detach or exec, pass a file instead.");
+  if (size === 0) return failure("--init - found no input. With --detach or exec, pass a file instead.");
   return decode(Buffer.concat(chunks), "standard input");
 }
 
@@ -73,13 +73,13 @@ function readText(path: string): Outcome<string> {
       closeSync(fd);
     }
   } catch (error) {
-    return refused(`Cannot read ${path}: ${errorMessageOf(error)}.`);
+    return failure(`Cannot read ${path}: ${errorMessageOf(error)}.`);
   }
   return decode(bytes.subarray(0, size), path);
 }
 
 function decode(bytes: Buffer, name: string): Outcome<string> {
-  if (bytes.length > FILE_BYTES_MAX) return refused(`Cannot read ${name}: ${TOO_LARGE}.`);
-  if (!isUtf8(bytes)) return refused(`Cannot read ${name}: it is not valid UTF-8.`);
+  if (bytes.length > FILE_BYTES_MAX) return failure(`Cannot read ${name}: ${TOO_LARGE}.`);
+  if (!isUtf8(bytes)) return failure(`Cannot read ${name}: it is not valid UTF-8.`);
   return { ok: true, value: bytes.toString().replace(/^\ufeff/, "") };
 }

@@ -13,7 +13,7 @@ import { type ClusterApi, retrying, topicPath } from "../commands/cluster-api.ts
 import { CommandError } from "../commands/command-error.ts";
 import { errorMessageOf } from "@vitrine/core";
 import { errorCodeOf } from "../outcome.ts";
-import { removeFile, writeWhole } from "../data-directory/whole-file.ts";
+import { removeFile, writeAtomically } from "../data-directory/atomic-file.ts";
 import type { DeclaredTopic, SeedRecord } from "./declared-state.ts";
 import { LocatedError, located } from "./located-error.ts";
 import { type EncodedSeed, remainingBatches, type SeedProgress, startingPoint } from "./seed-plan.ts";
@@ -126,7 +126,7 @@ function readProgress(file: string): SeedProgress | null {
 
 function writeProgress(file: string, progress: SeedProgress): void {
   try {
-    writeWhole(file, progress);
+    writeAtomically(file, progress);
   } catch (error) {
     throw new CommandError(`cannot write ${file}: ${errorMessageOf(error)}`);
   }

@@ -88,6 +88,6 @@ test("a host name that does not resolve is replaced by loopback, unless the user
       notes: [expect.stringContaining("host name, box, does not resolve")],
     },
   });
-  for (const kept of [await plan(true, null), await plan(false, "box")])
-    expect(kept).toMatchObject({ value: { clients: [{ advertisedHost: "box" }] } });
+  for (const retained of [await plan(true, null), await plan(false, "box")])
+    expect(retained).toMatchObject({ value: { clients: [{ advertisedHost: "box" }] } });
 });

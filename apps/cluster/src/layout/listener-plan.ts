@@ -14,7 +14,7 @@ import {
 } from "@vitrine/app-broker/listener-settings";
 import type { NamedEndpoint } from "@vitrine/broker";
 import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, isLoopback, PEER_LISTENER } from "@vitrine/core";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 import { isPlaintext } from "../secure/secure-settings.ts";
 
 /** A client listener of the first broker. */
@@ -60,7 +60,7 @@ export function planListeners(request: ListenerRequest): Outcome<ListenerPlan> {
     return { ok: true, value: { clients, explicit, notes: notesOn(settings, clients, request) } };
   } catch (error) {
     if (!(error instanceof ListenerSettingError)) throw error;
-    return refused(`Invalid listener configuration: ${error.message}.`);
+    return failure(`Invalid listener configuration: ${error.message}.`);
   }
 }
 

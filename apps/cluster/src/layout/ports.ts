@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
 import { HTTP_LISTENER, isReservedListener, PEER_LISTENER } from "@vitrine/core";
 import { INTERNAL_HOST, type ListenerPlan } from "./listener-plan.ts";
-import { type Outcome, errorCodeOf, refused } from "../outcome.ts";
+import { type Outcome, errorCodeOf, failure } from "../outcome.ts";
 
 export interface BrokerPorts {
   readonly kafka: number;
@@ -22,11 +22,11 @@ export interface ClusterPorts {
 }
 
 /** Offsets from the gateway's port: 8080 gives 8092, 8392, 9092, 9192 and, for controllers, 9292. */
-const HTTP_AT = 12;
-const INTERNAL_AT = 312;
-const KAFKA_AT = 1_012;
-const PEER_AT = 1_112;
-const CONTROLLER_AT = 1_212;
+const HTTP_OFFSET = 12;
+const INTERNAL_OFFSET = 312;
+const KAFKA_OFFSET = 1_012;
+const PEER_OFFSET = 1_112;
+const CONTROLLER_OFFSET = 1_212;
 
 const PORT_MAX = 65_535;
 
@@ -35,7 +35,7 @@ export function parsePort(text: string, min: 0 | 1): Outcome<number> {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : Infinity;
   return port >= min && port <= PORT_MAX
     ? { ok: true, value: port }
-    : refused(`--port must be an integer from ${min} to ${PORT_MAX}, not ${text}.`);
+    : failure(`--port must be an integer from ${min} to ${PORT_MAX}, not ${text}.`);
 }
 
 /** The block that begins at `port`. Pure. */
@@ -43,12 +43,12 @@ export function portBlock(port: number, brokers: number, controllers: number, ha
   return {
     gateway: port,
     brokers: Array.from({ length: brokers }, (_, at) => ({
-      kafka: port + KAFKA_AT + at,
-      peer: port + PEER_AT + at,
-      http: port + HTTP_AT + at,
-      ...(hasInternal ? { internal: port + INTERNAL_AT + at } : {}),
+      kafka: port + KAFKA_OFFSET + at,
+      peer: port + PEER_OFFSET + at,
+      http: port + HTTP_OFFSET + at,
+      ...(hasInternal ? { internal: port + INTERNAL_OFFSET + at } : {}),
     })),
-    controllers: Array.from({ length: controllers }, (_, at) => port + CONTROLLER_AT + at),
+    controllers: Array.from({ length: controllers }, (_, at) => port + CONTROLLER_OFFSET + at),
   };
 }
 
@@ -64,18 +64,20 @@ export async function choosePorts(request: {
   readonly isSecured?: boolean;
 }): Promise<Outcome<ClusterPorts>> {
   const { listeners = null, isSecured = false } = request;
-  const whole = portBlock(request.port, request.brokers, request.controllers, listeners !== null || isSecured);
-  const block = request.sharesHttp ? withPorts(whole, (port, kind) => (kind === "http" ? whole.gateway : port)) : whole;
+  const fullBlock = portBlock(request.port, request.brokers, request.controllers, listeners !== null || isSecured);
+  const block = request.sharesHttp
+    ? withPorts(fullBlock, (port, kind) => (kind === "http" ? fullBlock.gateway : port))
+    : fullBlock;
   const explicit = listeners?.explicit ?? [];
   const named = namesOf(block, request.host, explicit);
   const fixed = block.brokers.flatMap((_, at) =>
     explicit.map(({ name, host, port }) => ({ name: `broker ${at + 1}, listener ${name}`, host, port: port + at })),
   );
-  const ownFrom = request.port === 0 ? await ownStretch(request.host) : null;
-  for (const listener of ownFrom === null ? fixed : []) {
+  const rangeStart = request.port === 0 ? await reservePortRange(request.host) : null;
+  for (const listener of rangeStart === null ? fixed : []) {
     const other = named.find(({ port }) => port === listener.port);
     if (other === undefined) continue;
-    return refused(
+    return failure(
       `Port ${other.port} (${listener.name}) is also one of Vitrine's own ports (${other.name}); ` +
         "change it in the listeners setting, or move Vitrine's ports with --port P.",
     );
@@ -83,13 +85,13 @@ export async function choosePorts(request: {
   // Every port stays open until all are chosen, so that no port is chosen twice.
   const held = await Promise.all(fixed.map(({ port, host }) => tryListen(port, host)));
   const opened = await Promise.all(
-    named.map(({ port, host }) => (ownFrom === null ? tryListen(port, host) : listenAnywhere(host, ownFrom))),
+    named.map(({ port, host }) => (rangeStart === null ? tryListen(port, host) : listenAnywhere(host, rangeStart))),
   );
   await Promise.all([...held, ...opened].map((result) => result.release()));
   const heldAt = held.findIndex((result) => result.error !== null);
-  if (heldAt !== -1) return refused(listenerMessage(fixed[heldAt]!, held[heldAt]!.error!));
+  if (heldAt !== -1) return failure(listenerMessage(fixed[heldAt]!, held[heldAt]!.error!));
   const at = opened.findIndex((result) => result.error !== null);
-  if (at !== -1) return refused(portSentence(named[at]!, named[at]!.host, opened[at]!.error!));
+  if (at !== -1) return failure(portErrorMessage(named[at]!, named[at]!.host, opened[at]!.error!));
   if (request.port !== 0) return { ok: true, value: block };
   const free = new Map(named.map(({ port }, index) => [port, opened[index]!.port]));
   return { ok: true, value: withPorts(block, (port) => free.get(port) ?? port) };
@@ -112,7 +114,7 @@ function listenerMessage({ name, host, port }: NamedPort, code: string): string 
 }
 
 /** The error message for an unavailable port. Also used when a port is taken between the check and a child's start. */
-export function portSentence(
+export function portErrorMessage(
   listener: { readonly name: string; readonly port: number },
   host: string,
   code: string,
@@ -152,18 +154,18 @@ interface Held {
 /** Below the OS's ephemeral range, where an outgoing connection could take a port before the broker binds it. */
 const FREE_PORTS = { from: 16_384, count: 16_384 };
 /** Each cluster picks its ports from one range of this size. */
-const OWN_PORTS = 256;
+const RANGE_SIZE = 256;
 const TRIES_MAX = 50;
 
 /**
  * Reserves a port range by holding its first port until this process exits. A cluster's ports are unbound before a
  * broker starts and while it is down, so other clusters must not pick from the same range.
  */
-async function ownStretch(host: string): Promise<number> {
-  const stretches = FREE_PORTS.count / OWN_PORTS;
-  const first = randomInt(stretches);
-  for (let at = 0; at < stretches; at++) {
-    const from = FREE_PORTS.from + ((first + at) % stretches) * OWN_PORTS;
+async function reservePortRange(host: string): Promise<number> {
+  const ranges = FREE_PORTS.count / RANGE_SIZE;
+  const first = randomInt(ranges);
+  for (let at = 0; at < ranges; at++) {
+    const from = FREE_PORTS.from + ((first + at) % ranges) * RANGE_SIZE;
     const held = await tryListen(from, host);
     held.keep();
     if (held.error !== "EADDRINUSE") return from;
@@ -171,10 +173,10 @@ async function ownStretch(host: string): Promise<number> {
   return FREE_PORTS.from;
 }
 
-async function listenAnywhere(host: string, ownFrom: number): Promise<Held> {
+async function listenAnywhere(host: string, rangeStart: number): Promise<Held> {
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const isOwn = tries < TRIES_MAX / 2;
-    const port = isOwn ? ownFrom + randomInt(1, OWN_PORTS) : FREE_PORTS.from + randomInt(FREE_PORTS.count);
+    const port = isOwn ? rangeStart + randomInt(1, RANGE_SIZE) : FREE_PORTS.from + randomInt(FREE_PORTS.count);
     const held = await tryListen(port, host);
     if (held.error === null || (held.error !== "EADDRINUSE" && held.error !== "EACCES")) return held;
   }

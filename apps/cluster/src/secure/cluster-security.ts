@@ -6,10 +6,10 @@ import { readAdminFile } from "@vitrine/app-broker/admin-file";
 import { isWildcard } from "@vitrine/app-broker/listener-settings";
 import { errorMessageOf, HTTP_LISTENER } from "@vitrine/core";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
-import { removeFile } from "../data-directory/whole-file.ts";
+import { removeFile } from "../data-directory/atomic-file.ts";
 import { reachable } from "../layout/layout.ts";
 import type { ListenerPlan } from "../layout/listener-plan.ts";
-import { errorCodeOf, type Outcome, refused } from "../outcome.ts";
+import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import type { UpOptions } from "../up/up-options.ts";
 import { chosenPassword, newAdmin, writeAdminFile, writeClientFiles } from "./administrator.ts";
 import { isValidFor, openAuthority, renewKeyStore } from "./node-certificates.ts";
@@ -55,7 +55,7 @@ export async function openClusterSecurity(request: SecurityRequest): Promise<Out
     return { ok: true, value: await open(request) };
   } catch (error) {
     const message = errorMessageOf(error);
-    return refused(errorCodeOf(error) === "" ? message : `Cannot prepare the cluster's security files: ${message}`);
+    return failure(errorCodeOf(error) === "" ? message : `Cannot prepare the cluster's security files: ${message}`);
   }
 }
 

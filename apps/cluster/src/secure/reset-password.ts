@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { errorMessageOf } from "@vitrine/core";
-import { isForeign, livingOf, readLock } from "../data-directory/cluster-lock.ts";
+import { isForeign, runningPids, readLock } from "../data-directory/cluster-lock.ts";
 import { isSecuredDirectory } from "../data-directory/data-directory.ts";
 import { failCommand } from "../outcome.ts";
 import { chosenPassword, newAdmin, writeAdminFile, writeClientFiles } from "./administrator.ts";
@@ -44,7 +44,7 @@ export async function resetPassword({ dataDir: given, passwordFile }: ResetPassw
     const lock = readLock(dataDir);
     if (lock?.ready?.security?.password === admin.password)
       return void process.stdout.write("The running cluster has applied it. The client files are updated.\n");
-    if (lock === null || isForeign(dataDir) || livingOf([lock]).length === 0)
+    if (lock === null || isForeign(dataDir) || runningPids([lock]).length === 0)
       return void process.stdout.write(
         "The client files are updated. A running broker applies it within seconds, a stopped one when it starts.\n",
       );

@@ -1,6 +1,6 @@
 /** Validates the security options of `vitrine up`. No I/O. */
 import { resolve } from "node:path";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 
 /** The options as parsed by commander. False stands for the `--no-` form. */
 export interface RawSecureOptions {
@@ -33,14 +33,14 @@ export function parseSecureOptions(raw: RawSecureOptions, wasSecured: boolean): 
   const { tlsCert, tlsKey, tlsCa, tlsPasswordFile, adminPasswordFile = null } = raw;
   const secure = raw.secure ?? (wasSecured || null);
   if (secure && raw.insecure) {
-    return refused(
+    return failure(
       raw.secure
         ? "--secure and --insecure cannot be combined; omit --insecure, which a secured cluster does not need."
         : "This data directory is secured; omit --insecure, or add --no-secure to turn security off.",
     );
   }
   if (!secure && (tlsCert || tlsKey || tlsCa || adminPasswordFile))
-    return refused("--tls-cert, --tls-key, --tls-ca and --admin-password-file apply only with --secure; add it.");
+    return failure("--tls-cert, --tls-key, --tls-ca and --admin-password-file apply only with --secure; add it.");
   if (tlsCert) {
     const ownCertificate = {
       cert: resolve(tlsCert),
@@ -51,6 +51,6 @@ export function parseSecureOptions(raw: RawSecureOptions, wasSecured: boolean): 
     return { ok: true, value: { secure, ownCertificate, adminPasswordFile } };
   }
   if (tlsKey || tlsCa || tlsPasswordFile)
-    return refused("--tls-key, --tls-ca and --tls-password-file apply only with --tls-cert; add it.");
+    return failure("--tls-key, --tls-ca and --tls-password-file apply only with --tls-cert; add it.");
   return { ok: true, value: { secure, ownCertificate: tlsCert === false ? "none" : "as-before", adminPasswordFile } };
 }

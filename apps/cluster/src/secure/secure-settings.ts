@@ -9,7 +9,7 @@ import {
   ownValue,
   PEER_LISTENER,
 } from "@vitrine/core";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 import { SQL_RESOURCES } from "../sql/sql-properties.ts";
 import { ADMIN_USERNAME, type SecurityFiles } from "./security-files.ts";
 
@@ -85,12 +85,12 @@ export interface SecurePlan {
 export function planSecureSettings(given: Properties, worker: Properties = new Map()): Outcome<SecurePlan> {
   for (const [name, value] of given) {
     if (NODE_STORES.test(name))
-      return refused(`${name} cannot be set on a secured cluster; use --tls-cert and --tls-key for your certificate.`);
+      return failure(`${name} cannot be set on a secured cluster; use --tls-cert and --tls-key for your certificate.`);
     if (name === "vitrine.admin.file")
-      return refused(`${name} cannot be set on a secured cluster; use --admin-password-file.`);
+      return failure(`${name} cannot be set on a secured cluster; use --admin-password-file.`);
     const enforced = ownValue(ENFORCED, name);
     if (enforced !== undefined && value.trim() !== enforced)
-      return refused(`${name} must be ${enforced} on a secured cluster, not "${value}"; remove the setting.`);
+      return failure(`${name} must be ${enforced} on a secured cluster, not "${value}"; remove the setting.`);
   }
   const protocols = protocolsOf(given);
   const own = new Set([...OWN_LISTENERS, ...listOf(given.get("controller.listener.names")?.toUpperCase(), ",")]);
@@ -115,7 +115,7 @@ export function planSecureSettings(given: Properties, worker: Properties = new M
     if (readJwtSettings(given) !== null) mechanisms.push("OAUTHBEARER");
   } catch (error) {
     if (!(error instanceof ListenerSettingError)) throw error;
-    return refused(`${error.message}.`);
+    return failure(`${error.message}.`);
   }
   const settings = {
     [PROTOCOL_MAP]: [...entries, ...[...own].map((name) => `${name}:SSL`)].join(","),

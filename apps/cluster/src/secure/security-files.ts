@@ -2,7 +2,7 @@
 import { chmodSync, chownSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { ignoreInGit } from "@vitrine/app-broker/git-ignore";
-import { replaceFile } from "../data-directory/whole-file.ts";
+import { replaceFile } from "../data-directory/atomic-file.ts";
 import { errorCodeOf } from "../outcome.ts";
 
 export const SECURITY_DIRECTORY = "security";
@@ -56,12 +56,12 @@ export function makePrivateDirectory(path: string): void {
 /** Writes atomically, because nodes reload these files, and only if the content differs. */
 export function writePrivate(path: string, text: string): void {
   if (readIfExists(path) === text) return;
-  const draft = `${path}.${process.pid}.new`;
-  writeFileSync(draft, text, { mode: 0o600, flush: true });
+  const temporary = `${path}.${process.pid}.new`;
+  writeFileSync(temporary, text, { mode: 0o600, flush: true });
   // After `sudo vitrine reset-password`, the cluster's own user must still be able to read the file.
   const { uid, gid } = statSync(dirname(path));
-  if (process.getuid?.() === 0 && uid !== statSync(draft).uid) chownSync(draft, uid, gid);
-  replaceFile(draft, path);
+  if (process.getuid?.() === 0 && uid !== statSync(temporary).uid) chownSync(temporary, uid, gid);
+  replaceFile(temporary, path);
 }
 
 export function readIfExists(path: string): string | null {

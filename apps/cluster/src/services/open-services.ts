@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { childEnv } from "../supervisor/child-env.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
-import { portSentence } from "../layout/ports.ts";
+import { portErrorMessage } from "../layout/ports.ts";
 import { readPropertiesFile } from "../properties-file.ts";
 import { accessOf } from "../server-options.ts";
 import type { ServiceContext } from "./service-messages.ts";
@@ -15,7 +15,7 @@ import { logNameOf, type Service, type ServiceAddresses, SERVICES } from "./serv
 export interface OpenServices {
   readonly addresses: ServiceAddresses;
   /** Starts the services whose work topic exists. Call it once the cluster is ready. */
-  goOn(hasTopic: (name: string) => Promise<boolean>): Promise<void>;
+  resumeWork(hasTopic: (name: string) => Promise<boolean>): Promise<void>;
   /** For a reset: stops the Connect worker and the SQL server, and deletes the SQL state. Requests restart them. */
   stopWorkers(): Promise<void>;
   close(): Promise<void>;
@@ -44,8 +44,8 @@ export async function openServices(context: ServiceContext, warn: (message: stri
     const wanted = options.port === 0 ? 0 : options.port + service.portOffset;
     const opened = await port.listen(wanted, host);
     if ("error" in opened) {
-      const why = portSentence({ name: service.title, port: wanted }, host, opened.error);
-      warn(`${why} The cluster starts without this service.`);
+      const reason = portErrorMessage({ name: service.title, port: wanted }, host, opened.error);
+      warn(`${reason} The cluster starts without this service.`);
       return null;
     }
     ports.set(service, port);
@@ -55,13 +55,13 @@ export async function openServices(context: ServiceContext, warn: (message: stri
     if (!readOnly || service.supportsReadOnly) addresses[service.name] = await open(service);
   return {
     addresses,
-    async goOn(hasTopic) {
+    async resumeWork(hasTopic) {
       if (readOnly) return;
       await Promise.all(
         Array.from(ports, async ([{ title, configFile, workTopic }, port]) => {
           if (workTopic === undefined) return;
           const config = readPropertiesFile(configFile?.(options) ?? null, title);
-          if (await hasTopic(workTopic(config.ok ? config.value : new Map()))) await port.wake();
+          if (await hasTopic(workTopic(config.ok ? config.value : new Map()))) await port.startProcess();
         }),
       );
     },

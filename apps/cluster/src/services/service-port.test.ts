@@ -51,13 +51,13 @@ interface Echo {
 /** Uses a new connection for each request, which `fetch` does not guarantee. */
 function call(url: string, body = "", headers: Record<string, string> = {}): Promise<Echo> {
   return new Promise((resolve, reject) => {
-    const asked = request(url, { method: "POST", agent: new Agent(), headers }, (reply) => {
+    const outgoing = request(url, { method: "POST", agent: new Agent(), headers }, (reply) => {
       let text = "";
       reply.on("data", (chunk: Buffer) => (text += chunk.toString()));
       reply.on("end", () => resolve({ status: reply.statusCode ?? 0, text }));
     });
-    asked.on("error", reject);
-    asked.end(body);
+    outgoing.on("error", reject);
+    outgoing.end(body);
   });
 }
 

@@ -7,8 +7,8 @@ import { errorCodeOf } from "../outcome.ts";
 import type { ServicePlan, ServiceProcess } from "./service-process.ts";
 
 /** The restart backoff doubles after each failed start, to avoid a tight crash loop. */
-const AGAIN_MS = 1_000;
-const AGAIN_MS_MAX = 30_000;
+const RESTART_BACKOFF_MS = 1_000;
+const RESTART_BACKOFF_MAX_MS = 30_000;
 
 export class ServicePort {
   readonly #plan: ServicePlan;
@@ -17,7 +17,7 @@ export class ServicePort {
   #closed = false;
   #port = 0;
   #hasWork = false;
-  #againMs = AGAIN_MS;
+  #backoffMs = RESTART_BACKOFF_MS;
 
   constructor(plan: ServicePlan) {
     this.#plan = plan;
@@ -42,7 +42,7 @@ export class ServicePort {
   }
 
   /** Starts the process without waiting for a connection, so that it resumes its background work. */
-  async wake(): Promise<void> {
+  async startProcess(): Promise<void> {
     const { ServiceProcess: Process } = await import("./service-process.ts");
     this.#hasWork = true;
     if (!this.#closed) this.#running(Process);
@@ -77,14 +77,15 @@ export class ServicePort {
     if (this.#process?.ended === false) return this.#process;
     const process = new Process(this.#plan, this.#port);
     this.#process = process;
-    void process.gone().then((hasWork) => {
+    void process.exited().then((hasWork) => {
       // A process that failed to start, for example because the brokers are down, leaves the earlier value unchanged.
       this.#hasWork = hasWork ?? this.#hasWork;
-      this.#againMs = hasWork === null ? Math.min(2 * this.#againMs, AGAIN_MS_MAX) : AGAIN_MS;
-      for (const socket of process.takeBack())
+      this.#backoffMs = hasWork === null ? Math.min(2 * this.#backoffMs, RESTART_BACKOFF_MAX_MS) : RESTART_BACKOFF_MS;
+      for (const socket of process.reclaimSockets())
         if (this.#closed) socket.destroy();
         else this.#running(Process).take(socket);
-      if (this.#hasWork && this.#process === process) setTimeout(() => void this.wake(), this.#againMs).unref();
+      if (this.#hasWork && this.#process === process)
+        setTimeout(() => void this.startProcess(), this.#backoffMs).unref();
     });
     return process;
   }

@@ -23,7 +23,7 @@ const RELAYED = new WeakMap<Socket, RelayedClient>();
 export class ServiceProcess {
   readonly #plan: ServicePlan;
   readonly #child: ChildProcess;
-  readonly #gone: Promise<void>;
+  readonly #exited: Promise<void>;
   readonly #timer: NodeJS.Timeout;
   /** Connections that wait for the process; null once it is ready. */
   #waiting: Socket[] | null = [];
@@ -32,7 +32,7 @@ export class ServiceProcess {
   /** null until the process has reported it. */
   #hasWork: boolean | null = null;
   /** Sockets that were sent but not acknowledged. They are unread, so after a crash the next process can serve them. */
-  readonly #handed = new Map<number, Socket>();
+  readonly #unacknowledged = new Map<number, Socket>();
   #connections = 0;
   #failure: string | null = null;
 
@@ -44,17 +44,17 @@ export class ServiceProcess {
       // The service must not write to this process's standard output, which may carry `--json` events.
       stdio: output === null ? ["ignore", "ignore", "inherit", "ipc"] : ["ignore", output, output, "ipc"],
       env: plan.env,
-      execArgv: [...heapFlags(plan.env, process.versions.node, plan.halfOfYoungMib)],
+      execArgv: [...heapFlags(plan.env, process.versions.node, plan.semiSpaceMib)],
     });
     if (output !== null) closeSync(output);
     this.#child = child;
-    const gone = Promise.withResolvers<void>();
-    this.#gone = gone.promise;
+    const exited = Promise.withResolvers<void>();
+    this.#exited = exited.promise;
     const end = () => {
       this.#end();
-      gone.resolve();
+      exited.resolve();
     };
-    child.on("message", (message: FromService) => this.#hear(message));
+    child.on("message", (message: FromService) => this.#onMessage(message));
     // Waiting connections are rejected at the exit, when the reason is known.
     child.once("disconnect", () => (this.#ended = true));
     child.once("exit", (code, signal) => {
@@ -69,7 +69,7 @@ export class ServiceProcess {
       this.#failure = `the process was not ready within ${READY_WITHIN_MS / 1_000} s`;
       child.kill("SIGKILL");
     }, READY_WITHIN_MS);
-    this.#say({ type: "start", start: { ...plan.start, port } });
+    this.#send({ type: "start", start: { ...plan.start, port } });
   }
 
   get pid(): number | null {
@@ -77,15 +77,15 @@ export class ServiceProcess {
   }
 
   /** Resolves on exit with whether the process had background work; null if it never reported that. */
-  async gone(): Promise<boolean | null> {
-    await this.#gone;
+  async exited(): Promise<boolean | null> {
+    await this.#exited;
     return this.#hasWork;
   }
 
   /** After the exit, returns the unacknowledged connections for the next process. */
-  takeBack(): readonly Socket[] {
-    const untaken = [...this.#handed.values()];
-    this.#handed.clear();
+  reclaimSockets(): readonly Socket[] {
+    const untaken = [...this.#unacknowledged.values()];
+    this.#unacknowledged.clear();
     return untaken;
   }
 
@@ -95,9 +95,9 @@ export class ServiceProcess {
   }
 
   take(socket: Socket): void {
-    if (this.#waiting === null) this.#handOver(socket);
+    if (this.#waiting === null) this.#transfer(socket);
     else if (this.#waiting.length + this.#handshakes >= WAITING_MAX)
-      void this.#refuse(socket, "too many connections are waiting for the service to start; retry shortly");
+      void this.#reject(socket, "too many connections are waiting for the service to start; retry shortly");
     else if (this.#isEncrypted(socket)) void this.#takeDecrypted(socket);
     else this.#waiting.push(socket);
   }
@@ -105,9 +105,9 @@ export class ServiceProcess {
   /** Resolves when the process has exited. Kills it after a timeout. */
   async stop(): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
-    this.#say({ type: "stop" });
+    this.#send({ type: "stop" });
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), STOP_WITHIN_MS);
-    await this.#gone;
+    await this.#exited;
     clearTimeout(timer);
   }
 
@@ -126,19 +126,19 @@ export class ServiceProcess {
     this.#handshakes--;
     if (client === null || socket === null) return void (client ?? connection).destroy();
     RELAYED.set(socket, { remoteAddress, alpnProtocol: client.alpnProtocol });
-    if (this.#ended) await this.#refuse(socket, "failed to start: see its log");
+    if (this.#ended) await this.#reject(socket, "failed to start: see its log");
     else this.take(socket);
   }
 
-  #hear(message: FromService): void {
+  #onMessage(message: FromService): void {
     if (message.type === "failed") {
       this.#failure = message.sentence;
       return;
     }
     if (message.type === "taken") {
       // The service now owns the connection; this closes only the parent's descriptor.
-      this.#handed.get(message.id)?.destroy();
-      this.#handed.delete(message.id);
+      this.#unacknowledged.get(message.id)?.destroy();
+      this.#unacknowledged.delete(message.id);
       return;
     }
     if (message.type === "work") {
@@ -148,16 +148,16 @@ export class ServiceProcess {
     clearTimeout(this.#timer);
     const waiting = this.#waiting ?? [];
     this.#waiting = null;
-    for (const socket of waiting) this.#handOver(socket);
+    for (const socket of waiting) this.#transfer(socket);
   }
 
-  #handOver(socket: Socket): void {
+  #transfer(socket: Socket): void {
     const id = ++this.#connections;
-    this.#handed.set(id, socket);
-    this.#say({ type: "connection", id, relayed: RELAYED.get(socket) }, socket);
+    this.#unacknowledged.set(id, socket);
+    this.#send({ type: "connection", id, relayed: RELAYED.get(socket) }, socket);
   }
 
-  #say(message: ToService, socket?: Socket): void {
+  #send(message: ToService, socket?: Socket): void {
     // A send fails only if the process is exiting, which the exit handler covers.
     this.#child.send(message, socket, { keepOpen: true }, () => {});
   }
@@ -168,19 +168,19 @@ export class ServiceProcess {
     // The caller is not authenticated, and the reason may name files and settings.
     const isSecured = this.#plan.start.security !== undefined;
     const reason = isSecured ? "see its log" : this.#failure;
-    for (const socket of this.#waiting ?? []) void this.#refuse(socket, `failed to start: ${reason}`);
+    for (const socket of this.#waiting ?? []) void this.#reject(socket, `failed to start: ${reason}`);
     this.#waiting = [];
   }
 
   /** Responds with 503, in the error format of Confluent's REST APIs. */
-  async #refuse(connection: Socket, why: string): Promise<void> {
+  async #reject(connection: Socket, reason: string): Promise<void> {
     const { tls, nodeTls } = this.#plan;
     setTimeout(() => connection.destroy(), FINAL_OUTPUT_MS).unref();
     const socket = this.#isEncrypted(connection)
       ? await acceptTls(connection, tls!.options, nodeTls?.options)
       : connection;
     if (socket === null) return;
-    const body = `${JSON.stringify({ error_code: 503, message: `${this.#plan.title}: ${why}` })}\n`;
+    const body = `${JSON.stringify({ error_code: 503, message: `${this.#plan.title}: ${reason}` })}\n`;
     if (RELAYED.get(socket)?.alpnProtocol === "h2") {
       const { performServerHandshake } = await import("node:http2");
       if (socket.destroyed) return;
@@ -224,6 +224,6 @@ export interface ServicePlan extends Pick<HttpSecurity, "tls" | "nodeTls"> {
   readonly outputFile: string | null;
   readonly env: NodeJS.ProcessEnv;
   /** Overrides the default size of V8's young generation. */
-  readonly halfOfYoungMib?: number;
+  readonly semiSpaceMib?: number;
   readonly supportsHttp2?: boolean;
 }

@@ -18,7 +18,7 @@ export interface Service {
   readonly configFile?: (options: ServerOptions) => string | null;
   /** If this topic exists, the service may have work to resume, so it starts with the cluster instead of on demand. */
   readonly workTopic?: (config: ReadonlyMap<string, string>) => string;
-  readonly halfOfYoungMib?: number;
+  readonly semiSpaceMib?: number;
   readonly supportsHttp2?: true;
   readonly supportsReadOnly?: true;
 }
@@ -44,7 +44,7 @@ export const SERVICES: readonly Service[] = [
     configFile: (options) => options.connectConfig,
     workTopic: (config) => config.get("config.storage.topic") ?? "connect-configs",
     // With the default size, the garbage collector spent a fifth of the worker's time copying in-flight records.
-    halfOfYoungMib: 64,
+    semiSpaceMib: 64,
   },
   {
     name: "ksql",
@@ -55,7 +55,7 @@ export const SERVICES: readonly Service[] = [
     entry: new URL("./sql-main.ts", import.meta.url),
     configFile: (options) => options.sqlConfig,
     workTopic: commandTopicOf,
-    halfOfYoungMib: 64,
+    semiSpaceMib: 64,
     supportsHttp2: true,
     supportsReadOnly: true,
   },

@@ -2,7 +2,7 @@
 import { isLoopback } from "@vitrine/core";
 import type { TlsSource } from "@vitrine/certificates";
 import { clientPropertiesOf } from "@vitrine/engine-kafka";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 import { logProblems } from "./service-access.ts";
 
 /** Kafka Connect's prefix for the TLS settings of its REST API. */
@@ -32,7 +32,7 @@ export async function openStandaloneSecurity(
   if (!tls.ok) return tls;
   const lacking = [...(tls.value ? [] : ["encryption"]), ...(api.value ? [] : ["authentication"])];
   if (!isLoopback(host) && lacking.length > 0 && insecure !== true)
-    return refused(
+    return failure(
       `--host ${host} would accept connections from other hosts without ${lacking.join(" or ")}; ` +
         `pass --insecure to allow this, or set ${KEYSTORE_SETTING} and ${AUTHENTICATION_SETTING} in the --config file.`,
     );
@@ -42,7 +42,7 @@ export async function openStandaloneSecurity(
 async function openTls(https: Settings): Promise<Outcome<TlsSource | undefined>> {
   if (!https.has("ssl.keystore.location") && !https.has("ssl.keystore.key")) return { ok: true, value: undefined };
   if ((https.get("ssl.client.auth") ?? "none") !== "none")
-    return refused(
+    return failure(
       `${HTTPS_PREFIX}ssl.client.auth is not supported; authenticate callers with ${AUTHENTICATION_SETTING}.`,
     );
   const { ReloadingTls, TlsSettingError } = await import("@vitrine/certificates");
@@ -52,7 +52,7 @@ async function openTls(https: Settings): Promise<Outcome<TlsSource | undefined>>
     return { ok: true, value: new ReloadingTls({ name: "the REST API", settings, logger: logProblems }) };
   } catch (error) {
     if (!(error instanceof TlsSettingError)) throw error;
-    return refused(`The ${HTTPS_PREFIX}* settings are invalid: ${error.message}`);
+    return failure(`The ${HTTPS_PREFIX}* settings are invalid: ${error.message}`);
   }
 }
 
@@ -61,7 +61,7 @@ async function openClusterApi(settings: Settings): Promise<Outcome<ClusterApi | 
   if (list === undefined) return { ok: true, value: undefined };
   const apiUrls = list.split(",").map((url) => url.trim().replace(/\/+$/, ""));
   if (!apiUrls.every(isSafeForCredentials))
-    return refused(
+    return failure(
       `${AUTHENTICATION_SETTING} receives the callers' credentials, so each URL must begin with https://, or be on ` +
         "loopback, and must not contain a user; for example https://gateway.example:8080.",
     );

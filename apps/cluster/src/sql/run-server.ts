@@ -4,13 +4,13 @@ import { errorMessageOf } from "@vitrine/core";
 import { clientPropertiesOf } from "@vitrine/engine-kafka";
 import { parseServers } from "@vitrine/engine-kafka/client-properties";
 import { hostPort, reachable } from "../layout/layout.ts";
-import { parsePort, portSentence } from "../layout/ports.ts";
-import { errorCodeOf, failCommand, type Outcome, refused } from "../outcome.ts";
+import { parsePort, portErrorMessage } from "../layout/ports.ts";
+import { errorCodeOf, failCommand, type Outcome, failure } from "../outcome.ts";
 import { readPropertiesFile, readSqlProperties } from "../properties-file.ts";
 import { readSecret } from "../secure/secret-file.ts";
 import type { SecuredCluster } from "../services/service-access.ts";
 import { AUTHENTICATION_SETTING, type ClusterApi, openStandaloneSecurity } from "../services/standalone-security.ts";
-import { endWith } from "../up/end-with.ts";
+import { onShutdown } from "../up/shutdown-triggers.ts";
 import { openSql, type SqlStart } from "./open-sql.ts";
 import { REGISTRY_SETTING, SERVICE_ID_SETTING, STATE_DIR_SETTING } from "./sql-properties.ts";
 import { accessOf, parseServerOptions, type RawServerOptions } from "../server-options.ts";
@@ -39,10 +39,10 @@ export async function runSqlServer(raw: RawSqlServerOptions): Promise<void> {
   try {
     const server = await openSql(start.value);
     await server.listen({ port: port.value, host }).catch((error: unknown) => {
-      failCommand(portSentence({ name: "SQL", port: port.value }, host, errorCodeOf(error)));
+      failCommand(portErrorMessage({ name: "SQL", port: port.value }, host, errorCodeOf(error)));
       process.exit(1);
     });
-    endWith(async () => {
+    onShutdown(async () => {
       setTimeout(() => process.exit(1), STOP_WITHIN_MS).unref();
       await server.close();
     });
@@ -71,11 +71,11 @@ async function planServer(raw: RawSqlServerOptions, port: number): Promise<Outco
   const connection = new Map([...own.value, ...ofClient.value]);
   const servers = raw.bootstrapServer ?? connection.get("bootstrap.servers");
   if (servers === undefined)
-    return refused(
+    return failure(
       "No brokers specified. Use --bootstrap-server host:9092, or set bootstrap.servers in the --config file.",
     );
   const bootstrap = parseServers(servers);
-  if (bootstrap === null) return refused(`Invalid broker list ${servers}; use the form host:9092,host:9093.`);
+  if (bootstrap === null) return failure(`Invalid broker list ${servers}; use the form host:9092,host:9093.`);
   const client = clientPropertiesOf(connection);
   if (!client.ok) return client;
   const security = await openStandaloneSecurity(connection, raw);
@@ -94,9 +94,9 @@ async function planServer(raw: RawSqlServerOptions, port: number): Promise<Outco
 function securedCluster(api: ClusterApi | undefined, file: string | undefined): Outcome<SecuredCluster | undefined> {
   if (api === undefined && file === undefined) return { ok: true, value: undefined };
   if (api === undefined || file === undefined)
-    return refused(`Set both ${AUTHENTICATION_SETTING} and ${SECRET_SETTING}, which names the cluster's cluster.json.`);
+    return failure(`Set both ${AUTHENTICATION_SETTING} and ${SECRET_SETTING}, which names the cluster's cluster.json.`);
   const secret = readSecret(file, true);
-  if (secret === null) return refused(`Cannot read the cluster secret from ${file}; check ${SECRET_SETTING}.`);
+  if (secret === null) return failure(`Cannot read the cluster secret from ${file}; check ${SECRET_SETTING}.`);
   const { apiUrls, fetch, ca } = api;
   const tls = ca === undefined ? undefined : { ca };
   return { ok: true, value: { service: "SQL", apiUrls, fetch, secret, tls, isAttached: false } };

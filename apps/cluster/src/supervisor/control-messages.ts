@@ -14,7 +14,7 @@ import type { ServerOptions } from "../server-options.ts";
 /** To every child. */
 export type ToChild =
   /** Shut down gracefully. `transferLeadership` is set if the rest of the cluster keeps running. */
-  | { readonly type: "stop"; readonly handOver: boolean; readonly withinMs: number }
+  | { readonly type: "stop"; readonly transferLeadership: boolean; readonly withinMs: number }
   /** The currently frozen processes. A child whose channel closes resumes them, so that they exit too. */
   | { readonly type: "frozen"; readonly pids: readonly number[] };
 

@@ -2,7 +2,7 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 
 const TAIL_BYTES = 16_384;
-const NATIVE_FAULTS: ReadonlySet<string | null> = new Set(["SIGSEGV", "SIGILL", "SIGBUS"]);
+const CRASH_SIGNALS: ReadonlySet<string | null> = new Set(["SIGSEGV", "SIGILL", "SIGBUS"]);
 
 /** The file that receives a process's output. The bytes before `startByte` belong to earlier runs. */
 export interface ProcessOutput {
@@ -11,7 +11,7 @@ export interface ProcessOutput {
 }
 
 export function exitReason(output: ProcessOutput | null, code: number | null, signal: NodeJS.Signals | null): string {
-  if (NATIVE_FAULTS.has(signal))
+  if (CRASH_SIGNALS.has(signal))
     return (
       `signal ${signal} in native code, on Node ${process.versions.node} (${process.platform}-${process.arch}); ` +
       "reinstall the dependencies on this machine, or try another Node version"

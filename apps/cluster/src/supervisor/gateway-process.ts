@@ -87,10 +87,10 @@ export class GatewayProcess {
     this.#stopping = true;
     const child = this.#child;
     if (!child) return;
-    const gone = new Promise<void>((resolve) => child.once("exit", () => resolve()));
-    this.send({ type: "stop", handOver: false, withinMs });
+    const exited = new Promise<void>((resolve) => child.once("exit", () => resolve()));
+    this.send({ type: "stop", transferLeadership: false, withinMs });
     const timer = setTimeout(() => child.kill("SIGKILL"), withinMs);
-    await gone;
+    await exited;
     clearTimeout(timer);
   }
 

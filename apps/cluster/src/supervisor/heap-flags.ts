@@ -1,21 +1,21 @@
 /** Without this limit, V8 grows each semi-space to twice this size under load and rarely releases the memory. */
-const HALF_OF_YOUNG_MIB = 16;
+const SEMI_SPACE_MIB = 16;
 /**
  * Heap growth over the live size that triggers a full collection. V8's default allows up to four times the live size.
  */
-const GARBAGE_PERCENT = 50;
+const HEAP_GROWTH_PERCENT = 50;
 /** The newest Node known to accept `--heap-growing-percent`. An unknown flag would prevent the start. */
-const NODE_MAJOR_TRIED = 26;
+const NODE_MAJOR_TESTED = 26;
 
 /** V8 flags for a cluster's processes. A young generation size in NODE_OPTIONS takes precedence. */
 export function heapFlags(
   env: NodeJS.ProcessEnv,
   nodeVersion = process.versions.node,
-  halfOfYoungMib = HALF_OF_YOUNG_MIB,
+  semiSpaceMib = SEMI_SPACE_MIB,
 ): readonly string[] {
   const isChosen = /--max[-_]semi[-_]space[-_]size/.test(env["NODE_OPTIONS"] ?? "");
   return [
-    ...(isChosen ? [] : [`--max-semi-space-size=${halfOfYoungMib}`]),
-    ...(Number.parseInt(nodeVersion, 10) > NODE_MAJOR_TRIED ? [] : [`--heap-growing-percent=${GARBAGE_PERCENT}`]),
+    ...(isChosen ? [] : [`--max-semi-space-size=${semiSpaceMib}`]),
+    ...(Number.parseInt(nodeVersion, 10) > NODE_MAJOR_TESTED ? [] : [`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`]),
   ];
 }

@@ -12,7 +12,7 @@ import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync 
 import { dirname, join } from "node:path";
 import type { ProcessRow, ProcessState } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
-import { removeFile } from "../data-directory/whole-file.ts";
+import { removeFile } from "../data-directory/atomic-file.ts";
 import { readFromChild, type ToGateway, type ToNode } from "./control-messages.ts";
 import { exitReason } from "./exit-reason.ts";
 import { heapFlags } from "./heap-flags.ts";
@@ -26,7 +26,7 @@ export interface ManagedProcessHooks {
   onSignal(process: ManagedProcess, signal: string): void;
 }
 
-export interface StartPlace {
+export interface NodeLaunch {
   /** apps/broker/src/main.ts */
   readonly entry: string;
   readonly env: NodeJS.ProcessEnv;
@@ -38,7 +38,7 @@ type ExitReason = "asked" | "killed" | null;
 export class ManagedProcess {
   readonly spec: NodeSpec;
   readonly name: string;
-  readonly #place: StartPlace;
+  readonly #launch: NodeLaunch;
   readonly #hooks: ManagedProcessHooks;
   #child: ChildProcess | null = null;
   #current: ProcessState = "exited";
@@ -52,10 +52,10 @@ export class ManagedProcess {
   #beforeFreeze: ProcessState = "running";
   #waiters: { done: (state: ProcessState) => boolean; resolve: () => void }[] = [];
 
-  constructor(spec: NodeSpec, place: StartPlace, hooks: ManagedProcessHooks) {
+  constructor(spec: NodeSpec, launch: NodeLaunch, hooks: ManagedProcessHooks) {
     this.spec = spec;
     this.name = `${spec.kind} ${spec.id}`;
-    this.#place = place;
+    this.#launch = launch;
     this.#hooks = hooks;
   }
 
@@ -106,10 +106,10 @@ export class ManagedProcess {
       return this.#onExit(null, null, null);
     }
     this.#outputStartByte = fstatSync(output).size;
-    const child = fork(this.#place.entry, ["--config", config], {
+    const child = fork(this.#launch.entry, ["--config", config], {
       stdio: ["ignore", output, output, "ipc"],
-      env: this.#place.env,
-      execArgv: [...heapFlags(this.#place.env)],
+      env: this.#launch.env,
+      execArgv: [...heapFlags(this.#launch.env)],
     });
     closeSync(output);
     this.#child = child;
@@ -128,10 +128,10 @@ export class ManagedProcess {
     this.#child?.kill(signal);
   }
 
-  askToStop(handOver: boolean, withinMs: number): void {
+  requestStop(transferLeadership: boolean, withinMs: number): void {
     this.#reason = "asked";
     this.#enter("stopping");
-    this.send({ type: "stop", handOver, withinMs });
+    this.send({ type: "stop", transferLeadership, withinMs });
   }
 
   kill(reason: "asked" | "killed"): void {

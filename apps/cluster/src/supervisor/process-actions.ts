@@ -12,7 +12,7 @@ const BY_STATE: Readonly<Record<ProcessState, readonly ProcessAction[]>> = {
 
 export function actionsAllowedIn(state: ProcessState, platform: string): ProcessAction[] {
   const missing = unsupportedOn(platform);
-  return BY_STATE[state].filter((verb) => missing[verb] === undefined);
+  return BY_STATE[state].filter((action) => missing[action] === undefined);
 }
 
 /** The actions that this platform does not support, each with the reason. */
@@ -23,8 +23,8 @@ export function unsupportedOn(platform: string): Partial<Record<ProcessAction, s
 }
 
 /** Why an action is not possible in this state; null if it is. */
-export function actionConflict(verb: ProcessAction, state: ProcessState, name: string): string | null {
-  if (BY_STATE[state].includes(verb)) return null;
+export function actionConflict(action: ProcessAction, state: ProcessState, name: string): string | null {
+  if (BY_STATE[state].includes(action)) return null;
   const possible = BY_STATE[state].join(", ");
-  return `cannot ${verb} ${name} while it is ${state}; available actions: ${possible}`;
+  return `cannot ${action} ${name} while it is ${state}; available actions: ${possible}`;
 }

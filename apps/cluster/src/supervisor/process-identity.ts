@@ -6,7 +6,7 @@ import { hostname } from "node:os";
 const ALIVE_AT = "alive-at-";
 /** `ps` reports start times in seconds. */
 const START_TOLERANCE_MS = 2_000;
-const ASK_WITHIN_MS = 10_000;
+const QUERY_TIMEOUT_MS = 10_000;
 
 /**
  * A value to store with a pid for `isSameProcess`; null if the process is gone or a zombie. On Linux it is the start
@@ -24,7 +24,7 @@ export function isSameProcess(pid: number, identity: string): boolean {
   if (!isAlive(pid)) return false;
   if (identity.startsWith("started-")) return processIdentity(pid) === identity;
   if (!identity.startsWith(ALIVE_AT)) return identity === "alive";
-  const startedAtMs = askStartTime(pid);
+  const startedAtMs = queryStartTime(pid);
   return startedAtMs === null || startedAtMs <= Number(identity.slice(ALIVE_AT.length)) + START_TOLERANCE_MS;
 }
 
@@ -55,7 +55,7 @@ function statOf(pid: number): { readonly state: string; readonly startTicks: str
 }
 
 /** Milliseconds since 1970, or null if unknown. Spawns a program, so it is called only if a lock's pid is in use. */
-function askStartTime(pid: number): number | null {
+function queryStartTime(pid: number): number | null {
   const [program, args]: [string, string[]] =
     process.platform === "win32"
       ? [
@@ -64,7 +64,7 @@ function askStartTime(pid: number): number | null {
         ]
       : ["ps", ["-o", "lstart=", "-p", String(pid)]];
   const env = { ...process.env, LC_ALL: "C", TZ: "UTC" };
-  const { stdout } = spawnSync(program, args, { encoding: "utf8", env, timeout: ASK_WITHIN_MS, windowsHide: true });
+  const { stdout } = spawnSync(program, args, { encoding: "utf8", env, timeout: QUERY_TIMEOUT_MS, windowsHide: true });
   const text = (stdout ?? "").trim();
   const atMs = Date.parse(text.endsWith("Z") ? text : `${text} UTC`);
   return Number.isNaN(atMs) ? null : atMs;

@@ -2,8 +2,8 @@
 import type { ProcessRow } from "@vitrine/api";
 import type { ProcessCommand, ProcessControl, ProcessResult } from "@vitrine/operations";
 
-/** Longer than any process action takes in the supervisor. */
-const ANSWER_WITHIN_MS = 90_000;
+/** Longer than the supervisor's slowest process action. */
+const RESPONSE_TIMEOUT_MS = 90_000;
 
 export class RemoteProcessControl implements ProcessControl {
   readonly #send: (message: object) => void;
@@ -26,7 +26,7 @@ export class RemoteProcessControl implements ProcessControl {
     return new Promise((resolve) => {
       const timer = setTimeout(
         () => this.settle(requestId, { ok: false, reason: "failed", detail: "the supervisor did not respond" }),
-        ANSWER_WITHIN_MS,
+        RESPONSE_TIMEOUT_MS,
       );
       this.#waiting.set(requestId, (result) => {
         clearTimeout(timer);

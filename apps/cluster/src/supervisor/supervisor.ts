@@ -6,12 +6,12 @@ import type { ProcessRow, ProcessAction } from "@vitrine/api";
 import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
 import { GatewayProcess, type GatewayPlan } from "./gateway-process.ts";
 import type { Layout } from "../layout/layout.ts";
-import { ManagedProcess, type StartPlace } from "./managed-process.ts";
+import { ManagedProcess, type NodeLaunch } from "./managed-process.ts";
 import { unsupportedOn, actionConflict } from "./process-actions.ts";
 
 export interface SupervisorOptions {
   readonly layout: Layout;
-  readonly place: StartPlace;
+  readonly launch: NodeLaunch;
   readonly gateway: GatewayPlan;
   readonly restartOnCrash: boolean;
   /** A process started, exited or changed state. */
@@ -33,7 +33,7 @@ const RESTART_BACKOFF_MIN_MS = 500;
 const RESTART_BACKOFF_MAX_MS = 30_000;
 const QUIET_MS = 60_000;
 
-const RETURN_OF: ReadonlyMap<ManagedProcess["state"], ProcessAction> = new Map([
+const RECOVERY_ACTIONS: ReadonlyMap<ManagedProcess["state"], ProcessAction> = new Map([
   ["frozen", "unfreeze"],
   ["isolated", "rejoin"],
   ["exited", "restart"],
@@ -48,7 +48,7 @@ export class Supervisor {
   readonly #backoffs = new Map<ManagedProcess, number>();
   readonly #restarts = new Set<NodeJS.Timeout>();
   /** Processes that a lab scenario has frozen, isolated or stopped. They are restored if the gateway exits. */
-  readonly #lent = new Set<ManagedProcess>();
+  readonly #faulted = new Set<ManagedProcess>();
   #stopping = false;
 
   constructor(options: SupervisorOptions) {
@@ -58,16 +58,16 @@ export class Supervisor {
       onExit: (process: ManagedProcess) => this.#onExit(process),
       onSignal: (process: ManagedProcess) => this.#onChildSignal(process),
     };
-    this.processes = options.layout.nodes.map((spec) => new ManagedProcess(spec, options.place, hooks));
+    this.processes = options.layout.nodes.map((spec) => new ManagedProcess(spec, options.launch, hooks));
     const brokerOf = (id: number) => this.processes.find(({ spec }) => spec.kind === "broker" && spec.id === id);
-    this.gateway = new GatewayProcess(options.gateway, options.place.env, {
+    this.gateway = new GatewayProcess(options.gateway, options.launch.env, {
       rows: () => this.rows(),
       run: (command) => this.run(command),
       playFullDisk: (broker, forMs) => brokerOf(broker)?.send({ type: "full-disk", forMs }),
       damageLabReplica: (broker) => brokerOf(broker)?.send({ type: "damage-lab-replica" }),
       onExit: () => {
         this.#changed(null);
-        void this.#bringBackLent();
+        void this.#revertFaults();
       },
       onRestart: (ticket) => options.onGatewayRestart(ticket),
     });
@@ -86,7 +86,7 @@ export class Supervisor {
     this.gateway.start();
     const served = [
       ...this.processes.map(async (process) => {
-        const message = await this.#served(process);
+        const message = await this.#waitUntilReady(process);
         if (message === null || !tolerates(process, message)) return message;
         this.startFailures.set(process, message);
         return this.#canServe() ? null : message;
@@ -96,7 +96,7 @@ export class Supervisor {
     const settled = Promise.withResolvers<string | null>();
     // Reports the first failure immediately: the other nodes could wait for the failed one until they time out.
     for (const each of served) void each.then((sentence) => sentence !== null && settled.resolve(sentence));
-    void Promise.all(served).then((sentences) => settled.resolve(sentences.find((one) => one !== null) ?? null));
+    void Promise.all(served).then((messages) => settled.resolve(messages.find((one) => one !== null) ?? null));
     return settled.promise;
   }
 
@@ -111,9 +111,9 @@ export class Supervisor {
       ? "the cluster is stopping"
       : actionConflict(command.verb, process.state, process.name);
     if (conflict !== null) return { ok: false, reason: "conflict", detail: conflict };
-    if (command.lent) this.#lent.add(process);
-    else this.#lent.delete(process);
-    const failure = await this.#act(command.verb, process).catch((error: unknown) => String(error));
+    if (command.lent) this.#faulted.add(process);
+    else this.#faulted.delete(process);
+    const failure = await this.#perform(command.verb, process).catch((error: unknown) => String(error));
     if (failure !== null) return { ok: false, reason: "failed", detail: failure };
     return { ok: true, reply: { verb: command.verb, process: process.row() } };
   }
@@ -142,48 +142,48 @@ export class Supervisor {
     return brokers.some(isLeft) && 2 * voters.filter(isLeft).length > voters.length;
   }
 
-  async #act(verb: ProcessAction, process: ManagedProcess): Promise<string | null> {
-    switch (verb) {
+  async #perform(action: ProcessAction, process: ManagedProcess): Promise<string | null> {
+    switch (action) {
       case "stop":
         return this.#stopOne(process);
       case "kill":
         process.kill("killed");
-        return this.#reached(process, "exited", STOP_WITHIN_MS);
+        return this.#waitForState(process, "exited", STOP_WITHIN_MS);
       case "restart":
         return this.#restart(process);
       case "freeze":
         // The other children get the pid first, so that they can resume the process if the supervisor dies.
-        this.#tellFrozen(process.pid);
+        this.#broadcastFrozen(process.pid);
         process.freeze();
         return null;
       case "unfreeze":
         process.unfreeze();
-        this.#tellFrozen(null);
+        this.#broadcastFrozen(null);
         return null;
       case "isolate":
         process.send({ type: "isolate" });
-        return this.#reached(process, "isolated", ISOLATE_WITHIN_MS);
+        return this.#waitForState(process, "isolated", ISOLATE_WITHIN_MS);
       case "rejoin":
         process.send({ type: "rejoin" });
-        return this.#reached(process, "running", ISOLATE_WITHIN_MS);
+        return this.#waitForState(process, "running", ISOLATE_WITHIN_MS);
     }
   }
 
   /** Reverts the faults of a lab scenario that the gateway's exit interrupted. */
-  async #bringBackLent(): Promise<void> {
-    const lent = [...this.#lent];
-    this.#lent.clear();
-    for (const { state, spec } of lent) {
-      const verb = RETURN_OF.get(state);
-      if (verb !== undefined) await this.run({ verb, kind: spec.kind, id: spec.id, lent: false });
+  async #revertFaults(): Promise<void> {
+    const faulted = [...this.#faulted];
+    this.#faulted.clear();
+    for (const { state, spec } of faulted) {
+      const action = RECOVERY_ACTIONS.get(state);
+      if (action !== undefined) await this.run({ verb: action, kind: spec.kind, id: spec.id, lent: false });
     }
   }
 
   async #stopOne(process: ManagedProcess): Promise<string | null> {
-    process.askToStop(true, STOP_WITHIN_MS);
+    process.requestStop(true, STOP_WITHIN_MS);
     if (await process.waitFor((state) => state === "exited", STOP_WITHIN_MS + 2_000)) return null;
     process.kill("asked");
-    return this.#reached(process, "exited", 2_000);
+    return this.#waitForState(process, "exited", 2_000);
   }
 
   async #restart(process: ManagedProcess): Promise<string | null> {
@@ -191,10 +191,10 @@ export class Supervisor {
     else if (process.state !== "exited") await this.#stopOne(process);
     if (!(await process.waitFor((state) => state === "exited", STOP_WITHIN_MS))) return `${process.name} did not exit`;
     process.start();
-    return this.#served(process);
+    return this.#waitUntilReady(process);
   }
 
-  async #served(process: ManagedProcess): Promise<string | null> {
+  async #waitUntilReady(process: ManagedProcess): Promise<string | null> {
     const settled = await process.waitFor((state) => state !== "starting", READY_WITHIN_MS);
     if (process.state === "exited")
       return process.failedWith ?? `${process.name} exited during start-up (${process.row().exit?.reason ?? "?"})`;
@@ -203,7 +203,11 @@ export class Supervisor {
       : `${process.name} is not ready after ${READY_WITHIN_MS / 1000} s; see the logs in the data directory`;
   }
 
-  async #reached(process: ManagedProcess, state: ManagedProcess["state"], withinMs: number): Promise<string | null> {
+  async #waitForState(
+    process: ManagedProcess,
+    state: ManagedProcess["state"],
+    withinMs: number,
+  ): Promise<string | null> {
     const done = await process.waitFor((now) => now === state || now === "exited", withinMs);
     if (done && process.state === state) return null;
     return `${process.name} is ${process.state}, not ${state}, after ${withinMs / 1000} s`;
@@ -214,7 +218,7 @@ export class Supervisor {
       processes.map(async (process) => {
         if (process.state === "exited") return;
         if (process.state === "frozen") process.signal("SIGCONT");
-        process.askToStop(false, STOP_ALL_WITHIN_MS);
+        process.requestStop(false, STOP_ALL_WITHIN_MS);
         if (await process.waitFor((state) => state === "exited", STOP_ALL_WITHIN_MS)) return;
         process.kill("asked");
         await process.waitFor((state) => state === "exited", 2_000);
@@ -244,7 +248,7 @@ export class Supervisor {
     }, 100);
   }
 
-  #tellFrozen(freezing: number | null): void {
+  #broadcastFrozen(freezing: number | null): void {
     const pids = this.processes.filter(({ state }) => state === "frozen").map(({ pid }) => pid);
     const frozen = [...pids, freezing].filter((pid) => pid !== null);
     for (const process of this.processes) process.send({ type: "frozen", pids: frozen });

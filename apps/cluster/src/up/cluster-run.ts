@@ -4,14 +4,14 @@ import { objectOf } from "@vitrine/core";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
 import { prepareConsole } from "./console-build.ts";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
-import type { Stop } from "./end-with.ts";
+import type { Stop } from "./shutdown-triggers.ts";
 import type { DeclaredState } from "../init/declared-state.ts";
 import { INSTALLATION } from "../installation.ts";
 import { hostPort, planLayout, reachable } from "../layout/layout.ts";
 import type { ListenerPlan } from "../layout/listener-plan.ts";
 import type { ClusterPorts } from "../layout/ports.ts";
 import type { Progress } from "./progress.ts";
-import { gitExposureWarning, noteReady, readyReport, type ReadyReport, type RunningNode } from "./ready-file.ts";
+import { gitExposureWarning, saveReadyFile, readyReport, type ReadyReport, type RunningNode } from "./ready-file.ts";
 import type { ClusterSecurity } from "../secure/cluster-security.ts";
 import { httpSchemeOf } from "../secure/secure-settings.ts";
 import { ADMIN_USERNAME } from "../secure/security-files.ts";
@@ -101,8 +101,8 @@ export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly has
       },
     });
   const writeReadyFile = (ready: ReadyReport) => {
-    const unwritten = readyFile === null ? null : noteReady(readyFile, ready);
-    if (unwritten !== null) progress.line(unwritten);
+    const writeError = readyFile === null ? null : saveReadyFile(readyFile, ready);
+    if (writeError !== null) progress.line(writeError);
   };
   const announce = (ready: ReadyReport, { hasProcessControl }: Pick<Summary, "hasProcessControl">) => {
     // The file comes first: a program that waits for the announcement reads it next.

@@ -6,7 +6,7 @@ import { constants, setPriority } from "node:os";
 import { dirname, join } from "node:path";
 import type { Installation } from "../installation.ts";
 
-export type ConsolePlaces = Pick<Installation, "consoleSources" | "consoleDir">;
+export type ConsolePaths = Pick<Installation, "consoleSources" | "consoleDir">;
 export type ConsoleState = "ready" | "building" | "missing";
 
 export interface ConsoleBuild {
@@ -25,12 +25,12 @@ const READY: ConsoleBuild = { state: "ready", run: () => Promise.resolve(null), 
 /**
  * Ensures that `consoleDir` exists, with a placeholder page until the first build. Without sources it is ready as is.
  */
-export function prepareConsole({ consoleSources: consoleApp, consoleDir: distDir }: ConsolePlaces): ConsoleBuild {
+export function prepareConsole({ consoleSources: consoleApp, consoleDir: distDir }: ConsolePaths): ConsoleBuild {
   if (consoleApp === null) return READY;
   if (isFresh(consoleApp, distDir)) return READY;
   if (!existsSync(join(distDir, "index.html"))) placeholder(distDir);
   // Builds into a temporary directory, so that a browser never receives a partial build.
-  const draft = join(consoleApp, "node_modules/.cache", `console-${process.pid}`);
+  const temporary = join(consoleApp, "node_modules/.cache", `console-${process.pid}`);
   const vite = viteEntry(consoleApp);
   if (vite === null) {
     return {
@@ -42,10 +42,10 @@ export function prepareConsole({ consoleSources: consoleApp, consoleDir: distDir
   let child: ChildProcess | null = null;
   return {
     state: "building",
-    run: () => finished((child = build(consoleApp, vite, draft)), draft, distDir),
+    run: () => finished((child = build(consoleApp, vite, temporary)), temporary, distDir),
     stop() {
       child?.kill("SIGKILL");
-      rmSync(draft, { recursive: true, force: true, maxRetries: 5 });
+      rmSync(temporary, { recursive: true, force: true, maxRetries: 5 });
     },
   };
 }
@@ -85,42 +85,46 @@ function placeholder(distDir: string): void {
   );
 }
 
-function build(consoleApp: string, vite: string, draft: string): ChildProcess {
-  const child = spawn(process.execPath, [vite, "build", "--outDir", draft, "--emptyOutDir", "--logLevel", "error"], {
-    cwd: consoleApp,
-    stdio: ["ignore", "pipe", "pipe"],
-    env: { ...process.env, NODE_ENV: "production" },
-  });
-  yieldToBrokers(child.pid);
+function build(consoleApp: string, vite: string, temporary: string): ChildProcess {
+  const child = spawn(
+    process.execPath,
+    [vite, "build", "--outDir", temporary, "--emptyOutDir", "--logLevel", "error"],
+    {
+      cwd: consoleApp,
+      stdio: ["ignore", "pipe", "pipe"],
+      env: { ...process.env, NODE_ENV: "production" },
+    },
+  );
+  lowerPriority(child.pid);
   return child;
 }
 
-async function finished(child: ChildProcess, draft: string, distDir: string): Promise<string | null> {
-  let said = "";
-  const hear = (chunk: Buffer) => (said = (said + chunk.toString("utf8")).slice(-2000));
-  child.stdout?.on("data", hear);
-  child.stderr?.on("data", hear);
+async function finished(child: ChildProcess, temporary: string, distDir: string): Promise<string | null> {
+  let output = "";
+  const onOutput = (chunk: Buffer) => (output = (output + chunk.toString("utf8")).slice(-2000));
+  child.stdout?.on("data", onOutput);
+  child.stderr?.on("data", onOutput);
   const failure = await new Promise<string | null>((resolve) => {
     child.once("error", (error) => resolve(`The console cannot be built: ${error.message}.`));
     child.once("exit", (code) =>
       resolve(
         code === 0
-          ? install(draft, distDir)
-          : `The console could not be built: ${lastLine(said) || `vite exited with code ${code}`}`,
+          ? install(temporary, distDir)
+          : `The console could not be built: ${lastLine(output) || `vite exited with code ${code}`}`,
       ),
     );
   });
-  rmSync(draft, { recursive: true, force: true });
+  rmSync(temporary, { recursive: true, force: true });
   return failure;
 }
 
-function install(draft: string, distDir: string): string | null {
+function install(temporary: string, distDir: string): string | null {
   try {
     // index.html is installed after its assets. The directory is not replaced, because the gateway is serving it.
-    const entries = readdirSync(draft).sort((a, b) => Number(a === "index.html") - Number(b === "index.html"));
+    const entries = readdirSync(temporary).sort((a, b) => Number(a === "index.html") - Number(b === "index.html"));
     for (const name of entries) {
-      if (name === "index.html") renameSync(join(draft, name), join(distDir, name));
-      else cpSync(join(draft, name), join(distDir, name), { recursive: true });
+      if (name === "index.html") renameSync(join(temporary, name), join(distDir, name));
+      else cpSync(join(temporary, name), join(distDir, name), { recursive: true });
     }
     rmSync(join(distDir, PLACEHOLDER), { force: true });
     return null;
@@ -149,7 +153,7 @@ function lastLine(text: string): string {
 }
 
 /** Lowers the build's CPU priority, so that it does not slow down the brokers. */
-function yieldToBrokers(pid: number | undefined): void {
+function lowerPriority(pid: number | undefined): void {
   if (pid === undefined) return;
   try {
     setPriority(pid, constants.priority.PRIORITY_LOW);

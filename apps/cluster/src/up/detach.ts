@@ -10,9 +10,9 @@ import type { Outcome } from "../outcome.ts";
 import { createProgress, type Progress } from "./progress.ts";
 import { parseUpEvent, type ReadyEvent, withSecrets } from "./up-events.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
-import { removeFile } from "../data-directory/whole-file.ts";
+import { removeFile } from "../data-directory/atomic-file.ts";
 
-const LOOK_EVERY_MS = 25;
+const POLL_INTERVAL_MS = 25;
 
 /**
  * Exits with 0 once the cluster is ready, or with the supervisor's exit code and output. `args` is the command line
@@ -24,11 +24,11 @@ export async function upDetached(raw: RawUpOptions, args: readonly string[]): Pr
   const options = parseUpOptions(raw, isSecuredDirectory);
   const output = options.ok ? openOutput(options.value) : options;
   if (!output.ok) {
-    progress.refuse(output.sentence);
+    progress.fail(output.sentence);
     process.exitCode = 1;
     return;
   }
-  const { fd, forget } = output.value;
+  const { fd, cleanUp } = output.value;
   const start = fstatSync(fd).size;
   const supervisorArgs = [...args.filter((arg) => arg !== "--detach" && arg !== "--json"), "--json"];
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...supervisorArgs], {
@@ -40,16 +40,20 @@ export async function upDetached(raw: RawUpOptions, args: readonly string[]): Pr
   let interrupted = false;
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.on(signal, () => (interrupted = child.kill("SIGTERM")));
-  const exitCode = await tellUntilReady(child, linesFrom(fd, start), json ? printLine : (line) => tell(progress, line));
+  const exitCode = await relayUntilReady(
+    child,
+    linesFrom(fd, start),
+    json ? printLine : (line) => printEvent(progress, line),
+  );
   closeSync(fd);
-  forget();
+  cleanUp();
   process.exit(interrupted ? 1 : exitCode);
 }
 
 interface Output {
   readonly fd: number;
   /** Removes the log if it is no longer needed. */
-  readonly forget: () => void;
+  readonly cleanUp: () => void;
 }
 
 /**
@@ -57,20 +61,22 @@ interface Output {
  * has no log directory yet, so it uses a temporary file.
  */
 function openOutput({ ephemeral, dataDir }: UpOptions): Outcome<Output> {
-  return ephemeral ? attempt(tmpdir(), openForNow) : attempt(resolve(dataDir), () => openBeside(resolve(dataDir)));
+  return ephemeral
+    ? attempt(tmpdir(), openTemporaryLog)
+    : attempt(resolve(dataDir), () => openClusterLog(resolve(dataDir)));
 }
 
-function openForNow(): Output {
+function openTemporaryLog(): Output {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-start-"));
-  return { fd: openLog(dir), forget: () => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }) };
+  return { fd: openLog(dir), cleanUp: () => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }) };
 }
 
-function openBeside(dataDir: string): Output {
+function openClusterLog(dataDir: string): Output {
   const dir = join(dataDir, "logs");
   const made = makeDirectory(dir);
   return {
     fd: openLog(dir),
-    forget() {
+    cleanUp() {
       // The log is removed only if the start failed before it created a cluster.
       if (made === null || existsSync(join(dataDir, "cluster.json"))) return;
       removeFile(join(dir, UP_LOG));
@@ -100,10 +106,10 @@ function linesFrom(fd: number, start: number): () => string[] {
 }
 
 /** Resolves with the exit code that this command should have. */
-async function tellUntilReady(
+async function relayUntilReady(
   child: ChildProcess,
   newLines: () => string[],
-  say: (line: string) => void,
+  print: (line: string) => void,
 ): Promise<number> {
   let ended: number | null = null;
   child.once("error", (error) => {
@@ -115,17 +121,17 @@ async function tellUntilReady(
     // Read before the output, so that the supervisor's final lines are not missed.
     const code = ended;
     for (const line of newLines()) {
-      say(line);
+      print(line);
       if (parseUpEvent(line)?.event === "ready") return 0;
     }
     if (code !== null) return code;
-    await delay(LOOK_EVERY_MS);
+    await delay(POLL_INTERVAL_MS);
   }
 }
 
 const printLine = (line: string): void => void process.stdout.write(`${line}\n`);
 
-function tell(progress: Progress, line: string): void {
+function printEvent(progress: Progress, line: string): void {
   const event = parseUpEvent(line);
   switch (event?.event) {
     case undefined:
@@ -138,7 +144,7 @@ function tell(progress: Progress, line: string): void {
     case "warning":
       return progress.warn(event.sentence);
     case "refused":
-      return progress.refuse(event.sentence);
+      return progress.fail(event.sentence);
     case "ready":
       return progress.ready(summaryOf(withSecrets(event)));
   }

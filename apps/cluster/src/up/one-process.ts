@@ -29,14 +29,14 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   onStop(async () => {
     console.stop();
     await services.close();
-    await node?.stop({ handOver: false, withinMs: STOP_WITHIN_MS });
+    await node?.stop({ transferLeadership: false, withinMs: STOP_WITHIN_MS });
   });
-  const refuse = (sentence: string): StartFailure => ({ sentence, hasServed: false, needsLogs: false });
+  const fail = (sentence: string): StartFailure => ({ sentence, hasServed: false, needsLogs: false });
 
   const { parseNodeConfig, startNode } = await import("@vitrine/app-broker");
   const properties = { ...spec.properties, "vitrine.http.path.prefix": options.httpAccess.pathPrefix };
   const parsed = parseNodeConfig(JSON.stringify(properties), childEnv(cluster.isSecured), "the broker configuration");
-  if (!parsed.ok) return refuse(parsed.sentence);
+  if (!parsed.ok) return fail(parsed.sentence);
   const { config } = parsed;
   // `VITRINE_SET_` variables can override these in the node's configuration.
   const httpAccess = { ...options.httpAccess, allowedOrigins: config.allowedOrigins, pathPrefix: config.pathPrefix };
@@ -54,24 +54,24 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
     onAdminPassword(password) {
       prepared.setAdminPassword(password);
       if (!isAnnounced || stop.begun) return;
-      directory.noteProcesses([], report());
+      directory.recordProcesses([], report());
       prepared.writeReadyFile(report());
     },
     onReady: () => served.resolve(),
     onFatal(reason) {
-      progress.refuse(`The broker stopped after a fatal error: ${reason}`);
+      progress.fail(`The broker stopped after a fatal error: ${reason}`);
       process.exit(2);
     },
   });
-  if (!started.ok) return refuse(started.sentence);
+  if (!started.ok) return fail(started.sentence);
   ({ node } = started);
   await served.promise;
   if (stop.begun) return null;
   const initError = await createDeclared(plan.declared, { url: gateway, access, dataDir: null, progress });
   if (stop.begun) return null;
-  if (initError !== null) return refuse(initError);
+  if (initError !== null) return fail(initError);
   isAnnounced = true;
-  directory.noteProcesses([], report());
+  directory.recordProcesses([], report());
   announce(report(), { hasProcessControl: false });
   const failed = await console.run();
   if (failed !== null && !stop.begun) progress.line(failed);
@@ -89,7 +89,7 @@ function noProcessControl({ kind, id, roles }: NodeSpec): ProcessControl {
     since_ms: Date.now(),
     exit: null,
     verbs: [],
-    unsupported: Object.fromEntries(PROCESS_ACTIONS.map((verb) => [verb, NO_PROCESS_CONTROL])),
+    unsupported: Object.fromEntries(PROCESS_ACTIONS.map((action) => [action, NO_PROCESS_CONTROL])),
   };
   return {
     rows: () => [row],

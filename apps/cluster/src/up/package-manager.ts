@@ -6,8 +6,8 @@ import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { isAlive } from "../supervisor/process-identity.ts";
 
-const LOOK_EVERY_MS = 500;
-const ASK_WITHIN_MS = 10_000;
+const POLL_INTERVAL_MS = 500;
+const QUERY_TIMEOUT_MS = 10_000;
 /** Longer than any realistic chain of package managers. */
 const ANCESTORS_MAX = 16;
 
@@ -15,7 +15,7 @@ export interface Ancestor {
   readonly pid: number;
   readonly parentPid: number;
   /** The program and its arguments. */
-  readonly words: readonly string[];
+  readonly argv: readonly string[];
   /** Whether its environment names a package manager; false if the system does not expose it. */
   readonly hasManager: () => boolean;
 }
@@ -36,14 +36,14 @@ const isScriptShell = ([program, ...args]: readonly string[]) =>
   SHELL.test(nameOf(program)) && args.some((arg) => /^(-c|\/c)$/i.test(arg));
 
 /** Whether this process adopts orphans. */
-const isReaper = ({ pid, words: [program] }: Ancestor) => pid === 1 || nameOf(program) === "systemd";
+const isReaper = ({ pid, argv: [program] }: Ancestor) => pid === 1 || nameOf(program) === "systemd";
 
 /**
  * The ancestors from our parent up to the outermost package manager. Processes above it, such as a user's shell or a CI
  * runner, are not watched. Empty if no manager started this process; "gone" if one did and has been killed.
  */
 export function managersAbove(
-  self: Omit<Ancestor, "words">,
+  self: Omit<Ancestor, "argv">,
   find: (pid: number) => Ancestor | null,
 ): readonly number[] | "gone" {
   const pids: number[] = [];
@@ -52,12 +52,12 @@ export function managersAbove(
   while (pids.length < ANCESTORS_MAX) {
     const next = find(child.parentPid);
     if (next === null) break;
-    if (!isManager(next.words) && !isScriptShell(next.words)) {
+    if (!isManager(next.argv) && !isScriptShell(next.argv)) {
       if (isReaper(next) && child.hasManager()) return "gone";
       break;
     }
     pids.push(next.pid);
-    if (isManager(next.words)) outermost = pids.length;
+    if (isManager(next.argv)) outermost = pids.length;
     child = next;
   }
   return pids.slice(0, outermost);
@@ -81,11 +81,11 @@ export function onPackageManagerGone(callback: () => void): void {
       if (managers.every(isAlive)) return;
       clearInterval(timer);
       callback();
-    }, LOOK_EVERY_MS);
+    }, POLL_INTERVAL_MS);
     timer.unref();
   };
   if (process.platform === "linux") watch(managersAbove(self, fromProc));
-  else askForAll((find) => watch(managersAbove(self, find)));
+  else listProcesses((find) => watch(managersAbove(self, find)));
 }
 
 function fromProc(pid: number): Ancestor | null {
@@ -93,19 +93,19 @@ function fromProc(pid: number): Ancestor | null {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     const parentPid = Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
     // npm overwrites its command line with one space-separated string.
-    const words = readFileSync(`/proc/${pid}/cmdline`, "utf8").replace(/\0+$/, "").split("\0");
+    const argv = readFileSync(`/proc/${pid}/cmdline`, "utf8").replace(/\0+$/, "").split("\0");
     return {
       pid,
       parentPid,
-      words: words.length === 1 ? argumentsOf(words[0]!) : words,
-      hasManager: () => isTold(pid),
+      argv: argv.length === 1 ? argumentsOf(argv[0]!) : argv,
+      hasManager: () => hasManagerVariable(pid),
     };
   } catch {
     return null;
   }
 }
 
-function isTold(pid: number): boolean {
+function hasManagerVariable(pid: number): boolean {
   try {
     return NAMES_MANAGER.test(readFileSync(`/proc/${pid}/environ`, "latin1"));
   } catch {
@@ -117,12 +117,12 @@ const WINDOWS_QUERY =
   'Get-CimInstance Win32_Process | ForEach-Object { "$($_.ProcessId) $($_.ParentProcessId) $($_.CommandLine)" }';
 
 /** Lists all processes asynchronously, because that takes a second on Windows and would delay the start. */
-function askForAll(done: (find: (pid: number) => Ancestor | null) => void): void {
+function listProcesses(done: (find: (pid: number) => Ancestor | null) => void): void {
   const [program, args]: [string, string[]] =
     process.platform === "win32"
       ? ["powershell.exe", ["-NoProfile", "-Command", WINDOWS_QUERY]]
       : ["ps", ["-axwwo", "pid=,ppid=,command="]];
-  execFile(program, args, { maxBuffer: 2 ** 26, timeout: ASK_WITHIN_MS, windowsHide: true }, (error, stdout) => {
+  execFile(program, args, { maxBuffer: 2 ** 26, timeout: QUERY_TIMEOUT_MS, windowsHide: true }, (error, stdout) => {
     if (error === null) done(ancestorsIn(stdout));
   });
 }
@@ -134,7 +134,7 @@ export function ancestorsIn(list: string): (pid: number) => Ancestor | null {
     all.set(Number(pid), {
       pid: Number(pid),
       parentPid: Number(parentPid),
-      words: argumentsOf(command!),
+      argv: argumentsOf(command!),
       hasManager: () => false,
     });
   return (pid) => all.get(pid) ?? null;

@@ -19,8 +19,8 @@ export interface Progress {
   ready(summary: Summary): void;
   attached(summary: AttachedSummary): void;
   /** The gateway restarted after a crash; the old ticket is no longer valid. */
-  gatewayBack(ready: ReadyReport, ticket: string): void;
-  refuse(sentence: string): void;
+  gatewayRestarted(ready: ReadyReport, ticket: string): void;
+  fail(sentence: string): void;
 }
 
 /** Standard output or standard error: a terminal, a file or a pipe. */
@@ -40,29 +40,29 @@ export function createProgress(out: Output, err: Output, json: boolean): Progres
 
 function textProgress(out: Output, err: Output): Progress {
   const paint = paintFor(out);
-  const say = (text: string) => out.write(`${text}\n`);
+  const print = (text: string) => out.write(`${text}\n`);
   return {
-    line: say,
+    line: print,
     warn: (sentence) => err.write(`vitrine: ${sentence}\n`),
-    process: (name, what) => say(`  ${paint.bold(name)} ${what}`),
-    ready: (summary) => say(`\n${summaryText(summary, paint, out.isTTY)}`),
-    attached: (summary) => say(`\n${attachedText(summary, paint)}`),
-    gatewayBack: (ready, ticket) =>
-      say(`  ${paint.bold("gateway")} restarted: ${printedConsoleUrl(ready, ticket, out.isTTY)}`),
-    refuse: (sentence) => err.write(`${paintFor(err).red("vitrine:")} ${sentence}\n`),
+    process: (name, what) => print(`  ${paint.bold(name)} ${what}`),
+    ready: (summary) => print(`\n${summaryText(summary, paint, out.isTTY)}`),
+    attached: (summary) => print(`\n${attachedText(summary, paint)}`),
+    gatewayRestarted: (ready, ticket) =>
+      print(`  ${paint.bold("gateway")} restarted: ${printedConsoleUrl(ready, ticket, out.isTTY)}`),
+    fail: (sentence) => err.write(`${paintFor(err).red("vitrine:")} ${sentence}\n`),
   };
 }
 
 function jsonProgress(out: Output): Progress {
-  const say = (event: string, fields: object) => out.write(`${JSON.stringify({ event, ...fields })}\n`);
+  const print = (event: string, fields: object) => out.write(`${JSON.stringify({ event, ...fields })}\n`);
   return {
-    line: (text) => say("progress", { text }),
-    warn: (sentence) => say("warning", { sentence }),
-    process: (name, what) => say("process", { name, what }),
+    line: (text) => print("progress", { text }),
+    warn: (sentence) => print("warning", { sentence }),
+    process: (name, what) => print("process", { name, what }),
     ready: ({ ready, ticket, ...rest }) =>
-      say("ready", { ...withoutSecrets(ready), console: printedConsoleUrl(ready, ticket), ...rest }),
-    attached: ({ ready, ...rest }) => say("ready", { ...ready, console: ready.gateway, ...rest }),
-    gatewayBack: (ready, ticket) => say("gateway", { console: printedConsoleUrl(ready, ticket) }),
-    refuse: (sentence) => say("refused", { sentence }),
+      print("ready", { ...withoutSecrets(ready), console: printedConsoleUrl(ready, ticket), ...rest }),
+    attached: ({ ready, ...rest }) => print("ready", { ...ready, console: ready.gateway, ...rest }),
+    gatewayRestarted: (ready, ticket) => print("gateway", { console: printedConsoleUrl(ready, ticket) }),
+    fail: (sentence) => print("refused", { sentence }),
   };
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { gitExposureWarning, noteReady, removeReadyFile } from "./ready-file.ts";
+import { gitExposureWarning, saveReadyFile, removeReadyFile } from "./ready-file.ts";
 
 const REPORT = { pid: process.pid, gateway: "http://127.0.0.1:8080", cluster_id: "c", brokers: [] };
 
@@ -11,7 +11,7 @@ test("the ready file is removed, but a directory at its path is not", () => {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-ready-"));
   try {
     const file = join(dir, "ready.json");
-    expect(noteReady(file, REPORT)).toBeNull();
+    expect(saveReadyFile(file, REPORT)).toBeNull();
     removeReadyFile(file);
     removeReadyFile(file);
     expect(existsSync(file)).toBe(false);
@@ -19,7 +19,7 @@ test("the ready file is removed, but a directory at its path is not", () => {
     const results = join(dir, "results");
     mkdirSync(results);
     writeFileSync(join(results, "kept"), "");
-    expect(noteReady(results, REPORT)).toContain(`The ready file ${results} could not be written`);
+    expect(saveReadyFile(results, REPORT)).toContain(`The ready file ${results} could not be written`);
     expect(readdirSync(dir)).toEqual(["results"]);
     removeReadyFile(results);
     expect(existsSync(join(results, "kept"))).toBe(true);

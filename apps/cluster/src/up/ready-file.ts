@@ -7,7 +7,7 @@ import { basename, dirname, resolve } from "node:path";
 import type { BrokerListeners } from "../layout/broker-listeners.ts";
 import { hostPort, type NodeSpec } from "../layout/layout.ts";
 import type { ServiceAddresses } from "../services/services.ts";
-import { removeFile, replaceFile } from "../data-directory/whole-file.ts";
+import { removeFile, replaceFile } from "../data-directory/atomic-file.ts";
 
 export interface ReadySecurity {
   /** PEM certificates that verify every port. */
@@ -119,15 +119,15 @@ function kafkaAddresses({ clients, internal }: BrokerListeners) {
  * Writes the file atomically, readable only by this user because it contains the token. Returns an error message, or
  * null on success.
  */
-export function noteReady(path: string, report: ReadyReport | AttachedReport): string | null {
-  const draft = `${path}.${report.pid}.new`;
+export function saveReadyFile(path: string, report: ReadyReport | AttachedReport): string | null {
+  const temporary = `${path}.${report.pid}.new`;
   try {
     mkdirSync(dirname(resolve(path)), { recursive: true });
-    writeFileSync(draft, `${JSON.stringify(report)}\n`, { mode: 0o600 });
-    replaceFile(draft, path);
+    writeFileSync(temporary, `${JSON.stringify(report)}\n`, { mode: 0o600 });
+    replaceFile(temporary, path);
     return null;
   } catch (error) {
-    removeReadyFile(draft);
+    removeReadyFile(temporary);
     return `The ready file ${path} could not be written: ${error instanceof Error ? error.message : String(error)}`;
   }
 }

@@ -8,7 +8,7 @@ export type Stop = ((exitCode: number) => Promise<void>) & { begun: boolean };
 const hadParentChannel = process.channel !== undefined && process.channel !== null;
 
 /** Stops the cluster on a signal, or when the package manager or the IPC parent that started it exits. */
-export function endWith(stopAll: () => Promise<void>): Stop {
+export function onShutdown(stopAll: () => Promise<void>): Stop {
   const stop: Stop = Object.assign(
     async (exitCode: number) => {
       if (stop.begun) return;

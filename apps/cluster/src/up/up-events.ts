@@ -3,7 +3,7 @@ import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { finished } from "node:stream/promises";
 import { readLock } from "../data-directory/cluster-lock.ts";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 import type { ReadyReport } from "./ready-file.ts";
 import type { Summary } from "./summary.ts";
 
@@ -38,19 +38,19 @@ export function withSecrets(event: ReadyEvent): ReadyEvent {
  */
 export function untilReady(cluster: ChildProcess, warn: (sentence: string) => void): Promise<Outcome<ReadyEvent>> {
   return new Promise((resolve) => {
-    let said = "";
-    cluster.stderr!.on("data", (chunk: Buffer) => (said = (said + chunk.toString()).slice(-4000)));
+    let output = "";
+    cluster.stderr!.on("data", (chunk: Buffer) => (output = (output + chunk.toString()).slice(-4000)));
     createInterface({ input: cluster.stdout! }).on("line", (line) => {
       const event = parseUpEvent(line);
       if (event?.event === "warning") warn(event.sentence);
-      if (event?.event === "refused") resolve(refused(event.sentence));
+      if (event?.event === "refused") resolve(failure(event.sentence));
       if (event?.event === "ready") resolve({ ok: true, value: withSecrets(event) });
     });
-    cluster.once("error", (error) => resolve(refused(`The cluster cannot be started: ${error.message}`)));
+    cluster.once("error", (error) => resolve(failure(`The cluster cannot be started: ${error.message}`)));
     // Node emits no "close" event if this process has closed the IPC channel.
     cluster.once("exit", async () => {
       await Promise.allSettled([finished(cluster.stdout!), finished(cluster.stderr!)]);
-      resolve(refused(`The cluster exited during start-up.${said === "" ? "" : `\n${said.trimEnd()}`}`));
+      resolve(failure(`The cluster exited during start-up.${output === "" ? "" : `\n${output.trimEnd()}`}`));
     });
   });
 }

@@ -3,7 +3,7 @@ import { isIPv6 } from "node:net";
 import { isLoopback } from "@vitrine/core";
 import type { RawAttachedOptions } from "../attach/attached-specs.ts";
 import type { InitOptions } from "../init/load-declared.ts";
-import { type Outcome, refused } from "../outcome.ts";
+import { type Outcome, failure } from "../outcome.ts";
 import { parseSecureOptions, type RawSecureOptions, type SecureOptions } from "../secure/secure-options.ts";
 import { parseServerOptions, type RawServerOptions, type ServerOptions } from "../server-options.ts";
 
@@ -50,36 +50,36 @@ const PORT_MAX = 65_535 - 1_312;
 
 /** `isSecured` reports whether a data directory is marked as secured. */
 export function parseUpOptions(raw: RawUpOptions, isSecured = (_dataDir: string) => false): Outcome<UpOptions> {
-  const brokers = wholeNumber(raw.brokers, 1, BROKERS_MAX);
+  const brokers = integerInRange(raw.brokers, 1, BROKERS_MAX);
   if (brokers === undefined)
-    return refused(`--brokers must be an integer from 1 to ${BROKERS_MAX}, not ${raw.brokers}.`);
-  const controllers = wholeNumber(raw.controllers, 0, CONTROLLERS_MAX);
+    return failure(`--brokers must be an integer from 1 to ${BROKERS_MAX}, not ${raw.brokers}.`);
+  const controllers = integerInRange(raw.controllers, 0, CONTROLLERS_MAX);
   if (controllers === undefined) {
-    return refused(
+    return failure(
       `--controllers must be an integer from 0 to ${CONTROLLERS_MAX}, not ${raw.controllers}; ` +
         "with 0, the brokers are also the controllers.",
     );
   }
-  const port = wholeNumber(raw.port ?? "8080", 0, PORT_MAX);
+  const port = integerInRange(raw.port ?? "8080", 0, PORT_MAX);
   if (port === undefined || port === null)
-    return refused(`--port must be an integer from 0 (pick free ports) to ${PORT_MAX}, not ${raw.port}.`);
+    return failure(`--port must be an integer from 0 (pick free ports) to ${PORT_MAX}, not ${raw.port}.`);
   const restart = raw.restart ?? "never";
   if (restart !== "never" && restart !== "on-crash")
-    return refused(`--restart must be never or on-crash, not ${restart}.`);
+    return failure(`--restart must be never or on-crash, not ${restart}.`);
   const host = raw.host ?? "127.0.0.1";
   const insecure = raw.insecure ?? false;
   const dataDir = raw.dataDir ?? "data";
   const security = parseSecureOptions(raw, raw.ephemeral !== true && isSecured(dataDir));
   if (!security.ok) return security;
   if (!isLoopback(host) && !insecure && !security.value.secure) {
-    return refused(
+    return failure(
       `--host ${host} would accept connections from other machines without encryption or authentication; ` +
         "add --secure, bind to 127.0.0.1, or add --insecure to allow this.",
     );
   }
   const advertisedHost = raw.advertisedHost?.replace(/^\[(.*)\]$/, "$1") ?? null;
   if (advertisedHost !== null && !isAdvertisable(advertisedHost)) {
-    return refused(
+    return failure(
       "--advertised-host must be a host name or IP address that clients can connect to, without scheme or port, " +
         `not ${raw.advertisedHost}.`,
     );
@@ -88,7 +88,7 @@ export function parseUpOptions(raw: RawUpOptions, isSecured = (_dataDir: string)
   if (!server.ok) return server;
   const { rackPerBroker = false, json = false, ephemeral = false } = raw;
   if (ephemeral && raw.dataDir !== undefined)
-    return refused(
+    return failure(
       "--ephemeral stores data in a temporary directory that is deleted on exit; " +
         `omit --data-dir ${raw.dataDir}, or omit --ephemeral to keep the data.`,
     );
@@ -119,7 +119,7 @@ export function isAdvertisable(host: string): boolean {
 }
 
 /** null if the option is absent; undefined if it is invalid. */
-function wholeNumber(text: string | undefined, min: number, max: number): number | null | undefined {
+function integerInRange(text: string | undefined, min: number, max: number): number | null | undefined {
   if (text === undefined) return null;
   if (!/^\d{1,6}$/.test(text)) return undefined;
   const value = Number(text);

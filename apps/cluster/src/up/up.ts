@@ -6,8 +6,8 @@ import type { ClusterIdentity } from "../data-directory/cluster-file.ts";
 import { isForeign } from "../data-directory/cluster-lock.ts";
 import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
 import { type DataDirectory, isSecuredDirectory, openDataDirectory } from "../data-directory/data-directory.ts";
-import { tellLittleRoom } from "../data-directory/disk-room.ts";
-import { endWith } from "./end-with.ts";
+import { checkDiskSpace } from "../data-directory/disk-space.ts";
+import { onShutdown } from "./shutdown-triggers.ts";
 import { openEphemeralDirectory } from "../data-directory/ephemeral-directory.ts";
 import { createDeclared, declaredStateOf } from "../init/init-hooks.ts";
 import { INSTALLATION } from "../installation.ts";
@@ -31,41 +31,41 @@ export async function up(raw: RawUpOptions, identity: ClusterIdentity = {}): Pro
   const startedAtMs = performance.now();
   const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
   const options = parseUpOptions(raw, isSecuredDirectory);
-  if (!options.ok) return refuse(progress, options.sentence);
-  const attached = await attachedBeside(raw);
-  if (!attached.ok) return refuse(progress, attached.sentence);
+  if (!options.ok) return fail(progress, options.sentence);
+  const attached = await attachedSpecsOf(raw);
+  if (!attached.ok) return fail(progress, attached.sentence);
   const declared = await declaredStateOf(raw);
-  if (!declared.ok) return refuse(progress, declared.sentence);
+  if (!declared.ok) return fail(progress, declared.sentence);
   const { ephemeral, dataDir } = options.value;
   if (!ephemeral && isForeign(dataDir)) {
     const stopped = (await import("../container/volume-lock.ts")).checkNodesStopped(dataDir);
-    if (!stopped.ok) return refuse(progress, stopped.sentence);
+    if (!stopped.ok) return fail(progress, stopped.sentence);
   }
   const wanted = { ...options.value, ...identity };
   const directory = ephemeral ? openEphemeralDirectory(wanted) : openDataDirectory(dataDir, wanted);
-  if (!directory.ok) return refuse(progress, directory.sentence);
-  await leftoversGone(directory.value.leftovers);
+  if (!directory.ok) return fail(progress, directory.sentence);
+  await waitForLeftovers(directory.value.leftovers);
   const { cluster } = directory.value;
   const isAlone = attached.value.length === 0;
   const inOneProcess = isAlone && ephemeral && cluster.brokers.length === 1 && cluster.controllers.length === 0;
-  const refuseAndRelease = (sentence: string) => {
+  const failAndRelease = (sentence: string) => {
     directory.value.release();
-    refuse(progress, sentence);
+    fail(progress, sentence);
   };
   const network = await planNetwork(options.value, directory.value, progress);
-  if (!network.ok) return refuseAndRelease(network.sentence);
+  if (!network.ok) return failAndRelease(network.sentence);
   const { listeners } = network.value;
   const choose = () => portsFor(options.value, directory.value, inOneProcess, network.value);
   const ports = await choose();
-  if (!ports.ok) return refuseAndRelease(ports.sentence);
+  if (!ports.ok) return failAndRelease(ports.sentence);
   if (directory.value.warning !== null) progress.warn(directory.value.warning);
   const security = await network.value.openSecurity();
-  if (!security.ok) return refuseAndRelease(security.sentence);
-  const kept = directory.value.keep();
-  if (!kept.ok) return refuseAndRelease(kept.sentence);
+  if (!security.ok) return failAndRelease(security.sentence);
+  const saved = directory.value.keep();
+  if (!saved.ok) return failAndRelease(saved.sentence);
   removeReadyFile(options.value.readyFile);
-  const littleRoom = tellLittleRoom(directory.value, ephemeral);
-  if (littleRoom !== null) progress.line(littleRoom);
+  const diskWarning = checkDiskSpace(directory.value, ephemeral);
+  if (diskWarning !== null) progress.line(diskWarning);
   await warnOfUnknownSettings(progress);
   for (const note of listeners?.notes ?? []) progress.warn(note);
   reportSecurityChange(directory.value, raw, progress);
@@ -89,7 +89,7 @@ async function startWithRetries(
     let stopped: Promise<void> | undefined;
     stopAttempt = () => (stopped ??= stopAll());
   };
-  const stop = endWith(async () => {
+  const stop = onShutdown(async () => {
     removeReadyFile(options.readyFile);
     await stopAttempt();
     directory.release();
@@ -103,26 +103,26 @@ async function startWithRetries(
     hasServed ||= failure.hasServed;
     const retries = options.port === 0 && isPortTaken(failure.sentence) && attempt < START_ATTEMPTS;
     if (retries) progress.line("Another program took one of the chosen ports; starting again on other ports.");
-    else progress.refuse(failure.sentence);
+    else progress.fail(failure.sentence);
     await stopAttempt();
     const next = retries ? await otherPorts() : null;
     if (next?.ok) {
       ports = next.value;
       continue;
     }
-    if (next !== null) progress.refuse(next.sentence);
+    if (next !== null) progress.fail(next.sentence);
     if (!hasServed) directory.discard({ keepLogs: failure.needsLogs });
     await stop(1);
   }
 }
 
 /** Loads the parser only if one of these options is given. */
-async function attachedBeside(raw: RawUpOptions): Promise<Outcome<readonly AttachedSpec[]>> {
+async function attachedSpecsOf(raw: RawUpOptions): Promise<Outcome<readonly AttachedSpec[]>> {
   const { attach = [], commandConfig = [], colour = [] } = raw;
   if (attach.length + commandConfig.length + colour.length === 0 && raw.readOnly !== true)
     return { ok: true, value: [] };
-  const { parseAttachedBeside } = await import("../attach/attached-specs.ts");
-  return parseAttachedBeside(attach, raw);
+  const { parseAttachFlags } = await import("../attach/attached-specs.ts");
+  return parseAttachFlags(attach, raw);
 }
 
 /** Loads the setting definitions only if a `VITRINE_SET_` variable exists. */
@@ -145,8 +145,8 @@ function reportSecurityChange({ cluster, isNew, wasSecured }: DataDirectory, raw
     );
 }
 
-function refuse(progress: Progress, sentence: string): void {
-  progress.refuse(sentence);
+function fail(progress: Progress, sentence: string): void {
+  progress.fail(sentence);
   process.exitCode = 1;
 }
 
@@ -160,7 +160,7 @@ function portsFor(
   return choosePorts({ port, host, ...counts, sharesHttp, listeners, isSecured });
 }
 
-async function leftoversGone(pids: readonly number[]): Promise<void> {
+async function waitForLeftovers(pids: readonly number[]): Promise<void> {
   const deadlineMs = performance.now() + LEFTOVERS_WITHIN_MS;
   while (pids.some(isAlive) && performance.now() < deadlineMs) await new Promise((next) => setTimeout(next, 20));
 }
@@ -173,14 +173,14 @@ async function run(plan: Run): Promise<StartFailure | null> {
   const { layout, console, token, ticket, gateway, access, options, services, reportOf, announce } = prepared;
   const report = () => reportOf(supervisor.processes);
   let pids: readonly number[] = [];
-  let serves = false;
+  let isReady = false;
   let hasServed = false;
   const states = new Map<ManagedProcess, string>();
   // A node cannot distinguish a lost directory from a new cluster.
   const established = directory.isNew ? {} : { VITRINE_SET_VITRINE_QUORUM_ESTABLISHED: "true" };
   const supervisor = new Supervisor({
     layout,
-    place: { entry: INSTALLATION.brokerEntry, env: { ...established, ...childEnv(cluster.isSecured) } },
+    launch: { entry: INSTALLATION.brokerEntry, env: { ...established, ...childEnv(cluster.isSecured) } },
     gateway: {
       entry: INSTALLATION.gatewayEntry,
       outputFile: join(directory.path, "logs", "gateway.out"),
@@ -188,8 +188,8 @@ async function run(plan: Run): Promise<StartFailure | null> {
       stopWorkers: () => services.stopWorkers(),
       onAdminPassword(password) {
         prepared.setAdminPassword(password);
-        if (!serves || stop.begun) return;
-        directory.noteProcesses(pids, report());
+        if (!isReady || stop.begun) return;
+        directory.recordProcesses(pids, report());
         prepared.writeReadyFile(report());
       },
       start: {
@@ -208,28 +208,28 @@ async function run(plan: Run): Promise<StartFailure | null> {
     restartOnCrash: options.restartOnCrash,
     onChange() {
       hasServed ||= supervisor.processes.some(({ spec, state }) => spec.kind === "broker" && state === "running");
-      tellChanges(supervisor, states, progress, startedAtMs);
+      reportStateChanges(supervisor, states, progress, startedAtMs);
     },
     onPids(now) {
       if (pids.join() === now.join()) return;
       pids = now;
-      directory.noteProcesses(pids, serves ? report() : null);
+      directory.recordProcesses(pids, isReady ? report() : null);
     },
-    onGatewayRestart: (newTicket) => progress.gatewayBack(report(), newTicket),
+    onGatewayRestart: (newTicket) => progress.gatewayRestarted(report(), newTicket),
   });
   onStop(async () => {
     console.stop();
     progress.line("Shutting down ...");
     await services.close();
     await supervisor.stopAll();
-    process.off("uncaughtException", onDefect);
+    process.off("uncaughtException", onUncaught);
   });
-  const onDefect = (error: Error) => {
-    progress.refuse(`The supervisor failed: ${error.stack ?? error.message}`);
+  const onUncaught = (error: Error) => {
+    progress.fail(`The supervisor failed: ${error.stack ?? error.message}`);
     supervisor.killAll();
     process.exit(1);
   };
-  process.on("uncaughtException", onDefect);
+  process.on("uncaughtException", onUncaught);
 
   // A new cluster has no data to keep available, and a port conflict is fixed by choosing other ports.
   const sentence = await supervisor.start(
@@ -249,10 +249,10 @@ async function run(plan: Run): Promise<StartFailure | null> {
   const initError = await createDeclared(plan.declared, { url: gateway, access, dataDir, progress });
   if (stop.begun) return null;
   if (initError !== null) return { sentence: initError, hasServed, needsLogs: false };
-  serves = true;
-  directory.noteProcesses(pids, report());
+  isReady = true;
+  directory.recordProcesses(pids, report());
   announce(report(), { hasProcessControl: true });
-  void services.goOn(topicCheck(gateway, access));
+  void services.resumeWork(topicCheck(gateway, access));
   const failed = await console.run();
   if (stop.begun) return null;
   if (failed !== null) progress.line(failed);
@@ -268,7 +268,7 @@ function headline(brokers: number, controllers: number, directory: DataDirectory
 }
 
 /** Reports each process's state if it differs from the last reported one in `states`. */
-function tellChanges(
+function reportStateChanges(
   supervisor: Supervisor,
   states: Map<ManagedProcess, string>,
   progress: Progress,
@@ -282,8 +282,8 @@ function tellChanges(
     states.set(managed, state);
     if (isFirst && state === "starting") continue;
     const after = `${Math.round(Math.min(managed.uptimeMs, performance.now() - startedAtMs))} ms`;
-    const why =
+    const detail =
       state === "exited" ? ` (${managed.row().exit?.reason ?? "?"})` : state === "running" ? ` (${after})` : "";
-    progress.process(managed.name, `${state}${why}`);
+    progress.process(managed.name, `${state}${detail}`);
   }
 }

@@ -37,7 +37,7 @@ export async function versionOfNode(path: string): Promise<string> {
 export async function downloadNode(path: string): Promise<void> {
   mkdirSync(dirname(path), { recursive: true });
   const project = mkdtempSync(join(tmpdir(), "vitrine-node-"));
-  const draft = join(dirname(path), `${basename(project)}-${basename(path)}`);
+  const temporary = join(dirname(path), `${basename(project)}-${basename(path)}`);
   try {
     writeFileSync(
       join(project, "package.json"),
@@ -45,12 +45,12 @@ export async function downloadNode(path: string): Promise<void> {
     );
     const options = { cwd: project, timeout: DOWNLOAD_TIMEOUT_MS, shell: process.platform === "win32" };
     await run("npm", ["install", "--loglevel=error", ...NPM_FLAGS], options);
-    copyFileSync(join(project, "node_modules", PACKAGE.name, PACKAGE.executable), draft);
-    await versionOfNode(draft).catch((cause: unknown) => {
+    copyFileSync(join(project, "node_modules", PACKAGE.name, PACKAGE.executable), temporary);
+    await versionOfNode(temporary).catch((cause: unknown) => {
       throw new Error(`${PACKAGE.name} does not run on this system; on Linux it needs glibc`, { cause });
     });
-    if (!existsSync(path)) renameSync(draft, path);
+    if (!existsSync(path)) renameSync(temporary, path);
   } finally {
-    for (const leftover of [project, draft]) rmSync(leftover, { recursive: true, force: true });
+    for (const leftover of [project, temporary]) rmSync(leftover, { recursive: true, force: true });
   }
 }

@@ -3,7 +3,7 @@ import { expect, expectTypeOf, test } from "vitest";
 import manifest from "../../../../package.json" with { type: "json" };
 import { OLDEST_NODES } from "./choose-node.ts";
 
-test("the types are no newer than the oldest Node that runs the cluster", () => {
+test("the types match the oldest supported Node", () => {
   const described = manifest.devDependencies["@types/node"].replace(/\d+$/, "0");
   expect(described.localeCompare(OLDEST_NODES[0], "en", { numeric: true })).toBeLessThanOrEqual(0);
   // These fail in `pnpm check` if a dependency's declarations reference newer libraries.

@@ -1,7 +1,7 @@
 /** The certificates of `vitrine attach --secure`, in the files and settings that `vitrine up --secure` uses. */
 import { randomBytes } from "node:crypto";
 import { errorMessageOf, HTTP_LISTENER, PEER_LISTENER } from "@vitrine/core";
-import { removeFile } from "../../data-directory/whole-file.ts";
+import { removeFile } from "../../data-directory/atomic-file.ts";
 import { reachable } from "../../layout/layout.ts";
 import { errorCodeOf } from "../../outcome.ts";
 import { hostNamesOf, watchOwnCertificate } from "../../secure/cluster-security.ts";

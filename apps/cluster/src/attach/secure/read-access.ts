@@ -94,10 +94,10 @@ export class KafkaAccessReader implements AccessReader {
 
   /** Brokers before Kafka 2.8 have no DescribeCluster, and report the operations in Metadata. */
   async #cluster(): Promise<number | null> {
-    const asked = { includeClusterAuthorizedOperations: true };
-    const metadata = newMetadataRequest({ topics: [], allowAutoTopicCreation: false, ...asked });
+    const requested = { includeClusterAuthorizedOperations: true };
+    const metadata = newMetadataRequest({ topics: [], allowAutoTopicCreation: false, ...requested });
     const response =
-      (await this.#send(ApiKey.DescribeCluster, newDescribeClusterRequest(asked), this.#brokers())) ??
+      (await this.#send(ApiKey.DescribeCluster, newDescribeClusterRequest(requested), this.#brokers())) ??
       (await this.#send(ApiKey.Metadata, metadata, this.#brokers()));
     // These guard cached state that Kafka does not check again, so unreported operations count as denied.
     return response && response.clusterAuthorizedOperations & ~UNREPORTED;

@@ -68,10 +68,10 @@ export class RecordPrinter {
 
   #checkSchema({ partition, offset, value, schema_fault, key_schema_fault }: ConsumedRecord): void {
     if (this.#hasWarned) return;
-    const fault = schema_fault ?? key_schema_fault;
+    const error = schema_fault ?? key_schema_fault;
     const isFramed = !this.#options.decode && value !== null && value.length >= 5 && value.readUInt16BE() === 0;
-    if (fault !== undefined) {
-      warn(`Cannot decode partition ${partition}, offset ${offset}: ${fault}. Such records are printed undecoded.`);
+    if (error !== undefined) {
+      warn(`Cannot decode partition ${partition}, offset ${offset}: ${error}. Such records are printed undecoded.`);
       process.exitCode = EXIT.failed;
     } else if (isFramed && (process.stdout.isTTY || this.#matches !== null))
       warn("These values appear to use a registered schema. Pass --decode to see and filter them as JSON.");

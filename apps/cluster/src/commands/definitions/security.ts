@@ -85,8 +85,8 @@ function defineAcls(acls: Command): void {
     .argument("<principal>", "such as billing")
     .argument("<operation>", "such as read", operation)
     .option("--host <ip>", "the client's IP address")
-    .action((principal, asked, options) =>
-      run(options, async (api) => (await load()).checkAccess(api, principal, asked, options)),
+    .action((principal, requested, options) =>
+      run(options, async (api) => (await load()).checkAccess(api, principal, requested, options)),
     );
   dataCommand(acls, "denials", "list recently denied requests").action((options) =>
     run(options, async (api) => (await load()).listDenials(api, options)),

@@ -56,8 +56,8 @@ export async function deleteUser(
   options: CommonOptions & { readonly transferTo?: string; readonly force?: boolean },
 ): Promise<void> {
   // A script that removes a user's access must neither wait nor fail because something depends on the user.
-  const mayAsk = process.stdin.isTTY && process.stdout.isTTY && options.force !== true && options.json !== true;
-  const transferTo = options.transferTo ?? (mayAsk ? await askForNewOwner(api, name) : undefined);
+  const canPrompt = process.stdin.isTTY && process.stdout.isTTY && options.force !== true && options.json !== true;
+  const transferTo = options.transferTo ?? (canPrompt ? await promptForNewOwner(api, name) : undefined);
   const transferred = transferTo === undefined ? NONE : await transfer(api, name, transferTo);
   const dependents = await dependentsOf(api, name);
   const isKnown = (await api.find(userPath(name))) !== null;
@@ -73,7 +73,7 @@ export async function deleteUser(
   ]);
 }
 
-async function askForNewOwner(api: ClusterApi, name: string): Promise<string | undefined> {
+async function promptForNewOwner(api: ClusterApi, name: string): Promise<string | undefined> {
   const lines = describe(`These depend on ${name} and would stop`, await dependentsOf(api, name));
   if (lines.length === 0) return undefined;
   process.stderr.write(`${lines.map(escapeText).join("\n")}\n`);

@@ -6,7 +6,7 @@ import { escapeText } from "../terminal-text.ts";
 import { LINE_BREAK, type ScriptSource } from "./script-source.ts";
 import { widthOf } from "./text-width.ts";
 
-/** Of a long line, the characters that are shown before and after the caret. */
+/** A long line is shortened to this many characters before the caret, and in total. */
 const BEFORE_CHARS_MAX = 50;
 const SHOWN_CHARS_MAX = 70;
 

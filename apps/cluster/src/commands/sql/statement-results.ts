@@ -147,7 +147,7 @@ function blocksOf(result: StatementResult): Block[] {
       return [table(["Function", "Type", "Category"], result.functions, (one) => [one.name, one.type, one.category])];
     case "describe_function":
       return [
-        facts({ Name: result.name, Type: result.type, Description: result.description }),
+        fieldList({ Name: result.name, Type: result.type, Description: result.description }),
         result.functions.map((signature) => line(signatureText(result.name, signature))).join(""),
       ];
     case "type_list":
@@ -192,7 +192,7 @@ function table<Item>(names: readonly string[], items: readonly Item[], cellsOf: 
 }
 
 /** Omits empty values. */
-function facts(values: Readonly<Record<string, Cell>>): string {
+function fieldList(values: Readonly<Record<string, Cell>>): string {
   const known = Object.entries(values).filter(([, value]) => (value ?? "") !== "");
   const width = Math.max(...known.map(([label]) => label.length)) + 1;
   return known.map(([label, value]) => line(`${`${label}:`.padEnd(width)} ${value}`)).join("");
@@ -242,9 +242,9 @@ function signatureText(name: string, signature: Signature): string {
 function describeSource(source: SourceDescription): Block[] {
   const summary = { Name: source.name, Type: source.type, Topic: source.topic, Window: source.windowType };
   const columns = columnList(source.fields, source.type === "TABLE" ? "PRIMARY KEY" : "KEY");
-  if (!source.extended) return [facts(summary), columns];
+  if (!source.extended) return [fieldList(summary), columns];
   return [
-    facts({
+    fieldList({
       ...summary,
       Partitions: source.partitions,
       Replicas: source.replication,
@@ -259,7 +259,7 @@ function describeSource(source: SourceDescription): Block[] {
     section("Statistics", source.statistics),
     section("Notices", source.errorStats),
     ...source.queryOffsetSummaries.flatMap(({ groupId, topicSummaries }) => [
-      facts({ "Consumer group": groupId }),
+      fieldList({ "Consumer group": groupId }),
       {
         names: ["Topic", "Partition", "Start offset", "End offset", "Committed offset"],
         rows: topicSummaries.flatMap(({ kafkaTopic, offsets }) =>
@@ -273,7 +273,7 @@ function describeSource(source: SourceDescription): Block[] {
 function describeQuery(query: QueryDescription): Block[] {
   const errors = query.queryErrors.map((error) => `${new Date(error.timestamp).toISOString()} ${error.errorMessage}`);
   return [
-    facts({
+    fieldList({
       Query: query.id,
       Type: query.queryType,
       State: query.state,
@@ -294,7 +294,7 @@ function describeQuery(query: QueryDescription): Block[] {
 function describeConnector(connector: ResultsByType["connector_description"]): Block[] {
   const { status, connectorClass, sources, topics } = connector;
   return [
-    facts({
+    fieldList({
       Name: status.name,
       Class: connectorClass,
       Type: status.type,

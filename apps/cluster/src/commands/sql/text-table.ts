@@ -50,11 +50,11 @@ export class TextTable {
 
   /** Null if the columns do not fit side by side. */
   #widths(): number[] | null {
-    const roomy = this.#needed.map((width, index) => Math.max(width, this.#columns[index]!.widthMin ?? 0));
-    if (this.#terminalWidth === null) return roomy.map((width) => Math.min(width, PADDED_WIDTH_MAX));
-    const available = this.#terminalWidth - SEPARATOR.length * (roomy.length - 1);
+    const preferred = this.#needed.map((width, index) => Math.max(width, this.#columns[index]!.widthMin ?? 0));
+    if (this.#terminalWidth === null) return preferred.map((width) => Math.min(width, PADDED_WIDTH_MAX));
+    const available = this.#terminalWidth - SEPARATOR.length * (preferred.length - 1);
     const fits = (widths: readonly number[]) => widths.reduce((sum, width) => sum + width, 0) <= available;
-    if (fits(roomy)) return roomy;
+    if (fits(preferred)) return preferred;
     for (let limit = available; limit >= WRAPPED_WIDTH_MIN; limit--) {
       const widths = this.#needed.map((width, at) =>
         this.#columns[at]!.kind === "text" ? Math.min(width, limit) : width,
