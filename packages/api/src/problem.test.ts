@@ -2,7 +2,7 @@ import { ERRORS } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { kafkaProblem, offsetOutOfRange } from "./problem.ts";
 
-test("NOT_ENOUGH_REPLICAS reads as in the manual", () => {
+test("the NOT_ENOUGH_REPLICAS problem matches the manual", () => {
   expect(
     kafkaProblem("NOT_ENOUGH_REPLICAS", "orders-0 has ISR [1], min.insync.replicas is 2", {
       partition: 0,
@@ -37,19 +37,19 @@ test.each([
   expect(kafkaProblem(error, "")).toMatchObject({ status, side_effects: sideEffects });
 });
 
-test("every Kafka error has a problem with its code and a type of its own", () => {
+test("every Kafka error has a problem with its code and a unique type", () => {
   const types = new Set(ERRORS.map((error) => kafkaProblem(error.name, "").type));
   expect(types.size).toBe(ERRORS.length);
   for (const error of ERRORS) expect(kafkaProblem(error.name, "").kafka_code).toBe(error.code);
 });
 
-test("an offset below the log is gone (410), beyond its end not there yet (416), both with the bounds", () => {
+test("an offset before the log start is 410 and one after its end is 416, both with the log bounds", () => {
   const bounds = { topic: "orders", partition: 0, logStart: 10, end: 20 };
   expect(offsetOutOfRange({ ...bounds, offset: 9 })).toMatchObject({ status: 410, log_start: 10, end: 20 });
   expect(offsetOutOfRange({ ...bounds, offset: 21 })).toMatchObject({ status: 416, log_start: 10, end: 20 });
 });
 
-test("an offset behind an open transaction is said to wait for it, not to be missing", () => {
+test("an offset blocked by an open transaction is reported as blocked, not missing", () => {
   const bounds = { topic: "orders", partition: 0, logStart: 10, end: 20, highWatermark: 25 };
   const waits = offsetOutOfRange({ ...bounds, offset: 24 });
   expect(waits).toMatchObject({ status: 416, end: 20 });

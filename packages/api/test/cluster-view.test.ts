@@ -33,7 +33,7 @@ function snap(seq: number, rows: readonly Row[], cols: readonly string[] = COLS)
   return { t: "snap" as const, seq, ts: 1, next: "e:1@1", cols: [...cols], rows: rows as never, info: null };
 }
 
-test("an unchanged row keeps its version through a snap, so nothing is painted again", () => {
+test("a snapshot does not change the version of an unchanged row", () => {
   const view = newClusterView("topic:orders")!;
   foldFrame(view, snap(1, [row({ p: 0 }), row({ p: 1 })]));
   const held = view.rows.get("0")!;
@@ -44,7 +44,7 @@ test("an unchanged row keeps its version through a snap, so nothing is painted a
   expect(held.version).toBe(version);
 });
 
-test("rows that a snap or `gone` leaves out go, and the list's version says so", () => {
+test("rows missing from a snapshot or listed in `gone` are removed, which changes the membership version", () => {
   const view = newClusterView("topic:orders")!;
   foldFrame(view, snap(1, [row({ p: 0 }), row({ p: 1 }), row({ p: 2 })]));
   const { membershipVersion } = view;
@@ -54,7 +54,7 @@ test("rows that a snap or `gone` leaves out go, and the list's version says so",
   expect(view.membershipVersion).toBeGreaterThan(membershipVersion);
 });
 
-test("a missing number is a hole; a new subscription begins again", () => {
+test("a sequence gap is detected, and resubscribing resets the sequence", () => {
   const view = newClusterView("topic:orders")!;
   expect(foldFrame(view, snap(1, [])).hole).toBe(false);
   expect(foldFrame(view, { t: "delta", seq: 3, ts: 1, rows: [] }).hole).toBe(true);
@@ -62,7 +62,7 @@ test("a missing number is a hole; a new subscription begins again", () => {
   expect(foldFrame(view, snap(1, [])).hole).toBe(false);
 });
 
-test("a leader event shows at once, and an older one changes nothing", () => {
+test("a leader event is applied immediately, and a stale one is ignored", () => {
   const view = newClusterView("topic:orders")!;
   foldFrame(view, snap(1, [row({ p: 0 })]));
   const e = {
@@ -84,7 +84,7 @@ test("a leader event shows at once, and an older one changes nothing", () => {
   expect(view.next).toBe("e:2@1");
 });
 
-test("a server with other columns is understood by their names", () => {
+test("a server's columns are matched by name", () => {
   const view = newClusterView("topic:orders")!;
   foldFrame(view, snap(1, [[9, 3, "new"]], ["hw", "p", "column_of_tomorrow"]));
   const held = view.rows.get("3")!.row;
@@ -92,7 +92,7 @@ test("a server with other columns is understood by their names", () => {
   expect(partitionColumns.get(held, "leader")).toBeNull();
 });
 
-test("replicas of a row, with their lag", () => {
+test("replicasOf returns each replica with its lag", () => {
   expect(
     replicasOf(row({ p: 0 })).map((replica) => [replica.node, replica.isLeader, replica.inIsr, replica.lag]),
   ).toEqual([
@@ -178,11 +178,11 @@ test.each<[LiveEvent, string]>([
     { type: "process", node: 2, state: "down", since: 5, from: "online", pid: null, reason: "signal SIGKILL" },
     "Node 2 is down: signal SIGKILL",
   ],
-])("%o is told in a sentence", (e, text) => {
+])("describes the event %o", (e, text) => {
   expect(describeEvent(e)).toBe(text);
 });
 
-test("an event moves a node's time only together with its state", () => {
+test("an event changes a node's state_since only if it changes its state", () => {
   const view = newClusterView("cluster")!;
   const cols = [...nodeColumns.cols];
   const known: Partial<Record<string, unknown>> = { id: 1, state: "online", state_since: 500, roles: ["broker"] };

@@ -25,7 +25,7 @@ const cursors = fc
   .array(fc.tuple(fc.nat({ max: 9_999 }), position), { minLength: 1, maxLength: 20 })
   .map((pairs) => new Map(pairs));
 
-test("a cursor survives its text form", () => {
+test("a cursor round-trips through its text form", () => {
   fc.assert(
     fc.property(cursors, (cursor) => {
       expect(parseCursor(formatCursor(cursor))).toEqual(new Map([...cursor].toSorted(([a], [b]) => a - b)));
@@ -33,7 +33,7 @@ test("a cursor survives its text form", () => {
   );
 });
 
-test("a cursor ends with the beginning of its topic's id, once, and is in that topic and no other", () => {
+test("a cursor ends with one topic id prefix, and matches only that topic", () => {
   const bare = cursors.map((cursor) => new Map([...cursor].map(([p, { offset, epoch }]) => [p, { offset, epoch }])));
   fc.assert(
     fc.property(bare, topicId, topicId, (cursor, id, other) => {
@@ -48,7 +48,7 @@ test("a cursor ends with the beginning of its topic's id, once, and is in that t
   );
 });
 
-test("positions that were written one by one are a cursor when commas join them", () => {
+test("single positions joined with commas form a valid cursor", () => {
   fc.assert(
     fc.property(cursors, topicId, (cursor, id) => {
       const joined = [...cursor].map(([partition, at]) => formatPosition(partition, at, id)).join(",");
@@ -57,7 +57,7 @@ test("positions that were written one by one are a cursor when commas join them"
   );
 });
 
-test("moving on replaces only the partitions that moved", () => {
+test("merging replaces only the given partitions", () => {
   fc.assert(
     fc.property(cursors, cursors, (cursor, next) => {
       const merged = mergeCursor(cursor, next);
@@ -66,7 +66,7 @@ test("moving on replaces only the partitions that moved", () => {
   );
 });
 
-test("an event cursor survives its text form", () => {
+test("an event cursor round-trips through its text form", () => {
   const cursor = fc.record({
     offset: fc.nat({ max: Number.MAX_SAFE_INTEGER }),
     epoch: fc.nat({ max: 2 ** 31 }),
@@ -98,11 +98,11 @@ test.each([
   "0:1~dW5kX2~dW5kX2",
   "~dW5kX2",
   "0:1,~dW5kX2",
-])("%j is no cursor", (text) => {
+])("%j is an invalid cursor", (text) => {
   expect(parseCursor(text)).toBeNull();
 });
 
-test.each(["e:1", "e:1@2~", "0:1@7", "e:-1@0", "x"])("%j is no event cursor", (text) => {
+test.each(["e:1", "e:1@2~", "0:1@7", "e:-1@0", "x"])("%j is an invalid event cursor", (text) => {
   expect(parseEventCursor(text)).toBeNull();
 });
 
@@ -117,11 +117,11 @@ test.each([
   "partition:a.b-c_d/12",
   "quorum",
   "node",
-])("the view %s keeps its name", (name) => {
+])("the view name %s round-trips", (name) => {
   const view = parseView(name);
   expect(view && viewName(view)).toBe(name);
 });
 
-test.each(["", "topic:", "partition:orders", "partition:orders/x", "group:"])("%j is no view", (name) => {
+test.each(["", "topic:", "partition:orders", "partition:orders/x", "group:"])("%j is an unknown view", (name) => {
   expect(parseView(name)).toBeNull();
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type GroupLook, judgeGroup, judgePartition, type LagSample } from "../src/index.ts";
 
-/** Looks every ten seconds: pairs of committed offset and lag. */
+/** Builds samples ten seconds apart. */
 function samples(...pairs: readonly (readonly [committed: number, lag: number])[]): LagSample[] {
   return pairs.map(([committed, lag], index) => ({ atMs: index * 10_000, committed, lag }));
 }
@@ -43,14 +43,14 @@ test("rates are per second over the window", () => {
   });
 });
 
-test("V3 offsets that were put elsewhere are not read: a group without a reader has no rate", () => {
+test("V3 an offset reset does not give a group without consumers a rate", () => {
   expect(judgePartition(samples([5, 900], [5, 910], [800, 120]), "nobody").rate).toBe(0);
   expect(judgePartition(samples([5, 900], [800, 120], [800, 130], [4, 940], [4, 950], [4, 960]), "nobody").rate).toBe(
     0,
   );
 });
 
-test("a first commit is no movement: nobody knows how much was read for it", () => {
+test("the first commit does not count towards the rate", () => {
   expect(judgePartition(samples([-1, 400], [400, 0]), "member").rate).toBe(0);
 });
 
@@ -73,7 +73,7 @@ function stalled(name: string, lag: number) {
   return partition(name, lag, [5, lag], [5, lag], [5, lag], [5, lag]);
 }
 
-test("the worst partition decides, and the sentence names it", () => {
+test("the worst partition determines the status, and the message names it", () => {
   const partitions = [partition("orders/0", 0, [5, 0], [5, 0]), stalled("orders/1", 7)];
   expect(judgeGroup({ ...look, partitions, lag: 7 })).toEqual({
     verdict: "stalled",
@@ -83,7 +83,7 @@ test("the worst partition decides, and the sentence names it", () => {
   });
 });
 
-test("V10 who has never committed keeps its place elsewhere, and is not called stalled", () => {
+test("V10 a group that has never committed is not reported as stalled", () => {
   const partitions = [partition("connect-offsets/8", 1, [-1, 0], [-1, 1], [-1, 1], [-1, 1], [-1, 1])];
   expect(partitions[0]!.verdict).toBe("stalled");
   expect(judgeGroup({ ...look, partitions, lag: 1, commitMs: null })).toMatchObject({
@@ -92,20 +92,20 @@ test("V10 who has never committed keeps its place elsewhere, and is not called s
   });
 });
 
-test("a draining group says how long it takes", () => {
+test("a draining group has an estimated time to zero lag", () => {
   const partitions = [partition("orders/0", 200, [0, 400], [100, 300], [200, 200])];
   const judged = judgeGroup({ ...look, partitions, lag: 200 });
   expect(judged.text).toBe("Draining: lag of 200 records on orders/0, about 20 s remaining");
   expect(judged.drainS).toBe(20);
 });
 
-test("a stopped group says since when nobody committed", () => {
+test("a stopped group reports the age of its last commit", () => {
   const stopped = { name: "orders/0", lag: 1, ...judgePartition(samples([5, 1], [5, 1]), "nobody") };
   const judged = judgeGroup({ ...look, state: "Empty", members: 0, partitions: [stopped], lag: 1 });
   expect(judged.text).toBe("Stopped: lag of 1 record on orders/0, and the group has no members; last commit 5 min ago");
 });
 
-test("a partition that no member has is a warning in a group that reads others, and comes after one that stands still", () => {
+test("an unassigned partition in a group with members is a warning, and ranks below a stalled one", () => {
   const unread = (name: string) => ({ name, lag: 3, ...judgePartition(samples([5, 0], [5, 3]), "nobody") });
   const partitions = [partition("orders/0", 0, [5, 0], [5, 0]), unread("orders/1"), unread("old/0")];
   expect(judgeGroup({ ...look, partitions, lag: 6 })).toMatchObject({
@@ -119,7 +119,7 @@ test("a partition that no member has is a warning in a group that reads others, 
   });
 });
 
-test("a rebalance and a lost coordinator come before the lag", () => {
+test("a rebalance and an unreachable coordinator take precedence over lag", () => {
   const partitions = [partition("orders/1", 7, [5, 7], [5, 7])];
   expect(judgeGroup({ ...look, state: "PreparingRebalance", stateSinceMs: 296_000, partitions, lag: 7 }).text).toBe(
     "Rebalancing for 4 s: partitions are being reassigned among 2 members",

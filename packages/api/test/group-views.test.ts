@@ -56,11 +56,11 @@ function event(fields: Partial<GroupEvent>): GroupEvent {
   };
 }
 
-test.each(["groups", "group:billing", "group:a:b/c group", "clients"])("the name of view %s reads back", (name) => {
+test.each(["groups", "group:billing", "group:a:b/c group", "clients"])("the view name %s round-trips", (name) => {
   expect(viewName(parseView(name)!)).toBe(name);
 });
 
-test("a group's event shows in the list at once, and one of an older generation changes nothing", () => {
+test("a group event updates the list immediately, unless its generation is stale", () => {
   const view = newClusterView("groups")!;
   const snap = { t: "snap" as const, seq: 1, ts: 1, next: "e:1@1", cols: [...groupColumns.cols] };
   foldFrame(view, { ...snap, rows: [groupColumns.row(billing)] as never });
@@ -77,7 +77,7 @@ test("a group's partitions are keyed by topic and partition", () => {
   expect(rowKey(parseView("group:billing")!, groupPartitionColumns.row(fields))).toBe("orders/3");
 });
 
-test("a group id may hold slashes: the key of its partition still tells whose it is", () => {
+test("partition keys work for group ids that contain slashes", () => {
   const key = groupPartitionKey("orders", 3, "a/b");
   expect(partitionOfGroup(key, "a/b")).toBe("orders/3");
   expect(partitionOfGroup(key, "b")).toBeNull();
@@ -107,6 +107,6 @@ test.each([
   ],
   [event({ state: "PreparingRebalance" }), "Group billing is rebalancing: 2 members"],
   [event({}), "Group billing is stable in generation 3 with 2 members"],
-])("an event is one sentence", (e, text) => {
+])("describes a group event", (e, text) => {
   expect(describeEvent(e)).toBe(text);
 });

@@ -16,7 +16,7 @@ test.each([
   expect(lagOf(position, { logStart, end })).toBe(lag);
 });
 
-test("a follower is not behind by records that its leader has deleted", () => {
+test("a follower's lag excludes records that its leader has deleted", () => {
   const row = partitionColumns.row({
     ...partitionColumns.fields(partitionColumns.cols.map(() => 0)),
     leader: 1,

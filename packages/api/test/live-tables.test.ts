@@ -26,7 +26,7 @@ function asMap(rows: readonly Row[]): Map<string, Row> {
   return new Map(rows.map((row) => [String(row[0]), row]));
 }
 
-test("changes since any version, put on the snapshot of that version, give the snapshot of now", () => {
+test("applying the changes since any version to that version's snapshot yields the current snapshot", () => {
   fc.assert(
     fc.property(ops, ops, (before, after) => {
       const tables = new LiveTables();
@@ -43,7 +43,7 @@ test("changes since any version, put on the snapshot of that version, give the s
   );
 });
 
-test("with few tombstones kept, a reader is told the truth or that it is lost, never half of it", () => {
+test("after tombstones are evicted, a reader gets either complete changes or `lost`", () => {
   fc.assert(
     fc.property(ops, ops, (before, after) => {
       const tables = new LiveTables({ tombstonesMax: 1 });
@@ -60,7 +60,7 @@ test("with few tombstones kept, a reader is told the truth or that it is lost, n
   );
 });
 
-test("an equal row is no change, arrays inside compared by their items", () => {
+test("setting an equal row, including equal arrays, is not a change", () => {
   const tables = new LiveTables();
   expect(tables.set("partitions", "t/0", [0, 1, [5, 6]])).toBe(true);
   const version = tables.version;

@@ -66,13 +66,13 @@ test.each([
   ["headers.region = eu", false],
   ["headers.empty exists", false],
   ["partition = 2 offset < 42", true],
-  // Words of the language are texts where they are quoted, and fields where nothing follows them.
+  // Quoted keywords, and field names without a comparison, are search text.
   ['"not"', true],
   ["value", false],
   ["order", false],
 ])("FL1 FL2 FL3 FL4 %s: %s", (text, found) => expect(finds(text)).toBe(found));
 
-test("FL3 what is no JSON has no members, and a tombstone no value", () => {
+test("FL3 non-JSON data has no properties, and a tombstone has no value", () => {
   const text = { ...order, value: () => "plain alice" };
   expect([finds("alice", text), finds("value.total exists", text), finds("value contains plain", text)]).toEqual([
     true,
@@ -99,7 +99,7 @@ test.each([
   "null",
   "x or y",
   '{"id":7}',
-])("FL3 the key %j is found by its own word", (key) => {
+])("FL3 the key %j matches its quoted form", (key) => {
   const filter = `key = ${quotedWord(key)}`;
   expect([finds(filter, { ...order, key: () => key }), finds(filter)]).toEqual([true, key === "customer-7"]);
 });

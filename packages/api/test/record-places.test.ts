@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { formatRecordPlaces, parseRecordPlaces } from "../src/index.ts";
 
-test("records are named by partition and offset, neighbours as a run, whatever the order they came in", () => {
+test("records are formatted in order, with consecutive offsets as ranges", () => {
   const picked = [9, 3, 4, 2, 17].map((offset) => ({ partition: 1, offset }));
   const text = formatRecordPlaces([...picked, { partition: 0, offset: 5 }]);
   expect(text).toBe("0:5,1:2-4,1:9,1:17");
@@ -20,7 +20,7 @@ test("records are named by partition and offset, neighbours as a run, whatever t
   );
 });
 
-test("runs that people write over each other are one", () => {
+test("overlapping ranges are merged", () => {
   expect(parseRecordPlaces("0:5-9,0:1,0:7-12,0:13")).toEqual(
     new Map([
       [
@@ -34,6 +34,6 @@ test("runs that people write over each other are one", () => {
   );
 });
 
-test.each(["", "5", "0:", "0:9-5", "0:1,", "a:1", "0:-1"])("%j names no records", (text) =>
+test.each(["", "5", "0:", "0:9-5", "0:1,", "a:1", "0:-1"])("%j is an invalid record list", (text) =>
   expect(parseRecordPlaces(text)).toBeNull(),
 );

@@ -82,8 +82,8 @@ function judge(nodes: readonly Row[], partitions: readonly Row[], hasQuorum = tr
   });
 }
 
-describe("the verdict", () => {
-  test("all is well", () => {
+describe("cluster health", () => {
+  test("the cluster is healthy", () => {
     const said = judge([node(1), node(2), node(3)], [partition(0, 1, [1, 2, 3])]);
     expect(said).toEqual({
       level: "ok",
@@ -103,7 +103,7 @@ describe("the verdict", () => {
     ]);
   });
 
-  test("a replica catches up though its broker is online", () => {
+  test("a replica on an online broker is catching up", () => {
     const said = judge([node(1), node(2), node(3)], [partition(0, 1, [1, 3])]);
     expect(said.text).toBe("Writable; 1 partition is under-replicated because broker 2 is catching up");
     expect(said.causes.map((cause) => cause.kind)).toEqual(["under-replicated", "catching-up"]);
@@ -120,13 +120,13 @@ describe("the verdict", () => {
     expect(said.causes[0]).toMatchObject({ kind: "below-min-isr", link: "/topics/orders" });
   });
 
-  test("no leader is left", () => {
+  test("a partition has no leader", () => {
     const said = judge([node(1), node(2, { state: "down" }), node(3)], [partition(0, -1, [2])]);
     expect(said.text).toMatch(/^1 partition is offline because broker 2 has been down for 41 s/);
     expect(said.level).toBe("critical");
   });
 
-  test("a leader whose process is gone does not work, whatever the metadata still say", () => {
+  test("a partition whose leader's process has exited is offline, regardless of the metadata", () => {
     expect(clusterHealth([partition(0, 2, [1, 2, 3])], [node(2, { state: "down" })]).offline).toBe(1);
   });
 
@@ -142,7 +142,7 @@ describe("the verdict", () => {
     );
   });
 
-  test("a controller of its own is down and nothing else", () => {
+  test("only a dedicated controller is down", () => {
     const said = judge([node(1), node(101, { roles: ["controller"], state: "down" })], []);
     expect(said.text).toBe("Writable; controller 101 has been down for 41 s");
     expect(said.causes[0]!.link).toBe("/quorum");

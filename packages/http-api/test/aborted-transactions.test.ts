@@ -8,7 +8,7 @@ import {
 import { expect, test } from "vitest";
 import { serve } from "./harness.ts";
 
-test("a transaction is aborted when nothing of it is on its way any more: what came later would be open for ever", async () => {
+test("an abort waits for in-flight batches, which would otherwise leave a hanging transaction", async () => {
   const { engine, ask } = await serve();
   engine.create("t", 2);
   const answers = new Map<number, object>([
@@ -30,7 +30,7 @@ test("a transaction is aborted when nothing of it is on its way any more: what c
   const records = [0, 1].map((partition) => ({ topic: "t", partition, value: "x" }));
   const answer = ask("POST", "/transactions:run", { records });
   await expect.poll(() => engine.calls.filter(({ apiKey }) => apiKey === ApiKey.Produce).length).toBe(2);
-  // The refusal has arrived long before.
+  // Gives the rejection ample time to arrive.
   for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
   refused.resolve();
   expect((await answer).json).toMatchObject({ kafka_error: "INVALID_RECORD", side_effects: "none" });

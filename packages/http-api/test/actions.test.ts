@@ -4,7 +4,7 @@ import { serve } from "./harness.ts";
 
 const curl = { "user-agent": "curl/8.5.0" };
 
-test("acts that the controller has no part in are noted under their caller, with what was before", async () => {
+test("actions that bypass the controller are audited with their caller and previous values", async () => {
   const h = await serve();
   await h.ask("PUT", "/topics/orders", { partitions: 2 });
   await h.ask("POST", "/topics/orders/records", { value: 1, partition: 1 });
@@ -39,7 +39,7 @@ test("acts that the controller has no part in are noted under their caller, with
   expect((await h.ask("GET", "/actions?action=dance")).status).toBe(422);
 });
 
-test("what the controller changes for a request goes to it with whose act it is", async () => {
+test("requests to the controller carry the actor", async () => {
   const h = await serve();
   const actors: unknown[] = [];
   const call = h.engine.call.bind(h.engine);
@@ -54,7 +54,7 @@ test("what the controller changes for a request goes to it with whose act it is"
   expect(actors).toEqual(Array.from({ length: 4 }, () => "curl/8.5.0"));
 });
 
-test("the cluster gets a name and a colour for everybody, and loses them again", async () => {
+test("the cluster's name and colour can be set and cleared", async () => {
   const h = await serve();
   expect((await h.ask("PATCH", "/cluster", { name: " production ", colour: "red" })).json).toMatchObject({
     name: "production",

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import type { ProcessCommand, ProcessControl } from "@vitrine/operations";
 import { TOKEN, serve } from "./harness.ts";
 
-test("create, ensure, refuse to differ, describe, grow, delete", async () => {
+test("a topic can be created, verified, described, expanded and deleted, and a conflicting PUT is rejected", async () => {
   const h = await serve();
   expect((await h.ask("PUT", "/topics/a")).status).toBe(201);
   expect((await h.ask("PUT", "/topics/a")).status).toBe(200);
@@ -33,7 +33,7 @@ test("create, ensure, refuse to differ, describe, grow, delete", async () => {
   expect((await h.ask("DELETE", "/topics/b?missing_ok=1")).status).toBe(204);
 });
 
-test("a topic is as described when what is in effect is, however it is written; a difference is told with both values", async () => {
+test("PUT compares effective topic settings, and a conflict reports both values", async () => {
   const h = await serve();
   await h.ask("PUT", "/topics/a", { config: { "cleanup.policy": "compact,delete" } });
   const same = { "min.insync.replicas": " 2 ", "cleanup.policy": "delete, compact", "retention.ms": "+604800000" };
@@ -65,7 +65,7 @@ test.each([
   expect(await h.ask(method, url, body)).toMatchObject({ status, json: { kafka_error: error } });
 });
 
-test("bodies are read strictly: nothing stripped, nothing bent, positions named", async () => {
+test("bodies are validated without stripping or coercion, and errors have positions", async () => {
   const h = await serve();
   expect(await h.ask("PUT", "/topics/a", { partitons: 3 })).toMatchObject({
     status: 422,
@@ -102,7 +102,7 @@ test("lists page by an opaque cursor, and dry_run changes nothing", async () => 
   expect(h.engine.topic("d")).toBeUndefined();
 });
 
-test("a change of the configuration with If-Match is made only while the settings are as they were read", async () => {
+test("a config change with If-Match applies only if the config is unchanged", async () => {
   const h = await serve();
   await h.ask("PUT", "/topics/t", { config: { "retention.ms": "1000" } });
   const tag = String((await h.ask("GET", "/topics/t/config")).headers["etag"]);
@@ -120,7 +120,7 @@ test("a change of the configuration with If-Match is made only while the setting
   expect((await h.ask("GET", "/topics/t/config?set=1")).json["data"]).toMatchObject([{ value: "4000" }]);
 });
 
-test("configuration: set, back to default by null, unknown names with a hint", async () => {
+test("configs can be set, or reset with null, and unknown names get a hint", async () => {
   const h = await serve();
   h.engine.create("t", 1, { "cleanup.policy": "compact" });
   const { json } = await h.ask("PATCH", "/topics/t/config", { "retention.ms": "3600000", "cleanup.policy": null });
@@ -132,7 +132,7 @@ test("configuration: set, back to default by null, unknown names with a hint", a
     status: 422,
     json: { kafka_error: "INVALID_CONFIG", hint: "did you mean retention.ms?" },
   });
-  // Rounded when it was read: a text keeps its digits.
+  // This number loses precision when parsed, so it must be sent as a string.
   expect((await h.ask("PATCH", "/topics/t/config", { "retention.ms": 2 ** 63 })).status).toBe(422);
   const long = { "leader.replication.throttled.replicas": Array(9_000).fill("0:1").join(",") };
   expect((await h.ask("PATCH", "/topics/t/config", long)).status).toBe(422);
@@ -140,7 +140,7 @@ test("configuration: set, back to default by null, unknown names with a hint", a
   expect((await h.ask("GET", "/topics/t/config?set=1")).json["data"]).toHaveLength(1);
 });
 
-test("a setting may be written as JSON's number or boolean", async () => {
+test("a config value may be a JSON number or boolean", async () => {
   const h = await serve();
   const config = { "retention.ms": 3_600_000, "min.cleanable.dirty.ratio": 0.25, preallocate: true };
   const asText = { "retention.ms": "3600000", "min.cleanable.dirty.ratio": "0.25", preallocate: "true" };
@@ -150,7 +150,7 @@ test("a setting may be written as JSON's number or boolean", async () => {
   expect(json["data"]).toMatchObject([{ name: "retention.ms", value: "5" }]);
 });
 
-test("without a quorum nothing is changed, and the answer says so", async () => {
+test("without a quorum, the response reports that nothing was changed", async () => {
   const h = await serve();
   h.engine.quorum = false;
   h.engine.call = () => Promise.resolve({ ok: false, reason: "timeout" });
@@ -201,7 +201,7 @@ test("paths: 404 with a hint, 405 with Allow, the same under /v1, an index for p
   expect(metrics.text).toMatch(/^nodejs_active_resources\{type="\w+"\} [1-9]\d*$/m);
 });
 
-test("every answer carries the security headers, and the door is checked first", async () => {
+test("every response has the security headers, and the guard runs first", async () => {
   const h = await serve();
   const { headers } = await h.ask("GET", "/nothing");
   expect(headers["content-security-policy"]).toContain("default-src 'self'");
@@ -216,7 +216,7 @@ test("every answer carries the security headers, and the door is checked first",
   expect(h.engine.calls).toHaveLength(0);
 });
 
-test("OpenAPI 3.1 describes what is served: every problem is problem+json, every list has a cursor", async () => {
+test("in the OpenAPI document, every error is problem+json and every list has a cursor", async () => {
   const h = await serve({
     asyncapi: () => ({ asyncapi: "3.1.0", components: { messages: { hello: { summary: "first" } } } }),
   });
@@ -230,7 +230,7 @@ test("OpenAPI 3.1 describes what is served: every problem is problem+json, every
   for (const [path, methods] of Object.entries(paths))
     for (const [method, operation] of Object.entries(methods))
       for (const [status, answer] of Object.entries(operation.responses))
-        // Readiness is told in lines, also when there is none.
+        // Readiness responses are plain text, even for 503.
         if (Number(status) >= 400 && !/ready/.test(path))
           expect(Object.keys(answer.content ?? {}), `${method} ${path} ${status}`).toEqual([
             "application/problem+json",
@@ -329,7 +329,7 @@ function processes() {
   return { run, control };
 }
 
-test("process control: token or session, preflight without doing it, words for what cannot be", async () => {
+test("process control needs a token or session, supports dry runs, and explains unavailable actions", async () => {
   const { run, control } = processes();
   const h = await serve({ processControl: control });
   h.engine.create("orders", 1);
@@ -363,7 +363,7 @@ test("process control: token or session, preflight without doing it, words for w
   });
 });
 
-test("the printed ticket becomes a session, once, and leaves the address bar", async () => {
+test("the printed ticket opens one session, and is removed from the URL", async () => {
   const { run, control } = processes();
   const h = await serve({ processControl: control });
   const opened = await h.ask("GET", "/?ticket=printed");
@@ -380,7 +380,7 @@ test("the printed ticket becomes a session, once, and leaves the address bar", a
   expect((await h.ask("POST", "/brokers/1/freeze", undefined, { cookie })).status).toBe(401);
 });
 
-test("a broker's own HTTP face sends process control to the gateway", async () => {
+test("a broker's HTTP API refers process control to the gateway", async () => {
   const h = await serve({ role: "broker" });
   expect(await h.ask("POST", "/brokers/1/kill", undefined, { authorization: `Bearer ${TOKEN}` })).toMatchObject({
     status: 501,

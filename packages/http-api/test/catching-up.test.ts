@@ -95,7 +95,7 @@ describe("a process that cannot catch up", () => {
     expect(await (await fetch(`${server.url}/metrics`)).text()).toMatch(/^vitrine_topics Nan$/im);
   });
 
-  test("closes a WebSocket that sends more frames than it holds", async () => {
+  test("closes a WebSocket that exceeds the limit on deferred frames", async () => {
     const line = await Line.ready(server.port);
     line.send({ t: "sub", id: 1, topics: ["orders"] });
     line.send(Array.from({ length: DEFERRED_FRAMES_MAX }, () => ({ t: "credit", id: 1, records: 1 })));

@@ -10,7 +10,7 @@ async function recordsOf({ ask }: Harness): Promise<{ value: unknown; headers: [
   return json["records"] as unknown as { value: unknown; headers: [string, string][] }[];
 }
 
-test("binary mode: attributes are percent-decoded, the data's type is kept, and one value comes back as the event it was", async () => {
+test("binary mode: an event round-trips with percent-decoded attributes and its content type", async () => {
   const h = await serve();
   const subject = "Euro%20%E2%82%AC%20%F0%9F%98%80%2520%22";
   const headers = { ...EVENT, "ce-subject": subject, "content-type": "application/json; charset=UTF-8" };
@@ -39,19 +39,19 @@ test.each([
   [Buffer.from("Zoë").toString("latin1"), "Zoë"],
   ["Zo\u00eb", "Zoë"],
   ["%7a%6F", "zo"],
-])("what older senders write is understood: %j", async (sent, kept) => {
+])("accepts the legacy attribute encoding %j", async (sent, kept) => {
   const h = await serve();
   await h.ask("POST", "/topics/t/values", "x", { ...EVENT, "ce-subject": sent });
   expect((await recordsOf(h))[0]!.headers.at(-1)).toEqual(["ce_subject", kept]);
 });
 
-test("encoded bytes that are not UTF-8 are refused", async () => {
+test("percent-encoded invalid UTF-8 is rejected", async () => {
   const h = await serve();
   const answer = await h.ask("POST", "/topics/t/values", "x", { ...EVENT, "ce-subject": "%C0%A0" });
   expect(answer).toMatchObject({ status: 400, json: { detail: "%C0%A0 in ce-subject is not percent-encoded UTF-8" } });
 });
 
-test("an event without data is a record without a value, and comes back", async () => {
+test("an event without data round-trips as a record with a null value", async () => {
   const h = await serve();
   await h.ask("POST", "/topics/t/values", "", EVENT);
   expect(await recordsOf(h)).toMatchObject([{ value: null, tombstone: true }]);
@@ -62,7 +62,7 @@ test("an event without data is a record without a value, and comes back", async 
   });
 });
 
-test("structured mode stays one JSON text; of a batch each event is a record", async () => {
+test("a structured event is one record, and a batch is one record per event", async () => {
   const h = await serve();
   const event = (id: string) => ({ specversion: "1.0", type: "made", source: "/shop", id, data: { n: 1.0 } });
   const type = "application/cloudevents+json; charset=UTF-8";
@@ -79,7 +79,7 @@ test("structured mode stays one JSON text; of a batch each event is a record", a
     ).toMatchObject({ status: 422 });
 });
 
-test("attributes that clients would choke on, and headers of other records, stay with the record", async () => {
+test("oversized attributes and non-event headers are not returned as HTTP headers", async () => {
   const h = await serve();
   const headers = { ce_specversion: "1.0", ce_id: "1", ce_long: "x".repeat(9_000) };
   await h.ask("POST", "/topics/t/records", [

@@ -15,10 +15,11 @@ test.each([
   ["/clusters/prod", "prod", "/"],
   ["/clusters/prod?ticket=1", "prod", "/?ticket=1"],
   ["/v1/clusters/prod", "prod", "/v1/"],
-])("%s is of %s: %s", (url, name, rest) => expect(readClusterPath(url)).toEqual({ name, rest }));
+])("%s selects cluster %s and path %s", (url, name, rest) => expect(readClusterPath(url)).toEqual({ name, rest }));
 
-test.each(["/clusters", "/clusters?limit=1", "/clustersx/prod", "/topics/clusters/prod"])("%s names none", (url) =>
-  expect(readClusterPath(url)).toBeNull(),
+test.each(["/clusters", "/clusters?limit=1", "/clustersx/prod", "/topics/clusters/prod"])(
+  "%s names no cluster",
+  (url) => expect(readClusterPath(url)).toBeNull(),
 );
 
 const closing: (() => Promise<unknown>)[] = [];
@@ -26,7 +27,7 @@ afterAll(async () => {
   for (const close of closing) await close();
 });
 
-/** The first at the root, and `prod` behind its name. */
+/** Serves the first cluster at the root, and `prod` under its name. */
 async function sideBySide(prod: MemoryEngine, options: Partial<HttpApiOptions> = {}) {
   const clusters: ServedClusters = {
     rows: () => [
@@ -49,7 +50,7 @@ async function sideBySide(prod: MemoryEngine, options: Partial<HttpApiOptions> =
   return first;
 }
 
-test("each answers behind its name, and paths without a name mean the first", async () => {
+test("each cluster is served under its name, and other paths go to the first", async () => {
   const prod = new MemoryEngine();
   const { engine, ask } = await sideBySide(prod);
   engine.create("mine");
@@ -72,14 +73,14 @@ test("each answers behind its name, and paths without a name mean the first", as
     status: 404,
     detail: expect.stringContaining('"staging"') as string,
   });
-  // A page of the first has its links from the root.
+  // The first cluster's console is served from the root.
   const page = await ask("GET", "/clusters/local/c/x", undefined, { accept: "text/html" });
   expect(page).toMatchObject({ status: 307, headers: { location: "/c/x" } });
   const elsewhere = await ask("GET", "/clusters/local//evil.example/", undefined, { accept: "text/html" });
   expect(elsewhere.headers["location"]).toBe("/evil.example/");
 });
 
-test("the door of each stands before it, and requests are counted where they are answered", async () => {
+test("each cluster applies its own guard, and counts its own requests", async () => {
   const { ask } = await sideBySide(new MemoryEngine());
   const foreign = await ask("GET", "/clusters/prod/topics", undefined, { origin: "http://evil.example" });
   expect(foreign.status).toBe(403);
@@ -103,7 +104,7 @@ test("WebSockets go to the cluster that their path names", async () => {
   socket.terminate();
 });
 
-test("a cluster that has never answered says since when and why, and is not taken for an empty one", async () => {
+test("a cluster that has never responded reports its outage instead of appearing empty", async () => {
   const sinceMs = Date.UTC(2026, 0, 2);
   const prod = new (class extends MemoryEngine {
     override readonly clusterId: string = "";

@@ -1,4 +1,4 @@
-/** What a connection costs, and what happens when there are too many. */
+/** Per-connection resource use, and connection limits. */
 import { once } from "node:events";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { Writable } from "node:stream";

@@ -25,7 +25,7 @@ const fail = (): never => {
   throw new TypeError("cannot read this");
 };
 
-test("B57 a group that cannot be shown hides no other", () => {
+test("B57 an invalid group does not hide the others", () => {
   const { live, errors, logger } = liveCluster();
   const tell = (group: string, members: string) => {
     const fields = {
@@ -46,7 +46,7 @@ test("B57 a group that cannot be shown hides no other", () => {
   expect(logger[0]![0]).toContain("group broken: TypeError");
 });
 
-test("B57 who looks at a view that cannot be drawn is told, and the subscription ends; others look on", () => {
+test("B57 a failing view ends only its own subscription, with an error", () => {
   const { live, errors } = liveCluster();
   const hub = new ViewHub(live, { errors, nowMs: () => 1_000_000 });
   const watch = (write: () => void) => {
@@ -70,7 +70,7 @@ test("B57 who looks at a view that cannot be drawn is told, and the subscription
   hub.close();
 });
 
-test("B57 a number that cannot be read is NaN, and the others are there", async () => {
+test("B57 a failing gauge is NaN, and the others are unaffected", async () => {
   const { errors } = contained();
   const h = await serve({ errors, brokerMetrics: fail });
   h.engine.create("orders");
@@ -82,7 +82,7 @@ test("B57 a number that cannot be read is NaN, and the others are there", async 
   expect(page).toMatch(/^vitrine_contained_errors_total\{lost="metric"\} 3$/m);
 });
 
-test("B57 an answer that fails, also for what may never be, is 500 and in the log under its id", async () => {
+test("B57 an unexpected error, even a broken invariant, is a 500 that is logged with the request id", async () => {
   const { errors, logger } = contained();
   const h = await serve({ errors });
   h.engine.topics = () => invariant(false, "no such thing") ?? [];
@@ -95,7 +95,7 @@ test("B57 an answer that fails, also for what may never be, is 500 and in the lo
   expect((await h.ask("GET", "/")).status).toBe(200);
 });
 
-test("B57 a stream that fails after it has begun breaks off, and its caller waits for nothing", async () => {
+test("B57 a stream that fails after starting is aborted instead of hanging", async () => {
   const { errors, logger } = contained();
   const h = await serve({ errors });
   h.engine.create("orders");

@@ -24,7 +24,7 @@ const preflight = ({ app }: Harness, origin: string) =>
     },
   });
 
-test("a page of an allowed origin may ask for any method and header, and keeps that for a while", async () => {
+test("a preflight from an allowed origin permits any method and header, and is cacheable", async () => {
   const { statusCode, headers } = await preflight(await shop(), SHOP);
   expect(statusCode).toBe(204);
   expect(headers).toMatchObject({
@@ -37,13 +37,13 @@ test("a page of an allowed origin may ask for any method and header, and keeps t
   expect(headers).not.toHaveProperty("access-control-allow-credentials");
 });
 
-test("a page of another origin gets no such word", async () => {
+test("a preflight from another origin gets no CORS headers", async () => {
   const { statusCode, headers } = await preflight(await shop(), "http://evil.test");
   expect(statusCode).toBe(403);
   expect(headers).not.toHaveProperty("access-control-allow-origin");
 });
 
-test("the page reads answers, their headers, and why something was refused", async () => {
+test("an allowed page can read responses, their headers and errors", async () => {
   const { ask } = await shop();
   const readable = { "access-control-allow-origin": SHOP, "access-control-expose-headers": "*" };
   expect(await ask("PUT", "/v1/topics/orders", undefined, page)).toMatchObject({ status: 201, headers: readable });
@@ -54,7 +54,7 @@ test("the page reads answers, their headers, and why something was refused", asy
   expect(own.headers).not.toHaveProperty("access-control-allow-origin");
 });
 
-test("what a browser keeps of a closed range is for pages of that origin alone", async () => {
+test("a cacheable range varies by origin", async () => {
   const { ask } = await shop();
   await ask("POST", "/topics/orders/records", { value: 1 }, page);
   const { headers } = await ask("GET", "/topics/orders/records?offset=0&until=1", undefined, page);

@@ -18,7 +18,7 @@ export interface Answered {
   readonly text: string;
 }
 
-/** What any route may answer with, because the door or the server itself refused; the document has them as `default`. */
+/** Statuses that the guard or the server may return on any route. The document covers them with `default`. */
 const DEFAULTS = new Set([403, 405, 421, 431, 500]);
 
 export class Description {
@@ -33,7 +33,7 @@ export class Description {
     }));
   }
 
-  /** What in the answer the document does not say; null where all is as described, or the path is not in it. */
+  /** Describes how the response violates the document. Returns null if it conforms or its path is undocumented. */
   fault({ method, url, status, contentType, text }: Answered): string | null {
     const path = url.split("?")[0]!;
     const versioned = path.startsWith("/v1/") ? path : `/v1${path}`;

@@ -12,7 +12,7 @@ afterEach(async () => {
   for (const close of toClose.splice(0).toReversed()) await close();
 });
 
-test("positions come from the leaders, by epoch; a broker that goes leaves its last word, without rates", async () => {
+test("positions are merged by leader epoch, and a dead broker's last report remains without rates", async () => {
   const gatewayEngine = new ViewEngine();
   const brokers = [1, 2].map((id) => brokerWith(id));
   for (const engine of [gatewayEngine, ...brokers.map((broker) => broker.engine)]) engine.create("orders", 1);
@@ -32,7 +32,7 @@ test("positions come from the leaders, by epoch; a broker that goes leaves its l
   await until(() => row().hw === 40);
   await until(() => node(1)?.[4] === 1001 && node(2)?.[4] === 1002);
   expect([...merge.ages().keys()].toSorted((a, b) => a - b)).toEqual([1, 2, 3]);
-  // What the gateway says of a write that failed goes by who was heard, and a broker that leads nothing is asked nothing.
+  // Produce errors depend on which brokers are reachable, and a broker that leads nothing gets no other requests.
   expect([...gatewayEngine.heard].toSorted((a, b) => a - b)).toEqual([1, 2]);
 
   await servers[0]!.close();
@@ -46,7 +46,7 @@ test("positions come from the leaders, by epoch; a broker that goes leaves its l
   expect(row().hw).toBe(38);
 });
 
-/** A broker that knows what the test tells it. */
+/** A broker whose reports the test controls. */
 function brokerWith(id: number) {
   const engine = new ViewEngine(id);
   const cluster = new LiveCluster({ engine, version: "1", run: `b${id}` });

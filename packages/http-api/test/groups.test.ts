@@ -4,7 +4,7 @@ import { serve } from "./harness.ts";
 
 const NOW = Date.parse("2026-11-20T09:00:00Z");
 
-describe("where a reset goes", () => {
+describe("reset targets", () => {
   test.each([
     [{ to: "earliest" }, { to: "earliest" }],
     [{ to: "latest" }, { to: "latest" }],
@@ -25,12 +25,12 @@ describe("where a reset goes", () => {
     [{ to: "somewhere" }],
     [{ to: "PT" }],
     [{ to: "2026-99-99T00:00:00Z" }],
-  ])("%j says nothing that can be done", (body) => {
+  ])("%j is invalid", (body) => {
     expect(() => resetTarget(body, NOW)).toThrow(/\/to|\/shift/);
   });
 });
 
-describe("requests that are refused before a coordinator is asked", async () => {
+describe("requests that are rejected before reaching a coordinator", async () => {
   const { ask } = await serve();
 
   test.each([

@@ -14,7 +14,7 @@ export const TOKEN = "token-of-the-tests";
 export interface Harness {
   readonly engine: MemoryEngine;
   readonly app: FastifyInstance;
-  /** Answers: status, headers, text, and the text parsed where it is JSON. Throws where an answer is not as /openapi.json describes it. */
+  /** Sends a request, and parses a JSON response. Throws if the response does not match /openapi.json. */
   readonly ask: (
     method: InjectOptions["method"] & string,
     url: string,
@@ -27,7 +27,7 @@ export interface Answer {
   readonly status: number;
   readonly headers: Record<string, unknown>;
   readonly text: string;
-  // The tests compare whole documents; a type for each would say the same twice.
+  // Untyped, because the tests compare whole documents.
   readonly json: Record<string, never> & { [name: string]: unknown };
 }
 
@@ -86,7 +86,7 @@ function answer(status: number, headers: Record<string, unknown>, text: string):
   try {
     return { status, headers, text, json: JSON.parse(text) as Answer["json"] };
   } catch {
-    // Not JSON: the test looks at the text.
+    // The body is not JSON.
     return { status, headers, text, json: {} };
   }
 }

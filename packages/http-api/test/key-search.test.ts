@@ -12,7 +12,10 @@ interface Page {
   readonly search: { readonly looked: number; readonly total: number; readonly indexed: number };
 }
 
-/** 600 numbers over three partitions in batches of ten, a minute apart; number n has the key k(n mod 50), and each third is a text in JSON. */
+/**
+ * 600 numbers in three partitions, in batches of ten, a minute apart. Number n has the key k(n mod 50), and every third
+ * key is a JSON string.
+ */
 async function keyed() {
   const h = await serve();
   await h.ask("PUT", "/topics/keyed", { partitions: 3 });
@@ -32,7 +35,7 @@ async function keyed() {
   return { ...h, read };
 }
 
-/** From now on leaders know where a key lies, and tell a few places at a time. Gives the Fetch requests that came after. */
+/** Gives the leaders a key index that returns a few ranges per request. Returns a counter of later Fetch requests. */
 function knowKeys({ engine }: Awaited<ReturnType<typeof serve>>): () => number {
   const call = engine.call.bind(engine);
   const before = engine.calls.length;
@@ -67,7 +70,7 @@ function knowKeys({ engine }: Awaited<ReturnType<typeof serve>>): () => number {
 
 const values = ({ records }: Page) => records.map(({ value }) => value);
 
-test("the records of a key come in pages, the newest first or in order, and the same ones whether their places are known or not", async () => {
+test("a key's records are paginated in either order, with the same results with and without an index", async () => {
   const h = await keyed();
   const wanted = Array.from({ length: 12 }, (_, i) => 7 + 50 * i);
   const all = async () => {
@@ -98,7 +101,7 @@ test("the records of a key come in pages, the newest first or in order, and the 
   expect(fetches() - before).toBeLessThanOrEqual(12);
 });
 
-test("a filter that names a key goes to its places too, and finds what it would find anyway", async () => {
+test("a filter that requires a key uses the index, with the same results", async () => {
   const h = await keyed();
   const ask = async (filter: string) =>
     (await h.ask("GET", `/topics/keyed/search?filter=${encodeURIComponent(filter)}`, undefined, STREAMED)).text
@@ -118,7 +121,7 @@ test("a filter that names a key goes to its places too, and finds what it would 
   for (const [at, filter] of filters.entries()) expect(await ask(filter)).toEqual(scanned[at]);
 });
 
-test("latest_by_key gives the newest record of each key, as compaction would leave them, and what is between two times alone", async () => {
+test("latest_by_key returns each key's newest record, and respects the time range", async () => {
   const h = await keyed();
   await h.ask("POST", "/topics/keyed/partitions/0/records", { records: [{ key: "k1", value: null, tombstone: true }] });
   const ask = async (query: string) => {
@@ -137,13 +140,13 @@ test("latest_by_key gives the newest record of each key, as compaction would lea
   expect(latest).toHaveLength(newest.size);
   const early = await ask(`partitions=0&until=${40 * 60_000}`);
   expect(early.map(({ v }) => v)).toEqual([39, 38, 37, 36, 35, 34, 33, 32, 31, 30, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0]);
-  // The filter looks at the newest records alone.
+  // The filter applies only to each key's newest record.
   expect(await ask("partitions=0&filter=value+%3C+100")).toEqual([]);
   for (const wrong of ["order=oldest", "cursor=0:5"])
     expect((await h.ask("GET", `/topics/keyed/search?latest_by_key=1&${wrong}`)).status).toBe(422);
 });
 
-test("what belongs to other reads is refused where a key is given", async () => {
+test("a key lookup rejects incompatible read parameters", async () => {
   const h = await keyed();
   for (const wrong of ["key=a&offset=5", "key=a&order=newest&wait=5s", "key=a&order=oldest&follow=1", "order=oldest"]) {
     const { status, json } = await h.ask("GET", `/topics/keyed/records?${wrong}`);

@@ -24,7 +24,7 @@ beforeAll(async () => {
     log.end = base + 1;
   };
   for (const offset of left) append(buildBatch([{ key: null, value: Buffer.from("x"), timestampMs: 1 }]), offset);
-  // The end of a transaction has an offset and is no record.
+  // A transaction marker has an offset but is not a record.
   append(buildControlBatch([{ type: "COMMIT", coordinatorEpoch: 0 }], 1), 1_000);
 });
 afterAll(() => server.close());
@@ -59,7 +59,7 @@ test("over a WebSocket and over SSE", async () => {
   expect(Array.from(text.matchAll(/"o":(\d+)/g), ([, offset]) => Number(offset))).toEqual(lastTen);
 });
 
-test("of partitions that share a leader, each has its own", async () => {
+test("the count applies separately to partitions that share a leader", async () => {
   engine.create("many", 12);
   for (let p = 0; p < 12; p++)
     await produce(

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { serve } from "./harness.ts";
 
-test("leader epochs of a partition come newest first, each with where it began", async () => {
+test("leader epochs are listed newest first, with their start offsets", async () => {
   const { engine, ask } = await serve();
   await ask("PUT", "/topics/led", { partitions: 2 });
   const write = async (count: number) => {
@@ -27,7 +27,7 @@ test("leader epochs of a partition come newest first, each with where it began",
   expect((await ask("GET", "/topics/led/epochs")).json).toMatchObject({ data: [{ epochs: [] }, { epochs }] });
 });
 
-test("epochs of a partition without a leader are not known, and of one that is not there an error", async () => {
+test("epochs are null for a leaderless partition, and an error for an unknown one", async () => {
   const { engine, ask } = await serve();
   await ask("PUT", "/topics/led", { partitions: 1 });
   engine.setLeader("led", 0, -1);

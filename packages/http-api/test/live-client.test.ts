@@ -39,8 +39,8 @@ function connect(gateways: readonly string[], transport: "auto" | "websocket" | 
 
 const leaderOf = (row: readonly unknown[] | undefined) => row?.[1];
 
-describe.each(["websocket", "sse"] as const)("a live line over %s", (transport) => {
-  test("a view keeps itself up to date, tells ages, and stops changing while paused", async () => {
+describe.each(["websocket", "sse"] as const)("a live connection over %s", (transport) => {
+  test("a view updates, reports data ages, and stops updating while paused", async () => {
     const engine = new ViewEngine();
     engine.create("orders", 1);
     const server = await serve(engine);
@@ -60,7 +60,7 @@ describe.each(["websocket", "sse"] as const)("a live line over %s", (transport) 
     await until(() => leaderOf(view.state.rows.get("0")?.row) === 3);
   });
 
-  test("records come once and in order, also through the loss of the gateway", async () => {
+  test("records arrive once and in order across a gateway failure", async () => {
     const engine = new MemoryEngine();
     engine.create("jobs");
     const first = await liveServer(engine);
@@ -87,7 +87,7 @@ describe.each(["websocket", "sse"] as const)("a live line over %s", (transport) 
 });
 
 describe("the client", () => {
-  test("after a reconnect the events that were missed come, none twice", async () => {
+  test("missed events arrive exactly once after a reconnect", async () => {
     const engine = new ViewEngine();
     engine.create("orders", 1);
     const cluster = new LiveCluster({ engine, version: "1", run: "steady" });
@@ -108,7 +108,7 @@ describe("the client", () => {
     expect(epochs).toEqual([1, 2, 3]);
   });
 
-  test("a handler that fails stops its subscription before the batch, and says so", async () => {
+  test("a failing handler ends its subscription with an error, before the failed batch", async () => {
     const engine = new MemoryEngine();
     engine.create("jobs");
     const server = await serve(engine);
@@ -123,7 +123,7 @@ describe("the client", () => {
     expect(handle.cursors().get("jobs")).toBe(`0:0${engine.mark("jobs")}`);
   });
 
-  test("a subscription that its handler ended is not asked for again on the next connection", async () => {
+  test("a subscription that its handler ended is not resumed after a reconnect", async () => {
     const engine = new MemoryEngine();
     engine.create("jobs");
     const first = await liveServer(engine);
@@ -157,12 +157,12 @@ describe("the client", () => {
     expect(sent).toContain(`${first.url} unsub`);
     await first.close();
     await until(() => socket.status.state === "live" && socket.status.gateway === second.url);
-    // Asked after everything that is asked for again: by its answer that would have been sent.
+    // This is sent after all resubscriptions, so its response shows that they have been sent.
     await new Promise((resolve) => socket.watch("clusters", { frame: resolve }));
     expect(sent.filter((line) => line === `${second.url} sub`)).toHaveLength(1);
   });
 
-  test("what is refused is told and not asked again", async () => {
+  test("a rejected subscription is reported and not retried", async () => {
     const server = await serve(new MemoryEngine());
     const socket = connect([server.url]);
     const type = await new Promise((resolve) =>
@@ -178,7 +178,7 @@ describe("the client", () => {
     expect(view).toBe("/problems/unknown-view");
   });
 
-  test("over SSE a refused subscription is told so, and the others on the connection go on", async () => {
+  test("over SSE, a rejected subscription does not affect the others", async () => {
     const engine = new MemoryEngine();
     engine.create("jobs");
     const server = await serve(engine);
@@ -196,7 +196,7 @@ describe("the client", () => {
     await until(() => seen.length === 1);
   });
 
-  test("over SSE a filter leaves out the same as over a WebSocket", async () => {
+  test("a filter selects the same records over SSE and WebSocket", async () => {
     const engine = new MemoryEngine();
     engine.create("jobs");
     const server = await serve(engine);
@@ -222,7 +222,7 @@ describe("the client", () => {
     }
   });
 
-  test("where WebSockets are cut off it goes over to SSE by itself", async () => {
+  test("falls back to SSE if WebSockets are blocked", async () => {
     const engine = new ViewEngine();
     const server = await serve(engine, { socketsMax: 0 });
     const socket = connect([server.url]);
@@ -235,7 +235,7 @@ describe("the client", () => {
   test.each([
     ["a server that was away for long", 1006, 2, ["websocket", "websocket", "sse", "websocket"]],
     ["a proxy that ends every WebSocket", 1011, 9, ["websocket", "websocket", "sse", "websocket", "sse"]],
-  ])("%s is told from the other by one more WebSocket", async (_name, code, endedUntil, ways) => {
+  ])("one more WebSocket attempt identifies %s", async (_name, code, endedUntil, ways) => {
     const tried: string[] = [];
     const open =
       (kind: "websocket" | "sse"): OpenTransport =>
@@ -256,7 +256,7 @@ describe("the client", () => {
     expect(tried).toEqual(ways);
   });
 
-  test("seek goes elsewhere and forgets what was under way", async () => {
+  test("seek moves the position and discards records in flight", async () => {
     const engine = new MemoryEngine();
     engine.create("jobs");
     const server = await serve(engine);
@@ -293,7 +293,7 @@ describe("the client", () => {
 });
 
 describe("SSE", () => {
-  test("one snap for who asks for JSON", async () => {
+  test("a JSON request gets one snapshot", async () => {
     const engine = new ViewEngine();
     const server = await serve(engine);
     const one = (await (await fetch(`${server.url}/live?view=cluster`)).json()) as {
@@ -320,7 +320,7 @@ describe("SSE", () => {
     await response.text();
   });
 
-  test("events: a list with sentences, NDJSON, and a stream that resumes by Last-Event-ID", async () => {
+  test("events are served as a list with messages, as NDJSON, and as a stream that resumes by Last-Event-ID", async () => {
     const engine = new ViewEngine();
     engine.create("orders", 1);
     const server = await serve(engine);

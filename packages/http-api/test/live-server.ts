@@ -55,7 +55,7 @@ export type Frame = Record<string, unknown> & { readonly t: string };
 export class Line {
   readonly socket: WebSocket;
   readonly #frames: Frame[] = [];
-  /** Every frame that ever came. */
+  /** All frames received so far. */
   readonly all: Frame[] = [];
   #wake: (() => void) | null = null;
   #closed: { code: number; reason: string } | null = null;
@@ -77,7 +77,7 @@ export class Line {
     this.socket.on("error", () => undefined);
   }
 
-  /** Opened and welcomed. */
+  /** Connects, and waits for `welcome`. */
   static async ready(port: number, headers?: Record<string, string>): Promise<Line> {
     const line = await Line.opened(port, headers);
     line.send({ t: "hello", client: "test" });
@@ -98,7 +98,7 @@ export class Line {
     this.socket.send(JSON.stringify(frame));
   }
 
-  /** The next frame of this kind; those of other kinds before it are dropped. */
+  /** Returns the next matching frame, discarding earlier ones. */
   async next(t: string, wanted: (frame: Frame) => boolean = () => true): Promise<Frame> {
     for (;;) {
       for (;;) {
@@ -130,7 +130,6 @@ export class Line {
   }
 }
 
-/** Waits until something holds. */
 export async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await new Promise((resolve) => setTimeout(resolve, 2));
 }

@@ -1,4 +1,4 @@
-/** The half of the memory engine that changes and describes metadata. */
+/** The memory engine's admin request handlers. */
 import { checkTopicName, errorCode, metricTopicName } from "@vitrine/core";
 import type { ErrorName, Uuid } from "@vitrine/core";
 import type { PartitionInfo } from "@vitrine/engine";
@@ -43,7 +43,7 @@ export interface Topic {
   config: Map<string, string>;
 }
 
-/** What the two halves share. */
+/** The state that the engine shares with these handlers. */
 export interface MemoryState {
   readonly byName: Map<string, Topic>;
   readonly settings: Map<string, string>;
@@ -55,7 +55,7 @@ export interface MemoryState {
   changed(): void;
 }
 
-/** Settings by name: Kafka's code of the type, and the default. */
+/** Each config's Kafka type code and default value. */
 const CONFIGS: ReadonlyMap<string, readonly [type: number, value: string]> = new Map([
   ["auto.create.topics.enable", [1, ""]],
   ["cleanup.policy", [7, "delete"]],
@@ -65,7 +65,7 @@ const CONFIGS: ReadonlyMap<string, readonly [type: number, value: string]> = new
   ["unclean.leader.election.enable", [1, "false"]],
 ]);
 
-/** The answer to an admin request, or undefined for other keys. */
+/** Returns undefined for other API keys. */
 export function answerAdmin(state: MemoryState, apiKey: number, body: unknown): unknown {
   switch (apiKey) {
     case 19:
@@ -142,7 +142,7 @@ function deleteRecords(state: MemoryState, request: DeleteRecordsRequest): unkno
   });
 }
 
-/** As a broker's epoch cache answers. */
+/** Emulates a broker's leader epoch cache. */
 function offsetForLeaderEpoch(state: MemoryState, request: OffsetForLeaderEpochRequest): unknown {
   const topics = request.topics.map(({ topic, partitions }) => ({
     topic,

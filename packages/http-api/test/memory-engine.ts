@@ -43,20 +43,20 @@ export class MemoryEngine implements SharedEngine, MemoryState {
   defaultReplication = 3;
   quorum = true;
   controller = 1;
-  /** Topic-partition to what its leader answers to Produce. */
+  /** Injected Produce errors, by partition. */
   readonly faults = new Map<string, Fault>();
   /** Every call, for tests that count them. */
   readonly calls: { readonly apiKey: number; readonly body: unknown }[] = [];
-  /** Topic-partition to the offset of a batch whose checksum is wrong. */
+  /** The offset of a batch with an invalid checksum, by partition. */
   readonly damaged = new Map<string, number>();
-  /** Topic-partition to the high watermark of a leader elected just now: below its log's end until it hears from its followers. */
+  /** The high watermark of a newly elected leader, by partition. It trails the log end until the followers fetch. */
   readonly learning = new Map<string, number>();
-  /** Topic-partition to a promise that Produce waits for. */
+  /** Promises that block Produce, by partition. */
   readonly holds = new Map<string, Promise<void>>();
   readonly quotas = new Map<"produce" | "fetch", QuotaState>();
   readonly #random = seededRandom(7);
   readonly byName = new Map<string, Topic>();
-  /** Set for all brokers. */
+  /** Cluster-wide settings. */
   readonly settings = new Map<string, string>();
   readonly acted: Action[] = [];
   readonly #listeners = new Set<() => void>();
@@ -180,7 +180,7 @@ export class MemoryEngine implements SharedEngine, MemoryState {
     this.grow(this.byName.get(name)!, partitions);
   }
 
-  /** What a cursor in the topic ends with: the beginning of its id. */
+  /** The topic id suffix of the topic's cursors. */
   mark(name: string): string {
     return `~${this.byName.get(name)!.id.slice(0, 6)}`;
   }
@@ -271,13 +271,13 @@ export class MemoryEngine implements SharedEngine, MemoryState {
     return reply({ baseOffset: base });
   }
 
-  /** Where a batch lies that comes again (KIP-98). */
+  /** The base offset of a duplicate batch (KIP-98). */
   #knownBase(log: Topic["logs"][number], records: Uint8Array): number | undefined {
     const writer = writerOf(records);
     return writer === null ? undefined : log.batches.find(({ bytes }) => writerOf(bytes) === writer)?.base;
   }
 
-  /** Appends a batch as it is, also one that only earlier versions let in. Its base offset. */
+  /** Appends a batch without validation, and returns its base offset. */
   store(name: string, records: Uint8Array, index = 0): number {
     const topic = this.byName.get(name)!;
     const log = topic.logs[index]!;
@@ -377,7 +377,7 @@ export class MemoryEngine implements SharedEngine, MemoryState {
   }
 }
 
-/** A batch whose checksum is right and whose payload cannot be unpacked. */
+/** A batch with a valid checksum and a payload that cannot be decompressed. */
 export function noRecords(): Uint8Array {
   const batch = buildBatch([{ key: null, value: new Uint8Array(9), timestampMs: 1 }]);
   new DataView(batch.buffer, batch.byteOffset).setInt16(BATCH_AT.attributes, 1);

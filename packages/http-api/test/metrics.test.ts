@@ -69,7 +69,7 @@ const sample = (page: string, name: string) =>
     .find((line) => line.startsWith(`${name} `))
     ?.split(" ")[1];
 
-test("what the broker knows is there, fresh at each scrape, and every sample has the form of OpenMetrics", async () => {
+test("broker metrics are read at each scrape, and every sample is valid OpenMetrics", async () => {
   const [page, later] = await scrape([reading(), reading({ total: traffic(8), connections: 4 })]);
   for (const line of page!.trimEnd().split("\n"))
     expect(line).toMatch(/^(# (TYPE|HELP|EOF)|[a-z_]+(\{([a-z]+="[^"]*",?)+\})? \S+$)/);
@@ -117,14 +117,14 @@ test("what the broker knows is there, fresh at each scrape, and every sample has
   expect(sample(later!, "vitrine_broker_connections")).toBe("4");
 });
 
-test("counters of the process are counters", async () => {
+test("process counters have the counter type", async () => {
   const [page] = await scrape([reading()]);
   expect(page).toContain("# TYPE process_cpu_seconds counter\n");
   expect(Number(sample(page!, "process_cpu_seconds_total"))).toBeGreaterThan(0);
   expect(Number(sample(page!, "process_start_time_seconds"))).toBeGreaterThan(1e9);
 });
 
-test("ten thousand topics are two hundred series and one for the others; the sum is whole and none goes back", async () => {
+test("10,000 topics yield 200 series plus `(other)`, which sum to the total and never decrease", async () => {
   const topics = Array.from({ length: 10_000 }, (_, i) => [`t${i}`, traffic(1)] as const);
   const pages = await scrape([
     reading({ byTopic: new Map(topics) }),
@@ -144,7 +144,7 @@ test("ten thousand topics are two hundred series and one for the others; the sum
   expect([...second!.values()].reduce((sum, value) => sum + value, 0)).toBe(20_000);
 });
 
-test("what clients push stands under one family, and their names stay text", async () => {
+test("client metrics share one family, with their names as label values", async () => {
   const series = [
     { metric: 'a"} 1\n# EOF\n', attributes: "topic=\\", kind: "gauge", total: 1.5, points: [1.5] },
     { metric: "vitrine_broker_connections", attributes: "", kind: "sum", total: 9, points: [1] },

@@ -29,12 +29,12 @@ test("a body that may be omitted is not described as required", () => {
   expect(JSON.parse(text)).toMatchObject({ paths: { "/v1/queues/{queue}": queue } });
 });
 
-test("a method that nobody takes is 405, also one that brings a body by its nature", async () => {
+test("an unsupported method gets 405, even if it requires a body", async () => {
   const answer = await h.ask("QUERY", "/topics");
   expect(answer).toMatchObject({ status: 405, headers: { allow: "GET, HEAD" } });
 });
 
-test("every route stands under a heading of the page that people read", async () => {
+test("every route appears under a heading of the API reference", async () => {
   const page = (await h.ask("GET", "/docs/api")).text;
   const { paths } = JSON.parse(text) as {
     paths: Record<string, Record<string, { operationId?: string; tags?: string[] }>>;

@@ -23,7 +23,7 @@ async function open(engine: MemoryEngine | ViewEngine, options: LiveEndpointsOpt
   return cluster;
 }
 
-test("what a page writes it reads again, with the digits that a number lost on the way kept as text", async () => {
+test("produced records round-trip, and `text` preserves large numbers", async () => {
   const engine = new MemoryEngine();
   engine.create("orders", 1);
   const cluster = await open(engine);
@@ -44,7 +44,7 @@ test("what a page writes it reads again, with the digits that a number lost on t
   await until(() => subscription.cursor()?.startsWith("0:4@0") === true);
 });
 
-test("refusals come as problems: of a call by rejection, of a subscription to onError", async () => {
+test("a failed call rejects with a problem, and a failed subscription calls onError", async () => {
   const engine = new MemoryEngine();
   engine.create("orders", 1);
   const cluster = await open(engine);
@@ -57,7 +57,7 @@ test("refusals come as problems: of a call by rejection, of a subscription to on
   expect(() => connect()).toThrow("but got nothing");
 });
 
-test("a topic that does not exist yet is waited for", async () => {
+test("a subscription waits for a topic that does not exist yet", async () => {
   const cluster = await open(new MemoryEngine());
   const values: unknown[] = [];
   cluster.subscribe("later", (records) => void values.push(...records.map(({ value }) => value)));
@@ -68,7 +68,7 @@ test("a topic that does not exist yet is waited for", async () => {
   expect(values).toEqual([1, 2]);
 });
 
-test("a topic that does not exist yet keeps no other one waiting", async () => {
+test("a missing topic does not delay the others", async () => {
   const engine = new MemoryEngine();
   engine.create("there");
   const cluster = await open(engine);
@@ -94,7 +94,7 @@ test("a topic that does not exist yet keeps no other one waiting", async () => {
   subscription.close();
 });
 
-test("several topics are followed also where a proxy lets no WebSocket through", async () => {
+test("a subscription to several topics works if WebSockets are blocked", async () => {
   const engine = new MemoryEngine();
   engine.create("a");
   engine.create("b");
@@ -107,7 +107,7 @@ test("several topics are followed also where a proxy lets no WebSocket through",
   expect(seen.toSorted()).toEqual(["a", "b"]);
 });
 
-test("a listener of the page that throws keeps nothing from the others", async () => {
+test("a listener that throws does not affect the others", async () => {
   const thrown: unknown[] = [];
   vi.stubGlobal("reportError", (error: unknown) => thrown.push(error));
   toClose.push(() => vi.unstubAllGlobals());
@@ -125,7 +125,7 @@ test("a listener of the page that throws keeps nothing from the others", async (
   expect(thrown).toContainEqual(expect.any(TypeError));
 });
 
-test("bytes are written as bytes, and what is no record is refused by name", async () => {
+test("binary values are produced as bytes, and an invalid record is rejected", async () => {
   const engine = new MemoryEngine();
   engine.create("blobs");
   const cluster = await open(engine);
@@ -136,7 +136,7 @@ test("bytes are written as bytes, and what is no record is refused by name", asy
     await expect(cluster.produce("blobs", wrong as never)).rejects.toThrow("produce() requires records such as");
 });
 
-test("topics are told by name, now and when they change", async () => {
+test("watchTopics reports the topics by name, initially and after changes", async () => {
   const engine = new ViewEngine();
   engine.create("b", 1);
   engine.create("a", 2);
@@ -152,7 +152,7 @@ test("topics are told by name, now and when they change", async () => {
   await until(() => topics.length === 3);
 });
 
-test("/client.js is asked for again only when it changed", async () => {
+test("/client.js is revalidated by ETag", async () => {
   const clientFile = join(mkdtempSync(join(tmpdir(), "vitrine-client-")), "client.js");
   const { ask } = await serve({ clientFile });
   expect(await ask("GET", "/client.js")).toMatchObject({ status: 404, json: { title: "Not built" } });

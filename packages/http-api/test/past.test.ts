@@ -9,7 +9,7 @@ import { ViewEngine } from "../../live/test/view-engine.ts";
 
 const NOON = Date.parse("2025-01-02T12:00:00Z");
 
-/** The moments 10, 11 and 12, a minute apart: what lies before 10 is not known. */
+/** A history with offsets 10, 11 and 12, a minute apart. */
 class ViewHistory implements ClusterHistory {
   readonly #moments: PastCluster[] = [];
 
@@ -54,7 +54,7 @@ async function get(path: string): Promise<{ status: number; body: Record<string,
   return { status: response.status, body: (await response.json()) as Record<string, unknown> };
 }
 
-test("a read with at tells what was then, by position, by time and by age", async () => {
+test("?at= returns the past state by offset, time or age", async () => {
   expect((await get("/cluster?at=10")).body).toMatchObject({
     topics: 1,
     under_replicated: 0,
@@ -70,7 +70,7 @@ test("a read with at tells what was then, by position, by time and by age", asyn
   expect((await get("/topics/orders?at=12")).status).toBe(404);
 });
 
-test("what is no moment, not known any more, or yet to come is refused with its reason", async () => {
+test("an invalid, expired or future point in time is rejected", async () => {
   const before = await get("/cluster?at=2025-01-02T11:59:59Z");
   expect(before.status).toBe(410);
   expect(before.body["detail"]).toContain("2025-01-02T12:00:00.000Z (metadata offset 10)");
@@ -80,7 +80,7 @@ test("what is no moment, not known any more, or yet to come is refused with its 
   expect((await get("/topics?at=yesterday")).status).toBe(422);
 });
 
-test("a live view with at has the rows of then, and null for what is not kept", async () => {
+test("a historical view has the past rows, with null for columns without history", async () => {
   const snap = async (name: string, at: number) => {
     const { body } = await get(`/live?view=${name}&at=${at}`);
     expect(body).toMatchObject({ at, ts: NOON + (at - 10) * 60_000 });
@@ -100,7 +100,7 @@ test("a live view with at has the rows of then, and null for what is not kept", 
   expect((await get("/live?view=groups&at=11")).body["detail"]).toContain("no history is stored for the view groups");
 });
 
-test("where the quorum of a moment is unknown, the cluster is not called healthy", async () => {
+test("the cluster is not reported as healthy at a time when its quorum is unknown", async () => {
   expect((await get("/cluster?at=10")).body["quorum"]).toBe(true);
   expect((await get("/cluster?at=-1s")).body["quorum"]).toBeNull();
   expect((await get("/live?view=cluster&at=-1s")).body["info"]).toMatchObject({
@@ -109,7 +109,7 @@ test("where the quorum of a moment is unknown, the cluster is not called healthy
   });
 });
 
-test("a step is told by the events of the live timeline, those of partitions last", () => {
+test("a history step has the same events as the live timeline, with partition events last", () => {
   const engine = new ViewEngine();
   engine.create("orders", 1);
   const [topic, broker] = [engine.topic("orders")!, engine.broker(2)!];

@@ -11,7 +11,7 @@ test.each([
   ["/kafkaesque", "/kafkaesque"],
 ])("%s is served as %s", (url, served) => expect(withoutPrefix(url, "/kafka")).toBe(served));
 
-test.each(["", "/ops/kafka"])("whatever an answer says about places has the prefix, asked by %j/topics", async (at) => {
+test.each(["", "/ops/kafka"])("all URLs in responses have the prefix, for a request to %j/topics", async (at) => {
   const h = await serve({ pathPrefix: "/ops/kafka" });
   for (const topic of ["a", "b"]) h.engine.create(topic);
   const written = await h.ask("POST", `${at}/topics/a/values`, "x");
@@ -28,6 +28,6 @@ test.each(["", "/ops/kafka"])("whatever an answer says about places has the pref
   });
 });
 
-test("a prefix that begins like the API is refused: a proxy may have taken it off already", async () => {
+test("a prefix that conflicts with an API path is rejected", async () => {
   await expect(serve({ pathPrefix: "/topics" })).rejects.toThrow("conflicts with an API path");
 });

@@ -63,7 +63,7 @@ test.each([
   { lost: "disconnected", times: 2 },
   { lost: "disconnected", append: true, times: 2 },
   { error: "NOT_LEADER_OR_FOLLOWER", appended: true, times: 2 },
-] as const)("what may be tried again is written once: %j", async (fault) => {
+] as const)("a retried write is appended once: %j", async (fault) => {
   const h = await serve();
   h.engine.create("t");
   h.engine.faults.set("t-0", fault);
@@ -71,7 +71,7 @@ test.each([
   expect(await valuesOf(h, "t")).toEqual(["x"]);
 });
 
-test("without a leader and without a quorum the timeout says why, and that nothing was written", async () => {
+test("without a leader or quorum, the timeout gives the cause and reports no side effects", async () => {
   const h = await serve();
   h.engine.create("t");
   h.engine.setLeader("t", 0, -1);
@@ -82,7 +82,7 @@ test("without a leader and without a quorum the timeout says why, and that nothi
   expect(json["detail"]).toContain("the controller quorum is lost");
 });
 
-test("once another broker leads, a silent old leader is not waited for", async () => {
+test("a leader change ends the wait for the unresponsive old leader", async () => {
   const h = await serve();
   h.engine.create("t");
   h.engine.holds.set("t-0", new Promise<void>(() => {}));
@@ -93,7 +93,7 @@ test("once another broker leads, a silent old leader is not waited for", async (
   expect(await answer).toMatchObject({ status: 201, headers: { "vitrine-leader": "2" } });
 });
 
-test("while enough replicas live and only have to catch up, a write waits for them within its time", async () => {
+test("a write waits up to its timeout for live replicas to catch up", async () => {
   const h = await serve();
   h.engine.create("t", 1, { "min.insync.replicas": "2" });
   h.engine.faults.set("t-0", { error: "NOT_ENOUGH_REPLICAS" });
@@ -108,9 +108,9 @@ test("while enough replicas live and only have to catch up, a write waits for th
   expect((await answer).status).toBe(201);
 });
 
-test("a refusal after an answer that was lost does not say that nothing was written", async () => {
+test("a rejection after a lost response reports possible side effects", async () => {
   const h = await serve();
-  // More than there are brokers: no waiting brings them.
+  // This exceeds the broker count, so waiting cannot help.
   h.engine.create("t", 1, { "min.insync.replicas": "4" });
   h.engine.faults.set("t-0", { lost: "disconnected", append: true, times: 1 });
   const call = h.engine.call.bind(h.engine);
@@ -126,7 +126,7 @@ test("a refusal after an answer that was lost does not say that nothing was writ
   });
 });
 
-test("a leader that is starting does not know its topics yet, and is waited for", async () => {
+test("a write waits for a starting leader to load its topics", async () => {
   const h = await serve();
   h.engine.create("t");
   h.engine.faults.set("t-0", { error: "UNKNOWN_TOPIC_OR_PARTITION" });

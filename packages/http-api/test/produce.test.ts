@@ -10,7 +10,7 @@ const lines = (text: string) =>
     .split("\n")
     .map((line) => JSON.parse(line) as Record<string, unknown>);
 
-test("one value: 201, its place, and the bytes as they came, whatever type curl chose", async () => {
+test("a single value gets 201 and a location, and is stored unchanged with any of curl's content types", async () => {
   const h = await serve();
   h.engine.create("orders");
   for (const type of [{}, { "content-type": "application/x-www-form-urlencoded" }, { "content-type": "text/plain" }])
@@ -35,7 +35,7 @@ test("JSON is checked, not changed: big numbers, order and spacing survive", asy
   expect(bad).toMatchObject({ status: 400, json: { byte: 8, line: 2, column: 3, side_effects: "none" } });
 });
 
-test("a key finds its partition as the Java client's murmur2 does, an asked partition wins, an unknown one is 404", async () => {
+test("keys are partitioned with murmur2 as in Java, an explicit partition overrides that, and an unknown one is 404", async () => {
   const h = await serve();
   h.engine.create("t", 3);
   for (const key of ["21", "foobar", "abc", "a-little-bit-long-string"]) {
@@ -72,7 +72,7 @@ test("an array is one batch per partition, in order; keys, headers and tombstone
   expect((await h.ask("POST", "/topics/t/records", "[]")).status).toBe(422);
 });
 
-test("NDJSON: a receipt per line in order, blank lines are nothing, a bad line costs only itself", async () => {
+test("NDJSON gets one receipt per line in order, blank lines are skipped, and an invalid line fails alone", async () => {
   const h = await serve();
   const { status, text } = await h.ask("POST", "/topics/t/values", '{"a":1}\r\n\n  \n[2]\nnope\n"last"', ndjson);
   expect(status).toBe(200);
@@ -93,7 +93,7 @@ test("NDJSON of envelopes, and json-seq", async () => {
   expect(await valuesOf(h, "t")).toEqual(["1", "{\n}", "2"]);
 });
 
-test("lines: LF separates, CR stays, empty lines and a last one without LF count, and they come back byte for byte", async () => {
+test("split=lines preserves CRs, empty lines and an unterminated last line", async () => {
   const h = await serve();
   const text = "one\r\n\r\n\nlast";
   await h.ask("POST", "/topics/t/values?split=lines", text, { "content-type": "text/plain" });
@@ -101,7 +101,7 @@ test("lines: LF separates, CR stays, empty lines and a last one without LF count
   expect((await h.ask("GET", "/topics/t/values")).text).toBe(`${text}\n`);
 });
 
-test("Prefer: return=minimal sums the receipts up", async () => {
+test("Prefer: return=minimal summarizes the receipts", async () => {
   const h = await serve();
   const body = Array.from({ length: 5_000 }, (_, i) => `${i}\n`).join("");
   const { status, json } = await h.ask("POST", "/topics/t/values", body, { ...ndjson, prefer: "return=minimal" });
@@ -130,14 +130,14 @@ test.each([
   expect(await valuesOf(h, "t")).toEqual(["hello"]);
 });
 
-test("bodies over the limit are refused as they were sent and as they unfold", async () => {
+test("the body limit applies before and after decompression", async () => {
   const h = await serve({ limits: { closedBodyBytes: 1_000, recordBytes: 100 } });
   expect((await h.ask("POST", "/topics/t/values", Buffer.alloc(1_001))).status).toBe(413);
   expect(
     (await h.ask("POST", "/topics/t/values", gzipSync(Buffer.alloc(1_000_000)), { "content-encoding": "gzip" })).status,
   ).toBe(413);
   expect((await h.ask("POST", "/topics/t/values", "x", { "content-encoding": "lzma" })).status).toBe(415);
-  // The same bytes fail again: nothing to repeat.
+  // A retry would fail too.
   for (const damaged of ["not gzip at all", gzipSync("hello").subarray(0, 15)])
     expect(await h.ask("POST", "/topics/t/values", damaged, { "content-encoding": "gzip" })).toMatchObject({
       status: 400,
@@ -150,7 +150,7 @@ test("bodies over the limit are refused as they were sent and as they unfold", a
   ]);
 });
 
-test("a stream whose coding is cut off: what came whole is in the log, and the last line says so", async () => {
+test("a truncated compressed stream produces its complete records, and ends with an error line", async () => {
   const h = await serve();
   const whole = gzipSync(Buffer.from('{"a":1}\n'.repeat(1_000) + '{"a":2}'));
   const { text } = await h.ask("POST", "/topics/t/values", whole.subarray(0, whole.length - 10), {
@@ -163,7 +163,7 @@ test("a stream whose coding is cut off: what came whole is in the log, and the l
   expect(receipts).toHaveLength(taken + 1);
 });
 
-test("envelopes come as JSON under any name that clients give it unasked", async () => {
+test("envelopes are accepted with the default content types of common clients", async () => {
   const h = await serve();
   for (const type of ["text/plain;charset=UTF-8", "application/x-www-form-urlencoded", "application/json"])
     expect(await h.ask("POST", "/topics/t/records", '{"value":"ë"}', { "content-type": type })).toMatchObject({
@@ -172,7 +172,7 @@ test("envelopes come as JSON under any name that clients give it unasked", async
   expect(await valuesOf(h, "t")).toEqual(['"ë"', '"ë"', '"ë"']);
 });
 
-test("keys in the address are read as browsers write them; what is no UTF-8 is refused, and written as nothing else", async () => {
+test("keys in the URL are decoded as browsers encode them, and invalid UTF-8 is rejected", async () => {
   const h = await serve();
   for (const key of ["Zo%C3%AB+1", "50%+a%20b", "%EF%BF%BD", "a%3Db=c", ""])
     expect((await h.ask("POST", `/topics/t/values?key=${key}`, "x")).status).toBe(201);
@@ -185,7 +185,7 @@ test("keys in the address are read as browsers write them; what is no UTF-8 is r
   });
 });
 
-test("wrong types and unknown parameters are told, not guessed", async () => {
+test("unsupported types and unknown parameters are rejected", async () => {
   const h = await serve();
   expect(await h.ask("POST", "/topics/t/records", "<a/>", { "content-type": "text/xml" })).toMatchObject({
     status: 415,
@@ -203,7 +203,7 @@ test("wrong types and unknown parameters are told, not guessed", async () => {
   expect(h.engine.calls).toHaveLength(0);
 });
 
-test("writing to a topic that does not exist creates it; where that is off it is 404; the cluster's own topics are refused", async () => {
+test("producing creates a missing topic or gets 404 if that is disabled, and internal topics are rejected", async () => {
   const h = await serve();
   expect((await h.ask("POST", "/topics/new/values", "x")).status).toBe(201);
   expect(await h.ask("POST", "/topics/a%20b/values", "x")).toMatchObject({
@@ -218,7 +218,7 @@ test("writing to a topic that does not exist creates it; where that is off it is
   });
 });
 
-test("a name that cannot be created is refused with the controller's reason, to streams too; without a controller it may pass", async () => {
+test("a failed auto-creation reports the controller's reason, also for streams, and is retriable without a controller", async () => {
   const h = await serve();
   h.engine.create("a.b");
   for (const headers of [{}, ndjson])
@@ -230,7 +230,7 @@ test("a name that cannot be created is refused with the controller's reason, to 
         detail: "a_b does not exist and cannot be created: Topic 'a_b' collides with existing topic: a.b",
       },
     });
-  // The writer did not choose the number of replicas: brokers are missing, and may come back.
+  // The producer did not choose the replication factor, and the missing brokers may return.
   h.engine.defaultReplication = 4;
   expect(await h.ask("POST", "/topics/new/values", "x")).toMatchObject({ status: 503, json: { retriable: true } });
   h.engine.quorum = false;
@@ -240,7 +240,7 @@ test("a name that cannot be created is refused with the controller's reason, to 
   });
 });
 
-test("acks=0 answers 202 and the record arrives; acks=1 and all ask the leader for what they say", async () => {
+test("acks=0 responds with 202 and writes the record; acks=1 and all are passed to the leader", async () => {
   const h = await serve();
   h.engine.create("t");
   expect(await h.ask("POST", "/topics/t/values?acks=0", "x")).toMatchObject({ status: 202, json: { accepted: 1 } });
@@ -251,7 +251,7 @@ test("acks=0 answers 202 and the record arrives; acks=1 and all ask the leader f
   expect(acks).toEqual([1, 1, -1]);
 });
 
-test("requests of one moment share a batch, and each is told its own offset", async () => {
+test("concurrent requests share a batch, and each gets its own offset", async () => {
   const h = await serve();
   h.engine.create("t");
   let release = () => {};
@@ -268,7 +268,7 @@ test("requests of one moment share a batch, and each is told its own offset", as
   expect(h.engine.batches("t").length).toBeLessThan(10);
 });
 
-test("after a crowd, requests that come one after the other share batches too", async () => {
+test("after a burst, closely spaced requests share batches too", async () => {
   const h = await serve();
   h.engine.create("t");
   vi.useFakeTimers({ toFake: ["performance", "setTimeout"] });
@@ -282,7 +282,7 @@ test("after a crowd, requests that come one after the other share batches too", 
     const answers: Promise<unknown>[] = [];
     for (let i = 0; i < 30; i++) {
       answers.push(h.ask("POST", "/topics/t/values?key=k", `v${i}`));
-      // More than the engine takes for a batch of its own.
+      // Longer than the engine needs to write a separate batch.
       for (let turns = 0; turns < 10; turns++) await turn();
     }
     answered = false;
@@ -295,7 +295,7 @@ test("after a crowd, requests that come one after the other share batches too", 
   expect((await valuesOf(h, "t")).length).toBe(80);
 });
 
-test("lines without keys that come together are one batch, however many partitions there are", async () => {
+test("keyless lines in one chunk form one batch, regardless of the partition count", async () => {
   const h = await serve();
   h.engine.create("t", 6);
   const lines = Array.from({ length: 100 }, (_, i) => `{"n":${i}}\n`).join("");
@@ -307,7 +307,7 @@ test("lines without keys that come together are one batch, however many partitio
   expect(h.engine.calls.filter(({ apiKey }) => apiKey === 0)).toHaveLength(1);
 });
 
-test("one record that is too large does not take its neighbours with it", async () => {
+test("an oversized record does not fail its neighbours", async () => {
   const h = await serve();
   h.engine.create("t", 1, { "max.message.bytes": "2000" });
   let release = () => {};
@@ -323,7 +323,7 @@ test("one record that is too large does not take its neighbours with it", async 
   expect((await answers).map((answer) => answer.status)).toEqual([201, 413, 201]);
 });
 
-test("some partitions taken and some not is 207 with both", async () => {
+test("a partial success gets 207 with both offsets and errors", async () => {
   const h = await serve();
   h.engine.create("t", 2, { "min.insync.replicas": "4" });
   h.engine.faults.set("t-1", { error: "NOT_ENOUGH_REPLICAS" });
@@ -338,7 +338,7 @@ test("some partitions taken and some not is 207 with both", async () => {
   });
 });
 
-test("a compacted topic: a line without a key fails alone, an array is written whole or not at all and told which record is at fault", async () => {
+test("in a compacted topic, a keyless line fails alone, but a keyless array element fails its array and is identified", async () => {
   const h = await serve();
   h.engine.create("t", 1, { "cleanup.policy": "compact,delete" });
   const records = [{ key: "a", value: 1 }, { value: 2 }, { key: "c", value: 3 }];

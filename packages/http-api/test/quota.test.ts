@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { serve } from "./harness.ts";
 
-test("a quota is named in answers; used up for longer than a second it is 429 with the time to wait, and nothing is written", async () => {
+test("responses name the quota, and a throttle above one second gets 429 with the wait time and no write", async () => {
   const h = await serve();
   await h.ask("PUT", "/topics/t");
   expect((await h.ask("POST", "/topics/t/values", "before")).headers["ratelimit-policy"]).toBeUndefined();
@@ -26,7 +26,7 @@ test("a quota is named in answers; used up for longer than a second it is 429 wi
       },
     });
   }
-  // Reading has a quota of its own.
+  // Reads have a separate quota.
   const read = await h.ask("GET", "/topics/t/records");
   expect([read.status, read.text.match(/"offset":/g)]).toEqual([200, ['"offset":', '"offset":']]);
   h.engine.quotas.set("fetch", { bytesPerSecond: 10, waitMs: 60_000 });

@@ -6,7 +6,7 @@ import { serve } from "./harness.ts";
 import type { Harness } from "./harness.ts";
 import { noRecords } from "./memory-engine.ts";
 
-/** Of a broker, as `vitrine up` sets it. */
+/** The broker session timeout of `vitrine up`. */
 const SESSION_MS = 3_000;
 
 let h: Harness;
@@ -53,7 +53,7 @@ test.each([
   expect(await read(url)).toMatchObject({ status: 200, places, next: next + h.engine.mark("t") });
 });
 
-test("partitions of three leaders are read to the limit in one answer, however small the batches", async () => {
+test("one response reads up to the limit from three leaders, even with small batches", async () => {
   h.engine.create("wide", 3);
   for (let i = 0; i < 360; i++) await h.ask("POST", `/topics/wide/partitions/${i % 3}/values`, "x".repeat(900));
   const leaders = new Set(h.engine.topic("wide")!.partitions.map(({ leader }) => leader));
@@ -67,7 +67,7 @@ test("partitions of three leaders are read to the limit in one answer, however s
 test.each([
   [[1], 500, false],
   [[1, 2], 503, true],
-])("a damaged batch is no fault of the request: with ISR %j %i", async (isr, status, retriable) => {
+])("a damaged batch is a server error: ISR %j gives %i", async (isr, status, retriable) => {
   const name = `damaged-${isr.length}`;
   h.engine.create(name);
   h.engine.setIsr(name, 0, isr);
@@ -78,11 +78,11 @@ test.each([
   expect(json).toMatchObject({ kafka_error: "CORRUPT_MESSAGE", retriable, side_effects: "none", offset: 5 });
   expect(json["detail"]).toContain(`the batch at offset 5 of ${name}-0 on broker 1 is damaged`);
   expect((await read(`/topics/${name}/partitions/0/records?offset=6`)).places).toEqual(["0:6"]);
-  // Those before it are an answer; who reads on is told.
+  // The preceding records are returned, and the next read gets the error.
   expect((await read(`/topics/${name}/partitions/0/records?offset=0`)).places).toHaveLength(5);
 });
 
-test("a batch that unpacks to more than is read, or holds no records, is said to be that: no broker is at fault", async () => {
+test("an oversized or undecodable batch is reported as such, not as a broker failure", async () => {
   h.engine.create("odd");
   const value = new Uint8Array(129 << 20);
   const bomb = buildBatch([{ key: null, value, timestampMs: 1 }], { compression: "gzip" });
@@ -112,7 +112,7 @@ test("following next reads everything once", async () => {
   expect(new Set(seen).size).toBe(17);
 });
 
-test("headers say where to go on", async () => {
+test("headers contain the next position", async () => {
   const { headers } = await h.ask("GET", "/v1/topics/t/partitions/0/records?offset=3&limit=1");
   const id = h.engine.mark("t");
   expect(headers).toMatchObject({
@@ -136,7 +136,7 @@ test("outside the log: 410 below, 416 beyond, both with the bounds", async () =>
   expect((await h.ask("GET", "/topics/t/partitions/0/records?offset=10")).status).toBe(200);
 });
 
-test("a leader elected just now is behind what was acknowledged: a cursor from before waits for it, and one record too", async () => {
+test("cursor reads and single-record reads wait for a new leader's high watermark", async () => {
   h.engine.create("elected");
   for (const value of ["a", "b"]) await h.ask("POST", "/topics/elected/records", { value });
   h.engine.learning.set("elected-0", 1);
@@ -151,7 +151,7 @@ test("a leader elected just now is behind what was acknowledged: a cursor from b
   expect(await next).toMatchObject({ status: 200, places: ["0:2"] });
 });
 
-test("a leader that is starting does not know its topics yet: that is no 404", async () => {
+test("a starting leader that has not loaded its topics does not cause a 404", async () => {
   const own = await serve();
   own.engine.create("there");
   const call = own.engine.call.bind(own.engine);
@@ -178,7 +178,7 @@ test.each([
   ["/topics/t/", "remove the trailing slash: /topics/t"],
   ["/topic/t", "did you mean /topics?"],
   ["/nothing", "GET / lists the endpoints"],
-])("%s is served nowhere, and the answer says what is", async (url, hint) => {
+])("the unknown path %s gets a hint", async (url, hint) => {
   const { status, json } = await h.ask("GET", url);
   expect([status, json["detail"]]).toEqual([404, `no endpoint exists at "${url}"`]);
   expect(json["hint"]).toEqual(typeof hint === "string" ? hint : expect.stringMatching(hint));
@@ -203,7 +203,7 @@ test.each([
   expect(answer.headers["content-type"]).toBe("application/problem+json");
 });
 
-test("a long poll answers with the first record that comes, and empty when its time is over", async () => {
+test("a long poll returns with the first new record, or empty at its timeout", async () => {
   h.engine.create("poll", 3);
   const empty = await h.ask("GET", "/topics/poll/records?wait=20ms");
   expect(empty.json).toMatchObject({ records: [], up_to_date: true });
@@ -216,7 +216,7 @@ test("a long poll answers with the first record that comes, and empty when its t
   });
 });
 
-test("a closed range has an ETag and is not sent twice; an open one is not stored", async () => {
+test("a closed range has an ETag for revalidation, and an open one is not cacheable", async () => {
   const url = "/topics/t/partitions/0/records?offset=4&until=6";
   const first = await h.ask("GET", url);
   expect(first.headers["cache-control"]).toBe("no-cache");
@@ -245,7 +245,7 @@ test("NDJSON has short names, one record per line, also for values that hold lin
   expect((await h.ask("GET", "/topics/nl/records", undefined, { accept: "image/png" })).status).toBe(406);
 });
 
-test("one raw value has its own type, is a download, and runs nothing", async () => {
+test("a raw value is a sandboxed download with its stored content type", async () => {
   h.engine.create("blobs");
   await h.ask("POST", "/topics/blobs/values", "<script>alert(1)</script>", { "content-type": "text/html" });
   const raw = await h.ask("GET", "/topics/blobs/partitions/0/records/0/value");
@@ -265,7 +265,7 @@ test("one raw value has its own type, is a download, and runs nothing", async ()
 });
 
 test.each(["/records/0/value", "/records/0", "/records?offset=0&until=1", "/values?offset=0&until=1"])(
-  "%s is asked for again each time, and is another when the topic was made again",
+  "%s is always revalidated, and changes when the topic is recreated",
   async (path) => {
     const url = `/topics/remade/partitions/0${path}`;
     const ask = (tag: string) => h.ask("GET", url, undefined, { "if-none-match": tag });
@@ -288,7 +288,7 @@ test.each(["/records/0/value", "/records/0", "/records?offset=0&until=1", "/valu
   },
 );
 
-test("one partition without a leader is reported, the others are read; alone it is 503", async () => {
+test("a leaderless partition is reported beside the others' records, or gets 503 if read alone", async () => {
   h.engine.create("half", 2);
   await h.ask("POST", "/topics/half/partitions/0/values", "a");
   h.engine.setLeader("half", 1, -1);
@@ -305,7 +305,7 @@ test("one partition without a leader is reported, the others are read; alone it 
   });
 });
 
-test("once another broker leads, a silent old leader is not waited for", async () => {
+test("a leader change ends the wait for the unresponsive old leader", async () => {
   const own = await serve();
   own.engine.create("moves");
   await own.ask("POST", "/topics/moves/values", "here");
@@ -326,7 +326,7 @@ test("once another broker leads, a silent old leader is not waited for", async (
   expect(await answer).toMatchObject({ status: 200, text: expect.stringContaining("here") });
 });
 
-test("a read of several partitions waits until a silent leader can have a successor, as a read of one does", async () => {
+test("a multi-partition read also waits long enough for an unresponsive leader to be replaced", async () => {
   const own = await serve();
   own.engine.create("wide", 2);
   const call = own.engine.call.bind(own.engine);

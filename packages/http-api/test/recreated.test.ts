@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-/** Five records before, eight after; the new topic may have other partitions. Gives a cursor at the end of the old one. */
+/** Creates a topic with five records, and recreates it with eight. Returns a cursor at the end of the old one. */
 async function again(name: string, partitions = 1, after = partitions): Promise<string> {
   engine.create(name, partitions);
   await produce(server, name, ["old", "old", "old", "old", "old"]);
@@ -31,7 +31,7 @@ async function again(name: string, partitions = 1, after = partitions): Promise<
 const offsets = (json: Record<string, unknown>) => (json["records"] as { offset: number }[]).map((row) => row.offset);
 const all = [0, 1, 2, 3, 4, 5, 6, 7];
 
-test("a read with the old cursor begins at the first record and says so, in the body and in a header", async () => {
+test("a read with an old cursor starts at the first record, and reports the gap in the body and a header", async () => {
   const cursor = await again("plain");
   const { json, headers } = await h.ask("GET", `/topics/plain/records?cursor=${cursor}`);
   expect(offsets(json)).toEqual(all);
@@ -43,13 +43,13 @@ test("a read with the old cursor begins at the first record and says so, in the 
   const follow = await fetch(`${server.url}/topics/plain/values?follow=1&cursor=${cursor}`, { signal: stop.signal });
   expect(follow.headers.get("vitrine-gap")).toBe("topic_recreated");
   stop.abort();
-  // Whoever goes on is not told again.
+  // The next read does not report the gap again.
   const next = await h.ask("GET", `/topics/plain/records?cursor=${String(json["next"])}`);
   expect(next.json).toMatchObject({ records: [], up_to_date: true });
   expect(next.json).not.toHaveProperty("gaps");
 });
 
-test("a process that hears of the new topic only now takes a cursor of it as what it is", async () => {
+test("a process with stale metadata accepts a cursor of the new topic", async () => {
   engine.create("late");
   await produce(server, "late", ["old"]);
   const stale = engine.byName.get("late")!;
@@ -68,21 +68,21 @@ test("a process that hears of the new topic only now takes a cursor of it as wha
   expect(json).not.toHaveProperty("gaps");
 });
 
-test("a cursor without an id, as people write it, means the topic that is there", async () => {
+test("a cursor without a topic id refers to the current topic", async () => {
   await again("by-hand");
   const { json } = await h.ask("GET", "/topics/by-hand/records?cursor=0:5");
   expect(offsets(json)).toEqual([5, 6, 7]);
   expect(json).not.toHaveProperty("gaps");
 });
 
-test("fewer partitions than before are no fault of the cursor; of the topic that is there they are", async () => {
+test("an unknown partition is allowed in the old topic's cursor, but not in the current topic's", async () => {
   const cursor = await again("smaller", 3, 1);
   const { json } = await h.ask("GET", `/topics/smaller/records?cursor=${cursor}`);
   expect(json["gaps"]).toEqual([{ partition: 0, from: 5, to: 0, reason: "topic_recreated" }]);
   expect((await h.ask("GET", "/topics/smaller/records?cursor=0:5,2:0")).status).toBe(404);
 });
 
-/** Reads server-sent events up to a text, then hangs up. */
+/** Reads server-sent events up to `end`, and disconnects. */
 async function events(path: string, id: string, end: string): Promise<string> {
   const stop = new AbortController();
   const headers = { accept: "text/event-stream", "last-event-id": id };
@@ -111,12 +111,12 @@ test.each([1, 12])("SSE with Last-Event-ID, %d partitions: a gap, then every rec
     `event: gap\ndata: {"p":0,"from":2,"to":0,"reason":"topic_recreated","next":"0:0","topic_id":"${topicId}"}`,
   );
   expect(after.match(/"v":"new"/g)).toHaveLength(3);
-  // Who hangs up before the gap was sent is told the next time.
+  // A client that disconnects before the gap receives it on its next connection.
   const subbed = /id: (\S+)\nevent: subbed/.exec(after)![1]!;
   expect(await events(`/topics/${name}/records`, subbed, "caught_up")).toContain("topic_recreated");
 });
 
-test("a subscription to several topics is told of the one that was made again", async () => {
+test("a multi-topic subscription reports which topic was recreated", async () => {
   engine.create("steady");
   await produce(server, "steady", [1, 2]);
   const cursor = await again("fresh");
@@ -141,7 +141,7 @@ test("a subscription to several topics is told of the one that was made again", 
   line.close();
 });
 
-test("a tail that is open when another topic takes the name goes on in that one", async () => {
+test("an open tail continues in the recreated topic", async () => {
   engine.create("open", 2);
   await produce(server, "open", [1, 2, 3]);
   const line = await Line.ready(server.port);
@@ -157,7 +157,7 @@ test("a tail that is open when another topic takes the name goes on in that one"
 });
 
 test.each(["websocket", "sse"] as const)(
-  "the client goes on in the new topic after a reconnect (%s)",
+  "the client resumes in the new topic after a reconnect (%s)",
   async (transport) => {
     const name = `client-${transport}`;
     engine.create(name);

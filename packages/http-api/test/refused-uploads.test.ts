@@ -12,7 +12,7 @@ interface Exchange {
   readonly error: string | null;
 }
 
-/** Sends a head and a body by hand, chunk after chunk whatever comes back, and reads until the server ends the connection. */
+/** Writes a raw request regardless of any early response, and then reads until the server closes the connection. */
 async function upload(h: Harness, head: readonly string[], chunks: Iterable<Buffer>): Promise<Exchange> {
   if (!h.app.server.listening) await h.app.listen({ port: 0, host: "127.0.0.1" });
   const socket = connect((h.app.server.address() as AddressInfo).port, "127.0.0.1");
@@ -25,7 +25,7 @@ async function upload(h: Harness, head: readonly string[], chunks: Iterable<Buff
     if (socket.destroyed) break;
     if (!socket.write(chunk)) await new Promise((resolve) => setTimeout(resolve, 1));
   }
-  // Only now is anything read: an answer that a reset destroyed is gone by then.
+  // Reading starts only now, so that a connection reset would have destroyed the response.
   socket.on("data", (data: Buffer) => (text += data.toString()));
   socket.once("end", () => socket.end());
   await closed;
@@ -43,7 +43,7 @@ function* chunked(parts: Iterable<Buffer>): Iterable<Buffer> {
   yield Buffer.from("0\r\n\r\n");
 }
 
-test("a declared body over the limit: the problem arrives although all of it is sent", async () => {
+test("an oversized Content-Length gets its error response, even if the whole body is sent", async () => {
   const h = await serve({ limits: { closedBodyBytes: 1_000 } });
   const answer = await upload(h, ["POST /topics/t/values HTTP/1.1", `Content-Length: ${100 * 64 * 1024}`], blocks(100));
   expect(answer.error).toBeNull();
@@ -52,7 +52,7 @@ test("a declared body over the limit: the problem arrives although all of it is 
   expect(answer.text).toContain('"type":"/problems/body-too-large"');
 });
 
-test("a compressed body that unfolds over the limit", async () => {
+test("a body that exceeds the limit after decompression", async () => {
   const h = await serve({ limits: { closedBodyBytes: 1_000 } });
   const bomb = gzipSync(Buffer.alloc(300 << 20, "x"), { level: 1 });
   const answer = await upload(
@@ -75,7 +75,7 @@ test.each([["receipts"], ["return=minimal"]])(
         "Content-Type: application/x-ndjson",
         `Prefer: ${prefer}`,
         "Transfer-Encoding: chunked",
-        // The receipts were promised on a connection that stays; this one ends it, so that the test sees its end.
+        // Closing the connection lets the test detect the end of the response.
         "Connection: close",
       ],
       chunked([Buffer.from("1\n"), ...blocks(100)]),
@@ -86,7 +86,7 @@ test.each([["receipts"], ["return=minimal"]])(
   },
 );
 
-test("who sends without end is cut off after the answer", async () => {
+test("an endless upload is disconnected after the response", async () => {
   const h = await serve({ limits: { recordBytes: 100 } });
   function* endless() {
     for (;;) yield* blocks(1);
@@ -96,11 +96,11 @@ test("who sends without end is cut off after the answer", async () => {
     ["POST /topics/t/values HTTP/1.1", "Content-Type: application/x-ndjson", "Transfer-Encoding: chunked"],
     chunked(endless()),
   );
-  // What ends it is the reset; nothing is promised to who does not read.
+  // The connection may be reset, so a client that does not read may miss the response.
   expect(answer.error === null || /ECONNRESET|EPIPE/.test(answer.error)).toBe(true);
 });
 
-test("a connection that was kept goes on when the rest of the body came", async () => {
+test("a keep-alive connection is reusable after the rest of the body arrives", async () => {
   const h = await serve({ limits: { recordBytes: 100 } });
   await h.app.listen({ port: 0, host: "127.0.0.1" });
   const socket = connect((h.app.server.address() as AddressInfo).port, "127.0.0.1");

@@ -23,7 +23,7 @@ const FORBIDDEN = errorCode("TOPIC_AUTHORIZATION_FAILED");
 const hint = expect.stringMatching(/--command-config.*kafka-acls\.sh --add/);
 const ofTopic = { status: 403, kafka_error: "TOPIC_AUTHORIZATION_FAILED", side_effects: "none", hint };
 
-/** A cluster that answers some requests as Kafka does where a right is missing. */
+/** A cluster that returns Kafka's authorization errors for some requests. */
 async function attached(answers: readonly (readonly [apiKey: number, body: object])[]): Promise<Harness> {
   const harness = await serve();
   const { engine } = harness;
@@ -44,7 +44,7 @@ const metadataOf = (error: number) =>
     newMetadataResponse({ topics: [newMetadataResponseMetadataResponseTopic({ name: "green", errorCode: error })] }),
   ] as const;
 
-test("a topic that the user may not see is 403, whoever asks for it; one that is not there stays 404", async () => {
+test("an unauthorized topic gets 403 on every route, and a missing one still gets 404", async () => {
   const h = await attached([metadataOf(FORBIDDEN)]);
   h.engine.create("greed", 1);
   const detail = "this server's Kafka user is not authorized to describe topic green, which may or may not exist";
@@ -59,7 +59,7 @@ test("a topic that the user may not see is 403, whoever asks for it; one that is
   expect((await other.ask("GET", "/topics/green")).json).toMatchObject({ status: 404 });
 });
 
-test("a topic that may not be seen any more was not deleted, for those who follow it", async () => {
+test("a tail does not report a topic that became unauthorized as deleted", async () => {
   const h = await attached([metadataOf(FORBIDDEN)]);
   h.engine.create("green", 1);
   const base = await h.app.listen({ port: 0, host: "127.0.0.1" });
@@ -72,7 +72,7 @@ test("a topic that may not be seen any more was not deleted, for those who follo
   expect(text).toMatch(/event: error\ndata: .*"status":403,.*not authorized to describe topic green/);
 });
 
-test("it was not deleted either in the events of the cluster, and not created when it may be seen again", () => {
+test("losing and regaining access to a topic causes no deletion or creation events", () => {
   const engine = new ViewEngine();
   engine.create("green", 1);
   engine.create("blue", 1);
@@ -94,7 +94,7 @@ test("it was not deleted either in the events of the cluster, and not created wh
   expect(live.events.end).toBe(end + 1);
 });
 
-test("what Kafka quotes of its own program is left out of refusals", async () => {
+test("errors omit the internal details in Kafka's messages", async () => {
   const errorMessage =
     "Request Request(processor=2, connectionId=127.0.0.1:1-127.0.0.1:2-0) needs DESCRIBE permission.";
   const refusal = { errorCode: errorCode("CLUSTER_AUTHORIZATION_FAILED"), errorMessage };
@@ -106,7 +106,7 @@ test("what Kafka quotes of its own program is left out of refusals", async () =>
   });
 });
 
-test("who may not create a topic, or write to it, is told which of both", async () => {
+test("a denied topic creation is distinguished from a denied write", async () => {
   const topics = [
     newCreateTopicsResponseCreatableTopicResult({
       name: "green",
@@ -140,7 +140,7 @@ test("who may not create a topic, or write to it, is told which of both", async 
   });
 });
 
-test("while no broker believes who we are, that is the reason for everything, not a lost quorum", async () => {
+test("an authentication failure is reported as the cause, instead of a lost quorum", async () => {
   const h = await attached([]);
   h.engine.create("orders", 1);
   h.engine.setLeader("orders", 0, -1);

@@ -97,7 +97,7 @@ test("with the end of a search, a download has what the search matched and nothi
   expect((await search(`partitions=1&start=1:1&end=${last.end}`)).found).toEqual([4]);
 });
 
-test("a preview cuts long values and reports their size", async () => {
+test("a preview truncates long values and reports their size", async () => {
   const { lines } = await topicWith(numbered(1, () => 2, "x".repeat(100)));
   expect((await lines("preview=6"))[0]).toMatchObject({ p: 2, v: '{"n":0', enc: "text", size: 116 });
 });

@@ -10,7 +10,7 @@ interface Line {
 
 const STREAMED = { "content-type": "application/x-ndjson" };
 
-/** 600 orders over three partitions, n by n, a minute apart. */
+/** 600 numbered orders in three partitions, a minute apart. */
 async function orders() {
   const h = await serve();
   await h.ask("PUT", "/topics/orders", { partitions: 3 });
@@ -40,7 +40,7 @@ async function orders() {
   return { ...h, search };
 }
 
-test("a search finds in the whole topic, the newest first, and goes on where its limit stopped it", async () => {
+test("a search covers the whole topic newest first, and resumes after its limit", async () => {
   const { search, ask } = await orders();
   const all = await search("filter=alice");
   expect(all.found).toEqual([542, 442, 342, 242, 142, 42]);
@@ -69,7 +69,7 @@ test("a search finds in the whole topic, the newest first, and goes on where its
   });
 });
 
-test("single records are read by partition and offset, and nothing beside them", async () => {
+test("?records= returns exactly the given partitions and offsets", async () => {
   const { search, ask, engine } = await orders();
   const before = engine.calls.length;
   const picked = "records=0:7,0:100-102,2:199,2:5000";
@@ -86,7 +86,7 @@ test("single records are read by partition and offset, and nothing beside them",
   expect([await refusal("7"), await refusal("3:0")]).toEqual([422, 404]);
 });
 
-/** A topic with one partition and batches of ten numbers, searched from the other side of what happens to it. */
+/** A single-partition topic with batches of ten numbers, for searches that race with changes. */
 async function numbers(count: number) {
   const h = await serve();
   h.engine.create("numbers");
@@ -104,7 +104,7 @@ async function numbers(count: number) {
   return { ...h, lines };
 }
 
-/** Before the first Fetch, for the positions are known by then. */
+/** Runs the change before the first Fetch, after the search has resolved its offsets. */
 function beforeFetch({ engine }: Awaited<ReturnType<typeof serve>>, happen: () => void) {
   const call = engine.call.bind(engine);
   let isFirst = true;
@@ -117,13 +117,13 @@ function beforeFetch({ engine }: Awaited<ReturnType<typeof serve>>, happen: () =
   };
 }
 
-test.each(["newest", "oldest"])("%s: what is deleted meanwhile hides nothing of what is still there", async (order) => {
+test.each(["newest", "oldest"])("%s: a concurrent deletion does not hide the remaining records", async (order) => {
   const h = await numbers(100);
   beforeFetch(h, () => (h.engine.byName.get("numbers")!.logs[0]!.start = 50));
   expect((await h.lines(`order=${order}`)).filter(({ o }) => o !== undefined)).toHaveLength(50);
 });
 
-test("a search in a topic that is deleted meanwhile ends, and says why", async () => {
+test("a search ends with an error if its topic is deleted", async () => {
   const h = await numbers(10);
   beforeFetch(h, () => h.engine.byName.delete("numbers"));
   expect((await h.lines("")).at(-1)!.search).toMatchObject({
@@ -132,7 +132,7 @@ test("a search in a topic that is deleted meanwhile ends, and says why", async (
   });
 });
 
-test("a filter and a cursor that are too long for an address go into the body", async () => {
+test("a filter and cursor that are too long for a URL can be sent in the body", async () => {
   const h = await numbers(10);
   const { next } = (await h.lines("limit=3")).at(-1)!.search!;
   const filter = `offset >= 0 and not ${"日".repeat(1_900)}`;
@@ -145,7 +145,7 @@ test("a filter and a cursor that are too long for an address go into the body", 
   expect([response.status, lines.filter((line) => line.startsWith('{"p":')).length]).toEqual([200, 7]);
 });
 
-test("a cursor of an earlier topic is refused", async () => {
+test("a cursor of a deleted topic is rejected", async () => {
   const h = await numbers(10);
   const { next } = (await h.lines("limit=3")).at(-1)!.search!;
   h.engine.create("numbers");
@@ -153,7 +153,7 @@ test("a cursor of an earlier topic is refused", async () => {
   expect(json).toMatchObject({ status: 422, errors: [{ pointer: "?cursor" }] });
 });
 
-test("a damaged batch hides what follows it in its piece of the log, and the search says how much", async () => {
+test("a search skips the rest of the range after a damaged batch, and reports the count", async () => {
   const { search, engine, ask } = await orders();
   engine.damaged.set("orders-1", 100);
   const { found, last } = await search("filter=alice");
@@ -224,7 +224,7 @@ const AWKWARD = [
   },
 ].map((record, at) => ({ ...record, timestamp: at * 1_000 }));
 
-test("what a search finds is a file whose lines can be written again, byte for byte", async () => {
+test("an NDJSON download can be produced again byte for byte", async () => {
   const { ask, engine } = await serve();
   for (const name of ["dead", "again"]) engine.create(name);
   await ask("POST", "/topics/dead/records", AWKWARD);
@@ -237,7 +237,7 @@ test("what a search finds is a file whose lines can be written again, byte for b
   expect(await contents("again")).toEqual(await contents("dead"));
 });
 
-test("as a CSV it is a file for spreadsheets, in which no cell runs", async () => {
+test("a CSV download prevents formula injection in spreadsheets", async () => {
   const { ask, engine } = await serve();
   engine.create("dead");
   await ask("POST", "/topics/dead/records", AWKWARD);

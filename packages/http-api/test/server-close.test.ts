@@ -3,7 +3,7 @@ import { connect, type AddressInfo } from "node:net";
 import { expect, test } from "vitest";
 import { serve } from "./harness.ts";
 
-test("a server that closes does not wait for connections on which nothing was ever sent", async () => {
+test("closing a server does not wait for unused connections", async () => {
   const { app } = await serve();
   // No timeout may close the connection instead.
   app.server.headersTimeout = 0;

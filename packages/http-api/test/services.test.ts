@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
 import { serve } from "./harness.ts";
 
-test("a service beside the cluster is reached through its gateway, with method, path, query and body, and without what the door looked at", async () => {
+test("the gateway proxies the method, path, query and body to a service, without the headers that the guard checked", async () => {
   const server = createServer((request, reply) => {
     let body = "";
     request.on("data", (chunk: Buffer) => (body += chunk.toString()));
@@ -32,7 +32,7 @@ test("a service beside the cluster is reached through its gateway, with method, 
       },
     });
   expect((await h.ask("GET", "/services/connect/")).json).toMatchObject({ method: "GET", url: "/", body: "" });
-  // Two slashes do not lead to another machine, or port.
+  // Two slashes must not select another host or port.
   const other = createServer((_request, reply) => reply.end("{}")).listen(0, "127.0.0.1");
   await once(other, "listening");
   const elsewhere = `//127.0.0.1:${(other.address() as AddressInfo).port}/x`;
@@ -62,7 +62,7 @@ test("a change whose response from a service is lost has possible side effects",
   expect(await sideEffectsOf("DELETE")).toBe("none");
 });
 
-test("a connection serves on after a body that its service did not read", async () => {
+test("a connection is reusable after a body that the service did not read", async () => {
   const open = async (answer: RequestListener) => {
     const server = createServer(answer).listen(0, "127.0.0.1");
     await once(server, "listening");

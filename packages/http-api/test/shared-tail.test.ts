@@ -1,4 +1,4 @@
-/** What readers of a shared tail cost, and the events that make them leave it. */
+/** The cost of shared tail readers, and the events that detach them. */
 import { createHook } from "node:async_hooks";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, onTestFinished, test, vi } from "vitest";

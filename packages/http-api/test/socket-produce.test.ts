@@ -107,7 +107,7 @@ test("a call that is only partly written rejects, in a frame and over HTTP", asy
   await expect(openQueue("t", { url: server.url }).add(records)).rejects.toMatchObject(error);
 });
 
-test("WB3 a call that is too large for a frame keeps its place", async () => {
+test("WB3 a call that is too large for a frame stays in order", async () => {
   const { page, sent } = await setUp();
   const cluster = page();
   const results = await Promise.all([0, "x".repeat(300_000), 2].map((value) => cluster.produce("t", { value })));

@@ -12,7 +12,7 @@ beforeAll(async () => {
   base = await h.app.listen({ port: 0, host: "127.0.0.1" });
 });
 
-/** Reads a stream until its text satisfies the test, then hangs up. */
+/** Reads a stream until its text satisfies the predicate, and disconnects. */
 async function until(
   path: string,
   headers: Record<string, string>,
@@ -33,7 +33,7 @@ async function until(
 
 const sse = { accept: "text/event-stream" };
 
-test("SSE starts now, says so at once, carries cursors as ids, and resumes by Last-Event-ID without a hole", async () => {
+test("SSE starts at the latest offset, confirms immediately, and resumes from Last-Event-ID without a gap", async () => {
   h.engine.create("s", 2);
   await h.ask("POST", "/topics/s/partitions/0/values", "before");
   const first = await until(
@@ -57,7 +57,7 @@ test("SSE starts now, says so at once, carries cursors as ids, and resumes by La
   expect(again).not.toContain('"one"');
 });
 
-test("a batch that holds no records is an event that says so", async () => {
+test("an undecodable batch causes an error event", async () => {
   h.engine.create("odd");
   await h.ask("POST", "/topics/odd/values", "before");
   h.engine.store("odd", noRecords());
@@ -72,7 +72,7 @@ test.each([
     "with a time in nanoseconds",
     (batch: DataView) => batch.setBigInt64(BATCH_AT.maxTimestamp, 1_700_000_000n * 10n ** 9n),
   ],
-])("a batch %s is an event that says so, and can be read past", async (kind, change) => {
+])("a batch %s causes an error event, and can be skipped", async (kind, change) => {
   const topic = `old${kind.length}`;
   h.engine.create(topic);
   for (const value of ["before", "odd", "after"]) await h.ask("POST", `/topics/${topic}/values`, value);
@@ -85,7 +85,7 @@ test.each([
   expect((await h.ask("GET", `/topics/${topic}/records?offset=2`)).text).toContain("after");
 });
 
-test("ids of many partitions are packed, and resume all the same", async () => {
+test("event ids for many partitions use the compact form, and can be resumed", async () => {
   h.engine.create("wide", 12);
   const text = await until(
     "/topics/wide/records",
@@ -99,7 +99,7 @@ test("ids of many partitions are packed, and resume all the same", async () => {
   expect(again).not.toContain('"x"');
 });
 
-test("NDJSON follows from the earliest when asked, values follow as lines, and ?accept= serves address bars", async () => {
+test("NDJSON tails can start at earliest, values are streamed as lines, and ?accept= selects the type", async () => {
   h.engine.create("n");
   await h.ask("POST", "/topics/n/values", "a\r");
   const text = await until(
@@ -120,7 +120,7 @@ test("NDJSON follows from the earliest when asked, values follow as lines, and ?
   ).toContain('"v":"b"');
 });
 
-test("retention faster than the reader is a gap, never silence; a deleted topic is an error and the end", async () => {
+test("retention that overtakes the reader causes a gap, and a deleted topic ends the tail with an error", async () => {
   h.engine.create("g");
   for (let i = 0; i < 4; i++)
     await h.ask("POST", "/topics/g/values", String(i), { "content-type": "application/json" });
@@ -138,7 +138,7 @@ test("retention faster than the reader is a gap, never silence; a deleted topic 
   expect(text).toContain("/problems/unknown-topic-or-partition");
 });
 
-test("a tail goes on at the new leader and takes in new partitions", async () => {
+test("a tail follows a leader change and includes new partitions", async () => {
   h.engine.create("m");
   const text = await until(
     "/topics/m/records",
@@ -155,7 +155,7 @@ test("a tail goes on at the new leader and takes in new partitions", async () =>
   expect(text).toContain('"a"');
 });
 
-test("a reader that never reads costs one fetch, not the log", async () => {
+test("a stalled client does not make the server fetch the whole log", async () => {
   h.engine.create("stall");
   for (let i = 0; i < 40; i++) await h.ask("POST", "/topics/stall/values", Buffer.alloc(1_000_000, 97));
   const socket = connect(Number(new URL(base).port), "127.0.0.1");
@@ -169,19 +169,19 @@ test("a reader that never reads costs one fetch, not the log", async () => {
   await expect.poll(fetches).toBeGreaterThan(before);
   let last = -1;
   await expect.poll(() => last === (last = fetches()), { interval: 100 }).toBe(true);
-  // What the kernel's buffers take, and one fetch more; far from the 40 MB of the log.
+  // Only enough to fill the kernel's buffers, plus one fetch. The log has 40 MB.
   expect(fetches() - before).toBeLessThan(25);
   socket.destroy();
 });
 
-/** Sends bytes, ends the sending half, and gives all that comes back. */
+/** Sends bytes, closes the connection as specified, and returns everything received. */
 function raw(bytes: string, end: "half" | "destroy"): Promise<string> {
   const socket = connect({ port: Number(new URL(base).port), host: "127.0.0.1", allowHalfOpen: true });
   let text = "";
   const { promise, resolve } = Promise.withResolvers<string>();
   socket.on("data", (chunk: Buffer) => {
     text += chunk.toString();
-    // The first receipt is there: now the sender goes away.
+    // The client disconnects after the first receipt.
     if (text.includes('"offset"')) {
       if (end === "half") socket.end();
       else socket.destroy();
@@ -193,7 +193,7 @@ function raw(bytes: string, end: "half" | "destroy"): Promise<string> {
   return promise;
 }
 
-test.each(["half", "destroy"] as const)("half a stream cut off (%s): what came whole is in the log", async (end) => {
+test.each(["half", "destroy"] as const)("a truncated stream (%s) produces its complete records", async (end) => {
   const topic = `cut-${end}`;
   h.engine.create(topic);
   const text = await raw(
@@ -211,18 +211,18 @@ test.each([
     "POST /topics/t/values HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
     "400 Bad Request",
   ],
-])("bytes that are no request get a problem and the end", async (bytes, status) => {
+])("malformed HTTP gets a problem document, and the connection is closed", async (bytes, status) => {
   const text = await raw(bytes, "half");
   expect(text.startsWith(`HTTP/1.1 ${status}`)).toBe(true);
   expect(text).toContain("application/problem+json");
 });
 
-test("letters that nobody encoded in an address are said to be that", async () => {
+test("unencoded characters in a URL get a specific error", async () => {
   const text = await raw("GET /topics/t/records?key=Zoë HTTP/1.1\r\nHost: localhost\r\n\r\n", "half");
   expect(text).toContain("must be percent-encoded: ë, for example, is %C3%AB");
 });
 
-test("an EventSource that comes too early is told so, and comes again; others get the status", async () => {
+test("an EventSource gets a retriable error as an event, and other clients get its status", async () => {
   const full = await serve({ limits: { tailsMax: 0 } });
   full.engine.create("t");
   for (const header of [{ "cache-control": "no-cache" }, { "last-event-id": "0:0" }]) {
@@ -235,7 +235,7 @@ test("an EventSource that comes too early is told so, and comes again; others ge
   expect((await full.ask("GET", "/topics/t/records", undefined, wrong)).status).toBe(422);
 });
 
-test("a tail whose reader left before it began takes nobody's place", async () => {
+test("a tail whose client disconnected before it started releases its slot", async () => {
   const own = await serve({ limits: { tailsMax: 1 } });
   own.engine.create("slow");
   const call = own.engine.call.bind(own.engine);

@@ -1,4 +1,4 @@
-/** Files as editors, PowerShell, Windows and spreadsheets save them, sent to the writing routes. */
+/** Produces files in the formats that editors, PowerShell, Windows and spreadsheets save. */
 import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { serve, valuesOf } from "./harness.ts";
@@ -18,7 +18,7 @@ const MARKED: readonly [string, (text: string) => Buffer][] = [
   ["UTF-16 BE", (text) => utf16be(`\ufeff${text}`)],
 ];
 
-test.each(MARKED)("%s with a byte-order mark: the mark is no data, wherever text is taken", async (_name, save) => {
+test.each(MARKED)("%s: the byte-order mark is stripped from all text bodies", async (_name, save) => {
   const h = await serve();
   const envelopes = '{"key":"a","value":1}\r\n{"key":"b","value":"Zoë"}\r\n';
   await h.ask("POST", "/topics/streamed/records", save(envelopes), ndjson);
@@ -28,7 +28,7 @@ test.each(MARKED)("%s with a byte-order mark: the mark is no data, wherever text
   const json = { "content-type": "application/json" };
   await h.ask("POST", "/topics/value/values", save('{"n":"Zoë"}\n'), json);
   expect(await valuesOf(h, "value")).toEqual(['{"n":"Zoë"}']);
-  // As curl sends it when nobody chose a type: /records takes it for JSON.
+  // /records parses curl's default content type as JSON.
   for (const type of [json, { "content-type": "application/x-www-form-urlencoded" }])
     expect((await h.ask("POST", "/topics/closed/records", save('[{"value":"Zoë"},{"value":2}]'), type)).status).toBe(
       200,
@@ -59,7 +59,7 @@ test("the charset of the content type is converted", async () => {
   });
 });
 
-test("a line that is neither UTF-8 nor declared is refused with what it reads as and the way out; its neighbours are taken", async () => {
+test("an undeclared non-UTF-8 line is rejected with a preview and a hint, and its neighbours are written", async () => {
   const h = await serve();
   const body = Buffer.from("one\nZoë\nthree\n", "latin1");
   for (const type of [plain, { "content-type": "application/x-www-form-urlencoded" }]) {
@@ -85,7 +85,7 @@ test("a line that is neither UTF-8 nor declared is refused with what it reads as
   expect(await valuesOf(h, "japanese")).toEqual(['{"n":"ソ"}']);
 });
 
-test("NDJSON that is sent as JSON, as curl does when nobody chose a type, is named", async () => {
+test("NDJSON that is sent as JSON or with curl's default type gets a hint", async () => {
   const h = await serve();
   const answer = await h.ask("POST", "/topics/t/records", '{"value":1}\n{"value":2}\n');
   expect(answer).toMatchObject({
@@ -94,7 +94,7 @@ test("NDJSON that is sent as JSON, as curl does when nobody chose a type, is nam
   });
 });
 
-test("a CSV without its type, and a file that only holds text, are named", async () => {
+test("a CSV without its content type, and a container file, get hints", async () => {
   const h = await serve();
   expect(await h.ask("POST", "/topics/t/records", "id,name\n1,a\n")).toMatchObject({
     status: 400,
@@ -110,7 +110,7 @@ test("a CSV without its type, and a file that only holds text, are named", async
     }
 });
 
-test("JSON that is sent as NDJSON is named", async () => {
+test("JSON that is sent as NDJSON gets a hint", async () => {
   const h = await serve();
   for (const body of ['[{"value":1},{"value":2}]', '[\n{"value":1},\n{"value":2}\n]\n']) {
     const { text } = await h.ask("POST", "/topics/t/records", body, ndjson);
@@ -118,7 +118,7 @@ test("JSON that is sent as NDJSON is named", async () => {
   }
 });
 
-test("what is meant as bytes stays bytes: mark, code page and all", async () => {
+test("binary bodies retain their byte-order mark and encoding", async () => {
   const h = await serve();
   const bytes = Buffer.from([0xef, 0xbb, 0xbf, 0x5a, 0xeb, 0x0d]);
   const types = [{}, { "content-type": "application/octet-stream" }, plain, { "content-type": "image/png" }];
@@ -130,7 +130,7 @@ test("what is meant as bytes stays bytes: mark, code page and all", async () => 
   );
 });
 
-test("what shows only after some records says that those stand", async () => {
+test("an error in mid-stream reports that the preceding records were written", async () => {
   const h = await serve();
   const body = Buffer.concat([Buffer.from("\ufeff1\n2\n", "utf16le"), Buffer.from([0x33])]);
   const receipts = lines((await h.ask("POST", "/topics/t/values", body, ndjson)).text);
@@ -151,7 +151,7 @@ test("split=newlines: CR LF and CR end a line as LF does", async () => {
   ]);
 });
 
-test("text/csv: each row is a JSON object with a receipt of its own, on both routes", async () => {
+test("text/csv: each row becomes a JSON object with its own receipt, on both routes", async () => {
   const h = await serve();
   const csv = { "content-type": "text/csv" };
   const body = "id;name\r\n7;Zoë\r\n8\r\n9;Max\r\n";
@@ -177,7 +177,7 @@ test("text/csv: each row is a JSON object with a receipt of its own, on both rou
   expect(await valuesOf(h, "t")).toEqual(['[1,"x;y"]', "1,2", "a,b\n1,2\n"]);
 });
 
-test("a CSV whose line breaks curl -d left out is all column names: nothing is written, and the answer says why", async () => {
+test("a CSV whose line breaks curl -d stripped writes nothing, and the response explains why", async () => {
   const h = await serve();
   const csv = { "content-type": "text/csv" };
   const remark = { records: 0, taken: 0, hint: expect.stringContaining("--data-binary") };
@@ -188,7 +188,7 @@ test("a CSV whose line breaks curl -d left out is all column names: nothing is w
   expect((await h.ask("POST", "/topics/t/records", "id,name\n1,Zoë", csv)).text).not.toContain("hint");
 });
 
-test("split=none keeps a CSV as it is, in one record with its type", async () => {
+test("split=none stores a CSV unchanged, as one record with its content type", async () => {
   const h = await serve();
   const sent = await h.ask("POST", "/topics/t/values?key=k&split=none", "a,b\n1,2\n", { "content-type": "text/csv" });
   expect(sent).toMatchObject({ status: 201, json: { offsets: [{ first_offset: 0, last_offset: 0 }] } });
@@ -214,7 +214,7 @@ test("an event whose data is a CSV is one record", async () => {
   expect(await valuesOf(h, "t")).toEqual(["a,b\n1,2\n"]);
 });
 
-test("what is said of a CSV is refused where there is none", async () => {
+test("CSV parameters are rejected for other bodies", async () => {
   const h = await serve();
   expect(
     await h.ask("POST", "/topics/t/records?types=infer", "{}", { "content-type": "application/json" }),

@@ -1,4 +1,4 @@
-/** The memory engine with what a reader can meet in a log: transactions, leader epochs, truncation and ACLs. */
+/** Extends the memory engine with transactions, leader epochs, truncation and ACLs. */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import type { Caller, CallOptions, CallResult } from "@vitrine/engine";
 import { buildBatch, buildControlBatch, splitBatches } from "@vitrine/protocol";

@@ -24,7 +24,9 @@ interface Held {
   readonly partitions: readonly number[];
 }
 
-/** A server whose brokers coordinate these transactions; in partition 0 of `orders` three producers have written, the third without a coordinator. */
+/**
+ * A server with open transactions. Three producers have written to orders-0, and the third has a hanging transaction.
+ */
 async function withTransactions() {
   const h = await serve();
   h.engine.create("orders", 2);
@@ -123,7 +125,7 @@ async function withTransactions() {
   return { ...h, held, open, silent, markers };
 }
 
-test("transactions are listed with their partitions, and described with how far they hold readers back", async () => {
+test("transactions are listed with their partitions, and described with the offsets that they block", async () => {
   const { ask, silent } = await withTransactions();
   const list = await ask("GET", "/transactions");
   expect(list.json).toHaveProperty("data.1.partitions", {});
@@ -163,7 +165,7 @@ test("transactions are listed with their partitions, and described with how far 
   expect((await ask("GET", "/transactions")).headers["vitrine-unavailable"]).toBe("3");
 });
 
-test("an abort says first what it would do, then fences the producer once the transaction is over", async () => {
+test("an abort supports a dry run, and fences the producer once the transaction has ended", async () => {
   const { ask, held } = await withTransactions();
   const verdict =
     "its writes to 2 partitions are aborted; producer 7 (epoch 3) is fenced: its next write is rejected, and the application must create a new producer";
@@ -174,7 +176,7 @@ test("an abort says first what it would do, then fences the producer once the tr
   expect((await ask("POST", "/transactions/nobody/abort")).status).toBe(404);
 });
 
-test("only a transaction that no coordinator knows is ended in one partition alone", async () => {
+test("only a hanging transaction can be aborted in a single partition", async () => {
   const { ask, markers, silent } = await withTransactions();
   const producers = "/topics/orders/partitions/0/producers";
   expect((await ask("GET", producers)).json).toMatchObject({

@@ -30,11 +30,11 @@ function linesOf(reply: Buffer): Line[] {
     .map((line) => JSON.parse(line) as Line);
 }
 
-test("a body is read to its end although nobody reads the receipts; read afterwards, they account for every record", async () => {
+test("a body is fully consumed while its receipts are unread, and they account for every record", async () => {
   const h = await serve({ limits: { streamUnreadBytes: 100_000 } });
   h.engine.create("t");
   await h.app.listen({ port: 0, host: "127.0.0.1" });
-  // More receipts than the sockets between the two can hold.
+  // More receipts than the socket buffers can hold.
   const count = 500_000;
   const isBad = (n: number) => n % 50_000 === 7;
   const body = Buffer.from(Array.from({ length: count }, (_, n) => (isBad(n) ? "x\n" : "1\n")).join(""));

@@ -16,7 +16,7 @@ import {
 import { expect, test } from "vitest";
 import { serve, type Harness } from "./harness.ts";
 
-/** Groups of one member, who gets partitions 0 and 1 of the topic. */
+/** Emulates a coordinator that assigns partitions 0 and 1 to a single member. */
 function coordinate({ engine }: Harness, topic: string): void {
   const assignment = writeAssignment([0, 1].map((partition) => ({ topic, partition })));
   const answers = new Map<number, object>([
@@ -36,7 +36,7 @@ function coordinate({ engine }: Harness, topic: string): void {
   };
 }
 
-/** Its leaders tell where logs begin and end, and give no record: the user may see the topic and not read it. */
+/** Allows ListOffsets but denies Fetch, as for a user with DESCRIBE but not READ. */
 function forbidReading({ engine }: Harness): void {
   const call = engine.call.bind(engine);
   engine.call = (apiKey, body, options) => {
@@ -71,7 +71,7 @@ test("a topic that may not be read is 403 for every reader", async () => {
   expect(text).toMatch(/event: error\ndata: .*is not authorized to read secret/);
 });
 
-test("a member is told of a damaged batch once there is nothing else for it", async () => {
+test("a member gets a damaged batch's error once it has no other records", async () => {
   const h = await serve();
   h.engine.create("torn", 2);
   coordinate(h, "torn");
@@ -86,7 +86,7 @@ test("a member is told of a damaged batch once there is nothing else for it", as
   const poll = async (wait = "30s") => (await h.ask("GET", `/groups/g/members/m/records?wait=${wait}&limit=1`)).json;
   expect(await poll()).toMatchObject({ records: [{ partition: 0 }] });
   expect(await poll()).toMatchObject({ records: [{ partition: 1 }] });
-  // The error is reported only when a poll has waited in vain for other partitions.
+  // The error is reported only after a poll finds no records in the other partitions.
   await expect
     .poll(() => poll("50ms"))
     .toMatchObject({

@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-/** Sends each request on one connection when the one before was answered; gives the answers. */
+/** Sends the requests sequentially on one connection, and returns the responses. */
 async function exchange(...requests: string[]): Promise<string[]> {
   const socket = connect(server.port, "127.0.0.1").setEncoding("latin1");
   const answers: string[] = [];
@@ -29,7 +29,7 @@ const offer = (protocol: string) =>
   `Host: localhost\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: ${protocol}\r\nHTTP2-Settings: AAMAAABkAAQAoAAAAAIAAAAA\r\n`;
 
 test.each(["h2c", "TLS/1.2", "h2c, websocket"])(
-  "an offer of %s is ignored: the request is served, its body is read, and the connection goes on",
+  "an upgrade to %s is ignored: the request and its body are served, and the connection stays open",
   async (protocol) => {
     const answers = await exchange(
       `GET /topics/orders HTTP/1.1\r\n${offer(protocol)}\r\n`,
@@ -46,12 +46,12 @@ test.each(["h2c", "TLS/1.2", "h2c, websocket"])(
   },
 );
 
-test("what was sent with an offer is stored as sent", async () => {
+test("a body that is sent with an upgrade offer is stored unchanged", async () => {
   const values = await (await fetch(`${server.url}/topics/orders/values`)).text();
   expect(values.split("\n").slice(0, 2)).toEqual(["hello", "world"]);
 });
 
-test("a WebSocket offered where none is served is told where it is", async () => {
+test("a WebSocket upgrade on the wrong path is given the right one", async () => {
   const [text] = await exchange(`GET /topics HTTP/1.1\r\n${offer("websocket")}\r\n`);
   expect(text).toMatch(/^HTTP\/1\.1 404 /);
   expect(text).toContain("; use /v1/ws");

@@ -55,7 +55,7 @@ test("is read to its end, page by page, by Node's fetch", async () => {
   expect(seen.size).toBe(PARTITIONS * 2);
 });
 
-test("bare values go on by a cursor in the body too; what else belongs into it is said", async () => {
+test("/values also accepts a cursor in the body, and explains an invalid body", async () => {
   const { next } = (await (await fetch(`${server.url}/topics/wide/records?offset=latest`)).json()) as Page;
   await produce(server, "wide", ["news"], 799);
   expect(await (await readOn("/v1/topics/wide/values/read", next)).text()).toBe('"news"\n');
@@ -63,7 +63,7 @@ test("bare values go on by a cursor in the body too; what else belongs into it i
   expect((await readOn("/topics/wide/records/read?offset=3", next)).status).toBe(422);
 });
 
-test("up to some hundred partitions the headers carry a packed cursor, and it leads on", async () => {
+test("for up to a few hundred partitions, the headers have a usable compact cursor", async () => {
   await produce(server, "middle", ["first"], 149);
   const { headers } = await fetch(`${server.url}/topics/middle/records`);
   expect(sizeOf(headers)).toBeLessThanOrEqual(POSITION_HEADERS_MAX);
@@ -75,7 +75,7 @@ test("up to some hundred partitions the headers carry a packed cursor, and it le
     ]);
 });
 
-test("a browser that fell back to SSE goes on from its cursor", async () => {
+test("a browser that fell back to SSE resumes from its cursor", async () => {
   const { next } = (await (await fetch(`${server.url}/topics/wide/records?offset=latest`)).json()) as Page;
   await produce(server, "wide", ["while it was away"], 3);
   const socket = new LiveSocket({ gateways: [server.url], transport: "sse" });

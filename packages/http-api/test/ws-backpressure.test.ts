@@ -1,4 +1,4 @@
-/** What a WebSocket client that stops reading costs the server. A second client that does read marks the progress. */
+/** The server's cost for a stalled WebSocket client. A second client that does read marks the progress. */
 import { ApiKey, type FetchRequest } from "@vitrine/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { RECORDS_BUFFER, VIEWS_BUFFER } from "../src/subscriptions/session-subscriptions.ts";

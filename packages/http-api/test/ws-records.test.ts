@@ -21,14 +21,14 @@ function recordsOf(frames: readonly Frame[]): { p: number; o: number; v: unknown
     );
 }
 
-/** Reads until so many records came. */
+/** Reads until `count` records have arrived. */
 async function take(line: Line, count: number): Promise<{ p: number; o: number; v: unknown }[]> {
   const taken: Frame[] = [];
   while (recordsOf(taken).length < count) taken.push(await line.next("records"));
   return recordsOf(taken);
 }
 
-/** A question and its answer: everything the server sent before the question has arrived by then. */
+/** After a round trip, all frames that the server sent earlier have arrived. */
 async function roundTrip(line: Line): Promise<void> {
   const id = `q${Math.round(performance.now() * 1000)}`;
   line.send({ t: "sub", id, view: "clusters" });
@@ -37,7 +37,7 @@ async function roundTrip(line: Line): Promise<void> {
 }
 
 describe("record subscriptions", () => {
-  test("from the earliest: the bounds, every record once and in order, then caught_up, then what comes", async () => {
+  test("from earliest: the bounds, every record once and in order, caught_up, and then new records", async () => {
     engine.create("tour", 2);
     await produce(server, "tour", numbers(3), 0);
     await produce(server, "tour", numbers(2, 10), 1);
@@ -68,7 +68,7 @@ describe("record subscriptions", () => {
     line.close();
   });
 
-  test("a record of several megabytes is no pile of answers that nobody reads", async () => {
+  test("a record of several megabytes does not trigger the limit on unread responses", async () => {
     engine.create("large", 1, { "max.message.bytes": "9000000" });
     const body = "x".repeat(6_000_000);
     await fetch(`${server.url}/topics/large/values`, { method: "POST", body });
@@ -80,7 +80,7 @@ describe("record subscriptions", () => {
     line.close();
   });
 
-  test("by their schemas: only what is sent is decoded, and a preview is cut from what was read", async () => {
+  test("with schemas, only sent records are decoded, and previews truncate the decoded value", async () => {
     const asked: number[] = [];
     const schema = { id: 7, type: "AVRO", subject: "s-value", version: 1, name: "S" };
     const schemas = () =>
@@ -118,7 +118,7 @@ describe("record subscriptions", () => {
     await decoding.close();
   });
 
-  test("positions in frames and in SSE are partition:offset@epoch and no more: the first clients read nothing else", async () => {
+  test("positions in frames and SSE are exactly partition:offset@epoch, as older clients require", async () => {
     engine.create("strict", 2);
     await produce(server, "strict", [1, 2, 3]);
     const line = await Line.ready(server.port);
@@ -138,7 +138,7 @@ describe("record subscriptions", () => {
     expect(positions).toEqual(["0:0,1:0", "0:3@0", "0:3@0,1:0", "0:0,1:0", "0:3@0"]);
   });
 
-  test("never more than the window: exactly what was granted, and no fetch while nothing is", async () => {
+  test("delivery stops exactly at the granted credit, and nothing is fetched without credit", async () => {
     engine.create("window");
     await produce(server, "window", numbers(100));
     const line = await Line.ready(server.port);
@@ -167,7 +167,7 @@ describe("record subscriptions", () => {
     line.close();
   });
 
-  test("bytes are a window too: it may be overshot once, by one message", async () => {
+  test("byte credit may be exceeded by at most one message", async () => {
     engine.create("bytes");
     await produce(
       server,
@@ -185,7 +185,7 @@ describe("record subscriptions", () => {
     line.close();
   });
 
-  test("a message ends at the record that uses the bytes up", async () => {
+  test("a message ends at the record that exhausts the byte credit", async () => {
     engine.create("few-bytes");
     const value = "x".repeat(1000);
     await produce(
@@ -203,7 +203,7 @@ describe("record subscriptions", () => {
     line.close();
   });
 
-  test("values keep their digits; text, bytes, tombstones and cut values say what they are", async () => {
+  test("numbers retain their precision, and text, binary, tombstone and truncated values are marked", async () => {
     engine.create("values");
     const put = async (body: string) => {
       const response = await fetch(`${server.url}/v1/topics/values/records`, {
@@ -230,7 +230,7 @@ describe("record subscriptions", () => {
     line.close();
   });
 
-  test("a cursor resumes exactly; offsets that are gone are a gap", async () => {
+  test("a cursor resumes exactly, and deleted offsets cause a gap", async () => {
     engine.create("resume");
     await produce(server, "resume", numbers(5));
     const first = await Line.ready(server.port);
@@ -251,7 +251,7 @@ describe("record subscriptions", () => {
     late.close();
   });
 
-  test("seek: what comes afterwards carries its number; pause sends nothing and keeps the place", async () => {
+  test("frames after a seek carry its gen, and a pause stops delivery without moving the position", async () => {
     engine.create("seek");
     await produce(server, "seek", numbers(10));
     const line = await Line.ready(server.port);
@@ -289,7 +289,7 @@ describe("record subscriptions", () => {
     line.close();
   });
 
-  test("a filter leaves out, a sample skips and says how far", async () => {
+  test("a filter omits records, and sampling reports the skipped offsets", async () => {
     engine.create("picked");
     const body = numbers(300)
       .map((i) => JSON.stringify({ key: i % 2 === 0 ? "even" : "odd", value: i }))
@@ -308,7 +308,7 @@ describe("record subscriptions", () => {
     line.close();
   });
 
-  test("a topic that goes ends the subscription with an error, the connection stays", async () => {
+  test("deleting a topic ends its subscription with an error, but not the connection", async () => {
     engine.create("doomed");
     await produce(server, "doomed", [1]);
     const line = await Line.ready(server.port);

@@ -20,7 +20,7 @@ afterAll(async () => {
   await hasty.close();
 });
 
-/** Status of an upgrade that is refused. */
+/** Attempts an upgrade, and returns its error response. */
 function refused(
   protocols: string[],
   headers: Record<string, string> = {},
@@ -39,29 +39,29 @@ function refused(
   });
 }
 
-describe("the door", () => {
-  test("a subprotocol that is not spoken is refused with 400", async () => {
+describe("the upgrade", () => {
+  test("an unsupported subprotocol is rejected with 400", async () => {
     expect(await refused(["graphql-ws"])).toEqual([400, "/problems/unknown-subprotocol"]);
   });
-  test("a foreign page is refused with 403", async () => {
+  test("a foreign origin is rejected with 403", async () => {
     expect(await refused([WS_SUBPROTOCOL], { origin: "http://evil.example" })).toEqual([
       403,
       "/problems/foreign-origin",
     ]);
   });
-  test("a foreign host name is refused (DNS rebinding)", async () => {
+  test("a foreign host name is rejected (DNS rebinding)", async () => {
     expect(await refused([WS_SUBPROTOCOL], { host: "evil.example" })).toEqual([421, "/problems/wrong-host"]);
   });
   test("another path is 404", async () => {
     expect(await refused([WS_SUBPROTOCOL], {}, "/v2/ws")).toEqual([404, "/problems/unknown-path"]);
   });
-  test("without an upgrade the answer says what is spoken here", async () => {
+  test("a request without an upgrade gets an error that names the protocol", async () => {
     const response = await fetch(`${server.url}/v1/ws`);
     expect(response.status).toBe(426);
     expect(((await response.json()) as { detail: string }).detail).toContain(WS_SUBPROTOCOL);
   });
-  test("more sockets than there may be are refused with 503", async () => {
-    // With time for a hello: a line that is closed for its silence would make room.
+  test("sockets beyond the limit are rejected with 503", async () => {
+    // Uses the default hello timeout, because a timed-out socket would free its slot.
     const narrow = await liveServer(engine, { socketsMax: 2 });
     const first = await Line.opened(narrow.port);
     const second = await Line.opened(narrow.port);
@@ -77,7 +77,7 @@ describe("close codes", () => {
   test("4408 no hello in time", async () => {
     expect((await (await Line.opened(hasty.port)).closed()).code).toBe(4408);
   });
-  test("4008 pings without an answer; any frame counts as one", async () => {
+  test("4008 missed pongs; any frame counts as a pong", async () => {
     vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
     onTestFinished(() => void vi.useRealTimers());
     const line = await Line.ready(server.port);
@@ -115,7 +115,7 @@ describe("close codes", () => {
     ]);
     expect((await line.closed()).code).toBe(4409);
   });
-  test("4400 and 4409 also where the reason, which repeats what was sent, is longer in bytes than a close frame takes", async () => {
+  test("4400 and 4409 are sent even if the reason exceeds the size of a close frame", async () => {
     const first = await Line.opened(server.port);
     first.send({ t: "\u{20ac}".repeat(50) });
     expect((await first.closed()).code).toBe(4400);
@@ -184,7 +184,7 @@ describe("a bad subscription is an error, never a close", () => {
 });
 
 describe("views", () => {
-  test("snap, delta, event at once, numbered without a hole; the snap names its columns", async () => {
+  test("snap, delta and event frames have consecutive numbers, and the snap names its columns", async () => {
     const line = await Line.ready(server.port);
     line.send({ t: "sub", id: "v", view: "topic:orders", hz: 20 });
     expect((await line.next("subbed"))["hz"]).toBe(4);
@@ -201,7 +201,7 @@ describe("views", () => {
     line.close();
   });
 
-  test("one partition may have 10 Hz, a second on the same connection 4, metrics stay at 1", async () => {
+  test("a connection's first partition view gets 10 Hz, its second 4 Hz, and metrics 1 Hz", async () => {
     const line = await Line.ready(server.port);
     line.send([
       { t: "sub", id: 1, view: "partition:orders/0", hz: 10 },
@@ -213,7 +213,7 @@ describe("views", () => {
     line.close();
   });
 
-  test("paused: deltas stop, events go on; resume gives one snap with everything", async () => {
+  test("a pause stops deltas but not events, and resuming sends one snapshot", async () => {
     const line = await Line.ready(server.port);
     line.send({ t: "sub", id: 1, view: "topic:orders" });
     await line.next("snap");
@@ -229,7 +229,7 @@ describe("views", () => {
     line.close();
   });
 
-  test("a reader that comes back gets the events that it missed, then the state", async () => {
+  test("a reconnecting client gets its missed events, and then a snapshot", async () => {
     const line = await Line.ready(server.port);
     line.send({ t: "sub", id: 1, view: "events" });
     const { next } = await line.next("snap");
@@ -246,7 +246,7 @@ describe("views", () => {
     again.close();
   });
 
-  test("the clock tells how old each node's data are", async () => {
+  test("the clock frame reports the age of each node's data", async () => {
     const line = await Line.ready(server.port);
     line.send({ t: "sub", id: 1, view: "clusters" });
     expect((await line.next("clock"))["ages"]).toEqual({ 1: 7, 2: 7, 3: 7 });
@@ -254,7 +254,7 @@ describe("views", () => {
   });
 });
 
-test("AsyncAPI describes every frame, and refers only to what it holds", () => {
+test("AsyncAPI describes every frame, and has no dangling references", () => {
   const document = asyncApiDocument("1.2.3");
   const text = JSON.stringify(document);
   for (const name of [
@@ -282,7 +282,7 @@ test.each([
   [{ from: "earliest" }, "a sub frame must have either topics (for records) or a view"],
   [{ view: "cluster", topic: ["orders"] }, "sub: /topic is not a field of a view subscription"],
   [{ topics: ["orders"], hz: 4 }, "sub: /hz is not a field of a record subscription"],
-])("%j is told in words", async (members, detail) => {
+])("%j gets a readable error", async (members, detail) => {
   const line = await Line.ready(server.port);
   line.send({ t: "sub", id: 1, ...members });
   expect((await line.next("error"))["problem"]).toMatchObject({ detail, type: "/problems/invalid-frame" });

@@ -103,7 +103,7 @@ test.each([
   expect(checkHostAndOrigin(rules, { method: "GET", headers, upgrade: true })?.status ?? 200).toBe(status);
 });
 
-test("a proxy that does not pass the Host header on is named", () => {
+test("the error identifies a proxy that does not forward the Host header", () => {
   const headers = { host: "127.0.0.1:8080", origin: "https://vitrine.lan", "sec-fetch-site": "same-origin" };
   expect(checkHostAndOrigin(rules, { method: "POST", headers, upgrade: false })?.detail).toContain(
     "forward the browser's Host header",
@@ -113,7 +113,7 @@ test("a proxy that does not pass the Host header on is named", () => {
 test.each([
   ["http://localhost:3000", "--allow-origin http://localhost:3000 (for a standalone broker, set"],
   ["null", "serve it over HTTP"],
-])("a page of %s is told what to do", (origin, hint) => {
+])("a page from %s gets a hint", (origin, hint) => {
   const headers = { host: "127.0.0.1:8080", origin };
   expect(checkHostAndOrigin(rules, { method: "POST", headers, upgrade: false })?.detail).toContain(hint);
 });

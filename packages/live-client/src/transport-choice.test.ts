@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { TransportChoice } from "./transport-choice.ts";
 
-/** Connects as `LiveConnection` does; `open` says what would get through. Gives the ways tried until one was kept. */
+/** Emulates `LiveConnection`. `open` returns the transports that work. Returns those tried until one was accepted. */
 function connect(choice: TransportChoice, open: (tried: number) => readonly string[]): string[] {
   const tried: string[] = [];
   let attempt = 0;
@@ -16,21 +16,21 @@ function connect(choice: TransportChoice, open: (tried: number) => readonly stri
   }
 }
 
-test("where a proxy blocks WebSockets it is SSE, also the next time", () => {
+test("SSE is used if a proxy blocks WebSockets, also after a reconnect", () => {
   const choice = new TransportChoice();
   const proxy = () => ["sse"];
   expect(connect(choice, proxy)).toEqual(["websocket", "websocket", "sse", "websocket", "sse"]);
   expect(connect(choice, proxy)).toEqual(["websocket", "sse", "websocket", "sse"]);
 });
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("a server that is back after %d attempts is spoken to by WebSocket", (away) => {
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("a server that returns after %d attempts is reached by WebSocket", (away) => {
   const choice = new TransportChoice();
   const tried = connect(choice, (before) => (before < away ? [] : ["websocket", "sse"]));
   expect(tried.at(-1)).toBe("websocket");
   expect(tried.length).toBeLessThanOrEqual(away + 2);
 });
 
-test("a server that goes away while it is found out leaves nothing behind", () => {
+test("an outage during the probe does not affect the later choice", () => {
   const choice = new TransportChoice();
   const answers = [[], [], ["sse"], [], [], [], ["websocket", "sse"]];
   expect(connect(choice, (tried) => answers[tried] ?? ["websocket", "sse"]).at(-1)).toBe("websocket");

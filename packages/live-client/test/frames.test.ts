@@ -5,7 +5,7 @@ import { itemSlices, memberSlices } from "../src/json-slices.ts";
 
 const spaced = (value: unknown) => fc.constantFrom(JSON.stringify(value), JSON.stringify(value, null, 1));
 
-test("members and items of any JSON are found whole, whatever stands in strings", () => {
+test("properties and items are sliced correctly, whatever their strings contain", () => {
   const value = fc.jsonValue({ maxDepth: 3 });
   fc.assert(
     fc.property(
@@ -28,7 +28,7 @@ test("members and items of any JSON are found whole, whatever stands in strings"
   );
 });
 
-test("text that is no JSON ends too", () => {
+test("scanning invalid JSON terminates", () => {
   fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom("{", "}", "[", "]", '"', "\\", ",", ":", "a", " ") }), (text) => {
       try {
@@ -62,7 +62,7 @@ test("a value keeps its digits; text is unescaped; a tombstone is null", () => {
   ]);
 });
 
-test("server-sent events come out the same however the stream is cut", async () => {
+test("server-sent events do not depend on chunk boundaries", async () => {
   const stream =
     ': hello\r\nretry: 2000\n\nid: e:1\nevent: snap\ndata: {"a":1}\n\ndata: one\ndata: two\n\nevent: nothing\n\n';
   await fc.assert(
@@ -89,7 +89,7 @@ test("an endless server-sent line is rejected, and its stream is cancelled", asy
   await cancelled.promise;
 });
 
-test("waits double from 250 ms to 5 s, with up to half taken off", () => {
+test("the backoff doubles from 250 ms to 5 s, minus up to half as jitter", () => {
   const full = new Backoff(() => 1);
   expect(Array.from({ length: 7 }, () => full.nextMs())).toEqual([250, 500, 1000, 2000, 4000, 5000, 5000]);
   const short = new Backoff(() => 0);

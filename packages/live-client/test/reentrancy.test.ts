@@ -32,7 +32,7 @@ describe("a subscription to several topics over SSE opens one stream per topic",
 });
 
 describe("a status listener", () => {
-  /** A started socket on scripted connections. `act` runs the first time that the socket reaches `state`. */
+  /** A started socket on scripted connections. `action` runs the first time that the socket reaches `state`. */
   function start(state: LiveStatus["state"], act: (socket: LiveSocket) => unknown) {
     const connections: TransportEvents[] = [];
     const sent: ClientFrame[] = [];

@@ -41,7 +41,7 @@ const clientsOf = (tables: LiveTables): ClientFields[] =>
   tables.snapshot("clients").map((row) => clientColumns.fields(row));
 
 describe("the connections of a broker", () => {
-  test("rates come from growth, the first since the connection began, and a connection that closed is gone", () => {
+  test("rates are computed from counters, initially since connecting, and closed connections are removed", () => {
     const tables = new LiveTables();
     const rows = new ClientRows(tables, 2);
     rows.second(1_000, [report()]);
@@ -54,7 +54,7 @@ describe("the connections of a broker", () => {
     expect(clientsOf(tables)).toEqual([]);
   });
 
-  test("one that was refused and is gone stays with its reason, and does nothing any more", () => {
+  test("a rejected connection remains listed with its reason and zero rates", () => {
     const tables = new LiveTables();
     const rows = new ClientRows(tables, 1);
     const refusal = "Produce version 1 carries an old message format";
@@ -64,7 +64,7 @@ describe("the connections of a broker", () => {
     ]);
   });
 
-  test("beyond a thousand those that asked last are shown and the others counted", () => {
+  test("beyond 1,000 connections, the most recently active are shown and the rest are counted", () => {
     const tables = new LiveTables();
     const many = Array.from({ length: 1_002 }, (_, n) => report({ connectionId: `client-${n}`, lastRequestMs: n }));
     new ClientRows(tables, 1).second(5_000, many);
@@ -73,7 +73,7 @@ describe("the connections of a broker", () => {
     expect(tables.info("clients").value).toEqual({ omitted: 2 });
   });
 
-  test("the gateway shows those of all brokers; with a broker go its connections and what it left out", () => {
+  test("the gateway merges all brokers, and drops a removed broker's connections and omitted count", () => {
     const tables = new LiveTables();
     const merge = new BrokerRows(tables);
     const row = (broker: number) => {
@@ -92,7 +92,7 @@ describe("the connections of a broker", () => {
     expect(viewQuery(tables, parseView("clients")!, null).snapshot().info).toEqual({ omitted: 3 });
   });
 
-  test("a broker that was silent for a while and goes on has its connections back, though none of them changed", () => {
+  test("a silent broker's unchanged connections are restored when it reports again", () => {
     const tables = new LiveTables();
     const merge = new BrokerRows(tables);
     const own = new LiveTables();
@@ -108,7 +108,7 @@ describe("the connections of a broker", () => {
   });
 });
 
-describe("what clients push about themselves", () => {
+describe("client metrics", () => {
   const pushing = (pushedAtMs: number, ...metrics: readonly string[]): PushingClient => ({
     instanceId: "i" as Uuid,
     clientId: "billing",
@@ -122,7 +122,7 @@ describe("what clients push about themselves", () => {
       .snapshot()
       .rows.map((row) => clientMetricColumns.get(row, "metric"));
 
-  test("its last report is shown, to who asks for its client id, until it reports no more", () => {
+  test("a client's last report is shown under its client id until it stops reporting", () => {
     const tables = new LiveTables();
     const rows = new ClientMetricRows(tables, 1);
     rows.second([pushing(1_000, "a", "b")]);
@@ -134,7 +134,7 @@ describe("what clients push about themselves", () => {
     expect(tables.size("client_metrics")).toBe(0);
   });
 
-  test("the gateway forgets with a broker what was pushed to it", () => {
+  test("the gateway drops a removed broker's client metrics", () => {
     const tables = new LiveTables();
     const merge = new BrokerRows(tables);
     for (const broker of [1, 2]) {
@@ -159,11 +159,11 @@ const producer = (change: Partial<ProducerReport> = {}): ProducerReport => ({
 const producersOf = (tables: LiveTables): ProducerFields[] =>
   tables.snapshot("producers").map((row) => producerColumns.fields(row));
 
-/** A node of which only the producers are asked. */
+/** A node that implements only `producers`. */
 const nodeWith = (producers: NodePositions["producers"]) => ({ producers }) as NodePositions;
 
 describe("the producers of a partition", () => {
-  test("a broker shows those of its log; who is forgotten there, or led elsewhere, is gone", () => {
+  test("a broker lists its log's producers, and removes them after expiry or a leader change", () => {
     const tables = new LiveTables();
     let known: ProducerReport[] | null = [producer(), producer({ producerId: 1001 })];
     const rows = new ProducerRows(
@@ -183,7 +183,7 @@ describe("the producers of a partition", () => {
     expect(producersOf(tables)).toEqual([]);
   });
 
-  test("a topic that is deleted takes them with it", () => {
+  test("deleting a topic removes them", () => {
     const tables = new LiveTables();
     const rows = new ProducerRows(
       tables,
@@ -195,7 +195,7 @@ describe("the producers of a partition", () => {
     expect(producersOf(tables).map(({ topic }) => topic)).toEqual(["payments"]);
   });
 
-  test("of two brokers the later leader epoch is right, whenever it speaks", () => {
+  test("the later leader epoch wins, regardless of arrival order", () => {
     const tables = new LiveTables();
     const merge = new ProducerMerge(tables);
     const row = (epoch: number, producerId: number) =>
@@ -219,7 +219,7 @@ describe("the producers of a partition", () => {
     expect(producersOf(tables)).toEqual([]);
   });
 
-  test("they are in the info of the partition's view, the newest first, and of no other", () => {
+  test("they appear only in their partition's view, newest first", () => {
     const tables = new LiveTables();
     tables.setInfo("topic:orders", { topic: "orders" });
     const query = viewQuery(tables, parseView("partition:orders/0")!, null);

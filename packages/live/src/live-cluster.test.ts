@@ -35,7 +35,7 @@ function positionsOf(topic: string, partition: number, end: number, epoch: numbe
   };
 }
 
-/** A subscriber that folds what it gets, and can refuse to take more. */
+/** A subscriber that applies its frames and can simulate backpressure. */
 class Watcher {
   readonly view: ClusterView;
   readonly subscription: ViewSubscription;
@@ -196,7 +196,7 @@ function newWorld(restingBroker: number | null = null): World {
 }
 
 describe("live views", () => {
-  test("folding snap, deltas and events gives what a fresh snap gives, whoever was paused or blocked", () => {
+  test("applying snap, delta and event frames equals a fresh snapshot, despite pauses and backpressure", () => {
     fc.assert(
       fc.property(fc.array(op, { maxLength: 60 }), (steps) => {
         const world = newWorld();
@@ -230,7 +230,7 @@ describe("live views", () => {
     );
   });
 
-  test("a broker at which only the gateway looks has rows of what it leads, and of all once somebody else looks", () => {
+  test("a broker has rows only for its led partitions until a view other than `node` is watched", () => {
     fc.assert(
       fc.property(fc.array(op, { maxLength: 60 }), (steps) => {
         const [whole, resting] = [newWorld(), newWorld(1)];
@@ -255,13 +255,13 @@ describe("live views", () => {
     );
   });
 
-  test("a change after quiet is told at the next tick, and of many there is one frame in a quarter of a second", () => {
+  test("a change after an idle period is sent at the next tick, and frequent changes at 4 Hz", () => {
     const world = newWorld();
     world.engine.create("a", 1);
     const told: number[] = [];
     const startMs = world.nowMs;
     const write = ([message]: readonly ViewMessage[]) => {
-      // Events come at once, whatever the views do.
+      // Events are sent immediately, so only deltas count.
       if (message?.t === "delta") told.push(world.nowMs - startMs);
     };
     const sink = { write, blocked: () => false };
@@ -276,7 +276,7 @@ describe("live views", () => {
     world.hub.close();
   });
 
-  test("a reader that comes back with its cursor gets every event once, then the state", () => {
+  test("a reader that resumes from its cursor gets every event once, and then a snapshot", () => {
     fc.assert(
       fc.property(fc.array(op, { maxLength: 30 }), fc.array(op, { maxLength: 30 }), (before, after) => {
         const world = newWorld();
@@ -297,7 +297,7 @@ describe("live views", () => {
     );
   });
 
-  test("positions of a deposed leader change nothing, those of a future one wait for the metadata", () => {
+  test("a former leader's positions are ignored, and a future leader's wait for the metadata", () => {
     const { engine, cluster } = newWorld();
     engine.create("a", 1);
     const show = (end: number, epoch: number) => {
@@ -315,7 +315,7 @@ describe("live views", () => {
     expect(hw()).toBe(19);
   });
 
-  test("a topic made again under its old name does not show the old one's positions", () => {
+  test("a recreated topic does not show the old topic's positions", () => {
     const { engine, cluster } = newWorld();
     engine.create("a", 1);
     const { bytesIn: _, topic: name, partition: number, ...shown } = positionsOf("a", 0, 10, 0);
@@ -327,7 +327,7 @@ describe("live views", () => {
 });
 
 describe("a broker's own positions", () => {
-  test("rates come from growth, fall to zero when nothing is written, and quiet partitions cost nothing", () => {
+  test("rates follow offset growth and fall to zero, and idle partitions cause no updates", () => {
     const engine = new ViewEngine(1);
     engine.create("a", 2);
     let nowMs = 1_000_000;
@@ -357,12 +357,12 @@ describe("a broker's own positions", () => {
   });
 });
 
-describe("the ring of events", () => {
+describe("the event ring", () => {
   const event = (index: number) =>
     ({ type: "controller", controller: index, from: 0, epoch: 1, has_quorum: true }) as const;
   const position = (offset: number) => ({ offset: offset as never, epoch: 1 });
 
-  test("a cursor of this run resumes exactly; one that fell out is told", () => {
+  test("a cursor of this run resumes exactly, and an evicted one gets a gap", () => {
     const ring = new EventRing({ run: "a", position: position(0), capacity: 10 });
     const cursors = [ring.cursor];
     for (let i = 1; i <= 40; i++) {
@@ -376,7 +376,7 @@ describe("the ring of events", () => {
     expect(ring.resume("nonsense")).toBeNull();
   });
 
-  test("a cursor of another gateway resumes by the metadata offset, without a hole", () => {
+  test("another gateway's cursor resumes by metadata offset, without a gap", () => {
     const here = new EventRing({ run: "here", position: position(0) });
     const there = new EventRing({ run: "there", position: position(0) });
     for (let i = 1; i <= 5; i++) {

@@ -7,7 +7,7 @@ export class ViewEngine implements Engine {
   readonly clusterId = "ViewClusterOfTests0000";
   controller = 1;
   quorum = true;
-  /** Set for all brokers. */
+  /** Cluster-wide settings. */
   readonly settings = new Map<string, string>();
   readonly heard = new Set<number>();
   readonly #random = seededRandom(11);
@@ -158,7 +158,7 @@ function broker(id: number): BrokerInfo {
   };
 }
 
-/** What a broker that does next to nothing tells of itself. */
+/** The metrics of a nearly idle broker. */
 export const nodeReport = {
   pid: 1,
   upSinceMs: 1,

@@ -26,23 +26,23 @@ function input(over: Partial<PreflightInput> = {}): PreflightInput {
   };
 }
 
-test("a leader among three in-sync replicas moves to the next replica in order, one epoch on", () => {
+test("leadership moves to the next in-sync replica, with the next epoch", () => {
   const report = preflight(input());
   expect(report.moves).toEqual([{ topic: "orders", partition: 0, from: 2, to: 3, epoch: 8 }]);
   expect(report).toMatchObject({ severity: "notice", confirm: false, leaderless: [], below_min_isr: [] });
   expect(report.verdict).toBe("Killing broker 2 moves 1 leader; all partitions stay writable.");
 });
 
-test("restarting a process that is down takes nothing away, whoever else is down", () => {
+test("restarting a dead process has no adverse effect, even if others are down", () => {
   const report = preflight(input({ verb: "restart", node: 1, nodes: combined([1, 2, 3], [1, 3]), controllerId: -1 }));
   expect(report).toMatchObject({ severity: "none", confirm: false, moves: [], leaderless: [], below_min_isr: [] });
   expect(report.quorum).toMatchObject({ lost: false, alive_before: 1, alive_after: 2 });
   expect(report.verdict).toBe("Restarting broker 1 brings it back: it catches up and rejoins the ISRs.");
-  // One that runs is away for a while.
+  // Restarting a running process makes it unavailable for a while.
   expect(preflight(input({ verb: "restart" })).moves).toHaveLength(1);
 });
 
-test("with one broker dead already, the second kill loses the quorum, and says that --controllers would have saved it", () => {
+test("killing a second broker loses the quorum, and the report suggests --controllers", () => {
   const report = preflight(input({ nodes: combined([1, 2, 3], [1]), controllerId: 3 }));
   expect(report.quorum).toMatchObject({
     alive_before: 2,
@@ -59,14 +59,14 @@ test("with one broker dead already, the second kill loses the quorum, and says t
   expect(report.sentences.join(" ")).toContain("--controllers 3");
 });
 
-test("without a quorum no leader is elected: what the node leads stays without one, what it follows times out", () => {
+test("without a quorum, the node's led partitions go offline and writes to its followed ones time out", () => {
   const topics = [topic([partition(), partition({ partition: 1, leader: 3, isr: [2, 3] })])];
   const report = preflight(input({ nodes: combined([1, 2, 3], [1]), topics }));
   expect(report.leaderless.map((loss) => loss.partition)).toEqual([0]);
   expect(report.below_min_isr.map((loss) => loss.partition)).toEqual([1]);
 });
 
-test("controllers of their own keep the quorum when brokers die", () => {
+test("dedicated controllers preserve the quorum when brokers die", () => {
   const brokers: PreflightNode[] = [1, 2, 3].map((id) => ({
     id,
     roles: ["broker"],
@@ -84,7 +84,7 @@ test("controllers of their own keep the quorum when brokers die", () => {
   expect(report.moves[0]).toMatchObject({ to: 3 });
 });
 
-test("killing two separate controllers of three loses the quorum, and nothing would have saved it", () => {
+test("killing two of three dedicated controllers loses the quorum", () => {
   const nodes: PreflightNode[] = [101, 102, 103].map((id) => ({
     id,
     roles: ["controller"],
@@ -109,7 +109,7 @@ test.each(LEADERS)("%s", (_name, over, topicOver, leader) => {
   expect(report.leaderless.length).toBe(leader === -1 ? 1 : 0);
 });
 
-test("min.insync.replicas counts at most the replicas there are, and partitions already below it are not news", () => {
+test("min.insync.replicas is capped at the replica count, and partitions already below it are not reported", () => {
   const topics = [
     topic([partition({ replicas: [2, 3], isr: [2, 3] })], { name: "two", minInsyncReplicas: 3 }),
     topic([partition({ isr: [2, 3] })], { name: "below already", minInsyncReplicas: 3 }),
@@ -123,7 +123,7 @@ test("min.insync.replicas counts at most the replicas there are, and partitions 
   expect(report).toMatchObject({ severity: "warning", confirm: true });
 });
 
-test("freeze says that the others notice only by silence; unfreeze and rejoin move nothing", () => {
+test("freeze warns of the detection delay; unfreeze and rejoin move no leaders", () => {
   expect(preflight(input({ verb: "freeze" })).sentences.at(-1)).toContain("after the session timeout");
   for (const verb of ["unfreeze", "rejoin"] as const)
     expect(preflight(input({ verb }))).toMatchObject({
@@ -144,7 +144,7 @@ const anyPartition = fc
     return partition({ replicas, isr, leader: isr[0]!, leaderEpoch: epoch });
   });
 
-test("a new leader is always a living replica that holds all committed records, and never the node itself", () => {
+test("a new leader is always another live replica that has all committed records", () => {
   fc.assert(
     fc.property(
       fc.array(anyPartition, { maxLength: 8 }),

@@ -5,7 +5,7 @@ function guard() {
   return createControlGuard({ clusterId: "C1", token: "secret", tickets: ["first"] });
 }
 
-test("process control takes the token of this start and no other", () => {
+test("process control accepts only the current start-up token", () => {
   const access = guard();
   expect(access.mayControl({ authorization: "Bearer secret" })).toBe(true);
   for (const authorization of ["Bearer secre", "Bearer secrets", "Basic secret", "secret", ""])
@@ -14,7 +14,7 @@ test("process control takes the token of this start and no other", () => {
   expect(createControlGuard({ clusterId: "C1", token: null }).mayControl({ authorization: "Bearer null" })).toBe(false);
 });
 
-test("who may not is told how to get a ticket: a session ends with the process that made it", () => {
+test("a session does not survive a restart, and the error explains how to get a ticket", () => {
   const lost = { cookie: guard().redeem("first")!.split(";")[0]! };
   const restarted = guard();
   expect(restarted.mayControl(lost)).toBe(false);
@@ -34,7 +34,7 @@ test("a ticket opens one session, once; logout ends it", () => {
   expect(access.mayControl(session)).toBe(false);
 });
 
-test("tickets end with their time, and the oldest sessions give way at the bound", () => {
+test("tickets expire, and the oldest sessions are evicted at the limit", () => {
   const access = guard();
   expect(access.redeem(access.issueTicket(-1)!)).toBeNull();
   const first = access.redeem(access.issueTicket(60_000)!)!.split(";")[0]!;
@@ -42,7 +42,7 @@ test("tickets end with their time, and the oldest sessions give way at the bound
   expect(access.mayControl({ cookie: first })).toBe(false);
 });
 
-test("the session is the console's: pages that may call need the token for process control", () => {
+test("pages from other allowed origins cannot use the console's session for process control", () => {
   const access = createControlGuard({
     clusterId: "C1",
     token: "secret",

@@ -9,7 +9,7 @@ function reader(source: PassThrough): ChunkReader {
   return made;
 }
 
-test("what has come is taken without a listener; who waits gets what comes, and then the end", async () => {
+test("buffered data needs no listener, and next() waits for more data or the end", async () => {
   const source = new PassThrough();
   const read = reader(source);
   source.write("one");
@@ -25,7 +25,7 @@ test("what has come is taken without a listener; who waits gets what comes, and 
   expect(source.listenerCount("readable")).toBe(0);
 });
 
-test("silence counts only while somebody waits, and so does a break", async () => {
+test("idle timeouts and stream errors affect only a waiting reader", async () => {
   const source = new PassThrough();
   const read = reader(source);
   source.write("one");
@@ -38,7 +38,7 @@ test("silence counts only while somebody waits, and so does a break", async () =
   await expect(reader(broken).next()).rejects.toThrow("cut off");
 });
 
-test("what came before the stream was given up is still given", async () => {
+test("data buffered before a failure is still returned", async () => {
   const source = new PassThrough();
   const read = reader(source);
   source.write("one");

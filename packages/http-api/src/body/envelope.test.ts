@@ -102,7 +102,7 @@ test.each([
   ['{"value_text":"\\ud800"}', 400, "an unpaired surrogate", ""],
   ['{"value":01}', 400, "(byte 10, line 1, column 11)", ""],
   ['{\n "value":tru}', 400, "line 2, column 13", ""],
-])("%s is refused", (text, status, detail, hint) => {
+])("%s is rejected", (text, status, detail, hint) => {
   const problem = refusal(text);
   expect(problem.status).toBe(status);
   expect(problem.detail).toContain(detail);

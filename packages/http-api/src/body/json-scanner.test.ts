@@ -51,7 +51,7 @@ test("agrees with JSON.parse on JSON with one character changed", () => {
   );
 });
 
-test("takes every JSON text whole and gives its span without the white space around it", () => {
+test("accepts any JSON text, and returns its span without surrounding whitespace", () => {
   fc.assert(
     fc.property(fc.json({ maxDepth: 6 }), fc.constantFrom("", " ", "\r\n\t"), (json, space) => {
       const text = bytes(space + json + space);
@@ -61,7 +61,7 @@ test("takes every JSON text whole and gives its span without the white space aro
   );
 });
 
-test("splices members and elements out as they were sent: JSON.parse of the pieces is JSON.parse of the whole", () => {
+test("property and element spans parse to the same values as the whole document", () => {
   fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 })), (object) => {
       const names = Object.keys(object).filter((name) => name !== "__proto__");
@@ -108,7 +108,7 @@ test.each(FAULTS)("%j fails at byte %d", (text, at, message) => {
   }
 });
 
-test("bytes that are not UTF-8 are not JSON, and the first bad byte is named", () => {
+test("invalid UTF-8 is rejected with the position of the first invalid byte", () => {
   for (const [text, at] of [
     [Buffer.concat([bytes('"ok é '), Buffer.from([0xff]), bytes('"')]), 7],
     [Buffer.concat([bytes('"𝄞'), Buffer.from([0xc3]), bytes('"')]), 5],
@@ -121,7 +121,7 @@ test("bytes that are not UTF-8 are not JSON, and the first bad byte is named", (
     }
 });
 
-test("depth is bounded, and the bound itself is legal", () => {
+test("nesting is accepted up to the depth limit, and rejected beyond it", () => {
   expect(isJson(bytes("[".repeat(JSON_DEPTH_MAX) + "]".repeat(JSON_DEPTH_MAX)))).toBe(true);
   expect(isJson(bytes("[".repeat(JSON_DEPTH_MAX + 1) + "]".repeat(JSON_DEPTH_MAX + 1)))).toBe(false);
   expect(isJson(bytes("[".repeat(1_000_000)))).toBe(false);
@@ -132,7 +132,7 @@ test("line and column count from one", () => {
   expect(lineAndColumn(bytes("ab"), 1)).toEqual({ line: 1, column: 2 });
 });
 
-test("names of members are those of JSON.parse, whichever came before them", () => {
+test("cached property names match JSON.parse, whatever names preceded them", () => {
   const name = fc.oneof(fc.string({ unit: fc.constantFrom("a", "b", "é", '"', "\\"), maxLength: 3 }), fc.string());
   fc.assert(
     fc.property(fc.uniqueArray(name, { maxLength: 8 }), (names) => {

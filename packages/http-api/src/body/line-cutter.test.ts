@@ -12,19 +12,19 @@ function cut(options: LineCutterOptions, chunks: readonly Uint8Array[]): string[
   return [...lines, ...cutter.end()].map((line) => Buffer.from(line).toString());
 }
 
-/** Every way to cut a short text in two. */
+/** All ways to split a short text into two chunks. */
 function halves(text: string | Buffer): Buffer[][] {
   const bytes = Buffer.from(text);
   return Array.from({ length: bytes.length + 1 }, (_, at) => [bytes.subarray(0, at), bytes.subarray(at)]);
 }
 
-test("LF separates and a CR before it stays; with newlines every way to end a line does, and is no part of it", () => {
+test("split=lines preserves a CR before LF, and split=newlines strips all line endings", () => {
   for (const chunks of halves("a\r\n\r\nb\nc\rd\r")) expect(cut(TEXT, chunks)).toEqual(["a\r", "\r", "b", "c\rd\r"]);
   for (const chunks of halves("a\r\n\r\nb\nc\rd\r"))
     expect(cut({ ...TEXT, ends: "any" }, chunks)).toEqual(["a", "", "b", "c", "d"]);
 });
 
-test("newlines: any text, however it is cut, has the lines that an editor shows", () => {
+test("split=newlines yields the lines that an editor shows, regardless of chunk boundaries", () => {
   const part = fc.constantFrom("a", "é", "\r", "\n", "\r\n");
   fc.assert(
     fc.property(fc.array(part, { maxLength: 12 }), fc.nat(), (parts, place) => {
@@ -37,12 +37,12 @@ test("newlines: any text, however it is cut, has the lines that an editor shows"
   );
 });
 
-test("NDJSON whose lines end in CR alone is taken; where the first line ends in LF, a CR is white space", () => {
+test("NDJSON may have CR-only line endings, but CR is whitespace if the first line ends in LF", () => {
   for (const chunks of halves('{"a":1}\r{"a":2}\r')) expect(cut(NDJSON, chunks)).toEqual(['{"a":1}', '{"a":2}']);
   for (const chunks of halves('{"a":1}\r\n{\r"a":2}')) expect(cut(NDJSON, chunks)).toEqual(['{"a":1}\r', '{\r"a":2}']);
 });
 
-test("marks of files that were joined are no data before a JSON text; in text they stay", () => {
+test("byte-order marks of concatenated files are stripped from JSON lines, but not from text", () => {
   const joined = "\ufeff1\n\ufeff2\n\ufeff3";
   for (const chunks of halves(joined)) {
     expect(cut(NDJSON, chunks)).toEqual(["1", "2", "3"]);
@@ -50,7 +50,7 @@ test("marks of files that were joined are no data before a JSON text; in text th
   }
 });
 
-test("text whose lines end in CR alone is refused with the option that takes it, also when it is one endless line", () => {
+test("text with CR-only line endings is rejected with a hint, even if it exceeds the record limit", () => {
   const refused = expect.objectContaining({
     problem: expect.objectContaining({ hint: expect.stringContaining("split=newlines") }),
   });
@@ -61,18 +61,18 @@ test("text whose lines end in CR alone is refused with the option that takes it,
 });
 
 test.each(["[\n1,\n2\n]", '\n [{"id":1},\r\n{"id":2}]\n'])(
-  "a JSON array over several lines is refused as a whole: %j",
+  "a multi-line JSON array fails the whole body: %j",
   (text) => {
     for (const chunks of [[Buffer.from(text)], ...halves(text).slice(4, 5)])
       expect(() => cut(NDJSON, chunks)).toThrow("one JSON array spanning several lines");
   },
 );
 
-test("arrays that stand on one line each, and one broken line, are lines", () => {
+test("single-line arrays and a malformed line are ordinary lines", () => {
   expect(cut(NDJSON, [Buffer.from('[1,2]\n["a\n[\n')])).toEqual(["[1,2]", '["a', "["]);
 });
 
-test("bytes are taken as they are", () => {
+test("binary content is not transcoded", () => {
   const cutter = new LineCutter({ ...TEXT, content: "bytes" });
   expect(cutter.push(Buffer.from([0xef, 0xbb, 0xbf, 0xff, 0x0a]))).toEqual([Buffer.from([0xef, 0xbb, 0xbf, 0xff])]);
 });

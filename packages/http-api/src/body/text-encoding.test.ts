@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { ProblemError } from "@vitrine/operations";
 import { Utf8Converter, toUtf8 } from "./text-encoding.ts";
 
-/** The text cut into chunks at these places, converted one by one. */
+/** Splits the bytes at these positions, and converts them chunk by chunk. */
 function convert(bytes: Buffer, places: readonly number[], charset: string | null = null): string {
   const converter = new Utf8Converter(charset);
   const ends = [...places.map((place) => place % (bytes.length + 1)), bytes.length].toSorted((a, b) => a - b);
@@ -23,7 +23,7 @@ const SAVED: readonly [string, (text: string) => Buffer, string | null][] = [
   ["ASCII is part of UTF-8", (text) => Buffer.from(text), "us-ascii"],
 ];
 
-test.each(SAVED)("%s comes out as UTF-8, however the bytes are cut", (_name, save, charset) => {
+test.each(SAVED)("%s is converted to UTF-8, regardless of chunk boundaries", (_name, save, charset) => {
   const characters = fc.constantFrom("a", "7", "{", "\n", "\r", "ë", "€", "漢", "😀", "\ufeff");
   fc.assert(
     fc.property(fc.string({ unit: characters, maxLength: 12 }), fc.array(fc.nat()), (text, places) => {
@@ -39,11 +39,11 @@ test.each([
   ["iso-8859-15", [0xa4], "€"],
   ["shift_jis", [0x83, 0x65, 0x83, 0x58], "テス"],
   ["koi8-r", [0xcd, 0xc9, 0xd2], "мир"],
-])("%s is converted where it is declared, also in the middle of a character", (charset, bytes, text) => {
+])("declared %s is converted, even if a chunk ends inside a character", (charset, bytes, text) => {
   expect(convert(Buffer.from(bytes), [1, 2, 3], charset)).toBe(text);
 });
 
-test("plain UTF-8 goes through without a copy, and nothing of a first short line is held back", () => {
+test("plain UTF-8 is not copied, and a short first line is not buffered", () => {
   const converter = new Utf8Converter(null);
   const first = Buffer.from("7\n");
   expect(converter.push(first)).toBe(first);
@@ -69,7 +69,7 @@ test.each([
   ["UTF-16 BE without a mark", utf16be("hello"), null, 400, "UTF-16BE", "charset=utf-16be"],
   ["half a character at the end", Buffer.from([0xff, 0xfe, 0x61, 0, 0x62]), null, 400, "utf-16le", "charset="],
   ["not what it is declared to be", Buffer.from([0xff, 0x41]), "shift_jis", 400, "shift_jis", "charset="],
-])("%s is refused by name, with the way out", (_name, bytes, charset, status, named, way) => {
+])("%s is rejected with a specific error and a hint", (_name, bytes, charset, status, named, way) => {
   const problem = problemOf(() => toUtf8(bytes, charset));
   expect(problem).toMatchObject({ status, side_effects: "none" });
   expect(problem?.detail).toContain(named);

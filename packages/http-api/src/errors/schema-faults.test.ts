@@ -15,11 +15,11 @@ test.each([
   [{ commit: "auto" }, ["/commit must be one of manual, delivered"]],
   [{ commit: 5 }, ["/commit must be one of manual, delivered"]],
   [{ t: "sob", commit: "auto" }, ["/commit must be one of manual, delivered", "/t must be sub"]],
-])("%j: the constants that it may be are named once", (value, told) => {
+])("%j: one error lists the allowed constants", (value, told) => {
   expect(nameChoices(check.Errors(value)).map((fault) => `${fault.instancePath} ${fault.message}`)).toEqual(told);
 });
 
-test("a value that may be more than constants keeps its faults", () => {
+test("errors are unchanged for a union with non-constant alternatives", () => {
   const faults = check.Errors({ from: true });
   expect(nameChoices(faults)).toEqual(faults);
 });

@@ -16,7 +16,7 @@ const schema = Type.Object(
 );
 const parse = parameterParser(schema, "querystring");
 
-test("text becomes the type of the schema, and nothing else", () => {
+test("parameters are converted to their schema types", () => {
   expect(parse({ limit: "7", internal: "1", acks: "all", wait: "5s" })).toEqual({
     value: { limit: 7, internal: true, acks: "all", wait: "5s" },
   });
@@ -33,14 +33,14 @@ test.each([
   [{ acks: "2" }, "?acks must be one of 0, 1, all"],
   [{ wait: "soon" }, "?wait is not a duration"],
   [{ limt: "1" }, "?limt is not a known parameter"],
-])("%j is refused", (given, detail) => {
+])("%j is rejected", (given, detail) => {
   const result = parse(given);
   const problem =
     "error" in result && result.error instanceof ProblemError ? result.error.problem : expect.unreachable();
   expect(problem).toMatchObject({ status: 422, detail });
 });
 
-test("a misspelt name gets the nearest one, a strange one the list", () => {
+test("a misspelled name gets a suggestion, and an unrelated one the list of parameters", () => {
   const hint = (given: Record<string, string>) => {
     const result = parse(given);
     return "error" in result && result.error instanceof ProblemError ? result.error.problem.hint : "";
@@ -60,7 +60,7 @@ test.each([
   ["-1s", null],
 ])("%s is %j ms", (text, ms) => expect(durationMs(text)).toBe(ms));
 
-test("nearest word", () => {
+test("finds the closest name", () => {
   expect(editDistance("topcis", "topics")).toBe(1);
   expect(closest("topcs", ["topics", "brokers"])).toBe("topics");
   expect(closest("xyz", ["topics", "brokers"])).toBeUndefined();

@@ -20,7 +20,7 @@ const linesOf = (sums: ReceiptSums) =>
     .map((line) => JSON.parse(line) as Line);
 const problem = (detail: string) => kafkaProblem("INVALID_RECORD", detail);
 
-test("neighbours in one partition are one line, which begins as the receipt of its first record; one record has a plain receipt", () => {
+test("adjacent records in a partition are summarized in one line, and a single record has a plain receipt", () => {
   const sums = new ReceiptSums();
   expect(sums.isEmpty).toBe(true);
   for (let n = 5; n < 100; n++) sums.written(n, { partition: 2, offset: n + 10, timestamp: null });
@@ -28,7 +28,7 @@ test("neighbours in one partition are one line, which begins as the receipt of i
   sums.refused(101, problem("no key"));
   sums.refused(102, problem("too old"));
   sums.written(103, { partition: 0, offset: 7, timestamp: null });
-  // Another writer came between.
+  // Another producer wrote in between.
   sums.written(104, { partition: 0, offset: 9, timestamp: null });
   expect(linesOf(sums)).toEqual([
     { n: 5, partition: 2, offset: 15, last_n: 99, last_offset: 109, records: 95 },
@@ -39,7 +39,7 @@ test("neighbours in one partition are one line, which begins as the receipt of i
   ]);
 });
 
-test("records that jump between partitions and fail in many ways stay bounded, and every one is counted", () => {
+test("the summary stays bounded and counts every record, despite alternating partitions and errors", () => {
   const sums = new ReceiptSums();
   const count = 300_000;
   const refused = (n: number) => n % 10 === 9;

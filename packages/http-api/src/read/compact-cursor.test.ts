@@ -2,7 +2,7 @@ import type { Position } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { encodeCompactCursor, decodeCompactCursor } from "./compact-cursor.ts";
 
-test("a packed cursor survives its text form", () => {
+test("a compact cursor round-trips", () => {
   const cursor = new Map<number, Position>([
     [0, { offset: 1042, epoch: 7 }],
     [1, { offset: 5, epoch: 7, topic: "dW5kX2" }],
@@ -16,10 +16,10 @@ test("a packed cursor survives its text form", () => {
 test.each([
   ["a partition", 2_147_483_648, 7],
   ["an epoch", 0, 2_147_483_648],
-])("%s that no request has room for is no cursor", (_what, partition, epoch) => {
+])("%s outside the protocol's range makes a cursor invalid", (_what, partition, epoch) => {
   expect(decodeCompactCursor(encodeCompactCursor(new Map([[partition, { offset: 1, epoch }]])))).toBeNull();
 });
 
-test.each(["b:", "b:!", "b:gA", "0:1", "b:AAA~", "b:AAAA~dW5kX2,0:1"])("%j is no packed cursor", (text) => {
+test.each(["b:", "b:!", "b:gA", "0:1", "b:AAA~", "b:AAAA~dW5kX2,0:1"])("%j is an invalid compact cursor", (text) => {
   expect(decodeCompactCursor(text)).toBeNull();
 });

@@ -18,13 +18,13 @@ const record = fc.record({
   headers: fc.constant([]),
 });
 
-/** What a reader of the key's members has, whichever of them it is. */
+/** Decodes a key from its text or base64 field. */
 function keyOf(key: string | null | undefined, base64: string | undefined): Uint8Array | null {
   if (base64 !== undefined) return new Uint8Array(Buffer.from(base64, "base64"));
   return key === null || key === undefined ? null : new Uint8Array(Buffer.from(key));
 }
 
-test("a record comes back from its JSON, whatever its bytes are", () => {
+test("a record with arbitrary bytes round-trips through JSON", () => {
   fc.assert(
     fc.property(record, fc.nat(9_999), (given, partition) => {
       const short = JSON.parse(wireRecord(given, { format: "base64", partition })) as Record<string, never>;
@@ -41,7 +41,7 @@ test("a record comes back from its JSON, whatever its bytes are", () => {
   );
 });
 
-test("each record is one line, and its line is what it has alone", () => {
+test("each record is one line, identical to its individual encoding", () => {
   fc.assert(
     fc.property(fc.array(record, { maxLength: 8 }), (records) => {
       const lines = records.map((one) => `${wireRecord(one, { format: "auto" })}\n`);
@@ -51,7 +51,7 @@ test("each record is one line, and its line is what it has alone", () => {
   );
 });
 
-test("numbers are written as JSON writes them", () => {
+test("integers are formatted as in JSON", () => {
   const edges = [
     0,
     9,

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { VALUE_FORMATS, valueText } from "./format.ts";
 import { valueNdjson } from "./value-ndjson.ts";
 
-/** Plain text, JSON, escapes, bytes that are no text, and what only looks like one of them. */
+/** Plain text, JSON, escapes, binary data, and near misses of each. */
 const value = fc.oneof(
   fc.constant(null),
   fc.uint8Array({ maxLength: 20 }),
@@ -13,10 +13,10 @@ const value = fc.oneof(
     .map((text) => Buffer.from(text)),
 );
 
-test("each value is one line, with the text that it has alone", () => {
+test("each value is one line, identical to its individual encoding", () => {
   fc.assert(
     fc.property(fc.array(value, { maxLength: 12 }), fc.constantFrom(...VALUE_FORMATS), (values, format) => {
-      // They lie in one piece of memory, as those of one answer do.
+      // The values share a buffer, as in a fetch response.
       const all = Buffer.concat(values.map((one) => one ?? Buffer.alloc(0)));
       let at = 0;
       const records = values.map((one) => ({ value: one && all.subarray(at, (at += one.length)) }));

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { RequestContext } from "../options.ts";
 import { inFormatEach } from "./decoded-records.ts";
 
-test("records of several topics are read by their schemas with one question for each topic", async () => {
+test("records of several topics are decoded with one registry call per topic", async () => {
   const asked: [topic: string, values: number][] = [];
   const context = {
     schemas: () =>

@@ -15,7 +15,7 @@ const answering = (code: number, message: string) =>
 test.each([
   [40401, "subject orders-value not found", { status: 404, retriable: false, hint: expect.anything() as unknown }],
   [50001, "the topic _schemas cannot be read: it has no leader", { status: 503, retriable: true }],
-])("a refusal with code %d is told as what it is", async (code, message, problem) => {
+])("registry error code %d maps to its problem", async (code, message, problem) => {
   await expect(withSchemaOf(answering(code, message), "orders", { schema: "latest" })).rejects.toMatchObject({
     problem: { ...problem, detail: `?schema=latest: ${message}` },
   });

@@ -5,7 +5,7 @@ import { parseTransactionBody } from "./transaction-body.ts";
 const offsets = { billing: { orders: { 0: 42 } } };
 const parse = (body: unknown) => parseTransactionBody(Buffer.from(JSON.stringify(body)), 0);
 
-test("a group's offsets are committed by the name of a member, or as what the coordinator knows of it", () => {
+test("a member is identified by its name, or by its id and generation", () => {
   expect(parse({ offsets }).members.size).toBe(0);
   expect(parse({ offsets, members: { billing: "m1" } }).members.get("billing")).toBe("m1");
   const identity = { member_id: "m1-7f", generation: 7 };
@@ -25,7 +25,7 @@ test.each([
   [{ billing: { member_id: "m1", generation: -1 } }, "/members/billing/generation"],
   [{ billing: { member_id: "m1", generation: 7, instance_id: 7 } }, "/members/billing/instance_id"],
   [["m1"], "/members"],
-])("members %j are refused, with the place", (members, pointer) => {
+])("members %j are rejected with a JSON Pointer", (members, pointer) => {
   let refusal: unknown;
   try {
     parse({ offsets, members });

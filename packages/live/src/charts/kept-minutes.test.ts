@@ -21,7 +21,7 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 const quiet = Object.fromEntries(CLUSTER_SERIES.map((name) => [name, 0])) as unknown as Omit<MetricsFields, "ts">;
 
-/** The tables as they are in one second; `inMsgs` null: no broker is heard. */
+/** Fills the tables for one second. A null `inMsgs` means that no broker is reporting. */
 function second(tables: LiveTables, ts: number, inMsgs: number | null, urp = 0): void {
   tables.set("metrics", String(ts), metricsColumns.row({ ...quiet, ts, in_msgs: inMsgs ?? 0, urp }));
   tables.set("nodes", "1", nodeColumns.row({ id: 1, in_msgs: inMsgs } as unknown as NodeFields));
@@ -29,7 +29,7 @@ function second(tables: LiveTables, ts: number, inMsgs: number | null, urp = 0):
   tables.set("topics", "__proto__", topicColumns.row(topic));
 }
 
-test("a minute is the average of its rates and the worst of its troubles, whatever came", () => {
+test("a minute has the average of each rate and the maximum of other values", () => {
   const random = seededRandom(5);
   const minutes = new KeptMinutes({ file: null });
   const tables = new LiveTables();
@@ -55,7 +55,7 @@ test("a minute is the average of its rates and the worst of its troubles, whatev
   expect([...minutes.since(NOON + 10 * 60_000)].length).toBe(10);
 });
 
-test("where nobody looked there is no minute, and where no broker was heard no rate", () => {
+test("unsampled minutes are omitted, and rates are null if no broker reported", () => {
   const minutes = new KeptMinutes({ file: null });
   const tables = new LiveTables();
   for (const [minute, rate] of [
@@ -74,7 +74,7 @@ test("where nobody looked there is no minute, and where no broker was heard no r
   ]);
 });
 
-test("a day outlasts the process, a line that was cut off is left out, and the file stays bounded", () => {
+test("the history survives a restart, a torn line is skipped, and the file stays bounded", () => {
   const file = join(directory, "charts.ndjson");
   const tables = new LiveTables();
   const minute = (minutes: KeptMinutes, at: number) => {
@@ -93,7 +93,7 @@ test("a day outlasts the process, a line that was cut off is left out, and the f
   expect(kept).toEqual([...first.since(0)]);
 });
 
-test("a file that cannot be written costs its minutes after the end, and nothing now", () => {
+test("an unwritable file does not affect the history in memory", () => {
   const faults: unknown[] = [];
   const minutes = new KeptMinutes({
     file: join(directory, "missing", "charts.ndjson"),

@@ -20,7 +20,7 @@ import { ViewEngine } from "../../test/view-engine.ts";
 const GROUPS = 2_000;
 const PARTITIONS = 10_000;
 
-/** Answers at once, and counts. */
+/** Responds immediately, and counts the requests. */
 class AskedEngine extends ViewEngine {
   readonly asked = new Map<number, number>();
   partitionsAsked = 0;
@@ -67,7 +67,7 @@ class AskedEngine extends ViewEngine {
   }
 }
 
-test("10,000 partitions and 2,000 groups are asked for with 5 requests to a broker and 4 for each of 50 groups", async () => {
+test("polling 10,000 partitions and 2,000 groups takes 5 requests per broker and 4 for each of 50 groups", async () => {
   const engine = new AskedEngine();
   for (let at = 0; at < 100; at++) engine.create(`topic-${at}`, PARTITIONS / 100);
   engine.create("__consumer_offsets", 50);
@@ -75,7 +75,7 @@ test("10,000 partitions and 2,000 groups are asked for with 5 requests to a brok
   const cluster = new LiveCluster({ engine, version: "t", run: "r", errors });
   const feed = new PolledFeed({ cluster, engine });
   feed.begin();
-  // While a round is under way no other begins.
+  // Rounds do not overlap.
   feed.second();
   await expect.poll(() => engine.asked.get(ApiKey.OffsetFetch)).toBe(50);
   await expect.poll(() => engine.asked.get(ApiKey.DescribeGroups)).toBe(50);

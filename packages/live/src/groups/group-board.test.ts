@@ -27,7 +27,7 @@ function commits(id: string, epoch: number, offset: number): Row {
 const ids = (board: GroupBoard) => [...board.groups()].map((held) => held.id);
 const offset = (board: GroupBoard, id: string) => board.get(id)?.commits.get("orders")?.get(0)?.offset;
 
-test("what a deposed coordinator says late changes nothing", () => {
+test("a former coordinator's late report is ignored", () => {
   const board = new GroupBoard();
   board.take(2, "coordinators", coordinates(7, 5));
   board.take(2, "coordinated", group("billing", 5, 1));
@@ -38,7 +38,7 @@ test("what a deposed coordinator says late changes nothing", () => {
   expect(offset(board, "billing")).toBe(90);
 });
 
-test("members that a broker of an earlier version tells of are to have what they have", () => {
+test("members reported by an earlier release get their assignment as their target", () => {
   const board = new GroupBoard();
   const told = coordinatedColumns.fields(group("billing", 4));
   const members = JSON.stringify([{ member_id: "m", assigned: { orders: [0] } }]);
@@ -48,7 +48,7 @@ test("members that a broker of an earlier version tells of are to have what they
   ]);
 });
 
-test("a coordinator that loses its partition deletes nothing; its successor's silence about a group does", () => {
+test("groups survive a coordinator change, unless the successor does not report them", () => {
   const board = new GroupBoard();
   board.take(1, "coordinators", coordinates(7, 4));
   board.take(1, "coordinated", group("billing", 4));
@@ -62,7 +62,7 @@ test("a coordinator that loses its partition deletes nothing; its successor's si
   expect(ids(board)).toEqual(["billing"]);
 });
 
-test("a coordinator that deletes a group is believed", () => {
+test("the current coordinator can delete a group", () => {
   const board = new GroupBoard();
   board.take(1, "coordinators", coordinates(7, 4));
   board.take(1, "coordinated", group("billing", 4));
@@ -72,7 +72,7 @@ test("a coordinator that deletes a group is believed", () => {
   expect([...board.takeChanged()]).toEqual(["billing"]);
 });
 
-test("a snapshot of a coordinator drops groups that it does not name, and only its own", () => {
+test("a coordinator's snapshot removes only its own unlisted groups", () => {
   const board = new GroupBoard();
   board.take(1, "coordinators", coordinates(7, 4));
   board.take(1, "coordinated", group("billing", 4));

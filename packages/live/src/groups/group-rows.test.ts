@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 import { LiveCluster } from "../live-cluster.ts";
 import { ViewEngine } from "../../test/view-engine.ts";
 
-/** A gateway's live state with a topic of three partitions and a group that told from broker 1. */
+/** A gateway's live state with a three-partition topic and a group that broker 1 coordinates. */
 function cluster() {
   let nowMs = 1_000_000;
   const engine = new ViewEngine();
@@ -72,7 +72,7 @@ function position(at: ReturnType<typeof cluster>, partition: number, logStart: n
   });
 }
 
-test("lag is exact: end less committed, all that is there without a commit, and the worst is named", () => {
+test("lag is the end minus the committed or start offset, and the worst partition is named", () => {
   const at = cluster();
   position(at, 0, 0, 10);
   position(at, 1, 5, 30);
@@ -92,7 +92,7 @@ test("lag is exact: end less committed, all that is there without a commit, and 
   expect(row.lag_s).toBeNull();
 });
 
-test("records that were deleted do not wait: not in the lag, its seconds or the verdict", () => {
+test("deleted records do not count towards lag, time lag or health", () => {
   const at = cluster();
   position(at, 0, 0, 10);
   position(at, 1, 0, 10);
@@ -121,14 +121,14 @@ test("a group that is caught up is zero seconds behind", () => {
   });
 });
 
-test("an end that nobody told makes the lag unknown, not zero", () => {
+test("an unknown end offset makes the lag unknown, not zero", () => {
   const at = cluster();
   tell(at, [10]);
   at.pass(1_000);
   expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({ lag: null, worst_lag: null });
 });
 
-test("the partitions of a group are rows while somebody looks, with their owner", () => {
+test("a group's partition rows exist while it is watched, and name their owners", () => {
   const at = cluster();
   position(at, 0, 0, 10);
   tell(at, [4], { orders: [0] });
@@ -150,7 +150,7 @@ test("the partitions of a group are rows while somebody looks, with their owner"
   expect(at.live.tables.size("group_partitions")).toBe(0);
 });
 
-test("a group that reads nothing for a minute while records wait is stalled; one without members is stopped", () => {
+test("a group with lag and no commits for a minute is stalled, or stopped if it has no members", () => {
   const at = cluster();
   position(at, 0, 0, 10);
   tell(at, [4], { orders: [0] });
@@ -162,7 +162,7 @@ test("a group that reads nothing for a minute while records wait is stalled; one
   expect(verdict()).toBe("stopped");
 });
 
-test("a partition without an owner is never called caught up while records wait, however short it is", () => {
+test("an unassigned partition with any lag is never caught up", () => {
   const at = cluster();
   position(at, 0, 0, 10);
   position(at, 1, 0, 10);
@@ -185,7 +185,7 @@ test("a partition without an owner is never called caught up while records wait,
   stop();
 });
 
-test("a commit that comes before the end it was read up to waits for that end", () => {
+test("a commit that is ahead of the reported end offset waits for it", () => {
   const at = cluster();
   position(at, 0, 0, 10);
   tell(at, [8], { orders: [0] });
@@ -205,7 +205,7 @@ test("a commit that comes before the end it was read up to waits for that end", 
   stop();
 });
 
-test("a first commit that comes before its end has no lag yet; one past the end is shown as it is", () => {
+test("a first commit ahead of the end offset has unknown lag, and is shown if it stays ahead", () => {
   const at = cluster();
   position(at, 0, 0, 10);
   tell(at, [25], { orders: [0] });
@@ -231,7 +231,7 @@ test("a topic's row counts its groups and the worst lag on one of its partitions
   expect(at.live.tables.get("topics", "orders")!.slice(-2)).toEqual([1, 6]);
 });
 
-test("a coordinator whose broker is gone shows as none", () => {
+test("a group whose coordinator is down has no coordinator", () => {
   const at = cluster();
   tell(at, [4]);
   at.live.applyProcesses([

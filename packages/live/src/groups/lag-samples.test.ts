@@ -3,15 +3,16 @@ import { expect, test } from "vitest";
 import { LagSamples } from "./lag-samples.ts";
 
 /**
- * Looks at a partition with 430 records a second, one each second: second, committed offset, lag. Recorded from librdkafka ("keeps up") and kafkajs, both
- * committing every five seconds; the slow ones read 250 and 700 records a second.
+ * Samples of [second, committed offset, lag] for a partition that receives 430 records per second. They were recorded
+ * from librdkafka ("keeps up") and kafkajs, committing every five seconds. The slow consumers read 250 and 700 records
+ * per second.
  */
 const curves = JSON.parse(readFileSync(new URL("../../test/lag-curves.json", import.meta.url), "utf8")) as Record<
   "keeps up" | "falls behind" | "drains",
   [second: number, committed: number, lag: number][]
 >;
 
-/** Verdicts from the time on at which there is enough to judge by, each once, in order. */
+/** The sequence of distinct statuses, once there are enough samples. */
 function verdictsOf(curve: keyof typeof curves): string[] {
   const samples = new LagSamples();
   const verdicts = curves[curve].map(
@@ -20,7 +21,7 @@ function verdictsOf(curve: keyof typeof curves): string[] {
   return verdicts.slice(30).filter((verdict, at, all) => verdict !== all[at - 1]);
 }
 
-test("V4 V6 recorded commits, which rise and fall, are judged without wavering", () => {
+test("V4 V6 recorded sawtooth lag gives a status that does not flap", () => {
   expect(verdictsOf("keeps up")).toEqual(["caught_up"]);
   expect(verdictsOf("falls behind")).toEqual(["growing"]);
   expect(verdictsOf("drains")).toEqual(["draining", "caught_up"]);

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { TimeQuery } from "@vitrine/operations";
 import { WaitingTimes } from "./waiting-times.ts";
 
-/** Times that are there once they were asked for, as of a leader. */
+/** Emulates a leader: a timestamp is available once it has been fetched. */
 function times() {
   const read = new Map<number, number>();
   const ends = {
@@ -17,18 +17,18 @@ function times() {
 
 const at = (offset: number) => ({ key: "orders/0/billing", topic: "orders", partition: 0, offset });
 
-test("a group that commits in every round is told the last time that was read, not nothing", async () => {
+test("a group that commits in every round uses the last fetched timestamp", async () => {
   const waiting = times();
   expect(waiting.timeOf(at(5), 0)).toBeUndefined();
   await waiting.ask(new Map(), [at(5)], 0);
-  // It has committed again before the round came back, and does so before every one.
+  // The group commits again before each fetch completes.
   expect(waiting.timeOf(at(9), 1_000)).toBe(1_005);
   await waiting.ask(new Map(), [at(9)], 1_000);
   expect(waiting.timeOf(at(9), 2_000)).toBe(1_009);
   expect(waiting.timeOf(at(14), 2_000)).toBe(1_009);
 });
 
-test("records that come to a group which had read all of them wait since then at most", async () => {
+test("time lag is bounded by when the group was last caught up", async () => {
   const waiting = times();
   waiting.nothingWaits(at(5).key, 1_000);
   expect(waiting.timeOf(at(5), 2_000)).toBe(1_000);
@@ -37,7 +37,7 @@ test("records that come to a group which had read all of them wait since then at
   expect(waiting.timeOf({ ...at(5), key: "orders/1/billing", offset: 9 }, 2_000)).toBeUndefined();
 });
 
-test("a time that is no longer of now is not told, nor one of a row that is gone", async () => {
+test("stale timestamps, and those of removed rows, are not used", async () => {
   const waiting = times();
   await waiting.ask(new Map(), [at(5)], 0);
   expect(waiting.timeOf(at(9), 3_001)).toBeUndefined();

@@ -32,7 +32,7 @@ const report = {
   write_ms: null,
 };
 
-test("a process that starts has no uptime and no connections yet: what was said last, the one before it said", () => {
+test("a starting process does not show the previous process's uptime or connections", () => {
   const tables = new LiveTables();
   const nodes = new NodeBoard(tables);
   const shown = () => nodeColumns.fields([...tables.rows("nodes")][0]!);

@@ -33,7 +33,7 @@ function process(id: number, state: ProcessRow["state"]): ProcessRow {
   return { kind: "broker", id, roles, pid, state, since_ms: 1_000_000, exit, verbs: [], unsupported: {} };
 }
 
-test("the silence of an election is no loss of the quorum", () => {
+test("an election is not reported as a quorum loss", () => {
   const { engine, clock, cluster, events, verdict } = world();
   engine.quorum = false;
   cluster.applyMetadata();
@@ -45,7 +45,7 @@ test("the silence of an election is no loss of the quorum", () => {
   expect(events()).toEqual([true]);
 });
 
-test("silence that lasts is told once, and so is its end", () => {
+test("a lasting loss and its end are each reported once", () => {
   const { engine, clock, cluster, events, verdict } = world();
   engine.quorum = false;
   cluster.applyMetadata();
@@ -59,7 +59,7 @@ test("silence that lasts is told once, and so is its end", () => {
   expect(events()).toEqual([false, true]);
 });
 
-test("with a majority of the voters' processes down it is lost at once, whatever was heard last", () => {
+test("the quorum is lost immediately if a majority of the voter processes is down", () => {
   const { cluster, events, verdict } = world();
   cluster.applyProcesses([process(1, "exited")]);
   expect(events()).toEqual([]);
@@ -70,7 +70,7 @@ test("with a majority of the voters' processes down it is lost at once, whatever
   expect(events()).toEqual([false, true]);
 });
 
-test("where nobody can be elected, a topic whose leader is gone has none, as the summary says", () => {
+test("without a quorum, a topic with a dead leader is offline, as in the summary", () => {
   const { engine, cluster } = world();
   engine.create("orders", 3);
   cluster.applyMetadata();

@@ -8,7 +8,7 @@ const sums = (count: number, totalMs: number, replicationMs = 0) =>
     ["replication", { count: replicationMs === 0 ? 0 : count, sumMs: replicationMs }],
   ]);
 
-test("the console is told the mean of the last ten seconds, and nothing where nobody wrote", () => {
+test("write latency is the mean of the last ten seconds, or null without writes", () => {
   const writes = new RecentWrites();
   const at = (part: (typeof WRITE_PARTS)[number]) => WRITE_PARTS.indexOf(part);
   expect(writes.second(sums(100, 9_000))).toBeNull();

@@ -25,7 +25,9 @@ interface Open {
   readonly sinceMs?: number;
 }
 
-/** Brokers 1 to 3; every open transaction has written to orders-0, from the offset that is its producer's id, and the log ends at 100. */
+/**
+ * Brokers 1 to 3. Each open transaction starts in orders-0 at the offset equal to its producer id. The log ends at 100.
+ */
 class TransactionEngine extends ViewEngine {
   readonly open = new Map<string, Open>();
   readonly silent = new Set<number>();
@@ -98,7 +100,7 @@ class TransactionEngine extends ViewEngine {
     }
   }
 
-  /** Who takes over from broker 1 when it is silent; -1: nobody yet. */
+  /** The coordinator that replaces an unresponsive broker 1, or -1. */
   successor = -1;
 }
 
@@ -112,7 +114,7 @@ function watched() {
   const rows = new TransactionRows({ engine, tables, errors });
   const shown = () => tables.snapshot("transactions").map((row) => transactionColumns.fields(row));
   const info = () => tables.info("transactions").value as TransactionsViewInfo | null;
-  /** Rounds until the rows are as expected. */
+  /** Polls until the check passes. */
   const until = (check: () => void) =>
     vi.waitFor(() => {
       rows.second();
@@ -122,7 +124,7 @@ function watched() {
   return { engine, tables, rows, shown, info, until };
 }
 
-test("open transactions are asked for while somebody looks, and forgotten afterwards", async () => {
+test("open transactions are polled while the view is watched, and cleared afterwards", async () => {
   const { engine, rows, shown, info, until } = watched();
   engine.open.set("till-1", { coordinator: 2, producerId: 60 });
   rows.second();
@@ -152,7 +154,7 @@ test("open transactions are asked for while somebody looks, and forgotten afterw
   expect(info()).toBeNull();
 });
 
-test("while a coordinator is away its transactions stay, until its successor tells that they have ended", async () => {
+test("a failed coordinator's transactions remain until its successor reports that they have ended", async () => {
   const { engine, rows, shown, info, until } = watched();
   engine.open.set("till-1", { coordinator: 1, producerId: 60 });
   engine.open.set("till-2", { coordinator: 2, producerId: 70 });
@@ -166,7 +168,7 @@ test("while a coordinator is away its transactions stay, until its successor tel
     ["till-2", 2],
   ] as const;
   await until(() => expect(coordinators()).toEqual(new Map(known)));
-  // orders-0 is led by broker 1, too: where they began there is known from before.
+  // Broker 1 also leads orders-0, so the first offsets come from the previous poll.
   expect(shown().map(({ first_offsets: first }) => first)).toEqual(expect.arrayContaining([[60], [70]]));
   engine.setBroker(1, { fenced: true });
   await until(() => expect(info()?.unavailable).toEqual([]));
@@ -176,7 +178,7 @@ test("while a coordinator is away its transactions stay, until its successor tel
   await until(() => expect([...coordinators().keys()]).toEqual(["till-2"]));
 });
 
-test("of too many the long ones are shown, and the others counted", async () => {
+test("beyond the limit, long-running transactions are shown and the rest are counted", async () => {
   const { engine, rows, shown, info, until } = watched();
   for (let i = 0; i < 510; i++) engine.open.set(`short-${i}`, { coordinator: 1, producerId: i, sinceMs: Date.now() });
   engine.open.set("long", { coordinator: 2, producerId: 511 });
@@ -186,7 +188,7 @@ test("of too many the long ones are shown, and the others counted", async () => 
   expect(shown().some(({ id }) => id === "long")).toBe(true);
 });
 
-test("partitions whose readers wait are told by their leaders, the worst first", async () => {
+test("blocked partitions come from the leaders' reports, largest backlog first", async () => {
   const { tables, rows, info, until } = watched();
   const row = (p: number, lso: number, hw: number) => {
     const none = { leader: 1, epoch: 0, isr: 1, leo: [hw], durable: [hw], size: 0, in_msgs: 0, in_bytes: 0, elr: 0 };

@@ -18,14 +18,14 @@ const report = (change: Partial<CompactionReport> = {}): CompactionReport => ({
   ...change,
 });
 
-/** What a broker that reports this has in its table. */
+/** The rows of a broker with these reports. */
 function rowsOf(broker: number, ...reports: readonly CompactionReport[]) {
   const tables = new LiveTables();
   new CompactionRows(tables, broker).second(reports);
   return tables.snapshot("compactions");
 }
 
-test("a topic's compaction is the sum of what its leaders tell, and who is gone tells nothing", () => {
+test("a topic's compaction sums its leaders' reports, excluding removed brokers", () => {
   const tables = new LiveTables();
   const nodes = new NodeBoard(tables);
   for (const id of [1, 2]) nodes.setKnown({ id, roles: ["broker"], host: "h", peerPort: 1 }, 0);
@@ -49,7 +49,7 @@ test("a topic's compaction is the sum of what its leaders tell, and who is gone 
   expect(topicCompaction(tables, "prices")).toBeNull();
 });
 
-test("a topic that is compacted no more, or led elsewhere, leaves the broker's table", () => {
+test("a topic's row is removed if it is no longer compacted or led by the broker", () => {
   const tables = new LiveTables();
   const rows = new CompactionRows(tables, 1);
   rows.second([report(), report({ topic: "users" })]);

@@ -37,10 +37,10 @@ const change = fc.record({
   isRead: fc.boolean(),
 });
 
-test("sums kept by what changed are those of all rows, whoever is gone", () => {
+test("incremental sums equal a full recomputation, whichever nodes are down", () => {
   fc.assert(
     fc.property(fc.array(change, { maxLength: 80 }), fc.constantFrom("running", "exited"), (changes, state) => {
-      // So few tombstones that reading sometimes begins anew.
+      // So few tombstones that some reads need a snapshot.
       const tables = new LiveTables({ tombstonesMax: 2 });
       const nodes = new NodeBoard(tables);
       nodes.setProcess(

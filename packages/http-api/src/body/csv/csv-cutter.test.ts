@@ -14,7 +14,7 @@ const PLAIN: CsvOptions = {
   types: "text",
 };
 
-/** Each row's JSON text, `line N: status` for a refused one, and last what ended the reading. */
+/** Returns each row's JSON or `line N: status` if it was rejected, followed by any fatal error. */
 async function read(chunks: readonly (string | Buffer)[], options: Partial<CsvOptions> = {}): Promise<string[]> {
   const cutter = new CsvCutter({ ...PLAIN, ...options });
   const out: string[] = [];
@@ -57,13 +57,13 @@ test.each([
   ["a blank after each separator", 'id, name\n1, Zoë\n2, "Max"\n'],
   ["blanks around the names", " id,name \n1,Zoë\n2,Max\n"],
   ["all in quotes", '"id","name"\n"1","Zoë"\n"2","Max"\n'],
-])("%s: however the bytes are cut, the rows are the same", async (_name, text) => {
+])("%s: the rows do not depend on chunk boundaries", async (_name, text) => {
   const bytes = Buffer.from(text);
   for (let at = 0; at <= bytes.length; at++)
     expect(await read([bytes.subarray(0, at), bytes.subarray(at)])).toEqual(TWO);
 });
 
-test("any cells come back that are written by the rules of RFC 4180", async () => {
+test("any cells in RFC 4180 format round-trip", async () => {
   const cell = fc.string({ unit: fc.constantFrom("a", "7", '"', ",", ";", "\n", "\r", "é", " ", "\\"), maxLength: 6 });
   await fc.assert(
     fc.asyncProperty(fc.array(fc.tuple(cell, cell), { maxLength: 6 }), fc.nat(), async (rows, place) => {
@@ -78,7 +78,7 @@ test("any cells come back that are written by the rules of RFC 4180", async () =
   );
 });
 
-test("a row with too many or too few cells is refused by its line; line breaks in cells and empty rows count", async () => {
+test("a wrong cell count is rejected with a line number that counts quoted line breaks and empty rows", async () => {
   expect(await read(['a,b\n1,"x\ny"\n\n2\n3,4,5\n6,7\n'])).toEqual([
     '{"a":"1","b":"x\\ny"}',
     expect.stringMatching(/^422 line 5 has 1 cell, but line 1 has 2 columns/),
@@ -87,11 +87,11 @@ test("a row with too many or too few cells is refused by its line; line breaks i
   ]);
 });
 
-test("a blank before a cell belongs to it, where not every separator is followed by one", async () => {
+test("leading spaces are preserved unless every separator is followed by one", async () => {
   expect(await read(["a,b, c\n1, 2, 3\n"])).toEqual(['{"a":"1","b":" 2","c":" 3"}']);
 });
 
-test("names that objects have are names of columns like any other", async () => {
+test("Object.prototype property names are valid column names", async () => {
   expect(await read(["__proto__,constructor,2,1\na,b,c,d\n"])).toEqual([
     '{"__proto__":"a","constructor":"b","2":"c","1":"d"}',
   ]);
@@ -101,7 +101,7 @@ test("header=absent: rows are arrays, and a column is named by its number", asyn
   expect(await read(["1,a\n2,b\n"], { named: false, key: "2" })).toEqual(['a ["1","a"]', 'b ["2","b"]']);
 });
 
-test("a key column; an empty cell is no key", async () => {
+test("a key column sets the key, and an empty cell gives a null key", async () => {
   expect(await read(["id;name\n7;x\n;y\n"], { key: "id" })).toEqual([
     '7 {"id":"7","name":"x"}',
     '{"id":"","name":"y"}',
@@ -111,7 +111,7 @@ test("a key column; an empty cell is no key", async () => {
   ]);
 });
 
-test("types=infer makes JSON of what loses nothing by it", async () => {
+test("types=infer applies only lossless conversions", async () => {
   const text = ["7", "-1.5", "0", "true", "FALSE"];
   const kept = ["007", "1e5", "12345678901234567890", "1.50", "+1", "-0", ".5", "1,5", "NaN", "", "yes", " 1"];
   const row = [...text, ...kept].map((cell) => `"${cell}"`).join(";");
@@ -119,7 +119,7 @@ test("types=infer makes JSON of what loses nothing by it", async () => {
   expect(first).toBe(`[7,-1.5,0,true,false,${kept.map((cell) => JSON.stringify(cell)).join(",")}]`);
 });
 
-test("a quote inside a cell that does not begin with one is text", async () => {
+test("a quote inside an unquoted cell is literal", async () => {
   expect(await read(['size,note\n5" pipe,said "hi"\n'])).toEqual(['{"size":"5\\" pipe","note":"said \\"hi\\""}']);
 });
 
@@ -153,11 +153,11 @@ test.each<[string, string | Buffer, Partial<CsvOptions>, RegExp]>([
   ["a gzip file", Buffer.from([0x1f, 0x8b, 8, 0]), {}, /^415 .*gzip file.* \| add the header Content-Encoding: gzip/],
   ["a row without an end", `a,b\n1,2\n3,"${"x".repeat(200_000)}`, {}, /^413 .*starting at line 3/],
   ["a first row without an end", "x".repeat(300_000), {}, /^413 .*starting at line 1/],
-])("%s is refused by name", async (_name, text, options, refusal) => {
+])("%s is rejected with a specific error", async (_name, text, options, refusal) => {
   expect((await read([text], options)).at(-1)).toMatch(refusal);
 });
 
-test("what is refused for being unclear is taken when it is said", async () => {
+test("an ambiguous CSV is accepted with explicit options", async () => {
   expect(await read(["Sales 2024\r\n\r\nid;name\r\n1;a\r\n2\r\n"], { headerLine: 3 })).toEqual([
     '{"id":"1","name":"a"}',
     expect.stringContaining("line 5 has 1 cell, but line 3 has 2 columns"),
@@ -165,7 +165,7 @@ test("what is refused for being unclear is taken when it is said", async () => {
   expect(await read(["note\nwell; yes\n"], { separator: "," })).toEqual(['{"note":"well; yes"}']);
 });
 
-test("a row that is not UTF-8 is refused by its line; declared, it is converted", async () => {
+test("a non-UTF-8 row is rejected with its line number, unless its charset is declared", async () => {
   const bytes = Buffer.from("id;name\r\n1;Max\r\n2;Zoë\r\n", "latin1");
   expect(await read([bytes])).toEqual([
     '{"id":"1","name":"Max"}',
