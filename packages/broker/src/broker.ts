@@ -251,7 +251,7 @@ export class Broker {
     return this.#cleaner.report(this.#options.clock.nowMs());
   }
 
-  /** What this node holds back to protect data. */
+  /** The status of the safeguards against data loss. */
   safeguards() {
     return {
       ...this.#partitions.strays.report(),
@@ -423,8 +423,6 @@ export class Broker {
     if (onStopped) this.#loop.afterThisTurn(onStopped);
   }
 
-  // ---- the turn
-
   #run(isDataOnly: boolean): void {
     if (this.#started) this.#ticker.tick(this.#loop.nowMs, isDataOnly);
     this.#effects.follow();
@@ -452,8 +450,6 @@ export class Broker {
     this.observer.mark(key);
     this.#traces.touched();
   }
-
-  // ---- inputs
 
   #onPeerEvent(event: PeerEvent): void {
     this.#quorum.onPeerEvent(event);

@@ -36,7 +36,7 @@ import type { WriteStages } from "./write-stages/write-stages.ts";
 import { Repairs } from "./repair/repairs.ts";
 import type { DiskHealth } from "./disk-health/disk-health.ts";
 
-/** What this broker asks of itself. */
+/** The context of the requests that this broker sends to itself. */
 const OWN_REQUEST: RequestContext = {
   listener: "local",
   connectionId: "own",
@@ -44,7 +44,7 @@ const OWN_REQUEST: RequestContext = {
   principal: NODE_PRINCIPAL,
 };
 
-/** What there is before anything is served. */
+/** The components that the request-serving components depend on. */
 export interface ServedNode {
   readonly runtime: Runtime;
   readonly access: AccessControl;
@@ -53,7 +53,7 @@ export interface ServedNode {
   readonly channel: ControllerChannel;
   readonly partitions: Partitions;
   readonly purgatory: Purgatory;
-  /** null on nodes that are no brokers. */
+  /** null on nodes without the broker role. */
   readonly lifecycle: Lifecycle | null;
   readonly traffic: Traffic;
   readonly writeStages: WriteStages;
@@ -65,7 +65,7 @@ export interface ServedNode {
 export interface Serving {
   readonly parts: BrokerParts;
   readonly coordinators: readonly CoordinatorHost[];
-  /** Those that hear of time and of metadata, in this order. */
+  /** The components in the order in which they receive ticks and metadata changes. */
   readonly list: readonly BrokerPart[];
 }
 

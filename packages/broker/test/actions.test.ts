@@ -31,7 +31,7 @@ function setRetention(to: number, value: string, listener: "client" | "peer" = "
   client.ask(to, ApiKey.IncrementalAlterConfigs, 1, newIncrementalAlterConfigsRequest({ resources }), listener);
 }
 
-test("B92 what clients change stands in the log of actions, whichever broker they ask; what nodes ask for does not", () => {
+test("B92 clients' changes are audited whichever broker receives them, and nodes' own requests are not", () => {
   client.createTopic("t");
   const bystander = [1, 2, 3].find((id) => id !== cluster.controllerId)!;
   for (const to of [cluster.controllerId, bystander]) setRetention(to, String(90_000 + to));
@@ -54,7 +54,7 @@ test("B92 what clients change stands in the log of actions, whichever broker the
   ]);
 });
 
-test("B92 who deletes records is told to the controller; programs that purge their own topics are nobody", () => {
+test("B92 DeleteRecords is audited, except on repartition topics", () => {
   const before = actions().length;
   client.createTopic("count-repartition");
   for (const name of ["t", "count-repartition"]) {
@@ -68,7 +68,7 @@ test("B92 who deletes records is told to the controller; programs that purge the
   ]);
 });
 
-test("B92 this process says who acts; a client that sends a note is not believed", () => {
+test("B92 an in-process caller can write an audit entry, and a client cannot", () => {
   const before = actions().length;
   const changes = [{ of: "group", name: "g", field: "group", before: "empty", after: null }];
   const note = actionNote({ action: "delete-groups", changes });
@@ -81,7 +81,7 @@ test("B92 this process says who acts; a client that sends a note is not believed
   expect(actions().slice(before)).toMatchObject([1, 2, 3].map(() => ({ type: "delete-groups", by: actor, changes })));
 });
 
-test("B92 the log of actions outlives the node that wrote it, and its own restart", () => {
+test("B92 the audit log survives a controller failure and a restart", () => {
   const told = actions();
   const { controllerId } = cluster;
   cluster.kill(controllerId);
@@ -91,7 +91,7 @@ test("B92 the log of actions outlives the node that wrote it, and its own restar
   expect(cluster.broker(controllerId).image.actions).toEqual(told);
 });
 
-test("B93 what other settings of retention would delete is told to the batch, and nothing is deleted", () => {
+test("B93 a retention preview is exact to the batch and deletes nothing", () => {
   client.createTopic("old", { configs: { "retention.ms": "-1" } });
   for (const ageMs of [90_000, 80_000, 10_000])
     client.produce("old", [{ key: null, value: new Uint8Array(100), timestampMs: BORN_MS - ageMs }]);

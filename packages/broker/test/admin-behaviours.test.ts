@@ -52,20 +52,20 @@ function valueOf(resourceType: number, resourceName: string, name: string, to: N
   return describe(resourceType, resourceName, to).configs.find((config) => config.name === name)!.value;
 }
 
-test("M41 more replicas than brokers are refused", () => {
+test("M41 a replication factor above the broker count is rejected", () => {
   expect(create({ name: "t", replicationFactor: 4 })).toMatchObject({
     errorCode: 38,
     errorMessage: expect.stringContaining("4 time(s)"),
   });
 });
 
-test("M33 without unclean election a partition whose leader dies alone stays without leader, until it may have any", () => {
+test("M33 a partition whose only in-sync replica dies has no leader until unclean election is enabled", () => {
   const [leader, follower] = [1, 2, 3].filter((id) => id !== cluster.controllerId) as [NodeId, NodeId];
   admin.createTopic("t", [[leader, follower]], { "min.insync.replicas": "1" });
   cluster.kill(follower);
   cluster.until(() => admin.partition("t").isr.join() === String(leader), "the follower to leave the ISR");
   expect(admin.produce("t", "only at the leader")).toBe(0);
-  // Two of three controllers gone, nothing is decided until the second is back.
+  // With two of three controllers down, there is no quorum until one returns.
   cluster.kill(leader);
   cluster.restart(follower);
   admin = new AdminClient(cluster, cluster.controllerId);
@@ -77,12 +77,12 @@ test("M33 without unclean election a partition whose leader dies alone stays wit
   cluster.until(() => admin.partition("t").leader === follower, "the follower to lead, at the price of a record");
 });
 
-test("M53 with eligible leader replicas on, min.insync.replicas is the cluster's or a topic's, not a broker's", () => {
+test("M53 with eligible leader replicas, min.insync.replicas can be set per cluster or topic, but not per broker", () => {
   expect(admin.setOnBroker("1", { "min.insync.replicas": "1" })).toBe("INVALID_CONFIG");
   expect(admin.setOnBroker("", { "min.insync.replicas": "1" })).toBe("NONE");
 });
 
-test("B16 a smaller retention.ms lets records go at once, on every replica", () => {
+test("B16 lowering retention.ms deletes records immediately on every replica", () => {
   admin.createTopic("t", [[1, 2, 3]]);
   expect(valueOf(TOPIC, "t", "retention.ms")).toBe("604800000");
   expect(admin.produce("t", "old")).toBe(0);
@@ -103,7 +103,7 @@ test("segments have Kafka's bounds and defaults", () => {
   ]);
 });
 
-test("M52 one below the least that is allowed is refused, the least is taken", () => {
+test("M52 the minimum is accepted, and one less is rejected", () => {
   admin.createTopic("t", [[1]]);
   for (const [name, least] of [
     ["segment.bytes", 1_048_576],
@@ -116,7 +116,7 @@ test("M52 one below the least that is allowed is refused, the least is taken", (
   }
 });
 
-test("M52 delete, compact and both are policies, and nothing else is", () => {
+test("M52 the only valid cleanup policies are delete, compact and both", () => {
   admin.createTopic("t", [[1]]);
   for (const policy of ["compact", "delete", "compact,delete"]) {
     expect(admin.setOnTopic("t", { "cleanup.policy": policy })).toBe("NONE");
@@ -125,7 +125,7 @@ test("M52 delete, compact and both are policies, and nothing else is", () => {
   expect(admin.setOnTopic("t", { "cleanup.policy": "forget" })).toBe("INVALID_CONFIG");
 });
 
-test("a broker tells every setting by Kafka's name; another one's must be asked for there", () => {
+test("a broker describes its own settings by Kafka's names, but not those of another broker", () => {
   const { configs } = describe(BROKER, "1");
   const told = new Map(configs.map((config) => [config.name, config.value]));
   for (const [name, value] of [
@@ -139,7 +139,7 @@ test("a broker tells every setting by Kafka's name; another one's must be asked 
   expect(nameOf(describe(BROKER, "2", 1).errorCode)).toBe("INVALID_REQUEST");
 });
 
-test("what is set for all brokers and for one is told with its source, and holds at once", () => {
+test("cluster-wide and per-broker settings apply immediately and are described with their source", () => {
   admin.createTopic("t", [[1]], { "min.insync.replicas": "1" });
   const big = "x".repeat(3_000);
   expect(admin.setOnBroker("", { "message.max.bytes": "2000" })).toBe("NONE");
@@ -154,7 +154,7 @@ test("what is set for all brokers and for one is told with its source, and holds
   ]);
 });
 
-test("groups and loggers are answered as resources too", () => {
+test("groups and loggers can be described as config resources", () => {
   const [GROUP, LOGGER] = [32, 8];
   expect(valueOf(GROUP, "g", "consumer.session.timeout.ms")).toBe("45000");
   expect(admin.set(GROUP, "g", { "consumer.session.timeout.ms": "50000" })).toBe("NONE");
@@ -173,7 +173,7 @@ test("groups and loggers are answered as resources too", () => {
   expect(admin.set(LOGGER, "1", { root: "DEBUG" })).toBe("INVALID_REQUEST");
 });
 
-test("T2 T8 names that metrics cannot tell apart are refused; a topic that is created again has another id, and nothing of the old one", () => {
+test("T2 T8 names that collide in metrics are rejected; a recreated topic has a new id and no old data", () => {
   admin.createTopic("a.b", [[1, 2, 3]]);
   expect(create({ name: "a_b" })).toMatchObject({ errorCode: 17, errorMessage: expect.stringContaining("a.b") });
   expect(nameOf(create({ name: "a.b" }).errorCode)).toBe("TOPIC_ALREADY_EXISTS");
@@ -204,7 +204,7 @@ test("T2 T8 names that metrics cannot tell apart are refused; a topic that is cr
   expect(admin.read("a.b")).toEqual(["new"]);
 });
 
-test("T5 partitions grow, by hand or by placement, and never shrink", () => {
+test("T5 partitions can be added with manual or automatic assignment, and never removed", () => {
   admin.createTopic("t", [[1, 2]]);
   const grow = (topic: Partial<CreatePartitionsRequestCreatePartitionsTopic>, validateOnly = false) => {
     const request = newCreatePartitionsRequest({
@@ -232,7 +232,7 @@ test("T5 partitions grow, by hand or by placement, and never shrink", () => {
   cluster.until(() => replicas().length === 6, "more partitions");
 });
 
-test("CreateTopics tells number, replication and settings of what it made from version 5 on, and of what it would make", () => {
+test("CreateTopics v5+ returns the partition count, replication factor and configs, also when it only validates", () => {
   const asked = {
     name: "t",
     numPartitions: -1,
@@ -255,7 +255,7 @@ test("CreateTopics tells number, replication and settings of what it made from v
   expect(made.configs!.length).toBe(describe(TOPIC, "t").configs.length);
 });
 
-test("delete.topic.enable=false keeps topics", () => {
+test("delete.topic.enable=false prevents topic deletion", () => {
   cluster = new SmallCluster({ "delete.topic.enable": "false" });
   admin = new AdminClient(cluster);
   admin.createTopic("t", [[1]]);

@@ -23,7 +23,7 @@ const SET = 0;
 const TOPIC = 2;
 const BROKER = 4;
 
-/** Calls, and takes neither "close" nor silence for an answer. */
+/** Returns the response; throws if the connection closes or there is none. */
 export function ask<K extends keyof RequestMap>(
   cluster: SmallCluster,
   to: NodeId,
@@ -40,7 +40,7 @@ export class AdminClient {
   readonly #cluster: SmallCluster;
   readonly #broker: NodeId;
 
-  /** `broker`: the one that is asked where nothing else is said. */
+  /** `broker` is the default target of requests. */
   constructor(cluster: SmallCluster, broker: NodeId = 1) {
     this.#cluster = cluster;
     this.#broker = broker;
@@ -78,7 +78,7 @@ export class AdminClient {
     return this.set(TOPIC, name, configs);
   }
 
-  /** The empty name: all brokers. */
+  /** An empty name sets the default for all brokers. */
   setOnBroker(name: string, configs: Readonly<Record<string, string>>): string {
     return this.set(BROKER, name, configs);
   }
@@ -97,7 +97,7 @@ export class AdminClient {
     return errorFromCode(reply.responses[0]!.errorCode).name;
   }
 
-  /** Asks for other replicas of partition 0; null cancels. */
+  /** Reassigns partition 0; null cancels its reassignment. */
   reassign(name: string, replicas: readonly NodeId[] | null, to: NodeId = this.#broker): string {
     const partition = newAlterPartitionReassignmentsRequestReassignablePartition({
       partitionIndex: 0,
@@ -108,7 +108,7 @@ export class AdminClient {
     return errorFromCode(reply.responses[0]!.partitions[0]!.errorCode).name;
   }
 
-  /** Topics of which something moves. */
+  /** The topics with a reassignment in progress. */
   moving(to: NodeId = this.#broker) {
     return ask(this.#cluster, to, ApiKey.ListPartitionReassignments, newListPartitionReassignmentsRequest(), 0).topics;
   }
@@ -124,7 +124,7 @@ export class AdminClient {
     return error === "NONE" ? offset : error;
   }
 
-  /** The same, with all that the answer and the listener are told. */
+  /** Like `produce`, but also returns the throttle and mute times. */
   produceAnswer(name: string, value: string, acks = -1) {
     const records = buildBatch([{ key: null, value: new TextEncoder().encode(value), timestampMs: 1_700_000_000_000 }]);
     const request = newProduceRequest({

@@ -12,7 +12,7 @@ import { below, sampleMessage } from "../../protocol/test/sample.ts";
 import { createTopic, GroupClient } from "./group-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 
-/** Requests of each key; the same ones each time. */
+/** The number of requests per API key. They are deterministic. */
 const ROUNDS = 20;
 
 interface Known {
@@ -20,7 +20,7 @@ interface Known {
   readonly id: Uuid;
 }
 
-/** Puts what is there in the place of what was drawn, often enough that requests get past the first look. */
+/** Replaces many random names and ids with existing ones, so that requests pass the initial validation. */
 function familiar(message: MessageTable, version: number, known: Known, random: Random): object {
   const value = (field: FieldTable, drawn: unknown): unknown => {
     if (Array.isArray(drawn)) return drawn.map((item) => value(field, item));
@@ -42,7 +42,7 @@ function familiar(message: MessageTable, version: number, known: Known, random: 
   return struct(message.fields, sampleMessage(message, version, random) as object);
 }
 
-test("B55 B56 B58 whatever a client asks, there is an answer that can be written, and no broker ends", () => {
+test("B55 B56 B58 every client request gets an encodable response, and no broker stops", () => {
   const cluster = new SmallCluster();
   createTopic(cluster, "constructor", 2);
   const { memberId } = new GroupClient(cluster, "toString").alone();
@@ -52,7 +52,7 @@ test("B55 B56 B58 whatever a client asks, there is an answer that can be written
   const random = seededRandom(7);
   for (let round = 0; round < ROUNDS; round++)
     for (const [apiKey, { min, max }] of CLIENT_ADVERTISED) {
-      // Older versions of Produce are named for the sake of old clients, and refused by the listener.
+      // Older Produce versions are advertised for old clients, but the listener rejects them.
       const apiVersion = Math.max(apiKey === 0 ? 3 : 0, min + below(random, max - min + 1));
       const { request } = APIS.find((api) => api.key === apiKey)!;
       const asked = familiar(request, apiVersion, known, random);

@@ -18,7 +18,7 @@ function ask(apiVersion: number, names: { name?: string; version?: string } = {}
   return decodeResponse(ApiKey.ApiVersions, apiVersion, frame.subarray(4)).body;
 }
 
-test("B30 every version is told the same keys, in ascending order, each once", () => {
+test("B30 every version lists the same API keys, each once and in ascending order", () => {
   const expected = [...CLIENT_ADVERTISED].map(([apiKey]) => apiKey).toSorted((a, b) => a - b);
   for (const version of [0, 1, 2, 3, 4]) {
     const { errorCode, apiKeys } = ask(version);
@@ -35,13 +35,13 @@ test.each([
   ["x y", "1.0"],
   ["x", "1.0\n"],
   ["é", "1.0"],
-])("B30 a client that calls itself %j %j is refused from version 3 on, and heard before", (name, version) => {
+])("B30 client software %j %j is rejected from version 3 on, and accepted before", (name, version) => {
   for (const apiVersion of [3, 4])
     expect(errorFromCode(ask(apiVersion, { name, version }).errorCode).name).toBe("INVALID_REQUEST");
   for (const apiVersion of [0, 1, 2]) expect(ask(apiVersion, { name, version }).errorCode).toBe(0);
 });
 
-test("B30 names as clients really have them are taken", () => {
+test("B30 the software names of real clients are accepted", () => {
   for (const [name, version] of [
     ["apache-kafka-java", "4.3.0"],
     ["librdkafka", "2.15.1-RC1"],
@@ -51,7 +51,7 @@ test("B30 names as clients really have them are taken", () => {
     expect(ask(4, { name, version }).errorCode).toBe(0);
 });
 
-test("B31 features that begin at 0 are told to version 4 and kept from version 3 (KAFKA-17011)", () => {
+test("B31 features with minimum version 0 are returned in version 4 and omitted in version 3 (KAFKA-17011)", () => {
   expect(ask(3).supportedFeatures).toEqual([{ name: "metadata.version", minVersion: 7, maxVersion: 30 }]);
   expect(ask(4).supportedFeatures).toContainEqual({
     name: "eligible.leader.replicas.version",
@@ -60,7 +60,7 @@ test("B31 features that begin at 0 are told to version 4 and kept from version 3
   });
 });
 
-test("B31 what is finalized stands in the metadata", () => {
+test("B31 finalized features come from the metadata", () => {
   for (const version of [3, 4]) {
     const { finalizedFeatures, finalizedFeaturesEpoch, zkMigrationReady } = ask(version);
     expect(finalizedFeatures).toEqual([

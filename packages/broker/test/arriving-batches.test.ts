@@ -32,7 +32,7 @@ function batch(value: string, compression: Compression, options: BatchOptions = 
   return buildBatch([record], { ...options, compression });
 }
 
-/** Sends a request and does not wait: all that are sent in one go are in one turn, as on one connection or on many. */
+/** Sends a request without waiting. Consecutive calls arrive in the same turn. */
 function send(batches: readonly (readonly [partition: number, batch: Uint8Array])[], acks = 1) {
   const partitionData = batches.map(([index, records]) => ({ index, records }));
   const request = newProduceRequest({
@@ -62,7 +62,7 @@ function alter(name: string, value: string): void {
 }
 
 describe("B64 order", () => {
-  test("B64 a batch under check is not overtaken in its partition, by whatever codec, acks or connection", () => {
+  test("B64 a batch under validation is not overtaken in its partition, whatever the codec, acks or connection", () => {
     const answers = [
       send([[0, batch("a", "gzip")]]),
       send([[0, batch("b", "none")]], 0),
@@ -80,7 +80,7 @@ describe("B64 order", () => {
     expect(answers.map(({ count }) => count)).toEqual([1, 1, 1, 1]);
   });
 
-  test("B64 other partitions wait for nobody; a request is answered when all of its batches are settled", () => {
+  test("B64 other partitions do not wait, and a request completes when all its batches have", () => {
     const to = client.leaderOf("t");
     client.createTopic("t2", { replicas: [to] });
     const both = send([
@@ -96,7 +96,7 @@ describe("B64 order", () => {
     ]);
   });
 
-  test("B64 an idempotent batch that is sent again while it is under check is written once", () => {
+  test("B64 an idempotent batch that is retried during its validation is written once", () => {
     const options = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
     const answers = [
       send([[0, batch("once", "lz4", options)]], -1),
@@ -108,7 +108,7 @@ describe("B64 order", () => {
     expect(client.values("t")).toEqual(["once", "next"]);
   });
 
-  test("B64 one that is refused lets the next one pass", () => {
+  test("B64 a rejected batch does not block the next one", () => {
     const broken = batch("x", "gzip");
     const answers = [send([[0, broken.subarray(0, broken.length - 1)]]), send([[0, batch("next", "none")]])];
     untilAll(answers);
@@ -119,8 +119,8 @@ describe("B64 order", () => {
   });
 });
 
-describe("B65 what changes while a batch is under check counts", () => {
-  /** What a batch comes to that is under check while something happens. */
+describe("B65 changes during validation", () => {
+  /** Returns the result of a batch during whose validation `change` runs. */
   function meanwhile(change: () => void, records = batch("late", "gzip"), acks = -1) {
     cluster.checkMs = 3_000;
     const late = send([[0, records]], acks);
@@ -132,7 +132,7 @@ describe("B65 what changes while a batch is under check counts", () => {
     return outcome(late);
   }
 
-  test("B65 its leader: NOT_LEADER_OR_FOLLOWER, and nothing is appended", () => {
+  test("B65 a leader change returns NOT_LEADER_OR_FOLLOWER and appends nothing", () => {
     const before = client.leaderOf("t");
     const answer = meanwhile(() => {
       cluster.broker(before).stop(1_000, () => {});
@@ -142,7 +142,7 @@ describe("B65 what changes while a batch is under check counts", () => {
     expect(client.produce("t", batch("next", "none")).offset).toBe(0);
   });
 
-  test("B65 its topic: another of the same name gets nothing of it", () => {
+  test("B65 a recreated topic does not receive the batch", () => {
     const answer = meanwhile(() => {
       client.ask(1, ApiKey.DeleteTopics, 5, newDeleteTopicsRequest({ topicNames: ["t"], timeoutMs: 1_000 }));
       cluster.until(() => client.leaderOf("t") < 0, "the topic to be gone");
@@ -152,7 +152,7 @@ describe("B65 what changes while a batch is under check counts", () => {
     expect(client.values("t")).toEqual([]);
   });
 
-  test("B65 settings of its topic", () => {
+  test("B65 changed topic settings apply", () => {
     const keyless = buildBatch([{ key: null, value: Buffer.from("x"), timestampMs: NOW_MS }], { compression: "gzip" });
     expect(meanwhile(() => alter("cleanup.policy", "compact"), keyless)).toMatchObject({ error: "INVALID_RECORD" });
     alter("cleanup.policy", "delete");
@@ -162,7 +162,7 @@ describe("B65 what changes while a batch is under check counts", () => {
     expect(readRecords(bytes)).toHaveLength(1);
   });
 
-  test("B65 an acks=0 batch that finds no leader any more ends its connection", () => {
+  test("B65 an acks=0 batch closes its connection after a leader change", () => {
     const before = client.leaderOf("t");
     const stop = () => {
       cluster.broker(before).stop(1_000, () => {});
@@ -172,7 +172,7 @@ describe("B65 what changes while a batch is under check counts", () => {
   });
 });
 
-test("B66 under LogAppendTime times follow the order, whoever was checked longer", () => {
+test("B66 LogAppendTime timestamps follow log order, however long validation takes", () => {
   alter("message.timestamp.type", "LogAppendTime");
   const answers = (["gzip", "none", "zstd", "none"] as const).map((codec) => {
     cluster.pass(1);
@@ -185,7 +185,7 @@ test("B66 under LogAppendTime times follow the order, whoever was checked longer
   expect(times).toEqual(times.toSorted((a, b) => a - b));
 });
 
-test("B67 at 64 MiB of waiting batches the broker says that it is overloaded, until they are in the log", () => {
+test("B67 the broker reports overload at 64 MiB of waiting batches, until they are appended", () => {
   const broker = cluster.broker(client.leaderOf("t"));
   cluster.checkMs = 100;
   const first = send([[0, batch("first", "gzip")]]);

@@ -124,7 +124,7 @@ test("AC7 an idempotent producer needs WRITE on only one topic (KAFKA-10619)", (
   expect(init()).toBe("CLUSTER_AUTHORIZATION_FAILED");
 });
 
-test("AC2 a prefixed ACL on topics says nothing about groups with that prefix", () => {
+test("AC2 a prefixed ACL on topics does not apply to groups with that prefix", () => {
   const { cluster, asAlice } = clusterWith([]);
   const request = newFindCoordinatorRequest({ keyType: 0, coordinatorKeys: ["team-group"] });
   const find = () => errorOf(asAlice(1, ApiKey.FindCoordinator, 4, request).coordinators[0]!);
@@ -136,7 +136,7 @@ test("AC2 a prefixed ACL on topics says nothing about groups with that prefix", 
   expect(find()).toBe("NONE");
 });
 
-test("BA5 of two fetched topics, the permitted one flows", () => {
+test("BA5 a fetch of two topics returns the records of the permitted one", () => {
   const { cluster, asAlice } = clusterWith(["t", "u"]);
   for (const name of ["t", "u"]) cluster.client.produce(name, RECORDS);
   cluster.setAcls("READ TOPIC u");

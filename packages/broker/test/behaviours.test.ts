@@ -41,14 +41,14 @@ function metadataOf(name: string, { mayCreate = false } = {}) {
   return { ...topic, error: nameOf(topic.errorCode) };
 }
 
-test("M41 a topic's name has 1 to 249 of [a-zA-Z0-9._-] and is neither . nor ..", () => {
+test("M41 a topic name has 1 to 249 characters of [a-zA-Z0-9._-] and is neither . nor ..", () => {
   expect(create("a".repeat(249))).toBe("NONE");
   expect(create("A-z_0.9")).toBe("NONE");
   for (const name of ["a".repeat(250), "", ".", "..", "a b", "é", "a/b", "a\0b"])
     expect(create(name), JSON.stringify(name)).toBe("INVALID_TOPIC_EXCEPTION");
 });
 
-test("M41 names that differ in . and _ only are one name to metrics: the second is refused", () => {
+test("M41 names that differ only in . and _ collide in metrics, so the second is rejected", () => {
   expect(create("a.b")).toBe("NONE");
   expect(create("a_b")).toBe("INVALID_TOPIC_EXCEPTION");
   expect(create("a.b")).toBe("TOPIC_ALREADY_EXISTS");
@@ -69,7 +69,7 @@ test("internal topics are marked, and clients cannot write to them", () => {
   expect(metadataOf("mine").isInternal).toBe(false);
 });
 
-test("B13 asking for an unknown topic creates it, with num.partitions and the default replication factor, unless the client does not want that", () => {
+test("B13 Metadata creates an unknown topic with the default partitions and replicas, unless the client opts out", () => {
   expect(metadataOf("wanted").error).toBe("UNKNOWN_TOPIC_OR_PARTITION");
   cluster.until(() => metadataOf("wanted", { mayCreate: true }).error === "NONE", "the topic");
   const { partitions } = metadataOf("wanted");
@@ -83,7 +83,7 @@ test("B13 asking for an unknown topic creates it, with num.partitions and the de
   expect(metadataOf("explicit").partitions).toHaveLength(4);
 });
 
-test("M44 partitions may only become more", () => {
+test("M44 the partition count can only increase", () => {
   client.createTopic("t", { partitions: 3 });
   const grow = (count: number) => {
     const request = newCreatePartitionsRequest({ topics: [{ name: "t", count, assignments: null }], timeoutMs: 5_000 });
@@ -94,14 +94,14 @@ test("M44 partitions may only become more", () => {
   cluster.until(() => metadataOf("t").partitions.length === 6, "six partitions");
 });
 
-test("what one producer sends to one partition is read in that order", () => {
+test("one producer's records in a partition are read in the order sent", () => {
   client.createTopic("t");
   const sent = Array.from({ length: 60 }, (_, i) => String(i));
   for (let at = 0; at < sent.length; at += 3) client.produce("t", records(...sent.slice(at, at + 3)));
   expect(client.values("t")).toEqual(sent);
 });
 
-test("offsets begin at 0 and are never used again, also when every record was deleted", () => {
+test("offsets start at 0 and are never reused, even after all records are deleted", () => {
   client.createTopic("t");
   expect(client.produce("t", records("a", "b"))).toMatchObject({ offset: 0 });
   const topics = [{ name: "t", partitions: [{ partitionIndex: 0, offset: -1 }] }];
@@ -113,7 +113,7 @@ test("offsets begin at 0 and are never used again, also when every record was de
   expect([logStartOffset, highWatermark, logEndOffset]).toEqual([2, 3, 3]);
 });
 
-test("M43 a topic that is made anew has another id and begins at 0; fetching the old one by its id says that it is gone", () => {
+test("M43 a recreated topic has a new id and starts at offset 0, and a fetch with the old id fails", () => {
   client.createTopic("t");
   client.produce("t", records("old"));
   const before = metadataOf("t").topicId;
@@ -127,7 +127,7 @@ test("M43 a topic that is made anew has another id and begins at 0; fetching the
   expect(read.map(({ offset, value }) => [offset, Buffer.from(value!).toString()])).toEqual([[0, "new"]]);
 });
 
-test("M53 with eligible leader replicas one broker cannot have a min.insync.replicas of its own; all brokers together can", () => {
+test("M53 with eligible leader replicas, min.insync.replicas can be set for the cluster but not for one broker", () => {
   const alter = (resourceName: string) => {
     const configs = [{ name: "min.insync.replicas", configOperation: 0, value: "2" }];
     const request = newIncrementalAlterConfigsRequest({ resources: [{ resourceType: 4, resourceName, configs }] });

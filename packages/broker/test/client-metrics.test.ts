@@ -39,7 +39,7 @@ function push(of: { clientInstanceId: Uuid; subscriptionId: number }, more: obje
   return errorFromCode(ask(cluster, 1, ApiKey.PushTelemetry, request, 0).errorCode).name;
 }
 
-/** A field of protobuf that holds bytes. */
+/** A length-delimited Protobuf field. */
 const field = (tag: number, ...parts: readonly (string | Uint8Array)[]) => {
   const bytes = Buffer.concat(parts.map((part) => Buffer.from(part)));
   return Uint8Array.from([(tag << 3) | 2, bytes.length, ...bytes]);
@@ -52,7 +52,7 @@ const report = (name: string, growth: number) => {
   return field(1, field(2, field(2, field(1, name), field(7, field(1, value)))));
 };
 
-test("B95 without a subscription clients are asked for nothing, with one for what it wants of whom it matches", () => {
+test("B95 metrics are requested only from clients that a subscription matches", () => {
   expect(subscribe()).toMatchObject({
     error: "NONE",
     requestedMetrics: [],
@@ -83,7 +83,7 @@ test("B95 without a subscription clients are asked for nothing, with one for wha
   ]);
 });
 
-test("B95 what comes too early, for another subscription, packed strangely or after the end is refused as Kafka does", () => {
+test("B95 a push that is early, stale, in an unknown codec or after termination gets Kafka's error", () => {
   set("all", { metrics: "*", "interval.ms": "1000" });
   const mine = subscribe();
   expect(subscribe(mine.clientInstanceId).error).toBe("THROTTLING_QUOTA_EXCEEDED");
@@ -105,7 +105,7 @@ test("B95 what comes too early, for another subscription, packed strangely or af
   expect(push(again)).toBe("INVALID_REQUEST");
 });
 
-test("B96 sums grow from report to report, and who reports no more is forgotten", () => {
+test("B96 sums accumulate over pushes, and a client that stops pushing expires", () => {
   set("all", { metrics: "*", "interval.ms": "10000" });
   const mine = subscribe();
   expect(push(mine, { metrics: report("sent", 50) })).toBe("NONE");

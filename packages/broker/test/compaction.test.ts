@@ -23,7 +23,7 @@ const NODES = [1, 2, 3];
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Segments end one second after they began, and what is closed is compacted at the next look. */
+/** Segments roll after one second, and closed segments are compacted by the next scan. */
 const EAGER = { "cleanup.policy": "compact", "segment.ms": "1000", "min.cleanable.dirty.ratio": "0.01" };
 
 function clusterWith(configs: Record<string, string>, properties: Record<string, string> = {}) {
@@ -40,7 +40,7 @@ function clusterWith(configs: Record<string, string>, properties: Record<string,
   const { id: topicId } = cluster.broker(1).image.topicsByName.get("t")!;
   const leader = () => cluster.broker(1).image.topicsByName.get("t")!.partitions.get(0)!.leader;
   const logs = () => NODES.map((id) => cluster.nodes.get(id)!.store.logs.get(`${topicId}-0` as LogKey)!);
-  /** Writes one record; time is what its timestamp says after the cluster's birth. */
+  /** Writes one record, with a timestamp `atMs` after the cluster's start. */
   const write = (key: string, value: string | null, atMs = 0) => {
     const record = { key: encoder.encode(key), value: value === null ? null : encoder.encode(value) };
     const records = buildBatch([{ ...record, timestampMs: BORN_MS + atMs }]);
@@ -106,7 +106,7 @@ test("B18 a disk that is nearly full is compacted while it has room for that", (
   expect(cleanedTo()).toEqual([100, 100, 100]);
 });
 
-test("B97 a topic's leader tells what waits for compaction, and what it has won; nobody tells of topics that are not compacted", () => {
+test("B97 a leader reports the compaction backlog and reclaimed bytes, for compacted topics only", () => {
   const { cluster, leader, write, alter } = clusterWith({ ...EAGER, "min.cleanable.dirty.ratio": "0.9" });
   const told = () =>
     NODES.map(
@@ -123,7 +123,7 @@ test("B97 a topic's leader tells what waits for compaction, and what it has won;
   expect(told().filter((one) => one !== null)).toHaveLength(1);
   for (let i = 0; i < 9; i++) write("a", "1");
   write("b", "1", 2_000);
-  // All that is closed is dirty, so it is due at once.
+  // All closed segments are dirty, so compaction is due immediately.
   cluster.until(() => ofLeader().lastRunMs !== null, "the first compaction");
   const { cleanBytes, wonBytes } = ofLeader();
   expect(wonBytes).toBe(9 * cleanBytes);
@@ -142,14 +142,14 @@ test("L53 a tombstone is read until delete.retention.ms after it was first compa
   cluster.until(() => cleanedTo().every((end) => end === 2), "the first compaction");
   expect(read()).toEqual(["a=null@1", "b=1@2"]);
   cluster.pass(6_000);
-  // Nothing new is dirty: as in Kafka it goes with the next compaction.
+  // Nothing is dirty, so as in Kafka the tombstone stays until the next compaction.
   expect(read()).toEqual(["a=null@1", "b=1@2"]);
   write("c", "1", 10_000);
   cluster.until(() => cleanedTo().every((end) => end === 3), "the second compaction");
   expect(read()).toEqual(["b=1@2", "c=1@3"]);
 });
 
-test("B18 min.compaction.lag.ms keeps what is young, max.compaction.lag.ms forces what is old, and a change takes effect at once", () => {
+test("B18 min.compaction.lag.ms defers compaction, max.compaction.lag.ms forces it, and changes apply immediately", () => {
   const lag = { "min.compaction.lag.ms": "3600000" };
   const { cluster, write, cleanedTo, alter } = clusterWith({ ...EAGER, ...lag });
   write("a", "1");
@@ -168,7 +168,7 @@ test("B18 min.compaction.lag.ms keeps what is young, max.compaction.lag.ms force
   expect(cleanedTo()).toEqual([3, 3, 3]);
 });
 
-test("B18 log.cleaner.threads=0 stops compaction, and another number begins it again", () => {
+test("B18 log.cleaner.threads=0 stops compaction, and a positive value resumes it", () => {
   const { cluster, write, cleanedTo, alter } = clusterWith(EAGER, { "log.cleaner.threads": "0" });
   write("a", "1");
   write("a", "2", 2_000);
@@ -178,7 +178,7 @@ test("B18 log.cleaner.threads=0 stops compaction, and another number begins it a
   cluster.until(() => cleanedTo().every((end) => end === 1), "the compaction");
 });
 
-test("B18 compact,delete does both, and a purge above what was compacted is the end of it", () => {
+test("B18 compact,delete applies both policies, and records can be deleted beyond the compacted range", () => {
   const { cluster, write, read, cleanedTo, leader } = clusterWith({ ...EAGER, "cleanup.policy": "compact,delete" });
   for (const [i, key] of ["a", "b", "a", "b"].entries()) write(key, `${i}`);
   write("a", "4", 2_000);
@@ -193,7 +193,7 @@ test("B18 compact,delete does both, and a purge above what was compacted is the 
   expect(read()).toEqual(["c=5@5", "a=6@6", "a=7@7"]);
 });
 
-test("B18 a replica that comes later, or comes back, has the same newest values and end", () => {
+test("B18 a new or restarted replica has the same latest values and log end offset", () => {
   const { cluster, write, read, cleanedTo, leader, logs } = clusterWith(EAGER);
   const follower = NODES.find((id) => id !== leader() && id !== 1)!;
   for (let i = 0; i < 20; i++) write(`k${i % 3}`, `${i}`);

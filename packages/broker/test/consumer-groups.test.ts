@@ -67,7 +67,7 @@ test("B46 a member joins with one heartbeat, sees new partitions, outlives its c
   );
 });
 
-test("B46 settings of a group count from the next heartbeat on; without group.version there are no such groups", () => {
+test("B46 group configs apply from the next heartbeat, and the protocol requires group.version", () => {
   const cluster = new SmallCluster();
   const group = new GroupClient(cluster, "my-group");
   createTopic(cluster, "t", 2);

@@ -22,7 +22,7 @@ function expectServing() {
   expect(client.produce("afterwards", [record]).error).toBe("NONE");
 }
 
-test("B54 a listener that fails misses its news; the others hear it, and the turn goes on", () => {
+test("B54 a listener that throws affects neither the other listeners nor the turn", () => {
   const controller = cluster.controllerId;
   const broker = cluster.broker(controller === 1 ? 2 : 1);
   const heard: string[] = [];
@@ -52,7 +52,7 @@ const writeToAll = () => {
 test.each([
   ["at once", ApiKey.Metadata, 12, () => newMetadataRequest()],
   ["when other brokers have the records", ApiKey.Produce, 9, writeToAll],
-])("B55 an answer that cannot be written %s costs its connection", (_when, apiKey, apiVersion, body) => {
+])("B55 a response that cannot be written %s closes its connection", (_when, apiKey, apiVersion, body) => {
   client.createTopic("t");
   const to = client.leaderOf("t");
   const answers: unknown[] = [];
@@ -67,7 +67,7 @@ test.each([
   expectServing();
 });
 
-test("B56 B57 a request that only reads and fails costs its connection, and is told once", () => {
+test("B56 B57 a read-only request that throws closes its connection and is logged once", () => {
   const broken = { topics: 7 };
   for (let round = 0; round < 3; round++) expect(cluster.call(1, ApiKey.Metadata, broken, 12)).toBe("close");
   expect(cluster.broker(1).errors.counts.get("answer")).toBe(3);
@@ -75,7 +75,7 @@ test("B56 B57 a request that only reads and fails costs its connection, and is t
   expectServing();
 });
 
-test("B58 a request that changes something and fails ends the broker", () => {
+test("B58 a state-changing request that throws stops the broker", () => {
   const broken = { ...newProduceRequest(), topicData: 7 };
   expect(() => cluster.call(1, ApiKey.Produce, broken, 9)).toThrow(/node 1: TypeError/);
   expect(cluster.call(1, ApiKey.Metadata, newMetadataRequest(), 12)).toBe("close");

@@ -20,7 +20,7 @@ beforeEach(() => {
 const text = (value: string) => [{ key: null, value: new TextEncoder().encode(value), timestampMs: 1_700_000_000_000 }];
 
 describe("the controller", () => {
-  test("B7 any broker takes a client's request for the controller to it", () => {
+  test("B7 any broker forwards a client's request to the controller", () => {
     for (const id of [1, 2, 3]) {
       const topic = { name: `t${id}`, numPartitions: 1, replicationFactor: -1, assignments: [], configs: [] };
       const reply = cluster.call(
@@ -44,7 +44,7 @@ describe("the controller", () => {
     expect(results).toEqual([{ ok: false, reason: "disconnected" }]);
   });
 
-  test("B25 a number that Kafka's field cannot hold is refused, to this process's own broker and to the controller, and stops nothing", () => {
+  test("B25 an in-process request with an out-of-range number is rejected and stops no node", () => {
     client.createTopic("t");
     const partition = newCommit({ partitionIndex: 0, committedOffset: 0, committedLeaderEpoch: 9_999_999_999 });
     const commit = newOffsetCommitRequest({
@@ -71,7 +71,7 @@ describe("the controller", () => {
     expect(client.produce("t", text("a")).error).toBe("NONE");
   });
 
-  test("B7 a client's request waits while there is no controller, and is carried out by the next one; one of this process is refused", () => {
+  test("B7 without a controller, a client's request waits for the next one, and an in-process request fails", () => {
     cluster.kill(cluster.controllerId);
     const survivors = [1, 2, 3].filter((id) => cluster.nodes.get(id)!.alive);
     const request = (name: string) => {
@@ -85,7 +85,7 @@ describe("the controller", () => {
     for (const answer of answers) expect(answer.body).toMatchObject({ topics: [{ errorCode: 0 }] });
   });
 
-  test("B7 a client is told NOT_CONTROLLER when its time is up", () => {
+  test("B7 a client gets NOT_CONTROLLER when its request times out", () => {
     for (const id of [2, 3]) cluster.kill(id);
     const topic = { name: "t", numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
     const request = newCreateTopicsRequest({ topics: [topic], timeoutMs: 3_000 });
@@ -97,7 +97,7 @@ describe("the controller", () => {
     expect(answer.body).toMatchObject({ topics: [{ errorCode: 41 }] });
   });
 
-  test("B9 B10 when the active controller dies, the next one finds its broker dead at once", () => {
+  test("B9 B10 when the active controller dies, its successor fences that broker immediately", () => {
     client.createTopic("t");
     const controller = cluster.controllerId;
     cluster.kill(controller);
@@ -110,13 +110,13 @@ describe("the controller", () => {
     expect(cluster.nowMs - beforeMs).toBeLessThan(500);
     cluster.until(() => client.produce("t", text("a")).error === "NONE", "a write");
     cluster.pass(1_000);
-    // Its own fencing is under way while the dead broker refuses the next connection: that says nothing new.
+    // Another refused connection during the fencing must not be logged as an error.
     expect(cluster.logger.filter((line) => line.includes(" error "))).toEqual([]);
     expect(cluster.logger.filter((line) => line.includes(`broker ${controller} is fenced`))).toHaveLength(1);
   });
 });
 
-describe("nodes that go and come back", () => {
+describe("node failures and restarts", () => {
   test.each([
     ["killed", "another broker", "kill", 500],
     ["killed", "the active controller", "kill", 500],
@@ -137,7 +137,7 @@ describe("nodes that go and come back", () => {
     expect(leaders()).toEqual([others[0], others[0]]);
   });
 
-  test("B15 a broker that comes back hears its long past as one change, not as many", () => {
+  test("B15 a restarted broker applies the metadata that it missed as one delta", () => {
     const created = 40;
     for (let n = 0; n < created; n++) client.createTopic(`made-${n}`);
     const victim = [1, 2, 3].find((id) => id !== cluster.controllerId)!;
@@ -151,7 +151,7 @@ describe("nodes that go and come back", () => {
     expect(changes.filter((count) => count > 0)).toEqual([topics()]);
   });
 
-  test("B11 B12 a broker that comes back gets a new epoch, catches up and joins the ISR; logs of topics deleted meanwhile go", () => {
+  test("B11 B12 a restarted broker gets a new epoch, rejoins the ISR and removes the logs of deleted topics", () => {
     client.createTopic("kept");
     client.createTopic("gone");
     client.produce("gone", text("x"));
@@ -167,14 +167,14 @@ describe("nodes that go and come back", () => {
       "a full ISR",
     );
     expect(cluster.broker(victim).brokerEpoch).toBeGreaterThan(epoch);
-    // The refusal of its earlier life fences it once, not again.
+    // The connection that its previous incarnation refused fences it only once.
     expect(cluster.logger.filter((line) => line.includes(`broker ${victim} is fenced`))).toHaveLength(1);
     const names = [...cluster.nodes.get(victim)!.store.logs.values()].map((log) => log.descriptor.topicName);
     expect(names).not.toContain("gone");
     expect(names).toContain("kept");
   });
 
-  test("B11 a broker that comes back with an empty disk leads nothing that others hold", () => {
+  test("B11 a broker that restarts with an empty disk leads no partition whose data other replicas have", () => {
     client.createTopic("t", { replicas: [2, 3] });
     expect(client.produce("t", text("a")).error).toBe("NONE");
     cluster.kill(3);
@@ -192,7 +192,7 @@ describe("nodes that go and come back", () => {
     expect(client.values("t")).toEqual(["a", "b"]);
   });
 
-  test("B17 after an unclean election a replica that was away follows the new leader, and the ISR is full again", () => {
+  test("B17 after an unclean election, a returning replica follows the new leader and rejoins the ISR", () => {
     const configs = { "unclean.leader.election.enable": "true", "min.insync.replicas": "1" };
     client.createTopic("t", { replicas: [2, 3], configs });
     const isr = () => cluster.broker(1).image.topicsByName.get("t")!.partitions.get(0)!.isr;
@@ -208,7 +208,7 @@ describe("nodes that go and come back", () => {
     cluster.until(() => isr().length === 2, "a full ISR");
   });
 
-  test("B14 the last of the brokers stops in its time, though there is no controller to ask", () => {
+  test("B14 the last broker stops by its deadline although there is no controller", () => {
     cluster.kill(1);
     cluster.kill(2);
     cluster.pass(6_000);
@@ -217,7 +217,7 @@ describe("nodes that go and come back", () => {
     cluster.until(() => stopped, "the stop");
   });
 
-  test("B14 a controller that ends with the whole cluster calls nobody dead who ends before it", () => {
+  test("B14 a controller that stops with the whole cluster does not fence the brokers that exit first", () => {
     client.createTopic("t");
     const controller = cluster.controllerId;
     const other = [1, 2, 3].find((id) => id !== controller)!;
@@ -228,7 +228,7 @@ describe("nodes that go and come back", () => {
     expect(cluster.broker(controller).image.brokers.get(other)!.fenced).toBe(false);
   });
 
-  test("B14 an orderly stop gives leaders away before it ends", () => {
+  test("B14 a controlled shutdown transfers leaderships before it stops", () => {
     client.createTopic("t");
     const leader = client.leaderOf("t");
     let stopped = false;

@@ -35,7 +35,9 @@ const nameOf = (code: number) => errorFromCode(code).name;
 const records = (...values: string[]) =>
   values.map((value) => ({ key: null, value: Buffer.from(value), timestampMs: 1_700_000_000_000 }));
 
-/** Asks in every version; each answer must be writable in its version. The answers, oldest version first. */
+/**
+ * Sends the request in every version and checks that each response can be encoded. Returns them, oldest version first.
+ */
 function askEvery<K extends ApiKeyNumber>(
   to: number,
   apiKey: K,
@@ -60,7 +62,7 @@ describe("B33 OffsetForLeaderEpoch", () => {
     return { ...answer, error: nameOf(errorCode) };
   };
 
-  test("B33 an epoch ends where the next one began, the current one at the log end; newer ones are not known", () => {
+  test("B33 an epoch ends where the next one starts, the current one at the log end, and newer ones are unknown", () => {
     client.createTopic("t");
     client.produce("t", records("a", "b"));
     const first = client.leaderOf("t");
@@ -73,7 +75,7 @@ describe("B33 OffsetForLeaderEpoch", () => {
     expect(ask(leader, 9)).toMatchObject({ error: "NONE", leaderEpoch: -1, endOffset: -1 });
   });
 
-  test("B33 an old epoch of the asker is FENCED_LEADER_EPOCH, a newer one UNKNOWN_LEADER_EPOCH; followers and unknown partitions say what they are", () => {
+  test("B33 a stale or future leader epoch, a follower and an unknown partition each return their own error", () => {
     client.createTopic("t");
     const leader = client.leaderOf("t");
     cluster.kill(leader);
@@ -89,7 +91,7 @@ describe("B33 OffsetForLeaderEpoch", () => {
   });
 });
 
-test("B34 DescribeProducers tells what a replica remembers of idempotent producers, at the leader and elsewhere", () => {
+test("B34 DescribeProducers returns a replica's idempotent producers, on leaders and followers", () => {
   client.createTopic("t", { replicas: [1, 2] });
   client.produce("t", records("a", "b"), { producerId: 7, producerEpoch: 2, baseSequence: 0 });
   client.produce("t", records("c"), { producerId: 7, producerEpoch: 2, baseSequence: 2 });
@@ -116,7 +118,7 @@ test("B34 DescribeProducers tells what a replica remembers of idempotent produce
 });
 
 describe("B35 DescribeLogDirs", () => {
-  test("B35 every replica here with its size, and the disk; only what is asked for, when something is", () => {
+  test("B35 returns the disk's capacity, and the sizes of all or the requested replicas", () => {
     client.createTopic("t", { partitions: 2 });
     client.createTopic("other");
     client.produce("t", records("a"));
@@ -150,7 +152,7 @@ describe("B36 DescribeTopicPartitions", () => {
     next: nextCursor && [nextCursor.topicName, nextCursor.partitionIndex],
   });
 
-  test("B36 pages follow each other by their cursors and bring every partition once, in order", () => {
+  test("B36 cursors page through every partition once, in order", () => {
     client.createTopic("b", { partitions: 3 });
     client.createTopic("a", { partitions: 2 });
     client.createTopic("c", { partitions: 1 });
@@ -177,7 +179,7 @@ describe("B36 DescribeTopicPartitions", () => {
     expect(shape(page({ responsePartitionLimit: 0 }))).toEqual({ topics: [["a", [0]]], next: ["a", 1] });
   });
 
-  test("B36 topics by name: unknown and illegal ones carry an error, and a cursor must lie in what is asked for", () => {
+  test("B36 unknown and invalid topic names get an error, and a cursor must name a requested topic", () => {
     client.createTopic("t");
     const { topics } = page({ topics: [{ name: "t" }, { name: "nobody" }, { name: "not legal" }] });
     expect(topics.map(({ name, errorCode }) => [name, nameOf(errorCode)])).toEqual([
@@ -189,11 +191,11 @@ describe("B36 DescribeTopicPartitions", () => {
     expect(nameOf(astray.topics[0]!.errorCode)).toBe("INVALID_REQUEST");
     const negative = page({ topics: [{ name: "t" }], cursor: { topicName: "t", partitionIndex: -1 } });
     expect(nameOf(negative.topics[0]!.errorCode)).toBe("INVALID_REQUEST");
-    // A topic that was deleted between two pages is passed over.
+    // A topic that was deleted between two pages is skipped.
     expect(shape(page({ cursor: { topicName: "s", partitionIndex: 4 } })).topics).toEqual([["t", [0]]]);
   });
 
-  test("B36 a replica that left the ISR below min.insync.replicas is an eligible leader, and told as one", () => {
+  test("B36 a replica that left the ISR below min.insync.replicas is reported as an eligible leader", () => {
     client.createTopic("t", { configs: { "min.insync.replicas": "3" } });
     const gone = [1, 2, 3].find((id) => id !== client.leaderOf("t") && id !== cluster.controllerId)!;
     cluster.kill(gone);
@@ -207,7 +209,7 @@ describe("B36 DescribeTopicPartitions", () => {
   });
 });
 
-test("B37 ListConfigResources: v0 knows client metrics only, v1 tells topics and brokers; unknown types are UNSUPPORTED_VERSION", () => {
+test("B37 ListConfigResources v0 lists only client metrics, v1 also topics and brokers; unknown types fail", () => {
   client.createTopic("t");
   const ask = (version: number, resourceTypes: number[] = []) => {
     const body = newListConfigResourcesRequest({ resourceTypes });
@@ -222,7 +224,7 @@ test("B37 ListConfigResources: v0 knows client metrics only, v1 tells topics and
   expect(nameOf(ask(1, [2, 77]).errorCode)).toBe("UNSUPPORTED_VERSION");
 });
 
-test("B38 ACL requests are answered as by a Kafka without an authorizer", () => {
+test("B38 ACL requests get the responses of Kafka without an authorizer", () => {
   for (const answer of askEvery(1, ApiKey.DescribeAcls, [1, 3], newDescribeAclsRequest({ operation: 1 })))
     expect(nameOf(answer.errorCode)).toBe("SECURITY_DISABLED");
   const creations = [newCreateAclsRequestAclCreation(), newCreateAclsRequestAclCreation()];
@@ -233,7 +235,7 @@ test("B38 ACL requests are answered as by a Kafka without an authorizer", () => 
     expect(filterResults.map(({ errorCode }) => nameOf(errorCode))).toEqual(["SECURITY_DISABLED"]);
 });
 
-test("B38 SASL where nobody asks for it is ILLEGAL_SASL_STATE", () => {
+test("B38 SASL requests on a listener without SASL get ILLEGAL_SASL_STATE", () => {
   const handshake = newSaslHandshakeRequest({ mechanism: "PLAIN" });
   for (const answer of askEvery(1, ApiKey.SaslHandshake, [0, 1], handshake))
     expect(nameOf(answer.errorCode)).toBe("ILLEGAL_SASL_STATE");
@@ -242,7 +244,7 @@ test("B38 SASL where nobody asks for it is ILLEGAL_SASL_STATE", () => {
     expect(nameOf(answer.errorCode)).toBe("ILLEGAL_SASL_STATE");
 });
 
-test("B38 who asks what they may do is told: everything that Kafka knows for the resource", () => {
+test("B38 authorized operations include every operation of the resource type", () => {
   client.createTopic("t");
   const asked = newMetadataRequest({ topics: null, includeTopicAuthorizedOperations: true });
   expect(client.ask(1, ApiKey.Metadata, 12, asked).topics[0]!.topicAuthorizedOperations).toBe(0b1101_1111_1000);

@@ -58,7 +58,7 @@ function start({ isController = false, tailBytesMax = 1 << 20, properties = {} }
 }
 
 test.for([false, true])(
-  "DH5 to DH10, R50 to R52 a stalled broker gives way and returns; controller: %s",
+  "DH5 to DH10, R50 to R52 a stalled broker gives up leadership and recovers; controller: %s",
   (isController) => {
     const { cluster, client, sick, others, partition, readiness, stall, send, electPreferred } = start({
       isController,

@@ -30,7 +30,7 @@ const EDGES: ReadonlyMap<string, readonly (number | string)[]> = new Map<string,
   ["string", ["", "x".repeat(0x7fff)]],
 ]);
 
-/** Every message like this one but for a single value, with a name for each. In an array the first element counts. */
+/** Yields named copies of a message that each differ in one value. Only the first element of an array is varied. */
 function* variants(
   message: MessageTable,
   fields: readonly FieldTable[],
@@ -54,7 +54,7 @@ function* variants(
   }
 }
 
-/** Before each request of a client come its variants, each once. */
+/** Sends each variant of a client request once, before the request itself. */
 class EdgeCluster extends SmallCluster {
   readonly sent = new Set<string>();
 
@@ -82,10 +82,10 @@ const commit = (groupId: string, retentionTimeMs: number) =>
     topics: [{ name: "t", topicId: ZERO_UUID, partitions: [newCommit({ committedOffset: 1, committedMetadata: "" })] }],
   });
 
-test("B58 no value of a client's request ends a broker", { timeout: 120_000 }, () => {
+test("B58 no value in a client's request stops a broker", { timeout: 120_000 }, () => {
   const cluster = new EdgeCluster();
   const client = new TestClient(cluster);
-  // By this process: with its variants the topic would be there before it is made.
+  // Sent in-process, because a variant would otherwise create the topic first.
   const topics = [{ name: "t", numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }];
   cluster.call(1, ApiKey.CreateTopics, { topics, timeoutMs: 5_000, validateOnly: false }, -1, "local");
   cluster.until(() => [1, 2, 3].every((id) => cluster.broker(id).image.topicsByName.has("t")), "the topic");
@@ -123,7 +123,7 @@ test("B58 no value of a client's request ends a broker", { timeout: 120_000 }, (
   const moves = [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [1, 2] }] }];
   const reassigns = newAlterPartitionReassignmentsRequest({ timeoutMs: 2_000, topics: moves });
   client.ask(1, ApiKey.AlterPartitionReassignments, 1, reassigns);
-  // What was written late is still to come; SmallCluster throws where a broker ends.
+  // Let delayed writes happen. SmallCluster throws if a broker stops.
   cluster.pass(10_000);
   expect(cluster.sent.size).toBeGreaterThan(200);
 });

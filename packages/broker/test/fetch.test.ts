@@ -31,7 +31,7 @@ function oneLeader(partitions: number, properties: Record<string, string> = ALON
 }
 
 describe("B50 sizes and waiting", () => {
-  test("B50 an idle topic with min.bytes of 1 MB is answered, empty, after max.wait.ms", () => {
+  test("B50 a fetch of an idle topic with min.bytes of 1 MB returns empty after max.wait.ms", () => {
     const { cluster, client, here } = oneLeader(1);
     const topics = [
       {
@@ -65,7 +65,7 @@ describe("B50 sizes and waiting", () => {
     expect(baseOffsets(records)).toEqual([0]);
   });
 
-  test("B50 only the first batch of an answer may pass the limits: fetch.max.bytes, and max.partition.fetch.bytes of its partition", () => {
+  test("B50 only the first batch of a response may exceed fetch.max.bytes and max.partition.fetch.bytes", () => {
     const cluster = new SmallCluster(ALONE);
     const client = new TestClient(cluster);
     for (const name of ["a", "b"]) {
@@ -89,7 +89,7 @@ describe("B50 sizes and waiting", () => {
     expect(ask(MIB, { maxBytes: 1 })).toEqual({ a: [0], b: [] });
   });
 
-  test("B50 fetch.max.bytes of the broker caps what a client may ask for", () => {
+  test("B50 the broker's fetch.max.bytes caps the client's limit", () => {
     const { client } = oneLeader(1, { ...ALONE, "fetch.max.bytes": "25000" });
     for (let i = 0; i < 4; i++) client.produce("t", batchOf(10_000));
     expect(baseOffsets(client.fetch("t", { partitionMaxBytes: MIB }).records)).toEqual([0, 1]);
@@ -97,7 +97,7 @@ describe("B50 sizes and waiting", () => {
 });
 
 describe("P12 B5 positions", () => {
-  test("P12 below the log start and beyond the log end is OFFSET_OUT_OF_RANGE, with the log start; the end itself is empty", () => {
+  test("P12 offsets outside the log get OFFSET_OUT_OF_RANGE with the log start; the log end returns no records", () => {
     const { client, here, cluster } = oneLeader(1);
     for (let i = 0; i < 3; i++) client.produce("t", batchOf(10));
     const topics = [{ name: "t", partitions: [{ partitionIndex: 0, offset: 2 }] }];
@@ -111,7 +111,7 @@ describe("P12 B5 positions", () => {
     expect(atEnd.records).toHaveLength(0);
   });
 
-  test("B5 without transactions read_committed reads to the high watermark, and names nothing aborted", () => {
+  test("B5 without transactions, read_committed reads to the high watermark and lists no aborted transactions", () => {
     const { client } = oneLeader(1);
     client.produce("t", batchOf(10));
     const committed = client.fetch("t", {}, { isolationLevel: 1 });
@@ -121,8 +121,8 @@ describe("P12 B5 positions", () => {
   });
 });
 
-describe("sessions of consumers (KIP-227)", () => {
-  test("F15 F17 a session answers what is new and nothing else, and forgets what it is told to", () => {
+describe("consumer fetch sessions (KIP-227)", () => {
+  test("F15 F17 a session returns only changed partitions, and drops forgotten ones", () => {
     const cluster = new SmallCluster(ALONE);
     const client = new TestClient(cluster);
     for (const name of ["a", "b"]) client.createTopic(name, { replicas: [1] });
@@ -186,14 +186,14 @@ describe("B39 reading from the nearest replica (KIP-392)", () => {
     ["the consumer has no rack", "", RACK_AWARE, 12],
     ["no selector is set", "b", {}, 12],
     ["the client is too old to be told", "b", RACK_AWARE, 10],
-  ] as const)("B39 the leader serves by itself where %s", (_why, rackId, properties, apiVersion) => {
+  ] as const)("B39 the leader serves the fetch if %s", (_why, rackId, properties, apiVersion) => {
     const { client } = racked({ ...properties });
     const answer = client.fetch("t", {}, { rackId, apiVersion });
     expect(answer.preferredReadReplica).toBe(-1);
     expect(baseOffsets(answer.records)).toEqual([0]);
   });
 
-  test("B39 a replica that left the ISR is not named any more; with the last of the rack gone the leader serves again", () => {
+  test("B39 a replica outside the ISR is never preferred, and the leader serves if the rack has no other", () => {
     const { cluster, client } = racked(RACK_AWARE, { 1: "a", 2: "b", 3: "a" });
     const named = () => client.fetch("t", {}, { rackId: "b" }).preferredReadReplica;
     expect(named()).toBe(2);
@@ -212,7 +212,7 @@ describe("B39 reading from the nearest replica (KIP-392)", () => {
     });
   });
 
-  test("B39 a follower serves up to the high watermark it knows, checks the epoch, and refuses consumers that know the leader only", () => {
+  test("B39 a follower serves up to its high watermark, checks the epoch, and rejects consumers below v11", () => {
     const { cluster, client } = racked({});
     known(cluster, client, 2);
     expect(baseOffsets(client.fetch("t", {}, { to: 2 }).records)).toEqual([0]);
@@ -222,7 +222,7 @@ describe("B39 reading from the nearest replica (KIP-392)", () => {
     expect(client.fetch("t", {}, { to: 2, apiVersion: 10 }).error).toBe("NOT_LEADER_OR_FOLLOWER");
   });
 
-  test("B39 a consumer waits at a follower as it does at the leader: it hears of a record once that is committed there", () => {
+  test("B39 a fetch waits at a follower until the record is committed there", () => {
     const { cluster, client } = racked({});
     known(cluster, client, 2);
     const partitions = [newFetchRequestFetchPartition({ partition: 0, fetchOffset: 1, partitionMaxBytes: MIB })];
@@ -237,7 +237,7 @@ describe("B39 reading from the nearest replica (KIP-392)", () => {
     expect(baseOffsets(answer.responses[0]!.partitions[0]!.records)).toEqual([1]);
   });
 
-  test("B39 the answer can be written in every version", () => {
+  test("B39 the response can be encoded in every version", () => {
     const { client } = racked();
     for (let version = 4; version <= 18; version++) {
       const { id } = client.cluster.broker(1).image.topicsByName.get("t")!;
@@ -252,7 +252,7 @@ describe("B39 reading from the nearest replica (KIP-392)", () => {
 });
 
 describe("P11 leader epochs", () => {
-  test("P11 Fetch and ListOffsets: -1 is not checked, the current one is taken, an older one is FENCED, a newer one UNKNOWN", () => {
+  test("P11 Fetch and ListOffsets accept epoch -1 and the current one; an older one is FENCED, a newer one UNKNOWN", () => {
     const { cluster, client } = { ...oneLeader(1, {}) };
     const first = client.leaderOf("t");
     cluster.kill(first);

@@ -36,7 +36,7 @@ export class GroupClient {
     this.groupId = groupId;
   }
 
-  /** Asks until there is one that knows of it, as clients do. */
+  /** Retries until the coordinator is available, as clients do. */
   coordinator(): NodeId {
     let nodeId = -1;
     this.#cluster.until(() => {
@@ -75,7 +75,7 @@ export class GroupClient {
     return this.#cluster.send<SyncGroupResponse>(to, ApiKey.SyncGroup, request, 5);
   }
 
-  /** A group of one member, stable; returns its id. */
+  /** Forms a stable group with one member. */
   alone(): { memberId: string; generation: number } {
     const first = this.await(this.join(""));
     const joined = this.await(this.join(first.memberId));

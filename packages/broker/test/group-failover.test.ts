@@ -31,8 +31,8 @@ function offsetsLog(node: NodeId) {
   )!;
 }
 
-describe("B41 B42 another coordinator", () => {
-  test("knows the group and every acknowledged commit", () => {
+describe("B41 B42 coordinator failover", () => {
+  test("preserves the group and every acknowledged commit", () => {
     createTopic(cluster, "t");
     const { memberId, generation } = group.alone();
     const before = group.coordinator();
@@ -47,7 +47,7 @@ describe("B41 B42 another coordinator", () => {
     expect(group.fetch("t").offset).toBe(21);
   });
 
-  test("requests that are parked when leadership moves are told NOT_COORDINATOR, once each", () => {
+  test("parked requests get NOT_COORDINATOR exactly once when leadership moves", () => {
     createTopic(cluster, "t");
     const { memberId, generation } = group.alone();
     const before = group.coordinator();
@@ -56,7 +56,7 @@ describe("B41 B42 another coordinator", () => {
     cluster.pass(50);
     expect(join.done).toBe(false);
     expect(group.heartbeat(memberId, generation, before)).toBe("REBALANCE_IN_PROGRESS");
-    // Leadership moves in good order: the broker stays there.
+    // A controlled shutdown moves leadership while the broker is still running.
     let stopped = false;
     cluster.broker(before).stop(60_000, () => (stopped = true));
     cluster.until(() => join.done, "the parked join to be told");
@@ -65,7 +65,7 @@ describe("B41 B42 another coordinator", () => {
     expect(join.count).toBe(1);
   });
 
-  test("while it loads, requests are COORDINATOR_LOAD_IN_PROGRESS and heartbeats are NONE", () => {
+  test("during loading, requests get COORDINATOR_LOAD_IN_PROGRESS and heartbeats get NONE", () => {
     cluster = new SmallCluster({}, { tailBytesMax: 1 });
     group = new GroupClient(cluster, "my-group");
     createTopic(cluster, "t");
@@ -78,7 +78,7 @@ describe("B41 B42 another coordinator", () => {
       cluster.broker(id).image.topicsByName.get("__consumer_offsets")!.partitions.get(12)!.leader === id;
     cluster.until(() => NODES.some(leads), "another leader");
     const after = NODES.find(leads)!;
-    // The leader is known and its groups are not: nothing of the partition is in memory.
+    // The partition has a leader, but its groups must be loaded from disk.
     const seen = new Set<string>();
     cluster.until(() => {
       const fetched = group.fetch("t", false, after);
@@ -99,7 +99,7 @@ describe("B41 B42 another coordinator", () => {
     expect(group.fetch("t", false, after).offset).toBe(5);
   });
 
-  test("a commit that cannot be replicated is not acknowledged and not read; below min.insync.replicas it is refused", () => {
+  test("an unreplicated commit is neither acknowledged nor visible, and is rejected below min.insync.replicas", () => {
     createTopic(cluster, "t");
     group.commit("t", 1);
     const at = group.coordinator();
@@ -112,14 +112,14 @@ describe("B41 B42 another coordinator", () => {
   });
 });
 
-test("GC47 the offsets of a topic that was deleted while nobody coordinated go when somebody does", () => {
+test("GC47 a new coordinator deletes the offsets of a topic that was deleted while there was none", () => {
   cluster = new SmallCluster({ "offsets.topic.replication.factor": "1" });
   group = new GroupClient(cluster, "my-group");
   createTopic(cluster, "t");
   createTopic(cluster, "u");
   group.commit("t", 1);
   group.commit("u", 2);
-  // Its partition has one replica, so while that is away there is no coordinator.
+  // The partition has one replica, so there is no coordinator while that broker is down.
   const at = group.coordinator();
   const other = NODES.find((id) => id !== at)!;
   cluster.kill(at);
@@ -133,7 +133,7 @@ test("GC47 the offsets of a topic that was deleted while nobody coordinated go w
 });
 
 describe("B44 the log of a partition", () => {
-  test("is written anew and shortened when nearly all of it is out of date, on every replica, and nothing is lost", () => {
+  test("is rewritten and shortened on every replica when it is mostly obsolete, without losing state", () => {
     createTopic(cluster, "t", 40);
     const at = group.coordinator();
     const commitAll = (offset: number) => {

@@ -29,12 +29,12 @@ beforeEach(() => {
 
 const NODES: readonly NodeId[] = [1, 2, 3];
 
-describe("the forms of older and newer versions", () => {
-  test("streams groups are not offered: a client that asks for them is told so at once", () => {
+describe("request versions", () => {
+  test("streams groups are not supported, and their requests fail immediately", () => {
     expect(CLIENT_ADVERTISED.has(ApiKey.StreamsGroupHeartbeat)).toBe(false);
   });
 
-  test("JoinGroup before version 7 has no null protocol name, LeaveGroup before 3 one member", () => {
+  test("JoinGroup before v7 returns no null protocol name, and LeaveGroup before v3 has one member", () => {
     const at = group.coordinator();
     expect(group.await(group.join("?", {}, at, 5))).toMatchObject({ errorCode: 25, protocolName: "" });
     const { memberId } = group.alone();
@@ -67,7 +67,7 @@ describe("the forms of older and newer versions", () => {
     }
   });
 
-  test("OffsetCommit names what does not exist, and stores the rest; OffsetDelete likewise", () => {
+  test("OffsetCommit and OffsetDelete report unknown partitions and process the rest", () => {
     createTopic(cluster, "t", 2);
     const at = group.coordinator();
     const partitions = [0, 7].map((partitionIndex) => newCommit({ partitionIndex, committedOffset: 3 }));
@@ -102,7 +102,7 @@ describe("the forms of older and newer versions", () => {
     ]);
   });
 
-  test("OffsetFetch: one group before version 8, all topics by null, several groups after, topic ids between our nodes", () => {
+  test("OffsetFetch supports one group before v8, null for all topics, several groups, and topic ids", () => {
     createTopic(cluster, "t");
     group.commit("t", 5);
     const at = group.coordinator();

@@ -27,7 +27,7 @@ beforeEach(() => {
 const NODES: readonly NodeId[] = [1, 2, 3];
 
 describe("B40 the coordinator", () => {
-  test("B40 FindCoordinator makes __consumer_offsets and names the leader of the group's partition", () => {
+  test("B40 FindCoordinator creates __consumer_offsets and returns the leader of the group's partition", () => {
     const request = newFindCoordinatorRequest({ keyType: 0, coordinatorKeys: ["my-group"] });
     const reply = cluster.call<FindCoordinatorResponse>(2, ApiKey.FindCoordinator, request, 4);
     const topic = cluster.broker(2).image.topicsByName.get("__consumer_offsets")!;
@@ -45,7 +45,7 @@ describe("B40 the coordinator", () => {
     });
   });
 
-  test("before version 4 FindCoordinator takes one key; other kinds than groups and transactions are refused", () => {
+  test("FindCoordinator takes one key before v4, and rejects unsupported key types", () => {
     const ask = (key: string, keyType: number, version: number) =>
       cluster.call<FindCoordinatorResponse>(
         1,
@@ -64,14 +64,14 @@ describe("B40 the coordinator", () => {
     expect(errorName((ask("g:t:0", 2, 3) as FindCoordinatorResponse).errorCode)).toBe("INVALID_REQUEST");
   });
 
-  test("a cluster that is coming up waits for enough brokers, so that the topic does not keep too few replicas", () => {
+  test("a starting cluster waits for enough brokers, so that the topic does not get too few replicas", () => {
     cluster = new SmallCluster({ "offsets.topic.replication.factor": "2", "offsets.topic.num.partitions": "4" });
     new GroupClient(cluster, "g").coordinator();
     const topic = cluster.broker(1).image.topicsByName.get("__consumer_offsets")!;
     expect([...topic.partitions.values()].map(({ replicas }) => replicas.length)).toEqual([2, 2, 2, 2]);
   });
 
-  test("other brokers are not the coordinator and say so, in every request", () => {
+  test("other brokers return NOT_COORDINATOR for every group request", () => {
     createTopic(cluster, "t");
     const coordinator = group.coordinator();
     const other = NODES.find((id) => id !== coordinator)!;
@@ -105,7 +105,7 @@ describe("B40 the coordinator", () => {
 });
 
 describe("a group", () => {
-  test("GC10 GC12 of one member forms after group.initial.rebalance.delay.ms; a session of one second is refused", () => {
+  test("GC10 GC12 forms after group.initial.rebalance.delay.ms, and rejects a session timeout of one second", () => {
     const short = group.await(group.join("", { sessionTimeoutMs: 1_000 }));
     expect(errorName(short.errorCode)).toBe("INVALID_SESSION_TIMEOUT");
     const { memberId } = group.await(group.join(""));
@@ -125,7 +125,7 @@ describe("a group", () => {
     expect(group.fetch("t", true)).toEqual({ offset: 42, error: "NONE", metadata: "note" });
   });
 
-  test("GC31 a member that was silent past its session cannot commit any more", () => {
+  test("GC31 a member whose session has expired cannot commit", () => {
     createTopic(cluster, "t");
     const { memberId, generation } = group.alone();
     expect(group.commit("t", 1, { memberId, generation: generation - 1 })).toBe("ILLEGAL_GENERATION");
@@ -140,7 +140,7 @@ describe("a group", () => {
     expect(group.commit("t", 1, undefined, undefined, "x".repeat(4_096))).toBe("NONE");
   });
 
-  test("is listed, described, emptied and deleted; with its topic its offsets go", () => {
+  test("is listed, described, emptied and deleted, and loses the offsets of a deleted topic", () => {
     createTopic(cluster, "t");
     createTopic(cluster, "u");
     const { memberId, generation } = group.alone();
@@ -205,7 +205,10 @@ describe("a group", () => {
 });
 
 describe("delivery", () => {
-  /** Four records; a consumer takes two, does these two things with them and dies; what was worked on, by it and by the one in its place. */
+  /**
+   * A consumer fetches two of four records, runs these steps and crashes. Returns the records that it and its successor
+   * processed.
+   */
   function workedOn(...steps: readonly ("work" | "commit")[]): string[] {
     const client = new TestClient(cluster);
     createTopic(cluster, "t");
@@ -228,18 +231,18 @@ describe("delivery", () => {
     return [...done, ...client.values("t", Math.max(0, group.fetch("t").offset))];
   }
 
-  test("at most once: who commits before it works and dies between has lost what it had in hand, and doubles nothing", () => {
+  test("at most once: a crash between commit and processing loses records and duplicates none", () => {
     expect(workedOn("commit")).toEqual(["c", "d"]);
   });
 
-  test("at least once: who works and dies before it commits has its records given again, and none is skipped", () => {
+  test("at least once: a crash between processing and commit duplicates records and loses none", () => {
     expect(workedOn("work")).toEqual(["a", "b", "a", "b", "c", "d"]);
     cluster = new SmallCluster();
     group = new GroupClient(cluster, "my-group");
     expect(workedOn("work", "commit")).toEqual(["a", "b", "c", "d"]);
   });
 
-  test("GC41 offsets of a group with a member are not set from outside; once it has left they are", () => {
+  test("GC41 a non-member can commit offsets only while the group is empty", () => {
     createTopic(cluster, "t");
     const { memberId } = group.alone();
     expect(group.commit("t", 1)).toBe("UNKNOWN_MEMBER_ID");
@@ -249,8 +252,8 @@ describe("delivery", () => {
   });
 });
 
-describe("what the views see", () => {
-  test("groups that changed, with committed offsets, the epoch of their coordinator and what happened", () => {
+describe("the group observer", () => {
+  test("reports changed groups, with committed offsets, coordinator epoch and events", () => {
     createTopic(cluster, "t");
     const at = group.coordinator();
     const { groups } = cluster.broker(at);

@@ -57,7 +57,7 @@ test.each(NAMES)("a group, its client and its member called %s", (_what, name) =
   encodeResponse(ApiKey.DescribeGroups, 5, 1, described);
 });
 
-test("a list of settings that grows beyond what a record of metadata holds is refused", () => {
+test("a list config that grows too large for a metadata record is rejected", () => {
   const append = (value: string) => {
     const configs = [{ name: "ssl.cipher.suites", configOperation: 2, value }];
     const request = newIncrementalAlterConfigsRequest({ resources: [{ resourceType: 4, resourceName: "", configs }] });
@@ -68,7 +68,7 @@ test("a list of settings that grows beyond what a record of metadata holds is re
   expect(append("₤".repeat(10_000))).toBe("INVALID_CONFIG");
 });
 
-test("a refusal that quotes a very long name can be written", () => {
+test("an error message that quotes a very long name can be encoded", () => {
   const configs = [{ name: "x".repeat(LONGEST), configOperation: 0, value: "1" }];
   const resources = [{ resourceType: 2, resourceName: "__proto__", configs }];
   const request = newIncrementalAlterConfigsRequest({ resources });
@@ -78,7 +78,7 @@ test("a refusal that quotes a very long name can be written", () => {
   encodeResponse(ApiKey.IncrementalAlterConfigs, 1, 1, answer);
 });
 
-test("a name of bytes that are not UTF-8 is refused where it could not be written again", () => {
+test("a name that is not valid UTF-8 is rejected if it could not be encoded again", () => {
   const join = (groupId: string) => {
     const header = { apiKey: ApiKey.JoinGroup, apiVersion: 5, correlationId: 1, clientId: "c" };
     const frame = encodeRequest(header, newJoinGroupRequest({ groupId })).subarray(4);

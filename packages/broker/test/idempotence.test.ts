@@ -21,7 +21,7 @@ function init(to: NodeId, more: Parameters<typeof newInitProducerIdRequest>[0] =
 const records = (...values: string[]): RecordToWrite[] =>
   values.map((value) => ({ key: null, value: Buffer.from(value), timestampMs: 1_700_000_000_000 }));
 
-/** What a producer with this id writes to topic t. */
+/** Produces to topic t with this producer id. */
 const send = (
   producerId: number,
   baseSequence: number,
@@ -30,7 +30,7 @@ const send = (
 ) => client.produce("t", records(...values), { producerId, producerEpoch: epoch, baseSequence, acks });
 
 describe("producer ids", () => {
-  test("B32 nobody gets an id twice, whichever broker gives it and however many blocks that takes", () => {
+  test("B32 ids are unique across brokers and blocks", () => {
     const ids = new Set<number>();
     const count = 2_500;
     const answers = Array.from({ length: count }, (_, i) =>
@@ -49,7 +49,7 @@ describe("producer ids", () => {
     expect(ids.size).toBe(count);
   });
 
-  test("B32 the next block is there before the last id of this one is given: no answer waits for the controller", () => {
+  test("B32 the next block is prefetched, so no response waits for the controller", () => {
     init(1);
     // One by one, so that every id could have to wait for a block.
     const blocks = () => cluster.broker(1).image.nextProducerId;
@@ -59,7 +59,7 @@ describe("producer ids", () => {
     expect(blocks()).toBe(before + 1_000);
   });
 
-  test("B32 a producer that names the id it had gets another, and an id without its epoch is INVALID_REQUEST", () => {
+  test("B32 a producer that sends its old id gets a new one, and an id without an epoch is INVALID_REQUEST", () => {
     const first = init(1);
     const second = init(1, { producerId: first.producerId, producerEpoch: first.producerEpoch });
     expect(second).toMatchObject({ error: "NONE", producerEpoch: 0 });
@@ -68,12 +68,12 @@ describe("producer ids", () => {
     expect(init(1, { producerEpoch: 5 }).error).toBe("INVALID_REQUEST");
   });
 
-  test("B32 an empty transactional id is refused", () => {
+  test("B32 an empty transactional id is rejected", () => {
     expect(init(1, { transactionalId: "" }).error).toBe("INVALID_REQUEST");
   });
 
-  test("B32 while no controller answers, a producer is told to come again; then it gets an id", () => {
-    // Two of three voters are gone: nothing can be decided.
+  test("B32 without a controller, a producer gets a retriable error, and later an id", () => {
+    // With two of three voters down, there is no quorum.
     cluster.kill(1);
     cluster.kill(2);
     cluster.pass(4_000);
@@ -82,7 +82,7 @@ describe("producer ids", () => {
     cluster.until(() => init(3).error === "NONE", "an id");
   });
 
-  test("B32 a restarted broker gives no id of its earlier life", () => {
+  test("B32 a restarted broker reuses no id", () => {
     const victim = [1, 2, 3].find((id) => id !== cluster.controllerId)!;
     const before = init(victim).producerId;
     cluster.kill(victim);
@@ -93,7 +93,7 @@ describe("producer ids", () => {
 });
 
 describe("P5 idempotent producers", () => {
-  test("P5 a batch sent again has its old offset and is in the log once", () => {
+  test("P5 a retried batch returns its original offset and is written once", () => {
     client.createTopic("t");
     expect(send(7, 0, ["a", "b"])).toMatchObject({ error: "NONE", offset: 0 });
     expect(send(7, 2, ["c"])).toMatchObject({ error: "NONE", offset: 2 });
@@ -117,24 +117,24 @@ describe("P5 idempotent producers", () => {
     expect(send(7, 1, ["b"], { epoch: 2 }).error).toBe("INVALID_PRODUCER_EPOCH");
     expect(send(7, 1, ["b"], { epoch: 4 }).error).toBe("OUT_OF_ORDER_SEQUENCE_NUMBER");
     expect(send(7, 0, ["b"], { epoch: 4 })).toMatchObject({ error: "NONE", offset: 1 });
-    // What was written under the old epoch is no duplicate any more, but fenced.
+    // A batch of the old epoch is now fenced instead of being treated as a duplicate.
     expect(send(7, 0, ["a"], { epoch: 3 }).error).toBe("INVALID_PRODUCER_EPOCH");
   });
 
-  test("P5 a producer that nobody remembers may go on where it is: UNKNOWN_PRODUCER_ID is not told any more (KIP-360)", () => {
+  test("P5 an unknown producer may start at any sequence, and never gets UNKNOWN_PRODUCER_ID (KIP-360)", () => {
     client.createTopic("t");
     expect(send(99, 1_000, ["a"])).toMatchObject({ error: "NONE", offset: 0 });
     expect(send(99, 1_001, ["b"])).toMatchObject({ error: "NONE", offset: 1 });
   });
 
-  test("P5 the sequence goes on at 0 after 2^31-1", () => {
+  test("P5 the sequence wraps to 0 after 2^31-1", () => {
     client.createTopic("t");
     expect(send(7, 2 ** 31 - 2, ["a", "b", "c"])).toMatchObject({ error: "NONE", offset: 0 });
     expect(send(7, 1, ["d"])).toMatchObject({ error: "NONE", offset: 3 });
     expect(send(7, 2 ** 31 - 2, ["a", "b", "c"])).toMatchObject({ error: "NONE", offset: 0 });
   });
 
-  test("P5 after a change of leader the same batch has its old offset, and the next sequence goes on", () => {
+  test("P5 after a leader change, a retry returns its original offset and the sequence continues", () => {
     client.createTopic("t");
     for (let n = 0; n < 4; n++) send(7, n, [String(n)]);
     const first = client.leaderOf("t");
@@ -147,7 +147,7 @@ describe("P5 idempotent producers", () => {
     expect(client.values("t")).toEqual(["0", "1", "2", "3", "4"]);
   });
 
-  test("P5 after a restart of every broker the same batch has its old offset", () => {
+  test("P5 after a restart of every broker, a retry returns its original offset", () => {
     client.createTopic("t");
     for (let n = 0; n < 3; n++) send(7, n, [String(n)]);
     for (const id of [1, 2, 3]) cluster.kill(id);
@@ -159,13 +159,13 @@ describe("P5 idempotent producers", () => {
     expect(client.values("t")).toEqual(["0", "1", "2", "3"]);
   });
 
-  test("P5 what a leader had and never committed is forgotten with its records: the producer writes it anew, once", () => {
+  test("P5 truncating an uncommitted batch removes its producer state, so its retry is written once", () => {
     client.createTopic("t");
     send(7, 0, ["a"]);
     const old = client.leaderOf("t");
     const others = [1, 2, 3].filter((id) => id !== old);
     const batch = buildBatch(records("b"), { producerId: 7, producerEpoch: 0, baseSequence: 1 });
-    // Nobody fetches it: the others are gone before it is written, and lead without it when they are back.
+    // The followers are down during the write, and one of them later leads without it.
     for (const id of others) cluster.kill(id);
     expect(client.produce("t", batch, { to: old, acks: 1 })).toMatchObject({ offset: 1 });
     cluster.kill(old);
@@ -185,7 +185,7 @@ describe("P5 idempotent producers", () => {
       ).toEqual([0, 1]);
   });
 
-  test("P5 an idle producer is forgotten after producer.id.expiration.ms, one that writes is not", () => {
+  test("P5 only idle producers expire after producer.id.expiration.ms", () => {
     cluster = new SmallCluster({ "log.retention.check.interval.ms": "1000", "producer.id.expiration.ms": "5000" });
     client = new TestClient(cluster);
     client.createTopic("t");
@@ -196,11 +196,11 @@ describe("P5 idempotent producers", () => {
     }
     const known = (id: NodeId) => client.logOf("t", id).producers.entries.map(({ producerId }) => producerId);
     for (const id of [1, 2, 3]) expect(known(id)).toEqual([8]);
-    // Its next batch is taken as that of a producer nobody knows.
+    // Its next batch is accepted as that of an unknown producer.
     expect(send(7, 1, ["again"])).toMatchObject({ error: "NONE" });
   });
 
-  test("P5 LogAppendTime: a duplicate is told the time that its record has", () => {
+  test("P5 with LogAppendTime, a duplicate returns the original timestamp", () => {
     client.createTopic("t", { configs: { "message.timestamp.type": "LogAppendTime" } });
     const first = send(7, 0, ["a"]);
     cluster.pass(500);

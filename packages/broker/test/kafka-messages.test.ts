@@ -32,7 +32,7 @@ beforeEach(() => {
 const nameOf = (code: number) => errorFromCode(code).name;
 const text = (value: string) => [{ key: Buffer.from("k"), value: Buffer.from(value), timestampMs: 1_700_000_000_000 }];
 
-test("B76 groups: states and types, and what filters take for them", () => {
+test("B76 group states, types and their filters", () => {
   createTopic(cluster, "t");
   const group = new GroupClient(cluster, "g");
   const at = group.coordinator();
@@ -111,7 +111,7 @@ test("B76 quotas, credentials and features", () => {
   });
 });
 
-test("B77 DeleteRecords: what is refused, with which error, and how far the replicas are", () => {
+test("B77 DeleteRecords errors and low watermarks", () => {
   const configs = { "min.insync.replicas": "1" };
   client.createTopic("t", { configs });
   client.createTopic("compacted", { configs: { ...configs, "cleanup.policy": "compact" } });
@@ -145,7 +145,7 @@ test("B77 DeleteRecords: what is refused, with which error, and how far the repl
     expect(remove(to, name, partition, offset), `${name}-${partition} before ${offset}`).toEqual(answer);
 });
 
-test("B78 requests for what a broker does not answer are told so", () => {
+test("B78 requests that a broker cannot serve get Kafka's errors", () => {
   const endpoints = (endpointType: number) => {
     const answer = client.ask(1, ApiKey.DescribeCluster, 2, newDescribeClusterRequest({ endpointType }));
     return [nameOf(answer.errorCode), answer.endpointType, answer.brokers.length];

@@ -20,10 +20,10 @@ function ask(client: TestClient, timestamp: number, { apiVersion = 7, replicaId 
   return answer.errorCode === 0 ? answer.offset : errorFromCode(answer.errorCode).name;
 }
 
-test("B74 while the high watermark lags after an election, a search by time is answered by what is found below it", () => {
+test("B74 while the high watermark lags after an election, a timestamp search returns a match below it", () => {
   const cluster = new SmallCluster();
   const client = new TestClient(cluster);
-  // With one replica alive of the two that are needed the high watermark stands.
+  // With only one of the two required replicas alive, the high watermark does not advance.
   client.createTopic("t", { replicas: [1, 2] });
   client.produce("t", at(T0));
   cluster.pass(1_000);
@@ -40,7 +40,7 @@ test("B74 while the high watermark lags after an election, a search by time is a
   expect([LATEST, T0 + 1, T0 + 11].map((timestamp) => ask(client, timestamp, { replicaId: 3 }))).toEqual([2, 1, -1]);
 });
 
-test("a special position is known from the version on that brought it", () => {
+test("each special timestamp is supported from the version that introduced it", () => {
   const client = new TestClient(new SmallCluster());
   client.createTopic("t");
   client.produce("t", at(T0));
@@ -61,7 +61,7 @@ test("a special position is known from the version on that brought it", () => {
   ]);
 });
 
-test("B53 what is let in can be searched: a record of 40 MB in a batch of 40 KB", () => {
+test("B53 every accepted batch can be searched: a 40 MB record in a 40 KB batch", () => {
   const client = new TestClient(new SmallCluster());
   client.createTopic("t");
   expect(client.produce("t", at(T0, new Uint8Array(40 << 20)), { compression: "gzip" }).error).toBe("NONE");
@@ -75,7 +75,7 @@ test.each([
     buildBatch(at(T0, new Uint8Array(129 << 20)), { compression: "gzip" }),
   ],
   ["no records, though its checksum is right", "INVALID_RECORD", saidToBeGzip(buildBatch(at(T0)))],
-])("B53 a batch of an earlier version that holds %s is %s, not damage", (_what, error, bytes) => {
+])("B53 a batch from an earlier release that holds %s returns %s, not a corruption error", (_what, error, bytes) => {
   const client = new TestClient(new SmallCluster());
   client.createTopic("t", { replicas: [1] });
   const { leaderEpoch } = client.cluster.broker(1).image.topicsByName.get("t")!.partitions.get(0)!;

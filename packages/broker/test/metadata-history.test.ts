@@ -9,7 +9,10 @@ import { QuorumGaps } from "../src/quorum/quorum-gaps.ts";
 import { AdminClient, ask } from "./admin-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 
-/** A cluster in which topics come, change and go while brokers die and return; the node that saw it all, and what it saw. */
+/**
+ * Creates, changes and deletes topics while brokers fail and restart. Returns a node that ran throughout, and its
+ * images.
+ */
 function eventfulCluster(seed: number) {
   const random = seededRandom(seed);
   const cluster = new SmallCluster();
@@ -38,7 +41,7 @@ function eventfulCluster(seed: number) {
   return { cluster, witness, live };
 }
 
-test.each([1, 2, 3])("B98 replaying the log up to a moment gives the image that was live then (seed %i)", (seed) => {
+test.each([1, 2, 3])("B98 replaying the log up to a point yields the image that was current then (seed %i)", (seed) => {
   const { cluster, witness, live } = eventfulCluster(seed);
   const { history } = cluster.broker(witness);
   expect(live.size).toBeGreaterThan(12);
@@ -54,7 +57,7 @@ test.each([1, 2, 3])("B98 replaying the log up to a moment gives the image that 
   expect(history.atTime(last.timestampMs)!.controllerId).toBe(cluster.controllerId);
 });
 
-test("B99 what is kept is bounded; the oldest goes, and what lies before is unknown", () => {
+test("B99 the history is bounded, and times before its start are unknown", () => {
   const { cluster, witness } = eventfulCluster(4);
   const log = cluster.nodes.get(witness)!.store.logs.get(METADATA_LOG)!;
   const read = log.readTail({ from: Offset(0), upTo: log.highWatermark, maxBytes: 1 << 24 });
@@ -96,7 +99,7 @@ test("B99 what is kept is bounded; the oldest goes, and what lies before is unkn
 const wallMs = (cluster: SmallCluster) => 1_700_000_000_000 + Math.floor(cluster.nowMs);
 
 test.each(["the controller", "a follower"])(
-  "B98a with only %s left, the past has no quorum and the image of then",
+  "B98a with only %s left, the history shows no quorum and the last committed image",
   (who) => {
     const cluster = new SmallCluster();
     const followers = [1, 2, 3].filter((id) => id !== cluster.controllerId);

@@ -31,11 +31,11 @@ const codecOf = (batch: Uint8Array) =>
   compressionOf(new DataView(batch.buffer, batch.byteOffset).getInt16(BATCH_AT.attributes));
 const decoded = (name: string) => cluster.broker(client.leaderOf(name)).traffic.decodedRecords;
 
-/** What a broker must not touch: everything but base offset and leader epoch. */
+/** The bytes that a broker must not change: all but the base offset and leader epoch. */
 const untouched = (batch: Uint8Array) =>
   Buffer.concat([batch.subarray(BATCH_AT.batchLength, BATCH_AT.leaderEpoch), batch.subarray(BATCH_AT.magic)]);
 
-/** A batch whose payload is one raw snappy block, as librdkafka writes it; ours come in xerial's framing. */
+/** A batch with one raw snappy block, as librdkafka writes it. Vitrine's encoder uses xerial framing. */
 function rawSnappy(): Uint8Array {
   const plain = buildBatch(records("a", "b"));
   const body = plain.subarray(BATCH_HEADER_BYTES);
@@ -55,7 +55,7 @@ function rawSnappy(): Uint8Array {
 describe("B51 B52 compression", () => {
   const CODECS: readonly Compression[] = ["none", "gzip", "snappy", "lz4", "zstd"];
 
-  test.each(CODECS)("B51 a batch in %s comes back byte for byte, and nothing is written anew", (compression) => {
+  test.each(CODECS)("B51 a %s batch is returned byte for byte, without re-encoding", (compression) => {
     client.createTopic("t");
     client.produce("t", records("before"));
     const sent = buildBatch(records("a", "b", "c"), { compression });
@@ -64,7 +64,7 @@ describe("B51 B52 compression", () => {
     expect(decoded("t")).toBe(0);
   });
 
-  test("B51 B52 snappy as librdkafka writes it, one raw block, passes as it is and can be recompressed", () => {
+  test("B51 B52 librdkafka's raw snappy is stored unchanged and can be recompressed", () => {
     client.createTopic("kept");
     client.createTopic("zstd", { configs: { "compression.type": "zstd" } });
     const sent = rawSnappy();
@@ -75,13 +75,13 @@ describe("B51 B52 compression", () => {
   });
 
   test.each(["zstd", "lz4", "snappy", "gzip", "uncompressed"] as const)(
-    "B52 a topic with compression.type=%s keeps every batch in it, with offsets, times and sequences as they are",
+    "B52 compression.type=%s recompresses every batch and preserves offsets, timestamps and sequences",
     (type) => {
       client.createTopic("t", { configs: { "compression.type": type } });
       for (const [i, compression] of CODECS.entries()) {
         const options = { compression, producerId: 7, producerEpoch: 0, baseSequence: 2 * i };
         expect(client.produce("t", records(`${i}a`, `${i}b`), options)).toMatchObject({ error: "NONE", offset: 2 * i });
-        // Sent again it is known, though what is stored are other bytes.
+        // A retry is recognized as a duplicate, although the stored bytes differ.
         expect(client.produce("t", records(`${i}a`, `${i}b`), options)).toMatchObject({ error: "NONE", offset: 2 * i });
       }
       const batches = stored("t");
@@ -94,14 +94,14 @@ describe("B51 B52 compression", () => {
     },
   );
 
-  test("B52 a client that is too old for zstd is told so where the topic is kept in it", () => {
+  test("B52 a client that is too old for zstd gets an error from a zstd topic", () => {
     client.createTopic("t", { configs: { "compression.type": "zstd" } });
     client.produce("t", records("a"));
     expect(client.fetch("t", {}, { apiVersion: 9 }).error).toBe("UNSUPPORTED_COMPRESSION_TYPE");
     expect(client.fetch("t", {}, { apiVersion: 10 }).error).toBe("NONE");
   });
 
-  test("B52 a level that the topic sets is used", () => {
+  test("B52 the topic's compression level is used", () => {
     client.createTopic("fast", { configs: { "compression.type": "gzip", "compression.gzip.level": "1" } });
     client.createTopic("small", { configs: { "compression.type": "gzip", "compression.gzip.level": "9" } });
     const batch = () =>
@@ -112,17 +112,17 @@ describe("B51 B52 compression", () => {
 });
 
 describe("sizes", () => {
-  /** A batch of exactly so many bytes. */
+  /** A batch of exactly this size. */
   const batchOf = (bytes: number) => {
     const record = (size: number) => [{ key: null, value: new Uint8Array(size), timestampMs: NOW_MS }];
-    // Lengths are varints: what a slightly smaller value costs, this one costs too.
+    // Lengths are varints, so the overhead is measured with a value of similar size.
     const overhead = buildBatch(record(bytes - 80)).length - (bytes - 80);
     const batch = buildBatch(record(bytes - overhead));
     expect(batch).toHaveLength(bytes);
     return batch;
   };
 
-  test("a batch of 1,048,588 bytes is taken, one byte more is MESSAGE_TOO_LARGE, and nothing of it is in the log", () => {
+  test("a batch of 1,048,588 bytes is accepted, and one more byte gets MESSAGE_TOO_LARGE", () => {
     client.createTopic("t");
     expect(client.produce("t", batchOf(1_048_588)).error).toBe("NONE");
     const refused = client.produce("t", batchOf(1_048_589));
@@ -131,15 +131,15 @@ describe("sizes", () => {
     expect(client.logOf("t").logEndOffset).toBe(1);
   });
 
-  test("a topic's own max.message.bytes counts", () => {
+  test("a topic's own max.message.bytes applies", () => {
     client.createTopic("t", { configs: { "max.message.bytes": "2000" } });
     expect(client.produce("t", batchOf(2_000)).error).toBe("NONE");
     expect(client.produce("t", batchOf(2_001)).error).toBe("MESSAGE_TOO_LARGE");
   });
 });
 
-describe("B63 B66 records at fault", () => {
-  test("B63 a record without a key on a compacted topic is INVALID_RECORD, and Produce v8 is told which", () => {
+describe("B63 B66 invalid records", () => {
+  test("B63 a record without a key in a compacted topic gets INVALID_RECORD, and Produce v8 identifies it", () => {
     client.createTopic("t", { configs: { "cleanup.policy": "compact" } });
     const mixed = records("a", "b", "c", "d").map((record, i) => (i % 2 === 1 ? { ...record, key: null } : record));
     const answer = client.produce("t", mixed, { apiVersion: 8 });
@@ -153,7 +153,7 @@ describe("B63 B66 records at fault", () => {
     expect(client.produce("t", [{ key: text("k"), value: null, timestampMs: NOW_MS }]).error).toBe("NONE");
   });
 
-  test("B63 an hour in the future is taken, two are INVALID_TIMESTAMP with the record named; 1970 is taken", () => {
+  test("B63 timestamps in 1970 and an hour ahead are accepted; two hours ahead gets INVALID_TIMESTAMP", () => {
     client.createTopic("t");
     const at = (timestampMs: number) => client.produce("t", [{ key: null, value: text("x"), timestampMs }]);
     expect(at(NOW_MS + 3_500_000).error).toBe("NONE");
@@ -162,7 +162,7 @@ describe("B63 B66 records at fault", () => {
     expect(client.logOf("t").logEndOffset).toBe(2);
   });
 
-  test("B66 LogAppendTime: the broker's time is given to records and answer, and the client's is not looked at", () => {
+  test("B66 LogAppendTime sets the broker's time in the records and the response, and ignores the client's", () => {
     client.createTopic("t", { configs: { "message.timestamp.type": "LogAppendTime" } });
     const answer = client.produce("t", [{ key: null, value: text("x"), timestampMs: NOW_MS + 10 * 86_400_000 }]);
     expect(answer.error).toBe("NONE");
@@ -176,7 +176,7 @@ describe("B63 B66 records at fault", () => {
 });
 
 describe("B2 acks", () => {
-  test("B2 acks of 0, 1 and -1 are legal, others are INVALID_REQUIRED_ACKS and nothing is appended; 0 has no answer", () => {
+  test("B2 acks other than 0, 1 and -1 get INVALID_REQUIRED_ACKS and append nothing; acks=0 has no response", () => {
     client.createTopic("t");
     for (const acks of [1, -1]) expect(client.produce("t", records("a"), { acks }).error).toBe("NONE");
     for (const acks of [2, -2, 5])
@@ -194,7 +194,7 @@ describe("B3 P7 min.insync.replicas", () => {
     return [logEndOffset, highWatermark] as number[];
   };
 
-  test("B3 P7 below it acks=all is NOT_ENOUGH_REPLICAS and appends nothing; acks=1 appends, the high watermark stands and nobody reads it", () => {
+  test("B3 P7 below it, acks=all gets NOT_ENOUGH_REPLICAS, and acks=1 appends without advancing the high watermark", () => {
     client.createTopic("t", { configs: { "min.insync.replicas": "3" } });
     client.produce("t", records("seen"));
     const gone = [1, 2, 3].find((id) => id !== client.leaderOf("t") && id !== cluster.controllerId)!;
@@ -213,7 +213,7 @@ describe("B3 P7 min.insync.replicas", () => {
     expect(client.values("t")).toEqual(["seen", "hidden"]);
   });
 
-  test("P19 a write under way when the ISR becomes too small waits for the replicas to come back, or for its own timeout", () => {
+  test("P19 a write in flight when the ISR becomes too small waits for the replicas to return, or times out", () => {
     client.createTopic("t", { configs: { "min.insync.replicas": "3" } });
     const leader = client.leaderOf("t");
     const gone = [1, 2, 3].find((id) => id !== leader && id !== cluster.controllerId)!;
@@ -239,7 +239,7 @@ describe("B3 P7 min.insync.replicas", () => {
   });
 });
 
-test("a bomb costs its request an error, whatever its topic", () => {
+test("a decompression bomb gets an error, whatever the topic's settings", () => {
   client.createTopic("keyed", { configs: { "cleanup.policy": "compact" } });
   client.createTopic("t");
   const payload = compress("zstd", new Uint8Array(MAX_DECOMPRESSED_BYTES + 1));

@@ -29,7 +29,7 @@ beforeEach(() => {
 
 type Entity = readonly { readonly entityType: string; readonly entityName: string | null }[];
 
-/** A quota of every client that has none of its own, or of somebody. */
+/** Sets quotas for an entity; by default, for the default client id. */
 function limit(
   quotas: Readonly<Record<string, number>>,
   entity: Entity = [{ entityType: "client-id", entityName: null }],
@@ -55,7 +55,7 @@ function fetchAll(topic: string) {
   return ask(cluster, admin.partition(topic).leader, ApiKey.Fetch, request, 12);
 }
 
-test("Q7 a producer over its quota is answered at once, told how long it must wait, and not listened to for as long", () => {
+test("Q7 a producer over its quota gets an immediate response with a throttle time, and is muted for that time", () => {
   admin.createTopic("t", [[1, 2, 3]]);
   limit({ producer_byte_rate: 100 });
   expect(admin.produceAnswer("t", "x".repeat(200))).toMatchObject({ throttleTimeMs: 0, muteMs: 0 });
@@ -69,7 +69,7 @@ test("Q7 a producer over its quota is answered at once, told how long it must wa
   expect(admin.produceAnswer("t", "x")).toMatchObject({ throttleTimeMs: 0, muteMs: 0 });
 });
 
-test("Q8 a consumer over its quota gets nothing but the time to wait, and afterwards everything", () => {
+test("Q8 a consumer over its quota gets only a throttle time, and all records afterwards", () => {
   admin.createTopic("t", [[1, 2, 3]]);
   for (let n = 0; n < 3; n++) admin.produce("t", "x".repeat(700));
   limit({ consumer_byte_rate: 100 });
@@ -83,7 +83,7 @@ test("Q8 a consumer over its quota gets nothing but the time to wait, and afterw
   expect(later.responses[0]!.partitions[0]!.records!.length).toBeGreaterThan(700);
 });
 
-test("Q18 what comes over HTTP is one client, counted where it arrives, and silences no connection between nodes", () => {
+test("Q18 HTTP traffic counts as one client on the receiving broker, and never mutes a peer connection", () => {
   admin.createTopic("t", [[1, 2, 3]]);
   limit({ producer_byte_rate: 100, consumer_byte_rate: 100 });
   const leader = admin.partition("t").leader;
@@ -125,7 +125,7 @@ test("Q18 what comes over HTTP is one client, counted where it arrives, and sile
   expect(cluster.broker(1).clientQuota("producer_byte_rate", HTTP_CLIENT_ID)).toBe(100);
 });
 
-test("Q9 changes of topics are counted at the controller, whichever broker was asked; the rest of a request is refused", () => {
+test("Q9 topic mutations are charged at the controller, and the topics beyond the quota are rejected", () => {
   limit({ controller_mutation_rate: 1 });
   const create = (to: number, version: number, ...names: string[]) =>
     ask(
@@ -141,7 +141,7 @@ test("Q9 changes of topics are counted at the controller, whichever broker was a
       version,
     );
   const bystanders = [1, 2, 3].filter((id) => id !== cluster.controllerId) as [number, number];
-  // 11 tokens: two topics of 8 pass, and the second is paid for afterwards.
+  // With 11 tokens, two topics of 8 partitions are admitted, and the second overdraws the bucket.
   const first = create(bystanders[0], 7, "a", "b", "c");
   expect(first.topics.map(({ errorCode }) => errorFromCode(errorCode).name)).toEqual([
     "NONE",
@@ -150,7 +150,7 @@ test("Q9 changes of topics are counted at the controller, whichever broker was a
   ]);
   expect(first.throttleTimeMs).toBeGreaterThan(4_000);
   expect(errorFromCode(create(bystanders[1], 7, "d").topics[0]!.errorCode).name).toBe("THROTTLING_QUOTA_EXCEEDED");
-  // Clients that do not know the error are let through and made to wait.
+  // Clients that do not support the error are served and then throttled.
   const older = create(cluster.controllerId, 5, "e");
   expect([older.topics[0]!.errorCode, older.throttleTimeMs > 10_000]).toEqual([0, true]);
   cluster.pass(20_000);
@@ -180,7 +180,7 @@ test("Q10 quotas are listed by filter, from any broker", () => {
   });
 });
 
-test("B23 SCRAM credentials are taken to the controller, told without their secrets, and not taken where nothing can derive keys", () => {
+test("B23 SCRAM credentials are forwarded, described without secrets, and rejected without hash functions", () => {
   const upsertion = {
     name: "alice",
     mechanism: 1,
@@ -218,7 +218,7 @@ test("B23 SCRAM credentials are taken to the controller, told without their secr
   expect(alter({ deletions: [{ name: "alice", mechanism: 1 }] })).toEqual(["alice NONE"]);
 });
 
-test("B79 a user's quota holds for what it asks of any node: a peer is believed about whom it asks for, a client is not", () => {
+test("B79 a user's quota applies on every node, and only peers can name a request's principal", () => {
   admin.createTopic("t", [[1, 2, 3]]);
   const alice = { type: "User", name: "alice" };
   limit({ producer_byte_rate: 100, controller_mutation_rate: 1 }, [{ entityType: "user", entityName: "alice" }]);

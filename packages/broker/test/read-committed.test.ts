@@ -19,7 +19,7 @@ const plain = () => buildBatch([{ key: null, value: Buffer.from("plain"), timest
 
 type Fetched = ResponseOf<typeof ApiKey.Fetch>;
 
-/** A topic on three brokers, and a way to write to its log what a transaction would. */
+/** A topic on three brokers, with a function that writes transactional batches directly to its log. */
 function begin(tailBytesMax: number) {
   const cluster = new SmallCluster({}, { tailBytesMax });
   const client = new TestClient(cluster);
@@ -84,7 +84,7 @@ test.each([0, 1 << 20])(
 );
 
 test.each([0, 1 << 20])(
-  "B49 read_committed ends where the oldest open transaction begins, and then says which were aborted (%i bytes in memory)",
+  "B49 read_committed stops at the oldest open transaction, and lists aborted ones (%i bytes in memory)",
   (tailBytesMax) => {
     const { cluster, client, leader, log, write, fetch, told } = begin(tailBytesMax);
     client.produce("t", plain());

@@ -25,8 +25,8 @@ beforeEach(() => {
 
 const text = (value: string) => [{ key: null, value: new TextEncoder().encode(value), timestampMs: 1_700_000_000_000 }];
 
-describe("reading and asking", () => {
-  test("B5 a consumer that waits is answered as soon as a record is committed", () => {
+describe("reads and queries", () => {
+  test("B5 a waiting fetch completes as soon as a record is committed", () => {
     client.createTopic("t");
     const partition = newFetchRequestFetchPartition({ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 });
     const request = newFetchRequest({
@@ -43,7 +43,7 @@ describe("reading and asking", () => {
     expect(cluster.nowMs - beforeMs).toBeLessThan(50);
   });
 
-  test("B5 a reader that would not wait gets what is only on disk, not an empty answer", () => {
+  test("B5 a fetch without a wait time still gets records that are only on disk", () => {
     client = new TestClient(new SmallCluster({}, { tailBytesMax: 1 }));
     client.createTopic("t");
     client.produce("t", text("a"));
@@ -62,7 +62,7 @@ describe("reading and asking", () => {
     expect([ask(-2), ask(-1), ask(0), ask(1_700_000_000_000), ask(1_700_000_000_001)]).toEqual([0, 2, 0, 0, -1]);
   });
 
-  test("B13 a topic that Metadata does not know is created when the client allows it", () => {
+  test("B13 Metadata creates an unknown topic if the client allows it", () => {
     const ask = (name: string, allow: boolean) => {
       const request = newMetadataRequest({ topics: [{ topicId: ZERO_UUID, name }], allowAutoTopicCreation: allow });
       return errorFromCode(client.ask(2, ApiKey.Metadata, 12, request).topics[0]!.errorCode).name;
@@ -72,7 +72,7 @@ describe("reading and asking", () => {
     expect(ask("bad name", true)).toBe("INVALID_TOPIC_EXCEPTION");
   });
 
-  test("B13 a topic that is asked for twice is created, and told of once", () => {
+  test("B13 a topic that is listed twice is created and returned once", () => {
     const topics = ["twice", "other", "twice"].map((name) => ({ topicId: ZERO_UUID, name }));
     const request = newMetadataRequest({ topics, allowAutoTopicCreation: true });
     const told = client.ask(2, ApiKey.Metadata, 12, request).topics;
@@ -82,14 +82,14 @@ describe("reading and asking", () => {
     ]);
   });
 
-  test("B6 requests between nodes close a client's connection", () => {
+  test("B6 an inter-node request closes a client's connection", () => {
     expect(cluster.call(1, ApiKey.Vote, newVoteRequest(), 2)).toBe("close");
     expect(cluster.call(1, ApiKey.BrokerHeartbeat, {}, 1)).toBe("close");
     const asReplica = newFetchRequest({ replicaId: 2 });
     expect(client.ask(1, ApiKey.Fetch, 12, asReplica)).toMatchObject({ errorCode: 31 });
   });
 
-  test("B5 a partition that lags behind the tail gets on beside a busy one", () => {
+  test("B5 a busy partition does not starve a lagging one in the same fetch", () => {
     cluster = new SmallCluster(
       { "default.replication.factor": "1", "min.insync.replicas": "1" },
       { tailBytesMax: 200 },
@@ -129,7 +129,7 @@ describe("every version", () => {
     expect(() => encodeResponse(apiKey, version, 1, reply as object)).not.toThrow();
   };
 
-  test("answers that name the leader, and offsets with their epoch, can be written at every version that clients may ask for", () => {
+  test("responses with leader hints and leader epochs can be encoded in every version", () => {
     client.createTopic("t");
     client.produce("t", text("a"));
     const leader = client.leaderOf("t");

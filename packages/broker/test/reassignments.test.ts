@@ -19,7 +19,7 @@ beforeEach(() => {
 /** Any broker but the one with the active controller. */
 const bystander = () => [1, 2, 3].find((id) => id !== cluster.controllerId)!;
 
-test("B20 a partition that moves keeps every record, is written to all the while, and leaves nothing where it was", () => {
+test("B20 a reassigned partition loses no record, stays writable, and leaves no data on its old broker", () => {
   admin.createTopic("t", [[1, 2]], { "min.insync.replicas": "1" });
   expect([admin.produce("t", "a"), admin.produce("t", "b")]).toEqual([0, 1]);
   expect(admin.holders("t")).toEqual([1, 2]);
@@ -33,7 +33,7 @@ test("B20 a partition that moves keeps every record, is written to all the while
   expect(admin.moving(bystander())).toEqual([]);
 });
 
-test("B20 a move to a broker that is away is seen, can be cancelled, and leaves no stray data there", () => {
+test("B20 a reassignment to a stopped broker is listed, can be cancelled, and leaves no stray data", () => {
   admin.createTopic("t", [[cluster.controllerId]], { "min.insync.replicas": "1" });
   const [away, other] = [1, 2, 3].filter((id) => id !== cluster.controllerId) as [number, number];
   admin.produce("t", "a");
@@ -87,7 +87,7 @@ test("B21 a restarted preferred leader leads again after an election on request,
   expect(admin.partition("t").leaderEpoch).toBe(leaderEpoch + 1);
 });
 
-test("B7 DescribeQuorum is answered as the leader of the quorum sees it, whoever is asked", () => {
+test("B7 DescribeQuorum returns the quorum leader's view from any broker", () => {
   const request = newDescribeQuorumRequest({
     topics: [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0 }] }],
   });
@@ -105,7 +105,7 @@ test("B7 DescribeQuorum is answered as the leader of the quorum sees it, whoever
   expect(ask(cluster, 1, ApiKey.DescribeQuorum, wrong, 2).topics[0]!.partitions[0]!.errorCode).toBe(3);
 });
 
-test("B22 a broker that is unregistered while it runs registers anew; one that is gone is forgotten", () => {
+test("B22 an unregistered broker registers again if it is running, and is removed otherwise", () => {
   const gone = bystander();
   cluster.kill(gone);
   const asked = ask(
@@ -134,7 +134,7 @@ test("B22 a broker that is unregistered while it runs registers anew; one that i
   );
 });
 
-test("B22 a broker that registers anew while it runs comes back into the ISR of partitions that nobody writes to", () => {
+test("B22 a running broker that registers again rejoins the ISR of idle partitions", () => {
   const [leader, follower] = [cluster.controllerId, bystander()];
   admin.createTopic("t", [[leader, follower]]);
   expect(admin.produce("t", "a")).toBe(0);
@@ -145,7 +145,7 @@ test("B22 a broker that registers anew while it runs comes back into the ISR of 
   expect(admin.produce("t", "b")).toBe(1);
 });
 
-test("B31 ApiVersions tells the features of the cluster; older versions do not hear of ranges that begin at 0", () => {
+test("B31 ApiVersions returns the cluster's features, and older versions omit ranges that start at 0", () => {
   const request = newApiVersionsRequest({ clientSoftwareName: "test", clientSoftwareVersion: "1" });
   const feature = "eligible.leader.replicas.version";
   const now = ask(cluster, 1, ApiKey.ApiVersions, request, 4);
@@ -159,7 +159,7 @@ test("B31 ApiVersions tells the features of the cluster; older versions do not h
 });
 
 for (const side of ["leader", "follower"] as const)
-  test(`Q11 Q12 a move that the ${side} throttles keeps to its rate, shows its progress, and ends at once when the throttle is lifted`, () => {
+  test(`Q11 Q12 a reassignment that the ${side} throttles obeys its rate, and finishes once the throttle is lifted`, () => {
     admin.createTopic("t", [[1]], { "min.insync.replicas": "1" });
     const value = "x".repeat(100_000);
     for (let n = 0; n < 30; n++) expect(admin.produce("t", value)).toBe(n);
@@ -172,11 +172,11 @@ for (const side of ["leader", "follower"] as const)
     cluster.until(() => logEnd() > 0, "the new replica to begin");
     cluster.pass(5_000);
     const halfWay = logEnd();
-    // Five seconds at 200 kB/s, and one answer of up to a megabyte beyond it: not the three megabytes there are.
+    // Five seconds at 200 kB/s, plus one response of up to 1 MB, is less than the partition's 3 MB.
     expect(halfWay).toBeGreaterThan(5);
     expect(halfWay).toBeLessThan(25);
     expect(admin.moving()).toHaveLength(1);
-    // What is not named is not throttled, and whoever is in the ISR neither: clients notice nothing.
+    // Unlisted and in-sync replicas are not throttled, so clients are unaffected.
     expect(admin.produce("t", "small")).toBe(30);
     expect(admin.setOnBroker("", { [rate]: "1000000000" })).toBe("NONE");
     const liftedMs = cluster.nowMs;
@@ -185,7 +185,7 @@ for (const side of ["leader", "follower"] as const)
     cluster.until(() => admin.read("t").length === 31, "every record at the new place");
   });
 
-test("B20 a broker that starts again does not give up a partition that left it once and has come back since", () => {
+test("B20 a restarted broker retains a replica that was moved away and then back", () => {
   admin.createTopic("t", [[1, 2]], { "min.insync.replicas": "1" });
   const holds = (ids: string) => () =>
     admin.partition("t").replicas.join() === ids && admin.partition("t").isr.length > 0;

@@ -14,7 +14,7 @@ beforeEach(() => {
 
 const text = (value: string) => [{ key: null, value: new TextEncoder().encode(value), timestampMs: 1_700_000_000_000 }];
 
-test("W4 the next record is followed from its request through every disk to the answer and its reader, in order of time", () => {
+test("W4 the next record is traced in time order, from its request through every disk to its consumer", () => {
   client.produce("t", text("before"));
   const leader = client.leaderOf("t");
   const marks: RecordMark[] = [];
@@ -44,7 +44,7 @@ test("W4 the next record is followed from its request through every disk to the 
   expect(at("delivered")[0]).toMatchObject({ clientId: "test", remote: "test" });
 });
 
-test("W5 a group's commit behind an offset is told once, by its coordinator alone", () => {
+test("W5 a group's commit past an offset is reported once, and only by its coordinator", () => {
   const told = new Map<number, RecordMark[]>();
   for (const id of [1, 2, 3]) {
     const marks: RecordMark[] = [];
@@ -60,7 +60,7 @@ test("W5 a group's commit behind an offset is told once, by its coordinator alon
   expect([...told.values()].flat()).toHaveLength(1);
 });
 
-test("W6 as many are followed as may be, a leader that is none any more says so, and what is not led is not followed", () => {
+test("W6 traces are bounded, need leadership, and report its loss", () => {
   const leader = client.leaderOf("t");
   const marks: RecordMark[] = [];
   const follow = (id: number) => cluster.broker(id).observer.nextRecord("t", 0, (mark) => marks.push(mark));

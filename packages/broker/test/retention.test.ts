@@ -42,7 +42,7 @@ function clusterWith(configs: Record<string, string>, checkIntervalMs = 500) {
   return { cluster, write, starts };
 }
 
-test("B16 records older than retention.ms are let go, exactly, on every replica; younger ones stay", () => {
+test("B16 exactly the records older than retention.ms are deleted, on every replica", () => {
   const { cluster, write, starts } = clusterWith({ "retention.ms": "60000" });
   for (const ageMs of [90_000, 80_000, 70_000]) write(BORN_MS - ageMs);
   write(BORN_MS);
@@ -67,7 +67,7 @@ test("B24 a topic's retention setting starts a check of that topic only", () => 
   expect(starts()).toEqual([1, 1, 1]);
 });
 
-test("B16 what is over retention.bytes is let go, never more", () => {
+test("B16 only the records beyond retention.bytes are deleted", () => {
   const { cluster, write, starts } = clusterWith({ "retention.bytes": "1000" });
   for (let i = 0; i < 10; i++) write(BORN_MS, 300);
   cluster.until(() => starts().every((start) => start > 0), "the first records to leave");
@@ -76,7 +76,7 @@ test("B16 what is over retention.bytes is let go, never more", () => {
   expect(starts()).toEqual([7, 7, 7]);
 });
 
-test("B16 records that say no time are not taken for ancient ones", () => {
+test("B16 records without a timestamp do not expire immediately", () => {
   const { cluster, write, starts } = clusterWith({ "retention.ms": "60000" });
   write(-1);
   cluster.pass(5_000);
@@ -87,7 +87,7 @@ test("B16 records that say no time are not taken for ancient ones", () => {
   expect(Math.max(...starts())).toBeLessThan(2);
 });
 
-test("B16 records that say no time are as old as their append", () => {
+test("B16 records without a timestamp expire by their append time", () => {
   const { cluster, write, starts } = clusterWith({ "retention.ms": "60000" });
   write(-1);
   cluster.pass(30_000);
@@ -100,7 +100,7 @@ test("B16 records that say no time are as old as their append", () => {
   expect(starts()).toEqual([2, 2, 2]);
 });
 
-test("B16 local.retention.ms holds nothing back: there is no tiered storage", () => {
+test("B16 local.retention.ms has no effect, because there is no tiered storage", () => {
   const { cluster, write, starts } = clusterWith({ "retention.ms": "60000", "local.retention.ms": "50000" });
   write(BORN_MS - 55_000);
   cluster.pass(2_000);
@@ -109,14 +109,14 @@ test("B16 local.retention.ms holds nothing back: there is no tiered storage", ()
   expect(starts()).toEqual([1, 1, 1]);
 });
 
-test("B16 a topic that keeps for ever keeps", () => {
+test("B16 unlimited retention deletes nothing", () => {
   const { cluster, write, starts } = clusterWith({ "retention.ms": "-1" });
   write(BORN_MS - 1e9);
   cluster.pass(5_000);
   expect(starts()).toEqual([0, 0, 0]);
 });
 
-test("B16 few logs are asked about at a time, however many there are, and each has its turn", () => {
+test("B16 concurrent lookups are bounded, and every log is eventually checked", () => {
   const cluster = new SmallCluster({ "log.retention.check.interval.ms": "500" });
   const topic = { name: "t", numPartitions: 100, replicationFactor: 1, assignments: [], configs: [] };
   cluster.call(1, ApiKey.CreateTopics, newCreateTopicsRequest({ topics: [topic], timeoutMs: 5_000 }), 7);

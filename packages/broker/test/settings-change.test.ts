@@ -2,7 +2,7 @@ import { ApiKey, newCreateTopicsRequest, newIncrementalAlterConfigsRequest } fro
 import { expect, test, vi } from "vitest";
 import { SmallCluster } from "./small-cluster.ts";
 
-test("T13 a topic's new setting has its own partitions looked at and no others, a broker's has all", () => {
+test("T13 a topic config change visits only that topic's partitions, and a broker config change visits all", () => {
   const cluster = new SmallCluster();
   const topics = ["few", "many"].map((name) => ({
     name,
@@ -29,7 +29,7 @@ test("T13 a topic's new setting has its own partitions looked at and no others, 
   expect(partitionsOf().length).toBeGreaterThanOrEqual(22);
 });
 
-test("B100 a topic whose retention changes is filed with those that go at the same time, on every replica, at once", () => {
+test("B100 a retention change immediately changes the retention class of every replica", () => {
   const cluster = new SmallCluster();
   const topics = [{ name: "t", numPartitions: 2, replicationFactor: 3, assignments: [], configs: [] }];
   cluster.call(1, ApiKey.CreateTopics, newCreateTopicsRequest({ topics, timeoutMs: 5_000 }), 7);

@@ -16,7 +16,7 @@ import {
 } from "@vitrine/broker";
 import { checksInThisThread } from "../src/log/arriving-batches.ts";
 
-/** One way between two nodes, and a client's way, in milliseconds. */
+/** The one-way network latency. */
 const HOP_MS = 0.2;
 const VOTERS = [1, 2, 3].map((nodeId) => ({ nodeId, host: "node", port: 9190 + nodeId }));
 
@@ -47,7 +47,7 @@ export class SmallCluster {
   nowMs = 0;
   /** How far the wall clocks are set ahead. */
   wallErrorMs = 0;
-  /** How long a packed batch is away to be checked: longer than many turns. */
+  /** How long the asynchronous validation of a compressed batch takes. It spans many turns. */
   checkMs = 1;
   /** The principal of the requests that `call` and `send` submit. */
   principal: Principal = ANONYMOUS;
@@ -113,7 +113,7 @@ export class SmallCluster {
     this.nowMs = endMs;
   }
 
-  /** A client's request, to its reply. */
+  /** Sends a client's request and waits for the reply. */
   call<Body>(
     to: NodeId,
     apiKey: number,
@@ -126,7 +126,7 @@ export class SmallCluster {
     return answer.body;
   }
 
-  /** The same without waiting. */
+  /** Like `call`, but does not wait. */
   send<Body>(
     to: NodeId,
     apiKey: number,
@@ -271,13 +271,13 @@ export class SmallCluster {
     });
   }
 
-  /** Runs later, unless the node it belongs to is gone or has begun a new life. */
+  /** Runs later, unless its node has been killed or restarted by then. */
   #at(inMs: number, run: () => void, owner?: NodeId): void {
     const life = owner === undefined ? null : this.nodes.get(owner);
     const isMine = () => owner === undefined || life === undefined || (this.nodes.get(owner) === life && life!.alive);
     const timer = { atMs: this.nowMs + inMs, run: () => isMine() && run() };
     this.#seq++;
-    // Latest first. Most timers are due soon, so their place is near the end.
+    // Latest first. Most timers are due soon, so they are inserted near the end.
     this.#timers.splice(this.#timers.findLastIndex(({ atMs }) => atMs > timer.atMs) + 1, 0, timer);
   }
 

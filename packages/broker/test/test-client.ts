@@ -21,7 +21,7 @@ import type { SmallCluster } from "./small-cluster.ts";
 export interface TopicOptions {
   readonly partitions?: number;
   readonly configs?: Readonly<Record<string, string>>;
-  /** Brokers of partition 0; then there is only that one. */
+  /** Creates a single partition with these replicas. */
   readonly replicas?: readonly NodeId[];
 }
 
@@ -32,7 +32,7 @@ export class TestClient {
     this.cluster = cluster;
   }
 
-  /** Asks a broker; throws where the connection would end or no answer comes. */
+  /** Returns the response; throws if the connection closes or there is none. */
   ask<K extends ApiKeyNumber>(
     to: NodeId,
     apiKey: K,
@@ -64,7 +64,7 @@ export class TestClient {
     );
   }
 
-  /** -1 where nobody leads it, or nobody alive knows it yet. */
+  /** -1 if the partition has no leader, or no running broker knows it yet. */
   leaderOf(name: string, partition = 0): NodeId {
     const topic = this.cluster.broker(this.#anyone()).image.topicsByName.get(name);
     return topic?.partitions.get(partition)?.leader ?? -1;
@@ -76,7 +76,7 @@ export class TestClient {
     return logs.find((log) => log.descriptor.topicName === name && log.descriptor.partition === partition)!;
   }
 
-  /** Writes a batch; the partition's answer. */
+  /** Writes a batch and returns the partition's response. */
   produce(
     name: string,
     batch: Uint8Array | readonly RecordToWrite[],
@@ -94,7 +94,7 @@ export class TestClient {
     return { ...data, error: errorFromCode(data.errorCode).name, offset: data.baseOffset };
   }
 
-  /** Fetches one partition without waiting, unless the request says otherwise. */
+  /** Fetches one partition, by default without waiting. */
   fetch(
     name: string,
     partition: Partial<FetchRequestFetchPartition> = {},

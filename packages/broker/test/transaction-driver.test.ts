@@ -17,7 +17,7 @@ import { TransactionalClient } from "./transactional-client.ts";
 
 type Producer = Pick<TransactionalClient, "transactionalId" | "producerId" | "producerEpoch">;
 
-/** The first batch of a transaction, sent and not waited for. */
+/** Sends the first batch of a transaction without waiting. */
 function sendFirst(cluster: SmallCluster, producer: Producer, topic: string, to: NodeId, more: BatchOptions = {}) {
   const { transactionalId, producerId, producerEpoch } = producer;
   const record = { key: null, value: new TextEncoder().encode("sent"), timestampMs: 1 };
@@ -33,7 +33,7 @@ function sendFirst(cluster: SmallCluster, producer: Producer, topic: string, to:
   };
 }
 
-test("B83 a write that waits for the last transaction's marker is taken when that has come", () => {
+test("B83 a write that waits for the previous transaction's marker is accepted once that is written", () => {
   const cluster = new SmallCluster({
     "transaction.state.log.num.partitions": "1",
     "add.partitions.to.txn.retry.backoff.max.ms": "9000",
@@ -41,7 +41,7 @@ test("B83 a write that waits for the last transaction's marker is taken when tha
   const client = new TestClient(cluster);
   const producer = new TransactionalClient(cluster, "pay");
   producer.init();
-  // Neither of them coordinates, so the transaction can be decided while its marker cannot be written.
+  // Neither is the coordinator, so the transaction can be decided while its marker cannot be written.
   const [leader, follower] = [1, 2, 3].filter((id) => id !== producer.coordinator()) as [NodeId, NodeId];
   client.createTopic("a", { replicas: [leader, follower] });
   producer.write("a", "first");
@@ -56,7 +56,7 @@ test("B83 a write that waits for the last transaction's marker is taken when tha
   expect(second.error).toBe("NONE");
 });
 
-test("B82 whoever is fenced cannot take the place of its successor while that one's batch is looked at", () => {
+test("B82 a fenced producer cannot displace its successor while the successor's batch is validated", () => {
   const cluster = new SmallCluster({ "transaction.state.log.num.partitions": "1" });
   const client = new TestClient(cluster);
   client.createTopic("a");
@@ -73,7 +73,7 @@ test("B82 whoever is fenced cannot take the place of its successor while that on
   expect([batch.error, late.error]).toEqual(["NONE", "INVALID_PRODUCER_EPOCH"]);
 });
 
-test("B84 a partition that has heard of a later epoch needs no marker, and the others get theirs", () => {
+test("B84 a partition with a later producer epoch needs no marker, and the others get theirs", () => {
   const cluster = new SmallCluster({ "transaction.state.log.num.partitions": "1" });
   const client = new TestClient(cluster);
   client.createTopic("a");
@@ -97,7 +97,7 @@ test("B84 a partition that has heard of a later epoch needs no marker, and the o
   expect(client.logOf("a").lastStableOffset).toBe(2);
 });
 
-test("B82 a write whose partition is led elsewhere meanwhile is to be sent there, its transaction goes on", () => {
+test("B82 a leader change during verification redirects the write, and the transaction continues", () => {
   const cluster = new SmallCluster({
     "transaction.state.log.num.partitions": "1",
     "add.partitions.to.txn.retry.backoff.max.ms": "9000",
@@ -122,7 +122,7 @@ test("B82 a write whose partition is led elsewhere meanwhile is to be sent there
   expect(producer.write("a", "second")).toBe("NONE");
 });
 
-test("ListTransactions tells of this broker's coordinators: by state, and by a pattern of the whole id", () => {
+test("ListTransactions filters this broker's transactions by state, and by a pattern for the entire id", () => {
   const compileTopicRegex = (regex: string) => {
     if (regex === "(") return { ok: false, reason: "unclosed" } as const;
     return { ok: true, matches: (name: string) => new RegExp(`^(?:${regex})$`).test(name) } as const;

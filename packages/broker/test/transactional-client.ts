@@ -42,7 +42,7 @@ export class TransactionalClient {
   readonly #cluster: SmallCluster;
   readonly #client: TestClient;
   readonly #is: typeof OLD;
-  /** By `topic`; begins anew with each epoch. */
+  /** By topic. Sequences restart in each epoch. */
   #sequences = new Map<string, number>();
   readonly #added = new Set<string>();
 
@@ -159,7 +159,7 @@ export class TransactionalClient {
     return this.#client.ask(alive, ApiKey.FindCoordinator, 4, request).coordinators[0]!.nodeId;
   }
 
-  /** Asks until the answer is final, as clients do. */
+  /** Retries retriable errors, as clients do. */
   #ask<K extends ApiKeyNumber>(
     apiKey: K,
     apiVersion: number,

@@ -51,7 +51,7 @@ describe.each([
   ["transactions v2", 2],
   ["the older flow", 1],
 ] as const)("%s", (_name, version) => {
-  test("B80 B81 B84 what is committed is seen at once in all partitions, what is aborted never", () => {
+  test("B80 B81 B84 committed records become visible in all partitions, and aborted ones never do", () => {
     const [a, b] = [newTopic(), newTopic()];
     const producer = new TransactionalClient(cluster, `both-${version}`, version);
     expect(producer.init()).toBe("NONE");
@@ -68,7 +68,7 @@ describe.each([
     expect(client.values(a)).toContain("4");
   });
 
-  test("B85 offsets count with the transaction", () => {
+  test("B85 offsets take effect with the transaction", () => {
     const topic = newTopic();
     const group = new GroupClient(cluster, `g-${version}`);
     const producer = new TransactionalClient(cluster, `offsets-${version}`, version);
@@ -85,7 +85,7 @@ describe.each([
     expect(group.fetch(topic, true)).toMatchObject({ error: "NONE", offset: 7 });
   });
 
-  test("a second producer with the same transactional id takes over, and what the first had open is aborted", () => {
+  test("a second producer with the same transactional id fences the first and aborts its transaction", () => {
     const topic = newTopic();
     const [first, second] = [1, 2].map(() => new TransactionalClient(cluster, `fenced-${version}`, version));
     first!.init();
@@ -99,7 +99,7 @@ describe.each([
   });
 });
 
-describe("what a partition lets in", () => {
+describe("partition verification", () => {
   const write = (
     topic: string,
     transactionalId: string | null,
@@ -120,7 +120,7 @@ describe("what a partition lets in", () => {
     return errorFromCode(responses[0]!.partitionResponses[0]!.errorCode).name;
   };
 
-  test("B81 B87 nothing without a transaction that the coordinator knows", () => {
+  test("B81 B87 a transactional write needs a transaction that the coordinator knows", () => {
     const topic = newTopic();
     const producer = new TransactionalClient(cluster, "known", 1);
     producer.init();
@@ -131,7 +131,7 @@ describe("what a partition lets in", () => {
     expect(client.values(topic)).toEqual([]);
   });
 
-  test("B89 no batch before an earlier one that was refused, and the first of transactions v2 is 0", () => {
+  test("B89 no batch overtakes a rejected earlier one, and transactions v2 start at sequence 0", () => {
     const topic = newTopic();
     const older = new TransactionalClient(cluster, "older", 1);
     older.init();
@@ -145,7 +145,7 @@ describe("what a partition lets in", () => {
     expect([1, 0, 1].map(writeNewer)).toEqual(["OUT_OF_ORDER_SEQUENCE_NUMBER", "NONE", "NONE"]);
   });
 
-  test("B89 also for a producer of which the partition has only a marker", () => {
+  test("B89 the same holds for a producer that has only a marker in the partition", () => {
     const topic = newTopic();
     const producer = new TransactionalClient(cluster, "marker-only", 1);
     producer.init();
@@ -156,7 +156,7 @@ describe("what a partition lets in", () => {
     expect([1, 0, 1].map(writeAt)).toEqual(["OUT_OF_ORDER_SEQUENCE_NUMBER", "NONE", "NONE"]);
   });
 
-  test("B40 the first offsets of a cluster may be those of a transaction, without being asked twice", () => {
+  test("B40 a cluster's first offset commit can be transactional, and needs no retry", () => {
     const fresh = new SmallCluster();
     const producer = new TransactionalClient(fresh, "first", 1);
     producer.init();
@@ -167,7 +167,7 @@ describe("what a partition lets in", () => {
     expect(producer.state()).toBe("Ongoing");
   });
 
-  test("B86 a transaction that hangs is ended by hand", () => {
+  test("B86 an operator can end a hanging transaction", () => {
     const topic = newTopic();
     const producer = new TransactionalClient(cluster, "hangs");
     producer.init();
@@ -190,8 +190,8 @@ describe("what a partition lets in", () => {
   });
 });
 
-describe("B84 whoever dies", () => {
-  test.each(["coordinator", "leader"] as const)("a decided transaction is whole when its %s dies", (who) => {
+describe("B84 broker failures", () => {
+  test.each(["coordinator", "leader"] as const)("a decided transaction completes when its %s dies", (who) => {
     const own = new SmallCluster();
     const reader = new TestClient(own);
     for (const name of ["a", "b"]) reader.createTopic(name);
@@ -203,7 +203,7 @@ describe("B84 whoever dies", () => {
     own.until(() => producer.state() === "CompleteCommit", "the transaction to be complete");
     for (const name of ["a", "b"]) {
       const { lastStableOffset, highWatermark } = reader.fetch(name, {}, { isolationLevel: 1 });
-      // A marker that was sent again may stand there twice.
+      // A retried marker may be in the log twice.
       expect(highWatermark).toBeGreaterThanOrEqual(2);
       expect(lastStableOffset).toBe(highWatermark);
     }

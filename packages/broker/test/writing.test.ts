@@ -24,7 +24,7 @@ function produceBody(value: string, acks: number, timeoutMs = 2_000) {
 }
 
 describe("writing", () => {
-  test("B2 acks=all is answered when the high watermark has passed the record, and every follower can lead it on", () => {
+  test("B2 acks=all responds once the high watermark has passed the record, and any follower can then lead", () => {
     client.createTopic("t");
     expect(client.produce("t", text("a"))).toMatchObject({ error: "NONE", offset: 0 });
     const first = client.leaderOf("t");
@@ -40,7 +40,7 @@ describe("writing", () => {
     cluster.until(() => client.values("t").length === 1, "the record");
   });
 
-  test("B3 acks=all below min.insync.replicas is refused and nothing is appended", () => {
+  test("B3 acks=all below min.insync.replicas is rejected and appends nothing", () => {
     client.createTopic("t", { configs: { "min.insync.replicas": "3" } });
     cluster.kill([1, 2, 3].find((id) => id !== client.leaderOf("t") && id !== cluster.controllerId)!);
     const isrAtLeader = () =>
@@ -52,7 +52,7 @@ describe("writing", () => {
     expect(client.values("t")).toEqual([]);
   });
 
-  test("B4 a write that cannot be committed in time says so, and why", () => {
+  test("B4 a write that is not committed in time fails with the cause", () => {
     client.createTopic("t");
     const leader = client.leaderOf("t");
     const answer = cluster.send<ResponseOf<typeof ApiKey.Produce>>(
@@ -71,12 +71,12 @@ describe("writing", () => {
     expect(answer.count).toBe(1);
   });
 
-  test("clients cannot write with other acks than 0, 1 and -1", () => {
+  test("acks must be 0, 1 or -1", () => {
     client.createTopic("t");
     expect(client.produce("t", text("a"), { acks: 2 }).error).toBe("INVALID_REQUIRED_ACKS");
   });
 
-  test("a batch whose payload is not what it says is refused; where an earlier version let one in it is answered as what it is, and kills nobody", () => {
+  test("a batch with an invalid payload is rejected; one from an earlier release returns an error and stops no broker", () => {
     client.createTopic("t");
     const records = buildBatch(text("x".repeat(100)));
     new DataView(records.buffer, records.byteOffset).setInt16(BATCH_AT.attributes, 1);

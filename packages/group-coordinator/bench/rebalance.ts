@@ -40,7 +40,7 @@ const members = Array.from({ length: memberCount }, (_, at) => ({
   topicPartitions: null as Told | null,
 }));
 
-/** Heartbeats of all until nobody moves; returns how many there were. */
+/** Sends heartbeats for all members until the group is stable, and returns their number. */
 function settle(): number {
   for (let count = 0; ; count += memberCount) {
     const before = written;

@@ -16,27 +16,27 @@ const CONSUMER = "consumer";
 export class ClassicGroup {
   readonly groupId: string;
   readonly members = new Map<string, ClassicMember>();
-  /** Members that were given an id and asked to join with it (KIP-394). */
+  /** The ids that were returned with MEMBER_ID_REQUIRED and have not joined yet (KIP-394). */
   readonly pendingJoins = new Set<string>();
   /** Members of this generation that have not sent SyncGroup (KAFKA-12890). */
   readonly pendingSyncs = new Set<string>();
   /** `group.instance.id` to member id. */
   readonly staticMembers = new Map<string, string>();
-  /** Wall clock; null where the group was written by a version that did not say. */
+  /** Wall clock; null if the group was loaded from a record version without this timestamp. */
   stateSinceMs: number | null;
   protocolType: string | null = null;
   protocolName: string | null = null;
   generation = 0;
   leaderId: string | null = null;
-  /** A member came while the first generation waits for more. */
+  /** Whether a member has joined during the current initial rebalance delay. */
   newMemberAdded = false;
   /** A static leader restarted in this generation, so it does not know which partitions were assigned. */
   hasLeaderSkippedAssignment = false;
-  /** Whether readers may see it: something about it is committed. */
+  /** The group is listed and described only once one of its records is committed. */
   isVisible = false;
   #state: ClassicGroupState = "Empty";
   #previous: ClassicGroupState = "Dead";
-  /** What the members of this generation read; null = not known. */
+  /** The topics that this generation subscribes to; null if they are unknown. */
   #subscribedTopics: ReadonlySet<string> | null = null;
 
   constructor(groupId: string, stateSinceMs: number | null) {
@@ -44,7 +44,10 @@ export class ClassicGroup {
     this.stateSinceMs = stateSinceMs;
   }
 
-  /** The group as its last written generation says. Members know only the protocol that was chosen; the rest they say when they join again. */
+  /**
+   * Restores a group from its last record. That has only the selected protocol; members send the others when they
+   * rejoin.
+   */
   static load(groupId: string, value: GroupMetadataValue): ClassicGroup {
     const sinceMs = value.currentStateTimestamp < 0 ? null : value.currentStateTimestamp;
     const group = new ClassicGroup(groupId, sinceMs);
@@ -117,7 +120,7 @@ export class ClassicGroup {
     this.pendingSyncs.delete(memberId);
   }
 
-  /** A static member came back under a new id: it takes the place of the old one (KIP-345). Returns it. */
+  /** Gives a restarted static member its new member id, and returns the new member (KIP-345). */
   replaceStaticMember(old: ClassicMember, newMemberId: string): ClassicMember {
     const member: ClassicMember = {
       ...old,
@@ -131,7 +134,7 @@ export class ClassicGroup {
     this.members.set(newMemberId, member);
     this.staticMembers.set(old.groupInstanceId, newMemberId);
     if (this.leaderId === old.memberId) this.leaderId = newMemberId;
-    // What the old one still had to say is now for the new one to say.
+    // The new member inherits the obligation to send SyncGroup.
     if (this.pendingSyncs.delete(old.memberId)) this.pendingSyncs.add(newMemberId);
     return member;
   }
@@ -156,14 +159,14 @@ export class ClassicGroup {
     return this.pendingJoins.size === 0 && this.awaitingJoinCount === this.members.size;
   }
 
-  /** The longest that any member asked for. */
+  /** The longest rebalance timeout of any member. */
   get rebalanceTimeoutMs(): number {
     let longest = 0;
     for (const member of this.members.values()) longest = Math.max(longest, member.rebalanceTimeoutMs);
     return longest;
   }
 
-  /** A leader that did not join again is replaced by one who did. False: there is nobody to lead. */
+  /** Replaces a leader that has not rejoined with a member that has. Returns false if no member has rejoined. */
   electJoinedLeader(): boolean {
     const leader = this.leaderId === null ? undefined : this.members.get(this.leaderId);
     if (!leader) return false;
@@ -176,7 +179,7 @@ export class ClassicGroup {
     return false;
   }
 
-  /** Whether somebody with these protocols could be a member beside the present ones. */
+  /** Whether a member with these protocols is compatible with the current members. */
   supports(protocolType: string, protocols: readonly MemberProtocol[]): boolean {
     if (this.#state === "Empty") return protocolType !== "" && protocols.length > 0;
     if (this.members.size === 0) return this.protocolType === protocolType && protocols.length > 0;
@@ -184,7 +187,7 @@ export class ClassicGroup {
     return this.protocolType === protocolType && protocols.some(({ name }) => candidates.has(name));
   }
 
-  /** The protocol of the next generation: known to all members, most votes, the earliest voted for among equals. */
+  /** Selects the protocol with the most votes among those that all members support. Ties go to the earliest vote. */
   selectProtocol(): string {
     const candidates = this.#commonProtocols();
     const votes = new Map<string, number>();
@@ -198,7 +201,7 @@ export class ClassicGroup {
     return best[0];
   }
 
-  /** The members that joined are the next generation; without members the group is empty. */
+  /** Starts the next generation with the current members. Without members, the group becomes Empty. */
   beginGeneration(wallMs: number): void {
     this.generation += 1;
     this.hasLeaderSkippedAssignment = false;
@@ -208,7 +211,7 @@ export class ClassicGroup {
     this.pendingSyncs.clear();
   }
 
-  /** Consumers whose subscriptions cannot be read are taken to read everything. */
+  /** Consumers whose subscriptions cannot be decoded count as subscribed to every topic. */
   isSubscribedTo(topic: string): boolean {
     return this.#subscribedTopics ? this.#subscribedTopics.has(topic) : this.isConsumerGroup;
   }

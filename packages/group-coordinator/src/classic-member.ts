@@ -10,7 +10,7 @@ export interface MemberProtocol {
 
 export interface ClassicMember {
   readonly memberId: string;
-  /** `group.instance.id`; null = a dynamic member. */
+  /** `group.instance.id`; null for a dynamic member. */
   readonly groupInstanceId: string | null;
   readonly clientId: string;
   readonly clientHost: string;
@@ -20,27 +20,29 @@ export interface ClassicMember {
   /** In the member's order of preference. */
   protocols: readonly MemberProtocol[];
   assignment: Uint8Array;
-  /** Its JoinGroup that waits for the others; null = none. */
+  /** The member's parked JoinGroup request, which waits for the other members. */
   awaitingJoin: Token | null;
-  /** Its SyncGroup that waits for the leader's assignment; null = none. */
+  /** The member's parked SyncGroup request, which waits for the leader's assignment. */
   awaitingSync: Token | null;
-  /** Joined and not yet told so: its session is not counted, only its join's own time limit. */
+  /**
+   * True until the first JoinGroup response. Until then the new member timeout applies instead of the session timeout.
+   */
   isNew: boolean;
 }
 
 export const NO_ASSIGNMENT = new Uint8Array(0);
 
-/** The subscription for a protocol; empty where the member does not know it. */
+/** The member's subscription for a protocol; empty if it does not support the protocol. */
 export function metadataFor(member: ClassicMember, protocolName: string | null): Uint8Array {
   return member.protocols.find(({ name }) => name === protocolName)?.metadata ?? NO_ASSIGNMENT;
 }
 
-/** The member's first choice among the candidates; null = it knows none of them. */
+/** The member's preferred protocol among the candidates; null if it supports none. */
 export function voteOf(member: ClassicMember, candidates: ReadonlySet<string>): string | null {
   return member.protocols.find(({ name }) => candidates.has(name))?.name ?? null;
 }
 
-/** Whether a JoinGroup says what the member said before, in the same order. */
+/** Compares the protocols' names, metadata and order. */
 export function saysTheSame(member: ClassicMember, protocols: readonly MemberProtocol[]): boolean {
   return (
     member.protocols.length === protocols.length &&

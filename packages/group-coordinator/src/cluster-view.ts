@@ -8,13 +8,13 @@ export interface TopicFacts {
   readonly partitionCount: PartitionIndex;
 }
 
-/** Settings of one consumer group in effect: its own (KIP-848), else the broker's. */
+/** The effective settings of one consumer group: its own configs, or else the broker's (KIP-848). */
 export interface ConsumerGroupConfig {
   /** `consumer.session.timeout.ms` */
   readonly sessionTimeoutMs: number;
   /** `consumer.heartbeat.interval.ms` */
   readonly heartbeatIntervalMs: number;
-  /** Somebody has chosen that interval; else small groups may have a shorter one. */
+  /** Whether the interval is configured explicitly. If not, small groups get a shorter one. */
   readonly isHeartbeatIntervalSet: boolean;
   /** `consumer.assignment.interval.ms` */
   readonly assignmentIntervalMs: number;
@@ -35,16 +35,16 @@ export interface ShareGroupConfig {
 export interface ClusterView {
   /** The offset in the metadata log at which topics, their partitions, racks or ACLs last changed. */
   readonly topicsVersion: number;
-  /** If so, a regular expression is resolved only in a heartbeat of one of its subscribers. */
+  /** With an authorizer, a regular expression is resolved only in a heartbeat of one of its subscribers. */
   readonly hasAuthorizer?: boolean;
   topic(name: string): TopicFacts | undefined;
   topicById(id: Uuid): TopicFacts | undefined;
   /** Whether the deletion is on record. A topic can also be unknown because metadata was lost. */
   isDeleted(topicId: Uuid): boolean;
   topicNames(): Iterable<string>;
-  /** Racks with a replica of a partition, the preferred leader's first. */
+  /** The racks of a partition's replicas, preferred leader first. */
   racksOf(topicId: Uuid, partition: PartitionIndex): readonly string[];
-  /** Kafka's hash over those of the topics that exist (`ConsumerGroupMetadataValue`). */
+  /** Kafka's hash of these topics' metadata, ignoring unknown topics (`ConsumerGroupMetadataValue`). */
   metadataHash(topicNames: Iterable<string>): bigint;
   consumerGroupConfig(groupId: string): ConsumerGroupConfig;
   shareGroupConfig(groupId: string): ShareGroupConfig;

@@ -5,32 +5,32 @@ import type { ClassicGroupState } from "./classic-group-state.ts";
 import type { ConsumerGroupState } from "./consumer-group/consumer-group.ts";
 import type { GroupLogEntry, TransactionEnd } from "./log-entry.ts";
 
-/** Names a request until it is answered; the driver chooses it. Each is answered exactly once. */
+/** Chosen by the driver to match a response to its request. Each token gets exactly one response. */
 export type Token = number;
 
-/** The moment of a decision. */
+/** The time and log state that the driver passes with every call. */
 export interface At {
-  /** Monotonic milliseconds: deadlines. */
+  /** Monotonic time, for deadlines. */
   readonly nowMs: number;
-  /** Wall clock: what is written into records. */
+  /** Wall-clock time, for timestamps in records. */
   readonly wallMs: number;
   /** A recent forward jump of the wall clock, which expiry ignores. Default 0. */
   readonly clockJumpMs?: number;
-  /** Where the next record will stand in the partition. */
+  /** The offset of the next record to be appended. */
   readonly nextOffset: Offset;
-  /** Why the partition takes no record at the moment; null = it does. */
+  /** The error that an append would get; null if the partition is writable. */
   readonly writeError: ErrorName | null;
 }
 
 export interface Answer {
   readonly token: Token;
-  /** The response of the command's request, or the part of it this coordinator has to say. */
+  /** The command's `reply` type: a response, or this coordinator's part of one. */
   readonly body: unknown;
 }
 
 export type GroupState = ClassicGroupState | ConsumerGroupState;
 
-/** What happened, for people: log lines, timeline of the console. */
+/** An event for the broker's log and the console's timeline. */
 export type GroupEvent =
   | {
       readonly type: "stateChanged";
@@ -60,7 +60,7 @@ export type GroupEvent =
   | { readonly type: "groupDeleted"; readonly groupId: string; readonly reason: string };
 
 export interface Decision {
-  /** To be appended at `at.nextOffset`, in this order; they count as applied. */
+  /** Already applied in memory. The driver must append them in order, starting at `nextOffset`. */
   readonly records: readonly GroupLogEntry[];
   readonly answers: readonly Answer[];
   readonly events: readonly GroupEvent[];
@@ -68,18 +68,18 @@ export interface Decision {
   readonly messages: readonly string[];
 }
 
-/** Who sent a request. */
+/** The sender of a request. */
 export interface Client {
   readonly clientId: string;
-  /** As Kafka shows it: `/127.0.0.1`. */
+  /** In Kafka's format: `/127.0.0.1`. */
   readonly clientHost: string;
-  /** Of the request; Infinity between our own parts. */
+  /** The request's version; Infinity for internal requests. */
   readonly apiVersion: number;
   /** Absent if the client may describe every topic. */
   readonly mayDescribeTopic?: (name: string) => boolean;
 }
 
-/** Commands with what is asked; the answer's type is beside it. */
+/** The input and reply types of each command. */
 export interface CommandTable {
   joinGroup: { ask: { request: wire.JoinGroupRequest; client: Client }; reply: wire.JoinGroupResponse };
   syncGroup: { ask: { request: wire.SyncGroupRequest }; reply: wire.SyncGroupResponse };
@@ -163,9 +163,9 @@ export type Command<Type extends CommandType = CommandType> = {
 }[Type];
 export type ReplyOf<Type extends CommandType> = CommandTable[Type]["reply"];
 
-/** A topic that is gone: its offsets go too. */
+/** A deleted topic, whose offsets must be removed. */
 export interface DeletedTopic {
-  /** null: no topic of this name exists, whatever its id was. */
+  /** null matches the offsets of this name whatever their topic id. */
   readonly id: Uuid | null;
   readonly name: string;
 }

@@ -62,7 +62,7 @@ export interface GroupCoordinatorOptions {
   readonly random: Random;
   /** Without it there are no topics to assign. */
   readonly cluster?: ClusterView;
-  /** Without it regular expressions in subscriptions are refused. */
+  /** Without it, subscriptions by regular expression are rejected. */
   readonly compileTopicRegex?: CompileTopicRegex;
 }
 
@@ -94,7 +94,7 @@ const HANDLERS: Handlers = {
 
 type MemberCommand = "joinGroup" | "syncGroup" | "heartbeat" | "leaveGroup";
 
-/** What members of the classic protocol send to a group of consumers. */
+/** The handlers for classic-protocol requests to a consumer group. */
 const IN_CONSUMER_GROUPS: {
   [T in MemberCommand]: (draft: Draft, group: ConsumerGroup, command: Command<T>) => void;
 } = {
@@ -118,19 +118,19 @@ export class GroupCoordinator {
     });
   }
 
-  /** A committed entry of the partition, in order. */
+  /** Applies an entry during loading. Entries must be passed in log order. */
   replay(entry: GroupLogEntry): void {
     this.#shard.durable.applyCommitted(entry);
   }
 
-  /** The partition is replayed: the groups come to life, and every member has a full session to be heard of. */
+  /** Activates the groups after loading. Every member gets a full session timeout. */
   start(at: At): Decision {
     return this.#decide(at, (draft) => {
       const { durable, groups, settings } = this.#shard;
       startConsumers(draft);
       startShareGroups(draft);
       for (const groupId of durable.groupIds()) {
-        // Its offsets belong to a group of consumers.
+        // The offsets belong to a consumer group, so no classic group is created for them.
         if (durable.consumers.get(groupId)) continue;
         const value = durable.metadataOf(groupId);
         const group = value ? ClassicGroup.load(groupId, value) : new ClassicGroup(groupId, at.wallMs);
@@ -154,12 +154,12 @@ export class GroupCoordinator {
     });
   }
 
-  /** Topics were deleted. */
+  /** Deletes the offsets of deleted topics. */
   forgetTopics(topics: readonly DeletedTopic[], at: At): Decision {
     return this.#decide(at, (draft) => forgetTopics(draft, topics));
   }
 
-  /** Topics were deleted or gained partitions. */
+  /** Call it when topics are deleted or gain partitions. */
   syncShareTopics(at: At): Decision {
     return this.#decide(at, syncShareTopics);
   }
@@ -179,12 +179,12 @@ export class GroupCoordinator {
     return this.#shard.durable.shares.archivingPartitions();
   }
 
-  /** The partition's high watermark: what was appended below it is committed. */
+  /** Completes the writes below the high watermark, which are committed. */
   advance(highWatermark: Offset, at: At): Decision {
     return this.#decide(at, (draft) => {
       for (const groupId of this.#shard.durable.advance(highWatermark)) {
         const group = this.#shard.groups.get(groupId);
-        // Also where whoever committed was told that it took too long.
+        // This also covers commits whose request has already timed out.
         if (group) group.isVisible = true;
         this.#shard.touch(groupId);
       }
@@ -200,14 +200,14 @@ export class GroupCoordinator {
     });
   }
 
-  /** When `tick` is due, monotonic milliseconds; null = not at all, as things stand. */
+  /** The monotonic time at which `tick` is due; null if no timer is set. */
   nextDeadlineMs(): number | null {
     const timer = this.#shard.timers.nextDeadlineMs();
     const write = this.#shard.nextWriteDeadlineMs();
     return timer === null || (write !== null && write < timer) ? write : timer;
   }
 
-  /** The partition is led elsewhere: everything parked is answered with the error, nothing is decided any more. */
+  /** Fails all pending requests with the error. The coordinator must not receive commands afterwards. */
   stop(error: ErrorName, at: At): Decision {
     return this.#decide({ ...at, writeError: error }, (draft) => {
       for (const group of this.#shard.groups.values()) {
@@ -224,27 +224,30 @@ export class GroupCoordinator {
     });
   }
 
-  /** Names of all topics that any group has offsets of. */
+  /** The names of all topics with offsets in any group. */
   topics(): ReadonlySet<string> {
     return this.#shard.durable.topics();
   }
 
-  /** How many records it would take to say anew all that the log says. */
+  /** The number of records that a rewrite of the log would need. */
   get liveRecordCount(): number {
     return this.#shard.durable.liveRecordCount;
   }
 
-  /** Those records: a coordinator that replays them knows what this one knows. */
+  /** The records that recreate the durable state when they are replayed. */
   records(): Iterable<GroupLogEntry> {
     return this.#shard.durable.records();
   }
 
-  /** What the key of such a record says now; "unsettled" while an open transaction may change it. */
+  /**
+   * The current record for this record's key: null if it was deleted, and "unsettled" if an open transaction may change
+   * it.
+   */
   newest(record: GroupLogEntry): GroupLogEntry | null | "unsettled" {
     return this.#shard.durable.newest(record);
   }
 
-  /** Ids of groups that changed since the last call; also of those that are gone. */
+  /** The ids of the groups that were changed or deleted since the last call. */
   takeChanged(): ReadonlySet<string> {
     const changed = new Set(this.#shard.changed);
     this.#shard.changed.clear();
@@ -258,7 +261,7 @@ export class GroupCoordinator {
     for (const { groupId, isVisible } of this.#shard.durable.consumers.values()) if (isVisible) yield groupId;
   }
 
-  /** null: there is no such group. Offsets are the committed ones. */
+  /** The group with its committed offsets; null if it does not exist. */
   describe(groupId: string): CoordinatedGroup | null {
     const consumers = this.#shard.durable.consumers.get(groupId);
     if (consumers?.isVisible) return consumerGroupView(consumers, this.#shard, this.#shard.durable.offsetsOf(groupId));
@@ -266,7 +269,10 @@ export class GroupCoordinator {
     return group ? coordinatedGroup(group, this.#shard.durable.offsetsOf(groupId)) : null;
   }
 
-  /** The group of consumers that a member of the classic protocol speaks to. One without members gives way to a classic group. */
+  /**
+   * The consumer group that a classic-protocol request addresses, if any. JoinGroup deletes an empty consumer group, so
+   * that a classic group can replace it.
+   */
   #consumersFor(draft: Draft, command: Command): ConsumerGroup | null {
     if (!Object.hasOwn(IN_CONSUMER_GROUPS, command.type)) return null;
     const groupId = "groupId" in command ? command.groupId : (command as Command<"joinGroup">).request.groupId;

@@ -27,13 +27,13 @@ export class DurableState {
   /** Classic groups. */
   readonly #groups = new Map<string, GroupMetadataValue>();
   readonly #offsets = new Map<string, Topics>();
-  /** In order of their offsets. */
+  /** In log order. */
   readonly #pending: PendingOffset[] = [];
   readonly #open = new OpenTransactions();
   #offsetCount = 0;
   #order = 0;
 
-  /** An entry of the log that is committed already, as in loading. */
+  /** Applies a committed entry during loading. */
   applyCommitted(entry: GroupLogEntry): void {
     for (const offset of this.#apply(entry)) {
       offset.committed = offset.latest;
@@ -41,7 +41,7 @@ export class DurableState {
     }
   }
 
-  /** An entry that was just appended; it ends at this offset, exclusive. */
+  /** Applies a new entry, which is committed when the high watermark reaches `endOffset`. */
   applyAppended(entry: GroupLogEntry, endOffset: Offset): void {
     for (const offset of this.#apply(entry)) {
       offset.pending += 1;
@@ -49,7 +49,7 @@ export class DurableState {
     }
   }
 
-  /** Gives the offsets whose latest value is another now. */
+  /** Returns the offsets whose `latest` value has changed. */
   #apply(entry: GroupLogEntry): readonly OffsetEntry[] {
     switch (entry.type) {
       case "GroupMetadata":
@@ -85,7 +85,10 @@ export class DurableState {
     }
   }
 
-  /** Of a commit in a transaction and one outside it the later one counts: compaction keeps the later record as well. */
+  /**
+   * A transactional commit does not override a later record for the same key. This agrees with compaction, which
+   * retains the later record.
+   */
   #endTransaction({ producerId, commits }: TransactionEnd): readonly OffsetEntry[] {
     const changed: OffsetEntry[] = [];
     for (const [offset, { value, order }] of this.#open.take(producerId)) {
@@ -100,7 +103,7 @@ export class DurableState {
     return changed;
   }
 
-  /** The high watermark has come so far; returns the groups whose offsets changed for readers. */
+  /** Publishes the offsets below the high watermark, and returns the ids of their groups. */
   advance(committedOffset: Offset): ReadonlySet<string> {
     const changed = new Set<string>();
     let count = 0;
@@ -143,17 +146,16 @@ export class DurableState {
     for (const topics of this.#offsets.values()) yield* topics.get(topic)?.values() ?? [];
   }
 
-  /** Names of all topics that any group has offsets of. */
+  /** The names of all topics with offsets in any group. */
   topics(): ReadonlySet<string> {
     return new Set([...this.#offsets.values()].flatMap((topics) => [...topics.keys()]));
   }
 
-  /** How many records it takes to say all this anew. */
   get liveRecordCount(): number {
     return this.#groups.size + this.#offsetCount + this.consumers.recordCount + this.shares.recordCount;
   }
 
-  /** Those records: replayed on nothing they give the same state. */
+  /** The records that recreate this state when they are replayed. */
   *records(): Iterable<GroupRecord> {
     for (const [groupId, value] of this.#groups) yield groupMetadataRecord(groupId, value);
     yield* this.consumers.records();
@@ -163,7 +165,10 @@ export class DurableState {
         for (const entry of partitions.values()) if (isThere(entry)) yield recordOf(entry);
   }
 
-  /** What the key of such a record says now; "unsettled" while an open transaction may change it. */
+  /**
+   * The current record for this record's key: null if it was deleted, and "unsettled" if an open transaction may change
+   * it.
+   */
   newest(record: GroupLogEntry): GroupLogEntry | null | "unsettled" {
     if (record.type !== "OffsetCommit") return record;
     const entry = this.offset(record.key.group, record.key.topic, record.key.partition);
@@ -200,7 +205,7 @@ export class DurableState {
     return entry;
   }
 
-  /** Forgets an entry that says nothing any more. */
+  /** Removes an entry that has no value and no pending change. */
   #settle(entry: OffsetEntry): void {
     if (entry.latest || entry.committed || entry.pending > 0 || entry.openTransactions > 0) return;
     const topics = this.#offsets.get(entry.groupId);
@@ -212,7 +217,7 @@ export class DurableState {
   }
 }
 
-/** Whether there is an offset, or may soon be one. */
+/** Whether the entry has an offset, or an open transaction may give it one. */
 export function isThere({ latest, openTransactions }: OffsetEntry): boolean {
   return latest !== null || openTransactions > 0;
 }

@@ -4,7 +4,7 @@
  */
 import type { PartitionIndex } from "@vitrine/core";
 
-/** Versions 0 to 3; later ones only add at the end. */
+/** The newest known version. Later versions only append fields. */
 const VERSION_MAX = 3;
 
 export interface TopicAndPartitions {
@@ -20,7 +20,7 @@ export interface EmbeddedSubscription {
   readonly rack: string | null;
 }
 
-/** The version that bytes of the protocol begin with; 0 where they are too short. */
+/** The version prefix of a subscription or assignment; 0 if the bytes are too short. */
 export function embeddedVersion(bytes: Uint8Array): number {
   return bytes.length < 2 ? 0 : viewOf(bytes).getInt16(0);
 }
@@ -39,7 +39,7 @@ export function readEmbeddedSubscription(bytes: Uint8Array): EmbeddedSubscriptio
   }
 }
 
-/** Empty bytes are an assignment of nothing. `hasUserData`: an assignor of the client's own left something for itself. */
+/** Empty bytes are an empty assignment. `hasUserData` indicates a custom client-side assignor. */
 export function readEmbeddedAssignment(
   bytes: Uint8Array,
 ): { readonly assigned: readonly TopicAndPartitions[]; readonly hasUserData: boolean } | null {
@@ -54,7 +54,7 @@ export function readEmbeddedAssignment(
   }
 }
 
-/** In the version in which the member speaks. */
+/** `version` is that of the member's subscription. */
 export function writeEmbeddedAssignment(assigned: readonly TopicAndPartitions[], version: number): Uint8Array {
   return written(version, (writer) => {
     writer.partitions(assigned);
@@ -62,7 +62,7 @@ export function writeEmbeddedAssignment(assigned: readonly TopicAndPartitions[],
   });
 }
 
-/** Version 0: topics alone. */
+/** Writes version 0, which has only the topics. */
 export function writeEmbeddedSubscription(topics: readonly string[]): Uint8Array {
   return written(0, (writer) => {
     writer.int32(topics.length);
@@ -89,7 +89,7 @@ function unlessOther(error: unknown): null {
   throw error;
 }
 
-/** Nearly always ASCII; the rest by way of the language's own decoder. */
+/** Decodes UTF-8 with language built-ins only. ASCII takes a fast path. */
 function utf8From(bytes: Uint8Array): string {
   if (bytes.every((byte) => byte < 128)) return String.fromCharCode(...bytes);
   return decodeURIComponent(Array.from(bytes, (byte) => `%${byte.toString(16).padStart(2, "0")}`).join(""));
@@ -128,7 +128,7 @@ class EmbeddedReader {
     return utf8From(this.#bytes.subarray(from, this.#at));
   }
 
-  /** Passes over them; returns how many there were. */
+  /** Skips a byte array and returns its length. */
   bytes(): number {
     const length = Math.max(this.int32(), 0);
     this.#skip(length);
@@ -166,7 +166,7 @@ class EmbeddedWriter {
   }
 
   text(value: string): void {
-    // Only names of topics, which are ASCII.
+    // Only topic names are written, and they are ASCII.
     this.int16(value.length);
     for (let at = 0; at < value.length; at++) this.bytes.push(value.charCodeAt(at));
   }

@@ -17,7 +17,7 @@ export interface CoordinatedMember {
   /** Opaque bytes of the embedded protocol. */
   readonly subscription: Uint8Array;
   readonly assignment: Uint8Array;
-  /** What it is to have, in the same form. */
+  /** The target assignment, encoded like `assignment`. */
   readonly target: Uint8Array;
 }
 
@@ -25,7 +25,7 @@ export interface CoordinatedOffset {
   readonly topic: string;
   readonly partition: PartitionIndex;
   readonly offset: number;
-  /** -1: the client did not say. */
+  /** -1 if the client sent none. */
   readonly leaderEpoch: number;
   readonly metadata: string;
   /** Wall clock. */
@@ -34,25 +34,24 @@ export interface CoordinatedOffset {
 
 export interface CoordinatedGroup {
   readonly groupId: string;
-  /** Which protocol its members speak (KIP-848). */
+  /** The group's rebalance protocol (KIP-848). */
   readonly type: "classic" | "consumer";
-  /** "" = no member ever: offsets only. */
+  /** Empty for a group that only stores offsets and never had a member. */
   readonly protocolType: string;
   /** The assignor. */
   readonly protocolName: string | null;
   readonly state: GroupState;
-  /** Wall clock; null = not known. */
+  /** Wall clock; null if unknown. */
   readonly stateSinceMs: number | null;
-  /** Of a group of consumers its epoch. */
+  /** For a consumer group, the group epoch. */
   readonly generation: number;
-  /** null: no members, or the server assigns. */
+  /** null for an empty group or a consumer group. */
   readonly leaderId: string | null;
   readonly members: readonly CoordinatedMember[];
-  /** Committed ones. */
+  /** Only the offsets below the high watermark. */
   readonly offsets: readonly CoordinatedOffset[];
 }
 
-/** What readers may see of offsets. */
 export function committedOffsets(entries: Iterable<OffsetEntry>): CoordinatedOffset[] {
   const offsets: CoordinatedOffset[] = [];
   for (const { topic, partition, committed } of entries) {

@@ -5,7 +5,7 @@ import type { GroupRecord } from "@vitrine/protocol/types";
 
 export type OffsetCommitRecord = Extract<GroupRecord, { readonly type: "OffsetCommit" }>;
 
-/** An offset that counts once its producer's transaction is committed (KIP-98). */
+/** An offset commit that takes effect when its producer's transaction commits (KIP-98). */
 export interface TransactionalOffset {
   readonly type: "TransactionalOffset";
   readonly producerId: number;
@@ -20,7 +20,9 @@ export interface TransactionEnd {
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
   readonly commits: boolean;
-  /** Finalized level of `transaction.version` when it was decided; the log keeps other rules for epochs by it. */
+  /**
+   * The finalized level of `transaction.version` when the transaction was decided. It selects the log's epoch checks.
+   */
   readonly transactionVersion: number;
 }
 

@@ -6,12 +6,12 @@ import type { OffsetCommitValue } from "@vitrine/protocol/types";
 
 export interface PendingCommit {
   readonly value: OffsetCommitValue;
-  /** Its place in the log, compared with that of the entry's latest value. */
+  /** The commit's position in log order, for comparison with `latestOrder`. */
   readonly order: number;
 }
 
 export class OpenTransactions {
-  /** By producer id. Bounded by the transactions that are open, which the transaction coordinators end in time. */
+  /** By producer id. Transaction timeouts bound how long an entry stays. */
   readonly #byProducer = new Map<number, Map<OffsetEntry, PendingCommit>>();
 
   add(producerId: number, entry: OffsetEntry, commit: PendingCommit): void {
@@ -21,7 +21,7 @@ export class OpenTransactions {
     commits.set(entry, commit);
   }
 
-  /** The producer's transaction is over: what it had committed. */
+  /** Removes and returns the pending commits of a transaction that has ended. */
   take(producerId: number): ReadonlyMap<OffsetEntry, PendingCommit> {
     const commits = this.#byProducer.get(producerId) ?? new Map<OffsetEntry, PendingCommit>();
     this.#byProducer.delete(producerId);
@@ -29,7 +29,7 @@ export class OpenTransactions {
     return commits;
   }
 
-  /** The offset was deleted: transactions that are open do not bring it back. */
+  /** Discards the pending commits for a deleted offset, so that no open transaction restores it. */
   forget(entry: OffsetEntry): void {
     if (entry.openTransactions === 0) return;
     for (const commits of this.#byProducer.values()) commits.delete(entry);
@@ -45,7 +45,7 @@ export interface OffsetEntry {
   latest: OffsetCommitValue | null;
   /** Records of this entry that are appended and not committed. */
   pending: number;
-  /** Where in the log the latest value stands, as a count of offsets written. */
+  /** The position of `latest` in log order, counted in offset records. */
   latestOrder: number;
   /** Open transactions with a pending commit for this partition. Requests for stable offsets must wait for them. */
   openTransactions: number;

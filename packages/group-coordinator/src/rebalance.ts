@@ -1,7 +1,7 @@
 /**
  * The phases of a classic rebalance (`GroupMetadataManager`).
  *
- * Prepare: members are told to rejoin (REBALANCE_IN_PROGRESS), and their JoinGroup requests are parked.
+ * Prepare: heartbeats return REBALANCE_IN_PROGRESS, the members rejoin, and their JoinGroup requests are parked.
  *
  * Complete: when all have joined or the longest rebalance timeout expires, the JoinGroup responses are sent. The
  * leader's response lists the members.
@@ -33,13 +33,13 @@ export function hasUnassignedPartitions(draft: Draft, group: ClassicGroup): bool
   return [...counts].some(([name, count]) => (draft.shard.cluster.topic(name)?.partitionCount ?? 0) > count);
 }
 
-/** After a change of members or subscriptions. */
+/** Starts a rebalance after a change of members or subscriptions, or tries to complete the one in progress. */
 export function rebalanceOrComplete(draft: Draft, group: ClassicGroup, reason: string): void {
   if (group.canRebalance) prepareRebalance(draft, group, reason);
   else completeJoinIfAll(draft, group);
 }
 
-/** Tells the members to join again; those of an empty group get the initial delay to come together (KIP-134). */
+/** Starts the join phase. A group that was empty first waits for the initial rebalance delay (KIP-134). */
 export function prepareRebalance(draft: Draft, group: ClassicGroup, reason: string): void {
   const { initialRebalanceDelayMs } = draft.shard.settings;
   if (group.state === "CompletingRebalance") dropAssignments(draft, group, "REBALANCE_IN_PROGRESS");
@@ -55,7 +55,9 @@ export function prepareRebalance(draft: Draft, group: ClassicGroup, reason: stri
   else draft.scheduleRebalance(group, group.rebalanceTimeoutMs);
 }
 
-/** The first generation has waited its delay: longer if members keep coming, but not beyond the rebalance timeout. */
+/**
+ * Extends the initial delay if another member has joined, up to the rebalance timeout. Otherwise completes the join.
+ */
 export function initialDelayOver(draft: Draft, group: ClassicGroup, delayMs: number, remainingMs: number): void {
   if (!group.newMemberAdded || remainingMs === 0) return completeJoin(draft, group);
   group.newMemberAdded = false;
@@ -63,13 +65,15 @@ export function initialDelayOver(draft: Draft, group: ClassicGroup, delayMs: num
   draft.scheduleInitialRebalance(group, nextDelayMs, Math.max(remainingMs - delayMs, 0));
 }
 
-/** A first generation is not completed early: it waits for its delay. */
+/** Completes the join phase if all members have joined. An initial rebalance always waits for its delay. */
 export function completeJoinIfAll(draft: Draft, group: ClassicGroup): void {
   if (group.state !== "PreparingRebalance" || group.previousState === "Empty" || !group.hasAllMembersJoined) return;
   completeJoin(draft, group);
 }
 
-/** The joins are over: dynamic members who did not join again are out, the others are the next generation and are told so. */
+/**
+ * Ends the join phase: removes the dynamic members that did not rejoin, starts a generation, and sends the responses.
+ */
 export function completeJoin(draft: Draft, group: ClassicGroup): void {
   draft.cancelRebalance(group);
   for (const member of group.members.values()) {
@@ -78,7 +82,7 @@ export function completeJoin(draft: Draft, group: ClassicGroup): void {
     draft.memberLeft(group, member, "did not rejoin within the rebalance timeout");
   }
   if (group.members.size > 0 && !group.electJoinedLeader()) {
-    // Only static members, and none has come back: their sessions decide.
+    // Only static members remain, and none has rejoined. Wait until one does or their sessions expire.
     draft.scheduleRebalance(group, group.rebalanceTimeoutMs);
     return;
   }
@@ -86,7 +90,7 @@ export function completeJoin(draft: Draft, group: ClassicGroup): void {
   group.beginGeneration(draft.at.wallMs);
   draft.noteState(group, from, `generation ${group.generation}`);
   if (group.state === "Empty") {
-    // A failure does no harm: the generation before it becomes the last one again, and its members time out.
+    // If this write fails, the next coordinator loads the previous generation, whose members then time out.
     draft.write([generationRecord(group, new Map())], () => {});
     return;
   }
@@ -99,7 +103,7 @@ export function completeJoin(draft: Draft, group: ClassicGroup): void {
   draft.schedulePendingSync(group);
 }
 
-/** Members of this generation who have not sent SyncGroup in time are removed (KAFKA-12890). */
+/** Removes the members of this generation that did not send SyncGroup in time (KAFKA-12890). */
 export function pendingSyncOver(draft: Draft, group: ClassicGroup, generation: number): void {
   const isOfThis = group.state === "CompletingRebalance" || group.state === "Stable";
   if (generation !== group.generation || !isOfThis || group.pendingSyncs.size === 0) return;
@@ -111,7 +115,7 @@ export function pendingSyncOver(draft: Draft, group: ClassicGroup, generation: n
   prepareRebalance(draft, group, "members did not send SyncGroup in time");
 }
 
-/** A member was not heard of in its time, or did not come back with the id that it was given (KIP-394). */
+/** Removes a member whose session has expired, or a pending member that did not join with its id (KIP-394). */
 export function sessionOver(draft: Draft, group: ClassicGroup, memberId: string): void {
   if (group.pendingJoins.has(memberId)) {
     group.remove(memberId);
@@ -119,7 +123,7 @@ export function sessionOver(draft: Draft, group: ClassicGroup, memberId: string)
     return;
   }
   const member = group.members.get(memberId);
-  // Whoever waits for the others is alive as far as can be known; only the first join has a time limit of its own.
+  // A member with a parked request cannot send heartbeats, so it counts as alive. Only its first join can time out.
   if (!member || (!member.isNew && (member.awaitingJoin !== null || member.awaitingSync !== null))) return;
   removeMember(
     draft,
@@ -132,7 +136,7 @@ export function sessionOver(draft: Draft, group: ClassicGroup, memberId: string)
   else if (group.state === "PreparingRebalance" && group.hasAllMembersJoined) completeJoin(draft, group);
 }
 
-/** Its parked requests are answered first: a member that is still there joins anew. */
+/** Fails the member's parked requests first, so that it rejoins if it is still alive. */
 export function removeMember(draft: Draft, group: ClassicGroup, member: ClassicMember, reason: string): void {
   answerJoin(draft, member, refuseJoin("UNKNOWN_MEMBER_ID", ""));
   answerSync(draft, member, "UNKNOWN_MEMBER_ID");
@@ -140,19 +144,19 @@ export function removeMember(draft: Draft, group: ClassicGroup, member: ClassicM
   draft.memberLeft(group, member, reason);
 }
 
-/** The leader's assignment is committed. */
+/** Applies the leader's committed assignment and sends the parked SyncGroup responses. */
 export function spreadAssignment(draft: Draft, group: ClassicGroup, assignment: ReadonlyMap<string, Uint8Array>): void {
   for (const member of group.members.values()) member.assignment = assignment.get(member.memberId) ?? NO_ASSIGNMENT;
   for (const member of group.members.values()) {
     if (member.awaitingSync === null) continue;
     draft.answer(member.awaitingSync, assignmentFor(group, member));
     member.awaitingSync = null;
-    // While it waited its session was not counted.
+    // The session could not expire while the request was parked.
     draft.scheduleSession(group, member.memberId, member.sessionTimeoutMs);
   }
 }
 
-/** The generation comes to nothing; those who wait for their assignment are told why. */
+/** Clears all assignments and fails the parked SyncGroup requests. */
 export function dropAssignments(draft: Draft, group: ClassicGroup, error: ErrorName): void {
   for (const member of group.members.values()) {
     member.assignment = NO_ASSIGNMENT;
@@ -162,13 +166,12 @@ export function dropAssignments(draft: Draft, group: ClassicGroup, error: ErrorN
   }
 }
 
-/** The answer to a SyncGroup: what the member has in the present generation. */
 export function assignmentFor(group: ClassicGroup, member: ClassicMember) {
   const { protocolType, protocolName } = group;
   return newSyncGroupResponse({ protocolType, protocolName, assignment: member.assignment });
 }
 
-/** What a member learns of the present generation; the leader also who is in it. */
+/** The JoinGroup response for the current generation. Only the leader's lists the members. */
 export function generationFor(group: ClassicGroup, member: ClassicMember): JoinGroupResponse {
   const { generation: generationId, protocolType, protocolName, leaderId } = group;
   const { memberId } = member;
@@ -176,7 +179,7 @@ export function generationFor(group: ClassicGroup, member: ClassicMember): JoinG
   return newJoinGroupResponse({ generationId, protocolType, protocolName, leader: leaderId ?? "", memberId, members });
 }
 
-/** The members as the leader needs them to assign: ids, and what each said of itself under the chosen protocol. */
+/** The members and their subscriptions for the selected protocol, from which the leader computes the assignment. */
 export function membersOf(group: ClassicGroup): JoinGroupResponseJoinGroupResponseMember[] {
   return [...group.members.values()].map((member) => ({
     memberId: member.memberId,
@@ -185,26 +188,25 @@ export function membersOf(group: ClassicGroup): JoinGroupResponseJoinGroupRespon
   }));
 }
 
-/** The answer to a JoinGroup that fails; `memberId`: the id to join with the next time, or "". */
+/** `memberId` is the id that the client must use for its next attempt, or "". */
 export function refuseJoin(error: ErrorName, memberId: string): JoinGroupResponse {
   return newJoinGroupResponse({ errorCode: errorCode(error), memberId, protocolName: null });
 }
 
-/** Answers the member's parked join, if there is one. */
+/** Responds to the member's parked JoinGroup request, if there is one. */
 export function answerJoin(draft: Draft, member: ClassicMember, response: JoinGroupResponse): void {
   if (member.awaitingJoin === null) return;
   draft.answer(member.awaitingJoin, response);
   member.awaitingJoin = null;
 }
 
-/** Answers the member's parked sync with an error, if there is one. */
+/** Fails the member's parked SyncGroup request, if there is one. */
 export function answerSync(draft: Draft, member: ClassicMember, error: ErrorName): void {
   if (member.awaitingSync === null) return;
   draft.answer(member.awaitingSync, newSyncGroupResponse({ errorCode: errorCode(error) }));
   member.awaitingSync = null;
 }
 
-/** The record of a generation. */
 export function generationRecord(group: ClassicGroup, assignment: ReadonlyMap<string, Uint8Array>) {
   const value: GroupMetadataValue = {
     protocolType: group.protocolType ?? "",

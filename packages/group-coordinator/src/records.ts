@@ -4,12 +4,11 @@ import type { GroupMetadataValue, GroupRecord, OffsetCommitValue } from "@vitrin
 
 /** Kafka writes 3 in every release since 2.3. */
 const GROUP_METADATA_VERSION = 3;
-/** With the topic's id, as Kafka since 4.2: an offset of a topic that was deleted is not taken for one of its successor. */
+/** Includes the topic id, as in Kafka 4.2 and later, so that a recreated topic does not inherit old offsets. */
 const OFFSET_COMMIT_VERSION = 4;
-/** The last version with an expiry of its own, which clients of OffsetCommit v2 to v4 may ask for. */
+/** The last version with an expiry timestamp, which OffsetCommit v2 to v4 can request. */
 const OFFSET_COMMIT_VERSION_WITH_EXPIRY = 1;
 
-/** A committed offset; one with an expiry of its own takes the version that has a field for it. */
 export function offsetCommitRecord(
   group: string,
   topic: string,
@@ -20,22 +19,19 @@ export function offsetCommitRecord(
   return { type: "OffsetCommit", key: { group, topic, partition }, value, version };
 }
 
-/** The offset is forgotten. */
 export function offsetTombstone(group: string, topic: string, partition: PartitionIndex): GroupRecord {
   return { type: "OffsetCommit", key: { group, topic, partition }, value: null, version: OFFSET_COMMIT_VERSION };
 }
 
-/** A generation of a group. */
 export function groupMetadataRecord(group: string, value: GroupMetadataValue): GroupRecord {
   return { type: "GroupMetadata", key: { group }, value, version: GROUP_METADATA_VERSION };
 }
 
-/** The group is gone. */
 export function groupTombstone(group: string): GroupRecord {
   return { type: "GroupMetadata", key: { group }, value: null, version: GROUP_METADATA_VERSION };
 }
 
-/** What a member is told when the coordinator's own write failed (`appendGroupMetadataErrorToResponseError`). */
+/** Maps the error of a failed append to the error for the client (`appendGroupMetadataErrorToResponseError`). */
 export function coordinatorErrorOf(writeError: ErrorName): ErrorName {
   switch (writeError) {
     case "UNKNOWN_TOPIC_OR_PARTITION":

@@ -8,7 +8,9 @@ export interface GroupCoordinatorSettings {
   readonly initialRebalanceDelayMs: number;
   /** `group.max.size`: members of one group. */
   readonly maxSize: number;
-  /** Kafka's constant of five minutes: a member whose first join is parked so long is given up, it may have gone away unseen. */
+  /**
+   * How long a new member's first JoinGroup may be parked before the member is removed. Kafka fixes it at five minutes.
+   */
   readonly newMemberJoinTimeoutMs: number;
   /** `offset.metadata.max.bytes`, counted in characters as Kafka does. */
   readonly offsetMetadataMaxLength: number;
@@ -16,13 +18,13 @@ export interface GroupCoordinatorSettings {
   readonly offsetsRetentionMs: number;
   /** `offsets.retention.check.interval.ms` */
   readonly offsetsRetentionCheckIntervalMs: number;
-  /** `offsets.commit.timeout.ms`: how long an answer waits for its records to be committed. */
+  /** `offsets.commit.timeout.ms`: how long a response waits for its records to be committed. */
   readonly commitTimeoutMs: number;
   /** `group.consumer.max.size`: members of one consumer group. */
   readonly consumerMaxSize: number;
-  /** `group.consumer.assignors`: those that members may ask for; the first is for groups that do not ask. */
+  /** `group.consumer.assignors`: the assignors that members may select. The first is the default. */
   readonly consumerAssignors: readonly string[];
-  /** `group.consumer.migration.policy`: which way groups may change between the protocols while members run. */
+  /** `group.consumer.migration.policy`: the directions in which a group with members may change its protocol. */
   readonly migrationPolicy: "disabled" | "upgrade" | "downgrade" | "bidirectional";
 }
 

@@ -26,7 +26,7 @@ export type TimerEvent =
       readonly groupId: string;
       readonly memberId: string;
       readonly limit: MemberLimit;
-      /** Of the member when the limit was set. */
+      /** The member's epoch when the timeout was scheduled. */
       readonly epoch: number;
     }
   | { readonly type: "shareSession"; readonly groupId: string; readonly memberId: string }
@@ -35,10 +35,12 @@ export type TimerEvent =
 
 /** In UTF-8 at most 30,000 bytes; Kafka's strings have at most 32,767. */
 const PREFIX_CHARACTERS_MAX = 10_000;
-/** Ids kept for views that look late. */
+/** Maximum size of `changed`. */
 const CHANGED_MAX = 100_000;
 
-/** Called once: when the records up to a point are committed, or with the reason why that is not known (yet). */
+/**
+ * Called once: with null when the records are committed, or with an error. After an error they may still be committed.
+ */
 export type Settle = (draft: Draft, error: ErrorName | null) => void;
 
 interface Write {
@@ -54,12 +56,12 @@ export class Shard {
   readonly regexes: TopicRegexes;
   readonly durable = new DurableState();
   readonly groups = new Map<string, ClassicGroup>();
-  /** Deleted, and the deletion is not committed: readers still see them. */
+  /** Groups whose deletion is not committed yet. They are still listed and described. */
   readonly leaving = new Map<string, ClassicGroup>();
   readonly timers = new Timers<TimerEvent>();
-  /** Groups that differ from what the views were told. */
+  /** The ids of the groups that changed since the live views last read this set. */
   readonly changed = new Set<string>();
-  /** In order of their offsets; those before `head` are gone. Bounded by what is appended within `commitTimeoutMs` and not committed. */
+  /** The callbacks that wait for a commit, in offset order. */
   #writes: Write[] = [];
   /** The end of the last record that is not committed; null if all are. */
   #lastWriteEnd: Offset | null = null;
@@ -75,19 +77,19 @@ export class Shard {
     this.regexes = regexes;
   }
 
-  /** Where nobody looks the set would grow with every group that ever was: whoever looks later lists them anew. */
+  /** Marks a group as changed. The set overflows only if no view reads it, and a new view lists all groups anyway. */
   touch(groupId: string): void {
     if (this.changed.size >= CHANGED_MAX) this.changed.clear();
     this.changed.add(groupId);
   }
 
-  /** What readers see under this id. */
+  /** The classic group as ListGroups and DescribeGroups report it. */
   visibleGroup(groupId: string): ClassicGroup | undefined {
     const group = this.groups.get(groupId);
     return group?.isVisible ? group : this.leaving.get(groupId);
   }
 
-  /** An id that nobody in the group has: it would be taken for somebody else. Of a very long name it has the beginning, so that it can be written. */
+  /** Generates an unused member id. A long name is truncated, so that the id fits in a Kafka string. */
   newMemberId(group: ClassicGroup, name: string): string {
     const prefix = name.slice(0, PREFIX_CHARACTERS_MAX).toWellFormed();
     for (;;) {
@@ -114,7 +116,7 @@ export class Shard {
     }
   }
 
-  /** Tells those that have waited long enough; their records may still be committed. */
+  /** Fails the writes whose deadline has passed. Their records may still be committed. */
   settleOverdue(draft: Draft): void {
     for (const write of this.#writes) {
       if (write.deadlineMs > draft.at.nowMs) return;
@@ -161,7 +163,9 @@ export class Draft {
     this.shard.touch(event.groupId);
   }
 
-  /** Appends records, all or none, and settles when they are committed. Without records there is nothing to wait for. */
+  /**
+   * Appends all records or none, and calls `settle` when they are committed. Without records it is called immediately.
+   */
   write(records: readonly GroupLogEntry[], settle: Settle): void {
     const { writeError, nowMs } = this.at;
     if (records.length === 0 || writeError !== null) return settle(this, records.length === 0 ? null : writeError);
@@ -182,7 +186,7 @@ export class Draft {
     }
   }
 
-  /** Settles when everything appended so far is committed; at once where it is. */
+  /** Calls `settle` once all records appended so far are committed, which may be immediately. */
   afterWrites(settle: Settle): void {
     const endOffset = this.shard.lastWriteEnd;
     if (endOffset === null) return settle(this, null);
@@ -211,13 +215,13 @@ export class Draft {
     return group;
   }
 
-  /** A group that was made for a commit that did not take place leaves nothing behind. */
+  /** Removes a group that was created for an offset commit that stored nothing. */
   dropIfUnused(group: ClassicGroup): void {
     const isUsed = group.members.size > 0 || group.pendingJoins.size > 0;
     if (!isUsed && !this.shard.durable.hasOffsets(group.groupId)) this.dropGroup(group);
   }
 
-  /** The group is gone from memory, with all its deadlines. */
+  /** Removes the group from memory and cancels its timers. */
   dropGroup(group: ClassicGroup): void {
     const { groupId } = group;
     for (const memberId of [...group.members.keys(), ...group.pendingJoins]) this.cancelSession(group, memberId);
@@ -280,13 +284,14 @@ function randomUuidText(random: Random): string {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join("-");
 }
 
-/** Group ids may hold any character, so their length says where the member id begins. */
+/** A group id may contain any character, so its length marks where the member id begins. */
 function sessionKey(groupId: string, memberId: string): string {
   return `session ${groupId.length} ${groupId} ${memberId}`;
 }
 
 /**
- * session: it must be heard of. rebalance: it must say that it gave up what it is not to have. join, sync: members of the classic protocol must
- * send JoinGroup after they were told to, and SyncGroup after that.
+ * What a consumer group member must do in time: send a heartbeat ("session"), or acknowledge a revocation
+ * ("rebalance"). A classic-protocol member must send JoinGroup after REBALANCE_IN_PROGRESS ("join"), and then SyncGroup
+ * ("sync").
  */
 export type MemberLimit = "session" | "rebalance" | "join" | "sync";

@@ -15,7 +15,7 @@ export function subscribedTopicsOf(metadata: Uint8Array): string[] | null {
     const length = view.getInt16(at);
     at += 2;
     if (length < 0 || at + length > metadata.length) return null;
-    // Topic names are ASCII; other bytes name no topic that could exist, and no text is made of them.
+    // Valid topic names are ASCII, so no UTF-8 decoding is needed.
     topics.push(String.fromCharCode(...metadata.subarray(at, at + length)));
     at += length;
   }

@@ -6,7 +6,7 @@ import { heapPop, heapPush } from "@vitrine/core";
 
 interface Live<Event> {
   deadlineMs: number;
-  /** Where the key stands in the heap; never later than its deadline. */
+  /** The deadline of the key's heap entry; never later than `deadlineMs`. */
   queuedMs: number;
   event: Event;
 }
@@ -17,7 +17,7 @@ interface Entry {
   readonly key: string;
 }
 
-/** Dead entries the heap may hold beside as many as there are live ones, before it is built anew. */
+/** The heap is rebuilt when stale entries outnumber live ones by more than this. */
 const HEAP_SLACK = 64;
 
 export class Timers<Event> {
@@ -48,7 +48,7 @@ export class Timers<Event> {
     this.#live.delete(key);
   }
 
-  /** The event of a deadline that has passed, the earliest first; null when there is none. */
+  /** Removes and returns the earliest event that is due; null if none is. */
   takeDue(nowMs: number): Event | null {
     for (let first = this.#settle(); first && first.deadlineMs <= nowMs; first = this.#settle()) {
       const { event } = this.#live.get(first.key)!;
@@ -62,7 +62,7 @@ export class Timers<Event> {
     return this.#settle()?.deadlineMs ?? null;
   }
 
-  /** Brings the earliest true deadline to the top. */
+  /** Returns the entry with the earliest deadline, after dropping cancelled entries and requeuing postponed ones. */
   #settle(): Entry | null {
     for (;;) {
       const first = this.#heap[0];

@@ -11,7 +11,7 @@ function joined() {
 }
 
 describe("the assignment", () => {
-  test("GC20 is written with the generation, and given out when that is committed", () => {
+  test("GC20 is written with the generation, and sent once that is committed", () => {
     const { group, leader, other } = joined();
     group.commitsAtOnce = false;
     const before = group.log.length;
@@ -55,14 +55,14 @@ describe("the assignment", () => {
     expect(group.line).toBe("Stable 1 (2)");
   });
 
-  test("GC20 members that the leader forgot get an empty one", () => {
+  test("GC20 is empty for members that the leader omitted", () => {
     const { group, leader, other } = joined();
     const second = group.sync(other, 1);
     group.sync(leader, 1, { [leader]: "everything" });
     expect(group.synced(second)).toMatchObject({ errorCode: 0, assignment: new Uint8Array(0) });
   });
 
-  test("GC20 if it cannot be written, everybody is told and joins again", () => {
+  test("GC20 all members get an error and rejoin if it cannot be written", () => {
     const { group, leader, other } = joined();
     const second = group.sync(other, 1);
     group.writeError = "NOT_ENOUGH_REPLICAS";
@@ -72,7 +72,7 @@ describe("the assignment", () => {
     expect(group.line).toBe("PreparingRebalance 1 (2)");
   });
 
-  test("GC20 GC43 if it is not committed in time, likewise", () => {
+  test("GC20 GC43 all members get an error if it is not committed in time", () => {
     const { group, leader } = joined();
     group.commitsAtOnce = false;
     const first = group.sync(leader, 1, {});
@@ -85,7 +85,7 @@ describe("the assignment", () => {
     expect(group.line).toBe("PreparingRebalance 1 (2)");
   });
 
-  test("GC20 an assignment of a generation that is over meanwhile changes nothing", () => {
+  test("GC20 has no effect if its generation has ended by the commit", () => {
     const { group, leader, other } = joined();
     group.commitsAtOnce = false;
     const first = group.sync(leader, 1, { [leader]: "x" });
@@ -95,7 +95,7 @@ describe("the assignment", () => {
     expect(group.line).toBe("PreparingRebalance 1 (1)");
   });
 
-  test("GC21 members that never ask for it are removed (KAFKA-12890)", () => {
+  test("GC21 members that never send SyncGroup are removed (KAFKA-12890)", () => {
     const { group, leader, other } = joined();
     const first = group.sync(leader, 1, {});
     expect(errorOf(group.synced(first)!)).toBe("NONE");
@@ -113,7 +113,7 @@ describe("the assignment", () => {
     expect(group.heartbeat(leader, 1)).toBe("REBALANCE_IN_PROGRESS");
   });
 
-  test("GC17 GC21 a static member that comes back before it asked has the time of the one before it", () => {
+  test("GC17 GC21 a static member that restarts before SyncGroup inherits the sync deadline", () => {
     const group = new TestGroup();
     const said = { rebalanceTimeoutMs: 20_000, sessionTimeoutMs: 100_000 };
     const joins = ["i", "j"].map((groupInstanceId) => group.join("", { ...said, groupInstanceId }));
@@ -129,7 +129,7 @@ describe("the assignment", () => {
     expect(group.heartbeat(again.memberId, 1)).toBe("UNKNOWN_MEMBER_ID");
   });
 
-  test("GC21 a leader that never assigns is removed, and the others go on without it", () => {
+  test("GC21 a leader that never assigns is removed, and the others continue without it", () => {
     const { group, leader, other } = joined();
     const second = group.sync(other, 1);
     for (let ms = 0; ms < 18_000; ms += 6_000) {
@@ -159,14 +159,14 @@ describe("the assignment", () => {
     if (error === "NONE") expect(text(reply.assignment)).toBe("part 0");
   });
 
-  test("GC22 GC30 while members join again", () => {
+  test("GC22 GC30 SyncGroup and Heartbeat during the join phase", () => {
     const { test: group, ids } = TestGroup.stable(2);
     group.join(ids[0]!);
     expect(errorOf(group.synced(group.sync(ids[1]!, 1))!)).toBe("REBALANCE_IN_PROGRESS");
     expect(group.heartbeat(ids[1]!, 1)).toBe("REBALANCE_IN_PROGRESS");
   });
 
-  test("GC4 a member that syncs twice gets an answer to both", () => {
+  test("GC4 a member that sends SyncGroup twice gets two responses", () => {
     const { group, leader, other } = joined();
     const first = group.sync(other, 1);
     const second = group.sync(other, 1);
@@ -176,8 +176,8 @@ describe("the assignment", () => {
   });
 });
 
-describe("staying and leaving", () => {
-  test("GC30 heartbeats keep a session, wrong ones do not", () => {
+describe("heartbeats and leaving", () => {
+  test("GC30 only valid heartbeats extend a session", () => {
     const { test: group, ids } = TestGroup.stable(1);
     for (let i = 0; i < 5; i++) {
       group.pass(9_000);
@@ -188,7 +188,7 @@ describe("staying and leaving", () => {
     expect(group.line).toBe("Stable 1 (1)");
   });
 
-  test("GC31 GC32 without a sign of life the session ends; the last member leaves an empty generation, which is written", () => {
+  test("GC31 GC32 a session expires without heartbeats, and an empty generation is written after the last member", () => {
     const { test: group, ids } = TestGroup.stable(1);
     const before = group.log.length;
     group.pass(9_999);
@@ -213,7 +213,7 @@ describe("staying and leaving", () => {
     ]);
   });
 
-  test("GC31 whoever waits in a parked request has no session running", () => {
+  test("GC31 a session does not expire while the member's request is parked", () => {
     const { test: group, ids } = TestGroup.stable(2, {}, { sessionTimeoutMs: 6_000, rebalanceTimeoutMs: 60_000 });
     const waiting = group.join(ids[0]!, { sessionTimeoutMs: 6_000, rebalanceTimeoutMs: 60_000 });
     for (let i = 0; i < 4; i++) {
@@ -227,7 +227,7 @@ describe("staying and leaving", () => {
     expect(group.line).toBe("Empty 3 (0)");
   });
 
-  test("GC31 a member whose session ends makes the others rebalance, without waiting for it", () => {
+  test("GC31 an expired session starts a rebalance that does not wait for that member", () => {
     const { test: group, ids } = TestGroup.stable(2);
     group.pass(5_000);
     group.heartbeat(ids[0]!, 1);
@@ -236,7 +236,7 @@ describe("staying and leaving", () => {
     expect(group.joined(group.join(ids[0]!))).toMatchObject({ errorCode: 0, generationId: 2 });
   });
 
-  test("GC32 members leave each with its own error, also newcomers with only an id, and static ones by instance id", () => {
+  test("GC32 LeaveGroup returns an error per member, and removes pending and static members too", () => {
     const { test: group, ids } = TestGroup.stable(2);
     const given = group.joined(group.join(""))!.memberId;
     group.join("", { groupInstanceId: "i1" });
@@ -263,12 +263,12 @@ describe("staying and leaving", () => {
     expect(group.group.members.map((member) => member.memberId)).toEqual([ids[0]]);
   });
 
-  test("GC32 a group that does not exist has no members to leave it", () => {
+  test("GC32 no member can leave a group that does not exist", () => {
     const group = new TestGroup();
     expect(group.left(group.leave({ memberId: "m" }))).toMatchObject({ errorCode: 0, members: [{ errorCode: 25 }] });
   });
 
-  test("GC32 the answer of the last one waits until the empty generation is committed; who joined meanwhile is told", () => {
+  test("GC32 the last member's response waits for the empty generation's commit, and a new member can join meanwhile", () => {
     const { test: group, ids } = TestGroup.stable(1);
     group.commitsAtOnce = false;
     const leaving = group.leave({ memberId: ids[0]! });
@@ -278,7 +278,7 @@ describe("staying and leaving", () => {
     expect(group.line).toBe("Empty 2 (0)");
   });
 
-  test("GC4 a parked join of a member that is removed is answered", () => {
+  test("GC4 a removed member's parked JoinGroup gets a response", () => {
     const { test: group, ids } = TestGroup.stable(2);
     const parked = group.join(ids[0]!);
     group.leave({ memberId: ids[0]! });

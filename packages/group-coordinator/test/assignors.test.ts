@@ -10,7 +10,7 @@ const sizes = { t: 7, u: 3, v: 12, w: 1 };
 const partitionCounts = new Map(Object.entries(sizes).map(([name, count]) => [id(name), count]));
 
 const RACKS = ["east", "west", null];
-/** Odd partitions have a replica in the west, the others in a rack where nobody reads. */
+/** Odd partitions have a replica in the west, and the others in a rack without consumers. */
 const racksOf = (_topicId: Uuid, partition: number) => [partition % 2 === 1 ? "west" : "north"];
 
 function members(reads: readonly (readonly string[])[], before: ReturnType<Assignor> = new Map()): AssignedMember[] {
@@ -26,7 +26,7 @@ function members(reads: readonly (readonly string[])[], before: ReturnType<Assig
   });
 }
 
-/** `t:0` to who has it. Fails where two do. */
+/** Maps each partition, such as `t:0`, to its owner. Fails if one has two owners. */
 function ownersOf(assigned: ReturnType<Assignor>): Map<string, string> {
   const owners = new Map<string, string>();
   for (const [memberId, topics] of assigned)
@@ -45,7 +45,7 @@ describe("GC73", () => {
   test.each([
     ["uniform", assignUniformly],
     ["range", assignRanges],
-  ] as const)("GC73 %s gives every partition that somebody reads to one of its readers", (_name, assign) => {
+  ] as const)("GC73 %s assigns every subscribed partition to one of its subscribers", (_name, assign) => {
     fc.assert(
       fc.property(fc.array(topics, { minLength: 1, maxLength: 9 }), (reads) => {
         const owners = ownersOf(assign({ members: members(reads), isHomogeneous: false, partitionCounts, racksOf }));
@@ -59,7 +59,7 @@ describe("GC73", () => {
     );
   });
 
-  test("GC73 uniform, all reading the same: shares differ by one, and a newcomer takes no more than its share", () => {
+  test("GC73 uniform, same subscriptions: shares differ by at most one, and a new member takes only its share", () => {
     const random = seededRandom(3);
     let before: ReturnType<Assignor> = new Map();
     for (let round = 0; round < 60; round++) {
@@ -81,7 +81,7 @@ describe("GC73", () => {
     }
   });
 
-  test("GC73 uniform, reading different topics: whoever has much gives to whoever reads the same and has little", () => {
+  test("GC73 uniform, different subscriptions: partitions move from the most to the least loaded subscriber", () => {
     const reads = [["t", "v"], ["v"], ["t", "u", "v"], ["w"]];
     const owners = [
       ...ownersOf(
@@ -96,18 +96,15 @@ describe("GC73", () => {
   test.each([
     ["the same topics", true],
     ["different ones", false],
-  ])(
-    "GC73 uniform, members that read %s: partitions go where a replica is, as long as shares stay even",
-    (_name, same) => {
-      const readers = members([["v"], ["v"], ["v"]]).map((member) => ({ ...member, before: new Map() }));
-      const input = { members: readers, isHomogeneous: same, partitionCounts, racksOf };
-      const assigned = assignUniformly(input);
-      expect(readers.map(({ memberId }) => assigned.get(memberId)!.get(id("v"))!.size)).toEqual([4, 4, 4]);
-      for (const partition of assigned.get("m1")!.get(id("v"))!) expect(partition % 2).toBe(1);
-    },
-  );
+  ])("GC73 uniform, members that read %s: partitions go to a replica's rack while shares stay even", (_name, same) => {
+    const readers = members([["v"], ["v"], ["v"]]).map((member) => ({ ...member, before: new Map() }));
+    const input = { members: readers, isHomogeneous: same, partitionCounts, racksOf };
+    const assigned = assignUniformly(input);
+    expect(readers.map(({ memberId }) => assigned.get(memberId)!.get(id("v"))!.size)).toEqual([4, 4, 4]);
+    for (const partition of assigned.get("m1")!.get(id("v"))!) expect(partition % 2).toBe(1);
+  });
 
-  test("GC73 range: partitions of one number go together, static members come first, in the order of their names", () => {
+  test("GC73 range: topics are co-partitioned, and static members come first, ordered by instance id", () => {
     const same = new Map([
       [id("a"), 5],
       [id("b"), 5],

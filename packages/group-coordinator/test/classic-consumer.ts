@@ -21,7 +21,7 @@ export class ClassicConsumer {
   generation = -1;
   owned: readonly TopicAndPartitions[] = [];
   error = "NONE";
-  /** It was told that it leads: only then it looks whether topics change. */
+  /** Set by the JoinGroup response. Only a leader watches for topic changes. */
   leads = false;
   #join: Token | null = null;
   #sync: Token | null = null;
@@ -35,7 +35,7 @@ export class ClassicConsumer {
     this.instanceId = instanceId;
   }
 
-  /** One thing that is next: join, sync, heartbeat; nothing while a request waits. */
+  /** Sends the next JoinGroup, SyncGroup or Heartbeat, unless a request is pending. */
   act(): void {
     this.take();
     if (this.#join !== null || this.#sync !== null) return;
@@ -51,7 +51,7 @@ export class ClassicConsumer {
     this.take();
   }
 
-  /** Takes the answers that have come. */
+  /** Handles the responses that have arrived. */
   take(): void {
     if (this.#join !== null) {
       const reply = this.#test.joined(this.#join);
@@ -67,7 +67,7 @@ export class ClassicConsumer {
     invariant(assignment, "the assignment cannot be read");
     const before = this.has;
     this.owned = assignment.assigned;
-    // Whoever gave something up joins again, so that others get it.
+    // A member that revoked partitions rejoins, so that they can be reassigned.
     this.#mustJoin = this.isCooperative && before.some((partition) => !this.has.includes(partition));
   }
 
@@ -106,7 +106,7 @@ export class ClassicConsumer {
     }
   }
 
-  /** Whoever leads shares each topic among its readers. */
+  /** The leader divides each topic among its subscribers. */
   #assign({ members }: JoinGroupResponse) {
     const shares = members.map(({ memberId, metadata }) => {
       const topics = readEmbeddedSubscription(metadata)!.topics;

@@ -8,7 +8,7 @@ const all = (topic: string, count: number) => Array.from({ length: count }, (_, 
 const joining = { memberId: "m", rebalanceTimeoutMs: 60_000, subscribedTopicNames: ["t"], topicPartitions: [] };
 
 describe("joining", () => {
-  test("GC71 the first member gets everything with its first heartbeat", () => {
+  test("GC71 the first member gets all partitions with its first heartbeat", () => {
     const group = new ConsumerTest();
     const a = group.consumer("a");
     expect(a.beat()).toMatchObject({ errorCode: 0, memberId: "a", memberEpoch: 2, heartbeatIntervalMs: 250 });
@@ -26,13 +26,13 @@ describe("joining", () => {
     ["nothing to read", { ...joining, subscribedTopicNames: null }, "Either SubscribedTopicNames"],
     ["an epoch that is none", { memberId: "m", memberEpoch: -3 }, "MemberEpoch is invalid"],
     ["a leave of nobody", { memberId: "m", memberEpoch: -2 }, "InstanceId can't be null"],
-  ])("GC70 a request with %s is INVALID_REQUEST, and the sentence says why", (_what, said, why) => {
+  ])("GC70 a request with %s gets INVALID_REQUEST with a message", (_what, said, why) => {
     const reply = new ConsumerTest().beat(said);
     expect(errorOf(reply)).toBe("INVALID_REQUEST");
     expect(reply.errorMessage).toContain(why);
   });
 
-  test("GC70 other refusals have errors of their own; version 0 is given a member id", () => {
+  test("GC70 other invalid requests have their own errors, and version 0 is given a member id", () => {
     const group = new ConsumerTest({ t: 6 }, { consumerMaxSize: 1 });
     const error = (said: Partial<ConsumerGroupHeartbeatRequest>) => errorOf(group.beat(said));
     expect(error({ memberId: "m", memberEpoch: 3 })).toBe("GROUP_ID_NOT_FOUND");
@@ -45,7 +45,7 @@ describe("joining", () => {
     expect(error({ memberId: memberId!, memberEpoch: 1 })).toBe("FENCED_MEMBER_EPOCH");
   });
 
-  test("GC70 whoever missed the answer with its new epoch is taken as long as it has no more than it was given", () => {
+  test("GC70 the previous epoch is accepted if the member owns only assigned partitions", () => {
     const group = new ConsumerTest();
     const a = group.consumer("a");
     a.beat();
@@ -60,7 +60,7 @@ describe("joining", () => {
 });
 
 describe("balancing", () => {
-  test("GC74 GC78 what one member is to give up goes to the other only when it said that it did", () => {
+  test("GC74 GC78 a partition is reassigned only after its owner has acknowledged the revocation", () => {
     const group = new ConsumerTest();
     group.topics.config = { ...group.topics.config, isHeartbeatIntervalSet: true };
     const [a, b] = [group.consumer("a"), group.consumer("b")];
@@ -82,7 +82,7 @@ describe("balancing", () => {
     expect(b.has.toSorted()).toEqual(all("t", 6));
   });
 
-  test("GC78 where nobody has set the interval, it grows with the members that a coordinator has", () => {
+  test("GC78 an unconfigured heartbeat interval grows with the coordinator's member count", () => {
     const group = new ConsumerTest();
     const nothing = { subscribedTopicNames: ["none"] };
     const intervals = Array.from(
@@ -92,7 +92,7 @@ describe("balancing", () => {
     expect([1, 10, 20, 40].map((count) => intervals[count - 1])).toEqual([250, 250, 500, 1_000]);
   });
 
-  test("GC71 GC72 new partitions are shared with the next heartbeat, but not sooner than the assignment interval allows", () => {
+  test("GC71 GC72 new partitions are assigned with the next heartbeat after the assignment interval", () => {
     const group = new ConsumerTest();
     group.topics.config = { ...group.topics.config, assignmentIntervalMs: 1_000 };
     const a = group.consumer("a");
@@ -116,7 +116,7 @@ describe("balancing", () => {
     expect(a.has).toEqual(all("t", 9));
   });
 
-  test("GC72 the assignor that most members ask for is taken", () => {
+  test("GC72 the assignor that most members prefer is used", () => {
     const group = new ConsumerTest({ t: 4, u: 4 });
     const settings = { subscribedTopicNames: ["t", "u"], serverAssignor: "range" };
     const members = ["a", "b", "c"].map((id, at) =>
@@ -130,7 +130,7 @@ describe("balancing", () => {
     }
   });
 
-  test("GC75 a member that keeps what it is to give up, or is silent, is out", () => {
+  test("GC75 a member that does not revoke its partitions, or sends no heartbeats, is removed", () => {
     const group = new ConsumerTest();
     const [a, b] = [group.consumer("a"), group.consumer("b")];
     a.beat();
@@ -148,7 +148,7 @@ describe("balancing", () => {
     expect(group.line).toBe("Empty 5 (0)");
   });
 
-  test("GC76 a static member that was away has its partitions again under its new id; the old one is fenced", () => {
+  test("GC76 a returning static member gets its partitions under its new id, and the old id is fenced", () => {
     const group = new ConsumerTest();
     const instance = { instanceId: "i" };
     const [a, b] = [group.consumer("a", instance), group.consumer("b")];
@@ -169,7 +169,7 @@ describe("balancing", () => {
 });
 
 describe("regular expressions", () => {
-  test("GC77 topics are found by whole names, new ones too; what cannot be read is refused with the reason", () => {
+  test("GC77 expressions match entire names, including new topics; an invalid one is rejected with the reason", () => {
     const group = new ConsumerTest({ "orders-1": 1, "all-orders-1": 1 });
     const a = group.consumer("a", { subscribedTopicRegex: "orders-[0-9]+" });
     a.beat();
@@ -192,7 +192,7 @@ describe("regular expressions", () => {
 describe("offsets", () => {
   const by = (memberId: string, generation: number) => ({ memberId, generation });
 
-  test("GC80 a member commits with its epoch, and with older ones for what it has had since then", () => {
+  test("GC80 a member commits with its epoch, or an older one for partitions that it has owned since then", () => {
     const group = new ConsumerTest({ t: 1, u: 1 });
     const a = group.consumer("a", { subscribedTopicNames: ["t", "u"] });
     a.beat();
@@ -218,7 +218,7 @@ describe("offsets", () => {
     expect(group.fetch()).toBe(1);
   });
 
-  test("GC83 a group of consumers is listed as one, deleted when it is empty, and no longer kept than its offsets", () => {
+  test("GC83 a consumer group is listed by its type, can be deleted when empty, and expires with its offsets", () => {
     const group = new ConsumerTest({ t: 1 });
     const a = group.consumer("a");
     a.beat();
@@ -243,8 +243,8 @@ describe("offsets", () => {
   });
 });
 
-describe("when the log stands still", () => {
-  test("GC79 whoever has nothing new to say stays a member, and nobody is removed", () => {
+describe("while writes are blocked", () => {
+  test("GC79 heartbeats without changes succeed, and no member is removed", () => {
     const group = new ConsumerTest();
     const [a, b] = [group.consumer("a"), group.consumer("b")];
     a.beat();
@@ -259,7 +259,7 @@ describe("when the log stands still", () => {
     expect(group.line).toBe("Empty 3 (0)");
   });
 
-  test("GC81 an answer waits until everything that it rests on is committed", () => {
+  test("GC81 a response waits until the records that it depends on are committed", () => {
     const group = new ConsumerTest();
     group.commitsAtOnce = false;
     const joined = group.sendBeat({ ...joining, memberEpoch: 0 });
@@ -270,9 +270,9 @@ describe("when the log stands still", () => {
   });
 });
 
-describe("from one protocol to the other", () => {
+describe("protocol migration", () => {
   test.each([false, true])(
-    "GC82 a classic group changes over and back while its member reads (cooperative: %s)",
+    "GC82 a classic group is upgraded and downgraded while its member consumes (cooperative: %s)",
     (isCooperative) => {
       const group = new ConsumerTest({ t: 6 }, { initialRebalanceDelayMs: 0 });
       const classic = new ClassicConsumer(group, ["t"], isCooperative);
@@ -290,14 +290,14 @@ describe("from one protocol to the other", () => {
       expect([group.group.type, a.has.length, classic.has.length]).toEqual(["consumer", 3, 3]);
       a.leave();
       classic.act();
-      // Told in another way it would take its partitions for lost, and commit nothing.
+      // After any other error it would treat its partitions as lost, and commit nothing.
       expect(classic.error).toBe("REBALANCE_IN_PROGRESS");
       settle([]);
       expect([classic.has, group.group.type, group.group.state]).toEqual([all("t", 6), "classic", "Stable"]);
     },
   );
 
-  test("GC82 partitions that the classic leader had not seen are shared out when the group changes over", () => {
+  test("GC82 an upgrade assigns the partitions that the classic leader had not seen", () => {
     const group = new ConsumerTest({ t: 6 }, { initialRebalanceDelayMs: 0 });
     const classic = new ClassicConsumer(group, ["t"], false, "i");
     for (let round = 0; round < 4; round++) {
@@ -306,13 +306,13 @@ describe("from one protocol to the other", () => {
     }
     expect(classic.has).toEqual(all("t", 6));
     group.topics.set("t", 8);
-    // It takes the place of the other: nothing else about the group is new.
+    // It replaces the static member, so nothing else about the group changes.
     const a = group.consumer("a", { instanceId: "i" });
     group.settle([a]);
     expect(a.has).toEqual(all("t", 8));
   });
 
-  test("GC82 a group that becomes a classic one has a leader that knows it, else nobody would see new partitions", () => {
+  test("GC82 a downgraded group gets a leader that knows its role, so that new partitions are noticed", () => {
     const group = new ConsumerTest({ t: 6 }, { initialRebalanceDelayMs: 0 });
     const classics = [new ClassicConsumer(group, ["t"], false, "i")];
     const settle = (consumers: readonly { beat(): unknown }[]) => {
@@ -332,7 +332,7 @@ describe("from one protocol to the other", () => {
     expect(classics.flatMap(({ has }) => has).toSorted()).toEqual(all("t", 6));
   });
 
-  test("GC17 a static leader that comes back shares out what its topic has got meanwhile", () => {
+  test("GC17 a restarted static leader assigns the partitions that were added meanwhile", () => {
     const group = new ConsumerTest({ t: 6 }, { initialRebalanceDelayMs: 0 });
     const settled = () => {
       const classic = new ClassicConsumer(group, ["t"], false, "i");
@@ -347,7 +347,7 @@ describe("from one protocol to the other", () => {
     expect(settled()).toEqual(all("t", 8));
   });
 
-  test("GC82 the policy decides; without members the group is whose who joins first", () => {
+  test("GC82 the policy controls migration, and an empty group takes the protocol of its first member", () => {
     const group = new ConsumerTest({ t: 6 }, { initialRebalanceDelayMs: 0, migrationPolicy: "disabled" });
     const classic = new ClassicConsumer(group, ["t"], false);
     for (let round = 0; round < 4; round++) classic.act();

@@ -5,8 +5,9 @@ import { ClassicConsumer } from "./classic-consumer.ts";
 import { ConsumerTest, type Consumer } from "./consumers.ts";
 
 /**
- * Members of both protocols in one group: they come, beat, read other topics, leave, fall silent; topics grow, go and come; the log stands still,
- * refuses or moves; the coordinator changes. The test group itself checks after each step that replay gives the live state.
+ * Members of both protocols join, send heartbeats, change subscriptions, leave and fail. Topics are grown, deleted and
+ * recreated, writes stall or fail, and the coordinator changes. After each step, the test group checks that a replay
+ * yields the live state.
  */
 type Step =
   | { readonly do: "act" | "leave" | "goAway"; readonly who: number }
@@ -30,7 +31,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constantFrom("failOver" as const, "settle" as const) }) },
 );
 
-test("GC89 no partition belongs to two, all belong to somebody when nothing moves, epochs never go back", () => {
+test("GC89 no partition has two owners, all have one in a stable group, and epochs never decrease", () => {
   const seen = { both: 0, shared: 0 };
   fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 60 }), fc.nat(3), (steps, classicCount) => {
@@ -43,7 +44,7 @@ test("GC89 no partition belongs to two, all belong to somebody when nothing move
     }),
     { numRuns: 25 },
   );
-  // Else the model says little.
+  // Otherwise the test would cover too little.
   expect(seen.both).toBeGreaterThan(8);
   expect(seen.shared).toBeGreaterThan(40);
 });
@@ -124,7 +125,7 @@ class Run {
     else if (consumer.epoch > 0) consumer.leave(forAWhile && consumer.said.instanceId ? -2 : -1);
   }
 
-  /** Everything works, and everybody acts until each has what it is to have and nothing is written any more. */
+  /** Removes all faults, and runs the members until they are reconciled and nothing more is written. */
   #settle(): void {
     const { group } = this;
     group.writeError = null;

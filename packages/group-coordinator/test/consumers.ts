@@ -26,7 +26,7 @@ export class TestTopics implements ClusterView {
   shareConfig = { ...DEFAULT_SHARE_GROUP_CONFIG, assignmentIntervalMs: 0 };
   readonly #byName = new Map<string, TopicFacts>();
 
-  /** Makes a topic, or changes how many partitions it has; 0: it is deleted. */
+  /** Creates a topic or changes its partition count; 0 deletes it. */
   set(name: string, partitionCount: number): void {
     this.topicsVersion += 1;
     const id = this.#byName.get(name)?.id ?? Uuid(name.padEnd(22, "0"));
@@ -110,7 +110,7 @@ export class ConsumerTest extends TestGroup {
     return new Consumer(this, memberId, said);
   }
 
-  /** Lets everybody send heartbeats until nothing moves any more. Returns how many rounds that took. */
+  /** Sends heartbeats for all members until the group is stable, and returns the number of rounds. */
   settle(members: readonly Consumer[]): number {
     for (let round = 1; round <= 20; round++) {
       const before = this.log.length;
@@ -163,7 +163,7 @@ export class Consumer {
 
   take(reply: ConsumerGroupHeartbeatResponse): void {
     this.error = errorOf(reply);
-    // What was refused is said again.
+    // A rejected request is sent again in full.
     this.#hasNews = this.error !== "NONE";
     if (this.error === "FENCED_MEMBER_EPOCH" || this.error === "UNKNOWN_MEMBER_ID") this.forget();
     if (this.error !== "NONE") return;

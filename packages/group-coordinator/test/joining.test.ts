@@ -3,8 +3,8 @@ import { bytes, errorOf, subscription, TestGroup, WALL_MS } from "./test-group.t
 
 const DELAY_MS = 3_000;
 
-describe("who may join", () => {
-  test("GC10 empty group id, session out of bounds, a member id in a group that does not exist", () => {
+describe("admission", () => {
+  test("GC10 an empty group id, an invalid session timeout and a member of an unknown group are rejected", () => {
     const group = new TestGroup();
     const joining = (memberId: string, said: object) => errorOf(group.joined(group.join(memberId, said))!);
     expect(joining("", { groupId: "" })).toBe("INVALID_GROUP_ID");
@@ -15,7 +15,7 @@ describe("who may join", () => {
     expect(group.log).toEqual([]);
   });
 
-  test("GC3 no protocol type, no protocols, another protocol type, no protocol in common", () => {
+  test("GC3 missing or incompatible protocols and protocol types are rejected", () => {
     const group = new TestGroup();
     const refused = (said: object) => errorOf(group.joined(group.join("", said))!);
     expect(refused({ protocolType: "" })).toBe("INCONSISTENT_GROUP_PROTOCOL");
@@ -25,7 +25,7 @@ describe("who may join", () => {
     expect(refused({ protocols: [{ name: "sticky", metadata: bytes("") }] })).toBe("INCONSISTENT_GROUP_PROTOCOL");
   });
 
-  test("GC11 version 4 and later must come back with the id they are given, in time; before, the join is taken at once", () => {
+  test("GC11 from version 4 on, a member must rejoin with its assigned id in time; older versions join immediately", () => {
     const group = new TestGroup();
     const reply = group.joined(group.join(""))!;
     expect(reply).toEqual({
@@ -47,7 +47,7 @@ describe("who may join", () => {
     expect(errorOf(group.joined(old)!)).toBe("NONE");
   });
 
-  test("GC11 a newcomer that was given an id holds a rebalance up until it joins or its time is over", () => {
+  test("GC11 a pending member delays a rebalance until it joins or times out", () => {
     const { test: group, ids } = TestGroup.stable(1);
     const given = group.joined(group.join(""))!.memberId;
     const again = group.join(ids[0]!);
@@ -60,7 +60,7 @@ describe("who may join", () => {
     expect(group.line).toBe("CompletingRebalance 2 (2)");
   });
 
-  test("GC15 group.max.size refuses newcomers and lets members come again", () => {
+  test("GC15 group.max.size rejects new members, but not rejoining ones", () => {
     const { test: group, ids } = TestGroup.stable(2, { maxSize: 2 });
     expect(errorOf(group.joined(group.join(""))!)).toBe("GROUP_MAX_SIZE_REACHED");
     const leader = group.join(ids[0]!);
@@ -70,7 +70,7 @@ describe("who may join", () => {
     expect(group.line).toBe("CompletingRebalance 2 (2)");
   });
 
-  test("GC15 while members join again the first ones are in, whoever they are", () => {
+  test("GC15 during a rebalance, the first members to join are admitted, whether old or new", () => {
     const { test: group, ids } = TestGroup.stable(1, { maxSize: 2 });
     const second = group.newMember();
     const third = group.join("");
@@ -82,14 +82,14 @@ describe("who may join", () => {
 });
 
 describe("the first generation", () => {
-  test("GC12 waits group.initial.rebalance.delay.ms, then answers everybody, the leader with the members", () => {
+  test("GC12 waits for group.initial.rebalance.delay.ms, then responds to all, and lists the members for the leader", () => {
     const group = new TestGroup();
     const a = group.newMember();
     const b = group.newMember();
     group.pass(DELAY_MS - 1);
     expect(group.line).toBe("PreparingRebalance 0 (2)");
     expect([group.joined(a.token), group.joined(b.token)]).toEqual([null, null]);
-    // A second member came within the delay, so it is waited for once more.
+    // A second member joined during the delay, so the delay repeats.
     group.pass(DELAY_MS + 1);
     const common = {
       throttleTimeMs: 0,
@@ -110,7 +110,7 @@ describe("the first generation", () => {
     expect(group.line).toBe("CompletingRebalance 1 (2)");
   });
 
-  test("GC12 a lone member waits the delay once; without delay it does not wait", () => {
+  test("GC12 a single member waits for one delay, or not at all if the delay is 0", () => {
     const group = new TestGroup();
     const a = group.newMember();
     group.pass(DELAY_MS);
@@ -121,7 +121,7 @@ describe("the first generation", () => {
     expect(hasty.joined(b.token)).not.toBeNull();
   });
 
-  test("GC12 members that keep coming put it off, but not beyond the rebalance timeout", () => {
+  test("GC12 new members extend the delay, up to the rebalance timeout", () => {
     const group = new TestGroup();
     const first = group.newMember({ rebalanceTimeoutMs: 7_000 });
     for (let i = 0; i < 3; i++) {
@@ -135,7 +135,7 @@ describe("the first generation", () => {
     expect(group.line).toBe("CompletingRebalance 1 (4)");
   });
 
-  test("GC5 an empty group is written when it is made, so that its end can be", () => {
+  test("GC5 a new group is written as an empty record", () => {
     const group = new TestGroup();
     group.join("");
     const value = {
@@ -150,8 +150,8 @@ describe("the first generation", () => {
   });
 });
 
-describe("joining again", () => {
-  test("GC3 the protocol (the assignor) with most votes that all know is chosen", () => {
+describe("rejoining", () => {
+  test("GC3 the common protocol with the most votes is selected", () => {
     const group = new TestGroup();
     const protocols = (...names: string[]) => ({ protocols: names.map((name) => ({ name, metadata: bytes(name) })) });
     const a = group.newMember(protocols("sticky", "range", "only-a"));
@@ -162,7 +162,7 @@ describe("joining again", () => {
     expect(group.joined(a.token)!.members.map(({ metadata }) => metadata)).toEqual(Array(3).fill(bytes("range")));
   });
 
-  test("GC14 a follower that says nothing new is told the generation; one with other topics makes all rebalance", () => {
+  test("GC14 an unchanged follower gets the current generation, and a changed subscription starts a rebalance", () => {
     const { test: group, ids } = TestGroup.stable(2);
     const same = group.joined(group.join(ids[1]!))!;
     expect(same).toMatchObject({ errorCode: 0, generationId: 1, memberId: ids[1], leader: ids[0], members: [] });
@@ -173,13 +173,13 @@ describe("joining again", () => {
     expect(group.heartbeat(ids[0]!, 1)).toBe("REBALANCE_IN_PROGRESS");
   });
 
-  test("GC14 a leader that joins again makes all rebalance, also with nothing new", () => {
+  test("GC14 a rejoining leader starts a rebalance, even if it is unchanged", () => {
     const { test: group, ids } = TestGroup.stable(2);
     expect(group.joined(group.join(ids[0]!))).toBeNull();
     expect(group.line).toBe("PreparingRebalance 1 (2)");
   });
 
-  test("GC14 between join and assignment, the lost answer is given again", () => {
+  test("GC14 before the assignment, a retried JoinGroup gets the same response", () => {
     const group = new TestGroup();
     const { memberId } = group.newMember();
     group.pass(DELAY_MS);
@@ -189,7 +189,7 @@ describe("joining again", () => {
     expect(group.line).toBe("CompletingRebalance 1 (1)");
   });
 
-  test("GC13 after the longest rebalance timeout whoever did not join again is out, and a member that did leads", () => {
+  test("GC13 after the longest rebalance timeout, absent members are removed and a rejoined member leads", () => {
     const { test: group, ids } = TestGroup.stable(3, {}, { rebalanceTimeoutMs: 20_000, sessionTimeoutMs: 60_000 });
     const second = group.join(ids[1]!, {
       rebalanceTimeoutMs: 5_000,
@@ -203,7 +203,7 @@ describe("joining again", () => {
     expect(group.events.filter(({ type }) => type === "memberLeft")).toHaveLength(2);
   });
 
-  test("GC4 a member that asks twice gets an answer to both", () => {
+  test("GC4 a member that sends JoinGroup twice gets two responses", () => {
     const { test: group, ids } = TestGroup.stable(2);
     const first = group.join(ids[0]!);
     const second = group.join(ids[0]!);
@@ -213,7 +213,7 @@ describe("joining again", () => {
     expect(errorOf(group.joined(second)!)).toBe("NONE");
   });
 
-  test("GC16 a first join that is parked for five minutes is given up", () => {
+  test("GC16 a first join that is parked for five minutes times out", () => {
     const { test: group, ids } = TestGroup.stable(1, {}, { rebalanceTimeoutMs: 900_000, sessionTimeoutMs: 1_000_000 });
     const newcomer = group.newMember({ rebalanceTimeoutMs: 900_000, sessionTimeoutMs: 1_000_000 });
     group.pass(299_999);
@@ -227,7 +227,7 @@ describe("joining again", () => {
 describe("static members", () => {
   const STATIC = { groupInstanceId: "i1" };
 
-  test("GC17 need no second join for an id, and keep their place when they come back under another", () => {
+  test("GC17 join without MEMBER_ID_REQUIRED, and retain their assignment after a restart", () => {
     const group = new TestGroup();
     const first = group.join("", STATIC);
     expect(group.joined(first)).toBeNull();
@@ -247,7 +247,7 @@ describe("static members", () => {
     expect(group.commit(5, { memberId, generation: 1, groupInstanceId: "i1" })).toBe("FENCED_INSTANCE_ID");
   });
 
-  test("GC17 before version 9 a leader that comes back is told that its old self leads, so that it assigns nothing", () => {
+  test("GC17 before version 9, a restarted leader gets its old id as the leader, so that it does not assign", () => {
     const group = new TestGroup();
     const first = group.join("", STATIC);
     group.pass(DELAY_MS);
@@ -257,7 +257,7 @@ describe("static members", () => {
     expect(back).toMatchObject({ errorCode: 0, skipAssignment: false, leader: memberId, members: [] });
   });
 
-  test("GC17 the answer waits until the new id is committed; a partition without writes refuses before anything changes", () => {
+  test("GC17 the response waits until the new id is committed, and an unwritable partition changes nothing", () => {
     const group = new TestGroup();
     const first = group.join("", STATIC);
     group.pass(DELAY_MS);
@@ -274,7 +274,7 @@ describe("static members", () => {
     expect(errorOf(group.joined(back)!)).toBe("NONE");
   });
 
-  test("GC17 one that comes back while the leader assigns makes all rebalance, and its old request is fenced", () => {
+  test("GC17 a restart while the leader assigns starts a rebalance and fences the old request", () => {
     const group = new TestGroup();
     const first = group.join("", STATIC);
     const other = group.newMember();
@@ -289,7 +289,7 @@ describe("static members", () => {
     expect(group.group.members.some((member) => member.memberId === memberId)).toBe(false);
   });
 
-  test("GC13 one that is away stays a member through a rebalance, until its session is over", () => {
+  test("GC13 stay in the group through a rebalance until their session expires", () => {
     const { test: group } = TestGroup.stable(1, {}, { sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 5_000 });
     const joined = group.join("", { ...STATIC, sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 5_000 });
     group.join(group.group.leaderId!, { sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 5_000 });

@@ -3,8 +3,9 @@ import { expect, test } from "vitest";
 import { errorOf, TestGroup } from "./test-group.ts";
 
 /**
- * Members as their library behaves: join, sync, heartbeat, commit, leave, fall silent; the log stands still or moves, the coordinator
- * changes, time passes. The test group itself checks after each step that replay gives the live state and no request is answered twice.
+ * Members behave like client libraries: they join, sync, send heartbeats, commit, leave and fail. Writes stall, the
+ * coordinator changes and time passes. After each step, the test group checks that a replay yields the live state and
+ * that no request gets two responses.
  */
 interface Member {
   memberId: string;
@@ -35,7 +36,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant("refuse" as const), refuses: fc.boolean() }) },
 );
 
-/** GC1: from where each state is entered. */
+/** GC1: the valid previous states of each state. */
 const ENTERED_FROM: Readonly<Record<string, readonly string[]>> = {
   Empty: ["PreparingRebalance"],
   PreparingRebalance: ["Stable", "CompletingRebalance", "Empty"],
@@ -44,7 +45,7 @@ const ENTERED_FROM: Readonly<Record<string, readonly string[]>> = {
   Dead: ["Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead"],
 };
 
-test("GC1 GC2 GC61 one generation at a time, a leader who is a member, one answer for each request, no acknowledged commit lost", () => {
+test("GC1 GC2 GC61 one generation at a time, the leader is a member, one response per request, no lost commit", () => {
   let acknowledged = 0;
   let changes = 0;
   fc.assert(
@@ -58,7 +59,7 @@ test("GC1 GC2 GC61 one generation at a time, a leader who is a member, one answe
     }),
     { numRuns: 300 },
   );
-  // Else the model says little about commits and states.
+  // Otherwise the test would cover too few commits and states.
   expect(acknowledged).toBeGreaterThan(300);
   expect(changes).toBeGreaterThan(1_000);
 });
@@ -75,7 +76,7 @@ class Run {
   /** The newest offset that was acknowledged, in the order of acknowledgement. */
   acknowledged = -1;
   acknowledgedCount = 0;
-  /** Of the group's state. */
+  /** The number of state transitions. */
   changes = 0;
   #generation = 0;
   #offset = 0;
@@ -118,12 +119,12 @@ class Run {
     this.#check();
   }
 
-  /** When everything works again every request gets its answer, and no acknowledged commit is missing. */
+  /** Once all faults are removed, every request gets a response, and no acknowledged commit is missing. */
   end(): void {
     this.group.writeError = null;
     this.group.commitsAtOnce = true;
     this.group.commitAll();
-    // Whoever is told a generation asks for its assignment: so there are requests after the last answers.
+    // A JoinGroup response causes a SyncGroup request, so several rounds are needed.
     for (let round = 0; round < 3; round++) {
       this.group.pass(400_000);
       this.#take();
@@ -132,7 +133,7 @@ class Run {
     expect(this.group.fetch()).toBeGreaterThanOrEqual(this.acknowledged);
   }
 
-  /** Everything works for a while, and everybody does what is next. */
+  /** Runs all members for a while without faults. */
   #settle(): void {
     this.group.writeError = null;
     this.group.commitsAtOnce = true;
@@ -146,7 +147,7 @@ class Run {
     this.#take();
   }
 
-  /** What a client does next: join, sync when joined, else heartbeat. */
+  /** Sends the member's next request: JoinGroup, SyncGroup or Heartbeat. */
   #act(member: Member): void {
     const { group } = this;
     if (member.join !== null || member.sync !== null) return;
@@ -170,7 +171,7 @@ class Run {
     this.#forget(member, "left");
   }
 
-  /** Takes the answers that have come. */
+  /** Handles the responses that have arrived. */
   #take(): void {
     for (const member of this.members) {
       if (member.join !== null) this.#joined(member);

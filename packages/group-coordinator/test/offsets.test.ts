@@ -45,7 +45,7 @@ describe("committing", () => {
     expect(group.fetch()).toBe(error === "NONE" ? 5 : -1);
   });
 
-  test("GC40 while members join again the last generation still commits; between join and assignment nobody does", () => {
+  test("GC40 the previous generation can commit during the join phase, and no member can during the sync phase", () => {
     const { test: group, ids } = TestGroup.stable(2);
     group.join(ids[0]!);
     expect(group.commit(5, { memberId: ids[1]!, generation: 1 })).toBe("NONE");
@@ -55,7 +55,7 @@ describe("committing", () => {
     expect(group.fetch()).toBe(5);
   });
 
-  test("GC41 a simple consumer makes a group without protocol; with a generation there must be one", () => {
+  test("GC41 a simple consumer's commit creates a group, but a commit with a generation needs an existing one", () => {
     const group = new TestGroup();
     expect(group.commit(1, { memberId: "m", generation: 3 })).toBe("GROUP_ID_NOT_FOUND");
     expect(group.commit(1, { memberId: "m", generation: 3 }, { apiVersion: 8 })).toBe("ILLEGAL_GENERATION");
@@ -65,7 +65,7 @@ describe("committing", () => {
     expect(group.group.protocolType).toBe("");
   });
 
-  test("GC42 metadata of 4,096 characters is stored, of 4,097 refused", () => {
+  test("GC42 metadata of 4,096 characters is stored, and 4,097 are rejected", () => {
     const group = new TestGroup();
     expect(group.commit(1, {}, { metadata: "x".repeat(4_097) })).toBe("OFFSET_METADATA_TOO_LARGE");
     expect(group.line).toBe("none");
@@ -74,7 +74,7 @@ describe("committing", () => {
     expect(group.fetch()).toBe(2);
   });
 
-  test("GC43 GC44 neither the answer nor readers run ahead of the high watermark", () => {
+  test("GC43 GC44 an offset is acknowledged and visible only below the high watermark", () => {
     const group = new TestGroup();
     group.commit(1);
     group.commitsAtOnce = false;
@@ -90,7 +90,7 @@ describe("committing", () => {
     expect(group.fetch()).toBe(2);
   });
 
-  test("GC43 after offsets.commit.timeout.ms the answer says so; the offset may still be committed", () => {
+  test("GC43 a commit fails after offsets.commit.timeout.ms, but may still take effect", () => {
     const group = new TestGroup();
     group.commitsAtOnce = false;
     const token = group.sendCommit(2);
@@ -104,7 +104,7 @@ describe("committing", () => {
     expect(group.line).toBe("Empty 0 (0)");
   });
 
-  test("GC43 a partition that takes no writes refuses, and nothing is left behind", () => {
+  test("GC43 an unwritable partition rejects the commit and leaves no state", () => {
     const group = new TestGroup();
     group.writeError = "NOT_ENOUGH_REPLICAS";
     expect(group.commit(2)).toBe("COORDINATOR_NOT_AVAILABLE");
@@ -112,7 +112,7 @@ describe("committing", () => {
     expect(group.line).toBe("none");
   });
 
-  test("GC31 a commit is a sign of life", () => {
+  test("GC31 a commit extends the session", () => {
     const { test: group, ids } = TestGroup.stable(1);
     for (let i = 0; i < 4; i++) {
       group.pass(9_000);
@@ -130,7 +130,7 @@ describe("reading", () => {
       requireStable: false,
     });
 
-  test("GC44 what is not there is -1, no error; all topics at once", () => {
+  test("GC44 a missing offset is -1 without an error, and all topics can be fetched at once", () => {
     const group = new TestGroup();
     expect(group.fetch()).toBe(-1);
     expect(all(group)).toMatchObject({ errorCode: 0, topics: [] });
@@ -152,7 +152,7 @@ describe("reading", () => {
 });
 
 describe("deleting", () => {
-  test("GC45 single offsets, but not of topics that a member reads", () => {
+  test("GC45 offsets can be deleted unless a member subscribes to their topic", () => {
     const group = new TestGroup();
     expect(group.deleteOffsets("t")).toBe("GROUP_ID_NOT_FOUND");
     const { test: busy, ids } = TestGroup.stable(1);
@@ -169,7 +169,7 @@ describe("deleting", () => {
     });
   });
 
-  test("GC45 of members that are no consumers nobody knows what they read", () => {
+  test("GC45 offsets cannot be deleted while members with unknown subscriptions exist", () => {
     const said = { protocolType: "connect", protocols: [{ name: "range", metadata: subscription("t") }] };
     const { test: group } = (() => {
       const made = new TestGroup();
@@ -180,7 +180,7 @@ describe("deleting", () => {
     expect(group.deleteOffsets("t")).toBe("NON_EMPTY_GROUP");
   });
 
-  test("GC48 groups without members, with their offsets; readers see them until that is committed", () => {
+  test("GC48 empty groups are deleted with their offsets, and stay visible until that is committed", () => {
     const { test: busy } = TestGroup.stable(1);
     expect(errorOf(busy.answer<ReplyOf<"deleteGroups">>(busy.deleteGroup())![0]!)).toBe("NON_EMPTY_GROUP");
     const group = new TestGroup();
@@ -198,7 +198,7 @@ describe("deleting", () => {
     expect([...group.coordinator.records()]).toEqual([]);
   });
 
-  test("GC48 a group that is made anew while the old one goes is another group", () => {
+  test("GC48 a group that is recreated during its deletion is a new group", () => {
     const group = new TestGroup();
     group.commit(5);
     group.commitsAtOnce = false;
@@ -210,7 +210,7 @@ describe("deleting", () => {
     expect(group.line).toBe("Empty 0 (0)");
   });
 
-  test("GC47 the offsets of a topic that is deleted go; those of a topic of the same name with another id stay", () => {
+  test("GC47 a deleted topic's offsets are removed, but not those of a recreated topic", () => {
     const group = new TestGroup();
     group.commit(5);
     group.forget({ id: "BBBBBBBBBBBBBBBBBBBBBB" as Uuid, name: "u" });
@@ -225,7 +225,7 @@ describe("deleting", () => {
 });
 
 describe("expiry", () => {
-  test("GC46 counts from the moment the group is empty, and takes the group with it", () => {
+  test("GC46 starts when the group becomes empty, and also deletes the group", () => {
     const { test: group, ids } = TestGroup.stable(1, {}, { sessionTimeoutMs: 1_800_000 });
     group.commit(5, { memberId: ids[0]!, generation: 1 });
     for (let i = 0; i < 20; i++) {
@@ -242,7 +242,7 @@ describe("expiry", () => {
     expect([...group.coordinator.records()]).toEqual([]);
   });
 
-  test("GC46 in a stable group only those of topics that nobody reads, after their own commit", () => {
+  test("GC46 in a stable group, only unsubscribed topics expire, by their commit time", () => {
     const { test: group, ids } = TestGroup.stable(
       1,
       { offsetsRetentionMs: 3_600_000 },
@@ -267,7 +267,7 @@ describe("expiry", () => {
     expect(group.fetch("old")).toBe(6);
   });
 
-  test("GC46 of simple groups after each commit, or at a time of their own", () => {
+  test("GC46 simple groups' offsets expire by their commit time or their own retention time", () => {
     const group = new TestGroup();
     group.commit(1, {}, { topic: "a" });
     group.commit(2, {}, { topic: "b", retentionMs: 1_000, apiVersion: 4 });
@@ -280,7 +280,7 @@ describe("expiry", () => {
     expect([group.fetch("a"), group.fetch("c")]).toEqual([-1, 3]);
   });
 
-  test("GC46 a time of their own may be the longest there is", () => {
+  test("GC46 a commit can request the largest retention time", () => {
     const group = new TestGroup();
     group.commit(2, {}, { topic: "b", retentionMs: Number.MAX_SAFE_INTEGER, apiVersion: 4 });
     expect(group.log.at(-1)).toMatchObject({ version: 1, value: { expireTimestamp: Number.MAX_SAFE_INTEGER } });
@@ -288,7 +288,7 @@ describe("expiry", () => {
     expect(group.fetch("b")).toBe(2);
   });
 
-  test("GC46 not right after loading: the wall clock in the records counts (KAFKA-8069)", () => {
+  test("GC46 uses the stored timestamps, not the time of loading (KAFKA-8069)", () => {
     const { test: group, ids } = TestGroup.stable(1);
     group.commit(5, { memberId: ids[0]!, generation: 1 });
     group.leave({ memberId: ids[0]! });
@@ -299,8 +299,8 @@ describe("expiry", () => {
   });
 });
 
-describe("another coordinator", () => {
-  test("GC5 knows generation, members, assignments and offsets; members have a full session", () => {
+describe("coordinator failover", () => {
+  test("GC5 restores the generation, members, assignments and offsets, and gives members a full session", () => {
     const { test: group, ids } = TestGroup.stable(2);
     group.commit(5, { memberId: ids[0]!, generation: 1 });
     const before = group.group;
@@ -313,7 +313,7 @@ describe("another coordinator", () => {
     expect(group.line).toBe("PreparingRebalance 1 (1)");
   });
 
-  test("GC4 everything parked is answered NOT_COORDINATOR", () => {
+  test("GC4 all parked requests get NOT_COORDINATOR", () => {
     const { test: group, ids } = TestGroup.stable(2);
     const join = group.join(ids[0]!);
     group.commitsAtOnce = false;
@@ -326,7 +326,7 @@ describe("another coordinator", () => {
     expect(group.line).toBe("Stable 1 (2)");
   });
 
-  test("GC4 so are parked syncs, and a leader's whose assignment is not committed", () => {
+  test("GC4 parked SyncGroup requests get NOT_COORDINATOR, including the leader's", () => {
     const group = new TestGroup();
     const a = group.newMember();
     const b = group.newMember();
@@ -349,10 +349,10 @@ describe("another coordinator", () => {
   });
 });
 
-describe("asking", () => {
+describe("describing and listing", () => {
   const client = (apiVersion: number) => ({ clientId: "c", clientHost: "/h", apiVersion });
 
-  test("GC50 of a stable group everything is told, of another what is sure, of none that it is dead", () => {
+  test("GC50 a stable group is described fully, a rebalancing one partly, and a missing one as Dead", () => {
     const { test: group, ids } = TestGroup.stable(1);
     const describe_ = (groupId: string, version = 6) =>
       group.ask<"describeGroups">({ type: "describeGroups", groupIds: [groupId], client: client(version) })[0];
@@ -386,7 +386,7 @@ describe("asking", () => {
     expect(describe_("none", 5)).toMatchObject({ groupState: "Dead", errorCode: 0, errorMessage: null });
   });
 
-  test("GC51 groups are listed by state and type, whatever the case", () => {
+  test("GC51 state and type filters are case-insensitive", () => {
     const { test: group } = TestGroup.stable(1);
     const list = (statesFilter: string[], typesFilter: string[]) =>
       group.ask<"listGroups">({ type: "listGroups", statesFilter, typesFilter });
@@ -397,7 +397,7 @@ describe("asking", () => {
     expect(list([], ["Consumer"])).toEqual([]);
   });
 
-  test("GC50 a group is seen once something of it is committed", () => {
+  test("GC50 a group is visible once one of its records is committed", () => {
     const group = new TestGroup();
     group.commitsAtOnce = false;
     group.join("");

@@ -58,7 +58,7 @@ export class TestGroup {
   readonly events: GroupEvent[] = [];
   coordinator: GroupCoordinator;
   nowMs = 0;
-  /** Of the wall clock: coordinators do not agree on the time. */
+  /** The wall clock's skew, because coordinators' clocks differ. */
   clockBehindMs = 0;
   writeError: ErrorName | null = null;
   /** Whether the high watermark follows the log at once. */
@@ -66,7 +66,7 @@ export class TestGroup {
   readonly #replay = new LogReplay();
   #highWatermark = 0;
   #lastToken = 0;
-  /** Tokens given out and not answered. */
+  /** The tokens of pending requests. */
   readonly open = new Set<Token>();
 
   readonly #surroundings: Pick<GroupCoordinatorOptions, "cluster" | "compileTopicRegex">;
@@ -80,8 +80,6 @@ export class TestGroup {
     this.coordinator = this.#newCoordinator();
     this.#take(this.coordinator.start(this.#at()));
   }
-
-  // ---- time and log
 
   /** Lets time pass, deadline by deadline. */
   pass(ms: number): void {
@@ -105,7 +103,7 @@ export class TestGroup {
     }
   }
 
-  /** The partition is led elsewhere, by a coordinator that replays what was committed. */
+  /** Replaces the coordinator with one that replays the committed records. */
   failOver(): void {
     this.#take(this.coordinator.stop("NOT_COORDINATOR", this.#at()));
     this.log.length = this.#highWatermark;
@@ -118,12 +116,10 @@ export class TestGroup {
     this.#take(this.coordinator.forgetTopics(topics, this.#at()));
   }
 
-  /** Settings of coordinators made from now on. */
+  /** Changes the settings of future coordinators. */
   limit(settings: Partial<GroupCoordinatorSettings>): void {
     this.settings = { ...this.settings, ...settings };
   }
-
-  // ---- requests
 
   send<T extends CommandType>(command: Omit<Extract<Command, { type: T }>, "token"> & { readonly type: T }): Token {
     const token = ++this.#lastToken;
@@ -132,7 +128,7 @@ export class TestGroup {
     return token;
   }
 
-  /** The answer, or null while it waits. */
+  /** The response, or null while the request is pending. */
   answer<Body>(token: Token): Body | null {
     const found = this.answers.filter((answer) => answer.token === token);
     invariant(found.length <= 1, `request ${token} was answered ${found.length} times`);
@@ -166,7 +162,7 @@ export class TestGroup {
     return this.answer<JoinGroupResponse>(token);
   }
 
-  /** An id from the coordinator, and a join with it. */
+  /** Obtains a member id and joins with it. */
   newMember(said: Partial<JoinGroupRequest> = {}): { memberId: string; token: Token } {
     const { memberId } = this.joined(this.join("", said))!;
     return { memberId, token: this.join(memberId, said) };
@@ -277,8 +273,6 @@ export class TestGroup {
     return this.send<"deleteGroups">({ type: "deleteGroups", groupIds: [this.groupId] });
   }
 
-  // ---- what it has become
-
   get group(): CoordinatedGroup {
     const group = this.coordinator.describe(this.groupId);
     invariant(group, "there is no such group");
@@ -291,7 +285,7 @@ export class TestGroup {
     return group ? `${group.state} ${group.generation} (${group.members.length})` : "none";
   }
 
-  /** A stable group with so many members; the first leads. Ids in the order of joining. */
+  /** A stable group with this many members. The ids are in join order, and the first is the leader. */
   static stable(
     count: number,
     settings: Partial<GroupCoordinatorSettings> = {},
@@ -306,7 +300,7 @@ export class TestGroup {
     return { test, ids };
   }
 
-  /** Every member asks for its assignment, the leader last. */
+  /** Sends SyncGroup for every member, the leader last. */
   syncAll(ids: readonly string[]): void {
     const { leaderId, generation } = this.group;
     const assignments = Object.fromEntries(ids.map((id, at) => [id, `part ${at}`]));

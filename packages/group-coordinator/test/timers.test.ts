@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Timers } from "../src/timers.ts";
 
-test("the earliest deadline comes first; a later one for the same key replaces it, an earlier one too", () => {
+test("deadlines fire in order, and scheduling a key again replaces its deadline", () => {
   const timers = new Timers<string>();
   timers.schedule("a", 10, "a1");
   timers.schedule("b", 20, "b1");
@@ -16,7 +16,7 @@ test("the earliest deadline comes first; a later one for the same key replaces i
   expect(timers.size).toBe(0);
 });
 
-test("what is cancelled does not come up, also when it is scheduled again", () => {
+test("a cancelled deadline does not fire, even if its key is scheduled again", () => {
   const timers = new Timers<string>();
   timers.schedule("a", 10, "old");
   timers.cancel("a");

@@ -24,7 +24,7 @@ function end(group: TestGroup, producerId: number, commits: boolean): ErrorName 
   return group.answer(group.send({ type: "endTransaction", marker }));
 }
 
-/** What somebody reads who wants only what is stable. */
+/** The result of OffsetFetch with `requireStable`. */
 function stable(group: TestGroup): number | ErrorName {
   const reply = group.answer<ReplyOf<"fetchOffsets">>(group.sendFetch("t", true))!;
   const { errorCode, committedOffset } = reply.topics[0]!.partitions[0]!;
@@ -35,7 +35,7 @@ describe("offsets in transactions", () => {
   test.each([
     ["commit", true, 5],
     ["abort", false, 1],
-  ])("GC55 GC56 are seen by nobody before the %s", (_end, commits, seen) => {
+  ])("GC55 GC56 are invisible before the %s", (_end, commits, seen) => {
     const group = new TestGroup();
     group.commit(1);
     expect(commitInTransaction(group, 7, 5)).toBe("NONE");
@@ -48,7 +48,7 @@ describe("offsets in transactions", () => {
     expect(group.fetch()).toBe(seen);
   });
 
-  test("GC55 the marker counts when it is committed", () => {
+  test("GC55 take effect when the marker is committed", () => {
     const group = new TestGroup();
     commitInTransaction(group, 7, 5);
     group.commitsAtOnce = false;
@@ -58,7 +58,7 @@ describe("offsets in transactions", () => {
     expect(stable(group)).toBe("UNSTABLE_OFFSET_COMMIT");
   });
 
-  test("GC55 are checked by member and generation where the producer says them", () => {
+  test("GC55 are validated by member and generation if the producer sends them", () => {
     const { test: group, ids } = TestGroup.stable(1);
     const memberId = ids[0]!;
     expect(commitInTransaction(group, 7, 5, { memberId, generationId: 1 })).toBe("NONE");
@@ -68,7 +68,7 @@ describe("offsets in transactions", () => {
     expect(commitInTransaction(new TestGroup(), 7, 5, { memberId, generationId: 1 })).toBe("ILLEGAL_GENERATION");
   });
 
-  test("GC57 a later commit outside the transaction counts", () => {
+  test("GC57 a later non-transactional commit wins", () => {
     const group = new TestGroup();
     commitInTransaction(group, 7, 5);
     group.commit(2);
@@ -84,7 +84,7 @@ describe("offsets in transactions", () => {
     expect([group.fetch(), stable(group)]).toEqual([-1, -1]);
   });
 
-  test("GC58 nothing that a transaction holds expires", () => {
+  test("GC58 offsets with a pending transaction do not expire", () => {
     const group = new TestGroup({ offsetsRetentionMs: 1_000, offsetsRetentionCheckIntervalMs: 500 });
     group.commit(1);
     commitInTransaction(group, 7, 5);
@@ -95,7 +95,7 @@ describe("offsets in transactions", () => {
     expect([group.fetch(), group.line]).toEqual([-1, "none"]);
   });
 
-  test("GC59 what an open transaction may change is not said anew", () => {
+  test("GC59 an offset that an open transaction may change is not rewritten", () => {
     const group = new TestGroup();
     group.commit(1);
     const [record] = group.coordinator.records();

@@ -16,11 +16,11 @@ export class FrameTooLarge extends FrameError {
   }
 }
 
-/** Frames up to here get their memory at once; it stays untouched until bytes arrive. */
+/** Frames up to this size are allocated immediately. Their pages stay untouched until bytes arrive. */
 const FIRST_CAPACITY = 1024 * 1024;
-/** So much of a frame that spans chunks is taken without asking. */
+/** This much of an incomplete frame is buffered before the frame needs admission. */
 const UNASKED_BYTES = 64 * 1024;
-/** So much of a frame is shown to whom gives the memory: a request's key, or an answer's correlation id. */
+/** The bytes after the length that are read before allocation: a request's API key and version, or a correlation id. */
 const HEAD_BYTES = 4;
 const EMPTY = new Uint8Array(0);
 
@@ -48,16 +48,16 @@ const alwaysAdmitted: FrameAdmission = () => true;
 export class FrameCutter {
   readonly #memory: FrameMemory;
   readonly #admission: FrameAdmission;
-  /** What has come and is not in a frame yet; the caller's until `keep`. */
+  /** The unconsumed input. It is the caller's memory until `copyRemainder` is called. */
   #chunk: Uint8Array = EMPTY;
   #at = 0;
-  /** The frame that spans chunks, and how much of it is there. */
+  /** The frame that is being assembled. */
   #open: Uint8Array | null = null;
   #filled = 0;
   #needed = 0;
   #key = -1;
   #isAdmitted = false;
-  /** The open frame waits for its admission. */
+  /** Whether the current frame waits for admission. */
   isWaiting = false;
   /** Length and first bytes of a frame that begins at the end of a chunk. */
   readonly #head = Buffer.alloc(4 + HEAD_BYTES);
@@ -68,7 +68,10 @@ export class FrameCutter {
     this.#admission = admission;
   }
 
-  /** Adds a chunk. The caller may reuse it after `keep`, or once `next` has returned null and no frame is waiting. */
+  /**
+   * Adds a chunk. The caller may reuse it after `copyRemainder`, or once `next` has returned null and no frame is
+   * waiting.
+   */
   push(chunk: Uint8Array): void {
     if (chunk.length === 0) return;
     if (this.#at === this.#chunk.length) this.#chunk = chunk;
@@ -97,7 +100,7 @@ export class FrameCutter {
     return this.#fill();
   }
 
-  /** Finds the length of the next frame and takes memory for it. False where too little has come. */
+  /** Reads the next frame's length and allocates its memory. Returns false if more input is needed. */
   #begin(maxBytes: number): boolean {
     const left = this.#chunk.length - this.#at;
     if (this.#headFilled === 0 && left >= 4 + HEAD_BYTES) {
@@ -106,7 +109,8 @@ export class FrameCutter {
       this.#at += 4;
       return true;
     }
-    // Rare: the chunk ends within the first bytes, which are gathered one by one; a frame may be as short as its length.
+    // Rare: the chunk ends within the header, which is collected byte by byte. The frame may be shorter than
+    // `HEAD_BYTES`.
     while (this.#at < this.#chunk.length && !this.#isHeadWhole(maxBytes))
       this.#head[this.#headFilled++] = this.#chunk[this.#at++]!;
     if (!this.#isHeadWhole(maxBytes)) return false;
@@ -133,7 +137,7 @@ export class FrameCutter {
     this.#key = key;
   }
 
-  /** Moves what the chunk holds of the open frame into it. */
+  /** Copies input into the current frame, and returns the frame if it is complete. */
   #fill(): Uint8Array | null {
     const from = this.#at;
     const end = Math.min(this.#chunk.length, from + this.#needed - this.#filled);
@@ -159,7 +163,7 @@ export class FrameCutter {
     const frame = this.#open!;
     this.#open = null;
     this.#filled = 0;
-    // It may have become whole while it waited.
+    // The rest of the frame may have arrived while it waited for admission.
     this.isWaiting = false;
     return frame;
   }

@@ -1,4 +1,6 @@
-/** Outgoing Kafka protocol connections: framing, request pipelining, lanes, and a network of all nodes of a cluster. */
+/**
+ * Outgoing Kafka protocol connections: framing, request pipelining, pooling, and a network of all nodes of a cluster.
+ */
 export { ClientConnection, type ClientOptions } from "./client-connection.ts";
 export { FrameCutter, FrameError, type FrameMemory, FrameTooLarge } from "./frame-cutter.ts";
 export type { Logger } from "./logger.ts";

@@ -22,7 +22,7 @@ export class LanePool {
   readonly #newLane: (onAnswered: () => void) => PeerLane;
   #lanes: PeerLane[] = [];
   #queue: PeerCall[] = [];
-  /** Since the last trim. Requests take the first idle lane, so surplus lanes stay unused. */
+  /** The connections used since the last trim. Requests take the first idle one, so surplus connections stay unused. */
   readonly #used = new Set<PeerLane>();
   #trimTimer: NodeJS.Timeout | undefined;
 

@@ -33,7 +33,7 @@ export function failCall(call: PeerCall, reason: PeerFailure): void {
   settle(call, { ok: false, reason });
 }
 
-/** The limits of one lane; a request that exceeds them fails with "not-sent". */
+/** The limits of one connection; a request that exceeds them fails with "not-sent". */
 export interface LaneLimits {
   /** Requests queued for the connection, and their bytes. One request of any size is always allowed. */
   readonly queuedMax: number;
@@ -43,13 +43,18 @@ export interface LaneLimits {
   readonly outputBytesMax: number;
 }
 
-/** A connection that was silent for so long while a request timed out is given up: TCP alone would wait for a quarter of an hour. */
+/**
+ * A request timeout closes a connection that has received nothing for this long. TCP alone would take about 15 minutes.
+ */
 const SILENCE_MS = 10_000;
 
-/** A lane: requests that share one connection, which opens with the first request. */
+/**
+ * A logical connection to a peer. It connects on the first request, and replaces its channel when that closes or
+ * expires.
+ */
 export class PeerLane {
   channel: RequestChannel | null = null;
-  /** The one before, which may still have to answer something. */
+  /** The previous channel, whose SASL session is expiring. It may still have requests in flight. */
   #worn: RequestChannel | null = null;
   readonly #limits: LaneLimits;
   readonly #open: (lane: PeerLane) => RequestChannel;
@@ -57,7 +62,7 @@ export class PeerLane {
   #queue: PeerCall[] = [];
   /** Consecutive connections that failed before they were usable. */
   failures = 0;
-  /** A connection whose SASL session expires stays open until the next one does, so that its state can be moved. */
+  /** Leaves an expiring channel open until its successor expires too, so that its state can be moved. */
   retainsWorn = false;
 
   constructor(limits: LaneLimits, open: (lane: PeerLane) => RequestChannel, onAnswered: () => void = () => {}) {
@@ -117,13 +122,13 @@ export class PeerLane {
     for (const call of queue) failCall(call, reason);
   }
 
-  /** A request on this lane timed out. */
+  /** Fails a request that has timed out, and closes the channel if it appears dead. */
   onTimeout(call: PeerCall): void {
     const wasSent = call.state === "sent";
     failCall(call, wasSent ? "timeout" : "not-sent");
     this.#queue = this.#queue.filter((entry) => entry !== call);
     const { channel } = this;
-    // While this side is isolated, the other side must not be told.
+    // While this node is isolated, the peer must not see a connection close.
     if (!wasSent || channel === null || channel.isSilent) return;
     const silentMs = performance.now() - channel.lastHeardMs;
     if (silentMs >= Math.max(SILENCE_MS, call.timeoutMs)) channel.end("timed out waiting for a response");

@@ -48,13 +48,13 @@ const DEFAULT_LANE_LIMITS: LaneLimits = {
   inFlightMax: 4_096,
   outputBytesMax: 64 * MIB,
 };
-/** Smaller responses hold too few records to be worth it. */
+/** Smaller responses have too few records to benefit from the log's memory. */
 const LOG_MEMORY_FROM_BYTES = 1024;
 /** A Fetch response has at least one batch, of any size. Memory grows with the bytes received, not those announced. */
 const FRAME_BYTES_MAX = 1024 * MIB;
 
 /**
- * The broker-to-broker network over TCP. This file holds the peer list; peer-node.ts has lanes, pools and reconnection.
+ * The broker-to-broker network over TCP. This file holds the peer list; peer-node.ts manages each peer's connections.
  */
 export class TcpPeerNetwork implements PeerNetwork {
   readonly #settings: PeerNodeSettings;
@@ -104,7 +104,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     onResult: (result: PeerResult) => void,
   ): void {
     const { apiKey, body } = request;
-    // Below 0: the newest version that both sides know.
+    // A negative version selects the newest one that the remote side supports.
     const apiVersion = request.apiVersion < 0 ? (newestVersion(this.#advertised, apiKey) ?? -1) : request.apiVersion;
     const call: PeerCall = {
       apiKey,
@@ -123,7 +123,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     else node.submit(lane, call);
   }
 
-  /** Closes a lane's connection; its in-flight requests fail. */
+  /** Closes one connection; its in-flight requests fail. */
   closeLane(to: NodeId, lane: Lane): void {
     this.#nodes.get(to)?.closeLane(lane);
   }

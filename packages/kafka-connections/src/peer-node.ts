@@ -16,7 +16,7 @@ export interface PeerNodeSettings {
   readonly frameBytesMax: number;
   readonly frameMemory?: FrameMemory;
   readonly limits: LaneLimits;
-  /** Connections of the lane "poll". */
+  /** The size of the "poll" connection pool. */
   readonly pollConnectionsMax: number;
   readonly pollQueuedMax: number;
   readonly logger: Logger;
@@ -39,15 +39,18 @@ const FOLLOW_CONNECTIONS_MAX = 16;
 const UNOPENED_RETRIES = 4;
 const UNOPENED_DELAY_MS = 15;
 
-/** One peer: its lanes and its connection state. */
+/** One peer: its connections and its reachability. */
 export class PeerNode {
   readonly endpoint: PeerEndpoint;
   readonly #settings: PeerNodeSettings;
   readonly #timeouts = new CallTimeouts();
   readonly #lanes = new Map<Lane, PeerLane>();
-  /** Each has connections of its own: however many readers wait, replication does not wait behind them. */
+  /** Separate pools, so that long-polling consumers never delay replication. */
   readonly #pools: Readonly<Record<"poll" | "follow", LanePool>>;
-  /** The connection a probe made. It stays, so that the end of a process is noticed also by a node that sends it nothing (a controller of its own). */
+  /**
+   * The probe's connection stays open, so that a node that sends no requests, such as a dedicated controller, still
+   * notices when the peer's process exits.
+   */
   #probe: RequestChannel | null = null;
   #state: "unknown" | "connected" | "lost" | "refused" = "unknown";
   /** The last connection failure that was logged: a peer that stays down is reported once, not at every attempt. */
@@ -136,8 +139,6 @@ export class PeerNode {
     this.#probe = null;
   }
 
-  // ---- connections ----------------------------------------------------------------------------------------------------------------
-
   #openFor(lane: PeerLane): RequestChannel {
     const channel = this.#connect(
       () => {
@@ -206,8 +207,6 @@ export class PeerNode {
     });
   }
 
-  // ---- what is known of the process -----------------------------------------------------------------------------------------------
-
   #onConnected(): void {
     if (this.#loggedFailure !== null) this.#settings.logger("info", `${this.#name()} is reachable again`);
     this.#loggedFailure = null;
@@ -221,7 +220,7 @@ export class PeerNode {
     this.#settings.logger("info", `the connection to ${this.#name()} was lost: ${detail}`);
     this.#state = "lost";
     this.#emit("lost");
-    // One try at once: a dead process refuses it, a broken connection does not. The probe's own connection may be about to break too.
+    // Reconnect immediately: a refused connection shows that the process is dead. The old probe may be broken too.
     if (this.#probe?.isOpen) {
       this.#probe.end();
       this.#probe = null;
@@ -276,7 +275,7 @@ export class PeerNode {
 
   #name(): string {
     const { nodeId, host, port } = this.endpoint;
-    // An address of the start has no id yet.
+    // A bootstrap address has no node id.
     return nodeId < 0 ? `${host}:${port}` : `node ${nodeId} at ${host}:${port}`;
   }
 }

@@ -70,9 +70,9 @@ export interface ChannelRequest {
 export const UNSUPPORTED_MECHANISM = "the broker does not support SASL mechanism";
 
 const CORRELATION_AT = 8;
-/** The first version of ApiVersions that says who asks (KIP-511). */
+/** The first ApiVersions version with the client's software name (KIP-511). */
 const INTRODUCTION = 3;
-/** Of a session's lifetime, so that what is asked last still arrives in it. */
+/** The fraction of a SASL session's lifetime that is used, so that the last request arrives before it expires. */
 const SESSION_SHARE = 0.85;
 const READ_BUFFER = Buffer.allocUnsafeSlow(256 * 1024);
 
@@ -86,10 +86,10 @@ export class RequestChannel {
   #correlationId = 0;
   #state: "connecting" | "authenticating" | "open" | "ended" = "connecting";
   #silent = false;
-  /** What the other side serves, as it said when we introduced ourselves. */
+  /** The ApiVersions response from the start of the connection. */
   #served: object | null = null;
   #cause: { end: ChannelEnd; detail: string } | null = null;
-  /** Monotonic time from which on nothing is to be asked here: the other side cuts off whoever asks in a session that is over (KIP-368). */
+  /** The monotonic time after which no request may be sent, because brokers disconnect expired sessions (KIP-368). */
   #worksUntilMs = Number.POSITIVE_INFINITY;
   #isRetired = false;
   /** Monotonic time at which bytes last arrived. */
@@ -106,7 +106,7 @@ export class RequestChannel {
       keepAlive: true,
       keepAliveInitialDelay: 5_000,
       onread: {
-        // Handed out only for the time of the callback, so that all channels share it.
+        // All channels can share this buffer, because it is used only during the callback.
         buffer: READ_BUFFER,
         callback: (size: number) => {
           this.#onData(READ_BUFFER.subarray(0, size));
@@ -114,7 +114,7 @@ export class RequestChannel {
         },
       },
     };
-    // An address is no name that a certificate could be asked for (RFC 6066).
+    // SNI does not allow IP addresses (RFC 6066).
     const name = isIP(options.host) === 0 ? { servername: options.host } : {};
     this.#socket = tls === null ? connect(to) : connectTls({ ...to, ...name, ...tls });
     this.#openTimer = setTimeout(
@@ -197,7 +197,7 @@ export class RequestChannel {
     else this.#introduce(software);
   }
 
-  /** Whoever asks later what the other side serves gets this answer. */
+  /** Sends the client's software name. The response is cached for later ApiVersions requests. */
   #introduce({ name, version }: Software): void {
     const body = newApiVersionsRequest({ clientSoftwareName: name, clientSoftwareVersion: version });
     this.#call(ApiKey.ApiVersions, INTRODUCTION, body, (served) => {

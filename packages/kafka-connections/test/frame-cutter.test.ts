@@ -14,7 +14,7 @@ function length(value: number): Buffer {
   return out;
 }
 
-describe("cutting frames", () => {
+describe("decoding frames", () => {
   test("any chunking gives the same frames in the same order", () => {
     const frames = fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 12 });
     const cuts = fc.array(fc.nat({ max: 40 }), { maxLength: 60 });
@@ -28,7 +28,7 @@ describe("cutting frames", () => {
         };
         let at = 0;
         const push = (size: number) => {
-          // The chunk is somebody's buffer: it is used again as soon as the cutter has been told to keep what it needs.
+          // The buffer is reused as soon as the decoder has copied its remainder.
           const borrowed = Buffer.from(stream.subarray(at, at + size));
           cutter.push(borrowed);
           at += borrowed.length;
@@ -46,7 +46,7 @@ describe("cutting frames", () => {
     );
   });
 
-  test("a frame of several megabytes in small chunks arrives whole", () => {
+  test("a frame of several megabytes in small chunks arrives intact", () => {
     const body = Buffer.alloc(5_000_001, "vitrine");
     const stream = framed(body);
     const cutter = new FrameCutter();
@@ -59,7 +59,7 @@ describe("cutting frames", () => {
     expect(Buffer.compare(frame!, body)).toBe(0);
   });
 
-  test("memory is asked for with the frame's size and its first number, however it is cut", () => {
+  test("the allocator gets the frame's size and API key, however the frame is split", () => {
     const stream = Buffer.concat([
       framed(Buffer.of(0, 1, 9, 9, 9, 9, 9, 9)),
       framed(Buffer.of(1, 2, 3, 4)),
@@ -83,20 +83,23 @@ describe("cutting frames", () => {
     }
   });
 
-  test.each([-1, -2147483648, 1001, 2147483647])("a length of %i is refused, whole or byte by byte", (wrong) => {
-    const whole = new FrameCutter();
-    whole.push(length(wrong));
-    expect(() => whole.next(1000)).toThrow(FrameError);
-    const slow = new FrameCutter();
-    for (const byte of length(wrong).subarray(0, 3)) {
-      slow.push(Buffer.of(byte));
-      expect(slow.next(1000)).toBeNull();
-    }
-    slow.push(length(wrong).subarray(3));
-    expect(() => slow.next(1000)).toThrow(FrameError);
-  });
+  test.each([-1, -2147483648, 1001, 2147483647])(
+    "a length of %i is rejected, in one chunk or byte by byte",
+    (wrong) => {
+      const whole = new FrameCutter();
+      whole.push(length(wrong));
+      expect(() => whole.next(1000)).toThrow(FrameError);
+      const slow = new FrameCutter();
+      for (const byte of length(wrong).subarray(0, 3)) {
+        slow.push(Buffer.of(byte));
+        expect(slow.next(1000)).toBeNull();
+      }
+      slow.push(length(wrong).subarray(3));
+      expect(() => slow.next(1000)).toThrow(FrameError);
+    },
+  );
 
-  test("a frame that becomes whole while it waits for its admission waits no more", () => {
+  test("a frame that completes while it waits for admission is returned", () => {
     const cutter = new FrameCutter(undefined, () => false);
     const frame = framed(Buffer.alloc(200_000, 7));
     cutter.push(frame.subarray(0, 100_000));
@@ -109,7 +112,7 @@ describe("cutting frames", () => {
     expect(cutter.isWaiting).toBe(false);
   });
 
-  test("a stated length of 100 MB takes at most 1 MiB until bytes come", () => {
+  test("a declared length of 100 MB allocates at most 1 MiB until bytes arrive", () => {
     const before = process.memoryUsage().arrayBuffers;
     const cutter = new FrameCutter();
     cutter.push(Buffer.concat([length(100_000_000), Buffer.of(1)]));

@@ -4,12 +4,12 @@ import { ApiKey, encodeResponse, newApiVersionsRequest, newApiVersionsResponse }
 import { expect, test } from "vitest";
 import { TcpPeerNetwork } from "../src/index.ts";
 
-test("what a broker serves is asked once for each connection, with the introduction", async () => {
+test("ApiVersions is sent once per connection, with the client's software name", async () => {
   const asked: number[] = [];
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
     sockets.add(socket);
-    // Small requests on loopback: each comes as one piece.
+    // On loopback, each small request arrives in one chunk.
     socket.on("data", (frame: Buffer) => {
       asked.push(frame.readInt16BE(4));
       const body = newApiVersionsResponse({ apiKeys: [{ apiKey: ApiKey.Fetch, minVersion: 4, maxVersion: 11 }] });

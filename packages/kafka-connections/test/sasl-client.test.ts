@@ -5,7 +5,7 @@ const text = (bytes: Uint8Array | null) => (bytes === null ? null : Buffer.from(
 const bytes = (message: string) => Buffer.from(message);
 
 describe("SCRAM", () => {
-  /** The conversation of RFC 7677. */
+  /** The example exchange of RFC 7677. */
   const NONCE = "rOprNGfwEbeRWgbNEkqO";
   const SERVER_FIRST = "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096";
   const begin = async () => {
@@ -14,7 +14,7 @@ describe("SCRAM", () => {
     return client;
   };
 
-  test("says what RFC 7677 says, and believes its server", async () => {
+  test("reproduces the exchange of RFC 7677 and verifies the server", async () => {
     const client = await begin();
     expect(text(await client.next(bytes(SERVER_FIRST)))).toBe(
       "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=",
@@ -26,7 +26,7 @@ describe("SCRAM", () => {
     ["another signature", "v=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", /signature is invalid/],
     ["none", "x", /signature is invalid/],
     ["a refusal", "e=invalid-proof", /invalid-proof/],
-  ])("does not believe a server with %s", async (_what, last, reason) => {
+  ])("rejects a server with %s", async (_what, last, reason) => {
     const client = await begin();
     await client.next(bytes(SERVER_FIRST));
     await expect(client.next(bytes(last))).rejects.toThrow(reason);
@@ -36,11 +36,11 @@ describe("SCRAM", () => {
     ["without our nonce", "r=other,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", /nonce/],
     ["with nothing added to it", `r=${NONCE},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096`, /nonce/],
     ["with work without end", `r=${NONCE}x,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=2000000000`, /iteration count/],
-  ])("refuses a first answer %s", async (_what, first, reason) => {
+  ])("rejects a server-first message %s", async (_what, first, reason) => {
     await expect((await begin()).next(bytes(first))).rejects.toThrow(reason);
   });
 
-  test("a comma in a name does not end it", async () => {
+  test("escapes a comma in a user name", async () => {
     const client = saslClient({ mechanism: "SCRAM-SHA-512", user: "a,b=c", secret: "x" }, "n");
     expect(text(await client.begin())).toBe("n,,n=a=2Cb=3Dc,r=n");
   });

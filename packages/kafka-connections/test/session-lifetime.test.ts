@@ -13,19 +13,19 @@ import { TcpPeerNetwork } from "../src/index.ts";
 
 const LIFETIME_MS = 20;
 
-test("a session that is about to end gets no request more, and those it has are answered (KIP-368)", async () => {
+test("an expiring session gets no new requests, and completes those in flight (KIP-368)", async () => {
   const asked: { readonly socket: Socket; readonly answer: () => void }[] = [];
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
     sockets.push(socket);
-    // Small requests on loopback: each comes as one piece.
+    // On loopback, each small request arrives in one chunk.
     socket.on("data", (frame: Buffer) => {
       const [apiKey, version, id] = [frame.readInt16BE(4), frame.readInt16BE(6), frame.readInt32BE(8)];
       const answer = (body: object) => socket.write(encodeResponse(apiKey, version, id, body));
       if (apiKey === ApiKey.SaslHandshake) answer(newSaslHandshakeResponse({ mechanisms: ["PLAIN"] }));
       else if (apiKey === ApiKey.SaslAuthenticate)
         answer(newSaslAuthenticateResponse({ sessionLifetimeMs: LIFETIME_MS }));
-      // As brokers do with `connections.max.reauth.ms`: who asks in a session that is over is cut off.
+      // Like a broker with `connections.max.reauth.ms`, disconnect a request in an expired session.
       else if (asked.some((one) => one.socket === socket)) socket.destroy();
       else asked.push({ socket, answer: () => answer(newListGroupsResponse()) });
     });

@@ -10,12 +10,12 @@ import {
 import { expect, test } from "vitest";
 import { TcpPeerNetwork } from "../src/index.ts";
 
-test("a peer that accepts and says nothing is told of once, however often it is tried, and once when it answers", async () => {
+test("an unresponsive peer is logged once, however often it is retried, and once when it recovers", async () => {
   const sockets: Socket[] = [];
   let isFrozen = true;
   const server = createServer((socket) => {
     sockets.push(socket);
-    // Who has waited in vain may go with a reset.
+    // A client that times out may reset the connection.
     socket.on("error", () => {});
     socket.on("data", (frame: Buffer) => {
       if (isFrozen) return;

@@ -7,12 +7,12 @@ import type { Admission } from "./types.ts";
 
 interface Waiting {
   readonly socket: Socket;
-  /** null until it is the first. */
+  /** When the rate limit admits the connection; null until it is first in the queue. */
   turnMs: number | null;
 }
 
 export interface ArrivalsHost {
-  /** The host takes ownership of the socket, and must call `gone` when it closes. */
+  /** The host takes ownership of the socket, and must call `onClosed` when it closes. */
   admitted(socket: Socket): void;
   refused(socket: Socket, reason: string): void;
 }
@@ -21,7 +21,7 @@ export class Arrivals {
   readonly #admission: Admission;
   readonly #host: ArrivalsHost;
   readonly #waiting: Waiting[] = [];
-  /** Refused, and closed when their time has come. */
+  /** Rejected connections that are closed after their throttle time. */
   readonly #delayed = new Map<Socket, NodeJS.Timeout>();
   readonly #stop: () => void;
   #timer: NodeJS.Timeout | null = null;
@@ -33,7 +33,7 @@ export class Arrivals {
   }
 
   add(socket: Socket): void {
-    // Nobody else listens to it yet; one that breaks while it waits is dropped at its turn.
+    // The socket has no other error listener yet. If it fails, it is dropped when it reaches the head of the queue.
     socket.on("error", ignore);
     this.#waiting.push({ socket, turnMs: null });
     this.run();

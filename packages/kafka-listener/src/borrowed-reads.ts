@@ -7,7 +7,7 @@
 import { Socket, type SocketConstructorOpts } from "node:net";
 import { TLSSocket } from "node:tls";
 
-/** More than one read takes: fewer calls of the system for large requests, and still within a processor's cache. */
+/** Larger than Node's default, for fewer system calls per large request, but small enough for the CPU cache. */
 const BUFFER_BYTES = 256 * 1024;
 
 interface Inside {
@@ -44,7 +44,7 @@ export class BorrowedReads {
       },
     };
     const socket = new Socket(options as SocketConstructorOpts);
-    // The server counts its connections by this, also when it closes.
+    // The server counts its connections through these fields, and `server.close` depends on that count.
     const ours = socket as unknown as Inside;
     ours._server = inside._server;
     ours.server = inside.server;

@@ -4,9 +4,8 @@
 import type { Socket } from "node:net";
 import { ANONYMOUS, principalText, type ConnectedClient } from "@vitrine/core";
 
-/** Text of a client that is kept for show; the rest is cut. */
 const TEXT_MAX = 256;
-/** Refused clients remembered after their connection has gone; the one that was quiet longest makes room. */
+/** Maximum number of rejected clients that stay listed after they disconnect. The oldest is evicted. */
 const REFUSED_MAX = 100;
 
 /** Truncates client-supplied text, to bound memory per connection. For display only. */
@@ -16,7 +15,7 @@ export function shortText(text: string): string {
 
 /** Recently rejected clients. Repeated rejections of one client share a row with a count. */
 export class RefusedClients {
-  /** Least recently refused first. */
+  /** Least recently rejected first. */
   readonly #byReason = new Map<string, ConnectedClient>();
 
   add(client: ConnectedClient): void {

@@ -47,19 +47,19 @@ export class Connection implements Receiver {
   /** False until the first SASL exchange has succeeded. */
   #isAuthenticated: boolean;
   #authTimer: NodeJS.Timeout | null = null;
-  /** A frame that was read and must wait. */
+  /** A complete frame that cannot be dispatched yet. */
   #held: Uint8Array | null = null;
-  /** The request that is coming in has asked for memory of the listener. */
+  /** Whether the incoming request has or awaits a reservation of the listener's memory. */
   #hasAsked = false;
   #isReading = false;
-  /** Runs while a quota of the client is used up: nothing is read. */
+  /** Set while the connection is muted because a quota is exceeded. */
   #muteTimer: NodeJS.Timeout | null = null;
   #muteEndMs = 0;
   #silent = false;
   #closed = false;
   #ending = false;
 
-  /** No data has been taken from the accepted socket yet. */
+  /** The accepted socket must not have been read from. */
   constructor(accepted: Accepted, settings: ConnectionSettings) {
     const { sasl } = accepted.security;
     this.#settings = settings;
@@ -143,7 +143,7 @@ export class Connection implements Receiver {
       else if (error instanceof FrameError || error instanceof ProtocolError)
         this.#refuse(`sent an invalid request: ${error.message}`, "info");
       else {
-        // Where it stands in its stream is not known any more.
+        // The position in the stream is now unknown.
         this.#refuse("sent a request that caused an internal error");
         throw error;
       }
@@ -180,7 +180,6 @@ export class Connection implements Receiver {
       this.#refuse("was disconnected: its password was changed, or its user was disabled or deleted", "info");
   }
 
-  /** The client's details. */
   get client(): ClientRecord {
     return this.#client;
   }
@@ -201,8 +200,6 @@ export class Connection implements Receiver {
   get outputBytes(): number {
     return this.#socket.writableLength;
   }
-
-  // ---- memory for what is coming in ----------------------------------------------------------------------------------------------
 
   get receivedBytes(): number | null {
     const isTheirs = this.#isReading || this.#socket.writableLength > this.#settings.limits.outputBytesMax;
@@ -251,7 +248,7 @@ export class Connection implements Receiver {
     );
   }
 
-  /** Whether this very request may be handled now; if not, something will run the connection again. */
+  /** Whether the request can be dispatched now. If not, a fetch response or the retry timer calls `run` again. */
   #mayHandle(apiKey: number): boolean {
     if (isFetch(apiKey)) return this.#outgoing.fetches < this.#settings.limits.inFlightFetchesMax;
     if (apiKey !== ApiKey.Produce || !this.#settings.shouldPauseProduce()) return true;
@@ -270,7 +267,7 @@ export class Connection implements Receiver {
     }, forMs);
   }
 
-  /** Ends the connection and remembers the reason for the console. */
+  /** Closes the connection and records the reason for the console. */
   #refuse(reason: string, level: "info" | "warn" = "warn"): void {
     this.#client.noteRefusal(reason);
     this.#end(reason, level);
@@ -289,7 +286,7 @@ export class Connection implements Receiver {
     }, delayMs).unref();
   }
 
-  /** Ends the connection, as Kafka does with what it cannot answer, and says why. */
+  /** Logs the reason and closes the connection, as Kafka does when it cannot respond. */
   #end(reason: string, level: "info" | "warn" = "info"): void {
     if (this.#closed || this.#silent || this.#ending) return;
     this.#ending = true;
@@ -297,7 +294,7 @@ export class Connection implements Receiver {
     this.#leave();
   }
 
-  /** What is written goes out first, but nobody waits long for a side that does not read. */
+  /** Flushes buffered output first, but waits only briefly for a remote side that does not read. */
   #leave(): void {
     this.#socket.destroySoon();
     setTimeout(() => this.#socket.destroy(), LEAVE_TIMEOUT_MS).unref();

@@ -1,7 +1,7 @@
 import { ReceivingMemory, type Receiver } from "./receiving-memory.ts";
 import type { ListenerLimits } from "./types.ts";
 
-/** Larger requests have memory of their own. */
+/** Larger requests use a separate pool. */
 const ORDINARY_BYTES_MAX = 1024 * 1024;
 const UNAUTHENTICATED_BYTES_MAX = 16 * 1024 * 1024;
 const TICK_MS = 1_000;
@@ -21,7 +21,7 @@ export class IncomingRequests {
     this.#large = new ReceivingMemory(limits.receivingLargeBytesMax);
   }
 
-  /** Whether the receiver may read a request of this size. If not, it waits for `goOn`. */
+  /** Whether the receiver may read a request of this size. If not, it waits for `resume`. */
   take(receiver: Receiver, sizeBytes: number, isAuthenticated: boolean): boolean {
     const bySize = sizeBytes > ORDINARY_BYTES_MAX ? this.#large : this.#ordinary;
     const memory = isAuthenticated ? bySize : this.#unauthenticated;
@@ -30,7 +30,7 @@ export class IncomingRequests {
     return isTaken;
   }
 
-  /** The request is handled, or the connection is gone. */
+  /** Releases the receiver's reservation, after its request is dispatched or its connection has closed. */
   leave(receiver: Receiver): void {
     this.#ordinary.leave(receiver);
     this.#large.leave(receiver);

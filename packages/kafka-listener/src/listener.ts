@@ -178,7 +178,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
   const hasUsers =
     listener === "client" && endpoints.some(({ security }) => security.sasl !== null || security.tls !== null);
   const revocationTimer = hasUsers ? setInterval(endRevoked, REVOCATION_CHECK_MS).unref() : undefined;
-  /** After `max.connections` was lowered: whoever was quiet longest goes. */
+  /** Closes the longest idle connections after `max.connections` was lowered. */
   const endExcess = () => {
     const excess = admission?.excess ?? 0;
     if (excess === 0) return;

@@ -1,6 +1,6 @@
 /** The first bytes of HTTP's methods; PRI begins HTTP/2. */
 const HTTP = new Set(["GET ", "HEAD", "POST", "PUT ", "PATC", "DELE", "OPTI", "CONN", "PRI "]);
-/** Type handshake, version 3.x. */
+/** A TLS record header: content type handshake, version 3.x. */
 const TLS = 0x1603;
 
 /** Recognizes another protocol from the first four bytes, and returns a message with the fix; null if unrecognized. */

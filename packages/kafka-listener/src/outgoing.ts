@@ -6,7 +6,7 @@ import { writePieces } from "./write-pieces.ts";
 const NO_BYTES = Buffer.alloc(0);
 
 export interface OutgoingHost {
-  /** Whether anything may still be written. */
+  /** Whether the socket may still be written to. */
   isOpen(): boolean;
   /** Completed responses were written, so there may be room for more requests. */
   flushed(): void;

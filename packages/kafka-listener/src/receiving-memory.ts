@@ -22,18 +22,18 @@ interface Holder {
 
 interface Waiting {
   readonly sizeBytes: number;
-  /** Of those that came later and were served before. */
+  /** The total size of the later requests that were served first. */
   passedBytes: number;
 }
 
-/** Less than this in a tick is next to nothing. */
+/** A sender that delivers fewer bytes in a tick counts as stalled. */
 const PROGRESS_BYTES = 64 * 1024;
 const QUIET_TICKS_MAX = 5;
 
 export class ReceivingMemory {
   readonly #bytesMax: number;
   readonly #holders = new Map<Receiver, Holder>();
-  /** First come first. */
+  /** In arrival order. */
   readonly #waiting = new Map<Receiver, Waiting>();
   #takenBytes = 0;
 
@@ -46,7 +46,9 @@ export class ReceivingMemory {
     return this.#waiting.size > 0;
   }
 
-  /** Reserves memory for the receiver's request until it leaves. If false, it waits for `goOn`. */
+  /**
+   * Reserves memory for the receiver's request until `release`. If it returns false, the receiver waits for `resume`.
+   */
   take(receiver: Receiver, sizeBytes: number): boolean {
     if (this.#holders.has(receiver)) return true;
     if (!this.#waiting.has(receiver)) this.#waiting.set(receiver, { sizeBytes, passedBytes: 0 });
@@ -54,7 +56,7 @@ export class ReceivingMemory {
     return this.#holders.has(receiver);
   }
 
-  /** Its request is handled, or its connection is gone. */
+  /** Releases the receiver's reservation, or removes it from the queue. */
   leave(receiver: Receiver): void {
     this.#takenBytes -= this.#holders.get(receiver)?.sizeBytes ?? 0;
     this.#holders.delete(receiver);
@@ -75,8 +77,8 @@ export class ReceivingMemory {
   }
 
   /**
-   * Gives memory to those who wait and have room. A smaller request passes a larger one that has none yet, but only until as much has passed it as there
-   * is memory: so neither a flow of small ones nor a large one that stalls keeps others out for ever.
+   * Grants the waiting reservations that fit. Smaller requests may overtake one that does not fit, up to the pool's
+   * size in total, so that neither small nor large requests starve.
    */
   #serve(): Receiver[] {
     const served: Receiver[] = [];

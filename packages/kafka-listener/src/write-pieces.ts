@@ -2,10 +2,10 @@ import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { copyInto } from "@vitrine/protocol/copy-into";
 
-/** Pieces that together are no longer than this go out as one: copying them costs less than a list of pieces. */
+/** Pieces up to this total size are joined, because the copy is cheaper than a vectored write. */
 const ONE_PIECE_BYTES = 32 * 1024;
 
-/** For all sockets: mostly the system has taken everything when `write` returns. */
+/** Shared by all sockets, because most writes complete synchronously. */
 let together = Buffer.allocUnsafeSlow(ONE_PIECE_BYTES);
 
 /** Writes buffers with as few system calls as possible. */
@@ -24,7 +24,7 @@ export function writePieces(socket: Socket, pieces: readonly Uint8Array[]): void
       at += piece.length;
     }
     socket.write(together.subarray(0, sizeBytes));
-    // What the socket keeps must not change.
+    // The socket still references the buffer, so it cannot be reused.
     if (socket.writableLength > 0) together = Buffer.allocUnsafeSlow(ONE_PIECE_BYTES);
     return;
   }

@@ -1,4 +1,4 @@
-/** Connections that are queued or refused, with the broker's own quotas and real sockets. */
+/** Connections that are queued or rejected, with the broker's own quotas and real sockets. */
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
@@ -27,14 +27,14 @@ async function limited(settings: Record<string, string>, addressRate: number | n
   return { listener, quotas, settings, update };
 }
 
-/** Stops the clock that rates are measured with; returns the way to advance it. */
+/** Freezes the clock that measures rates, and returns a function that advances it. */
 function stopClock(): (ms: number) => void {
   let nowMs = performance.now();
   vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   return (ms) => void (nowMs += ms);
 }
 
-/** Asks, and resolves with what comes first: an answer, or the end. */
+/** Sends a request, and resolves when it gets a response or the connection closes. */
 function askOn(socket: Socket): Promise<"answered" | "closed"> {
   return new Promise((resolve) => {
     socket.once("data", () => resolve("answered")).once("close", () => resolve("closed"));
@@ -59,7 +59,7 @@ test("a connection beyond max.connections waits unread until another one ends", 
   expect(await outcome).toBe("answered");
 });
 
-test("a connection beyond max.connections.per.ip is closed, and the console can say why", async () => {
+test("a connection beyond max.connections.per.ip is closed, and the reason is recorded", async () => {
   const { listener } = await limited({ "max.connections.per.ip": "1" });
   const first = await opened.raw(listener.port);
   expect(await askOn(first)).toBe("answered");
@@ -73,11 +73,11 @@ test("a connection beyond max.connections.per.ip is closed, and the console can 
   for (;;) if ((await askOn(await opened.raw(listener.port))) === "answered") break;
 });
 
-test("connections that come faster than max.connection.creation.rate are served all, the later ones later", async () => {
+test("connections above max.connection.creation.rate are delayed, and all are served", async () => {
   const advance = stopClock();
   const { listener, quotas } = await limited({ "max.connection.creation.rate": "20" });
   const pace = vi.spyOn(quotas, "paceMs");
-  // 20 a second are 4 in a window of 200 ms.
+  // 20 per second are 4 per window of 200 ms.
   const early = [];
   for (let i = 0; i < 4; i++) early.push(await opened.raw(listener.port));
   for (const socket of early) expect(await askOn(socket)).toBe("answered");
@@ -89,7 +89,7 @@ test("connections that come faster than max.connection.creation.rate are served 
   expect(await late).toBe("answered");
 });
 
-test("an address beyond its connection_creation_rate is closed, and comes in again later", async () => {
+test("an address above its connection_creation_rate is rejected, and admitted again later", async () => {
   const advance = stopClock();
   const { listener } = await limited({}, 10);
   const outcomes = await Promise.all(Array.from({ length: 8 }, async () => askOn(await opened.raw(listener.port))));
@@ -99,11 +99,11 @@ test("an address beyond its connection_creation_rate is closed, and comes in aga
   expect(await askOn(await opened.raw(listener.port))).toBe("answered");
 });
 
-test("a lower max.connections ends those that were quiet longest", async () => {
+test("lowering max.connections closes the longest idle connections", async () => {
   const { listener, settings, update } = await limited({ "max.connections": "3" });
   const sockets = [await opened.raw(listener.port), await opened.raw(listener.port), await opened.raw(listener.port)];
   for (const socket of sockets) expect(await askOn(socket)).toBe("answered");
-  // A request within the same millisecond would leave it open who was quiet longer.
+  // Requests within the same millisecond would have equal idle times.
   for (const start = Date.now(); Date.now() === start;) await new Promise(setImmediate);
   expect(await askOn(sockets[0]!)).toBe("answered");
   settings["max.connections"] = "1";
@@ -113,7 +113,7 @@ test("a lower max.connections ends those that were quiet longest", async () => {
   expect(await askOn(sockets[0]!)).toBe("answered");
 });
 
-test("a listener that closes leaves nobody waiting", async () => {
+test("closing a listener closes its queued connections", async () => {
   const { listener } = await limited({ "max.connections": "0" });
   const socket = await opened.raw(listener.port);
   const ended = once(socket, "close");

@@ -21,13 +21,13 @@ test("many sockets read through one buffer, and the server still counts its conn
   const clients = [0, 1, 2].map(() => connect(port, "127.0.0.1"));
   for (const [at, client] of clients.entries()) client.resume().end(String(at).repeat(300_000));
   await Promise.all(clients.map((client) => once(client, "close")));
-  // Resolves only when no connection is counted any more.
+  // Resolves only when the server's connection count is zero.
   await new Promise((closed) => server.close(closed));
   expect([...received.values()].toSorted()).toEqual(["0", "1", "2"].map((digit) => digit.repeat(300_000)));
   expect(buffers.size).toBe(1);
 });
 
-test("a socket that is not as expected inside is read in the ordinary way", () => {
+test("a socket without the expected private fields falls back to data events", () => {
   const taken: string[] = [];
   const strange = new Socket();
   const socket = new BorrowedReads().attach(strange, (chunk) => taken.push(Buffer.from(chunk).toString()));

@@ -34,7 +34,7 @@ async function refusedBy(listener: Listener, bytes: Uint8Array): Promise<void> {
   await once(socket, "close");
 }
 
-test("a connected client is shown with its names, what it last asked and how much it sent", async () => {
+test("a connected client is listed with its names, last request and byte count", async () => {
   const handler = new Inbox();
   handler.auto = ({ request, reply }) =>
     reply(request.apiKey === ApiKey.ApiVersions ? newApiVersionsResponse() : cluster("x"));
@@ -74,7 +74,7 @@ test("a connected client is shown with its names, what it last asked and how muc
   expect(listener.clients()).toEqual([]);
 });
 
-test("a node that uses a client listener says what it is before it asks", async () => {
+test("a node that uses a client listener sends its software name first", async () => {
   const handler = new Inbox();
   handler.auto = ({ request, reply }) =>
     reply(request.apiKey === ApiKey.ApiVersions ? newApiVersionsResponse() : cluster("x"));
@@ -88,7 +88,7 @@ test("a node that uses a client listener says what it is before it asks", async 
   ]);
 });
 
-test("a client that was refused stays to be seen, with the reason in words", async () => {
+test("a rejected client stays listed, with the reason", async () => {
   const listener = await opened.listen({ handler: new Inbox() });
   await refusedBy(listener, renumbered(ApiKey.Produce, 2));
   await refusedBy(listener, renumbered(999, 0));
@@ -101,10 +101,10 @@ test("a client that was refused stays to be seen, with the reason in words", asy
   expect(listener.clients().every(({ closedMs }) => closedMs !== null)).toBe(true);
 });
 
-test("B72 who speaks TLS or HTTP is told so, not that it is too large", async () => {
+test("B72 TLS and HTTP are reported as such, not as oversized requests", async () => {
   const listener = await opened.listen({ handler: new Inbox() });
   await refusedBy(listener, Buffer.from("16030100f5010000f10303", "hex"));
-  // The length of a record of TLS is in its first bytes: it makes no other reason.
+  // A TLS record's first bytes include its length, which must not change the reason.
   await refusedBy(listener, Buffer.from("1603010602010006000303", "hex"));
   await refusedBy(listener, Buffer.from("GET /topics HTTP/1.1\r\n\r\n"));
   await refusedBy(listener, Buffer.from("PUT /topics/t HTTP/1.1\r\n\r\n"));
@@ -114,7 +114,7 @@ test("B72 who speaks TLS or HTTP is told so, not that it is too large", async ()
   ]);
 });
 
-test("a client that comes again and again is one row with a count, and the rows are bounded", async () => {
+test("repeated rejections of a client share one row with a count, and the rows are bounded", async () => {
   const listener = await opened.listen({ handler: new Inbox() });
   for (let i = 0; i < 3; i++) await refusedBy(listener, renumbered(ApiKey.Fetch, 99));
   expect(listener.clients()).toMatchObject([{ refusals: 3 }]);
@@ -122,7 +122,7 @@ test("a client that comes again and again is one row with a count, and the rows 
   expect(listener.clients()).toHaveLength(100);
 });
 
-test("the handler's refusal is shown at the connection that goes on", async () => {
+test("a handler's rejection is shown with the open connection", async () => {
   const handler = new Inbox();
   handler.auto = ({ from, reply }) => {
     from.noteRefusal?.("wrote to t-0: record format 1 is not supported");
@@ -136,7 +136,7 @@ test("the handler's refusal is shown at the connection that goes on", async () =
   ]);
 });
 
-test("what a client says about itself is kept cut short", async () => {
+test("client-supplied names are truncated", async () => {
   const handler = new Inbox();
   handler.auto = ({ reply }) => reply(cluster("x"));
   const listener = await opened.listen({ handler });

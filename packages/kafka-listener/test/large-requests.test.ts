@@ -23,7 +23,7 @@ async function listening() {
   return { handler, port };
 }
 
-test("B70 a request of 90 MiB arrives in one piece, in memory that was asked for once", async () => {
+test("B70 a request of 90 MiB arrives intact, with one allocation", async () => {
   const handler = new Inbox();
   handler.auto = ({ reply }) => reply(newProduceResponse());
   const asked: number[] = [];
@@ -38,14 +38,14 @@ test("B70 a request of 90 MiB arrives in one piece, in memory that was asked for
   expect(asked).toEqual([expect.any(Number)]);
 });
 
-test("B70 beyond the bound a request waits unread, and is handled when the one before it is", async () => {
+test("B70 a request beyond the memory limit waits unread until the previous one is handled", async () => {
   const { handler, port } = await listening();
   const [first, second] = [await opened.raw(port), await opened.raw(port)];
   const small = await opened.client(port);
   const askSmall = () => small.request(ApiKey.Produce, 9, produce(1, 512 * 1024));
   const frame = produceFrame(3 * MIB);
   first.write(frame.subarray(0, 2 * MIB));
-  // When it is answered, the listener has read of both.
+  // Once this has its response, the listener has read from both connections.
   await askSmall();
   second.write(frame);
   await askSmall();
@@ -56,7 +56,7 @@ test("B70 beyond the bound a request waits unread, and is handled when the one b
   expect(seen[2]!.from.remote).toBe(`127.0.0.1:${first.localPort}`);
 });
 
-test("B71 a large request that is announced and never sent is in nobody's way", async () => {
+test("B71 a large request that is announced but never sent blocks no other", async () => {
   const { handler, port } = await listening();
   const frame = produceFrame(3 * MIB);
   for (let i = 0; i < 20; i++) (await opened.raw(port)).write(frame.subarray(0, 1000));
@@ -65,7 +65,7 @@ test("B71 a large request that is announced and never sent is in nobody's way", 
   expect(handler.seen).toHaveLength(1);
 });
 
-test("B72 what is too large is said with its size and the setting; what begins with no request is not read to its end", async () => {
+test("B72 an oversized request is logged with its size and the setting, and an unknown API key is not read in full", async () => {
   const { port } = await opened.listen({ handler: new Inbox() });
   (await opened.raw(port)).write(Buffer.from("0640000100000009", "hex"));
   await opened.expectLogged(

@@ -22,8 +22,8 @@ afterEach(async () => {
   opened = new Opened();
 });
 
-describe("requests and answers", () => {
-  test("answers keep the order of the requests, however they are handled", async () => {
+describe("requests and responses", () => {
+  test("responses are sent in request order, whatever order they complete in", async () => {
     const handler = new Inbox();
     const { port } = await opened.listen({ handler });
     const client = await opened.client(port);
@@ -37,7 +37,7 @@ describe("requests and answers", () => {
     expect(order).toEqual(["a", "b", "c", "d"]);
   });
 
-  test("a thousand pipelined requests are all answered", async () => {
+  test("a thousand pipelined requests all get responses", async () => {
     const handler = new Inbox();
     handler.auto = ({ reply, request }) => setImmediate(() => reply(cluster(String(request.clientId))));
     const { port } = await opened.listen({ handler });
@@ -48,7 +48,7 @@ describe("requests and answers", () => {
     expect(bodies.every((body) => body.clusterId === "vitrine")).toBe(true);
   });
 
-  test("Q7 a connection that is muted gets its answer at once and is not read for as long; others are", async () => {
+  test("Q7 a muted connection gets its response immediately and is then not read, unlike other connections", async () => {
     const handler = new Inbox();
     const { port } = await opened.listen({ handler });
     const [throttled, other] = [await opened.client(port), await opened.client(port)];
@@ -67,7 +67,7 @@ describe("requests and answers", () => {
     expect((await second).clusterId).toBe("second");
   });
 
-  test("bytes that come one by one make a request", async () => {
+  test("a request can arrive byte by byte", async () => {
     const handler = new Inbox();
     handler.auto = ({ reply }) => reply(cluster("x"));
     const { port } = await opened.listen({ handler });
@@ -84,7 +84,7 @@ describe("requests and answers", () => {
     });
   });
 
-  test("acks=0 has no answer, and what follows it has one", async () => {
+  test("acks=0 has no response, and the next request has one", async () => {
     const handler = new Inbox();
     handler.auto = ({ request, reply }) => reply(request.apiKey === ApiKey.Produce ? null : cluster("after"));
     const { port } = await opened.listen({ handler });
@@ -94,7 +94,7 @@ describe("requests and answers", () => {
     expect(handler.seen[0]!.request).toMatchObject({ apiKey: 0, apiVersion: 9, body: { acks: 0 } });
   });
 
-  test("a handler that has no honest answer ends the connection, after the answers before it", async () => {
+  test("a handler's close takes effect after the earlier responses are sent", async () => {
     const handler = new Inbox();
     const { port } = await opened.listen({ handler });
     const client = await opened.client(port);
@@ -121,7 +121,7 @@ describe("requests and answers", () => {
 });
 
 describe("versions", () => {
-  test("an ApiVersions version of the future is answered with what this listener serves", async () => {
+  test("an unknown ApiVersions version gets the listener's supported versions", async () => {
     const { port } = await opened.listen({ handler: new Inbox() });
     const socket = await opened.raw(port);
     const frame = Buffer.from(
@@ -139,7 +139,7 @@ describe("versions", () => {
     ["an advertised version that nobody serves", ApiKey.Produce, 2, null],
     ["a request of peers", ApiKey.Vote, 0, newVoteRequest()],
     ["a key that does not exist", 99, 0, null],
-  ])("%s ends the connection and says so", async (_what, apiKey, apiVersion, body) => {
+  ])("%s closes the connection and is logged", async (_what, apiKey, apiVersion, body) => {
     const handler = new Inbox();
     const { port } = await opened.listen({ handler });
     const socket = await opened.raw(port);
@@ -154,7 +154,7 @@ describe("versions", () => {
     expect(handler.seen).toHaveLength(0);
   });
 
-  test("ApiVersions goes to the handler in the versions of the table", async () => {
+  test("supported ApiVersions versions reach the handler", async () => {
     const handler = new Inbox();
     handler.auto = ({ reply }) => reply(newApiVersionsResponse());
     const { port } = await opened.listen({ handler });
@@ -164,7 +164,7 @@ describe("versions", () => {
   });
 });
 
-test("a SASL request on a listener that asks for none is the handler's to answer, and the connection goes on", async () => {
+test("a SASL request on a listener without SASL reaches the handler, and the connection stays open", async () => {
   const handler = new Inbox();
   handler.auto = ({ request, reply }) =>
     reply(request.apiKey === ApiKey.SaslHandshake ? newSaslHandshakeResponse({ errorCode: 34 }) : cluster("x"));
@@ -175,13 +175,13 @@ test("a SASL request on a listener that asks for none is the handler's to answer
   expect(await client.request(ApiKey.DescribeCluster, 0, ask)).toMatchObject({ clusterId: "x" });
 });
 
-describe("bytes that lie, and sides that do not listen", () => {
+describe("malformed input and slow clients", () => {
   test.each([
     ["a frame above the bound", Buffer.from("7fffffff", "hex"), /exceeds the limit/],
     ["a negative length", Buffer.from("ffffffff00", "hex"), /length of -1/],
     ["a frame without a header", Buffer.from("0000000200ff", "hex"), /must have at least 8 bytes/],
     ["a body that is none", Buffer.from("0000000a" + "00030009" + "00000001" + "ffff", "hex"), /Metadata request v9/],
-  ])("%s ends the connection and says so; others go on", async (_what, bytes, says) => {
+  ])("%s closes only its own connection and is logged", async (_what, bytes, says) => {
     const handler = new Inbox();
     handler.auto = ({ reply }) => reply(cluster("alive"));
     const { port } = await opened.listen({ handler });
@@ -203,7 +203,7 @@ describe("bytes that lie, and sides that do not listen", () => {
     expect(handler.seen).toHaveLength(0);
   });
 
-  test("a client that never reads holds a bounded amount of answers, and gets all of them when it reads", async () => {
+  test("a client that does not read has bounded buffered responses, and gets all of them when it reads", async () => {
     const handler = new Inbox();
     const records = new Uint8Array(100_000);
     const body = newFetchResponse({
@@ -229,7 +229,7 @@ describe("bytes that lie, and sides that do not listen", () => {
       newFetchRequest(),
     );
     for (let i = 0; i < total; i++) socket.write(frame);
-    // The listener stops by itself: nothing more is handled once the bound is reached.
+    // The listener stops handling requests once the limit is reached.
     let before = -1;
     while (handler.seen.length !== before) {
       before = handler.seen.length;
@@ -244,7 +244,7 @@ describe("bytes that lie, and sides that do not listen", () => {
     while (received < total * 100_000) await once(socket, "data");
   });
 
-  test("when all connections together hold too much unread, a fetch brings little; when they have read, as much as asked for", async () => {
+  test("fetches are capped while the unread responses of all connections exceed their limit", async () => {
     const handler = new Inbox();
     const topic = { topic: "t", topicId: cluster("").clusterId as never };
     const partition = {
@@ -266,7 +266,7 @@ describe("bytes that lie, and sides that do not listen", () => {
       const partitions = [{ ...partition, records: new Uint8Array(maxBytes) }];
       reply(newFetchResponse({ responses: [{ ...topic, partitions }] }));
     };
-    // More than the operating system takes off our hands for a side that does not read.
+    // More than the operating system buffers for a client that does not read.
     const much = 16 << 20;
     const little = 1 << 20;
     const listener = await opened.listen({ handler, limits: { outputTotalBytesMax: 24 << 20 } });
@@ -283,7 +283,7 @@ describe("bytes that lie, and sides that do not listen", () => {
     };
     const deaf = [await ask()];
     expect(asked).toEqual([much]);
-    // The sum is looked at anew every few milliseconds, so a few more may get much.
+    // The total is cached for a few milliseconds, so a few more fetches may be uncapped.
     while (asked.at(-1) === much) deaf.push(await ask());
     expect(asked.at(-1)).toBe(little);
     expect(listener.outputBytes()).toBeGreaterThan(24 << 20);
@@ -292,7 +292,7 @@ describe("bytes that lie, and sides that do not listen", () => {
     expect(asked.at(-1)).toBe(much);
   });
 
-  test("produce requests wait while the disk is behind; other connections go on", async () => {
+  test("produce requests wait while the disk is behind, and other connections continue", async () => {
     const handler = new Inbox();
     handler.auto = ({ request, reply }) =>
       reply(request.apiKey === ApiKey.Produce ? newProduceResponse() : cluster("x"));
@@ -314,7 +314,7 @@ describe("bytes that lie, and sides that do not listen", () => {
     await behindIt;
   });
 
-  test("only so many fetches of one connection are handled at once", async () => {
+  test("concurrent fetches per connection are limited", async () => {
     const handler = new Inbox();
     const { port } = await opened.listen({ handler, limits: { inFlightFetchesMax: 2 } });
     const client = await opened.client(port);
@@ -331,7 +331,7 @@ describe("bytes that lie, and sides that do not listen", () => {
     await Promise.all(answers);
   });
 
-  test("more connections than allowed are refused, and there is room again when one leaves", async () => {
+  test("connections beyond the limit are dropped until one closes", async () => {
     const handler = new Inbox();
     handler.auto = ({ reply }) => reply(cluster("x"));
     const { port } = await opened.listen({ handler, limits: { connectionsMax: 1 } });

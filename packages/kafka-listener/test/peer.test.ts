@@ -28,7 +28,7 @@ function network(port: number, options: Partial<ConstructorParameters<typeof Tcp
 }
 
 describe("the cluster secret", () => {
-  test("who knows it is heard as a peer", async () => {
+  test("a node with the secret is served as a peer", async () => {
     const { handler, port } = await peer();
     handler.auto = ({ reply }) => reply(cluster("c"));
     const { network: net, events } = network(port);
@@ -37,7 +37,7 @@ describe("the cluster secret", () => {
     expect(events.all).toEqual(["connected 2"]);
   });
 
-  test("who does not is refused in words, and its requests were not sent", async () => {
+  test("a node with a wrong secret gets an error message, and its requests are not sent", async () => {
     const { handler, port } = await peer();
     const logger: string[] = [];
     const { network: net } = network(port, {
@@ -50,7 +50,7 @@ describe("the cluster secret", () => {
     expect(handler.seen).toHaveLength(0);
   });
 
-  test("nothing else is heard before it", async () => {
+  test("no request is served before authentication", async () => {
     const { handler, port } = await peer();
     const socket = await opened.raw(port);
     socket.write(askFrame(1));
@@ -59,7 +59,7 @@ describe("the cluster secret", () => {
     expect(handler.seen).toHaveLength(0);
   });
 
-  test("before it frames are small", async () => {
+  test("frames are limited in size before authentication", async () => {
     const { port } = await peer();
     const socket = await opened.raw(port);
     socket.write(Buffer.from("00100000", "hex"));
@@ -77,7 +77,7 @@ describe("the cluster secret", () => {
 });
 
 describe("requests to peers", () => {
-  test("lanes do not wait for each other; each keeps its order", async () => {
+  test("connections do not block each other, and each preserves its order", async () => {
     const { handler, port } = await peer();
     const { network: net } = network(port);
     const parked = askPeer(net, 2, "replication");
@@ -97,7 +97,7 @@ describe("requests to peers", () => {
     expect(order).toEqual(["parked", "behind"]);
   });
 
-  test("polls have connections of their own, up to a bound; the rest waits and is served", async () => {
+  test("long polls get their own connections up to a limit, and further ones queue", async () => {
     const { handler, listener, port } = await peer();
     const { network: net } = network(port, { pollConnectionsMax: 3, pollQueuedMax: 2 });
     const results = Array.from({ length: 5 }, () => askPeer(net, 2, "poll"));
@@ -111,7 +111,7 @@ describe("requests to peers", () => {
     expect(listener.connectionCount).toBe(3);
   });
 
-  test("a follower does not wait behind readers that have all connections of theirs", async () => {
+  test("a follower is not blocked when consumers exhaust their pool", async () => {
     const { handler, port } = await peer();
     const { network: net } = network(port, { pollConnectionsMax: 1 });
     const readers = [askPeer(net, 2, "poll"), askPeer(net, 2, "poll")];
@@ -124,7 +124,7 @@ describe("requests to peers", () => {
     expect((await Promise.all(readers)).every((result) => result.ok)).toBe(true);
   });
 
-  test("a request without an answer in time is a timeout; the late answer disturbs nobody", async () => {
+  test("a request without a timely response times out, and the late response is ignored", async () => {
     const { handler, port } = await peer();
     const { network: net } = network(port);
     // Connect first: a request that times out while connecting is "not-sent".
@@ -139,7 +139,7 @@ describe("requests to peers", () => {
     expect(await next).toMatchObject({ ok: true, body: { clusterId: "next" } });
   });
 
-  test("a node nobody has named, and a version the other side does not support, are not sent", async () => {
+  test("requests to an unknown node or in an unsupported version are not sent", async () => {
     const { port } = await peer();
     const { network: net } = network(port, { advertised: CLIENT_ADVERTISED });
     expect(await askPeer(net, 9)).toEqual({ ok: false, reason: "not-sent" });
@@ -156,7 +156,7 @@ describe("requests to peers", () => {
     await handler.count(1);
   });
 
-  test("a client listener can be asked too, without a secret", async () => {
+  test("a client listener can be used without a secret", async () => {
     const handler = new Inbox();
     handler.auto = ({ reply, from }) => reply(cluster(from.listener));
     const { port } = await opened.listen({ handler });
@@ -166,7 +166,7 @@ describe("requests to peers", () => {
 });
 
 describe("dead, broken and silent peers", () => {
-  test("nobody listens: refused, as result and as event", async () => {
+  test("a refused connection is reported as a result and as an event", async () => {
     const { listener, port } = await peer();
     await listener.close();
     const { network: net, events } = network(port);
@@ -175,7 +175,7 @@ describe("dead, broken and silent peers", () => {
     expect(events.all).not.toContain("connected 2");
   });
 
-  test("a peer that dies is lost and then refused, and what was in flight is disconnected", async () => {
+  test("a dead peer is reported as lost and then refuses connections, and requests in flight fail", async () => {
     const { handler, listener, port } = await peer();
     const { network: net, events } = network(port);
     const inFlight = askPeer(net, 2);
@@ -188,7 +188,7 @@ describe("dead, broken and silent peers", () => {
     expect(events.all.slice(0, 2)).toEqual(["connected 2", "lost 2"]);
   });
 
-  test("a connection that breaks while the peer lives is lost and found again", async () => {
+  test("a broken connection to a live peer is reported as lost and then connected", async () => {
     const { handler, port } = await peer();
     handler.auto = ({ reply }) => reply("close");
     const { network: net, events } = network(port);
@@ -200,7 +200,7 @@ describe("dead, broken and silent peers", () => {
     expect(await askPeer(net, 2)).toMatchObject({ ok: true });
   });
 
-  test("a probe tells which it is", async () => {
+  test("a probe distinguishes a live peer from a dead one", async () => {
     const { listener, port } = await peer();
     const first = network(port);
     first.network.probe(2);
@@ -211,7 +211,7 @@ describe("dead, broken and silent peers", () => {
     await second.events.until("refused 2");
   });
 
-  test("a host that accepts and says nothing gives no event, and its requests were not sent", async () => {
+  test("a host that accepts but never responds causes no event, and its requests are not sent", async () => {
     const silent = createServer(() => {});
     await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
     const { network: net, events } = network((silent.address() as AddressInfo).port, { connectTimeoutMs: 30 });
@@ -233,7 +233,7 @@ describe("dead, broken and silent peers", () => {
   });
 });
 
-test("a process of its own: frozen it is silent, killed it is lost and refused", async ({ skip }) => {
+test("a frozen peer process is silent, and a killed one is lost and refuses connections", async ({ skip }) => {
   skip(process.platform === "win32", "Windows has no SIGSTOP");
   const child = spawn(process.execPath, [fileURLToPath(new URL("./peer-process.ts", import.meta.url)), secret], {
     stdio: ["pipe", "pipe", "inherit"],
@@ -252,7 +252,7 @@ test("a process of its own: frozen it is silent, killed it is lost and refused",
     child.kill("SIGKILL");
     expect(await inFlight).toMatchObject({ ok: false });
     await events.until("refused 2");
-    // Refused once by the try after the loss, perhaps once more by the request itself.
+    // The reconnect is refused, and possibly the request's own connection too.
     expect([...new Set(events.all)]).toEqual(["connected 2", "lost 2", "refused 2"]);
   } finally {
     child.kill("SIGKILL");
@@ -260,7 +260,7 @@ test("a process of its own: frozen it is silent, killed it is lost and refused",
 });
 
 describe("isolation", () => {
-  test("an isolated node's requests end in silence, without an event; after rejoining they are answered", async () => {
+  test("an isolated node's requests time out without an event, and succeed after it rejoins", async () => {
     const { handler, port } = await peer();
     handler.auto = ({ reply }) => reply(cluster("c"));
     const { network: net, events } = network(port);
@@ -275,7 +275,7 @@ describe("isolation", () => {
     expect(events.all).not.toContain("refused 2");
   });
 
-  test("towards an isolated listener everything is silent: old connections, new ones, and no RST", async () => {
+  test("an isolated listener is silent on old and new connections, and sends no RST", async () => {
     const { handler, listener, port } = await peer();
     handler.auto = ({ reply }) => reply(cluster("c"));
     const old = network(port);
@@ -292,7 +292,7 @@ describe("isolation", () => {
     expect(old.events.all).not.toContain("refused 2");
   });
 
-  test("an answer that was parked when the node was cut off never leaves", async () => {
+  test("a response that was pending when the node was isolated is never sent", async () => {
     const { handler, listener, port } = await peer();
     const { network: net } = network(port);
     const parked = askPeer(net, 2, "replication");
@@ -304,7 +304,7 @@ describe("isolation", () => {
   });
 });
 
-test("a closed port tells a client in a sentence", async () => {
+test("connecting to a closed port fails with a message", async () => {
   const { listener, port } = await peer();
   await listener.close();
   await expect(ClientConnection.open({ host: "127.0.0.1", port })).rejects.toThrow("refused");

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { ReceivingMemory, type Receiver } from "../src/receiving-memory.ts";
 
-/** A sender of one request; it sends as much as it is told to, and only while it is read. */
+/** The sender of one request. The test controls how much it sends, and it sends only while it is read. */
 class Sender implements Receiver {
   readonly name: string;
   readonly #memory: ReceivingMemory;
@@ -30,7 +30,7 @@ class Sender implements Receiver {
   }
 }
 
-test("B70 who has begun can end: the others wait unread, and go on in order", () => {
+test("B70 a started request can finish, while the others wait unread and resume in order", () => {
   const memory = new ReceivingMemory(100);
   const senders = [60, 40, 50, 50].map((size, i) => new Sender(memory, String(i), size));
   expect(senders.map(({ hasMemory }) => hasMemory)).toEqual([true, true, false, false]);
@@ -41,7 +41,7 @@ test("B70 who has begun can end: the others wait unread, and go on in order", ()
   expect(memory.hasWaiting).toBe(false);
 });
 
-test("B70 one request has room in any case, however large", () => {
+test("B70 one request of any size is always admitted", () => {
   const memory = new ReceivingMemory(100);
   const huge = new Sender(memory, "huge", 500);
   const small = new Sender(memory, "small", 1);
@@ -50,7 +50,7 @@ test("B70 one request has room in any case, however large", () => {
   expect(small.hasMemory).toBe(true);
 });
 
-test("B71 who has memory and sends next to nothing is given up, but only while others wait and never for our own pause", () => {
+test("B71 a stalled sender is disconnected, but only while others wait and never while the broker pauses it", () => {
   const memory = new ReceivingMemory(100);
   const stalled = new Sender(memory, "stalled", 50);
   const held = new Sender(memory, "held", 50);
@@ -62,7 +62,7 @@ test("B71 who has memory and sends next to nothing is given up, but only while o
   expect([stalled.isGone, held.isGone, next.hasMemory]).toEqual([true, false, true]);
 });
 
-test("B71 a slow sender that goes on is waited for", () => {
+test("B71 a slow sender that makes progress is not disconnected", () => {
   const memory = new ReceivingMemory(100);
   const slow = new Sender(memory, "slow", 100);
   const next = new Sender(memory, "next", 100);
@@ -73,7 +73,7 @@ test("B71 a slow sender that goes on is waited for", () => {
   expect([slow.isGone, next.hasMemory]).toEqual([false, false]);
 });
 
-test("B70 smaller requests pass a larger one that has no room, until as much has passed as there is memory", () => {
+test("B70 smaller requests overtake a waiting larger one, up to the size of the pool", () => {
   const memory = new ReceivingMemory(100);
   const first = new Sender(memory, "first", 60);
   const large = new Sender(memory, "large", 90);
@@ -87,7 +87,7 @@ test("B70 smaller requests pass a larger one that has no room, until as much has
   expect(large.hasMemory).toBe(true);
 });
 
-test("B70 B71 whoever comes and stalls: the bound holds, and everybody who sends gets through", () => {
+test("B70 B71 with random arrivals and stalls, the limit holds and every active sender completes", () => {
   const request = fc.record({ sizeBytes: fc.integer({ min: 1, max: 100 }), stalls: fc.boolean() });
   fc.assert(
     fc.property(fc.array(request, { minLength: 1, maxLength: 30 }), (requests) => {

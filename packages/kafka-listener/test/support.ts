@@ -11,7 +11,7 @@ import {
 import { ClientConnection } from "@vitrine/kafka-connections";
 import { listen, type Listener, type ListenerOptions, type ReplyBody } from "../src/index.ts";
 
-/** A request as the handler saw it, with the way to answer it. */
+/** A request as the handler received it, with its reply callback. */
 export interface Seen {
   readonly request: ApiRequest;
   readonly from: RequestContext;
@@ -22,7 +22,7 @@ export interface Seen {
 export class Inbox {
   readonly seen: Seen[] = [];
   #onSeen: (() => void)[] = [];
-  /** Answers by itself when set. */
+  /** If set, it is called with every request. */
   auto: ((seen: Seen) => void) | null = null;
 
   submit(request: ApiRequest, from: RequestContext, reply: Seen["reply"]): void {
@@ -32,7 +32,7 @@ export class Inbox {
     for (const wake of this.#onSeen.splice(0)) wake();
   }
 
-  /** Waits until that many requests have come in all. */
+  /** Waits until this many requests have arrived in total. */
   async count(count: number): Promise<Seen[]> {
     while (this.seen.length < count) await new Promise<void>((resolve) => this.#onSeen.push(resolve));
     return this.seen;

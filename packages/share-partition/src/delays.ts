@@ -7,7 +7,7 @@ import type { InitialDelay, Now } from "./types.ts";
 
 const OVERDUE = "The record is past the topic's retention, and no consumer received it within a day after its delay.";
 
-/** SP70 */
+/** Applies a producer's delay to the records that are still unread (SP70). */
 export function delayUnread(
   records: Records,
   { firstOffset, lastOffset, availableAtMs }: InitialDelay,
@@ -21,7 +21,7 @@ export function delayUnread(
   }
 }
 
-/** SP71 */
+/** Ends a record's delay immediately (SP71). */
 export function runNow(records: Records, offset: number, endOffset: number, now: Now): SettleResult {
   const { runs } = records;
   if (offset >= Math.max(endOffset, runs.endOffset)) return { status: "stale" };
@@ -36,7 +36,7 @@ export function runNow(records: Records, offset: number, endOffset: number, now:
   return { status: "ok" };
 }
 
-/** SP72, SP73 */
+/** Returns the offset below which retention may delete, and fails overdue delayed records (SP72, SP73). */
 export function retainedOffset(records: Records, expiredOffset: number, now: Now): number {
   const { runs } = records;
   records.expired = { offset: expiredOffset, wallMs: Math.floor(now.wallMs) };

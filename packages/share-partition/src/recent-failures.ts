@@ -6,7 +6,7 @@ interface Failure extends Span {
   readonly deliveryCount: number;
 }
 
-/** SP33: the complete state does not say whether a record was accepted, so the latest failures are kept here. */
+/** The most recent failures, because the complete state does not distinguish accepted from failed records (SP33). */
 export class RecentFailures {
   readonly #byOffset = new SortedSet<Failure>((a, b) => a.firstOffset - b.firstOffset);
   readonly #ring: Failure[] = [];

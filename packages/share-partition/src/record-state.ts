@@ -14,7 +14,7 @@ export interface RecordState {
   readonly deliveryCount: number;
   /** The delivery batch (SP11), compared by identity. */
   readonly batch: Span | null;
-  /** Who has the lock, or had it last. Null if that was under an earlier leader. */
+  /** The current or last holder of the lock; null if the lock was granted by an earlier leader. */
   readonly holder: Acquirer | null;
   /** The holder gave the record up, as opposed to losing the lock. */
   readonly isReleased: boolean;

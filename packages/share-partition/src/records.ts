@@ -120,7 +120,7 @@ export class Records {
     else this.#store(run, recordState("archiving", { deliveryCount, reason, sequence: this.#takenSequence + 1 }));
   }
 
-  /** SP3, SP4 */
+  /** Schedules another delivery after a backoff, or fails the records at the delivery limit (SP3, SP4). */
   retry(run: Run, { isReleased, delayMs, reason }: Retry, now: Now): void {
     const { deliveryCount, batch, holder } = run.state;
     // SP29: another record may have crashed the worker.
@@ -157,7 +157,10 @@ export class Records {
     this.#mayHaveRemovedRecords = true;
   }
 
-  /** SP6, SP17. It runs after a whole operation, because it changes runs that the operation may still refer to. */
+  /**
+   * Completes or fails the records below the log start offset (SP6, SP17). Call it after an operation, because it
+   * changes runs that the operation may still refer to.
+   */
   dropRemovedRecords(): void {
     if (!this.#mayHaveRemovedRecords) return;
     this.#mayHaveRemovedRecords = false;

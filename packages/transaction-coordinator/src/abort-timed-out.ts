@@ -2,10 +2,13 @@
 import { NONE, endOf, fenced } from "./transaction-metadata.ts";
 import type { Draft, Entry } from "./shard.ts";
 
-/** Kafka's mark for transactions of two-phase commit, which have no timeout. */
+/** Kafka's timeout value for two-phase commit transactions, which never time out. */
 const NO_TIMEOUT = 2_147_483_647;
 
-/** Every `transaction.abort.timed.out.transaction.cleanup.interval.ms`, while transactions are open; by the wall clock of the records. */
+/**
+ * Runs every `transaction.abort.timed.out.transaction.cleanup.interval.ms` while transactions are open. Age is measured
+ * from the stored wall-clock start time.
+ */
 export function abortTimedOut(draft: Draft): void {
   const { shard, at } = draft;
   for (const entry of shard.ongoing) if (isOver(entry, at.wallMs) && !entry.isFencing) abort(draft, entry, null);
@@ -27,7 +30,7 @@ function abort(draft: Draft, entry: Entry, newProducerId: number | null): void {
     --shard.lastOwnToken,
     (later, producerId) => {
       entry.isFencing = false;
-      // Without an id the next look tries again.
+      // If no id is available, the next check retries.
       if (producerId !== null && isOver(entry, later.at.wallMs)) abort(later, entry, producerId);
     },
     () => {},

@@ -5,40 +5,42 @@ import type { TransactionRecord } from "@vitrine/protocol/types";
 import type { TopicPartition } from "./partition-set.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
-/** Names a request until it is answered; the driver chooses positive numbers. Each is answered exactly once. */
+/**
+ * A positive number that the driver chooses to match a response to its request. Each token gets exactly one response.
+ */
 export type Token = number;
 
-/** The moment of a decision. */
+/** The time and log state that the driver passes with every call. */
 export interface At {
-  /** Monotonic milliseconds: deadlines. */
+  /** Monotonic time, for deadlines. */
   readonly nowMs: number;
-  /** Wall clock: what is written into records, and how long transactions are open. */
+  /** Wall-clock time, for timestamps in records and for transaction timeouts. */
   readonly wallMs: number;
   /** A recent forward jump of the wall clock, which expiry ignores. Default 0. */
   readonly clockJumpMs?: number;
-  /** Where the next record will stand in the partition. */
+  /** The offset of the next record to be appended. */
   readonly nextOffset: Offset;
-  /** Why the partition takes no record at the moment; null = it does. */
+  /** The error that an append would get; null if the partition is writable. */
   readonly writeError: ErrorName | null;
-  /** Of the coordinator's partition; it is the coordinator epoch in markers. */
+  /** The partition's leader epoch, which markers carry as the coordinator epoch. */
   readonly leaderEpoch: number;
 }
 
 export interface Answer {
   readonly token: Token;
-  /** The response of the command's request, or the part of it this coordinator has to say. */
+  /** The command's `reply` type: a response, or this coordinator's part of one. */
   readonly body: unknown;
 }
 
-/** What the driver is to do. */
+/** An action for the driver to perform. */
 export type TransactionEffect =
   /**
-   * The transaction is decided: every partition gets a marker. The driver delivers them, repeats by itself what fails, and says
-   * `markersWritten` for what is written and for partitions that do not exist any more. Also told anew by the next coordinator.
+   * Write a marker to every partition, retrying after failures. Report written markers and deleted partitions with
+   * `markersWritten`. A new coordinator emits this effect again for each incomplete transaction.
    */
   | {
       readonly type: "writeMarkers";
-      /** Names this delivery; `markersWritten` says it again. */
+      /** Must be passed back in `markersWritten`. */
       readonly deliveryId: number;
       readonly transactionalId: string;
       readonly producerId: number;
@@ -48,15 +50,17 @@ export type TransactionEffect =
       readonly transactionVersion: number;
       readonly partitions: readonly TopicPartition[];
     }
-  /** Get a new producer id from the controller, then call `provideProducerId` with this token; negative ones are the coordinator's own. */
+  /**
+   * Allocate a producer id, then call `provideProducerId` with this token. The token is negative if no request waits.
+   */
   | { readonly type: "producerIdWanted"; readonly token: Token };
 
-/** What happened, for people: log lines, timeline of the console. */
+/** An event for the broker's log. */
 export type TransactionEvent =
   | {
       readonly type: "transactionStateChanged";
       readonly transactionalId: string;
-      /** null = nobody knew the id. */
+      /** null for a new transactional id. */
       readonly from: TransactionState | null;
       readonly to: TransactionState;
       readonly producerId: number;
@@ -67,7 +71,7 @@ export type TransactionEvent =
   | { readonly type: "transactionalIdExpired"; readonly transactionalId: string };
 
 export interface Decision {
-  /** To be appended at `at.nextOffset`, in this order; they count as applied. */
+  /** The driver must append them in order, starting at `nextOffset`. */
   readonly records: readonly TransactionRecord[];
   readonly answers: readonly Answer[];
   readonly events: readonly TransactionEvent[];
@@ -75,21 +79,21 @@ export interface Decision {
 }
 
 /**
- * Commands with what is asked; the answer's type is beside it. `apiVersion` is that of the request: it says which errors the client knows, and
- * whether it speaks transactions v2 (AddPartitionsToTxn 4, EndTxn 5). Authorization, and whether the partitions exist, are the driver's.
+ * The input and reply types of each command. `apiVersion` determines which errors the client supports, and whether it
+ * uses transactions v2 (AddPartitionsToTxn 4, EndTxn 5). The driver checks authorization and that partitions exist.
  */
 export interface CommandTable {
-  /** Of a producer with a transactional id; others get a producer id without a coordinator. */
+  /** Only for producers with a transactional id. Others need no coordinator. */
   initProducerId: {
     ask: { request: wire.InitProducerIdRequest; apiVersion: number };
     reply: wire.InitProducerIdResponse;
   };
-  /** One transaction of the request: up to version 3 the driver makes it of the `v3AndBelow` fields. */
+  /** One transaction of the request. Up to version 3, the driver builds it from the `v3AndBelow` fields. */
   addPartitions: {
     ask: { transaction: wire.AddPartitionsToTxnRequestAddPartitionsToTxnTransaction; apiVersion: number };
     reply: wire.AddPartitionsToTxnResponseAddPartitionsToTxnResult;
   };
-  /** With the partition of `__consumer_offsets` that the request's group lives in. */
+  /** `partition` is the group's partition of `__consumer_offsets`. */
   addOffsets: {
     ask: { request: wire.AddOffsetsToTxnRequest; apiVersion: number; partition: TopicPartition };
     reply: wire.AddOffsetsToTxnResponse;
@@ -99,12 +103,12 @@ export interface CommandTable {
     ask: { transactionalIds: readonly string[] };
     reply: readonly wire.DescribeTransactionsResponseTransactionState[];
   };
-  /** `matchesPattern` stands for the request's `transactionalIdPattern`, a regular expression of RE2; null = every id. */
+  /** `matchesPattern` is the compiled `transactionalIdPattern`; null matches every id. */
   listTransactions: {
     ask: { request: wire.ListTransactionsRequest; matchesPattern: ((transactionalId: string) => boolean) | null };
     reply: wire.ListTransactionsResponse;
   };
-  /** What became of a `writeMarkers`, as a whole or in parts; repeats do no harm. */
+  /** Reports some or all partitions of a `writeMarkers` effect as done. It is idempotent. */
   markersWritten: {
     ask: {
       deliveryId: number;

@@ -26,8 +26,8 @@ import { coordinatedTransaction, type CoordinatedTransaction } from "./transacti
 export interface TransactionCoordinatorOptions {
   readonly settings: TransactionCoordinatorSettings;
   /**
-   * The finalized level of the feature `transaction.version` at this moment: how records are written, and how the coordinator aborts what it
-   * aborts by itself. What a client asks for goes by the version of its request.
+   * The current finalized level of `transaction.version`. It selects the record version, and the protocol of aborts
+   * that the coordinator initiates. Client requests follow their own API version.
    */
   readonly transactionVersion: () => number;
 }
@@ -51,7 +51,7 @@ export class TransactionCoordinator {
     this.#shard = new Shard(settings, transactionVersion);
   }
 
-  /** A committed record of the partition, in order. */
+  /** Applies a record during loading. Records must be passed in log order. */
   replay({ key: { transactionalId }, value }: TransactionRecord): void {
     const { entries } = this.#shard;
     if (value === null) {
@@ -62,7 +62,7 @@ export class TransactionCoordinator {
     if (metadata) entries.set(transactionalId, newEntry(transactionalId, metadata));
   }
 
-  /** The partition is replayed. Transactions that are decided get their markers, under the new coordinator epoch. */
+  /** Call it after loading. Prepared transactions get their markers again, with the new coordinator epoch. */
   start(at: At): Decision {
     return this.#decide(at, (draft) => {
       const { entries, settings } = this.#shard;
@@ -78,7 +78,7 @@ export class TransactionCoordinator {
     return this.#decide(at, (draft) => HANDLERS[command.type](draft, command));
   }
 
-  /** What a `producerIdWanted` brought; null = the controller gave none, and the client is told to ask again. */
+  /** Delivers the result of `producerIdWanted`. With null, the client gets a retriable error. */
   provideProducerId(token: Token, producerId: number | null, at: At): Decision {
     return this.#decide(at, (draft) => {
       const wanted = this.#shard.wanted.get(token);
@@ -87,7 +87,7 @@ export class TransactionCoordinator {
     });
   }
 
-  /** The partition's high watermark: what was appended below it is committed. */
+  /** Applies the changes below the high watermark, which are committed. */
   advance(highWatermark: Offset, at: At): Decision {
     return this.#decide(at, (draft) => {
       draft.commitUpTo(highWatermark);
@@ -107,12 +107,12 @@ export class TransactionCoordinator {
     });
   }
 
-  /** When `tick` is due, monotonic milliseconds; null = not at all, as things stand. */
+  /** The monotonic time at which `tick` is due; null if no timer is set. */
   nextDeadlineMs(): number | null {
     return this.#shard.nextDeadlineMs();
   }
 
-  /** The partition is led elsewhere: everything parked is answered with the error, nothing is decided any more. */
+  /** Fails all pending requests with the error. The coordinator must not receive commands afterwards. */
   stop(error: ErrorName, at: At): Decision {
     return this.#decide({ ...at, writeError: error }, (draft) => {
       const shard = this.#shard;
@@ -129,12 +129,12 @@ export class TransactionCoordinator {
     });
   }
 
-  /** How many records it would take to say anew all that the log says. */
+  /** The number of records that a rewrite of the log would need. */
   get liveRecordCount(): number {
     return this.#shard.entries.size;
   }
 
-  /** Those records: a coordinator that replays them knows what this one knows. */
+  /** The records that recreate the current state when they are replayed. */
   *records(): Iterable<TransactionRecord> {
     for (const entry of this.#shard.entries.values()) {
       const latest = latestOf(entry);
@@ -142,7 +142,7 @@ export class TransactionCoordinator {
     }
   }
 
-  /** Transactional ids that changed since the last call; also those that are gone. */
+  /** The transactional ids that were changed or removed since the last call. */
   takeChanged(): ReadonlySet<string> {
     const changed = new Set(this.#shard.changed);
     this.#shard.changed.clear();
@@ -153,7 +153,7 @@ export class TransactionCoordinator {
     for (const { transactionalId, committed } of this.#shard.entries.values()) if (committed) yield transactionalId;
   }
 
-  /** null: there is no such transactional id. */
+  /** Returns null for an unknown transactional id. */
   describe(transactionalId: string): CoordinatedTransaction | null {
     const entry = this.#shard.entries.get(transactionalId);
     return entry ? coordinatedTransaction(entry) : null;
@@ -166,7 +166,7 @@ export class TransactionCoordinator {
     return { records, answers, events, effects };
   }
 
-  /** Completions that could not be written; `complete` sets the next deadline where they still cannot. */
+  /** Retries the completion records that could not be written. `complete` schedules another retry if necessary. */
   #completeMore(draft: Draft): void {
     if (this.#shard.uncompleted.size === 0) return;
     this.#shard.nextCompletionMs = null;

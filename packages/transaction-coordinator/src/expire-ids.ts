@@ -1,7 +1,10 @@
 /** Removes transactional ids that have been unused for `transactional.id.expiration.ms`. */
 import type { Draft } from "./shard.ts";
 
-/** Every `transaction.remove.expired.transaction.cleanup.interval.ms`; never with a transaction that is open or on its way to its end. */
+/**
+ * Runs every `transaction.remove.expired.transaction.cleanup.interval.ms`. Ids with an ongoing or prepared transaction
+ * never expire.
+ */
 export function expireIds(draft: Draft): void {
   const { shard, at } = draft;
   const { idExpirationMs, removeExpiredIntervalMs } = shard.settings;

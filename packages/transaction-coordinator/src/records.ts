@@ -6,8 +6,8 @@ import { NONE, type TransactionMetadata } from "./transaction-metadata.ts";
 import { stateNumber, stateOfNumber } from "./transaction-state.ts";
 
 /**
- * What is true of a transactional id now; null = it is forgotten. The value has version 1 from level 1 of transaction.version on, and for whoever speaks
- * transactions v2 before they are finalized: version 0 cannot say what such a transaction needs.
+ * Builds a transactional id's record, or a tombstone if `metadata` is null. Version 1 is used from
+ * `transaction.version` 1 on, and for every v2 transaction, whose fields version 0 cannot store.
  */
 export function transactionRecord(
   transactionalId: string,
@@ -33,7 +33,7 @@ function valueOf(metadata: TransactionMetadata, version: number): TransactionLog
   });
 }
 
-/** null: the value has a state that is never written. */
+/** Returns null if the record's state is not one that the log can store. */
 export function metadataOf(value: TransactionLogValue): TransactionMetadata | null {
   const state = stateOfNumber(value.transactionStatus);
   if (!state) return null;
@@ -55,7 +55,7 @@ export function metadataOf(value: TransactionLogValue): TransactionMetadata | nu
   };
 }
 
-/** What a client is told when the coordinator's own write failed (`TransactionStateManager.appendTransactionToLog`). */
+/** Maps the error of a failed append to the error for the client (`TransactionStateManager.appendTransactionToLog`). */
 export function coordinatorErrorOf(writeError: ErrorName): ErrorName {
   switch (writeError) {
     case "UNKNOWN_TOPIC_OR_PARTITION":

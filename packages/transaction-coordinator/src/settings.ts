@@ -1,14 +1,14 @@
 /** The transaction coordinator's settings. The comments give Kafka's setting names, and the defaults are Kafka's. */
 export interface TransactionCoordinatorSettings {
-  /** `transaction.max.timeout.ms`: the longest timeout that a producer may ask for. */
+  /** `transaction.max.timeout.ms`: the longest timeout that a producer may request. */
   readonly maxTimeoutMs: number;
-  /** `transactional.id.expiration.ms`: a transactional id without an open transaction is forgotten after this time without a change. */
+  /** `transactional.id.expiration.ms`: the idle time after which an id without an open transaction is removed. */
   readonly idExpirationMs: number;
-  /** `transaction.abort.timed.out.transaction.cleanup.interval.ms`: how often transactions that are open for too long are looked for. */
+  /** `transaction.abort.timed.out.transaction.cleanup.interval.ms` */
   readonly abortTimedOutIntervalMs: number;
-  /** `transaction.remove.expired.transaction.cleanup.interval.ms`: how often expired ids are looked for. */
+  /** `transaction.remove.expired.transaction.cleanup.interval.ms` */
   readonly removeExpiredIntervalMs: number;
-  /** How long an answer waits for its record to be committed; Kafka takes the transaction's own timeout for it. */
+  /** How long a response waits for its record to be committed. Kafka uses the transaction's timeout instead. */
   readonly commitTimeoutMs: number;
 }
 

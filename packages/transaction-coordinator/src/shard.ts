@@ -8,27 +8,27 @@ import type { TransactionCoordinatorSettings } from "./settings.ts";
 import { completed, type TransactionMetadata } from "./transaction-metadata.ts";
 import { isPrepared } from "./transaction-state.ts";
 
-/** Ids kept for views that look late. */
+/** Maximum size of `changed`. */
 const CHANGED_MAX = 100_000;
-/** How often a completed transaction is written again while the partition takes no record. */
+/** The retry interval for completion records while the partition is not writable. */
 const COMPLETION_RETRY_MS = 500;
 
 export interface Entry {
   readonly transactionalId: string;
-  /** What requests see; null = not committed yet. */
+  /** The state that requests see; null until the id's first record is committed. */
   committed: TransactionMetadata | null;
-  /** Appended and not committed: there is one change at a time. `to: null` = the id expires. */
+  /** The change that is appended but not committed, if any. `to` is null if the id is expiring. */
   pending: { readonly to: TransactionMetadata | null } | null;
-  /** Of a prepared transaction: the partitions without a marker, and by which delivery they get it. */
+  /** The partitions of a prepared transaction that have no marker yet. */
   unmarked: PartitionSet;
   deliveryId: number;
-  /** A producer id is on its way for an abort that nobody asked for. */
+  /** Whether the abort of a timed-out transaction is waiting for a new producer id. */
   isFencing: boolean;
 }
 
-/** Called once: when the record is committed, or with the reason why that is not known (yet). */
+/** Called once: with null when the record is committed, or with an error. After an error it may still be committed. */
 export type Settle = (draft: Draft, error: ErrorName | null) => void;
-/** Called once, with the new id or null: there is none at the moment. */
+/** Called once, with the new id, or with null if none is available. */
 export type WithProducerId = (draft: Draft, producerId: number | null) => void;
 
 interface Write {
@@ -42,11 +42,11 @@ interface Write {
 
 interface Wanted {
   readonly use: WithProducerId;
-  /** The coordinator is no longer one. */
+  /** Called instead if the coordinator stops first. */
   readonly refuse: Settle;
 }
 
-/** Partitions that are to be added to a transaction, once its id changes no more. */
+/** A request to add partitions that waits until its transactional id is no longer busy. */
 export interface WaitingAddition {
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -60,23 +60,25 @@ export class Shard {
   readonly settings: TransactionCoordinatorSettings;
   readonly transactionVersion: () => number;
   readonly entries = new Map<string, Entry>();
-  /** Open transactions, to find those that are open for too long. */
+  /** The open transactions, for the timeout check. */
   readonly ongoing = new Set<Entry>();
-  /** Every partition has its marker, and the record that says so could not be written. */
+  /** Transactions that have all their markers, but whose completion record could not be written. */
   readonly uncompleted = new Set<Entry>();
-  /** Ids that differ from what the views were told. */
+  /** The ids that changed since the last `takeChanged`. */
   readonly changed = new Set<string>();
-  /** Commands that wait for a producer id. Bounded by what connections may have in flight, and one for each open transaction. */
+  /** The operations that wait for a producer id. Bounded by the requests in flight, plus one per open transaction. */
   readonly wanted = new Map<Token, Wanted>();
-  /** By id, in order of arrival, none is empty. Bounded by what connections may have in flight. */
+  /**
+   * The waiting requests of each id, in arrival order. No list is empty, and the requests in flight bound their size.
+   */
   readonly additions = new Map<Entry, readonly WaitingAddition[]>();
-  /** Monotonic; null = there is no reason to look. */
+  /** Monotonic deadlines; null if not scheduled. */
   nextAbortCheckMs: number | null = null;
   nextExpiryCheckMs: number | null = null;
   nextCompletionMs: number | null = null;
   lastDeliveryId = 0;
   lastOwnToken: Token = 0;
-  /** In order of their offsets, at most one for each id. */
+  /** The uncommitted writes in offset order, at most one per id. */
   readonly writes: Write[] = [];
 
   constructor(settings: TransactionCoordinatorSettings, transactionVersion: () => number) {
@@ -84,7 +86,7 @@ export class Shard {
     this.transactionVersion = transactionVersion;
   }
 
-  /** Where nobody looks the set would grow with every id that ever was: whoever looks later lists them anew. */
+  /** Marks an id as changed. The set overflows only if no view reads it, and a new view lists all ids anyway. */
   touch(transactionalId: string): void {
     if (this.changed.size >= CHANGED_MAX) this.changed.clear();
     this.changed.add(transactionalId);
@@ -98,17 +100,17 @@ export class Shard {
   }
 }
 
-/** An id that is not in the log; it is remembered when something is written of it. */
+/** A new entry is added to the shard only when its first record is written or replayed. */
 export function newEntry(transactionalId: string, committed: TransactionMetadata | null = null): Entry {
   return { transactionalId, committed, pending: null, unmarked: NO_PARTITIONS, deliveryId: 0, isFencing: false };
 }
 
-/** What the log says of an id, committed or not. */
+/** The id's newest metadata, whether committed or not. */
 export function latestOf(entry: Entry): TransactionMetadata | null {
   return entry.pending ? entry.pending.to : entry.committed;
 }
 
-/** The partitions of an open transaction; of a decided one those without a marker. */
+/** The partitions of an ongoing transaction, or those of a prepared one that have no marker yet. */
 export function partitionsOf({ committed, unmarked }: Entry): PartitionSet {
   if (!committed) return NO_PARTITIONS;
   return isPrepared(committed.state) ? unmarked : committed.partitions;
@@ -132,7 +134,10 @@ export class Draft {
     this.answers.push({ token, body });
   }
 
-  /** Writes what becomes of an id, and settles when that is committed. Where nothing can be written nothing changes. */
+  /**
+   * Writes an id's new metadata, and calls `settle` once it is committed. Changes nothing if the partition is not
+   * writable.
+   */
   change(entry: Entry, to: TransactionMetadata | null, reason: string, settle: Settle | null): void {
     const { writeError, nextOffset, nowMs } = this.at;
     if (writeError !== null) return settle?.(this, writeError);
@@ -145,7 +150,7 @@ export class Draft {
     this.shard.writes.push({ endOffset, deadlineMs, entry, to, reason, settle });
   }
 
-  /** The high watermark has come so far: changes take effect, in their order. */
+  /** Applies the changes below the high watermark, in log order. */
   commitUpTo(committedOffset: Offset): void {
     const { writes } = this.shard;
     let count = 0;
@@ -160,7 +165,7 @@ export class Draft {
     }
   }
 
-  /** Tells those that have waited long enough; their records may still be committed. */
+  /** Fails the writes whose deadline has passed. Their records may still be committed. */
   settleOverdue(): void {
     for (const write of this.shard.writes) {
       if (write.deadlineMs > this.at.nowMs) return;
@@ -170,7 +175,7 @@ export class Draft {
     }
   }
 
-  /** What follows from the state that an id is in, when it is committed or loaded. */
+  /** Starts the work that an id's state requires, once that state is committed or loaded. */
   entered(entry: Entry): void {
     const { shard } = this;
     const { committed } = entry;
@@ -202,7 +207,7 @@ export class Draft {
     });
   }
 
-  /** Every partition has its marker. Nobody waits for it but the next transaction, so it is written as soon as that is possible. */
+  /** Writes the completion record after the last marker. It is retried until the partition is writable. */
   complete(entry: Entry): void {
     const { shard, at } = this;
     if (at.writeError !== null) {
@@ -215,7 +220,10 @@ export class Draft {
     this.change(entry, completed(entry.committed, at.wallMs), "all markers were written", null);
   }
 
-  /** Goes on when the driver has a new producer id. `refuse` is called instead where this coordinator stops before. */
+  /**
+   * Requests a producer id from the driver and passes it to `use`. Calls `reject` instead if the coordinator stops
+   * first.
+   */
   wantProducerId(token: Token, use: WithProducerId, refuse: Settle): void {
     this.shard.wanted.set(token, { use, refuse });
     this.effects.push({ type: "producerIdWanted", token });

@@ -5,9 +5,9 @@ import { mayFollow, type TransactionState } from "./transaction-state.ts";
 
 /** Kafka's "no producer id" and "no producer epoch". */
 export const NONE = -1;
-/** The largest number an epoch can be. Clients never see it: it is kept for fencing the last one that they may have. */
+/** The highest epoch. It is never given to a client, so that it can fence the highest epoch that a client has. */
 const EPOCH_MAX = 32_767;
-/** From this epoch on the next one needs a new producer id. */
+/** From this epoch on, an epoch bump requires a new producer id. */
 const EPOCH_EXHAUSTED = EPOCH_MAX - 1;
 /** The first level of transaction.version at which every transaction ends with a new epoch (KIP-890). */
 const EPOCH_PER_TRANSACTION = 2;
@@ -16,23 +16,22 @@ export interface TransactionMetadata {
   readonly state: TransactionState;
   readonly producerId: number;
   readonly producerEpoch: number;
-  /** What the producer id was before the last change of state: tells a repeated request from a foreign one when epochs were exhausted. */
+  /** The producer id before the last transition. It identifies a retry after the epochs were exhausted. */
   readonly previousProducerId: number;
-  /** The id from the next transaction on, when this one exhausts the epochs; else -1. */
+  /** The producer id for the next transaction if this one exhausts the epochs; otherwise -1. */
   readonly nextProducerId: number;
-  /** The epoch that the producer had before its present one; -1 = somebody else had it. Not in the log, so gone with the coordinator. */
+  /** The current producer's previous epoch, or -1 if it had none. It is not persisted. */
   readonly lastProducerEpoch: number;
   readonly timeoutMs: number;
   readonly partitions: PartitionSet;
-  /** Wall clock; -1 = no transaction yet. */
+  /** Wall clock; -1 before the first transaction. */
   readonly startedMs: number;
   /** Wall clock. */
   readonly updatedMs: number;
-  /** The level of transaction.version by which the transaction is carried out. */
+  /** The `transaction.version` level whose protocol the transaction follows. */
   readonly transactionVersion: number;
 }
 
-/** Whether the next epoch would be one that clients must not have. */
 export function isExhausted(producerEpoch: number): boolean {
   return producerEpoch >= EPOCH_EXHAUSTED;
 }
@@ -41,7 +40,7 @@ function bumpsEpochs(transactionVersion: number): boolean {
   return transactionVersion >= EPOCH_PER_TRANSACTION;
 }
 
-/** A transactional id that nobody knew. */
+/** The metadata of a new transactional id. */
 export function created(producerId: number, timeoutMs: number, wallMs: number): TransactionMetadata {
   return {
     state: "Empty",
@@ -58,7 +57,7 @@ export function created(producerId: number, timeoutMs: number, wallMs: number): 
   };
 }
 
-/** A producer begins, or begins again: with this epoch, under this id. */
+/** The transition of InitProducerId. */
 export function initialized(
   from: TransactionMetadata,
   producer: Pick<TransactionMetadata, "producerId" | "producerEpoch" | "lastProducerEpoch">,
@@ -88,15 +87,15 @@ export function withAdded(
   });
 }
 
-/** How a transaction comes to its end. */
+/** The outcome of a transaction. */
 export interface End {
   readonly commits: boolean;
   readonly transactionVersion: number;
-  /** -1: the producer keeps its id. */
+  /** -1 if the producer id does not change. */
   readonly nextProducerId: number;
 }
 
-/** null: the epochs are exhausted and the end takes one, so it needs a new producer id. */
+/** Returns null if the epoch bump requires a new producer id, and none is given. */
 export function endOf(
   { producerEpoch }: TransactionMetadata,
   end: Omit<End, "nextProducerId">,
@@ -107,7 +106,10 @@ export function endOf(
   return { ...end, nextProducerId: needsId ? newProducerId! : NONE };
 }
 
-/** The decision, to be committed before any partition gets its marker. With transactions v2 the epoch of the markers is new. */
+/**
+ * The transition to PrepareCommit or PrepareAbort, which must be committed before any marker is written. Transactions
+ * v2 bump the epoch.
+ */
 export function prepared(from: TransactionMetadata, end: End, wallMs: number): TransactionMetadata {
   const isNewEpoch = bumpsEpochs(end.transactionVersion);
   return changed(from, wallMs, {
@@ -115,19 +117,19 @@ export function prepared(from: TransactionMetadata, end: End, wallMs: number): T
     producerEpoch: isNewEpoch ? nextEpoch(from) : from.producerEpoch,
     lastProducerEpoch: isNewEpoch ? from.producerEpoch : from.lastProducerEpoch,
     nextProducerId: end.nextProducerId,
-    // An abort where nothing was begun.
+    // Transactions v2 allow an abort without an ongoing transaction.
     startedMs: from.state === "Ongoing" ? from.startedMs : wallMs,
     transactionVersion: end.transactionVersion,
   });
 }
 
-/** An abort that the producer did not ask for: its epoch is over with it, in every version (KAFKA-6119). */
+/** An abort that the coordinator initiates. It bumps the epoch in every version, to fence the producer (KAFKA-6119). */
 export function fenced(from: TransactionMetadata, end: End, wallMs: number): TransactionMetadata {
   const to = prepared(from, end, wallMs);
   return bumpsEpochs(end.transactionVersion) ? to : { ...to, producerEpoch: nextEpoch(from), lastProducerEpoch: NONE };
 }
 
-/** Every partition has its marker. */
+/** The transition after all markers are written. */
 export function completed(from: TransactionMetadata, wallMs: number): TransactionMetadata {
   const hasNewId = bumpsEpochs(from.transactionVersion) && from.nextProducerId !== NONE;
   return changed(from, wallMs, {

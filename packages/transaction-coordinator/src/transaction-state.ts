@@ -11,7 +11,7 @@ export type TransactionState =
   | "CompleteCommit"
   | "CompleteAbort";
 
-/** By number. */
+/** Indexed by the state's id. */
 const STATES: readonly TransactionState[] = [
   "Empty",
   "Ongoing",
@@ -25,7 +25,7 @@ const MAY_FOLLOW: Readonly<Record<TransactionState, readonly TransactionState[]>
   Empty: ["Empty", "CompleteCommit", "CompleteAbort"],
   Ongoing: ["Ongoing", "Empty", "CompleteCommit", "CompleteAbort"],
   PrepareCommit: ["Ongoing"],
-  // Since transactions v2 a producer that does not know whether anything was begun may abort in any case.
+  // Transactions v2 allow an abort without an ongoing transaction.
   PrepareAbort: ["Ongoing", "Empty", "CompleteCommit", "CompleteAbort"],
   CompleteCommit: ["PrepareCommit"],
   CompleteAbort: ["PrepareAbort"],
@@ -40,7 +40,7 @@ export function stateNumber(state: TransactionState): number {
   return STATES.indexOf(state);
 }
 
-/** null: no state that is ever written. */
+/** Returns null for a state that the log cannot store. */
 export function stateOfNumber(number: number): TransactionState | null {
   return STATES[number] ?? null;
 }
@@ -50,7 +50,7 @@ export function isTransactionState(name: string): boolean {
   return (STATES as readonly string[]).includes(name) || name === "Dead" || name === "PrepareEpochFence";
 }
 
-/** The decision is taken and committed, and not every partition has its marker. */
+/** Whether the outcome is decided, but the transaction is not complete yet. */
 export function isPrepared(state: TransactionState): boolean {
   return state === "PrepareCommit" || state === "PrepareAbort";
 }

@@ -10,15 +10,15 @@ export interface CoordinatedTransaction {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly timeoutMs: number;
-  /** Wall clock: when the last transaction was begun; null = there was none. */
+  /** The wall-clock start of the latest transaction; null if there was none. */
   readonly startedMs: number | null;
-  /** Wall clock: the last change. */
+  /** The wall-clock time of the last change. */
   readonly updatedMs: number;
-  /** Of an open transaction those that take part; of a decided one those that still wait for their marker. */
+  /** The partitions of an ongoing transaction, or those of a prepared one that have no marker yet. */
   readonly partitions: readonly TopicPartition[];
 }
 
-/** null: nothing of it is committed. */
+/** Returns null until the id's first record is committed. */
 export function coordinatedTransaction(entry: Entry): CoordinatedTransaction | null {
   const { transactionalId, committed } = entry;
   if (!committed) return null;

@@ -3,7 +3,7 @@ import { producerOf, TestTransactions, type Producer } from "./test-transactions
 
 const had = ({ id, epoch }: Producer) => ({ producerId: id, producerEpoch: epoch });
 
-test("TC10 what cannot be asked", () => {
+test("TC10 invalid requests are rejected", () => {
   const t = new TestTransactions({ maxTimeoutMs: 100_000 });
   expect(t.init({ transactionalId: "" })).toBe("INVALID_REQUEST");
   expect(t.init({ transactionalId: null })).toBe("INVALID_REQUEST");
@@ -17,7 +17,7 @@ test("TC10 what cannot be asked", () => {
   expect(t.init({ transactionTimeoutMs: 100_000 })).toBe("1000@0");
 });
 
-test("TC5 TC11 whoever begins fences who had the id before", () => {
+test("TC5 TC11 a new producer fences the previous one", () => {
   const t = new TestTransactions();
   const old = t.begin();
   expect(t.init()).toBe("1000@1");
@@ -32,7 +32,7 @@ test("TC5 TC11 whoever begins fences who had the id before", () => {
   expect(t.init({ transactionalId: "other" })).toBe("1001@0");
 });
 
-test("TC2 TC3 one change at a time, answered when it is committed", () => {
+test("TC2 TC3 an id has one change at a time, which is acknowledged when it is committed", () => {
   const t = new TestTransactions();
   t.commitsAtOnce = false;
   const first = t.sendInit();
@@ -43,7 +43,7 @@ test("TC2 TC3 one change at a time, answered when it is committed", () => {
   expect(t.answer(first)).toMatchObject({ producerId: 1_000, producerEpoch: 0 });
 });
 
-test("TC3 what takes too long may still take effect; what cannot be written changes nothing", () => {
+test("TC3 a timed-out write may still take effect, and a rejected one changes nothing", () => {
   const t = new TestTransactions();
   t.commitsAtOnce = false;
   const first = t.sendInit();
@@ -59,7 +59,7 @@ test("TC3 what takes too long may still take effect; what cannot be written chan
   expect(t.line).toBe("Empty 1000@0");
 });
 
-test("TC3 whoever waits is told when the partition is led elsewhere", () => {
+test("TC3 pending requests fail when leadership moves", () => {
   const t = new TestTransactions();
   t.commitsAtOnce = false;
   t.givesIds = false;
@@ -108,19 +108,19 @@ test.each([0, 2])("TC12 TC13 fencing the last epoch, level %i of transaction.ver
   expect(t.init()).toBe(transactionVersion === 2 ? "1001@1" : "1001@0");
 });
 
-test("TC14 a producer that had the present epoch goes on; asked again it gets the same answer", () => {
+test("TC14 a producer with the current epoch gets the next one, and a retry gets the same response", () => {
   const t = new TestTransactions();
   const first = t.begin();
   const second = producerOf(t.init(had(first)));
   expect(second).toEqual({ id: 1_000, epoch: 1 });
   expect(t.init(had(first))).toBe("1000@1");
   expect(t.init(had({ id: 7, epoch: 0 }))).toBe("PRODUCER_FENCED");
-  // Another producer came: the first one's last epoch is worth nothing any more.
+  // After another producer has initialized, the first one's last epoch is no longer accepted.
   expect(t.init()).toBe("1000@2");
   expect(t.init(had(second))).toBe("PRODUCER_FENCED");
 });
 
-test("TC14 the same across a change of producer id", () => {
+test("TC14 epoch bumps and retries also work across a change of producer id", () => {
   const t = TestTransactions.atEpoch(32_766);
   const last = { id: 1_000, epoch: 32_766 };
   expect(t.init(had(last))).toBe("1001@0");
@@ -128,7 +128,7 @@ test("TC14 the same across a change of producer id", () => {
   expect(t.init(had({ id: 1_000, epoch: 5 }))).toBe("PRODUCER_FENCED");
 });
 
-test("TC4 TC14 a repeat after a change of coordinator is fenced: the last epoch is not in the log", () => {
+test("TC4 TC14 a retry after a coordinator change is fenced, because the last epoch is not persisted", () => {
   const t = new TestTransactions();
   const first = t.begin();
   t.init(had(first));
@@ -137,7 +137,7 @@ test("TC4 TC14 a repeat after a change of coordinator is fenced: the last epoch 
   expect(t.init()).toBe("1000@2");
 });
 
-test("TC15 the request waits for a producer id; without one it is to be repeated", () => {
+test("TC15 the request waits for a producer id, and gets a retriable error without one", () => {
   const t = new TestTransactions();
   t.givesIds = false;
   const refused = t.sendInit();

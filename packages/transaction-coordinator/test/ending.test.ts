@@ -22,7 +22,7 @@ test.each([
   ["clients", 3],
   ["brokers", 5],
 ])(
-  "TC20 %s wait for the end of the last transaction, and what one producer has waiting is one record",
+  "TC20 %s wait for the previous transaction to complete, and one producer's requests share a record",
   (_, apiVersion) => {
     const t = new TestTransactions();
     const producer = t.begin();
@@ -35,7 +35,7 @@ test.each([
     t.writeAll();
     expect([...waiting, fenced].map((token) => t.added(token))).toEqual(["NONE", "NONE", "PRODUCER_FENCED"]);
     expect(t.line).toBe("Ongoing 1000@1 t-0 t-1 u-0");
-    // The end of the last transaction, and the beginning of this one.
+    // The previous transaction's completion, and the start of this one.
     expect(t.log).toHaveLength(length + 2);
   },
 );
@@ -43,7 +43,7 @@ test.each([
 test.each([
   ["clients", 3, 1_000],
   ["brokers", 5, 50],
-])("TC20 %s that wait too long, or for a coordinator that stops, are told", (_, apiVersion, waitMs) => {
+])("TC20 %s get an error if they wait too long or the coordinator stops", (_, apiVersion, waitMs) => {
   const t = new TestTransactions();
   const producer = t.begin();
   t.add(producer, { t: [0] });
@@ -58,7 +58,7 @@ test.each([
   expect(t.added(second)).toBe("NOT_COORDINATOR");
 });
 
-test("TC30 an abort does not overtake the first partition of its transaction, which waits for the last commit's markers", () => {
+test("TC30 an abort does not overtake a partition that waits for the previous commit's markers", () => {
   const t = new TestTransactions();
   const producer = t.begin();
   t.add(producer, { t: [0] });
@@ -71,7 +71,7 @@ test("TC30 an abort does not overtake the first partition of its transaction, wh
   expect(t.line).toBe("PrepareAbort 1000@0 t-1");
 });
 
-test("TC20 a broker that comes after a client is told first", () => {
+test("TC20 a broker's request times out before an earlier one from a client", () => {
   const t = new TestTransactions();
   const producer = t.begin();
   t.add(producer, { t: [0] });
@@ -85,7 +85,7 @@ test("TC20 a broker that comes after a client is told first", () => {
   expect(t.added(client)).toBe("NONE");
 });
 
-test("TC20 what cannot be added, and what is there already", () => {
+test("TC20 invalid additions are rejected, and repeated ones write nothing", () => {
   const t = new TestTransactions();
   expect(t.add({ id: 1_000, epoch: 0 })).toBe("INVALID_PRODUCER_ID_MAPPING");
   const producer = t.begin();
@@ -99,7 +99,7 @@ test("TC20 what cannot be added, and what is there already", () => {
   expect(t.line).toBe("Ongoing 1000@0 t-0 t-1 t-2 u-0");
 });
 
-test("TC21 a broker asks whether partitions take part", () => {
+test("TC21 a broker can verify that partitions are in the transaction", () => {
   const t = new TestTransactions();
   expect(t.verify({ id: 1_000, epoch: 0 })).toBe("INVALID_PRODUCER_ID_MAPPING");
   const producer = t.begin();
@@ -114,7 +114,7 @@ test("TC21 a broker asks whether partitions take part", () => {
   expect(t.verify(producer)).toBe("TRANSACTION_ABORTABLE");
 });
 
-test.each([true, false])("TC30 before v2 the state tells whether an end is repeated; commits: %s", (commits) => {
+test.each([true, false])("TC30 before v2, the state identifies a retried EndTxn; commits: %s", (commits) => {
   const t = new TestTransactions();
   const producer = t.begin();
   expect(t.end({ id: 7, epoch: 0 }, commits, 4)).toBe("INVALID_PRODUCER_ID_MAPPING");
@@ -131,25 +131,25 @@ test.each([true, false])("TC30 before v2 the state tells whether an end is repea
   expect(t.add(producer)).toBe("NONE");
 });
 
-test.each([true, false])("TC31 in v2 the last epoch repeats an end; commits: %s", (commits) => {
+test.each([true, false])("TC31 in v2, the previous epoch identifies a retried EndTxn; commits: %s", (commits) => {
   const t = new TestTransactions();
   const producer = t.begin();
   t.add(producer, { t: [0] }, 5);
   expect(t.end(producer, commits)).toBe("1000@1");
   expect(t.end(producer, commits)).toBe("CONCURRENT_TRANSACTIONS");
-  // Who begins the next transaction and gives it up at once is not fenced by the markers of the last.
+  // Aborting the next transaction while the markers are pending does not fence the producer.
   expect(t.end({ id: 1_000, epoch: 1 }, false)).toBe("CONCURRENT_TRANSACTIONS");
   t.writeAll();
   expect(t.end(producer, commits)).toBe("1000@1");
   expect(t.end(producer, !commits)).toBe("INVALID_TXN_STATE");
-  // Of the next transaction, in which nothing was written.
+  // This epoch belongs to the next transaction, which has not started.
   expect(t.end({ id: 1_000, epoch: 1 }, true)).toBe("INVALID_TXN_STATE");
   expect(t.end({ id: 1_000, epoch: 1 }, false)).toBe("1000@2");
   expect(t.line).toBe("CompleteAbort 1000@2");
   expect(t.end({ id: 1_000, epoch: 0 }, false)).toBe("PRODUCER_FENCED");
 });
 
-test("TC31 in v2 a producer may abort though nothing was begun, not commit", () => {
+test("TC31 in v2, a producer without a transaction may abort, but not commit", () => {
   const t = new TestTransactions();
   const producer = t.begin();
   expect(t.end(producer, true)).toBe("INVALID_TXN_STATE");
@@ -172,7 +172,7 @@ test.each([true, false])("TC32 in v2 the last epoch ends with a new producer id;
   expect(t.add({ id: 1_001, epoch: 0 })).toBe("NONE");
 });
 
-test("TC20 TC32 a new producer id counts also for whoever goes on before all markers are written", () => {
+test("TC20 TC32 a producer can use its new id before all markers are written", () => {
   const t = TestTransactions.atEpoch(32_766);
   const last = { id: 1_000, epoch: 32_766 };
   t.add(last, { t: [0] }, 5);
@@ -181,7 +181,7 @@ test("TC20 TC32 a new producer id counts also for whoever goes on before all mar
   expect(t.added(next)).toBe("NONE");
 });
 
-test("TC33 complete after the last marker, whatever is told twice or late", () => {
+test("TC33 a transaction completes after its last marker, and duplicate or late reports are ignored", () => {
   const t = new TestTransactions();
   const producer = t.begin();
   t.add(producer, { t: [0, 1] });
@@ -201,7 +201,7 @@ test("TC33 complete after the last marker, whatever is told twice or late", () =
   expect(t.line).toBe("CompleteAbort 1000@0");
 });
 
-test("TC33 what is complete is written as soon as the partition takes writes again", () => {
+test("TC33 a completion is written as soon as the partition is writable again", () => {
   const t = new TestTransactions();
   const producer = t.begin();
   t.add(producer);
@@ -215,7 +215,7 @@ test("TC33 what is complete is written as soon as the partition takes writes aga
   expect(t.line).toBe("CompleteCommit 1000@1");
 });
 
-test("TC34 the coordinator changes before the decision is committed: the transaction is open, and may be ended again", () => {
+test("TC34 after a coordinator change before the decision is committed, the transaction is still open", () => {
   const t = new TestTransactions();
   const producer = t.begin();
   t.add(producer);
@@ -229,7 +229,7 @@ test("TC34 the coordinator changes before the decision is committed: the transac
   expect(t.end(producer, true)).toBe("1000@1");
 });
 
-test("TC34 the coordinator changes after the decision: all markers again, under the new epoch", () => {
+test("TC34 after a coordinator change following the decision, all markers are resent with the new epoch", () => {
   const t = new TestTransactions();
   const producer = t.begin();
   t.add(producer, { t: [0, 1] });
@@ -247,7 +247,7 @@ test("TC34 the coordinator changes after the decision: all markers again, under 
   expect(t.deliveries).toEqual([]);
 });
 
-test("TC34 the coordinator changes after the last marker, before that is written", () => {
+test("TC34 the coordinator changes between the last marker and the completion record", () => {
   const t = new TestTransactions();
   const producer = t.begin();
   t.add(producer);

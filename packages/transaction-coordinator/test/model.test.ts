@@ -5,9 +5,10 @@ import { TestPartition, type ClientTransaction } from "./test-partition.ts";
 import { producerOf, TestTransactions, type Delivery, type Producer } from "./test-transactions.ts";
 
 /**
- * Clients under one transactional id, as their library behaves: begin, write, end, ask again, fall silent, come back as if nothing had been.
- * Markers are late, twice, or from a coordinator that is none any more; the log stands still, the coordinator changes, time passes. The test
- * coordinator itself checks after each step that replay gives the live state and no request is answered twice.
+ * Clients with one transactional id behave like client libraries: they initialize, write, end transactions, retry,
+ * pause and resume. Markers are late, duplicated or from a deposed coordinator. Writes stall, the coordinator changes
+ * and time passes. After each step, the test coordinator checks that a replay yields the live state and that no request
+ * gets two responses.
  */
 interface Client {
   readonly isV2: boolean;
@@ -56,7 +57,7 @@ test.each([
   ["in v2", 2, 0],
   ["before v2, near the last epoch", 0, 32_763],
   ["in v2, near the last epoch", 2, 32_763],
-])("TC1 TC4 TC61 a transaction counts everywhere or nowhere, %s", (_name, version, epoch) => {
+])("TC1 TC4 TC61 a transaction commits in all partitions or in none, %s", (_name, version, epoch) => {
   let committed = 0;
   let aborted = 0;
   fc.assert(
@@ -69,7 +70,7 @@ test.each([
     }),
     { numRuns: 80 },
   );
-  // Else the model says little about transactions.
+  // Otherwise the test would cover too few transactions.
   expect(committed).toBeGreaterThan(15);
   expect(aborted).toBeGreaterThan(15);
 });
@@ -79,12 +80,12 @@ class Run {
   readonly #clients: readonly Client[];
   readonly #partitions = Array.from({ length: 3 }, () => new TestPartition());
   readonly #transactions: ClientTransaction[] = [];
-  /** Markers on their way to a partition, and what is on its way back. */
+  /** The markers and confirmations in flight. */
   readonly #markers: { readonly delivery: Delivery; readonly at: TopicPartition }[] = [];
   readonly #confirmations: { readonly delivery: Delivery; readonly at: TopicPartition }[] = [];
 
   constructor(transactionVersion: number, epoch: number) {
-    // One of them is old in any case.
+    // One client never uses transactions v2.
     this.#clients = [false, true, true].map((isNew) => ({
       isV2: isNew && transactionVersion >= 2,
       producer: null,
@@ -145,7 +146,7 @@ class Run {
     for (const transaction of this.#transactions) this.#check(transaction);
   }
 
-  /** When everything works again nothing is left open, and every request has its answer. */
+  /** Once all faults are removed, no transaction stays open, and every request gets a response. */
   end(): void {
     for (let round = 0; round < 4; round++) {
       this.#heal();
@@ -157,10 +158,10 @@ class Run {
     expect([...this.t.open]).toEqual([]);
   }
 
-  /** Everything works, and what is under way arrives. */
+  /** Removes all faults, and delivers the messages in flight. */
   #heal(): void {
     for (const what of ["refuse", "hold", "withholdIds"] as const) this.step({ do: what, on: false });
-    // A completion that could not be written is tried again.
+    // Let failed completions be retried.
     this.t.pass(1_000);
     while (this.#markers.length + this.#confirmations.length > 0) {
       this.#deliver(0, false);
@@ -168,7 +169,7 @@ class Run {
     }
   }
 
-  /** Everything works for a while, and one client gets its transaction through. */
+  /** Lets one client complete a transaction without faults. */
   #settle(client: Client, commits: boolean): void {
     for (let round = 0; round < 8; round++) {
       this.#heal();
@@ -183,9 +184,7 @@ class Run {
     else if (isAcknowledged) expect(outcomes.has("aborted")).toBe(false);
   }
 
-  // ---- clients
-
-  /** Whether the client may go on: it takes the answer that it waits for, and begins if it has not. */
+  /** Handles the client's pending response, and initializes it if necessary. Returns whether it can send a request. */
   #isReady(client: Client): client is Client & { producer: Producer } {
     const { waiting } = client;
     if (waiting) {
@@ -206,7 +205,7 @@ class Run {
     client.waiting = { token: this.t.sendInit(said), take };
   }
 
-  /** Goes on under the id that it had (KIP-360). */
+  /** Bumps the epoch of the client's current producer id (KIP-360). */
   #recover(client: Client): void {
     if (!this.#isReady(client) || client.transaction) return;
     const { id: producerId, epoch: producerEpoch } = client.producer;
@@ -222,7 +221,7 @@ class Run {
       this.#transactions.push(client.transaction);
     }
     const { transaction } = client;
-    // Before v2 the client says it, since then the partition's leader does.
+    // Before v2 the client adds the partition; in v2 the partition's leader does.
     const token = this.t.sendAdd(producer, { t: [partition] }, client.isV2 ? 5 : 3);
     const take = (reply: string) => {
       if (reply === "NONE" && this.#partitions[partition]!.append(producer, transaction)) return;
@@ -246,14 +245,12 @@ class Run {
     client.waiting = { token, take };
   }
 
-  /** It gives up what it did, and begins as somebody new. */
+  /** The client abandons its transaction and restarts as a new producer. */
   #forget(client: Client): void {
     client.producer = null;
     client.transaction = null;
     client.waiting = null;
   }
-
-  // ---- markers
 
   #send(): void {
     for (const delivery of this.t.deliveries.splice(0))
@@ -264,7 +261,7 @@ class Run {
     if (this.#markers.length === 0) return;
     const at = index % this.#markers.length;
     const marker = this.#markers[at]!;
-    // Before v2 a repeated marker could end the next transaction: Kafka's flaw, which KIP-890 mends.
+    // Before v2, a duplicate marker could end the next transaction, as in Kafka. KIP-890 fixes that.
     if (!isTwice || marker.delivery.transactionVersion < 2) this.#markers.splice(at, 1);
     if (this.#partitions[marker.at.partition]!.mark(marker.delivery)) this.#confirmations.push(marker);
   }
@@ -274,7 +271,7 @@ class Run {
     const at = index % this.#confirmations.length;
     const { delivery, at: partition } = this.#confirmations[at]!;
     if (!isTwice) this.#confirmations.splice(at, 1);
-    // Whoever sent it for another coordinator tells that one, which is gone.
+    // The confirmation would go to a coordinator that no longer exists.
     if (delivery.coordinatorEpoch !== this.t.leaderEpoch) return;
     this.t.written(delivery, [partition]);
     this.#send();

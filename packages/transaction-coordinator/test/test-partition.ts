@@ -4,19 +4,19 @@
 import { expect } from "vitest";
 import type { Delivery, Producer } from "./test-transactions.ts";
 
-/** What a client did between a begin and an end. */
+/** One transaction, as its client sees it. */
 export interface ClientTransaction {
-  /** What the client asked for; null = nothing yet. */
+  /** The outcome that the client requested; null before EndTxn. */
   commits: boolean | null;
   isAcknowledged: boolean;
-  /** What became of its records, in every partition. */
+  /** The outcomes of its records, over all partitions. */
   readonly outcomes: Set<"committed" | "aborted">;
 }
 
 interface ProducerState {
   epoch: number;
   coordinatorEpoch: number;
-  /** Whose records have no marker yet. */
+  /** The transaction whose records have no marker yet. */
   open: ClientTransaction | null;
 }
 
@@ -27,14 +27,14 @@ export class TestPartition {
   append({ id, epoch }: Producer, transaction: ClientTransaction): boolean {
     const state = this.#stateOf(id);
     if (epoch < state.epoch) return false;
-    // Else records of two transactions would share one marker.
+    // Otherwise the records of two transactions would share one marker.
     if (state.open) expect(state.open).toBe(transaction);
     state.epoch = epoch;
     state.open = transaction;
     return true;
   }
 
-  /** Whether the coordinator may take it as done. */
+  /** Applies a marker. Returns whether the coordinator may treat it as written. */
   mark({ producerId, producerEpoch, coordinatorEpoch, transactionVersion, commits }: Delivery): boolean {
     const state = this.#stateOf(producerId);
     if (coordinatorEpoch < state.coordinatorEpoch) return false;
@@ -48,7 +48,7 @@ export class TestPartition {
     return true;
   }
 
-  /** Transactions that hold readers up. */
+  /** The number of open transactions, which block read_committed consumers. */
   get openCount(): number {
     return [...this.#producers.values()].filter(({ open }) => open !== null).length;
   }

@@ -46,7 +46,7 @@ export class TestTransactions {
   readonly events: TransactionEvent[] = [];
   /** Markers to be written. */
   deliveries: Delivery[] = [];
-  /** Producer ids that were asked for and not given. */
+  /** The pending requests for producer ids. */
   wanted: Token[] = [];
   coordinator: TransactionCoordinator;
   nowMs = 0;
@@ -61,7 +61,7 @@ export class TestTransactions {
   highWatermark = 0;
   nextProducerId = 1_000;
   #lastToken = 0;
-  /** Tokens given out and not answered. */
+  /** The tokens of pending requests. */
   readonly open = new Set<Token>();
 
   constructor(settings: Partial<TransactionCoordinatorSettings> = {}) {
@@ -69,8 +69,6 @@ export class TestTransactions {
     this.coordinator = this.#newCoordinator();
     this.#take(this.coordinator.start(this.#at()));
   }
-
-  // ---- time, log and controller
 
   /** Lets time pass, deadline by deadline. */
   pass(ms: number): void {
@@ -94,7 +92,7 @@ export class TestTransactions {
     }
   }
 
-  /** The partition is led elsewhere, by a coordinator that replays what was committed. */
+  /** Replaces the coordinator with one that replays the committed records. */
   failOver(): void {
     const stopped = this.coordinator.stop("NOT_COORDINATOR", this.#at());
     this.log.length = this.highWatermark;
@@ -116,9 +114,7 @@ export class TestTransactions {
     for (const token of this.wanted.splice(0)) this.#take(this.coordinator.provideProducerId(token, null, this.#at()));
   }
 
-  // ---- requests
-
-  /** The answer in one word, whatever was asked: the error, or the producer as `id@epoch`. */
+  /** Summarizes any response: its error, or the producer as `id@epoch`. */
   replyTo(token: Token): string | null {
     const reply = this.answer<InitProducerIdResponse | EndTxnResponse | ReplyOf<"addPartitions">>(token);
     if (!reply) return null;
@@ -133,7 +129,7 @@ export class TestTransactions {
     return token;
   }
 
-  /** The answer, or null while it waits. */
+  /** The response, or null while the request is pending. */
   answer<Body>(token: Token): Body | null {
     const found = this.answers.filter((answer) => answer.token === token);
     invariant(found.length <= 1, `request ${token} was answered ${found.length} times`);
@@ -162,7 +158,7 @@ export class TestTransactions {
     return reply;
   }
 
-  /** A producer that has just begun. */
+  /** Initializes a producer. */
   begin(said: Partial<InitProducerIdRequest> = {}): Producer {
     return producerOf(this.init(said));
   }
@@ -217,7 +213,7 @@ export class TestTransactions {
     return this.send<"endTxn">({ type: "endTxn", request, apiVersion });
   }
 
-  /** The error, or how the producer goes on as `id@epoch`. */
+  /** The error, or the producer's next `id@epoch`. */
   end(by: Producer, committed: boolean, apiVersion = 5): string {
     const reply = this.replyTo(this.sendEnd(by, committed, apiVersion));
     invariant(reply, "the request is parked");
@@ -229,9 +225,7 @@ export class TestTransactions {
     return this.ask<"listTransactions">({ type: "listTransactions", request, matchesPattern });
   }
 
-  // ---- markers
-
-  /** The driver wrote the markers of a delivery, of all its partitions or of some. */
+  /** Reports the markers of a delivery as written, for all or some of its partitions. */
   written(delivery: Delivery, partitions = delivery.partitions): void {
     const { deliveryId, transactionalId, producerId, producerEpoch } = delivery;
     this.send<"markersWritten">({
@@ -247,8 +241,6 @@ export class TestTransactions {
   writeAll(): void {
     for (const delivery of this.deliveries.splice(0)) this.written(delivery);
   }
-
-  // ---- what it has become
 
   /** Producer 1000 has the transactional id, with this epoch. */
   static atEpoch(epoch: number): TestTransactions {
@@ -318,7 +310,7 @@ export function producerOf(text: string): Producer {
   return { id, epoch };
 }
 
-/** As it is read back from the log. */
+/** The record after encoding and decoding. */
 function written(record: TransactionRecord): TransactionRecord {
   const { key, value } = encodeTransactionRecord(record);
   const read = decodeTransactionRecord(key, value);

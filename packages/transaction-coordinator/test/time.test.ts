@@ -15,7 +15,7 @@ test.each([0, 2])("TC40 a transaction that is open for too long is aborted, leve
   expect(t.line).toBe("CompleteAbort 1000@1");
 });
 
-test("TC40 time goes on while the coordinator changes, and from the first partition on", () => {
+test("TC40 the timeout starts with the first partition, and continues across a coordinator change", () => {
   const t = new TestTransactions();
   const producer = t.begin({ transactionTimeoutMs: 30_000 });
   t.add(producer);
@@ -26,7 +26,7 @@ test("TC40 time goes on while the coordinator changes, and from the first partit
   expect(t.line).toBe("PrepareAbort 1000@1 t-0 t-1");
 });
 
-test("TC32 TC40 an abort that needs a new producer id waits for one, and tries again", () => {
+test("TC32 TC40 an abort that needs a new producer id waits for one, and is retried", () => {
   const t = TestTransactions.atEpoch(32_766);
   t.add({ id: 1_000, epoch: 32_766 });
   t.givesIds = false;
@@ -40,7 +40,7 @@ test("TC32 TC40 an abort that needs a new producer id waits for one, and tries a
   expect(t.line).toBe("CompleteAbort 1001@0");
 });
 
-test("TC40 no transaction, nothing to look for", () => {
+test("TC40 no timeout check is scheduled without an open transaction", () => {
   const t = new TestTransactions({ removeExpiredIntervalMs: 1_000_000 });
   const producer = t.begin();
   expect(t.coordinator.nextDeadlineMs()).toBe(1_000_000);
@@ -48,7 +48,7 @@ test("TC40 no transaction, nothing to look for", () => {
   expect(t.coordinator.nextDeadlineMs()).toBe(10_000);
 });
 
-test("TC41 an id that nobody uses is forgotten, not while a transaction is open", () => {
+test("TC41 an unused id expires, unless a transaction is open", () => {
   const t = new TestTransactions({ idExpirationMs: 50_000, removeExpiredIntervalMs: 10_000 });
   const producer = t.begin({ transactionTimeoutMs: 900_000 });
   t.add(producer);

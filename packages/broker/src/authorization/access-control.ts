@@ -11,7 +11,7 @@ const LOG_WINDOW_MS = 10_000;
 const LINES_PER_WINDOW_MAX = 100;
 
 export class AccessControl {
-  /** Whether `authorizer.class.name` is set. Otherwise everything is allowed, and `authorizer` must not be asked. */
+  /** Whether `authorizer.class.name` is set. If not, everything is allowed and `authorizer` must not be used. */
   readonly isEnabled: boolean;
   readonly denials = new DenialLog();
   readonly #runtime: Runtime;
@@ -73,7 +73,7 @@ export class AccessControl {
     return this.#indexed.authorizer;
   }
 
-  /** `request` is a Kafka API's name or `HTTP`. A repeated denial is logged at every tenfold count. */
+  /** `request` is a Kafka API's name or `HTTP`. A repeated denial is logged when its count reaches a power of ten. */
   recordDenial(denied: DeniedOperation, request: string): void {
     const denial = this.denials.add(denied, request, this.#runtime.clock.wallMs());
     if (!/^10*$/.test(String(denial.count))) return;

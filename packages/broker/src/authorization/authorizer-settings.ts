@@ -1,4 +1,4 @@
-/** The settings of the authorizer. Only start-up settings count (BA10). */
+/** The authorizer's settings. They are read only at start-up (BA10). */
 import { readPrincipal } from "@vitrine/core";
 import { type AuthorizerSettings, groupRolesIn } from "@vitrine/security";
 
@@ -23,7 +23,7 @@ export function authorizerSettings(properties: Properties): AuthorizerSettings {
   };
 }
 
-/** Why a node cannot start with these settings, or null. */
+/** Returns an error message if the settings are invalid, otherwise null. */
 export function authorizerSettingsError(properties: Properties): string | null {
   if (!hasAuthorizer(properties)) return null;
   const name = setting(properties, "authorizer.class.name");

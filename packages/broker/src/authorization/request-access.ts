@@ -56,7 +56,7 @@ export class RequestAccess {
     return decision.isAllowed;
   }
 
-  /** A fetch checks each of its partitions each time it wakes, so the result is kept until the ACLs change. */
+  /** A fetch checks its partitions each time it wakes, so the result is cached until the ACLs change. */
   checkTopicRead(name: string): boolean {
     const { authorizer } = this.#source;
     if (this.#readable?.authorizer !== authorizer) this.#readable = { authorizer, byTopic: new Map() };

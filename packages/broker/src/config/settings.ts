@@ -180,7 +180,7 @@ export function readSettings(config: BrokerConfig): BrokerSettings {
   };
 }
 
-/** Names that are none of ours (classes of Java) are passed over. */
+/** Ignores unknown names, such as Java class names. */
 function consumerAssignors(listed: string | undefined): readonly string[] {
   const named = (listed ?? "").split(",").map((name) => name.trim());
   const known = named.filter((name) => DEFAULT_GROUP_SETTINGS.consumerAssignors.includes(name));

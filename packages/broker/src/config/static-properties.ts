@@ -10,10 +10,9 @@ export type StaticProperties =
   | {
       readonly ok: true;
       readonly properties: ReadonlyMap<string, string>;
-      /** Names that no setting of a broker has. */
+      /** The names that are not broker settings. */
       readonly unknown: readonly string[];
     }
-  /** The sentence that says which value is none. */
   | { readonly ok: false; readonly message: string };
 
 /**
@@ -33,7 +32,7 @@ export function parseStaticProperties(given: ReadonlyMap<string, string>): Stati
   return { ok: true, properties, unknown: [...given.keys()].filter((name) => definitionOf(name) === undefined) };
 }
 
-/** Numbers in any notation of JavaScript and of any size, nothing for 0, and lists with nothing between two commas. */
+/** Accepts any list, even with empty items, and any finite number in JavaScript notation. An empty string is 0. */
 function isReadable(type: ConfigDef["type"], text: string): boolean {
   return type === "list" || (type !== "boolean" && Number.isFinite(Number(text)));
 }

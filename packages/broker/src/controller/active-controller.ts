@@ -28,7 +28,7 @@ interface ParkedReply {
   readonly answer: (committed: boolean) => void;
 }
 
-/** Decisions that wait for the high watermark at once. At the bound a command is refused as if this were not the controller: the caller tries again. */
+/** Maximum number of replies that wait for a commit. Further commands get NOT_CONTROLLER, which callers retry. */
 const PARKED_MAX = 20_000;
 /** A node that has run for longer was not started together with the cluster. */
 const START_MS_MAX = 60_000;
@@ -49,7 +49,7 @@ export class ActiveController {
   readonly #heartbeatWaits = new Map<NodeId, Offset>();
   /** The last other node that led the metadata quorum; -1 = none yet. */
   #predecessor: NodeId = -1;
-  /** This node leads the quorum, and may act once it has applied what earlier epochs left. */
+  /** Set from the election until the records of earlier epochs are applied and the controller is activated. */
   #ready: { readonly epoch: number; readonly epochStartOffset: Offset } | null = null;
   #hasRetired = false;
   #suspect: { readonly brokerId: NodeId; readonly activeSinceMs: number; readonly deadlineMs: number } | null = null;
@@ -72,7 +72,7 @@ export class ActiveController {
     return this.#controller !== null;
   }
 
-  /** With everything this controller has decided, committed or not: what it goes by itself. null where it is not active. */
+  /** The controller's working image, which includes uncommitted records; null if it is not active. */
   get image(): MetadataImage | null {
     return this.#controller?.image ?? null;
   }
@@ -81,13 +81,13 @@ export class ActiveController {
     if (leaderId >= 0 && leaderId !== this.#runtime.config.nodeId) this.#predecessor = leaderId;
   }
 
-  /** Everything of earlier epochs is committed; what of it is not applied yet lies below `epochStartOffset`. */
+  /** All records of earlier epochs, which end at `epochStartOffset`, are committed. They may not be applied yet. */
   onLeaderReady(epoch: number, epochStartOffset: Offset): void {
     this.#ready = { epoch, epochStartOffset };
     this.onApplied();
   }
 
-  /** Decides nothing any more, whoever leads the quorum. */
+  /** Deactivates the controller permanently, even if this node is elected again. */
   retire(): void {
     this.#hasRetired = true;
     this.onLostLeadership();
@@ -98,7 +98,7 @@ export class ActiveController {
     this.#deactivate();
   }
 
-  /** More of the metadata log is applied. */
+  /** Called when the applied position of the metadata log advances. */
   onApplied(): void {
     this.#releaseReplies();
     const ready = this.#hasRetired ? null : this.#ready;
@@ -108,8 +108,8 @@ export class ActiveController {
   }
 
   /**
-   * If the node that led the quorum before is a broker too and stays silent, its session is not counted from now: the voters that elected this
-   * node have already waited `controller.quorum.fetch.timeout.ms` for it.
+   * If the previous quorum leader is also a broker, it gets a shorter first session, because the voters have already
+   * waited `controller.quorum.fetch.timeout.ms` for it.
    */
   #activate(image: MetadataImage, epoch: number): void {
     const runtime = this.#runtime;
@@ -122,7 +122,7 @@ export class ActiveController {
     const gracePeriodMs = this.#gracePeriodMs();
     const deadlineMs = nowMs + gracePeriodMs + Math.max(0, settings.sessionTimeoutMs - settings.quorumFetchTimeoutMs);
     this.#suspect = isBroker ? { brokerId: predecessor, activeSinceMs: nowMs, deadlineMs } : null;
-    // Last, because it may end this node's leadership, and with it everything above.
+    // This must come last, because a failed append deactivates the controller and resets the fields above.
     this.execute<"becameActive">({ type: "becameActive", gracePeriodMs }, (reply) => {
       if (reply) this.#onProbe(reply.probe);
     });
@@ -134,8 +134,8 @@ export class ActiveController {
   }
 
   /**
-   * When the whole cluster starts, the other brokers have as much to load as this node had, and may need twice its
-   * time. Fencing them meanwhile would rewrite every partition, twice. After that time, silence is a failure.
+   * When the whole cluster starts, the other brokers have as much to load as this node had, and may need twice as long.
+   * They are not fenced during that time, because fencing and unfencing would each rewrite every partition.
    */
   #gracePeriodMs(): number {
     const upMs = this.#runtime.nowMs - this.#startedMs;
@@ -151,7 +151,10 @@ export class ActiveController {
     for (const parked of this.#parked.splice(0)) parked.answer(false);
   }
 
-  /** Decides and parks the reply; null = this is not the active controller, or it ceased to be before the decision was committed. */
+  /**
+   * Executes a command and replies once its records are committed and applied. The reply is null if this node is not
+   * the active controller, or loses that role first.
+   */
   execute<Type extends CommandType>(command: Command<Type>, onReply: (reply: ReplyOf<Type> | null) => void): void {
     const controller = this.#controller;
     if (!controller || this.#parked.length >= PARKED_MAX) {
@@ -169,7 +172,7 @@ export class ActiveController {
       });
       const proposed = this.#quorum.raft.propose([batch], this.#runtime.nowMs);
       if (!proposed.ok) {
-        // The working image is ahead of the log now, so this controller may not decide any more.
+        // The working image is now ahead of the log, so this controller must resign.
         this.#runtime.logger("error", `the metadata log rejected the controller's records: ${proposed.error}`);
         this.#deactivate();
         this.#quorum.raft.resign(this.#runtime.nowMs);

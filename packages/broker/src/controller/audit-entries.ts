@@ -22,7 +22,7 @@ export function actionNote(note: ActionNote): IncrementalAlterConfigsRequest {
   return newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(ACTION_TAG, note)] });
 }
 
-/** The note that a request of one of our own nodes is; null: it is a request like others. */
+/** Returns the audit entry that a request carries, or null for an ordinary request. */
 export function noteOf(apiKey: number, body: unknown): ActionNote | null {
   if (apiKey !== ApiKey.IncrementalAlterConfigs) return null;
   const request = body as IncrementalAlterConfigsRequest;

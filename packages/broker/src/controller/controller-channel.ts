@@ -25,7 +25,7 @@ import { actedBy, onBehalf, ORIGIN_PREFIX } from "../requests/forwarding.ts";
 import type { ApiRequest } from "../ports.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 
-/** Keys that the active controller answers, and the command each is to it. */
+/** The APIs that the active controller serves, with their command types. */
 const COMMANDS: ReadonlyMap<number, CommandType> = new Map<number, CommandType>([
   [ApiKey.CreateTopics, "createTopics"],
   [ApiKey.DeleteTopics, "deleteTopics"],
@@ -59,18 +59,18 @@ interface ChannelSecurity {
   readonly scramKeys: ScramKeys | null;
 }
 
-/** A client's request on its way through this node: the controller counts it as that client's, and answers in the client's version. */
+/** The client of a forwarded request. The controller charges that client's quota and responds in its API version. */
 export interface Origin {
   readonly clientId: string | null;
   readonly apiVersion: number;
 }
 
-/** For whom a node asks the controller. */
+/** The caller on whose behalf a node sends a request to the controller. */
 export interface Asker {
   readonly principal: Principal;
-  /** Absent: this node asks in its own words, for somebody over HTTP or for itself. */
+  /** Absent if this node built the request, for itself or for an HTTP caller. */
   readonly origin?: Origin;
-  /** Whose act it is; absent: nobody's, a node asks by itself. */
+  /** The actor for the audit log; absent for a node's own requests. */
   readonly actor?: Actor | null;
 }
 
@@ -79,7 +79,7 @@ const FORWARDED_ID_CHARACTERS_MAX = 1_000;
 
 const ITSELF: Asker = { principal: NODE_PRINCIPAL };
 
-/** Whose request a peer has sent on; undefined where it speaks for itself. */
+/** The original client of a forwarded request; undefined for a peer's own request. */
 export function originOf(request: ApiRequest): Origin | undefined {
   const { clientId, apiVersion } = request;
   return clientId?.startsWith(ORIGIN_PREFIX)
@@ -109,7 +109,7 @@ export class ControllerChannel {
     return this.#active?.isActive ?? false;
   }
 
-  /** Asks the active controller; the result comes in this or a later turn, once. */
+  /** Sends a request to the active controller. Calls `onResult` once, in this turn or a later one. */
   call(
     apiKey: number,
     body: unknown,
@@ -127,7 +127,7 @@ export class ControllerChannel {
     this.forward(apiKey, body, timeoutMs, onResult, asker);
   }
 
-  /** Sends a request to the node that leads the metadata quorum, where that is another one. */
+  /** Sends a request to the quorum leader. Fails with "no-controller" if there is none, or if it is this node. */
   forward(
     apiKey: number,
     body: unknown,
@@ -212,7 +212,7 @@ export class ControllerChannel {
   }
 }
 
-/** What a peer is told that asked the wrong node; null for the requests whose answers carry errors per item (the caller fills those). */
+/** The NOT_CONTROLLER response to a peer's request; null for other APIs, whose error response the caller builds. */
 export function notControllerReply(apiKey: number): unknown {
   const error = { errorCode: errorCode("NOT_CONTROLLER") };
   switch (apiKey) {

@@ -8,7 +8,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 const imageWith = (broker: { readonly fenced: boolean }) =>
   ({ brokers: new Map([[2, { id: 2, epoch: 7, endpoints: [], ...broker }]]) }) as unknown as MetadataImage;
 
-/** A controller whose decisions count at once for itself, and for others when the test says so. */
+/** A fake controller. Its decisions change its working image immediately, and the test decides when they commit. */
 function controller() {
   const answers: ((reply: { fenced: boolean } | null) => void)[] = [];
   const active = {
@@ -36,14 +36,14 @@ function controller() {
 
 const refused = { type: "refused", nodeId: 2 } as const;
 
-test("B75 a broker that is being fenced refuses connections as a dead one does: nothing is said or done twice", () => {
+test("B75 a refused connection during an uncommitted fencing causes no second fencing or log message", () => {
   const { answers, logger, dead } = controller();
   dead.onPeerEvent(refused);
   dead.onPeerEvent(refused);
   expect([answers.length, logger]).toEqual([1, []]);
 });
 
-test("B75 one that was heard since lives behind a wrong address, and that is told", () => {
+test("B75 a broker that is unfenced again and still refuses connections is reported as having a wrong address", () => {
   const { active, answers, logger, dead } = controller();
   dead.onPeerEvent(refused);
   answers[0]!({ fenced: true });
@@ -52,7 +52,7 @@ test("B75 one that was heard since lives behind a wrong address, and that is tol
   expect([answers.length, logger]).toEqual([1, [expect.stringContaining("error broker 2 is alive")]]);
 });
 
-test("B75 a fencing that was not committed is done again by a later term of this controller", () => {
+test("B75 an uncommitted fencing is repeated when this controller is elected again", () => {
   const { active, answers, logger, dead } = controller();
   dead.onPeerEvent(refused);
   answers[0]!(null);

@@ -12,9 +12,12 @@ export class DeadBrokers {
   readonly #runtime: Runtime;
   readonly #image: () => MetadataImage;
   readonly #active: () => ActiveController | null;
-  /** Nodes that refused the last connection, with the broker epoch they had then: a later life is not judged by it. Bounded by the nodes there are. */
+  /**
+   * The nodes that refused their last connection, with their broker epoch at the time. The epoch keeps a restarted
+   * broker from being fenced for it.
+   */
   readonly #refused = new Map<NodeId, number>();
-  /** Broker epoch in which a broker was fenced because it refused connections: once per life. */
+  /** The epoch in which each broker was fenced for refusing connections. That happens at most once per epoch. */
   readonly #fencedIn = new Map<NodeId, number>();
 
   constructor(runtime: Runtime, image: () => MetadataImage, active: () => ActiveController | null) {
@@ -30,17 +33,17 @@ export class DeadBrokers {
     } else if (event.type === "connected") this.#refused.delete(event.nodeId);
   }
 
-  /** A new controller looks at every registered broker: who died together with the old controller is found out at once. */
+  /** Connects to each broker, so that a new controller immediately detects those that died with its predecessor. */
   probe(nodes: readonly NodeId[]): void {
     for (const nodeId of nodes) {
       if (nodeId === this.#runtime.config.nodeId) continue;
       this.#runtime.network.probe(nodeId);
-      // A refusal may have come before this node was the controller.
+      // The connection may have been refused before this node became the controller.
       if (this.#refused.get(nodeId) === this.#brokerNow(nodeId)?.epoch) this.#fence(nodeId);
     }
   }
 
-  /** The controller's own commands count before they are committed: what it fenced a moment ago is fenced. */
+  /** Prefers the controller's working image, so that an uncommitted fencing is not repeated. */
   #brokerNow(nodeId: NodeId): BrokerRegistration | undefined {
     return (this.#active()?.image ?? this.#image()).brokers.get(nodeId);
   }
@@ -50,7 +53,7 @@ export class DeadBrokers {
     const active = this.#active();
     if (!active?.isActive || !broker || broker.fenced) return;
     if (this.#fencedIn.get(nodeId) === broker.epoch) {
-      // Fenced for it before in this life, and heard since: it lives, and its address is wrong or shut.
+      // The broker was unfenced again in the same epoch, so it is alive, and its address is wrong or blocked.
       const at = endpointOf(broker, "PEER");
       const address = at ? `${at.host}:${at.port}` : "unknown";
       const sentence =
@@ -64,7 +67,7 @@ export class DeadBrokers {
     active.execute<"fenceBroker">(
       { type: "fenceBroker", brokerId: nodeId, brokerEpoch: broker.epoch, reason },
       (reply) => {
-        // Leadership ended before it was committed: it may not have happened, and is to be done again if this node leads again.
+        // Leadership ended before the commit, so the fencing may have to be repeated if this node is elected again.
         if (!reply && this.#fencedIn.get(nodeId) === broker.epoch) this.#fencedIn.delete(nodeId);
       },
     );

@@ -28,19 +28,18 @@ import type { DiskHealth } from "../disk-health/disk-health.ts";
 
 export type LifecycleState = "starting" | "recovering" | "running" | "draining" | "stopped";
 
-/** Pause before asking again after an answer that was lost, or while there is no controller. */
+/** The backoff after a failed request, or while there is no controller. */
 const RETRY_MS = 15;
-/** While draining the controller is asked often: leaders move in milliseconds. */
+/** The heartbeat interval during a controlled shutdown. It is short because leaderships move within milliseconds. */
 const DRAIN_HEARTBEAT_MS = 20;
 /** The longest heartbeat interval of a broker that has a disk fault or is probing its disk (DH5). */
 const DISK_HEARTBEAT_MS = 250;
 
-/** What the broker knows of the cluster. */
 export interface LifecycleMetadata {
   image(): MetadataImage;
-  /** Whether there is a controller to ask, and all that this disk knew to be committed is applied. */
+  /** Whether there is a controller, and all metadata that this disk recorded as committed is applied. */
   isCurrent(): boolean;
-  /** Up to where this broker's partitions have taken it up; null: all that is applied. */
+  /** The metadata offset that all local partitions have applied; null if they are up to date with the image. */
   takenUpTo(): Offset | null;
 }
 
@@ -51,14 +50,14 @@ export class Lifecycle {
   readonly #disk: DiskHealth;
   readonly #onStopped: () => void;
   /**
-   * Whether this disk, as it was opened, holds all it had ever confirmed. An empty one vouches for nothing: what the others tell of this broker's past
-   * is no proof (KIP-966).
+   * Whether the store still had every acknowledged write when it was opened. False for an empty disk, even if the
+   * fetched metadata shows an earlier registration of this broker (KIP-966).
    */
   readonly #vouches: boolean;
   #state: LifecycleState = "starting";
   #brokerEpoch = -1;
   #nextMs = 0;
-  /** Grows with each request, so that a late answer is known for what it is. */
+  /** Identifies the current request, so that responses to earlier ones are ignored. */
   #asked = 0;
   #waiting = false;
   #drainDeadlineMs = Infinity;
@@ -89,24 +88,24 @@ export class Lifecycle {
     return this.#brokerEpoch;
   }
 
-  /** When the controller last answered; -Infinity = never. */
+  /** The time of the last successful heartbeat; -Infinity before the first. */
   get lastHeardMs(): number {
     return this.#lastHeardMs;
   }
 
-  /** Whether the controller can be expected to hear us: used to tell a cut-off broker from a healthy one. */
+  /** Whether a heartbeat has succeeded within the session timeout. */
   isHeard(nowMs: number): boolean {
     return nowMs - this.#lastHeardMs < this.#runtime.settings.sessionTimeoutMs;
   }
 
-  /** There is a (new) controller: it should hear of us at once. */
+  /** Abandons the request in flight and contacts the new controller immediately. */
   onLeaderChanged(): void {
     this.#waiting = false;
     this.#asked += 1;
     this.#nextMs = this.#runtime.nowMs;
   }
 
-  /** Asks the controller for leave to stop: leaders move away first. `deadlineMs`: then it stops without leave. */
+  /** Requests a controlled shutdown, which moves the leaderships first. At `deadlineMs` the broker stops regardless. */
   drain(deadlineMs: number): void {
     if (this.#state === "draining" || this.#state === "stopped") return;
     if (this.#state !== "running" && this.#state !== "recovering") {
@@ -133,16 +132,19 @@ export class Lifecycle {
     else this.#heartbeat();
   }
 
-  /** While it is held back, raft's events wake the broker. */
+  /** No timer is needed while waiting for metadata, because raft's events wake the broker. */
   nextDeadlineMs(): number {
     if (this.#state === "stopped" || this.#isHeldBack()) return Infinity;
     return Math.min(this.#waiting ? Infinity : this.#nextMs, this.#drainDeadlineMs);
   }
 
-  /** So that the broker knows its last epoch when it registers. An orderly stop must end in its time also where there is no controller to ask. */
+  /**
+   * The broker needs current metadata to report its previous epoch. A controlled shutdown does not wait, because it
+   * must meet its deadline even without a controller.
+   */
   #isHeldBack(): boolean {
     if (this.#state === "draining") return false;
-    // Partitions that are still being opened would have to be led from the moment of the registration on.
+    // Registration can make this broker a leader, so its partitions must be open first.
     return !this.#metadata.isCurrent() || (this.#state === "starting" && this.#metadata.takenUpTo() !== null);
   }
 
@@ -200,7 +202,7 @@ export class Lifecycle {
     );
   }
 
-  /** Returns the pause before the next heartbeat. */
+  /** Returns the delay before the next heartbeat. */
   #onHeartbeat(reply: BrokerHeartbeatResponse): number {
     const { settings, logger } = this.#runtime;
     const error = errorFromCode(reply.errorCode).name;
@@ -226,7 +228,7 @@ export class Lifecycle {
         "info",
         reply.isFenced ? "the controller has fenced this broker" : "this broker is unfenced and serving requests",
       );
-    // A fenced broker asks often: it is unfenced as soon as it has caught up with its own registration.
+    // A fenced broker sends frequent heartbeats, so that it is unfenced as soon as it has applied its own registration.
     if (reply.isFenced) return RETRY_MS;
     const needsProbe = tagNumber(reply, DISK_HEALTH_TAG) === 1;
     if (needsProbe) this.#disk.probe();

@@ -12,15 +12,15 @@ interface Block {
   next: number;
   /** Exclusive. */
   readonly end: number;
-  /** The next block is asked for once `next` is here. */
+  /** The next block is requested when `next` reaches this id. */
   readonly prefetchAt: number;
 }
 
-/** Share of a block that is used before the next one is asked for (Kafka's). */
+/** The fraction of a block that is used before the next one is requested, as in Kafka. */
 const PREFETCH_AT = 0.9;
-/** Requests that wait for a block; beyond it they are told to come again. */
+/** Maximum number of requests that wait for a block. Further requests get a retriable error. */
 const WAITING_MAX = 10_000;
-/** How long the controller may take. Clients wait 30 s by default and try again when told to. */
+/** Well below the clients' default request timeout of 30 s, so that they get a retriable error in time. */
 const ALLOCATE_TIMEOUT_MS = 5_000;
 
 export class ProducerIds {
@@ -38,7 +38,7 @@ export class ProducerIds {
     this.#brokerEpoch = brokerEpoch;
   }
 
-  /** An id that nobody has; null when the controller gives none now. The answer comes in this or a later turn, once. */
+  /** Calls `onId` once, in this turn or a later one, with an unused id, or with null if none is available. */
   next(onId: (id: number | null) => void): void {
     const id = this.#take();
     if (id !== null) {
@@ -86,7 +86,7 @@ export class ProducerIds {
     this.#following = { next: start, end: start + length, prefetchAt: start + Math.floor(length * PREFETCH_AT) };
   }
 
-  /** Everybody who waits gets an id or is told to come again: nobody waits for a second answer of the controller. */
+  /** Completes every waiting request, with null if necessary, so that none waits for a second allocation. */
   #serve(): void {
     const waiting = this.#waiting;
     this.#waiting = [];

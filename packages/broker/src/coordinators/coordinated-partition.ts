@@ -25,7 +25,7 @@ import type {
 import { LogRewrite } from "./log-rewrite.ts";
 import { Replay } from "./replay.ts";
 
-/** A batch is closed at this size; one larger record has a batch to itself. */
+/** The maximum batch size. A larger record is written in a batch of its own. */
 const BATCH_BYTES = 512 << 10;
 
 export interface CoordinatedPartitionOptions<
@@ -36,19 +36,19 @@ export interface CoordinatedPartitionOptions<
   readonly runtime: Runtime;
   readonly partition: Partition;
   readonly kind: CoordinatorKind<Entry, Decision, Machine>;
-  /** Deadlines may differ, and there may be something to flush. */
+  /** The next deadline may have changed, or records may be queued. */
   readonly onChanged: () => void;
-  /** Something was decided, and its answers are given. */
+  /** Called with each decision, after its responses have been sent. */
   readonly onDecided: (decision: Decision) => void;
-  /** Loading is over. */
+  /** Loading has finished. */
   readonly onActive: (recordCount: number) => void;
-  /** More is committed, and the machine knows. */
+  /** Called after the state machine has processed a new high watermark. */
   readonly onCommitted: () => void;
-  /** An append failed: what was decided is not in the log, so this must be dropped. */
+  /** An append failed. The state machine is ahead of the log, so this instance must be discarded. */
   readonly onFailed: () => void;
 }
 
-/** Records that may share a batch: all of one transaction, or all of none. */
+/** Consecutive records that can share a batch, because they belong to the same transaction or to none. */
 interface Run {
   readonly producer: TransactionProducer | null;
   readonly records: RecordToWrite[];
@@ -66,12 +66,12 @@ export class CoordinatedPartition<
   readonly #options: CoordinatedPartitionOptions<Entry, Decision, Machine>;
   readonly #replay: Replay;
   readonly #rewrite: LogRewrite<Entry>;
-  /** Requests without an answer. Bounded by what connections may have in flight. */
+  /** The reply callbacks of pending requests. The connections' in-flight limits bound their number. */
   readonly #replies = new Map<Token, (body: unknown) => void>();
   #queue: Entry[] = [];
   #lastToken: Token = 0;
   #state: "loading" | "active" | "stopped" = "loading";
-  /** Set when the log is replayed: how much of it there was. */
+  /** The number of replayed records; null until the replay has finished. */
   #replayed: number | null = null;
   readonly #loadEnd: Offset;
 
@@ -112,19 +112,21 @@ export class CoordinatedPartition<
     return this.#queue.length > 0;
   }
 
-  /** Has a command decided. The reply comes once, in this turn or a later one. */
+  /** Executes a command. Calls `reply` once, in this turn or a later one. */
   submit(decide: (machine: Machine, token: Token, at: At) => Decision, reply: (body: unknown) => void): void {
     const token = ++this.#lastToken;
     this.#replies.set(token, reply);
     this.#carryOut(decide(this.machine, token, this.#at()));
   }
 
-  /** Has something decided that nobody waits for. */
+  /** Executes an operation that has no response. */
   act(decide: (machine: Machine, at: At) => Decision): void {
     this.#carryOut(decide(this.machine, this.#at()));
   }
 
-  /** Why nothing can be written now; asked before deciding, because what is decided counts as written. */
+  /**
+   * The error that an append would get, or null. It is checked in advance, because a decision cannot be rolled back.
+   */
   get writeError(): ErrorName | null {
     const { health } = this.#options.runtime.store;
     const { state } = this.partition;
@@ -134,14 +136,14 @@ export class CoordinatedPartition<
     return state.isr.committed.length < state.minIsr ? "NOT_ENOUGH_REPLICAS" : null;
   }
 
-  /** Why a producer may not write in a transaction here now: the log would refuse its records, and what is decided counts as written. */
+  /** Returns the error with which the log would reject this producer's records, or null. Call it before `submit`. */
   refusesProducer({ producerId, producerEpoch }: TransactionProducer): ErrorName | null {
     this.flush();
     const known = this.partition.log.producers.get(producerId);
     return known !== null && producerEpoch < known.producerEpoch ? "INVALID_PRODUCER_EPOCH" : null;
   }
 
-  /** Why a marker may not be written here now. */
+  /** Returns the error with which the log would reject this marker, or null. */
   refusesMarker(marker: TransactionMarker): ErrorName | null {
     this.flush();
     const checked = this.partition.log.producers.checkMarker(marker);
@@ -166,7 +168,7 @@ export class CoordinatedPartition<
     return (this.isActive ? this.machine.nextDeadlineMs() : null) ?? Infinity;
   }
 
-  /** One step of keeping the log short; see log-rewrite.ts. */
+  /** Finishes, starts or continues a rewrite of the log; see log-rewrite.ts. */
   #shortenLog(highWatermark: Offset): void {
     const { partition } = this;
     const { runtime } = this.#options;
@@ -186,16 +188,17 @@ export class CoordinatedPartition<
   #rewritePiece(): void {
     const isWanted = this.#rewrite.wantsTurn || this.#rewrite.hasUnsettled;
     if (!this.isActive || !isWanted) return;
-    // Where nothing can be written, the next move of the high watermark goes on.
+    // The rewrite resumes when the high watermark next advances.
     if (this.writeError !== null) return;
     const piece = this.#rewrite.nextPiece(this.#at().nextOffset);
     for (const entry of piece) this.#queue.push(entry);
-    // Nothing was left: the high watermark may have passed the rest already. What a transaction holds up waits for its marker to be committed.
+    // If nothing was left to write, the rewrite may be committed already. Deferred entries wait until their
+    // transaction's marker is committed.
     if (piece.length > 0) this.#options.onChanged();
     else if (!this.#rewrite.hasUnsettled) this.#shortenLog(this.partition.log.highWatermark);
   }
 
-  /** What this turn decided goes into the log. */
+  /** Appends the queued records to the log. */
   flush(): void {
     if (this.#queue.length === 0 || !this.isActive) return;
     const { runtime, kind, onFailed } = this.#options;

@@ -9,7 +9,7 @@ import type { At } from "@vitrine/transaction-coordinator";
 
 export type { At };
 
-/** Names a request until it is answered. */
+/** Matches a response to its request. */
 export type Token = number;
 
 export interface Decided<Entry> {
@@ -19,63 +19,66 @@ export interface Decided<Entry> {
 }
 
 export interface CoordinatorMachine<Entry, Decision extends Decided<Entry>> {
-  /** A committed entry of the partition, in order. */
+  /** Applies an entry during loading. Entries are passed in log order. */
   replay(entry: Entry): void;
-  /** The partition is replayed: from now on it decides. */
+  /** Called once loading has finished, before any command. */
   start(at: At): Decision;
-  /** What lies below the high watermark is committed. */
+  /** Reports that all records below the high watermark are committed. */
   advance(highWatermark: Offset, at: At): Decision;
   tick(at: At): Decision;
-  /** When `tick` is due, monotonic milliseconds; null = not at all, as things stand. */
+  /** The monotonic time at which `tick` is due; null if no timer is set. */
   nextDeadlineMs(): number | null;
-  /** The partition is led elsewhere: everything parked is answered with the error. */
+  /** Fails all pending requests with the error. The instance is not used afterwards. */
   stop(error: ErrorName, at: At): Decision;
-  /** How many entries it would take to say anew all that is true. */
+  /** The number of entries that `records` yields. */
   readonly liveRecordCount: number;
-  /** Those entries. */
+  /** The entries that recreate the current state. */
   records(): Iterable<Entry>;
-  /** What the key of such an entry says now; null: nothing. "unsettled": an open transaction may change it. Absent: nothing here is transactional. */
+  /**
+   * The current entry for this entry's key: null if it was deleted, and "unsettled" if an open transaction may change
+   * it. Omitted by coordinators without transactional records.
+   */
   newest?(entry: Entry): Entry | null | "unsettled";
 }
 
-/** Whose transaction an entry belongs to. */
+/** The producer whose transaction an entry belongs to. */
 export interface TransactionProducer {
   readonly producerId: number;
   readonly producerEpoch: number;
 }
 
-/** The end of a producer's transaction, as it stands in every partition of it. */
+/** The commit or abort marker that is written to every partition of a transaction. */
 export interface TransactionMarker extends TransactionProducer {
   readonly coordinatorEpoch: number;
   readonly commits: boolean;
-  /** Finalized level of `transaction.version` when it was decided. */
+  /** The finalized level of `transaction.version` when the transaction was decided. */
   readonly transactionVersion: number;
 }
 
-/** An entry as it stands in the log. */
+/** An entry in its log format. */
 export type Written =
   | {
       readonly kind: "record";
       readonly key: Uint8Array;
       readonly value: Uint8Array | null;
-      /** null: true as soon as it is committed. */
+      /** null for a record outside a transaction. */
       readonly producer: TransactionProducer | null;
     }
   | { readonly kind: "marker"; readonly marker: TransactionMarker };
 
-/** One kind of coordinator: where it writes, and how. */
+/** The topic, state machine and record format of one kind of coordinator. */
 export interface CoordinatorKind<
   Entry,
   Decision extends Decided<Entry>,
   Machine extends CoordinatorMachine<Entry, Decision>,
 > {
   readonly topicName: string;
-  /** What it coordinates, for sentences: "groups". */
+  /** A plural noun for log messages, such as "groups". */
   readonly tenants: string;
   newMachine(): Machine;
   write(entry: Entry): Written;
-  /** null: of a type that this program does not know, to be passed over. */
+  /** Returns null for an unknown record type, which is skipped. */
   read(key: Uint8Array, value: Uint8Array | null, producer: TransactionProducer | null): Entry | null;
-  /** null: markers mean nothing to it. */
+  /** Returns null if this coordinator ignores markers. */
   readMarker(marker: Omit<TransactionMarker, "transactionVersion">): Entry | null;
 }

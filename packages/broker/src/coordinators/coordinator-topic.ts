@@ -5,16 +5,15 @@ import { ApiKey, newCreateTopicsRequest, type CreateTopicsResponse } from "@vitr
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 
-/** How long the controller may take. */
 const CREATION_TIMEOUT_MS = 10_000;
 
 export interface CoordinatorTopicOptions {
   readonly name: string;
   readonly partitionCount: number;
   readonly replicationFactor: number;
-  /** Beside `cleanup.policy=compact`. */
+  /** In addition to `cleanup.policy=compact`. */
   readonly configs: Readonly<Record<string, string>>;
-  /** Who waits for it, for sentences: "groups". */
+  /** A plural noun for log messages, such as "groups". */
   readonly tenants: string;
 }
 
@@ -41,7 +40,7 @@ export class CoordinatorTopic {
     return this.#options.name;
   }
 
-  /** How many partitions it has; null while there is no such topic. */
+  /** null until the topic exists. */
   get partitionCount(): number | null {
     return this.#image().topicsByName.get(this.#options.name)?.partitions.size ?? null;
   }
@@ -52,7 +51,7 @@ export class CoordinatorTopic {
     return [...partitions].flatMap(([index, { leader }]) => (leader === this.#runtime.config.nodeId ? [index] : []));
   }
 
-  /** Asks the controller for it, once at a time; whoever needs it looks again when topics change. */
+  /** Requests the topic's creation, unless a request is in flight. Callers watch the metadata for the result. */
   createIfMissing(): void {
     const { name, partitionCount: numPartitions, configs, tenants } = this.#options;
     const replicationFactor = this.#replicationFactor();
@@ -81,8 +80,8 @@ export class CoordinatorTopic {
   }
 
   /**
-   * As many replicas as the setting says, or as there are brokers. Where topics get several replicas by default, a cluster that is just
-   * coming up waits for that many brokers: the topic would keep too few for ever. null = wait.
+   * The configured factor, capped at the number of brokers. Returns null while a starting cluster has fewer brokers
+   * than both that factor and the default one, because the topic would permanently have too few replicas.
    */
   #replicationFactor(): number | null {
     const { replicationFactor: wanted } = this.#options;

@@ -10,21 +10,23 @@ import type { Runtime } from "../runtime/runtime.ts";
 import { CoordinatedPartition } from "./coordinated-partition.ts";
 import type { CoordinatorKind, CoordinatorMachine, Decided } from "./coordinator-machine.ts";
 
-/** What a tenant hears of its coordinators. */
 export interface CoordinatorEvents<At, Decision> {
   onDecided(at: At, decision: Decision): void;
-  /** It is loaded, and decides from now on. */
+  /** The coordinator has finished loading and accepts commands. */
   onActive(at: At, recordCount: number): void;
-  /** More is committed. */
+  /** The high watermark has advanced. */
   onCommitted?(at: At): void;
-  /** It is led elsewhere, or begins anew. `stop` must be called; before it the machine still knows all that it coordinated, after it the host does not know it. */
+  /**
+   * The coordinator is being unloaded. The listener must call `stop`, which fails the pending requests and removes the
+   * coordinator from the host. Until then its state can be read.
+   */
   onStop(at: At, stop: () => void): void;
 }
 
-/** What the broker tells each kind, whatever it coordinates. */
+/** The interface through which the broker drives each kind of coordinator. */
 export interface CoordinatorHost extends BrokerPart {
   readonly hasQueued: boolean;
-  /** Puts what was decided in this turn into the logs. */
+  /** Appends the records of this turn's decisions to the logs. */
   flush(): void;
   onRoleChanged(partition: Partition): void;
   onHighWatermark(partition: Partition): void;
@@ -39,11 +41,14 @@ export class Coordinators<
   readonly #kind: CoordinatorKind<Entry, Decision, Machine>;
   readonly #events: CoordinatorEvents<CoordinatedPartition<Entry, Decision, Machine>, Decision>;
   readonly #byIndex = new Map<PartitionIndex, CoordinatedPartition<Entry, Decision, Machine>>();
-  /** With records that this turn decided. */
+  /** The coordinators with records to flush. */
   readonly #queued = new Set<CoordinatedPartition<Entry, Decision, Machine>>();
-  /** The one that changed last. A busy group changes it in every turn, which must not scan the others. */
+  /**
+   * The coordinator that changed last. It is tracked separately, so that a busy group does not cause a scan of all
+   * coordinators in every turn.
+   */
   #latest: CoordinatedPartition<Entry, Decision, Machine> | null = null;
-  /** The earliest deadline of the others. */
+  /** The earliest deadline of all coordinators except `#latest`. */
   #earliestMs = Infinity;
   #mustLook = true;
 
@@ -57,7 +62,7 @@ export class Coordinators<
     this.#events = events;
   }
 
-  /** Every coordinator of this broker, those that still load included. */
+  /** Includes the coordinators that are still loading. */
   get all(): readonly CoordinatedPartition<Entry, Decision, Machine>[] {
     return [...this.#byIndex.values()];
   }
@@ -66,7 +71,9 @@ export class Coordinators<
     return this.all.filter(({ isActive }) => isActive);
   }
 
-  /** The coordinator of a partition, or why it cannot be asked here. null: there is no such topic yet. */
+  /**
+   * Returns a partition's active coordinator, or the error for the client. `index` is null if the topic does not exist.
+   */
   locate(index: PartitionIndex | null): CoordinatedPartition<Entry, Decision, Machine> | ErrorName {
     const found = index === null ? undefined : this.#byIndex.get(index);
     if (!found) return "NOT_COORDINATOR";
@@ -93,7 +100,7 @@ export class Coordinators<
   }
 
   applyDelta(): void {
-    // A replica that is removed is offline and says nothing of it.
+    // A removed replica goes offline without a role change event.
     for (const known of this.#byIndex.values()) if (!known.partition.isLeader) this.#stop(known);
   }
 
@@ -114,7 +121,7 @@ export class Coordinators<
     this.#earliestMs = Infinity;
     for (const known of this.#byIndex.values()) {
       if (known !== this.#latest) this.#earliestMs = Math.min(this.#earliestMs, known.nextDeadlineMs());
-      // One that loads may set itself a deadline at any time.
+      // A loading coordinator can set a retry deadline without calling `onChanged`.
       if (!known.isActive) this.#mustLook = true;
     }
     return this.#earliestMs;
@@ -171,7 +178,7 @@ export class Coordinators<
     this.#events.onActive(at, recordCount);
   }
 
-  /** What is in memory and what is in the log differ now: everything is replayed. */
+  /** The state in memory is ahead of the log, so it is reloaded. */
   #onFailed(at: CoordinatedPartition<Entry, Decision, Machine>): void {
     this.#runtime.logger(
       "warn",

@@ -10,11 +10,13 @@
  */
 import { Offset } from "@vitrine/core";
 
-/** A shorter log is not worth it: a million records are replayed in about one CPU-second (measured), these in some milliseconds. */
+/** Shorter logs are not rewritten. They replay in a few milliseconds, at about a million records per second. */
 const RECORDS_MIN = 5_000;
-/** Records in the log for each that is still true, beyond which it is rewritten: then a tenth of all writes is rewriting. */
+/**
+ * The ratio of all records to live records above which the log is rewritten. Rewrites then add a tenth to the writes.
+ */
 const DEAD_WEIGHT_MAX = 10;
-/** Records written anew in one turn. */
+/** The number of records that one turn rewrites. */
 const PIECE_RECORDS = 1_000;
 
 export interface RewriteSource<Entry> {
@@ -26,17 +28,17 @@ export interface RewriteSource<Entry> {
 interface Rewriting<Entry> {
   readonly fromOffset: Offset;
   readonly rest: Iterator<Entry>;
-  /** Whether all was looked at once. */
+  /** Whether the iterator is exhausted. */
   isThrough: boolean;
-  /** Left for later, because a transaction may change them. Bounded by what open transactions write. */
+  /** The entries that are deferred because an open transaction may change them. */
   unsettled: Entry[];
-  /** Where the last of it ends; null: some is still to be written. */
+  /** The offset after the last rewritten record; null while records remain to be written. */
   endOffset: Offset | null;
 }
 
 export class LogRewrite<Entry> {
   readonly #source: RewriteSource<Entry>;
-  /** null = none is under way. */
+  /** The rewrite in progress, if any. */
   #current: Rewriting<Entry> | null = null;
 
   constructor(source: RewriteSource<Entry>) {
@@ -48,12 +50,11 @@ export class LogRewrite<Entry> {
     return this.#current !== null && !this.#current.isThrough;
   }
 
-  /** Whether what was left for later may be looked at again, now that more is committed. */
+  /** Whether only deferred entries remain. They are checked again whenever the high watermark advances. */
   get hasUnsettled(): boolean {
     return this.#current !== null && this.#current.isThrough && this.#current.endOffset === null;
   }
 
-  /** Whether the log is long enough to begin, and nothing is under way. */
   isDue(log: { readonly logStartOffset: Offset; readonly logEndOffset: Offset }): boolean {
     const count = log.logEndOffset - log.logStartOffset;
     return this.#current === null && count > Math.max(RECORDS_MIN, DEAD_WEIGHT_MAX * this.#source.liveRecordCount);
@@ -64,7 +65,7 @@ export class LogRewrite<Entry> {
     this.#current = { fromOffset: nextOffset, rest, isThrough: false, unsettled: [], endOffset: null };
   }
 
-  /** The next records to append, the first of which will stand at `nextOffset`. */
+  /** Returns the next records, which the caller must append at `nextOffset`. */
   nextPiece(nextOffset: Offset): Entry[] {
     const current = this.#current;
     if (!current || current.endOffset !== null) return [];
@@ -85,7 +86,9 @@ export class LogRewrite<Entry> {
     else if (newest !== null) piece.push(newest);
   }
 
-  /** Where the log may begin now that everything below the high watermark is committed; null = it is not so far. */
+  /**
+   * Ends the rewrite if all its records are committed, and returns the new log start offset. Otherwise returns null.
+   */
   finish(highWatermark: Offset): Offset | null {
     const current = this.#current;
     if (!current || current.endOffset === null || highWatermark < current.endOffset) return null;

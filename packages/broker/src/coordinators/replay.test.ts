@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import type { ColdRead } from "../runtime/runtime.ts";
 import { Replay } from "./replay.ts";
 
-test("B41 a log that cannot be read is tried again ever more rarely, and loaded once it can", () => {
+test("B41 an unreadable log is retried with a growing backoff, and loads once it is readable", () => {
   const topicId = randomUuid(seededRandom(1));
   const store = new MemoryLogStore(topicId, { tailBytesMax: 0 });
   const key = `${topicId}-0` as LogKey;

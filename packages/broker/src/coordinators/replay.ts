@@ -5,9 +5,9 @@ import { iterateRecords, readControlBatch } from "@vitrine/protocol";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { TransactionMarker, TransactionProducer } from "./coordinator-machine.ts";
 
-/** Read and replayed in one turn: others must not wait long for it. */
+/** The bytes that one turn replays, which limits the delay for other requests. */
 const PIECE_BYTES = 1 << 20;
-/** After a read from disk that failed; twice as long each time, because a damaged batch stays damaged. */
+/** The backoff after a failed read. It doubles each time, because a damaged batch may stay unreadable. */
 const RETRY_MS = 1_000;
 const RETRY_MS_MAX = 30_000;
 
@@ -16,7 +16,7 @@ export interface ReplayOptions {
   readonly log: PartitionLog;
   /** Exclusive. */
   readonly endOffset: Offset;
-  /** What is loaded, for sentences: "groups". */
+  /** A plural noun for log messages, such as "groups". */
   readonly tenants: string;
   readonly onRecord: (key: Uint8Array, value: Uint8Array | null, producer: TransactionProducer | null) => void;
   readonly onMarker: (marker: Omit<TransactionMarker, "transactionVersion">) => void;
@@ -28,7 +28,7 @@ export class Replay {
   #position: Offset;
   #recordCount = 0;
   #isEnded = false;
-  /** A read failed: when to try again, monotonic milliseconds. */
+  /** The monotonic time at which a failed read is retried. */
   #retryAtMs: number | null = null;
   #pauseMs = RETRY_MS;
 
@@ -41,7 +41,7 @@ export class Replay {
     this.#next();
   }
 
-  /** What is still on its way from the disk is not looked at any more. */
+  /** Cancels the replay. The result of a read in progress is ignored. */
   end(): void {
     this.#isEnded = true;
   }
@@ -59,7 +59,7 @@ export class Replay {
   #next(): void {
     if (this.#isEnded) return;
     const { runtime, log, endOffset, onDone } = this.#options;
-    // The log may have begun to be shortened at its front meanwhile.
+    // The log start offset may have advanced since the last read.
     if (this.#position < log.logStartOffset) this.#position = log.logStartOffset;
     if (this.#position >= endOffset) {
       this.#isEnded = true;
@@ -92,7 +92,7 @@ export class Replay {
   #replay({ facts, bytes }: Batch): void {
     const { producerId, producerEpoch } = facts;
     const producer = facts.isTransactional ? { producerId, producerEpoch } : null;
-    // The batch's memory is somebody else's, what is replayed is kept.
+    // The batch is copied, because its memory is reused and the state machine retains parts of the records.
     for (const { key, value } of iterateRecords(bytes.slice())) {
       if (key) this.#options.onRecord(key, value, producer);
       this.#recordCount += 1;

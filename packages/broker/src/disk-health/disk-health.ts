@@ -58,7 +58,7 @@ export class DiskHealth implements BrokerPart {
     };
   }
 
-  /** DH10. */
+  /** The disk's result in the readiness check (DH10). */
   readiness(): { readonly ok: boolean; readonly detail: string } {
     const { fault, activeFault } = this.#monitor;
     const { state } = this.#runtime.store.health;
@@ -95,7 +95,8 @@ export class DiskHealth implements BrokerPart {
     const avoidsLeadership = fault !== null || !hasRoom(freeBytes);
     if (activeFault !== activeBefore || avoidsLeadership !== this.#avoidsLeadership) {
       this.#avoidsLeadership = avoidsLeadership;
-      // The controller role moves after the partitions, because a new controller must find its witnesses again.
+      // The controller role moves after the partitions, because a new controller would first have to confirm again that
+      // other brokers' disks work.
       quorum.step({ type: "disk", disk: { fault: activeFault, avoidsLeadership, confirmMs: this.#timings.stallMs } });
     }
     if (this.isStallConfirmed) loop.abandonDiskWaits();

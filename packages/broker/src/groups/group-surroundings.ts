@@ -21,9 +21,9 @@ export class GroupSurroundings implements ClusterView {
   readonly #image: () => MetadataImage;
   readonly #shareConfigs: ShareGroupConfigs;
   readonly #shareMaxSize: number;
-  /** null: since this node started nothing that groups look at has changed, so the whole image counts. */
+  /** The metadata offset of the last change that affects groups; null before the first delta. */
   #topicsVersion: number | null = null;
-  /** As images share what did not change, a topic is hashed once. */
+  /** Images share unchanged topics, so each version of a topic is hashed once. */
   #hashes = new WeakMap<TopicImage, bigint>();
 
   constructor({ config, settings }: Pick<Runtime, "config" | "settings">, image: () => MetadataImage) {
@@ -97,7 +97,7 @@ export class GroupSurroundings implements ClusterView {
     return { sessionTimeoutMs, heartbeatIntervalMs, assignmentIntervalMs, maxSize: this.#shareMaxSize };
   }
 
-  /** The layer that decides. */
+  /** The config layer with the highest precedence. */
   #setting(groupId: string, name: string): ConfigLayer | undefined {
     const node = { brokerId: this.#config.nodeId, staticConfigs: this.#config.properties };
     return groupConfigLayers(this.#image(), groupId, groupConfigDef(name)!, node)[0];

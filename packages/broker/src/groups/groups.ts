@@ -63,10 +63,9 @@ export type GroupNotice =
       readonly groupIds: readonly string[];
     };
 
-/** A command before it has a token. */
 type Ask<T extends CommandType> = Omit<Extract<Command, { readonly type: T }>, "token"> & { readonly type: T };
 
-/** The others take the empty group id, as Kafka does for the sake of old clients. */
+/** The other commands accept an empty group id, as Kafka does for old clients. */
 const NEEDS_GROUP_ID: ReadonlySet<CommandType> = new Set<CommandType>([
   "joinGroup",
   "syncGroup",
@@ -86,7 +85,7 @@ export class Groups implements GroupObserver {
   readonly #runtime: Runtime;
   readonly #image: () => MetadataImage;
   readonly #surroundings: GroupSurroundings;
-  /** Deleted topics whose offsets are still to go. Bounded by the deletions while a partition loads or takes no writes. */
+  /** Deleted topics whose offsets remain to be removed, because the coordinator is loading or cannot write. */
   readonly #forgotten = new Map<GroupPartition, DeletedTopic[]>();
   readonly #changed = new Set<string>();
   readonly #listeners = new Set<(event: GroupNotice) => void>();
@@ -126,9 +125,7 @@ export class Groups implements GroupObserver {
     );
   }
 
-  // ---- requests
-
-  /** Asks the group's coordinator where it is here. Exactly one of the two is called, once. */
+  /** Submits a command to the group's coordinator on this broker. Exactly one of the callbacks is called, once. */
   ask<T extends CommandType>(
     groupId: string,
     command: Ask<T>,
@@ -140,7 +137,7 @@ export class Groups implements GroupObserver {
     else this.askAt<T>(at, command, onReply);
   }
 
-  /** Asks the coordinator of one partition. */
+  /** Submits a command to the coordinator of one partition. */
   askAt<T extends CommandType>(at: GroupPartition, command: Ask<T>, onReply: (reply: ReplyOf<T>) => void): void {
     at.submit(
       (machine, token, moment) => machine.decide({ ...command, token } as never, moment),
@@ -148,12 +145,12 @@ export class Groups implements GroupObserver {
     );
   }
 
-  /** The coordinator of a group, or why it cannot be asked here. */
+  /** Returns the group's active coordinator on this broker, or the error for the client. */
   locate(groupId: string): GroupPartition | ErrorName {
     return this.host.locate(this.partitionOf(groupId));
   }
 
-  /** The partition of `__consumer_offsets` a group lives in; null while there is no such topic. */
+  /** The group's partition of `__consumer_offsets`; null until that topic exists. */
   partitionOf(groupId: string): PartitionIndex | null {
     const { partitionCount } = this.topic;
     return partitionCount === null ? null : groupPartition(groupId, partitionCount);
@@ -171,8 +168,6 @@ export class Groups implements GroupObserver {
     return index === null ? null : (this.#image().topicsByName.get(OFFSETS_TOPIC)?.partitions.get(index)?.leader ?? -1);
   }
 
-  // ---- the broker's side
-
   applyDelta(delta: MetadataDelta): void {
     this.#surroundings.applyDelta(delta);
     const { topicsDeleted } = delta;
@@ -189,15 +184,13 @@ export class Groups implements GroupObserver {
     this.#forget(at);
   }
 
-  /** Takes the offsets of deleted topics away; while nothing can be written they wait. */
+  /** Removes the offsets of deleted topics, unless the coordinator cannot write yet. */
   #forget(at: GroupPartition): void {
     const topics = this.#forgotten.get(at);
     if (!topics || !at.isActive || at.writeError !== null) return;
     this.#forgotten.delete(at);
     at.act((machine, moment) => machine.forgetTopics(topics, moment));
   }
-
-  // ---- the views
 
   takeChanged(): ReadonlySet<string> {
     const changed = new Set(this.#changed);
@@ -225,8 +218,6 @@ export class Groups implements GroupObserver {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
-
-  // ---- the rest
 
   #onActive(at: GroupPartition): void {
     const { partition, leaderEpoch, machine } = at;

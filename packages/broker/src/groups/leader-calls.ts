@@ -31,7 +31,7 @@ interface EndOffset {
   readonly errorCode: number;
 }
 
-/** Has the leaders discard their cached state of these share partitions, after a reset or deletion (B48). */
+/** Makes the leaders discard their cached state of these share partitions, after a reset or deletion (B48). */
 export function discardShareState(
   parts: BrokerParts,
   groupId: string,
@@ -97,7 +97,7 @@ function callLeaders<Response>(
   };
   purgatory.park({ deadlineMs: runtime.nowMs + call.timeoutMs, keys: [key], tryComplete }, runtime.nowMs);
   for (const [leader, led] of leaders)
-    // No request in this lane waits for replicas, so none delays these.
+    // No request on the metadata connection waits for replication, so none delays this call.
     calls.call<Response>(
       leader,
       "metadata",

@@ -43,7 +43,7 @@ interface Answer {
   readonly data: ProduceResponsePartitionProduceResponse;
 }
 
-/** One partition's batch that is in the log and waits for the high watermark. */
+/** An appended batch that waits for the high watermark. */
 interface Waiting {
   readonly partition: Partition;
   readonly requiredOffset: Offset;
@@ -57,11 +57,11 @@ export const produce: Handler = (parts, request, from, reply) => {
   const { receivedMs } = parts.writeStages;
   const answers: Answer[] = [];
   const waiting: Waiting[] = [];
-  /** The write of this request whose way is followed, if it is one. */
+  /** Set if this request is sampled for the write latency metrics. */
   let followed: FollowedWrite | null = null;
-  // Leader and address came with v10, and older answers must not carry them (KIP-951).
+  // Only v10+ responses may include the current leader (KIP-951).
   const tellsLeader = request.apiVersion < 0 || request.apiVersion >= 10;
-  /** Batches that are not settled yet, and one for the loop that follows. */
+  /** The number of batches that are not yet appended or rejected, plus one until the loop below has finished. */
   let open = 1;
   const settled = () => {
     open -= 1;
@@ -91,14 +91,14 @@ export const produce: Handler = (parts, request, from, reply) => {
         settled();
       };
       open += 1;
-      /** Leader epoch in which its transaction let it in; null: nobody was asked. */
+      /** The leader epoch in which the transaction gate admitted the batch; null if the gate was not used. */
       let enteredIn: number | null = null;
       const batch: ArrivingBatch = {
         records: item.records,
         topicName: found?.name ?? topic.name,
         apiVersion: request.apiVersion,
         admit() {
-          // By its id: a topic of that name that was made meanwhile is another one.
+          // Look up by id, because the topic may have been recreated under the same name while the batch waited.
           const now = found && parts.image().topicsById.get(found.id);
           const target = now?.partitions.has(item.index)
             ? targetOf(parts, now, item.index, body, from)
@@ -116,7 +116,7 @@ export const produce: Handler = (parts, request, from, reply) => {
               batchIndex,
               batchIndexErrorMessage,
             }));
-            // What the client itself makes wrong, not what the cluster is in: a person looks for it at the client.
+            // The client causes these errors, so they are shown with its connection.
             if (appended.error === "INVALID_RECORD" || appended.error === "CORRUPT_MESSAGE")
               from.noteRefusal?.(`sent an invalid batch to ${partition.label}: ${appended.message}`);
             refuse(appended);
@@ -145,7 +145,7 @@ export const produce: Handler = (parts, request, from, reply) => {
   settled();
 };
 
-/** Every batch is in the log or refused: the answer goes when disk and replicas have done what `acks` asks of them. */
+/** Responds once the appended batches are as durable as `acks` requires. */
 function answer(
   parts: BrokerParts,
   request: ApiRequest,
@@ -156,7 +156,7 @@ function answer(
 ): void {
   const { acks, timeoutMs } = request.body as ProduceRequest;
   if (acks === 0) {
-    // Kafka tells nobody; a connection whose acks=0 writes fail is closed, so that the client asks for metadata.
+    // acks=0 has no response. As in Kafka, a failure closes the connection, so that the client refreshes its metadata.
     const failed = answers.some(({ data }) => data.errorCode !== 0);
     reply(failed && from.listener === "client" ? "close" : null);
     return;
@@ -173,9 +173,9 @@ function answer(
   });
 }
 
-/** From here on clients speak transactions v2: they begin to write, and the partition is added here. */
+/** The first version of transactions v2, in which the broker adds the partition to the transaction. */
 const ADDS_PARTITIONS_SINCE = 12;
-/** From here on clients know TRANSACTION_ABORTABLE. */
+/** The first version that supports TRANSACTION_ABORTABLE. */
 const ABORTABLE_SINCE = 11;
 
 const NO_TRANSACTIONAL_ID = {
@@ -199,12 +199,12 @@ function addsPartitions(request: ApiRequest): boolean {
   return versionOf(request) >= ADDS_PARTITIONS_SINCE;
 }
 
-/** Whether the coordinator is asked before a transaction's records are taken; of older clients an operator may leave that out. */
+/** Whether transactional batches need the coordinator's approval. Verification can be disabled for older clients. */
 function isGated(parts: BrokerParts, request: ApiRequest): boolean {
   return addsPartitions(request) || parts.partitions.brokerFlag("transaction.partition.verification.enable");
 }
 
-/** Has the batch wait until its partition takes part in the transaction. */
+/** Holds the batch until the coordinator confirms that its partition is in the transaction. */
 function enterTransaction(
   parts: BrokerParts,
   request: ApiRequest,
@@ -238,7 +238,7 @@ function unknownTarget({ name, topicId }: { readonly name: string; readonly topi
   return { error, message: `partition ${name || topicId}-${index} is unknown to this broker` };
 }
 
-/** Where a batch goes as things are now, or why it goes nowhere. Asked again when the batch has had to wait. */
+/** Returns the partition to append to, or an error. It is called again after a batch has waited. */
 function targetOf(
   parts: BrokerParts,
   topic: TopicImage,
@@ -293,7 +293,7 @@ function append(
   if (!check.ok) return check;
   const { bytes, facts, decodedRecords } = check;
   traffic.decodedRecords += decodedRecords;
-  // The answer of the coordinator may be of the past by now (KAFKA-14884).
+  // A marker or a leader change may have invalidated the coordinator's approval (KAFKA-14884).
   if (facts.isTransactional && enteredIn !== null && !gate.admits(partition, facts))
     return { ok: false, ...(partition.leaderEpoch === enteredIn ? NO_TRANSACTION : LED_ANEW) };
   if (facts.isTransactional && enteredIn !== null && gate.firstSequences.isAhead(partition, facts, isV2))
@@ -340,7 +340,7 @@ function park(parts: BrokerParts, waiting: readonly Waiting[], timeoutMs: number
   purgatory.park({ deadlineMs: runtime.nowMs + Math.max(0, timeoutMs), keys, tryComplete }, runtime.nowMs);
 }
 
-/** Why a write that is in the leader's log is not acknowledged, in words. */
+/** The error message for a write that was appended but could not be acknowledged. */
 function explain(parts: BrokerParts, { partition }: Waiting, error: ErrorName): string {
   const { label, isr } = partition;
   switch (error) {

@@ -69,10 +69,13 @@ export const fetch: Handler = (parts, request, from, reply) => {
   new FetchInProgress(parts, { request, from, context: begun.context, replicaId, quotaClient, access }, reply).start();
 };
 
-/** How long an answer waits for the disk, also where the fetcher would not wait: without what is only there it would never get on. */
+/**
+ * How long a fetch waits for a disk read, even beyond max.wait.ms. Otherwise a client with a short wait could never
+ * read old records.
+ */
 const COLD_READ_WAIT_MS = 5_000;
 
-/** One fetch from its arrival to its answer. */
+/** One fetch, from its arrival to its response. */
 class FetchInProgress {
   readonly #parts: BrokerParts;
   readonly #request: FetchRequest;
@@ -80,20 +83,20 @@ class FetchInProgress {
   readonly #replicaId: number;
   /** Set if the response is written to a connection, which releases the batches' memory afterwards (L100). */
   readonly #holds: MemoryHolds | undefined;
-  /** Clients of v11 and later know of replicas in their rack, and may read from followers. Our own nodes look for the leader. */
+  /** v11+ clients may read from followers. The cluster's own nodes always read from the leader. */
   readonly #knowsReplicas: boolean;
   readonly #readsCommitted: boolean;
-  /** Before v10 clients do not know zstd: of topics that are kept in it they are told so. */
+  /** Clients below v10 get UNSUPPORTED_COMPRESSION_TYPE for topics with `compression.type=zstd`. */
   readonly #cannotReadZstd: boolean;
   readonly #format: ResponseFormat;
-  /** The leader's address comes with v16. */
+  /** v16+ responses include the leaders' addresses. */
   readonly #tellsEndpoints: boolean;
   readonly #listenerName: string | undefined;
   readonly #reply: Reply;
-  /** By what was asked. In a session only partitions in which something happened have one. */
+  /** In an incremental fetch, only partitions that have changed get a slot. */
   readonly #slots = new Map<FetchSpec, Slot>();
   readonly #maxBytes: number;
-  /** Whose quota counts; null: no quota does. */
+  /** The client whose quota is charged; null if no quota applies. */
   readonly #quotaClient: QuotaClient | null;
   readonly #reader: Reader | null;
   readonly #access: RequestAccess | null;
@@ -132,7 +135,7 @@ class FetchInProgress {
     this.#listenerName = asked.from.listenerName;
     this.#reply = reply;
     this.#quotaClient = asked.quotaClient;
-    // An answer larger than all the quota's windows together would be throttled for ever.
+    // A response that exceeds the quota of all windows together would be throttled forever.
     const quotaBytes = this.#quotaClient === null ? Infinity : parts.quotas.maxFetchBytes(this.#quotaClient);
     this.#maxBytes = Math.min(this.#request.maxBytes, parts.runtime.settings.fetchMaxBytes, quotaBytes);
     this.#lookAtNews(true);
@@ -151,7 +154,7 @@ class FetchInProgress {
     this.#park(keys, nowMs + Math.max(0, this.#request.maxWaitMs));
   }
 
-  /** Waits until `maxWaitAtMs`, and for the disk a bounded time longer. */
+  /** Waits until `maxWaitAtMs`, or for a bounded time longer if a disk read is pending. */
   #park(keys: readonly string[], maxWaitAtMs: number): void {
     const { runtime, purgatory } = this.#parts;
     const isReading = this.#isReading();
@@ -167,7 +170,7 @@ class FetchInProgress {
         return true;
       }
       if (isReading === this.#isReading()) return false;
-      // The disk has answered (or is asked anew): from here on another deadline counts.
+      // A disk read has started or finished, which changes the deadline.
       this.#park(keys, maxWaitAtMs);
       return true;
     };
@@ -179,7 +182,7 @@ class FetchInProgress {
       if (!this.#slots.has(spec)) this.#slots.set(spec, this.#slotFor(spec, isArrival));
   }
 
-  /** A follower's progress is taken on arrival: while the request waits, it stays where it was. */
+  /** Records a follower's progress only on arrival, because it cannot change while the request waits. */
   #slotFor(spec: FetchSpec, isArrival: boolean): Slot {
     const { partitions, runtime, writeStages } = this.#parts;
     const image = this.#parts.image();
@@ -236,9 +239,9 @@ class FetchInProgress {
     });
   }
 
-  /** Takes what is in memory, and asks the disk for what is not. */
+  /** Fills the slots from memory, and starts disk reads for the rest. */
   #read(): void {
-    // A follower that only reports.
+    // A follower's progress report requests no records.
     if (this.#replicaId >= 0 && this.#request.maxBytes === 0) return;
     let left = this.#maxBytes;
     let first = true;
@@ -253,14 +256,14 @@ class FetchInProgress {
       const maxBytes = Math.min(slot.spec.maxBytes, Math.max(left, 1));
       const found = slot.cold ?? this.#readTail(slot, readableEnd, maxBytes);
       if (!found) {
-        // Room is kept for what the disk will bring, so that one answer never asks it for more than fits.
+        // Reserve space for the pending read, so that the disk reads together do not exceed the response limit.
         if (slot.reading) left -= maxBytes;
         continue;
       }
       const read = found.batches;
       let sizeBytes = 0;
       for (const batch of read) sizeBytes += batch.bytes.byteLength;
-      // Only the first batch of the whole answer may be larger than asked for (KIP-74).
+      // Only the first batch of the response may exceed the limit (KIP-74).
       if (!first && sizeBytes > maxBytes) continue;
       slot.batches = read;
       slot.aborted = found.aborted ?? NONE_ABORTED;
@@ -269,13 +272,13 @@ class FetchInProgress {
     }
   }
 
-  /** Whether a replica that catches up has had its share for now (KIP-73). */
+  /** Whether the follower is out of sync and the replication quota is exceeded (KIP-73). */
   #isHeldBack(partition: Partition | null): boolean {
     const { partitions, runtime } = this.#parts;
     return partition !== null && partitions.throttle.holdsBack(partition, this.#replicaId, runtime.nowMs);
   }
 
-  /** null: the slot has an error. */
+  /** The exclusive end of the readable offsets; null if the slot has an error or the consumer's log diverges. */
   #readableEnd(slot: Slot): Offset | null {
     if (slot.error !== "NONE" || !slot.partition) return null;
     const { partition, spec } = slot;
@@ -332,10 +335,10 @@ class FetchInProgress {
       for (const batch of slot.batches) bytes += batch.bytes.byteLength;
     }
     if (this.#context.isEmpty) return true;
-    // Answering without what the disk is about to bring would throw that read away: a partition that lags behind the tail would never get on
-    // beside a busy one, and an empty answer would say that there is nothing.
+    // Responding now would discard the pending read. A busy partition could then starve a lagging one, and an empty
+    // response would suggest that no records exist.
     if (this.#isReading()) return false;
-    // More than fits into an answer is never waited for.
+    // Never wait for more bytes than a response can hold.
     const minBytes = Math.min(this.#request.minBytes, this.#maxBytes);
     return bytes >= minBytes && (bytes > 0 || minBytes <= 0);
   }
@@ -389,7 +392,10 @@ class FetchInProgress {
     if (last) writeStages.sent(partition, this.#replicaId, last.facts.lastOffset + 1);
   }
 
-  /** Whether the client has used up its quota: then it is answered with nothing but the time to wait, and nothing is counted (KIP-219). */
+  /**
+   * If the client exceeds its quota, sends an empty response with the throttle time and returns true. The withheld
+   * bytes are not charged (KIP-219).
+   */
   #isThrottled(): boolean {
     const { quotas, runtime } = this.#parts;
     if (this.#quotaClient === null) return false;

@@ -39,7 +39,7 @@ const EARLIEST_LOCAL = -4;
 const LATEST_TIERED = -5;
 const EARLIEST_PENDING_UPLOAD = -6;
 
-/** Special positions, and the version that brought each. */
+/** The first request version that supports each special timestamp. */
 const KNOWN_SINCE: ReadonlyMap<number, number> = new Map([
   [LATEST, 1],
   [EARLIEST, 1],
@@ -59,7 +59,7 @@ export const listOffsets: Handler = (parts, request, _from, reply) => {
   };
   const topics = body.topics.map((topic) => {
     const found = parts.image().topicsByName.get(topic.name);
-    // The field came with v4, and older answers must not carry it.
+    // OFFSET_NOT_AVAILABLE exists since v5, and the leader epoch field since v4.
     const isOld = request.apiVersion >= 0 && request.apiVersion < 5;
     const tellsEpoch = request.apiVersion < 0 || request.apiVersion >= 4;
     const changed = changes && found ? parts.partitions.topicConfigWith(topic.name, changes) : null;
@@ -123,7 +123,10 @@ function find(
   if (keyQuestion) return tellKeyPlaces(parts.runtime, partition, keyQuestion, answer, done);
   const { log } = partition;
   const latest = partition.latestOffset({ ...reader, currentLeaderEpoch: asked.currentLeaderEpoch });
-  /** Nothing that readers may see yet; what is hidden above the high watermark may have been acknowledged by an earlier leader (KIP-207). */
+  /**
+   * A new leader cannot report "no match" yet: its predecessor may have acknowledged a matching record above the
+   * current high watermark (KIP-207).
+   */
   const settleNone = () => (latest.ok ? settle(-1, -1, -1) : fail(latest.error));
   let timestampMs = asked.timestamp;
   switch (asked.timestamp) {
@@ -150,14 +153,14 @@ function find(
       const record = recordIn(batch, timestampMs, log.logStartOffset);
       if (typeof record === "string") fail(record);
       else if (record) settle(record.offset, record.timestampMs, batch.facts.leaderEpoch);
-      // Compaction, or the log start, took what the batch was found for: the next one that may have it.
+      // The matching record was compacted or is below the log start offset, so continue after this batch.
       else search({ ...range, from: Offset(batch.facts.lastOffset + 1) });
     });
   const readable = reader.readsCommitted ? log.lastStableOffset : log.highWatermark;
   search({ upTo: latest.ok ? latest.offset : readable });
 }
 
-/** The record inside the batch, which as a whole may begin with older ones; or why the batch cannot be looked into. */
+/** Finds the batch's first record at or after the timestamp. Returns an error name if the batch cannot be decoded. */
 function recordIn(batch: Batch, timestampMs: number, logStart: Offset): TimedOffset | ErrorName | null {
   try {
     return findRecordByTime(batch.bytes, timestampMs, logStart);

@@ -28,9 +28,9 @@ import type { BrokerParts, Handler } from "../requests/request.ts";
 import { actorOf } from "./audit.ts";
 import { CLUSTER_OPERATIONS, TOPIC_OPERATIONS } from "./authorized-operations.ts";
 
-/** How long an answer waits for a topic that is being created. */
+/** How long a request waits for a topic that is being created. */
 const CREATION_WAIT_MS = 1_000;
-/** Watched in the purgatory by answers that wait for new topics. */
+/** The purgatory key of requests that wait for new topics. */
 export const TOPICS_KEY = "topics";
 
 export const metadata: Handler = (parts, request, from, reply) => {
@@ -78,7 +78,7 @@ export const metadata: Handler = (parts, request, from, reply) => {
   else createThen(parts, creatable, errors, { principal: from.principal, actor: actorOf(request, from) }, answer);
 };
 
-/** Each topic once. Otherwise the controller would be asked to create one twice, which it refuses. */
+/** The controller rejects a CreateTopics request that lists a topic twice. */
 function distinct(topics: NonNullable<MetadataRequest["topics"]>): NonNullable<MetadataRequest["topics"]> {
   return [...new Map(topics.map((topic) => [JSON.stringify([topic.topicId, topic.name]), topic])).values()];
 }
@@ -126,7 +126,7 @@ function createThen(
     answer();
     return true;
   };
-  // Where there is no controller the refusal is here already.
+  // Without a controller, the call has already failed.
   if (tryComplete(runtime.nowMs, false)) return;
   purgatory.park({ deadlineMs: runtime.nowMs + CREATION_WAIT_MS, keys: [TOPICS_KEY], tryComplete }, runtime.nowMs);
 }
@@ -227,7 +227,7 @@ export function aliveBrokers(
   return brokers.toSorted((a, b) => a.nodeId - b.nodeId);
 }
 
-/** The active controller where it is a broker too, else any broker: each forwards. */
+/** The active controller if it is also a broker. Otherwise any broker, because every broker forwards requests. */
 export function controllerFor(parts: BrokerParts, brokers: readonly { nodeId: number }[]): number {
   const { leaderId } = parts.quorum.raft.view();
   if (brokers.some((broker) => broker.nodeId === leaderId)) return leaderId;

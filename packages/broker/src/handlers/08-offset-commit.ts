@@ -18,7 +18,6 @@ import {
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { groupClient } from "./group-client.ts";
 
-/** From here on topics are named by id. */
 const TOPIC_IDS_SINCE = 10;
 
 export const offsetCommit: Handler = (parts, request, from, reply) => {
@@ -54,7 +53,7 @@ export const offsetCommit: Handler = (parts, request, from, reply) => {
   );
 };
 
-/** Whoever follows a record hears which groups have it behind them. */
+/** Reports the successful commits to the record traces. */
 function tellCommits(
   { traces }: BrokerParts,
   topics: readonly RequestTopic[],
@@ -87,12 +86,12 @@ function answerOf(
   return { name, topicId: found?.id ?? topic.topicId, partitions };
 }
 
-/** As the request names it: by name, or by id and no name. */
+/** A request identifies a topic either by name or by id. */
 function askedKey({ name, topicId }: RequestTopic, partition: number): string {
   return `${name} ${topicId} ${partition}`;
 }
 
-/** Topic names hold no space. */
+/** Topic names cannot contain spaces. */
 function keyOf({ name }: { readonly name: string }, partition: number): string {
   return `${name} ${partition}`;
 }

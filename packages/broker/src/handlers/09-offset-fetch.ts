@@ -20,7 +20,6 @@ import {
 } from "@vitrine/protocol/types";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 
-/** From here on topics are named by id. */
 const TOPIC_IDS_SINCE = 10;
 
 export const offsetFetch: Handler = (parts, request, _from, reply) => {
@@ -57,7 +56,7 @@ function oneGroup({ groupId, topics }: OffsetFetchRequest): AskedGroup {
   return newAskedGroup({ groupId, topics: asked });
 }
 
-/** The form before version 8. */
+/** The response format before version 8. */
 function single({ topics, errorCode: code }: Group): object {
   return newOffsetFetchResponse({
     topics: topics.map(({ name, partitions }) => ({ name, partitions })),

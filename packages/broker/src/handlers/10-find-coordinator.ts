@@ -21,7 +21,7 @@ import type { BrokerParts, Handler } from "../requests/request.ts";
 import type { Transactions } from "../transactions/transactions.ts";
 import { TOPICS_KEY } from "./03-metadata.ts";
 
-/** How long an answer waits for the topic that it has asked for. */
+/** How long a request waits for the coordinator's topic to be created. */
 const CREATION_WAIT_MS = 1_000;
 
 const GROUP = 0;
@@ -53,7 +53,7 @@ export const findCoordinator: Handler = (parts, request, from, reply) => {
   purgatory.park({ deadlineMs: runtime.nowMs + CREATION_WAIT_MS, keys: [TOPICS_KEY], tryComplete }, runtime.nowMs);
 };
 
-/** null: nobody coordinates such a thing. */
+/** Returns null for an unsupported key type. */
 function kindOf({ groups, transactions }: BrokerParts, keyType: number): Groups | Transactions | null {
   if (keyType === GROUP) return groups;
   return keyType === TRANSACTION ? transactions : null;
@@ -75,7 +75,7 @@ function missing(key: string, error: ErrorName): Coordinator {
   return newCoordinator({ key, nodeId: -1, host: "", port: -1, errorCode: errorCode(error), errorMessage });
 }
 
-/** The form before version 4. */
+/** The response format before version 4. */
 function single({ nodeId, host, port, errorCode: code, errorMessage: message }: Coordinator): object {
   return newFindCoordinatorResponse({ nodeId, host, port, errorCode: code, errorMessage: message || null });
 }

@@ -23,7 +23,7 @@ export const describeGroups: Handler = (parts, request, from, reply) => {
     const refuse = (error: ErrorName) => {
       described = newDescribed({ groupId, errorCode: errorCode(error) });
     };
-    // Describing reads what is in memory: the answer is there at once.
+    // The coordinator responds synchronously.
     parts.groups.ask(
       groupId,
       { type: "describeGroups", groupIds: [groupId], client },

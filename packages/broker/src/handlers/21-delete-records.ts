@@ -79,7 +79,7 @@ export const deleteRecords: Handler = (parts, request, from, reply) => {
   });
   noteAction(parts, request, from, { action: "delete-records", changes });
   noteAction(parts, request, from, { action: "accept-loss", changes: losses });
-  // The new log start is part of this turn's writes: it is on disk before anybody hears of it.
+  // The new log start offset must be on disk before the response is sent.
   const respond = () => runtime.afterThisTurn(() => reply(newDeleteRecordsResponse({ topics })));
   const tryComplete = (_nowMs: number, expired: boolean): boolean => {
     for (const item of open) {
@@ -108,7 +108,7 @@ function startMoved(topic: string, partition: number, before: number, after: num
   return { of: "topic", name: topic, field, before: String(before), after: String(after) };
 }
 
-/** Programs of Kafka Streams delete what they have read of their own topics, every half minute: that is nobody's act. */
+/** Kafka Streams purges its repartition topics every 30 seconds, which does not belong in the audit log. */
 function isPurgedByItself(topic: string): boolean {
   return topic.endsWith("-repartition");
 }
@@ -117,7 +117,7 @@ function isOnlyCompacted({ cleanupPolicy }: TopicConfig): boolean {
   return cleanupPolicy.compact && !cleanupPolicy.delete;
 }
 
-/** The topic may have been deleted while the answer waited. */
+/** The topic may have been deleted while the request waited. */
 function whyNotLed({ partitions }: BrokerParts, { topicId, index }: Partition): ErrorName {
   return partitions.get(topicId, index) ? "NOT_LEADER_OR_FOLLOWER" : "UNKNOWN_TOPIC_OR_PARTITION";
 }

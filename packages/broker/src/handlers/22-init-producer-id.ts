@@ -18,7 +18,7 @@ export const initProducerId: Handler = (parts, request, _from, reply) => {
   const { transactionalId, producerId, producerEpoch } = body;
   const refuse = (error: ErrorName) =>
     reply(newInitProducerIdResponse({ errorCode: errorCode(error), producerId: -1, producerEpoch: -1 }));
-  // Both or neither: an id without its epoch says nothing.
+  // The producer id and epoch must be given together.
   if (transactionalId === "" || (producerId === -1) !== (producerEpoch === -1)) {
     refuse("INVALID_REQUEST");
     return;

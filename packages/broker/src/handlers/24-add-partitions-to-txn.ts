@@ -17,7 +17,7 @@ import {
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { versionOf } from "./request-version.ts";
 
-/** From here on brokers ask. */
+/** The first version for brokers. */
 const BATCHED_SINCE = 4;
 
 export const addPartitionsToTxn: Handler = (parts, request, from, reply) => {
@@ -69,7 +69,7 @@ function ofClient(body: AddPartitionsToTxnRequest): Transaction {
   };
 }
 
-/** null: all exist. */
+/** Returns an error result if any partition is unknown, otherwise null. */
 function unknownPartitions(parts: BrokerParts, transaction: Transaction): Result | null {
   const { topicsByName } = parts.image();
   const exists = (name: string, partition: number) => topicsByName.get(name)?.partitions.has(partition) === true;

@@ -12,7 +12,7 @@ import type { Handler } from "../requests/request.ts";
 import { TOPICS_KEY } from "./03-metadata.ts";
 import { versionOf } from "./request-version.ts";
 
-/** As long as a busy controller may need for a topic of fifty partitions. */
+/** Long enough for a busy controller to create 50 partitions. */
 const CREATION_WAIT_MS = 5_000;
 
 export const addOffsetsToTxn: Handler = (parts, request, _from, reply) => {

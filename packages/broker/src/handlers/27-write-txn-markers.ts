@@ -75,7 +75,7 @@ function write(
   awaitCommit(parts, partition, appended, onWritten);
 }
 
-/** Its coordinator may still load: then this broker does not lead it yet, for whoever asks. */
+/** While the group coordinator is loading, the sender gets NOT_LEADER_OR_FOLLOWER and retries. */
 function writeOffsets(
   { groups, gate }: BrokerParts,
   partition: Partition,

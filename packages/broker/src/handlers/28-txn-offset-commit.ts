@@ -18,7 +18,7 @@ import type { BrokerParts, Handler } from "../requests/request.ts";
 import { writeErrorOf } from "../transactions/write-errors.ts";
 import { versionOf } from "./request-version.ts";
 
-/** The server adds the partition; clients know that the last transaction may still be ending. */
+/** The first version in which the broker adds the partition, and clients handle CONCURRENT_TRANSACTIONS. */
 const ADDS_SINCE = 5;
 const ABORTABLE_SINCE = 4;
 
@@ -46,7 +46,7 @@ export const txnOffsetCommit: Handler = (parts, request, _from, reply) => {
     const knows = { concurrentTransactions: addsPartition, abortable: apiVersion >= ABORTABLE_SINCE };
     if (error === null) commit();
     else if (error === "NOT_LEADER_OR_FOLLOWER") refuse("NOT_COORDINATOR");
-    // Coordinators of groups are asked again on this one.
+    // Clients retry an offset commit after COORDINATOR_LOAD_IN_PROGRESS.
     else refuse(isOfCoordinator(error) ? "COORDINATOR_LOAD_IN_PROGRESS" : writeErrorOf(error, knows).error);
   });
 };
@@ -69,7 +69,7 @@ function existing(parts: BrokerParts, { topics }: TxnOffsetCommitRequest) {
   return { known, topicIds };
 }
 
-/** In the order of the request; what the coordinator was not asked about does not exist. */
+/** Restores the request's order, and adds errors for the unknown partitions that were filtered out. */
 function withMissing({ topics }: TxnOffsetCommitRequest, { topics: answered }: TxnOffsetCommitResponse): object {
   const codes = new Map<string, number>();
   for (const { name, partitions } of answered)

@@ -41,7 +41,7 @@ export const describeQuorum: Handler = (parts, request, from, reply) => {
   const states = quorum.raft.replicaStates(runtime.nowMs);
   const wallOf = (monotonicMs: number) =>
     monotonicMs < 0 ? -1 : Math.round(runtime.clock.wallMs() - (runtime.nowMs - monotonicMs));
-  // Older versions have no place for directories and addresses.
+  // Directory ids and endpoints exist since v2.
   const isNewer = request.apiVersion < 0 || request.apiVersion >= 2;
   const stateOf = (isVoter: boolean) =>
     states
@@ -72,9 +72,9 @@ export const describeQuorum: Handler = (parts, request, from, reply) => {
   reply(newDescribeQuorumResponse({ topics: [{ topicName: METADATA_TOPIC, partitions: [partition] }], nodes }));
 };
 
-/** There is one quorum, over partition 0 of the metadata topic; whoever asks for another is told so per partition, or at once. */
+/** Returns an error response if the request names anything but partition 0 of the metadata topic, otherwise null. */
 function wrongTopic(body: DescribeQuorumRequest): object | null {
-  if (body.topics.length === 0) return null; // this process asks for what there is
+  if (body.topics.length === 0) return null; // in-process requests name no topic
   if (body.topics.length > 1) return newDescribeQuorumResponse({ errorCode: errorCode("INVALID_REQUEST") });
   const isKnown = body.topics.every(
     ({ topicName, partitions }) =>

@@ -41,7 +41,7 @@ function describe({ producerId, producerEpoch, batches, markers, ...entry }: Pro
   return newDescribeProducersResponseProducerState({
     producerId,
     producerEpoch,
-    // Sequences begin anew with each epoch, which a marker may have brought.
+    // Sequences restart in each epoch, and a marker may have bumped the epoch since the last batch.
     lastSequence: batch?.producerEpoch === producerEpoch ? batch.lastSequence : -1,
     lastTimestamp: newest?.timestampMs ?? -1,
     coordinatorEpoch: entry.coordinatorEpoch,

@@ -11,7 +11,7 @@ import type { Handler } from "../requests/request.ts";
 export const describeTransactions: Handler = (parts, request, _from, reply) => {
   const { transactionalIds } = request.body as DescribeTransactionsRequest;
   const transactionStates: State[] = [];
-  // Describing reads what is in memory: the answers are there at once.
+  // The coordinator responds synchronously.
   for (const transactionalId of transactionalIds)
     parts.transactions.ask(
       transactionalId,

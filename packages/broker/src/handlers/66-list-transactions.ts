@@ -33,12 +33,12 @@ export const listTransactions: Handler = (parts, request, _from, reply) => {
     parts.transactions.askAt(coordinator, { type: "listTransactions", request: body, matchesPattern }, (listed) =>
       transactionStates.push(...listed.transactionStates),
     );
-  // Also where this broker coordinates nothing.
+  // Computed here, because this broker may have no coordinator.
   const unknownStateFilters = body.stateFilters.filter((name) => !isTransactionState(name));
   reply(newListTransactionsResponse({ transactionStates, unknownStateFilters }));
 };
 
-/** null: every id will do. */
+/** Returns null if there is no filter. */
 function compile({ compileRegex }: BrokerParts, pattern: string | null): ReturnType<CompileTopicRegex> | null {
   if (pattern === null || pattern === "") return null;
   return compileRegex?.(pattern) ?? { ok: false, reason: "this broker does not support regular expressions" };

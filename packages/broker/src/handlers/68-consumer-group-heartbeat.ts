@@ -9,7 +9,7 @@ import { newConsumerGroupHeartbeatResponse, type ConsumerGroupHeartbeatRequest }
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { groupClient } from "./group-client.ts";
 
-/** Whether groups of the consumer protocol are served: the whole cluster must know them. */
+/** Whether the consumer group protocol is enabled, which requires every node to support it. */
 export function servesConsumerGroups(parts: BrokerParts): boolean {
   return (parts.image().features.get("group.version") ?? 0) >= 1;
 }

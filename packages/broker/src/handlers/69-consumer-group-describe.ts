@@ -25,7 +25,7 @@ export const consumerGroupDescribe: Handler = (parts, request, _from, reply) => 
     if (!servesConsumerGroups(parts)) refuse("UNSUPPORTED_VERSION");
     else if (groupId === "") refuse("INVALID_GROUP_ID");
     else
-      // Describing reads what is in memory: the answer is there at once.
+      // The coordinator responds synchronously.
       parts.groups.ask(
         groupId,
         { type: "describeConsumerGroups", groupIds: [groupId] },

@@ -8,7 +8,7 @@ import type { ApiRequest, RequestContext } from "../ports.ts";
 import type { Handler } from "../requests/request.ts";
 import type { ClientFacts } from "../telemetry/subscriptions.ts";
 
-/** zstd, lz4, gzip, snappy: clients take the first that they know. */
+/** zstd, lz4, gzip and snappy. Clients use the first one that they support. */
 const COMPRESSIONS = [4, 3, 1, 2];
 
 export const getTelemetrySubscriptions: Handler = ({ runtime, telemetry }, request, from, reply) => {
@@ -28,7 +28,7 @@ export const getTelemetrySubscriptions: Handler = ({ runtime, telemetry }, reque
   );
 };
 
-/** What a subscription may choose its clients by. */
+/** The attributes that a subscription's `match` patterns can select. */
 export function clientFacts({ clientId }: ApiRequest, { remote, software }: RequestContext): ClientFacts {
   const colon = remote.lastIndexOf(":");
   const { name = null, version = null } = software?.() ?? {};

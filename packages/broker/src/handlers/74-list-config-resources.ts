@@ -8,7 +8,7 @@ import { resourceOf } from "@vitrine/metadata";
 import type { Handler } from "../requests/request.ts";
 import { aliveBrokers } from "./03-metadata.ts";
 
-/** Kafka's numbers of resource types (`ConfigResource.Type`). */
+/** The ids of Kafka's `ConfigResource.Type`. */
 const TOPIC = 2;
 const BROKER = 4;
 const BROKER_LOGGER = 8;

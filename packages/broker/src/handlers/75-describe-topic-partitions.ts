@@ -33,7 +33,7 @@ export const describeTopicPartitions: Handler = (parts, request, from, reply) =>
   const names = [...new Set(asked)].filter((name) => name >= (cursor?.topicName ?? "")).toSorted(compareText);
   const isCursorAsked = cursor === null || wantsAll || names.includes(cursor.topicName);
   if (!isCursorAsked || (cursor !== null && cursor.partitionIndex < 0)) {
-    // Kafka's answer has no field for an error of the whole: each topic carries it.
+    // The response has no top-level error code, so every topic carries the error.
     const topics = body.topics.map(({ name }) => newTopic({ name, errorCode: errorCode("INVALID_REQUEST") }));
     reply(newDescribeTopicPartitionsResponse({ topics }));
     return;

@@ -1,5 +1,5 @@
 /**
- * AlterShareGroupOffsets, version 0: sets start offsets of a share group, and forgets the state of their records.
+ * AlterShareGroupOffsets, version 0: sets start offsets of a share group, and discards the state of their records.
  *
  * - Served only by the group's coordinator. Creates a missing group, and returns NON_EMPTY_GROUP if it has members.
  * - With the `QueueCreate` tag, a group that already has offsets is left unchanged.
@@ -20,7 +20,7 @@ import type { Handler } from "../requests/request.ts";
 import { servesShareGroups } from "../shares/group-settings.ts";
 import { noteAction } from "./audit.ts";
 
-/** The error of a topic that has not arrived either, which every release's HTTP API retries. */
+/** Uses the error code for a topic that has not propagated yet, because the HTTP API of every release retries it. */
 const NO_CONFIGS = {
   errorCode: errorCode("UNKNOWN_TOPIC_OR_PARTITION"),
   errorMessage: "The group coordinator has not received the queue's settings yet. Retry the request.",

@@ -25,7 +25,9 @@ export function actorOf({ clientId }: ApiRequest, from: RequestContext): Actor |
   };
 }
 
-/** Tells the controller what a client of Kafka's protocol did here. HTTP, whose requests come as a client's too, tells its own acts. */
+/**
+ * Records a Kafka client's action in the audit log. Requests of the HTTP API are skipped, because it records its own.
+ */
 export function noteAction(
   { access, channel }: Pick<BrokerParts, "access" | "channel">,
   request: ApiRequest,

@@ -3,7 +3,7 @@
  * `AclEntry.supportedOperations`).
  */
 
-/** Kafka's numbers of operations. */
+/** The codes of Kafka's `AclOperation`. */
 const READ = 3;
 const WRITE = 4;
 const CREATE = 5;

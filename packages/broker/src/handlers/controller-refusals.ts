@@ -33,7 +33,7 @@ import {
   type UpdateFeaturesRequest,
 } from "@vitrine/protocol/types";
 
-/** null: no answer of this key can say so. */
+/** Returns null for an API that is not listed here. */
 export function refusalOf(apiKey: number, body: unknown, error: ErrorName, message: string): object | null {
   const why = { errorCode: errorCode(error), errorMessage: message };
   switch (apiKey) {

@@ -15,13 +15,13 @@ import { actorOf } from "./audit.ts";
 import { refusalOf } from "./controller-refusals.ts";
 import { recordReport, reportedActor, reportError } from "./reported-actions.ts";
 
-/** How long a forwarded request may take where the request does not say. */
+/** For requests without a `timeoutMs` field. */
 const DEFAULT_TIMEOUT_MS = 30_000;
 
-/** How long a request waits before the controller is looked for again: Kafka's `retry.backoff.ms`. */
+/** The delay between attempts while there is no controller: Kafka's default `retry.backoff.ms`. */
 const RETRY_BACKOFF_MS = 100;
 
-/** Keys a client may send; the rest is between nodes. */
+/** The controller APIs that clients may use. The others are for nodes only. */
 const CLIENT_KEYS: ReadonlySet<number> = new Set<number>([
   ApiKey.CreateTopics,
   ApiKey.DeleteTopics,
@@ -112,7 +112,7 @@ function decideHere(
   parts.channel.answer(request.apiKey, request.body, onReply, asker, extras);
 }
 
-/** A waiting request is data with a deadline (T2), like every other; the purgatory bounds their number. */
+/** Schedules a retry in the purgatory, which bounds the number of waiting requests (T2). */
 function againLater(parts: BrokerParts, deadlineMs: number, attempt: () => void): void {
   const { purgatory, runtime } = parts;
   const tryComplete = (_nowMs: number, expired: boolean): boolean => {
@@ -123,7 +123,7 @@ function againLater(parts: BrokerParts, deadlineMs: number, attempt: () => void)
   purgatory.park({ deadlineMs: retryMs, keys: [], tryComplete }, runtime.nowMs);
 }
 
-/** Whether an answer says, for all of it or for its items, that the node asked is not the controller (any more): then nothing was decided. */
+/** Whether a response has NOT_CONTROLLER at its top level or in its first item. */
 function saysNotController(body: unknown): boolean {
   if (typeof body !== "object" || body === null) return false;
   const isIt = (value: unknown) =>
@@ -133,14 +133,14 @@ function saysNotController(body: unknown): boolean {
     value.errorCode === errorCode("NOT_CONTROLLER");
   return isIt(body) || Object.values(body).some((value: unknown) => Array.isArray(value) && isIt(value[0]));
 }
-/** First versions whose clients know THROTTLING_QUOTA_EXCEEDED; older ones are let through and made to wait afterwards (KIP-599). */
+/** The first versions that support THROTTLING_QUOTA_EXCEEDED. Older clients are served and then throttled (KIP-599). */
 const STRICT_SINCE: ReadonlyMap<number, number> = new Map<number, number>([
   [ApiKey.CreateTopics, 6],
   [ApiKey.DeleteTopics, 5],
   [ApiKey.CreatePartitions, 3],
 ]);
 
-/** What the client may still change, where its quota is counted: here, at the controller. null: no quota. */
+/** The client's controller mutation quota, or null if it has none. */
 function mutationBudget(parts: BrokerParts, request: ApiRequest, from: RequestContext): MutationBudget | null {
   const strictSince = STRICT_SINCE.get(request.apiKey);
   const client = from.listener === "client" ? request : originOf(request);

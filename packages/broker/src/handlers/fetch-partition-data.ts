@@ -47,7 +47,7 @@ export function partitionDataOf(slot: Slot, format: ResponseFormat, image: Metad
     const known = image.topicsById.get(slot.topicId)?.partitions.get(slot.spec.partitionIndex);
     if (known) data.currentLeader = { leaderId: known.leader, leaderEpoch: known.leaderEpoch };
   }
-  // Tags exist from the same version on as the current leader.
+  // Tagged fields exist since v12, like the current leader.
   if (format.includesLeader && slot.error === "CORRUPT_MESSAGE") {
     const range = log?.damaged.find(({ upTo }) => upTo > slot.spec.fetchOffset);
     if (range) data.unknownTags = [numbersTag(DAMAGED_RANGE_TAG, [range.from, range.upTo])];

@@ -7,7 +7,7 @@ import { isFromHttp } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
 
-/** One partition of a fetch, from its arrival to its answer. */
+/** The state of one partition in a fetch request. */
 export interface Slot {
   readonly spec: FetchSpec;
   readonly topicId: Uuid;
@@ -16,21 +16,20 @@ export interface Slot {
   readonly partition: Partition | null;
   readonly key: LogKey;
   readonly replica: boolean;
-  /** Where the consumer should read instead; null: here. */
+  /** The preferred read replica; null if the consumer should read from this broker. */
   redirect: NodeId | null;
   error: ErrorName;
   diverging: DivergingEpoch | null;
-  /** What a cold read brought; kept until the answer goes out. */
+  /** The result of a disk read, retained until the response is sent. */
   cold: Found | null;
   reading: boolean;
   batches: readonly Batch[];
-  /** What may be read does not end at the asked offset. */
+  /** Whether readable records exist at or after the fetch offset. */
   hasUnread: boolean;
-  /** Those that concern the batches; none unless only what is committed is read. */
+  /** The aborted transactions that overlap `batches`; empty unless the isolation level is read_committed. */
   aborted: readonly AbortedTransaction[];
 }
 
-/** What a read gave. */
 export interface Found {
   readonly batches: readonly Batch[];
   readonly aborted?: readonly AbortedTransaction[];
@@ -88,13 +87,13 @@ export function takeProgress(
   );
 }
 
-/** Who consumes what a fetch returns; null for a fetch that only measures lag. */
+/** The client that consumes the fetched records; null for a fetch that only measures lag. */
 export function readerOf({ access }: BrokerParts, request: ApiRequest, from: RequestContext): Reader | null {
   const isLagProbe = isFromHttp(access, request, from) && (request.body as FetchRequest).rackId === LAG_PROBE_RACK_ID;
   return isLagProbe ? null : { clientId: request.clientId, remote: from.remote };
 }
 
-/** Counts what leaves for a reader, and tells whoever follows a record of it. */
+/** Reports the fetched records to the traffic counters and record traces. */
 export function tellFetched(
   { traffic, traces }: Pick<BrokerParts, "traffic" | "traces">,
   { key, partition, spec, batches }: Slot,

@@ -1,17 +1,17 @@
 import type { Client } from "@vitrine/group-coordinator";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 
-/** Who sent a request, in the words of the group coordinator: the host as Kafka shows it, without the port. */
+/** The client's identity for the group coordinator. The host has Kafka's format: a leading slash and no port. */
 export function groupClient(request: ApiRequest, from: RequestContext): Client {
   return {
     clientId: request.clientId ?? "",
     clientHost: `/${hostOf(from.remote)}`,
-    // Between our own parts requests are as new as can be.
+    // Internal requests have no version, and count as the newest.
     apiVersion: request.apiVersion < 0 ? Infinity : request.apiVersion,
   };
 }
 
-/** `10.0.0.7:51234` and `[::1]:51234` without port; an IPv4 address that came over IPv6 as what it is. */
+/** Removes the port from `10.0.0.7:51234` or `[::1]:51234`, and unwraps an IPv4-mapped IPv6 address. */
 export function hostOf(remote: string): string {
   const colon = remote.lastIndexOf(":");
   const host = colon < 0 ? remote : remote.slice(0, colon);

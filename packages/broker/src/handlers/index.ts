@@ -55,7 +55,7 @@ import { controllerRequest } from "./controller-requests.ts";
 import { raftRequest } from "./raft-requests.ts";
 import { saslAuthenticate, saslHandshake } from "./sasl-requests.ts";
 
-/** Who answers which key. A key that is not here has no handler, and its connection is closed. */
+/** The handler of each API key. A request with any other key closes its connection. */
 export const HANDLERS: ReadonlyMap<number, Handler> = new Map<number, Handler>([
   [ApiKey.Produce, produce],
   [ApiKey.Fetch, fetch],
@@ -118,7 +118,10 @@ export const HANDLERS: ReadonlyMap<number, Handler> = new Map<number, Handler>([
   [ApiKey.DeleteAcls, alterAcls],
 ]);
 
-/** What changes nothing, neither here nor, but for topics that it may have made, at the controller: an error in one of these costs its answer only. */
+/**
+ * The APIs that change no durable state, apart from automatic topic creation. If their handler throws, only the request
+ * fails.
+ */
 export const READ_ONLY: ReadonlySet<number> = new Set([
   ApiKey.ListOffsets,
   ApiKey.Metadata,

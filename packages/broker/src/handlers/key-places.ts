@@ -11,7 +11,7 @@ import {
 import type { Partition } from "@vitrine/replication";
 import type { Runtime } from "../runtime/runtime.ts";
 
-/** An answer without the tag: it cannot be told. */
+/** The response has no tag if the key index cannot serve the query. */
 export function tellKeyPlaces(
   runtime: Runtime,
   { log }: Partition,
@@ -22,7 +22,7 @@ export function tellKeyPlaces(
   answer.errorCode = errorCode("NONE");
   const from = Offset(Math.max(question.from, log.logStartOffset));
   const upTo = Offset(question.upTo);
-  // What is committed is on disk. A new leader may not know yet how far that is.
+  // Only committed records are certain to be on disk, and a new leader's high watermark may still lag.
   if (upTo > log.highWatermark) {
     answer.errorCode = errorCode("OFFSET_NOT_AVAILABLE");
     return done();

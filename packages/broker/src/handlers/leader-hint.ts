@@ -1,7 +1,7 @@
 import type { NodeId } from "@vitrine/core";
 import { clientEndpointOf, type MetadataImage } from "@vitrine/metadata";
 
-/** Addresses of the leaders named in an answer, so that the client need not ask for metadata (KIP-951). */
+/** The addresses of the leaders that a response names, which save the client a metadata request (KIP-951). */
 export function nodeEndpointsOf(
   image: MetadataImage,
   nodes: Iterable<NodeId>,

@@ -45,7 +45,7 @@ export const recordReport: Handler = ({ channel }, { apiKey, body }, { principal
     if (result.ok) reply(result.body as object);
     else reply(reportError("NOT_CONTROLLER", `the controller did not confirm the entry: ${result.reason}`));
   };
-  // A new request, because the controller trusts every tag of a node's own.
+  // Build a new request, because the controller trusts every tag in a request that comes from a node.
   channel.call(apiKey, actionNote({ action: note.action, changes }), TIMEOUT_MS, onResult, { principal, actor });
 };
 

@@ -1,7 +1,7 @@
 import { apiRow } from "@vitrine/protocol/types";
 import type { ApiRequest } from "../ports.ts";
 
-/** Version of a request. One of this process or between our own nodes has none: it is of the newest that is stable. */
+/** A request's version. Internal requests have none, and count as the newest stable version. */
 export function versionOf({ apiKey, apiVersion }: Pick<ApiRequest, "apiKey" | "apiVersion">): number {
   if (apiVersion >= 0) return apiVersion;
   const row = apiRow(apiKey)!;

@@ -22,25 +22,29 @@ import type { Runtime } from "../runtime/runtime.ts";
 export interface ArrivingBatch {
   readonly records: Uint8Array | null;
   readonly topicName: string;
-  /** Of the request; negative between our own nodes and in this process. */
+  /** The request's version; negative for internal requests. */
   readonly apiVersion: number;
-  /** The partition that takes it, as things are at this moment; null: none does, and whoever sent it has been told why. */
+  /** Returns the partition to append to. If it cannot be written now, rejects the batch and returns null. */
   admit(): Partition | null;
-  /** Its turn has come. Called once, unless `admit` gave null. */
+  /** Called once, in arrival order, unless `admit` has returned null. */
   append(partition: Partition, check: ProduceCheck): void;
 }
 
 interface Waiting {
   readonly batch: ArrivingBatch;
   readonly arrivedMs: number;
-  /** Settings that its check goes by; null: it is quickly checked when its turn comes. */
+  /**
+   * The config of the asynchronous validation; null if the batch is validated when it reaches the head of the queue.
+   */
   config: TopicConfig | null;
   check: ProduceCheck | null;
 }
 
-/** Bytes of batches that wait, all partitions together; beyond it connections are not read for more. */
+/** The total size of queued batches at which the listeners stop reading produce requests. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
-/** A small batch may unpack to a large one. What is checked within the turn unpacks to at most so many times `leastBytes`. */
+/**
+ * A small batch can decompress to a large one, so validation within the turn stops at this multiple of `leastBytes`.
+ */
 const QUICK_RATIO_MAX = 8;
 
 type CheckOptions = Pick<BrokerOptions, "batchChecks" | "scheduler">;
@@ -49,7 +53,9 @@ export class ArrivingBatches {
   readonly #runtime: Runtime;
   readonly #partitions: Partitions;
   readonly #checks: BatchChecks;
-  /** In order of arrival; there is one only while something waits. The first is under check. */
+  /**
+   * The queued batches of each partition, in arrival order. A queue is never empty, and its head is being validated.
+   */
   readonly #lines = new Map<LogKey, Waiting[]>();
   #waitingBytes = 0;
 
@@ -79,7 +85,7 @@ export class ArrivingBatches {
     if (line) line.push(waiting);
     else this.#lines.set(key, [waiting]);
     this.#waitingBytes += sizeOf(batch);
-    // Those of one partition are checked side by side.
+    // The batches of one partition are validated in parallel.
     if (
       !line ||
       needsLooking(batch, config) ||
@@ -100,7 +106,7 @@ export class ArrivingBatches {
     );
   }
 
-  /** Appends what is first in line and checked, and all behind it that need not wait. */
+  /** Appends batches from the head of the queue until it reaches one that is still being validated. */
   #advance(key: LogKey): void {
     const line = this.#lines.get(key)!;
     for (let first = line[0]; first !== undefined; first = line[0]) {
@@ -112,7 +118,10 @@ export class ArrivingBatches {
     this.#lines.delete(key);
   }
 
-  /** Decides anew, because leader, topic and settings may have changed while it waited. False: it has to be checked again. */
+  /**
+   * Appends or rejects a queued batch. The leader, topic or config may have changed while it waited, so it is admitted
+   * again. Returns false if it needs another asynchronous validation.
+   */
   #settle(key: LogKey, waiting: Waiting): boolean {
     const { batch, arrivedMs } = waiting;
     const partition = batch.admit();
@@ -127,7 +136,7 @@ export class ArrivingBatches {
     return true;
   }
 
-  /** null: that would take too long. */
+  /** Returns null if validation would take too long for a turn. */
   #checkAtOnce(batch: ArrivingBatch, config: TopicConfig, nowMs: number): ProduceCheck | null {
     const { records } = batch;
     if (needsLooking(batch, config)) return null;
@@ -160,16 +169,16 @@ function sizeOf({ records }: ArrivingBatch): number {
   return records?.length ?? 0;
 }
 
-/** Whether its records have to name schemas, which are looked up elsewhere (B88). What is too short for a batch is refused anyway. */
+/** Whether the records must reference registered schemas, which requires an asynchronous lookup (B88). */
 function needsLooking({ records, topicName }: ArrivingBatch, { needsSchemas: { keys, values } }: TopicConfig): boolean {
   const isBatch = records !== null && records.length >= BATCH_HEADER_BYTES;
-  // The registry's own topic would wait for itself.
+  // Validating writes to the registry's own topic would deadlock.
   return (keys || values) && isBatch && topicName !== SCHEMAS_TOPIC;
 }
 
 const SCHEMAS_TOPIC = "_schemas";
 
-/** Whether its check unpacks or packs. What is too short for a batch does neither. */
+/** Whether validation must decompress or compress the records. */
 function isCompressing(records: Uint8Array | null, { compressionType }: TopicConfig): boolean {
   if (records === null || records.length < BATCH_HEADER_BYTES) return false;
   const isCompressed = (records[BATCH_AT.attributes + 1]! & ATTRIBUTE.compressionMask) !== 0;
@@ -194,7 +203,7 @@ function rulesOf(batch: ArrivingBatch, config: TopicConfig, nowMs: number): Prod
   return rules;
 }
 
-/** What the topic wants its batches to be in, where that is not what producers send. */
+/** The topic's codec and level, if `compression.type` is not `producer`. */
 function codecOf({ compressionType, values }: TopicConfig): TopicCompression {
   const type = compressionType as TopicCompression["type"];
   const level = values.get(`compression.${type}.level`);

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { ColdReads } from "./cold-reads.ts";
 import type { ColdRead } from "../runtime/runtime.ts";
 
-/** A log of one record that only the disk has; the disk answers when it is told to. */
+/** A log with one record that is only on disk. The test decides when reads complete. */
 function logOnDisk() {
   const topicId = randomUuid(seededRandom(1));
   const store = new MemoryLogStore(topicId, { tailBytesMax: 0 });
@@ -23,7 +23,7 @@ function logOnDisk() {
   return { log, reads, disk: store.disk };
 }
 
-test("B73 a fetch that comes back for what the disk is still reading waits for the same read", () => {
+test("B73 a retried fetch joins the disk read that is in progress", () => {
   const { log, reads, disk } = logOnDisk();
   const answers: ColdRead[] = [];
   const ask = (from: number, maxBytes: number) =>
@@ -32,7 +32,7 @@ test("B73 a fetch that comes back for what the disk is still reading waits for t
   ask(0, 100);
   ask(0, 200);
   expect(disk.pendingReads).toBe(1);
-  // Less was asked for than that read may bring.
+  // This request's limit is below that of the pending read.
   ask(0, 50);
   expect(disk.pendingReads).toBe(2);
   disk.settle();
@@ -41,7 +41,7 @@ test("B73 a fetch that comes back for what the disk is still reading waits for t
   expect(disk.pendingReads).toBe(1);
 });
 
-test("B73 those who wait for a disk that hangs are bounded, and are let in again when it answers", () => {
+test("B73 waiters for a hung disk are bounded, and new reads are accepted once it recovers", () => {
   const { log, reads, disk } = logOnDisk();
   const errors: string[] = [];
   const ask = () =>

@@ -11,10 +11,10 @@ import type {
 } from "@vitrine/log";
 import type { CleanAnswer, ColdRead, SearchRange, TimestampSearch } from "../runtime/runtime.ts";
 
-/** Cold reads and searches in flight, and those who wait for reads. Whoever comes beyond the bound is answered at once with KAFKA_STORAGE_ERROR. */
+/** Maximum number of disk operations in flight, and of callers that wait for reads. Further calls fail immediately. */
 const COLD_READS_MAX = 10_000;
 
-/** A read under way, and who waits for it. */
+/** A read in progress, and the callers that wait for it. */
 interface SharedRead {
   readonly spec: ReadSpec;
   readonly cuts: number;
@@ -26,7 +26,7 @@ export class ColdReads {
   readonly #waiting = new Map<number, (event: LogEvent) => void>();
   /** The newest read of each log. */
   readonly #shared = new Map<PartitionLog, SharedRead>();
-  /** Of all reads. Fetches come back every few seconds while a disk hangs, and each leaves one. */
+  /** The waiters of all reads. While a disk hangs, every retried fetch adds one. */
   #readers = 0;
   #lastId = 0;
   /** The ids of the unfinished batch reads, oldest first. */
@@ -54,8 +54,8 @@ export class ColdReads {
   }
 
   /**
-   * A fetch whose time was over asks again for what the disk is still reading: it waits for the same read, so that a batch which takes long is read once
-   * and gets there.
+   * Joins a read in progress if that satisfies the request. A fetch that times out and is retried therefore does not
+   * restart a slow read.
    */
   readCold(log: PartitionLog, spec: ReadSpec, onRead: (read: ColdRead) => void): void {
     if (this.#waiting.size >= COLD_READS_MAX || this.#readers >= COLD_READS_MAX) {
@@ -143,7 +143,6 @@ export class ColdReads {
     log.findKey(id, search);
   }
 
-  /** The cleaner has at most one question for each log; others are bounded as reads are. */
   survey(log: PartitionLog, spec: SurveySpec, onSurvey: (survey: Survey | null) => void): void {
     if (this.#waiting.size >= COLD_READS_MAX) {
       onSurvey(null);
@@ -163,7 +162,7 @@ export class ColdReads {
     log.clean(id, request);
   }
 
-  /** Returns false when nobody here asked: then the read is raft's. */
+  /** Returns false for an unknown id, which belongs to one of raft's reads. */
   deliver(event: LogEvent & { readonly id: number }): boolean {
     const waiting = this.#waiting.get(event.id);
     if (!waiting) return false;
@@ -173,7 +172,10 @@ export class ColdReads {
   }
 }
 
-/** Whether what one read brings is an answer to another question: from the same offset, no more than that allows, and no less than it must tell. */
+/**
+ * Whether a pending read can serve another request: it has the same start, is within the request's limits, and includes
+ * the aborted transactions if they are needed.
+ */
 function answers(known: ReadSpec, asked: ReadSpec): boolean {
   if (asked.isForRepair || (asked.tellsAborted && !known.tellsAborted)) return false;
   return known.from === asked.from && known.upTo <= asked.upTo && known.maxBytes <= asked.maxBytes;

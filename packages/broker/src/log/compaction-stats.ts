@@ -10,12 +10,11 @@ const NONE: LogFigures = { cleanBytes: 0, dirtyBytes: 0, dueRatio: 0, wonBytes: 
 export class CompactionStats {
   readonly #logs = new Map<LogKey, LogFigures>();
 
-  /** What a look at a log has found. */
   looked(key: LogKey, found: Looked): void {
     this.#logs.set(key, { ...(this.#logs.get(key) ?? NONE), ...found });
   }
 
-  /** A compaction has ended: of what it read, so much was kept. Packing anew may cost a few bytes; then nothing was won. */
+  /** Records a finished compaction. Recompression can grow a log slightly, which counts as zero bytes reclaimed. */
   ran(
     key: LogKey,
     { readBytes, keptBytes }: { readonly readBytes: number; readonly keptBytes: number },
@@ -26,12 +25,12 @@ export class CompactionStats {
     this.#logs.set(key, { ...before, cleanBytes: keptBytes, dirtyBytes: 0, wonBytes, lastRunMs: wallMs });
   }
 
-  /** Forgets logs that are here no more. */
+  /** Drops the statistics of logs that this broker no longer hosts. */
   keep(isHere: (key: LogKey) => boolean): void {
     for (const key of this.#logs.keys()) if (!isHere(key)) this.#logs.delete(key);
   }
 
-  /** Sums of the logs for which `topicOf` gives a topic. */
+  /** Sums the statistics by topic, skipping logs for which `topicOf` returns null. */
   byTopic(topicOf: (key: LogKey) => string | null, uncleanable: ReadonlySet<LogKey>): CompactionReport[] {
     const topics = new Map<string, CompactionReport>();
     for (const [key, log] of this.#logs) {

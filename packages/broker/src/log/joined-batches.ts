@@ -1,7 +1,9 @@
 import type { Batch } from "@vitrine/log";
 import { copyInto } from "@vitrine/protocol/copy-into";
 
-/** Whole batches one after another, as a Fetch response carries them; null: none. What was read from disk together lies together already. */
+/**
+ * Concatenates batches for a Fetch response, without copying if they are adjacent in memory. Null if there are none.
+ */
 export function joinBatches(batches: readonly Batch[]): Uint8Array | null {
   const pieces = piecesOf(batches);
   if (pieces.length <= 1) return pieces[0] ?? null;
@@ -15,8 +17,8 @@ export function joinBatches(batches: readonly Batch[]): Uint8Array | null {
 }
 
 /**
- * The same for an answer that is written to a connection: the pieces as they lie in memory, neighbours as one. To join them for each follower made the
- * garbage collector look through the whole heap several times a second.
+ * Returns views of the batches for writing to a socket, merging adjacent ones. A copy for each follower would cause
+ * several full garbage collections per second.
  */
 export function piecesOf(batches: readonly Batch[]): Uint8Array[] {
   const pieces: Uint8Array[] = [];

@@ -27,24 +27,24 @@ import { CompactionStats } from "./compaction-stats.ts";
 import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
 import type { CleanAnswer, Runtime } from "../runtime/runtime.ts";
 
-/** Segments known of one log; those behind them are looked at when these are compacted. */
+/** Maximum number of dirty segments tracked per log. Later ones are scanned once these are compacted. */
 const SEGMENTS_MAX = 5_000;
-/** A partition that is new here is looked at after that: the disk's thread should be there before there is something to do. */
+/** The delay before a new partition is scanned. It is short, so that the cleaner thread starts before it is needed. */
 const NEWS_MS = 1_000;
-/** Where nothing may be compacted: the disk may have room again by then. */
+/** The scan interval while nothing can be compacted, for example because the disk is full. */
 const IDLE_MS = 15_000;
-/** Settings after whose change it is worth looking at once. */
+/** A change to one of these settings triggers an immediate scan. */
 const SETTINGS =
   /cleanup\.policy|cleaner\.|compaction\.lag|dirty\.ratio|delete\.retention\.ms|segment\.(?:bytes|ms)|roll\./;
 
-/** What was found of a log's dirty part, so that only what came since must be looked at. */
+/** The scanned part of a log's dirty range, so that the next scan reads only newer batches. */
 interface Dirty {
   readonly log: PartitionLog;
   readonly cuts: number;
   readonly rules: SegmentRules;
   readonly from: Offset;
   readonly upTo: Offset;
-  /** The last one may go on. */
+  /** The last segment may still grow. */
   readonly segments: readonly VirtualSegment[];
 }
 
@@ -59,17 +59,17 @@ interface Run {
   changed: boolean;
   readBytes: number;
   keptBytes: number;
-  /** Monotonic: `log.cleaner.io.max.bytes.per.second` lets it go on then; null = a step is under way. */
+  /** The monotonic time until which `log.cleaner.io.max.bytes.per.second` pauses the run; null during a step. */
   resumeAtMs: number | null;
 }
 
-/** Kafka's figures of its cleaner (`kafka.log:type=LogCleaner` and `LogCleanerManager`). */
+/** Kafka's cleaner metrics (`kafka.log:type=LogCleaner` and `LogCleanerManager`). */
 export interface CleanerReport {
-  /** `max-dirty-percent`: of the dirtiest log, when it was looked last. */
+  /** `max-dirty-percent`: the highest dirty ratio in the last scan. */
   readonly maxDirtyPercent: number;
-  /** `cleaner-recopy-percent`: of the bytes that the last compaction filtered, how many stayed. */
+  /** `cleaner-recopy-percent`: the share of bytes that the last compaction retained. */
   readonly recopyPercent: number;
-  /** `max-buffer-utilization-percent`: how full the map of keys was in the last compaction. */
+  /** `max-buffer-utilization-percent`: how full the offset map was in the last compaction. */
   readonly bufferUtilizationPercent: number;
   /** `max-clean-time-secs`, of the last compaction, in milliseconds. */
   readonly cleanTimeMs: number;
@@ -77,7 +77,7 @@ export interface CleanerReport {
   readonly uncleanablePartitions: number;
   /** `time-since-last-run-ms` */
   readonly sinceLastLookMs: number;
-  /** Compactions since the process began. */
+  /** Compactions since the process started. */
   readonly compactions: number;
 }
 
@@ -90,7 +90,6 @@ export class LogCleaner {
   readonly #figures = new CompactionStats();
   #nextMs: number;
   #lookedMs: number;
-  /** Questions about dirty parts without an answer. */
   #asked = 0;
   #run: Run | null = null;
   #runs = 0;
@@ -127,7 +126,7 @@ export class LogCleaner {
     return { ...this.#last, uncleanablePartitions: this.#uncleanable.size, sinceLastLookMs };
   }
 
-  /** B97: of the topics that are compacted, those with a partition led here that was looked at. */
+  /** The statistics of compacted topics, over the scanned partitions that this broker leads (B97). */
   byTopic(): readonly CompactionReport[] {
     return this.#figures.byTopic((key) => {
       const partition = this.#partitions.byKey(key);
@@ -159,7 +158,7 @@ export class LogCleaner {
     return found.size > 0 && this.#mayRun() ? found : new Map<LogKey, Partition>();
   }
 
-  /** Compaction wins room, and needs some first: a disk that is nearly full is compacted for as long as there is that. */
+  /** Compaction frees space but needs some first, so it runs on a nearly full disk while that minimum remains. */
   #mayRun(): boolean {
     const { settings, store } = this.#runtime;
     const { state, nearlyFull, freeBytes } = store.health;
@@ -167,7 +166,7 @@ export class LogCleaner {
     return settings.cleanerEnabled && this.#number("log.cleaner.threads") > 0 && state === "online" && hasRoom;
   }
 
-  /** Looks at what came since the last time. */
+  /** Scans the batches that were appended since the last survey. */
   #survey(key: LogKey, { log, topicName }: Partition): void {
     const config = this.#partitions.topicConfig(topicName);
     const rules = {
@@ -184,9 +183,9 @@ export class LogCleaner {
       before.rules.segmentMs === rules.segmentMs;
     const known: Dirty = goesOn ? before : { log, cuts: log.cuts, rules, from, upTo: from, segments: [] };
     this.#dirty.set(key, known);
-    // Nobody knows yet what becomes of a transaction that is open.
+    // Records of open transactions cannot be compacted.
     const upTo = log.lastStableOffset < log.durableEndOffset ? log.lastStableOffset : log.durableEndOffset;
-    // A log that is new here is asked about in any case: the disk's thread should be there before there is something to do.
+    // A new log is surveyed even if it is empty, so that the cleaner thread starts before it is needed.
     if ((goesOn && known.upTo >= upTo) || known.segments.length >= SEGMENTS_MAX) return;
     this.#asked += 1;
     const spec = { from: known.upTo, upTo, rules, last: known.segments.at(-1) ?? null };
@@ -200,7 +199,7 @@ export class LogCleaner {
     });
   }
 
-  /** The log with the largest share of dirty bytes among those that are due. */
+  /** Starts compacting the log with the highest dirty ratio among those that are due. */
   #choose(): void {
     let best: { readonly partition: Partition; readonly cleanable: Cleanable } | null = null;
     let maxRatio = 0;
@@ -210,7 +209,8 @@ export class LogCleaner {
       const rules = this.#rulesOf(partition);
       const cleanable = cleanableOf(state, rules);
       const dirtyBytes = cleanable?.bytes ?? 0;
-      // What came after the look is in no segment yet; where nothing was compacted it must not pass for clean.
+      // Batches appended after the survey are in no segment. They must not count as clean in a log that was never
+      // compacted.
       const cleanBytes = partition.log.cleanedTo > partition.log.logStartOffset ? cleanBytesOf(state) : 0;
       this.#figures.looked(key, { cleanBytes, dirtyBytes, dueRatio: rules.minDirtyRatio });
       if (!cleanable) continue;
@@ -223,7 +223,7 @@ export class LogCleaner {
 
   #stateOf(key: LogKey, { log }: Partition): CleanableState | null {
     const dirty = this.#dirty.get(key);
-    // Cut or shortened since: the next look begins anew.
+    // The log was truncated or its start offset advanced, so it needs a new survey.
     if (!dirty || dirty.log !== log || dirty.cuts !== log.cuts || dirty.from < log.logStartOffset) return null;
     return { segments: dirty.segments, sizeBytes: log.sizeBytes, nowMs: this.#runtime.clockGuard.expiryMs() };
   }
@@ -246,7 +246,7 @@ export class LogCleaner {
       upTo,
       highWatermark: log.highWatermark,
       nowMs: wallMs - clockJumpMs,
-      // New delete horizons must also hold if the jump turns out to be right.
+      // New delete horizons must also be correct if the clock jump turns out to be real.
       deleteRetentionMs: this.#configOf(partition).deleteRetentionMs + clockJumpMs,
       keysMax: Math.max(1, Math.floor(keys * this.#number("log.cleaner.io.buffer.load.factor"))),
       producers: lastOffsetsOf(log.producers.entries),
@@ -294,14 +294,17 @@ export class LogCleaner {
     this.#whenCommitted(run, () => this.#goOn(run, moved));
   }
 
-  /** At once, or when `log.cleaner.io.max.bytes.per.second` allows what was just read and written. */
+  /** Runs the next step, after the delay that `log.cleaner.io.max.bytes.per.second` requires. */
   #goOn(run: Run, movedBytes: number): void {
     const waitMs = (movedBytes / this.#number("log.cleaner.io.max.bytes.per.second")) * 1_000;
     if (waitMs < 1) this.#step(run);
     else run.resumeAtMs = this.#runtime.nowMs + waitMs;
   }
 
-  /** Deleted, moved away, cut, or not to be compacted any more: what was put in place is right, the rest stays as it is. */
+  /**
+   * False if the log was removed, damaged or truncated, or compaction was disabled. A run can safely stop after any
+   * step.
+   */
   #isStillWanted({ partition, log, cuts }: Run): boolean {
     const here = this.#partitions.byKey(partitionLogKey(partition.topicId, partition.index));
     if (isDamaged(partition)) return false;
@@ -314,7 +317,7 @@ export class LogCleaner {
     const cleanTimeMs = this.#runtime.nowMs - run.startedMs;
     const key = partitionLogKey(partition.topicId, partition.index);
     this.#figures.ran(key, run, this.#runtime.clock.wallMs());
-    // Its size is another one.
+    // The log's size has changed.
     this.#runtime.touch(key);
     this.#last = {
       ...this.#last,
@@ -335,7 +338,7 @@ export class LogCleaner {
         "warn",
         `${partition.label}: ${counts.recordsWithoutKey} records without a key were dropped by compaction; they were written before the topic was compacted`,
       );
-    // Until it is committed the disk still has what was taken away: the next compaction must not read that. Then something else may be due.
+    // The removed records stay on disk until the commit, and the next compaction must not read them.
     this.#whenCommitted(run, () => {
       this.#end();
       this.#nextMs = this.#runtime.nowMs;

@@ -15,17 +15,20 @@ import {
 import type { Partition } from "@vitrine/replication";
 import type { Runtime } from "../runtime/runtime.ts";
 
-/** Settings of the topic as they would be; null: without it. */
+/** Proposed changes to a topic's configs. A null value removes the override. */
 export type SettingChanges = readonly (readonly [name: string, value: string | null])[];
 
 const ONE_SEGMENT = { segmentBytes: Number.MAX_SAFE_INTEGER, segmentMs: Number.MAX_SAFE_INTEGER };
 
-/** The settings that a request wants to be told of; null: it is like others. */
+/** The config changes that a request previews; null for an ordinary ListOffsets request. */
 export function changesAsked(request: ListOffsetsRequest): SettingChanges | null {
   return request.unknownTags === undefined ? null : (tagJson(request, RETENTION_TAG) as SettingChanges | null);
 }
 
-/** Fills in where the log would begin, and in the tag where it begins now and the bytes between; -1 bytes: they could not be counted. */
+/**
+ * Sets the response's offset to the resulting log start offset. Its tag has the current one, and the number of bytes
+ * that would be deleted, or -1 if that is unknown.
+ */
 export function previewRetention(
   runtime: Runtime,
   { log }: Partition,

@@ -11,9 +11,9 @@ import type { Runtime } from "../runtime/runtime.ts";
 import { CLOCK_PAUSE_SETTING } from "../safeguards/clock-guard.ts";
 import type { RetentionHolds } from "../shares/retention-holds.ts";
 
-/** `log.initial.task.delay.ms`: the first look after a start. */
+/** The delay of the first check: Kafka's default `log.initial.task.delay.ms`. */
 const FIRST_CHECK_MS = 30_000;
-/** Questions at a time: there may be ten thousand partitions, and whoever reads from disk waits behind them. */
+/** Limits concurrent lookups, because a broker may have 10,000 partitions, and disk reads queue behind them. */
 const ASKED_MAX = 20;
 
 export class Retention {
@@ -21,11 +21,10 @@ export class Retention {
   readonly #partitions: Partitions;
   readonly #holds: () => RetentionHolds;
   #nextMs: number;
-  /** Partitions that this look has still to come to; null: none is under way. */
+  /** The partitions that the current check has not reached; null between checks. */
   #left: Iterator<Partition> | null = null;
   /** Topics whose retention settings have changed since their last check. */
   #changedTopics = new Set<string>();
-  /** Questions without an answer. */
   #asked = 0;
 
   constructor(runtime: Runtime, partitions: Partitions, holds: () => RetentionHolds) {
@@ -69,7 +68,7 @@ export class Retention {
     this.#nextMs = nowMs + settings.retentionCheckIntervalMs;
     const producerExpirationMs =
       this.#partitions.size > 0 ? this.#partitions.brokerNumber("producer.id.expiration.ms") : 0;
-    // Every replica forgets idle producers by its own clock, leader or not.
+    // Every replica, leader or follower, expires idle producers by its own clock.
     for (const { log } of this.#partitions.all()) log.producers.expire(wallMs, producerExpirationMs + clockJumpMs);
     this.#left = this.#partitions.all()[Symbol.iterator]();
     this.#goOn();
@@ -82,7 +81,7 @@ export class Retention {
     this.#goOn();
   }
 
-  /** Each answer comes in a turn of its own, at whose end this is called again. */
+  /** Starts lookups up to the limit. Each result causes a turn, whose tick calls this again. */
   #goOn(): void {
     while (this.#left && this.#asked < ASKED_MAX) {
       const next = this.#left.next();
@@ -95,7 +94,7 @@ export class Retention {
     const { log } = partition;
     const config = this.#partitions.topicConfig(partition.topicName);
     if (!config.cleanupPolicy.delete || log.logStartOffset >= log.highWatermark) return;
-    // The first batch that is young enough stays, with all that follow it.
+    // The first unexpired batch and all later ones are retained.
     if (config.retentionMs >= 0)
       this.#runtime.findYoung(
         log,
@@ -111,7 +110,7 @@ export class Retention {
     return (offset) => {
       this.#asked -= 1;
       if (offset === null) return;
-      // The size limit protects the disk, so it waits for no queue.
+      // The size limit protects the disk, so unfinished queue jobs cannot postpone it.
       if (setting === "retention.bytes") this.#deleteBefore(partition, offset, setting);
       else this.#deleteExpired(partition, Math.min(offset, partition.log.highWatermark));
     };

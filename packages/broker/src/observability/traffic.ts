@@ -8,14 +8,14 @@ export interface Counters {
   bytesOut: number;
 }
 
-/** Partitions counted one by one; beyond it only the totals move. */
+/** Maximum number of partitions with their own counters. Further partitions count only towards the totals. */
 const PARTITIONS_MAX = 100_000;
 
 export class Traffic {
   readonly total: Counters = { recordsIn: 0, bytesIn: 0, recordsOut: 0, bytesOut: 0 };
-  /** Bytes fetched by replicas, counted apart from clients'. */
+  /** Bytes fetched by followers, which `total` excludes. */
   replicationBytesOut = 0;
-  /** Records that were written anew on their way in, for their topic's `compression.type` or a fault of their client; 0 where batches are kept as sent. */
+  /** Produced records that were re-encoded, because of the topic's `compression.type` or an incorrect batch header. */
   decodedRecords = 0;
   readonly byApi = new Map<number, number>();
   readonly #byPartition = new Map<LogKey, Counters>();

@@ -12,7 +12,6 @@ import {
 import { isBatchError, readBatchFacts, splitBatches } from "@vitrine/protocol/batch";
 import type { LeaderChange } from "@vitrine/raft";
 
-/** A batch of bytes with the facts of its header. Ours are always readable. */
 function batchOf(bytes: Uint8Array): Batch {
   const facts = readBatchFacts(bytes);
   invariant(!isBatchError(facts), "a batch that was just built cannot be read");
@@ -43,16 +42,15 @@ export function buildLeaderChange(change: LeaderChange, wallMs: number): Batch {
   return batchOf(buildControlBatch([{ type: "LEADER_CHANGE", message }], wallMs, options));
 }
 
-/** Who leads by a control batch; null: it is about something else. */
+/** The leader that a control batch announces; null if it has no leader change. */
 export function changedController(bytes: Uint8Array): NodeId | null {
   const change = readControlBatch(bytes).findLast((record) => record.type === "LEADER_CHANGE");
   return change?.message.leaderId ?? null;
 }
 
-/** Records of one batch of a snapshot. */
 const SNAPSHOT_BATCH_RECORDS = 1_000;
 
-/** All records below a position as batches, between a header and a footer (KIP-630). */
+/** Encodes a snapshot: a header, the records in batches, and a footer (KIP-630). */
 export function buildSnapshot(
   records: readonly MetadataRecord[],
   at: Pick<SnapshotFile, "endOffset" | "epoch">,
@@ -84,7 +82,7 @@ export function buildSnapshot(
   return { ...at, bytes };
 }
 
-/** The sentence that says what is wrong with a snapshot, or null. */
+/** Returns an error message if the snapshot is corrupt or incomplete, otherwise null. */
 export function checkSnapshotBytes(bytes: Uint8Array): string | null {
   const { batches, error } = splitBatches(bytes);
   if (error) return error.message;

@@ -10,16 +10,16 @@ import { MetadataLoader, type MetadataDelta, type MetadataImage } from "@vitrine
 import { changedController, readMetadataBatch } from "./metadata-batches.ts";
 import { type QuorumGap, QuorumGaps } from "./quorum-gaps.ts";
 
-/** A moment of the cluster: all of the metadata log below `offset` is applied. */
+/** A point in the cluster's history, at which all metadata records below `offset` are applied. */
 export interface MetadataMoment {
   readonly offset: Offset;
-  /** Wall clock of the controller that wrote the last record; never earlier than at the moment before. */
+  /** The wall clock of the controller that wrote the last record, adjusted so that it never decreases. */
   readonly timestampMs: number;
 }
 
 export interface PastImage extends MetadataMoment {
   readonly image: MetadataImage;
-  /** Active controller; -1: it was elected before what is kept. */
+  /** The active controller; -1 if its election precedes the retained history. */
   readonly controllerId: NodeId;
 }
 
@@ -54,10 +54,10 @@ interface Span {
 }
 
 interface HistoryBounds {
-  /** A span that has one of these is followed by another: as much is read to show one moment. */
+  /** A span is closed when it reaches either limit, which bounds the replay for one query. */
   readonly spanBytes: number;
   readonly spanSteps: number;
-  /** Beyond it the oldest goes. */
+  /** Beyond this number, the oldest span is dropped. */
   readonly spansMax: number;
 }
 
@@ -72,13 +72,13 @@ export class MetadataHistory {
     this.#bounds = bounds;
   }
 
-  /** Begins anew: what lies between the last moment and this one is not known, and a past with a hole would be told wrongly. */
+  /** Restarts the history at this image. Earlier spans are dropped, because the batches in between are unknown. */
   begin(image: MetadataImage, timestampMs: number): void {
     this.#gaps.skipped();
     this.#spans = [{ begin: { image, offset: image.offset, timestampMs, controllerId: -1 }, steps: [], sizeBytes: 0 }];
   }
 
-  /** Takes the batch that was applied last; `image` is what the cluster is after it. */
+  /** Records an applied batch and the resulting image. */
   add({ facts, bytes }: Batch, image: MetadataImage): void {
     const span = this.#spans.at(-1);
     if (span === undefined) return;
@@ -88,7 +88,7 @@ export class MetadataHistory {
     const elected = facts.isControl ? changedController(bytes) : null;
     const controllerId = elected ?? before.controllerId;
     if (elected !== null) this.#endGap(before, timestampMs);
-    // Copied: the bytes are a view on memory that is used again.
+    // Copied, because the batch's memory is reused.
     const kept = new Uint8Array(bytes);
     span.steps.push({
       offset,
@@ -100,13 +100,13 @@ export class MetadataHistory {
     });
     span.sizeBytes += kept.byteLength;
     const isFull = span.sizeBytes >= this.#bounds.spanBytes || span.steps.length >= this.#bounds.spanSteps;
-    // Within a metadata transaction the image stands behind the log: nothing can begin there.
+    // A span cannot begin within a metadata transaction, where the image lags behind the log.
     if (!isFull || image.offset !== offset) return;
     this.#spans.push({ begin: { image, offset, timestampMs, controllerId }, steps: [], sizeBytes: 0 });
     if (this.#spans.length > this.#bounds.spansMax) this.#spans.shift();
   }
 
-  /** Called in every turn; the epoch and the wall clock are read only when the quorum comes or goes. */
+  /** Called in every turn. It reads the epoch and the wall clock only when the quorum is lost or regained. */
   noteQuorum(hasQuorum: boolean, epoch: () => number, clock: { wallMs(): number }): void {
     if (hasQuorum === this.#gaps.hasQuorum) return;
     const { last } = this;
@@ -120,7 +120,7 @@ export class MetadataHistory {
     return this.#gaps.all.filter(({ isObserved, offset }) => isObserved && offset >= firstOffset);
   }
 
-  /** The first moment that is known; null: none. An empty cluster is no moment. */
+  /** The earliest retained point, not counting the initial empty image; null if there is none. */
   get first(): MetadataMoment | null {
     const span = this.#spans[0];
     if (span === undefined) return null;
@@ -132,13 +132,13 @@ export class MetadataHistory {
     return span?.steps.at(-1) ?? (span !== undefined && span.begin.offset > 0 ? span.begin : null);
   }
 
-  /** The cluster when the log ended at `offset`, or at the last record before it; null: before the first moment. */
+  /** The state after the last batch that ends at or before `offset`; null if that precedes the retained history. */
   atOffset(offset: number): PastState | null {
     const found = this.#at((moment) => moment.offset <= offset);
     return found && { ...found, hasQuorum: true };
   }
 
-  /** The cluster at that time; null: before the first moment. */
+  /** The state at this time; null if it precedes the retained history. */
   atTime(timestampMs: number): PastState | null {
     const found = this.#at((moment) => moment.timestampMs <= timestampMs);
     if (found === null) return null;
@@ -192,7 +192,7 @@ function imageAt({ begin, steps }: Span, count: number): PastImage {
   return { image: { ...loader.image, offset, epoch }, offset, timestampMs, controllerId };
 }
 
-/** Steps one by one, each with what it changed; the first `skipped` are applied and not told. */
+/** Replays the steps and returns each with its delta, except for the first `skipped`. */
 function replayed(span: Span, steps: readonly Step[], skipped: number): MetadataStep[] {
   let before = imageAt(span, skipped);
   const loader = new MetadataLoader(before.image);

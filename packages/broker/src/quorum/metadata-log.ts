@@ -22,15 +22,15 @@ import { buildSnapshot, readSnapshot, snapshotTimeMs } from "./metadata-batches.
 import { MetadataHistory } from "./metadata-history.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 
-/** Bytes read from the log at once while catching up: some thousand records, which take tens of milliseconds. */
+/** The read size while catching up: a few thousand records, which take tens of milliseconds to apply. */
 const READ_BYTES = 128 << 10;
 
-/** A snapshot is written when as much was logged as this, and as a few images of all partitions take. */
+/** A snapshot is due when the log has grown by this minimum, and by `IMAGES_MAX` times the estimated image size. */
 const SNAPSHOT_BYTES_MIN = 2 << 20;
 const IMAGES_MAX = 4;
 const PARTITION_BYTES = 100;
 
-/** Pause before a failed read is tried again. */
+/** The backoff after a failed read. */
 const RETRY_MS = 100;
 
 /** Records of one batch that a turn replays: a few milliseconds of work. */
@@ -58,12 +58,12 @@ export class MetadataLog {
   readonly #onAdvanced: () => void;
   readonly #onUnreadable: (offset: Offset) => void;
   readonly #loader: MetadataLoader;
-  /** What was told last; the loader may be ahead of it. */
+  /** The last published image. The loader may be ahead of it. */
   #image: MetadataImage;
   #position: Offset;
-  /** Everything below is in the loader. */
+  /** The offset below which the loader has applied all records. */
   #reached: Offset;
-  /** What was applied and not told: a change, or more than one. */
+  /** The delta that is applied but not yet published; "several" if there is more than one. */
   #untold: MetadataDelta | "several" | null = null;
   #epoch = 0;
   #highWatermark: Offset;
@@ -77,7 +77,7 @@ export class MetadataLog {
   #failedAt = -1;
   #retryAtMs = Infinity;
   #bytesSinceSnapshot = 0;
-  /** So many bytes were too few for a snapshot: looked at again when there are more. */
+  /** The value of `#bytesSinceSnapshot` at the last failed snapshot check, which is not repeated until it changes. */
   #tooFewBytes = -1;
 
   constructor(runtime: Runtime, options: MetadataLogOptions) {
@@ -99,7 +99,7 @@ export class MetadataLog {
     return this.#image;
   }
 
-  /** When `advance` must be called again after a read that failed; Infinity = not. */
+  /** When a failed read is retried; Infinity if none has failed. */
   nextDeadlineMs(): number {
     return this.#retryAtMs;
   }
@@ -110,7 +110,7 @@ export class MetadataLog {
     this.advance(this.#highWatermark);
   }
 
-  /** Everything below is applied, control records included; exclusive. */
+  /** The offset below which all records, including control records, are applied and published. */
   get position(): Offset {
     return this.#position;
   }
@@ -128,7 +128,7 @@ export class MetadataLog {
     this.#install(snapshot);
   }
 
-  /** Raft's high watermark moved (or may have): applies what it uncovered. */
+  /** Applies the records below raft's high watermark. */
   advance(highWatermark: Offset): void {
     if (highWatermark > this.#highWatermark) this.#highWatermark = highWatermark;
     const log = this.#runtime.store.logs.get(METADATA_LOG);
@@ -159,10 +159,10 @@ export class MetadataLog {
           this.#applyAll(answer.batches);
           this.advance(this.#highWatermark);
         });
-        // The answer goes on from here. A refusal comes at once, and is tried again later.
+        // The callback continues the replay, or schedules a retry.
         return;
       } else {
-        // The position fell below the log start: a snapshot was installed beneath us.
+        // The position is below the log start offset, so raft has installed a snapshot.
         this.loadSnapshot();
         if (this.#reached < read.logStartOffset) break;
       }
@@ -170,7 +170,7 @@ export class MetadataLog {
     if (!this.#reading && this.#replay === null) this.#tell();
   }
 
-  /** A snapshot of what is applied, once enough was written since the last one; null if it is not time yet. */
+  /** Returns a snapshot of the applied state if one is due, otherwise null. */
   takeSnapshot(): SnapshotFile | null {
     const bytes = this.#bytesSinceSnapshot;
     const leastBytes = Math.min(this.#runtime.settings.metadataSnapshotBytes, SNAPSHOT_BYTES_MIN);
@@ -193,7 +193,7 @@ export class MetadataLog {
     );
   }
 
-  /** Whoever starts reads at most a few times as much as there is to know, and no more than the setting says. */
+  /** Limits the replay at start-up to a few times the image size, and to the configured maximum. */
   #snapshotBytes(): number {
     let partitions = 0;
     for (const topic of this.image.topicsById.values()) partitions += topic.partitions.size;
@@ -201,7 +201,7 @@ export class MetadataLog {
     return Math.min(this.#runtime.settings.metadataSnapshotBytes, worthIt);
   }
 
-  /** Stops at a batch that needs more turns. The batches behind it are read again afterwards. */
+  /** Stops at a batch that needs more turns. The batches after it are read again later. */
   #applyAll(batches: readonly Batch[]): void {
     for (const batch of batches) {
       if (batch.facts.lastOffset < this.#reached) continue;
@@ -230,13 +230,13 @@ export class MetadataLog {
       if (this.#replay !== replay) return;
       this.#replaySlice(replay);
       if (this.#replay !== null) return;
-      // Otherwise `advance` publishes it together with the batches behind it (B15).
+      // Otherwise `advance` publishes it together with the following batches (B15).
       if (this.#waiting.length > 0) this.#tell();
       this.advance(this.#highWatermark);
     });
   }
 
-  /** Moves past a batch and returns the position behind it. */
+  /** Moves past a batch and returns the new position. */
   #pass({ facts }: Batch): { offset: Offset; epoch: number } {
     this.#reached = Offset(facts.lastOffset + 1);
     this.#epoch = facts.leaderEpoch;
@@ -246,7 +246,8 @@ export class MetadataLog {
   #endBatch(batch: Batch): void {
     const applied = this.#loader.endBatch(this.#pass(batch));
     this.history.add(batch, this.#loader.image);
-    // A broker's registration is one record, and changes all that it leads: who starts has to do so again for each.
+    // One broker registration changes all partitions that the broker leads, so its replay costs more than its size
+    // suggests.
     const changedBytes = (applied?.delta.partitions.length ?? 0) * PARTITION_BYTES;
     this.#bytesSinceSnapshot += Math.max(batch.facts.sizeBytes, changedBytes);
     if (applied) this.#untold = this.#untold === null ? applied.delta : "several";

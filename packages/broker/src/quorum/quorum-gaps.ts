@@ -62,7 +62,7 @@ export class QuorumGaps {
     this.#watchingSinceMs = Math.min(this.#watchingSinceMs, nowMs);
   }
 
-  /** No leader with a majority is reachable; `last` is the last moment that was applied. */
+  /** No leader with a majority is reachable. `last` is the last applied point of the log. */
   lost(last: Moment, nowMs: number): void {
     this.#hasQuorum = false;
     const dismissed = this.#dismissed;
@@ -77,8 +77,8 @@ export class QuorumGaps {
   }
 
   /**
-   * An election was applied. `after` gives the moments applied since an offset, `last` is the one before the election.
-   * Returns the gap that it ends: what was written after that gap's offset was committed only by this election.
+   * Records an election, and returns the gap that it ends. Records after that gap's offset were committed only by this
+   * election. `last` is the point before the election, and `after` lists the points after an offset.
    */
   elected(atMs: number, last: Moment, after: (offset: Offset) => readonly Moment[]): QuorumGap | null {
     const open = this.#open;
@@ -88,7 +88,8 @@ export class QuorumGaps {
         this.#add({ offset: last.offset, fromMs: last.timestampMs + 1, toMs: atMs, isObserved: false });
       return null;
     }
-    // A leader needs seconds to notice that it is alone. Its first write that stayed uncommitted dates the loss better.
+    // A leader takes seconds to notice that it has lost its majority, so its first uncommitted write is a better
+    // estimate.
     const fromMs = Math.min(open.fromMs, after(open.offset)[0]?.timestampMs ?? Infinity);
     const gap = { ...open, fromMs, toMs: atMs };
     return this.#add(gap) ? gap : null;

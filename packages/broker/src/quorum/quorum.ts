@@ -1,4 +1,6 @@
-/** Drives raft: passes it incoming messages and sends its outgoing ones, through the disk gate if raft requires it. */
+/**
+ * Drives raft: delivers its incoming messages, and sends its outgoing ones once the writes they depend on are durable.
+ */
 import { METADATA_LOG, type LogEvent, type PartitionLog } from "@vitrine/log";
 import type { NodeId, Offset } from "@vitrine/core";
 import {
@@ -16,10 +18,9 @@ import { raftRequestFromWire, raftRequestToWire } from "./raft-wire/requests.ts"
 import { raftResponseFromWire, raftResponseToWire } from "./raft-wire/responses.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 
-/** What the rest of the broker hears of the quorum. */
 export interface QuorumListener {
   onLeaderChanged(leaderId: NodeId, epoch: number): void;
-  /** All of earlier epochs is committed; the controller may start once it has applied up to epochStartOffset. */
+  /** All records of earlier epochs are committed. The controller may start once `epochStartOffset` is applied. */
   onLeaderReady(epoch: number, epochStartOffset: Offset): void;
   onLostLeadership(epoch: number): void;
   onHighWatermark(offset: Offset): void;
@@ -88,7 +89,7 @@ export class Quorum {
     return this.raft.nextDeadlineMs();
   }
 
-  /** A request of a peer. False when it is not about the metadata partition. */
+  /** Handles a peer's request. Returns false if it is not a valid raft request. */
   onRequest(apiKey: number, body: unknown, reply: (body: unknown) => void): boolean {
     const request = raftRequestFromWire(apiKey, body);
     if (!request) return false;
@@ -127,7 +128,7 @@ export class Quorum {
     else if (event.type === "connected") this.step({ type: "peerConnected", nodeId: event.nodeId });
   }
 
-  /** Carries out what raft wants; effects of effects follow in order. */
+  /** Executes raft's effects in order, including those that they cause. */
   drain(): void {
     if (this.#draining) return;
     this.#draining = true;

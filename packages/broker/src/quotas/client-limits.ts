@@ -2,7 +2,6 @@
 import type { MetadataImage } from "@vitrine/metadata";
 import { type QuotaEntity, quotaKey, type QuotaEntityType } from "@vitrine/metadata";
 
-/** Kafka's keys of client quotas. */
 export const QUOTA_NAMES = [
   "producer_byte_rate",
   "consumer_byte_rate",
@@ -13,13 +12,13 @@ export type QuotaName = (typeof QUOTA_NAMES)[number];
 
 export interface ClientLimit {
   readonly bound: number;
-  /** Whoever has the same word shares the quota. */
+  /** Clients with the same key share the quota. */
   readonly sharedBy: string;
-  /** It is a user's, whatever its client ids. */
+  /** Whether the quota covers all client ids of a user. */
   readonly ofUser: boolean;
 }
 
-/** Whose quotas count. */
+/** The identity to which quotas apply. */
 export interface QuotaClient {
   /** Name of the principal. */
   readonly user: string;
@@ -28,7 +27,7 @@ export interface QuotaClient {
 
 type Part = "name" | "default" | "none";
 
-/** Q3: Kafka's order, the most particular first. [user, client id]. */
+/** Kafka's order of precedence, most specific first (Q3). */
 const LEVELS: readonly (readonly [user: Part, clientId: Part])[] = [
   ["name", "name"],
   ["name", "default"],
@@ -43,7 +42,7 @@ const LEVELS: readonly (readonly [user: Part, clientId: Part])[] = [
 /** The client quotas defined in a metadata image. */
 export class ClientLimits {
   readonly #quotas: MetadataImage["clientQuotas"];
-  /** Those on which there is a quota: every request asks, and most clusters have none. */
+  /** The levels at which a quota is defined. Skipping the others saves lookups on every request. */
   readonly #levels: typeof LEVELS;
 
   constructor(quotas: MetadataImage["clientQuotas"]) {
@@ -55,7 +54,7 @@ export class ClientLimits {
     );
   }
 
-  /** null: no quota. A quota of a user alone is shared by all its clients, others are each client's own. */
+  /** Returns null if no quota applies. A user quota is shared by all client ids of that user. */
   of(name: QuotaName, { user, clientId }: QuotaClient): ClientLimit | null {
     for (const [userPart, clientPart] of this.#levels) {
       const entity = new Map<QuotaEntityType, string | null>();

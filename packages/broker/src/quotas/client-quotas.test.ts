@@ -26,7 +26,7 @@ function counting(...given: readonly Given[]): ClientQuotas {
   return counted;
 }
 
-test("Q3 of several quotas the most particular holds, in Kafka's order", () => {
+test("Q3 the most specific quota applies, in Kafka's order", () => {
   const levels: Parts[] = [
     { user: "alice", clientId: "c" },
     { user: "alice", clientId: null },
@@ -46,7 +46,7 @@ test("Q3 of several quotas the most particular holds, in Kafka's order", () => {
   expect(new ClientLimits(quotas()).of("producer_byte_rate", client("c"))).toBeNull();
 });
 
-test("Q3 a quota of one kind says nothing about the others: the next level may", () => {
+test("Q3 each quota type is resolved independently", () => {
   const limits = new ClientLimits(
     quotas(
       [{ user: "alice", clientId: "c" }, { consumer_byte_rate: 1 }],
@@ -56,7 +56,7 @@ test("Q3 a quota of one kind says nothing about the others: the next level may",
   expect(limits.of("producer_byte_rate", client("c"))?.bound).toBe(2);
 });
 
-test("Q3 clients share a user's quota, and have a default of clients each to themselves", () => {
+test("Q3 clients share a user quota, but a default client quota applies to each separately", () => {
   const ofUser = counting([{ user: null }, { producer_byte_rate: 1_000 }]);
   expect(ofUser.record("producer_byte_rate", client("a"), 10_000, 0)).toBe(0);
   expect(ofUser.record("producer_byte_rate", client("b"), 1_000, 0)).toBe(1_000);
@@ -65,7 +65,7 @@ test("Q3 clients share a user's quota, and have a default of clients each to the
   expect(ofClients.record("producer_byte_rate", client("b"), 1_000, 0)).toBe(0);
 });
 
-test("Q18 a quota of a user is shared by whatever client, one of a client is its own", () => {
+test("Q18 a user quota counts as shared, and a client quota does not", () => {
   expect(counting([{ user: null }, { consumer_byte_rate: 1 }]).isShared(client("c"))).toBe(true);
   expect(counting([{ user: null, clientId: null }, { consumer_byte_rate: 1 }]).isShared(client("c"))).toBe(false);
   expect(counting([{ clientId: "c" }, { request_percentage: 1 }]).isShared(client("c"))).toBe(false);
@@ -73,31 +73,31 @@ test("Q18 a quota of a user is shared by whatever client, one of a client is its
 
 test("Q4 request time throttles for one window at most", () => {
   const counted = counting([{ clientId: "c" }, { request_percentage: 1 }]);
-  // Two seconds of work are 200 percent of one.
+  // Two seconds of work count as 200 percent.
   expect(counted.record("request_percentage", client("c"), 200, 0)).toBe(1_000);
 });
 
-test("Q5 the bound on remembered clients forgets the quietest one", () => {
+test("Q5 the least recently active client is evicted at the limit", () => {
   const counted = counting([{ clientId: null }, { producer_byte_rate: 1_000 }]);
   expect(counted.record("producer_byte_rate", client("first"), 20_000, 0)).toBe(10_000);
   for (let n = 0; n < 10_000; n++) counted.record("producer_byte_rate", client(`client-${n}`), 1, 0);
   expect(counted.record("producer_byte_rate", client("first"), 1, 0)).toBe(0);
 });
 
-test("Q8 a batch beyond all that the windows allow for comes all the same, to whoever has used nothing lately", () => {
+test("Q8 a client without recent usage can fetch a batch that exceeds its entire quota", () => {
   const counted = counting([{ clientId: "c" }, { consumer_byte_rate: 100 }]);
   expect(counted.maxFetchBytes(client("c"))).toBe(1_000);
   expect(counted.consume(client("c"), 50_000, 0)).toBe(0);
   expect(counted.consume(client("c"), 50_000, 1_000)).toBeGreaterThan(0);
-  // What was not given is not counted: after the windows nothing is left of it.
+  // The throttled response was not charged, so no usage remains after the windows.
   expect(counted.consume(client("c"), 50_000, 12_001)).toBe(0);
   expect(counting().consume(client("c"), 50_000, 0)).toBe(0);
 });
 
-test("Q6 one large change passes and is paid for; a client that knows the error is refused meanwhile", () => {
+test("Q6 one large mutation is admitted, and a strict client is then rejected until the bucket refills", () => {
   const counted = counting([{ user: null }, { controller_mutation_rate: 2 }]);
   const at = (nowMs: number, strict = true) => counted.mutationBudget(client("c"), strict, nowMs)!;
-  // 11 s of two a second: 22 are there.
+  // The bucket holds 22 tokens: 11 s at two per second.
   const first = at(0);
   expect([first.spend(30), first.throttleTimeMs()]).toEqual([true, 0]);
   const second = at(0);
@@ -108,7 +108,7 @@ test("Q6 one large change passes and is paid for; a client that knows the error 
   expect([later.spend(1), later.throttleTimeMs()]).toEqual([true, 0]);
 });
 
-test("a quota that is raised holds at once, also for what was used before", () => {
+test("a raised quota applies immediately, including to earlier usage", () => {
   const counted = counting([{ clientId: "c" }, { producer_byte_rate: 1_000 }]);
   expect(counted.record("producer_byte_rate", client("c"), 20_000, 0)).toBe(10_000);
   counted.update(quotas([{ clientId: "c" }, { producer_byte_rate: 4_000 }]));

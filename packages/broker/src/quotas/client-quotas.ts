@@ -14,12 +14,12 @@ export interface QuotaSettings {
   readonly mutationWindows: RateWindows;
 }
 
-/** Q5: clients remembered per quota. Beyond it the one that was quiet longest is forgotten, and begins anew when it comes again. */
+/** Maximum number of clients tracked per quota. Beyond it, the least recently active client's usage is dropped (Q5). */
 const CLIENTS_MAX = 10_000;
 
-/** What a request may still change at the controller (KIP-599). */
+/** The controller mutation quota of one request (KIP-599). */
 export interface MutationBudget {
-  /** Asked per topic, in order. Strict: false once the quota is used up; else what is over is only told. */
+  /** Called for each topic, in order. Returns false once a strict quota is exhausted. Other quotas only throttle. */
   spend(partitions: number): boolean;
   /** How long the client has to wait after this request. */
   throttleTimeMs(): number;
@@ -41,10 +41,10 @@ export class ClientQuotas {
     return this.#isActive;
   }
 
-  /** Quotas changed: they hold from the next request on, also for what was used before. */
+  /** New quotas apply from the next request on. Recorded usage is retained. */
   update(quotas: MetadataImage["clientQuotas"]): void {
     this.#limits = new ClientLimits(quotas);
-    // Those of addresses are about connections (connection-quotas.ts), and cost requests nothing.
+    // IP quotas limit only connections; see connection-quotas.ts.
     this.#isActive = quotas.values().some(({ entity }) => !entity.has("ip"));
   }
 
@@ -57,25 +57,28 @@ export class ClientQuotas {
     return this.#limits.of(name, client)?.bound ?? null;
   }
 
-  /** Whether some quota that holds for a client is a user's, which all clients share. */
+  /** Whether any of the client's quotas is shared by all client ids of its user. */
   isShared(client: QuotaClient): boolean {
     return QUOTA_NAMES.some((name) => this.#limits.of(name, client)?.ofUser === true);
   }
 
-  /** Counts bytes (or, for `request_percentage`, hundredths of seconds) and says how long the client must wait now. */
+  /**
+   * Records usage and returns the throttle time. `value` is in bytes, or hundredths of a second for
+   * `request_percentage`.
+   */
   record(name: QuotaName, client: QuotaClient, value: number, nowMs: number): number {
     const limit = this.#limits.of(name, client);
     if (!limit) return 0;
     const rate = this.#rateOf(name, limit.sharedBy);
     rate.record(value, nowMs);
     const waitMs = throttleTimeMs(rate.measure(nowMs), limit.bound);
-    // Q4: a client that was slow to serve is never kept waiting for longer than a window.
+    // Q4: the request quota throttles for at most one window.
     return name === "request_percentage" ? Math.min(waitMs, this.#settings.windows.lengthMs) : waitMs;
   }
 
   /**
-   * For an answer with records that could go out now: how long the client must wait for it instead; then it is not counted. Whoever has used
-   * nothing lately gets its answer, however large: a batch that is larger than all windows allow for would else never come.
+   * Charges a fetch response and returns 0, or returns a throttle time and charges nothing. A client without recent
+   * usage is never throttled, because it could otherwise never fetch a batch that exceeds its quota.
    */
   consume(client: QuotaClient, bytes: number, nowMs: number): number {
     const limit = this.#limits.of("consumer_byte_rate", client);
@@ -88,14 +91,14 @@ export class ClientQuotas {
     return waitMs;
   }
 
-  /** Largest answer that the quota of a client has room for in all its windows; Infinity without a quota. */
+  /** The largest response that fits the client's quota over all windows; Infinity without a quota. */
   maxFetchBytes(client: QuotaClient): number {
     const limit = this.#limits.of("consumer_byte_rate", client);
     const { count, lengthMs } = this.#settings.windows;
     return limit ? limit.bound * Math.max(1, count - 1) * (lengthMs / 1_000) : Infinity;
   }
 
-  /** null: no quota. Strict for clients that know THROTTLING_QUOTA_EXCEEDED. */
+  /** Returns null if no quota applies. `strict`: the client supports THROTTLING_QUOTA_EXCEEDED. */
   mutationBudget(client: QuotaClient, strict: boolean, nowMs: number): MutationBudget | null {
     const limit = this.#limits.of("controller_mutation_rate", client);
     if (!limit) return null;

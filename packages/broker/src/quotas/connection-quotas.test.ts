@@ -21,7 +21,7 @@ function connections(settings: Settings, rates: Rates = []) {
   return { quotas, set };
 }
 
-test("Q13 there is room for max.connections, and again when one has ended", () => {
+test("Q13 max.connections limits connections, and a closed one frees its slot", () => {
   const { quotas } = connections({ "max.connections": "2" });
   const rooms = [];
   for (const address of ["10.0.0.1", "10.0.0.2"]) {
@@ -35,7 +35,7 @@ test("Q13 there is room for max.connections, and again when one has ended", () =
 
 test("Q13 Q16 new connections are slowed to max.connection.creation.rate, by a window at most", () => {
   const { quotas } = connections({ "max.connection.creation.rate": "2" });
-  // Ten windows of two are there at first.
+  // The initial burst allows ten windows of two connections.
   for (let n = 0; n < 20; n++) expect(quotas.paceMs(0)).toBe(0);
   expect(quotas.paceMs(0)).toBe(500);
   for (let n = 0; n < 20; n++) quotas.paceMs(0);
@@ -43,7 +43,7 @@ test("Q13 Q16 new connections are slowed to max.connection.creation.rate, by a w
   expect(quotas.paceMs(30_000)).toBe(0);
 });
 
-test("Q14 an address has max.connections.per.ip, or its own bound, in whatever spelling", () => {
+test("Q14 max.connections.per.ip and its overrides apply to every spelling of an address", () => {
   const { quotas } = connections({
     "max.connections.per.ip": "1",
     "max.connections.per.ip.overrides": "10.0.0.1:2, ::1:0",
@@ -61,7 +61,7 @@ test("Q14 an address has max.connections.per.ip, or its own bound, in whatever s
   expect(quotas.admit("10.0.0.9", 0).outcome).toBe("admitted");
 });
 
-test("Q15 Q16 an address over its connection_creation_rate is closed after its time, and that one is not counted", () => {
+test("Q15 Q16 a connection above connection_creation_rate is closed after its throttle time and not counted", () => {
   const { quotas } = connections({}, [
     [HOME, 1],
     [null, 100],
@@ -70,22 +70,22 @@ test("Q15 Q16 an address over its connection_creation_rate is closed after its t
   for (let n = 0; n < 3; n++) expect(quotas.admit(HOME, 0)).toMatchObject({ outcome: "refused", closeAfterMs: 1_000 });
   expect(quotas.admit("10.0.0.1", 0).outcome).toBe("admitted");
   for (let n = 0; n < 10; n++) quotas.gone(HOME);
-  // Ten in the first window: after eleven more they are forgotten, the refused ones never counted.
+  // The ten of the first window have expired, and the rejected ones were never counted.
   expect(quotas.admit(HOME, 11_000).outcome).toBe("admitted");
 });
 
-test("Q15 one that is refused does not use up the rate of all", () => {
+test("Q15 a rejected connection does not count towards the broker-wide rate", () => {
   const { quotas } = connections({ "max.connection.creation.rate": "2" }, [[HOME, 1]]);
   for (let n = 0; n < 30; n++) {
     quotas.paceMs(0);
     quotas.admit(HOME, 0);
   }
-  // Ten were let in; the other twenty left no mark.
+  // Ten were admitted; the other twenty were not counted.
   for (let n = 0; n < 10; n++) expect(quotas.paceMs(0)).toBe(0);
   expect(quotas.paceMs(0)).toBeGreaterThan(0);
 });
 
-test("Q17 bounds that change hold at once, and whoever waits is told", () => {
+test("Q17 changed limits apply immediately and notify the listeners", () => {
   const settings: Settings = { "max.connections": "2" };
   const { quotas, set } = connections(settings);
   quotas.admit(HOME, 0);

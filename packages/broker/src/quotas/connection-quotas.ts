@@ -26,9 +26,9 @@ export type Arrival =
    */
   | { readonly outcome: "refused"; readonly reason: string; readonly closeAfterMs: number };
 
-/** Addresses whose rate is remembered; beyond it the one that came longest ago is forgotten, and begins anew. */
+/** Maximum number of addresses whose rate is tracked. The least recently seen is evicted. */
 const ADDRESSES_MAX = 10_000;
-/** Kafka's Integer.MAX_VALUE: no bound. */
+/** Integer.MAX_VALUE, which means unlimited in Kafka. */
 const UNBOUNDED = 2_147_483_647;
 const DEFAULT_ADDRESS = quotaKey(new Map([["ip", null]]));
 
@@ -37,7 +37,7 @@ export class ConnectionQuotas {
   readonly #setting: (name: string) => string | undefined;
   readonly #rate: SampledRate;
   readonly #rates = new Recent<SampledRate>(ADDRESSES_MAX);
-  /** Connections that were let in, by address; bounded by them. */
+  /** The number of admitted connections per address. */
   readonly #counts = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
   #count = 0;
@@ -55,7 +55,7 @@ export class ConnectionQuotas {
     this.#rate = new SampledRate(windows);
   }
 
-  /** Settings or quotas may have changed. */
+  /** Reloads the limits from the settings and quotas. */
   update(quotas: MetadataImage["clientQuotas"]): void {
     const number = (name: string) => Number(this.#setting(name) ?? UNBOUNDED);
     this.#max = number("max.connections");
@@ -88,7 +88,6 @@ export class ConnectionQuotas {
     return this.#throttle(this.#rate, this.#maxRate, nowMs);
   }
 
-  /** Whether there is room for one more. */
   get hasRoom(): boolean {
     return this.#count < this.#max;
   }
@@ -140,7 +139,9 @@ export class ConnectionQuotas {
   }
 }
 
-/** `127.0.0.1:200,::1:10`; the count stands after the last colon. What names no address is checked where it is set. */
+/**
+ * Parses a list such as `127.0.0.1:200,::1:10`. Invalid addresses are skipped; the setting is validated when it is set.
+ */
 function readOverrides(text: string): Map<string, number> {
   const overrides = new Map<string, number>();
   for (const part of text.split(",")) {

@@ -13,15 +13,15 @@ import { SampledRate, type RateWindows } from "./sampled-rate.ts";
 
 export type ThrottledSide = "leader" | "follower";
 
-/** What metadata says of throttling, as text; undefined where it says nothing. */
+/** The raw values of the throttle configs; undefined if not set. */
 export interface ThrottleConfigs {
   rate(side: ThrottledSide): string | undefined;
   replicas(topicName: string, side: ThrottledSide): string | undefined;
 }
 
-/** How soon a follower that is held back looks again. */
+/** How long a throttled follower waits before it checks its rate again. */
 const PAUSE_MS = 100;
-/** Kafka's Long.MAX_VALUE and whatever is near: no bound. */
+/** Rates near Long.MAX_VALUE, Kafka's default, mean unlimited. */
 const UNBOUNDED = 2 ** 62;
 
 export class ReplicationThrottle implements FollowerThrottle {
@@ -38,13 +38,13 @@ export class ReplicationThrottle implements FollowerThrottle {
     this.#rates = { leader: new SampledRate(windows), follower: new SampledRate(windows) };
   }
 
-  /** Settings have changed: they hold at once. */
+  /** Reloads the configs, which apply immediately. */
   update(): void {
     this.#replicas.clear();
     this.#bounds = { leader: this.#boundOf("leader"), follower: this.#boundOf("follower") };
   }
 
-  /** Whether this broker, leading a partition, gives this follower nothing now. */
+  /** Whether the leader must withhold records from this follower. */
   holdsBack(partition: Partition, followerId: NodeId, nowMs: number): boolean {
     return (
       this.#bounds.leader !== Infinity &&
@@ -54,7 +54,7 @@ export class ReplicationThrottle implements FollowerThrottle {
     );
   }
 
-  /** Bytes went out to a follower. All of a named partition count, also those of replicas that are not held back. */
+  /** Records bytes sent to a follower. For a throttled partition, the traffic of in-sync followers counts too. */
   gave(partition: Partition, bytes: number, nowMs: number): void {
     if (this.#bounds.leader !== Infinity && bytes > 0 && this.#isNamed("leader", partition))
       this.#rates.leader.record(bytes, nowMs);
@@ -94,7 +94,7 @@ export class ReplicationThrottle implements FollowerThrottle {
   }
 }
 
-/** Partitions of a list like `0:1,1:2` (partition:broker) or `*` whose replica on this node is meant. */
+/** Parses a `partition:broker` list such as `0:1,1:2`, or `*`, and returns the partitions listed for this node. */
 function partitionsNamed(list: string, nodeId: NodeId): ReadonlySet<number> | "all" {
   const named = new Set<number>();
   for (const word of list.split(",")) {

@@ -11,7 +11,7 @@ const windows = { count: 11, lengthMs: 1_000 };
 const request = { apiKey: ApiKey.Metadata, apiVersion: 12, clientId: "c", body: newMetadataRequest() };
 const from = { listener: "client", connectionId: "1", remote: "test", principal: ANONYMOUS } as const;
 
-/** A client that may take one percent of the time, on a clock that handlers move. */
+/** A client with a request quota of one percent, and a clock that the handlers advance. */
 function limited() {
   const entity = new Map<QuotaEntityType, string | null>([["client-id", "c"]]);
   const quotas = new ClientQuotas({ windows, mutationWindows: windows });
@@ -31,7 +31,7 @@ function limited() {
   return { clock, handle };
 }
 
-test("Q4 Q7 time that a handler takes is counted, and the client is told and made to wait for a window at most", () => {
+test("Q4 Q7 handler time is charged, and the client is throttled for at most one window", () => {
   const { clock, handle } = limited();
   const [answer] = handle((reply) => {
     clock.nowMs += 2_000;
@@ -40,7 +40,7 @@ test("Q4 Q7 time that a handler takes is counted, and the client is told and mad
   expect(answer).toMatchObject({ body: { throttleTimeMs: 1_000 }, muteMs: 1_000 });
 });
 
-test("Q4 time that a request is parked is at nobody's cost", () => {
+test("Q4 time in the purgatory is not charged", () => {
   const { clock, handle } = limited();
   let later: Reply = () => {};
   const answers = handle((reply) => {
@@ -52,7 +52,7 @@ test("Q4 time that a request is parked is at nobody's cost", () => {
   expect(answers).toMatchObject([{ body: { throttleTimeMs: 0 }, muteMs: 0 }]);
 });
 
-test("a time to wait that the answer has already is kept where it is longer, and closing tells nothing", () => {
+test("a response's own throttle time is used if it is longer, and a close has none", () => {
   const { handle } = limited();
   expect(handle((reply) => reply({ ...newMetadataResponse(), throttleTimeMs: 70 }))).toMatchObject([
     { body: { throttleTimeMs: 70 }, muteMs: 70 },

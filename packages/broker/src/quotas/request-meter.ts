@@ -10,7 +10,7 @@ import { isFromHttp } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import type { QuotaClient } from "./client-limits.ts";
 
-/** Q18: requests of clients, and those that came over HTTP, here or at another node. */
+/** Quotas apply to requests from Kafka clients, and from the HTTP API of any node (Q18). */
 export function isMetered({ clientId }: ApiRequest, { listener }: RequestContext): boolean {
   return listener === "client" || clientId === HTTP_CLIENT_ID;
 }
@@ -20,12 +20,13 @@ export function quotaUser(principal: Principal): string {
   return (isNode(principal) ? ANONYMOUS : principal).name;
 }
 
-/** Whose quotas a request falls under. */
 export function quotaClient({ clientId }: ApiRequest, { principal }: RequestContext): QuotaClient {
   return { user: quotaUser(principal), clientId: clientId ?? "" };
 }
 
-/** Handles a request with its reply counted. The clock is asked again afterwards: the time that handling takes is what `request_percentage` is about. */
+/**
+ * Runs a handler and charges the request when it replies. The handler's run time counts towards `request_percentage`.
+ */
 export function metered(
   { access, quotas, runtime }: Pick<BrokerParts, "access" | "quotas" | "runtime">,
   request: ApiRequest,
@@ -56,11 +57,12 @@ export function metered(
     }
     const muteMs = throttle(body);
     const tells = body !== null && muteMs > 0 && "throttleTimeMs" in body;
-    // HTTP's own waits by itself. A quota of all clients of a user holds for whoever takes its name.
+    // The HTTP API throttles itself, so it is not muted. A user quota still mutes it, because any client can use its
+    // id.
     const isTrusted = isFromHttp(access, request, from) && !quotas.isShared(client);
     reply(tells ? { ...body, throttleTimeMs: muteMs } : body, isTrusted ? 0 : muteMs);
   });
-  // What the handler parked is answered later, at nobody's cost.
+  // Time in the purgatory is not charged.
   handledMs = nowMs() - begunMs;
 }
 

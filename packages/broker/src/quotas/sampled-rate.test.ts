@@ -3,15 +3,15 @@ import { SampledRate, throttleTimeMs } from "./sampled-rate.ts";
 
 const windows = { count: 11, lengthMs: 1_000 };
 
-test("Q1 a young rate is taken over ten windows, so that a first burst is no rate", () => {
+test("Q1 a new rate is averaged over ten windows, so an initial burst is allowed", () => {
   const rate = new SampledRate(windows);
   rate.record(20_000, 5_000);
   expect(rate.measure(5_000)).toEqual({ rate: 2_000, spanMs: 10_000 });
-  // Half a window later nothing more came: the span has grown with it.
+  // Half a window later, the measured period has grown by as much.
   expect(rate.measure(5_500).spanMs).toBe(10_500);
 });
 
-test("Q1 an even stream is measured as what it is, and a window counts until all of it is out of sight", () => {
+test("Q1 a steady rate is measured correctly, and a window counts until it has fully expired", () => {
   const rate = new SampledRate(windows);
   for (let nowMs = 0; nowMs <= 30_000; nowMs += 100) rate.record(100, nowMs);
   const { rate: perSecond } = rate.measure(30_000);
@@ -21,7 +21,7 @@ test("Q1 an even stream is measured as what it is, and a window counts until all
   expect(rate.measure(30_000 + 11_001).rate).toBe(0);
 });
 
-test("Q2 the wait is by how much the rate is over, times the span it was taken over", () => {
+test("Q2 the throttle time is the relative excess times the measured period", () => {
   const rate = new SampledRate(windows);
   rate.record(20_000, 0);
   expect(throttleTimeMs(rate.measure(0), 1_000)).toBe(10_000);
@@ -30,7 +30,7 @@ test("Q2 the wait is by how much the rate is over, times the span it was taken o
   expect(throttleTimeMs({ rate: 1e15, spanMs: 10_000 }, 1)).toBe(2 ** 31 - 1);
 });
 
-test("Q2 what is taken back does not count", () => {
+test("Q2 a negative value cancels recorded usage", () => {
   const rate = new SampledRate(windows);
   rate.record(20_000, 0);
   rate.record(-20_000, 0);

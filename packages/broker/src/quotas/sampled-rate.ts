@@ -8,7 +8,7 @@
  */
 
 export interface RateWindows {
-  /** How many; at least 1. */
+  /** At least 1. */
   readonly count: number;
   readonly lengthMs: number;
 }
@@ -22,20 +22,20 @@ interface Sample {
 export interface Measured {
   /** Per second. */
   readonly rate: number;
-  /** The time the rate was taken over. */
+  /** The period over which the rate was measured. */
   readonly spanMs: number;
 }
 
 export class SampledRate {
   readonly #windows: RateWindows;
-  /** In order of their beginning. */
+  /** Oldest first. */
   #samples: Sample[] = [];
 
   constructor(windows: RateWindows) {
     this.#windows = windows;
   }
 
-  /** A negative value takes back what was recorded. */
+  /** A negative value cancels an earlier one. */
   record(value: number, nowMs: number): void {
     this.#forget(nowMs);
     const last = this.#samples.at(-1);
@@ -48,7 +48,7 @@ export class SampledRate {
     if (this.#samples.length > this.#windows.count + 1) this.#samples.shift();
   }
 
-  /** For client quotas: over at least all windows but one. */
+  /** For client quotas: the rate over at least `count - 1` windows. */
   measure(nowMs: number): Measured {
     const { count, lengthMs } = this.#windows;
     const elapsedMs = this.#elapsed(nowMs);
@@ -56,7 +56,7 @@ export class SampledRate {
     return this.#over(Math.max(1, elapsedMs + missing * lengthMs));
   }
 
-  /** For replication: over what there is, but at least one window. */
+  /** For replication quotas: the rate over the elapsed time, but at least one window. */
   measureSimply(nowMs: number): Measured {
     return this.#over(Math.max(this.#elapsed(nowMs), this.#windows.lengthMs));
   }
@@ -78,11 +78,11 @@ export class SampledRate {
   }
 }
 
-/** Q2: how long to wait until a rate is within its bound again, if nothing more comes; 0 where it is within. */
+/** The idle time after which the rate is within its bound again; 0 if it already is (Q2). */
 export function throttleTimeMs({ rate, spanMs }: Measured, bound: number): number {
   if (rate <= bound) return 0;
   return Math.min(THROTTLE_MAX_MS, Math.round(((rate - bound) / bound) * spanMs));
 }
 
-/** Longest time an answer can name (int32). */
+/** The maximum of the INT32 field `throttle_time_ms`. */
 export const THROTTLE_MAX_MS = 2_147_483_647;

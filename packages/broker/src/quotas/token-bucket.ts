@@ -10,7 +10,7 @@ export class TokenBucket {
   #rate: number;
   readonly #burstSeconds: number;
 
-  /** `rate` in tokens per second; `burstSeconds`: how many seconds' tokens it holds. */
+  /** `rate` is in tokens per second. The capacity is `rate * burstSeconds`. */
   constructor(rate: number, burstSeconds: number, nowMs: number) {
     this.#rate = rate;
     this.#burstSeconds = burstSeconds;
@@ -18,7 +18,6 @@ export class TokenBucket {
     this.#updatedMs = nowMs;
   }
 
-  /** A new rate holds from now on. */
   setRate(rate: number, nowMs: number): void {
     if (rate === this.#rate) return;
     this.#refill(nowMs);
@@ -26,7 +25,6 @@ export class TokenBucket {
     this.#tokens = Math.min(this.#tokens, rate * this.#burstSeconds);
   }
 
-  /** Whether anything may be spent now. */
   hasTokens(nowMs: number): boolean {
     this.#refill(nowMs);
     return this.#tokens >= 0;
@@ -37,7 +35,7 @@ export class TokenBucket {
     this.#tokens -= tokens;
   }
 
-  /** Until there are tokens again; 0 where there are. */
+  /** The time until the balance is no longer negative. */
   waitMs(nowMs: number): number {
     this.#refill(nowMs);
     return this.#tokens >= 0 ? 0 : Math.min(THROTTLE_MAX_MS, Math.round((-this.#tokens / this.#rate) * 1_000));

@@ -21,7 +21,7 @@ interface CopiedRange {
   readonly upTo: Offset;
   readonly batches: readonly Batch[];
   readonly aborted: readonly AbortedTransaction[];
-  /** Of the whole log. */
+  /** The leader epochs of the source's entire log. */
   readonly epochs: readonly EpochEntry[];
   readonly endOffset: Offset;
 }
@@ -48,7 +48,7 @@ export class RepairPass {
   readonly usedSources = new Set<NodeId>();
   repairedOffsets = 0;
   readonly #options: RepairPassOptions;
-  /** The offset below which each source has nothing more to offer. */
+  /** The offset below which each source has no more data to copy. */
   readonly #absentUpTo = new Map<NodeId, number>();
   #pending: readonly OffsetRange[];
   /** The first two are for compacted logs (DR4). */

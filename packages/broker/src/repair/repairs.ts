@@ -123,7 +123,7 @@ export class Repairs {
     this.#emit("warn", partition, { type: "damaged", ranges, message });
   }
 
-  /** DR8. Returns the offsets that were given up; they are durable with this turn. */
+  /** Gives up the damaged offsets and returns them. The change is durable once this turn commits (DR8). */
   acceptLoss(key: LogKey, { force }: { readonly force: boolean }): AcceptedLoss {
     const partition = this.#partitions.byKey(key);
     if (!partition?.isLeader) return { ok: false, message: "this broker does not lead the partition" };

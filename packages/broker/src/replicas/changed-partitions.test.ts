@@ -6,7 +6,7 @@ import { ChangedPartitions, CHANGES_PER_TURN, LOG_CHANGE_COST } from "./changed-
 const TOPIC = Uuid("AAAAAAAAAAAAAAAAAAAAAQ");
 const keyOf = (index: number) => `${TOPIC}-${index}` as LogKey;
 
-/** Those from `ledFrom` on are to be led here. */
+/** This broker becomes the leader of the partitions from `ledFrom` on. */
 function changed(count: number, ledFrom = Infinity, createsLogs = false) {
   const taken: LogKey[] = [];
   const commits: (() => void)[] = [];
@@ -26,7 +26,7 @@ function changed(count: number, ledFrom = Infinity, createsLogs = false) {
   return { changes, taken, commit };
 }
 
-test("T14 thousands of changes are taken up slice by slice, each when the one before is on disk", () => {
+test("T14 thousands of changes are applied in slices, each after the previous one is on disk", () => {
   const { changes, taken, commit } = changed(10_000);
   changes.takeUp();
   changes.takeUp();
@@ -49,14 +49,14 @@ test("T14 a slice creates fewer logs than it changes roles, also on demand", () 
   expect(taken.length).toBe((2 * CHANGES_PER_TURN) / LOG_CHANGE_COST);
 });
 
-test("T14 a role change passes the logs that are still to be created", () => {
+test("T14 a role change overtakes pending log creations", () => {
   const { changes, taken } = changed(1_000, 0, true);
   changes.add(keyOf(5_000), { topicId: TOPIC, topicName: "t", partition: 5_000 }, false, true);
   changes.takeUp();
   expect(taken.slice(0, 2)).toEqual([keyOf(5_000), keyOf(0)]);
 });
 
-test("T14 what a request names is taken up before its turn, within the bounds of a slice", () => {
+test("T14 a request applies its partition's change early, within the budget of a slice", () => {
   const { changes, taken } = changed(10_000);
   changes.takeUp();
   changes.takeUpNow(keyOf(7_000));
@@ -66,7 +66,7 @@ test("T14 what a request names is taken up before its turn, within the bounds of
   expect(taken.length).toBe(2 * CHANGES_PER_TURN);
 });
 
-test("T14 partitions that are to be led here come first, those named by a request alone before them", () => {
+test("T14 new leaderships are applied first, after only the partitions that a request names", () => {
   const { changes, taken } = changed(1_000, 900);
   changes.takeUp();
   expect([taken.length, taken[0], taken[99], taken[100]]).toEqual([200, keyOf(900), keyOf(999), keyOf(0)]);

@@ -17,7 +17,7 @@ export interface ChangedPartition {
 export interface ChangeTaker {
   /** Applies the current metadata; changes in between are never seen. Returns whether it created or removed a log. */
   change(key: LogKey, changed: ChangedPartition): boolean;
-  /** The partition is as it was; brokers or settings are not. */
+  /** Applies a change of brokers or configs to a partition whose assignment is unchanged. */
   review(partition: Partition): void;
 }
 
@@ -25,7 +25,7 @@ export interface ChangeTaker {
 export const CHANGES_PER_TURN = 200;
 /** Creating or removing a log counts as this many role changes: it takes longer here, on the disk and in the views. */
 export const LOG_CHANGE_COST = 4;
-/** A review mostly finds nothing to do. */
+/** Reviews are cheaper than changes, because most of them have no effect. */
 const REVIEWS_PER_CHANGE = 5;
 
 /** Changes in arrival order, except that partitions to be led here come first: they cannot be written until then. */
@@ -55,9 +55,9 @@ export class ChangedPartitions {
   /** Replicas to open or remove. */
   readonly #replicas = new ChangeQueue();
   readonly #outdated = new Set<Partition>();
-  /** What the last slice wrote is on its way to the disk. */
+  /** Whether the previous slice's writes are still uncommitted. */
   #isWriting = false;
-  /** Changes that requests may still take up before their turn. */
+  /** The remaining budget for changes that requests apply ahead of their slice. */
   #onDemand: number;
 
   constructor(turn: Pick<Runtime, "afterThisTurn" | "enqueue">, taker: ChangeTaker, perTurn = CHANGES_PER_TURN) {
@@ -72,8 +72,8 @@ export class ChangedPartitions {
   }
 
   /**
-   * A newer change replaces one that waits. `isAwaited`: this broker becomes the leader. `isRoleChange`: the replica is
-   * open and stays on this broker.
+   * Queues a change, replacing a pending one. `becomesLeader` gives it priority. `isRoleChange`: the replica is open
+   * and stays on this broker.
    */
   add(key: LogKey, changed: ChangedPartition, isAwaited: boolean, isRoleChange: boolean): void {
     const isFirst = isAwaited || this.#roles.leaderless.has(key) || this.#replicas.leaderless.has(key);
@@ -86,7 +86,10 @@ export class ChangedPartitions {
     for (const partition of partitions) this.#outdated.add(partition);
   }
 
-  /** Whoever asks for a partition that waits finds it changed: within bounds, because a fetch may ask for thousands. */
+  /**
+   * Applies a partition's pending change for a request. The budget per turn is limited, because a fetch can name
+   * thousands of partitions.
+   */
   takeUpNow(key: LogKey): void {
     const changed = this.#roles.get(key) ?? this.#replicas.get(key);
     if (!changed || this.#onDemand <= 0) return;
@@ -94,7 +97,7 @@ export class ChangedPartitions {
     this.#onDemand -= this.#apply(key, changed);
   }
 
-  /** The next slice. Call in every turn. */
+  /** Applies the next slice. Call it in every turn. */
   takeUp(): void {
     this.#onDemand = this.#perTurn;
     if (this.isEmpty || this.#isWriting) return;
@@ -116,7 +119,7 @@ export class ChangedPartitions {
     this.#isWriting = true;
     const resume = () => {
       this.#isWriting = false;
-      // The next slice is a matter of the next turn.
+      // Schedule a turn for the next slice.
       this.#turn.enqueue(() => {});
     };
     this.#turn.afterThisTurn(resume, resume);

@@ -13,7 +13,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 
 const TOPIC = Uuid("AAAAAAAAAAAAAAAAAAAAAQ");
 
-test("B26 of two changes of one partition that wait only the newer is asked, and it gets its own answer", () => {
+test("B26 of two queued changes of one partition only the newer is sent, and it gets its own result", () => {
   const asked: AlterPartitionRequest[] = [];
   const answers: ((body: object) => void)[] = [];
   const channel: Pick<ControllerChannel, "call"> = {
@@ -48,7 +48,8 @@ test("B26 of two changes of one partition that wait only the newer is asked, and
 
   isrChannel.push(change(1, 1, 5));
   isrChannel.poll();
-  // While that is under way metadata makes the first change of partition 0 void, and its leader wants another.
+  // While that request is in flight, metadata invalidates the first change of partition 0, and its leader proposes
+  // another.
   isrChannel.push(change(3, 0, 3));
   isrChannel.push(change(4, 0, 4));
   answers[0]!(newAlterPartitionResponse({ errorCode: errorCode("NOT_CONTROLLER") }));

@@ -12,7 +12,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 
 type AlterPartitionEffect = Extract<ReplicationEffect, { type: "alterPartition" }>;
 
-/** Items of one request; more wait for the next one, so that no turn of the controller is long. */
+/** Maximum number of partitions per request, which keeps the controller's turns short. */
 const ITEMS_MAX = 1_000;
 
 export class IsrChannel {
@@ -20,7 +20,7 @@ export class IsrChannel {
   readonly #channel: ControllerChannel;
   readonly #brokerEpoch: () => number;
   readonly #queue = new Map<LogKey, AlterPartitionEffect>();
-  /** Number of the request that is waited for; 0 = none. */
+  /** The id of the request in flight; 0 if there is none. */
   #inFlight = 0;
   #lastRequest = 0;
   #giveUp: (() => void) | null = null;
@@ -32,8 +32,8 @@ export class IsrChannel {
   }
 
   /**
-   * One change of a partition waits, so the queue is bounded by their number. A newer one takes the place of the one before, which newer metadata has
-   * made void: twice in one request, the answer to the first would be taken for that to the second.
+   * Queues a change, replacing the partition's earlier one, which newer metadata has invalidated. If a request had
+   * both, the result of the first would be mistaken for that of the second.
    */
   push(effect: AlterPartitionEffect): void {
     const key = partitionLogKey(effect.item.topicId, effect.item.partitionIndex);
@@ -41,7 +41,7 @@ export class IsrChannel {
     this.#queue.set(key, effect);
   }
 
-  /** Sends what has come together in this turn. */
+  /** Sends the queued changes, unless a request is in flight. */
   poll(): void {
     if (this.#inFlight !== 0 || this.#queue.size === 0) return;
     const asked = this.#queue.values().take(ITEMS_MAX).toArray();
@@ -67,7 +67,7 @@ export class IsrChannel {
     );
   }
 
-  /** The controller that was asked may never answer: the partitions ask the new one. */
+  /** Abandons the request in flight, so that the partitions retry with the new controller. */
   onLeaderChanged(): void {
     this.#giveUp?.();
   }

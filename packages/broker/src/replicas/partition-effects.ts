@@ -10,7 +10,7 @@ import type { Partitions } from "./partitions.ts";
 import type { ReplicaFetcher } from "./replica-fetcher.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 
-/** Each round answers what the last one caused, so a few are many; at the bound the broker ends instead of turning for ever. */
+/** A turn normally needs a few rounds. At this limit the broker stops instead of looping forever. */
 const ROUNDS_MAX = 1_000;
 
 export interface EffectReceivers {

@@ -31,12 +31,11 @@ import { ReplicationThrottle } from "../quotas/replication-throttle.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { StrayLogs } from "../safeguards/stray-logs.ts";
 
-/** Key of a partition's log, and of what waits for the partition in the purgatory. */
+/** The key of a partition's log, which is also its purgatory key. */
 export function partitionLogKey(topicId: Uuid, partition: PartitionIndex): LogKey {
   return `${topicId}-${partition}` as LogKey;
 }
 
-/** As a coordinator's word stands in a log. */
 function transactionMarkerBatch(marker: TransactionMarkerSpec, wallMs: number): Uint8Array {
   const { producerId, producerEpoch, coordinatorEpoch, commits } = marker;
   const options = { producerId, producerEpoch, isTransactional: true };
@@ -46,7 +45,6 @@ function transactionMarkerBatch(marker: TransactionMarkerSpec, wallMs: number): 
 export class Partitions {
   readonly effects: ReplicationEffect[] = [];
   readonly plans: FetchPlans;
-  /** Holds back replicas that catch up, in both directions. */
   readonly throttle: ReplicationThrottle;
   readonly strays: StrayLogs;
   readonly #runtime: Runtime;
@@ -61,14 +59,14 @@ export class Partitions {
   readonly #configs = new Map<string, TopicConfig>();
   readonly #changes: ChangedPartitions;
   #image: MetadataImage | null = null;
-  /** Up to here every partition has taken up what metadata says. */
+  /** The metadata offset that all partitions have applied. */
   #takenUpTo = Offset(0);
   #liveness: Liveness = new Map();
-  /** Registration by which partitions were told last whether metadata is of the present. */
+  /** The broker epoch that was last passed to the partitions. */
   #toldEpoch = -1;
   #hasReportedRollback = false;
 
-  /** `brokerEpoch`: of this process's own registration, -1 before it; metadata older than that is history and gives nobody a role. */
+  /** `brokerEpoch` is -1 until this process has registered. Metadata from before that registration assigns no roles. */
   constructor(runtime: Runtime, brokerEpoch: () => number, changesPerTurn?: number) {
     this.#runtime = runtime;
     this.#brokerEpoch = brokerEpoch;
@@ -99,7 +97,7 @@ export class Partitions {
     this.#changes = new ChangedPartitions(runtime, taker, changesPerTurn);
   }
 
-  /** Up to where all partitions have taken up metadata; null: everything that is applied here. */
+  /** The metadata offset that all partitions have applied; null if they are up to date with the image. */
   get takenUpTo(): Offset | null {
     return this.#changes.isEmpty ? null : this.#takenUpTo;
   }
@@ -112,7 +110,7 @@ export class Partitions {
     return this.#byKey.values();
   }
 
-  /** Those of topics whose settings are so; of all others none is looked at. */
+  /** The partitions of the topics whose config matches. Other topics' partitions are not visited. */
   *whose(isMeant: (config: TopicConfig) => boolean): Iterable<Partition> {
     for (const ofTopic of this.#byTopic.values()) {
       const [first] = ofTopic.values();
@@ -120,12 +118,12 @@ export class Partitions {
     }
   }
 
-  /** By two maps, because a key put together for each request would be hashed each time. */
+  /** Uses nested maps, because a composite key would have to be built and hashed for every request. */
   get(topicId: Uuid, partition: PartitionIndex): Partition | undefined {
     return this.#byTopic.get(topicId)?.get(partition);
   }
 
-  /** For a request that arrives: where a change of metadata waits for its turn, it is taken up now. */
+  /** Like `get`, but first applies the partition's pending metadata change. Request handlers use this. */
   current(topicId: Uuid, partition: PartitionIndex): Partition | undefined {
     this.takeUpNow(topicId, partition);
     return this.get(topicId, partition);
@@ -139,7 +137,7 @@ export class Partitions {
     return this.#byKey.get(key);
   }
 
-  /** Settings in effect of a topic; computed once per change. */
+  /** A topic's effective config, cached until it changes. */
   topicConfig(topicName: string): TopicConfig {
     let config = this.#configs.get(topicName);
     if (!config) {
@@ -149,7 +147,7 @@ export class Partitions {
     return config;
   }
 
-  /** The same as it would be with other settings on the topic; null takes one away. */
+  /** The effective config that a topic would have after these changes. A null value removes an override. */
   topicConfigWith(topicName: string, changes: readonly (readonly [string, string | null])[]): TopicConfig {
     const image = this.#image!;
     const own = new Map(configOf(image, "topic", topicName));
@@ -160,17 +158,17 @@ export class Partitions {
     return effectiveTopicConfig({ ...image, configs }, topicName, this.#nodeConfigs);
   }
 
-  /** A broker setting in effect here and now. */
+  /** The effective value of a numeric broker setting. */
   brokerNumber(name: string): number {
     return Number(effectiveBrokerValue(this.#image!, name, this.#nodeConfigs));
   }
 
-  /** A broker setting that is true or false, in effect here and now; false while no metadata is applied, and so nothing is led. */
+  /** The effective value of a boolean broker setting; false until metadata has been applied. */
   brokerFlag(name: string): boolean {
     return this.#image !== null && effectiveBrokerValue(this.#image, name, this.#nodeConfigs) === "true";
   }
 
-  /** Begins to become what the new image says: at once where little has changed (`replicas/changed-partitions.ts`). */
+  /** Queues the partitions' changes and applies the first slice; see changed-partitions.ts. */
   applyDelta(delta: MetadataDelta): void {
     const image = delta.after;
     if (this.#changes.isEmpty) this.#takenUpTo = delta.before.offset;
@@ -199,12 +197,15 @@ export class Partitions {
     this.#sweepStrays();
   }
 
-  /** Partitions that play their role by what has changed of brokers and settings. A follower learns of it when it becomes leader. */
+  /**
+   * The partitions that broker or config changes affect. Followers are skipped: they are updated when they become
+   * leaders.
+   */
   #concernedBy(delta: MetadataDelta): Iterable<Partition> {
     return notFollowing(delta.brokers.length > 0 ? this.#byKey.values() : this.#withSettingsOf(delta));
   }
 
-  /** Those of topics whose settings have changed; all where a broker's have. */
+  /** The partitions of the topics whose configs changed; all partitions if a broker config changed. */
   *#withSettingsOf({ configs, after }: MetadataDelta): Generator<Partition, void> {
     if (configs.some(({ resourceType }) => resourceType === "broker")) return yield* this.#byKey.values();
     const names = new Set(
@@ -230,7 +231,7 @@ export class Partitions {
     return isNew;
   }
 
-  /** The disk has confirmed writes of these logs. */
+  /** Called when writes to these logs are durable. */
   onCommitted(keys: readonly LogKey[], span: CommitSpan | undefined): void {
     const { nowMs } = this.#runtime;
     if (span) this.plans.disk.committed(span, nowMs);
@@ -243,7 +244,7 @@ export class Partitions {
   }
 
   tick(): void {
-    // The controller's answer may come after the record that it is about.
+    // The registration response can arrive after its metadata record.
     if (this.#toldEpoch !== this.#brokerEpoch()) {
       this.#toldEpoch = this.#brokerEpoch();
       this.#changes.review(notFollowing(this.#byKey.values()));
@@ -287,15 +288,15 @@ export class Partitions {
     return partition;
   }
 
-  /** What it writes from now on goes to the files of those that go at the same time. */
+  /** Directs the log's future writes to the files of its current retention class. */
   #fileByRetention(partition: Partition): void {
     const { descriptor } = partition.log;
-    // One that was removed while it waited must not come back.
+    // Do not recreate the log of a partition that was removed while its review was queued.
     const retentionClass = this.#byKey.get(descriptor.key) === partition ? this.#newRetentionClass(partition) : null;
     if (retentionClass !== null) this.#runtime.store.create({ ...descriptor, retentionClass });
   }
 
-  /** null: it is as it was. */
+  /** Returns null if the class is unchanged. */
   #newRetentionClass({ topicName, log }: Partition): string | null {
     const retentionClass = retentionClassOf(this.topicConfig(topicName));
     return retentionClass === log.descriptor.retentionClass ? null : retentionClass;
@@ -320,7 +321,7 @@ export class Partitions {
     this.#runtime.touch(key);
   }
 
-  /** A partition never leads an epoch that its log already has, which only rolled-back metadata asks for (DG6). */
+  /** A partition never leads in an epoch that its log already has. Only rolled-back metadata assigns one (DG6). */
   #reportRollback({ state, topicId, index, label, log }: Partition): void {
     if (state.role !== "offline" || this.#hasReportedRollback || !this.#isOfThePresent(this.#image!)) return;
     const assigned = this.#image!.topicsById.get(topicId)?.partitions.get(index);
@@ -338,7 +339,7 @@ export class Partitions {
     if (this.strays.needsSweep && this.#image && this.#isOfThePresent(this.#image)) this.strays.sweep(this.#image);
   }
 
-  /** Whether it holds the registration of this life of the broker; what is older is history. */
+  /** Whether the image contains this process's broker registration. */
   #isOfThePresent(image: MetadataImage): boolean {
     const epoch = this.#brokerEpoch();
     return epoch >= 0 && image.brokers.get(this.#runtime.config.nodeId)?.epoch === epoch;
@@ -353,12 +354,12 @@ export class Partitions {
   }
 }
 
-/** They lead, or have no role yet. */
+/** The partitions that are leaders or have no role yet. */
 function* notFollowing(partitions: Iterable<Partition>): Iterable<Partition> {
   for (const partition of partitions) if (partition.state.role !== "follower") yield partition;
 }
 
-/** Partitions that may be dropped at the same time share files. */
+/** Partitions of the same class share files, because their records expire at the same time. */
 export function retentionClassOf(config: TopicConfig): string {
   const policy = config.cleanupPolicy.compact ? "compact" : "delete";
   return `${policy}:${config.retentionMs}:${config.retentionBytes}`;

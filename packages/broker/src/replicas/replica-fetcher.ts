@@ -29,7 +29,7 @@ export class ReplicaFetcher {
     this.#writeStages = writeStages;
   }
 
-  /** Sends every fetch whose time has come. Waits while the disk is behind: fetched batches would only pile up (T12). */
+  /** Sends the fetches that are due, unless the disk is behind and fetched batches would accumulate in memory (T12). */
   poll(): void {
     const { store, nowMs } = this.#runtime;
     if (this.#brokerEpoch() < 0) return;

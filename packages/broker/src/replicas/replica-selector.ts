@@ -9,7 +9,7 @@ import type { Partition, ReadCandidate } from "@vitrine/replication";
 
 export const RACK_AWARE_SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
-/** The replica to read from instead of this leader; null: stay here. */
+/** Returns null if the consumer should read from the leader. */
 export function preferredReadReplica(
   image: MetadataImage,
   partition: Partition,

@@ -9,13 +9,13 @@ export class BrokerCalls {
   readonly #runtime: Runtime;
   readonly #serve: (request: ApiRequest, reply: Reply) => void;
 
-  /** `serve` has a request of this process answered, inside the turn. */
+  /** `serve` handles a request to this broker, within the current turn. */
   constructor(runtime: Runtime, serve: (request: ApiRequest, reply: Reply) => void) {
     this.#runtime = runtime;
     this.#serve = serve;
   }
 
-  /** null: there is no answer, and nobody knows whether it was carried out. The result comes once, in a later turn. */
+  /** Calls `onResult` once, in a later turn. null means that no response arrived, so the outcome is unknown. */
   call<Body>(
     to: NodeId,
     lane: Lane,

@@ -3,9 +3,9 @@ import type { ApiRequest } from "../ports.ts";
 import type { Logger } from "../runtime/runtime.ts";
 
 /**
- * Throws ProtocolError when a request of this process to itself has a value that Kafka's field for it cannot hold. What comes over a connection has
- * been decoded; this has not, and a number from somebody's URL must not reach a log that cannot write it: that would stop the broker. Produce is
- * left out: its records are large, and its numbers are our own.
+ * Throws ProtocolError if an in-process request has a value that does not fit its wire type. Such requests skip the
+ * decoder, and an out-of-range number from a URL would stop the broker when it is written to a log. Produce is exempt,
+ * because its records are large and its numbers are not user input.
  */
 export function checkEncodable({ apiKey, apiVersion, clientId, body }: ApiRequest): void {
   if (apiKey === ApiKey.Produce) return;

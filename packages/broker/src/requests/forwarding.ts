@@ -14,7 +14,7 @@ const PRINCIPAL = /^for:(\d+):/;
 const LIMITS = /^with:(\d+):/;
 const ACTOR = /^by:(\d+):/;
 
-/** Precedes the id of a client whose request a broker sends on. A node's own id is `node-1`. */
+/** The prefix of the client id in a forwarded request. A node's own client id has the form `node-1`. */
 export const ORIGIN_PREFIX = "client:";
 
 /**

@@ -10,7 +10,7 @@ import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import { isMetered, metered } from "../quotas/request-meter.ts";
 import type { BrokerParts, Handler } from "./request.ts";
 
-/** Inside a turn: counts a request, gives it to its handler, and its cost to the quotas that it falls under. */
+/** Counts a request, dispatches it to its handler, and charges its quotas. Runs within a turn. */
 export function serveRequest(parts: BrokerParts, sent: ApiRequest, via: RequestContext, given: Reply): void {
   // A peer names the principals of its requests, so it must itself be a node (BA11).
   if (parts.access.isEnabled && via.listener === "peer" && !isNode(via.principal) && sent.apiKey !== ApiKey.ApiVersions)
@@ -27,12 +27,12 @@ export function serveRequest(parts: BrokerParts, sent: ApiRequest, via: RequestC
     guarded(handler, parts, request, from, reply);
     return;
   }
-  // A connection between nodes is not only HTTP's: it is never silent.
+  // Only client connections are muted, because peer connections also carry other traffic.
   const answer: Reply = from.listener === "client" ? reply : (body) => reply(body);
   metered(parts, request, from, answer, (meteredReply) => guarded(handler, parts, request, from, meteredReply));
 }
 
-/** An answer is written inside a turn, now or later: one that cannot be written costs its connection (B55). */
+/** Wraps a reply, so that an error while writing the response closes the connection but does not end the turn (B55). */
 function containedReply({ runtime }: BrokerParts, { apiKey }: ApiRequest, given: Reply): Reply {
   return (body, muteMs) => {
     try {
@@ -46,8 +46,8 @@ function containedReply({ runtime }: BrokerParts, { apiKey }: ApiRequest, given:
 }
 
 /**
- * What a request's bytes turn out to be costs that request its connection, never the broker; nor does any error of a handler that only reads (B56).
- * Where a handler changes something and fails, nobody knows how far it came: the turn ends, and the broker with it (B58).
+ * Runs a handler. A malformed request, or any error in a read-only handler, closes the connection (B56). Other errors
+ * stop the broker, because the handler may have left its state inconsistent (B58).
  */
 function guarded(handler: Handler, parts: BrokerParts, request: ApiRequest, from: RequestContext, reply: Reply): void {
   try {

@@ -18,7 +18,7 @@ import { serveRequest } from "./serve-request.ts";
 const HOLD_MS = 1_000;
 const HELD_MAX = 10_000;
 
-/** What nodes need from each other to elect a controller and to register. None of it is answered from the image of a starting broker. */
+/** The APIs that nodes need to elect a controller and to register. None is served from a starting broker's image. */
 const CLUSTER_FORMING: ReadonlySet<number> = new Set([
   ApiKey.ApiVersions,
   ApiKey.Vote,

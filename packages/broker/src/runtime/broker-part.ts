@@ -4,10 +4,10 @@
 import type { MetadataDelta } from "@vitrine/metadata";
 
 export interface BrokerPart {
-  /** In every turn, after its inputs. Does nothing before its deadline. */
+  /** Called after a turn's inputs. It must tolerate calls before its deadline. */
   tick?(): void;
-  /** When `tick` must be called though nothing arrives, monotonic milliseconds; Infinity or null = never. */
+  /** The monotonic time at which `tick` is due even without input; Infinity or null if there is none. */
   nextDeadlineMs?(): number | null;
-  /** Inside the turn that applied the change. */
+  /** Called within the turn that applied the change. */
   applyDelta?(delta: MetadataDelta): void;
 }

@@ -14,7 +14,7 @@ export interface RuntimeParts {
   readonly touch: (key: string, isProgress: boolean) => void;
 }
 
-/** What a broker shares with its parts: the ports it was given, its turn and its reads from disk. */
+/** Builds the runtime that a broker's components share, from its ports, event loop and disk reads. */
 export function brokerRuntime(
   { config, clock, random, store, network, logger = () => {} }: BrokerOptions,
   { settings, loop, reads, errors, touch }: RuntimeParts,

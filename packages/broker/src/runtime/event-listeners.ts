@@ -6,13 +6,13 @@ export class EventListeners<Event> {
   readonly #errors: ContainedErrors;
   readonly #listeners = new Set<(event: Event) => void>();
 
-  /** `what` they listen to, in words. */
+  /** `subject` names the events in error messages. */
   constructor(what: string, errors: ContainedErrors) {
     this.#what = what;
     this.#errors = errors;
   }
 
-  /** Returns the way to stop. */
+  /** Returns an unsubscribe function. */
   listen(listener: (event: Event) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

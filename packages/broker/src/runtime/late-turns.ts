@@ -13,7 +13,9 @@ export class LateTurns {
     this.#listenMs = 2 * heartbeatIntervalMs;
   }
 
-  /** Whether a deadline of silence counts at this moment. Call in each turn, with null while there is none. */
+  /**
+   * Whether the deadline and any grace period have passed. Call it in every turn, with null if there is no deadline.
+   */
   isOver(deadlineMs: number | null, nowMs: number): boolean {
     if (deadlineMs === null || deadlineMs > nowMs) {
       this.#listensUntilMs = null;
@@ -25,7 +27,7 @@ export class LateTurns {
     return true;
   }
 
-  /** When to ask again about a deadline. */
+  /** When to check the deadline next. */
   nextMs(deadlineMs: number): number {
     return Math.max(deadlineMs, this.#listensUntilMs ?? deadlineMs);
   }

@@ -4,7 +4,7 @@ import { Outbox } from "./outbox.ts";
 
 const ticket = (value: number) => value as Ticket;
 
-test("T5 an effect leaves when its ticket is committed, in order, not before", () => {
+test("T5 effects are released in order, and only once their ticket is committed", () => {
   const outbox = new Outbox();
   const left: number[] = [];
   for (const n of [1, 1, 2, 3]) outbox.hold(ticket(n), () => left.push(n));
@@ -17,7 +17,7 @@ test("T5 an effect leaves when its ticket is committed, in order, not before", (
   expect(outbox.size).toBe(0);
 });
 
-test("T10 after a failure nothing held ever leaves, and nothing new is taken", () => {
+test("T10 after a failure, no held or new effect is released", () => {
   const outbox = new Outbox();
   const left: number[] = [];
   outbox.hold(ticket(1), () => left.push(1));

@@ -11,12 +11,12 @@ export class Outbox {
   #head = 0;
   #dead = false;
 
-  /** Runs the effect once everything up to the ticket is on disk. The bound is the store's bound on uncommitted bytes. */
+  /** Runs the effect once the ticket is committed. The store's limit on uncommitted bytes bounds the queue. */
   hold(ticket: Ticket, run: () => void): void {
     if (!this.#dead) this.#held.push({ ticket, run });
   }
 
-  /** Releases what waited for tickets up to this one, in order. */
+  /** Runs the effects of all tickets up to this one, in order. */
   release(committed: Ticket): void {
     if (this.#held.length === 0) return;
     while (this.#head < this.#held.length && this.#held[this.#head]!.ticket <= committed) {
@@ -30,7 +30,7 @@ export class Outbox {
     }
   }
 
-  /** Fail-stop: drops everything held and whatever comes later. */
+  /** Fail-stop: drops all current and future effects. */
   fail(): void {
     this.#dead = true;
     this.#held.length = 0;

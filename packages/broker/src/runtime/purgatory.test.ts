@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Purgatory, type Parked } from "./purgatory.ts";
 
-/** Waits until `ready` says so, or its time is over; notes how it ended. */
+/** An operation that waits until `ready` returns true or its deadline passes, and records how it ended. */
 function waiter(deadlineMs: number, keys: string[], ready: () => boolean, ends: string[], name = ""): Parked {
   return {
     deadlineMs,
@@ -15,7 +15,7 @@ function waiter(deadlineMs: number, keys: string[], ready: () => boolean, ends: 
   };
 }
 
-test("T5 a parked request is asked when one of its keys is touched, and only then", () => {
+test("T5 a parked request is checked only when one of its keys is touched", () => {
   const purgatory = new Purgatory();
   const ends: string[] = [];
   let isReady = false;
@@ -35,7 +35,7 @@ test("T5 a parked request is asked when one of its keys is touched, and only the
   expect(ends).toEqual(["done"]);
 });
 
-test("B4 a parked request ends when its time is over", () => {
+test("B4 a parked request expires at its deadline", () => {
   const purgatory = new Purgatory();
   const ends: string[] = [];
   purgatory.park(
@@ -50,7 +50,7 @@ test("B4 a parked request ends when its time is over", () => {
   expect(purgatory.nextDeadlineMs()).toBe(Infinity);
 });
 
-test("completed requests are let go, also below one that waits long", () => {
+test("completed requests are freed, even while another request waits for a long time", () => {
   const purgatory = new Purgatory();
   purgatory.park(
     waiter(1, ["poll"], () => false, []),

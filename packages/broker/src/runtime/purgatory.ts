@@ -10,14 +10,14 @@ import { heapPop, heapPush } from "@vitrine/core";
 export interface Parked {
   readonly deadlineMs: number;
   readonly keys: readonly string[];
-  /** Whether the operation is done; `expired` says that its deadline has passed, and then it must finish. */
+  /** Returns whether the operation has completed. It must complete if `expired` is true. */
   tryComplete(nowMs: number, expired: boolean): boolean;
 }
 
-/** How many requests may wait at once. At the bound the oldest is completed as if its deadline had passed. */
+/** Maximum number of waiting operations. At the limit, the oldest expires early. */
 const PARKED_MAX = 100_000;
 
-/** Completed operations the heap may hold beside as many as there are live ones: below it, a rebuild is not worth it. */
+/** The heap is rebuilt when completed operations outnumber waiting ones by more than this. */
 const HEAP_SLACK = 64;
 
 interface Watchers {
@@ -30,7 +30,7 @@ export class Purgatory {
   readonly #byKey = new Map<string, Watchers>();
   readonly #all = new Set<Parked>();
   #touched: Watchers[] = [];
-  /** Binary heap by deadline. Completed operations leave it when they surface, or when they are the larger part of it. */
+  /** A min-heap by deadline. Completed operations are removed when they reach the top, or by a rebuild. */
   #heap: Parked[] = [];
 
   get size(): number {
@@ -59,12 +59,12 @@ export class Purgatory {
     }
   }
 
-  /** Operations that the heap holds, completed ones included: bounded by twice the live ones and a little. */
+  /** The size of the heap, including completed operations. */
   get heldCount(): number {
     return this.#heap.length;
   }
 
-  /** Something about this key changed; its watchers are asked at the next settle. */
+  /** Marks the key's watchers to be checked by the next `settle`. */
   touch(key: string): void {
     const watchers = this.#byKey.get(key);
     if (watchers === undefined || watchers.isTouched) return;
@@ -72,7 +72,7 @@ export class Purgatory {
     this.#touched.push(watchers);
   }
 
-  /** Step 4 of the turn: asks the watchers of touched keys, then those whose deadline has passed. */
+  /** Tries to complete the watchers of touched keys, then expires the operations whose deadline has passed. */
   settle(nowMs: number): void {
     if (this.#touched.length > 0) {
       const asked = new Set<Parked>();

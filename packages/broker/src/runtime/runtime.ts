@@ -26,7 +26,7 @@ export type LogLevel = "debug" | "info" | "warn" | "error";
 /** Receives log messages: pino in production, and the trace in the simulator. */
 export type Logger = (level: LogLevel, message: string, fields?: Record<string, unknown>) => void;
 
-/** What a read below the tail found. */
+/** The result of a disk read, for batches that are no longer in memory. */
 export type ColdRead =
   | { readonly ok: true; readonly batches: readonly Batch[]; readonly aborted?: readonly AbortedTransaction[] }
   | {
@@ -36,18 +36,18 @@ export type ColdRead =
       readonly reason: string;
     };
 
-/** What a search by timestamp found; a null batch: nothing that late. */
+/** `batch` is null if no batch has a timestamp at or after the requested one. */
 export type TimestampSearch =
   | { readonly ok: true; readonly batch: Batch | null }
   | { readonly ok: false; readonly error: "CORRUPT_MESSAGE" | "OFFSET_OUT_OF_RANGE" | "KAFKA_STORAGE_ERROR" };
 
-/** Which batches a search looks at; without `from` it begins at the log start. */
+/** `from` defaults to the log start offset. */
 export interface SearchRange {
   readonly from?: Offset;
   readonly upTo: Offset;
 }
 
-/** What a step of a compaction came to. */
+/** The result of one compaction step. */
 export type CleanAnswer =
   | { readonly ok: true; readonly step: CleanStep }
   | { readonly ok: false; readonly error: CleanError; readonly reason: string };
@@ -62,7 +62,7 @@ export interface Runtime {
   readonly store: LogStore;
   readonly network: PeerNetwork;
   readonly logger: Logger;
-  /** Where the turn calls outward: an error in an answer or in a listener must not end it (B54 to B57). */
+  /** Catches the errors of replies and listeners, which must not end the turn (B54 to B57). */
   readonly errors: ContainedErrors;
   /** Monotonic time at the start of this turn. */
   readonly nowMs: number;
@@ -75,24 +75,27 @@ export interface Runtime {
   /** Runs once everything that this turn writes is committed. If the disk stalls, `onStalled` runs instead (DH9). */
   afterThisTurn(run: () => void, onStalled?: () => void): void;
   nextReadId(): number;
-  /** Reads below the tail; the answer is an input of a later turn. */
+  /**
+   * Reads batches from disk. This and the following disk operations deliver their result in a later turn, unless too
+   * many are pending: then they fail immediately.
+   */
   readCold(log: PartitionLog, spec: ReadSpec, onRead: (read: ColdRead) => void): void;
-  /** First batch at or after a timestamp; null = none. The answer is an input of a later turn. */
+  /** Finds the first batch at or after a timestamp. */
   findTimestamp(
     log: PartitionLog,
     timestampMs: number,
     range: SearchRange,
     onFound: (found: TimestampSearch) => void,
   ): void;
-  /** Base offset from which on a log still holds so many bytes; null = all of it is needed. The answer is an input of a later turn. */
+  /** Finds the highest base offset from which the log still holds `bytes`; null if nothing can be deleted. */
   findKept(log: PartitionLog, bytes: number, onKept: (offset: Offset | null) => void): void;
-  /** Where what is as young as a time begins (`PartitionLog.findYoung`); null = everything is. The answer is an input of a later turn. */
+  /** Finds the first batch that is not older than `sinceMs`; null if nothing can be deleted. */
   findYoung(log: PartitionLog, sinceMs: number, onFound: (offset: Offset | null) => void): void;
-  /** Where records with a key may lie; null = it cannot be told now. The answer is an input of a later turn. */
+  /** Finds the offset ranges that may contain a key; null if the key index is unavailable. */
   findKey(log: PartitionLog, search: KeySearch, onFound: (places: KeyPlaces | null) => void): void;
-  /** Segments of a part of a log; null = it could not be looked at. The answer is an input of a later turn. */
+  /** Divides a range of the log into segments; null if the range could not be read. */
   survey(log: PartitionLog, spec: SurveySpec, onSurvey: (survey: Survey | null) => void): void;
-  /** The next step of a compaction. The answer is an input of a later turn. */
+  /** Runs the next step of a compaction. */
   clean(log: PartitionLog, request: CleanRequest, onStep: (answer: CleanAnswer) => void): void;
   /** Wakes parked requests that watch the key. */
   touch(key: string): void;

@@ -1,7 +1,7 @@
 /**
  * The turn, one iteration of the broker's event loop (T1 to T5). It runs the queued inputs in arrival order, advances
- * the state machines' timers, submits its writes as one hand-over, completes parked requests, and releases the effects
- * that no longer wait for the disk.
+ * the state machines' timers, submits its writes as one unit, completes parked requests, and releases the effects that
+ * no longer wait for the disk.
  */
 import type { LogStore, Ticket } from "@vitrine/log";
 import { Outbox } from "./outbox.ts";
@@ -14,13 +14,13 @@ export interface TurnBody {
    * came from `enqueueData` (T15).
    */
   run(isDataOnly: boolean): void;
-  /** When `run` must be called though nothing arrives; Infinity = never. */
+  /** When `run` is due even without input; Infinity if there is no deadline. */
   nextDeadlineMs(): number;
-  /** A turn threw: nothing may leave any more. */
+  /** Called if a turn throws. The broker must then send nothing more. */
   onBroken(reason: string): void;
 }
 
-/** How long a high watermark may go without being written down, where nothing else is written. */
+/** How often high watermarks are checkpointed when there are no other writes. */
 const CHECKPOINT_MS = 1_000;
 
 export class TurnLoop {
@@ -96,14 +96,14 @@ export class TurnLoop {
     });
   }
 
-  /** DH9. */
+  /** Runs `onStalled` for every waiting effect that has one, and cancels those effects (DH9). */
   abandonDiskWaits(): void {
     const abandoned = [...this.#abandonable];
     this.#abandonable.clear();
     for (const onStalled of abandoned) onStalled();
   }
 
-  /** Fail-stop (T10): nothing held ever leaves, no further turn runs. */
+  /** Fail-stop: drops the held effects and runs no further turns (T10). */
   end(): void {
     this.#ended = true;
     this.#outbox.fail();
@@ -151,7 +151,7 @@ export class TurnLoop {
   }
 
   #wake(): void {
-    // What was asked for while effects were released waits for a turn of its own.
+    // Work that was queued during this turn needs another turn.
     if (this.#inbox.length > 0 || this.#afterThisTurn.length > 0) {
       this.#schedule();
       return;

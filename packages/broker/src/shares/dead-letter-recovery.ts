@@ -62,7 +62,7 @@ export class DeadLetterRecovery implements BrokerPart {
     this.#dueAtMs = Math.min(this.#dueAtMs, this.#runtime.nowMs + INTERVAL_MS);
   }
 
-  /** The response waits for a call in the lane "shares", so using that lane could deadlock two brokers. */
+  /** The response waits for a call on the "shares" connection, so using that connection could deadlock two brokers. */
   #describe(leader: NodeId, groups: readonly DescribedGroup[]): void {
     const body = { groups, unknownTags: [jsonTag(QUEUE_TAG, DESCRIBE)] };
     const request = { apiKey: ApiKey.DescribeShareGroupOffsets, body };

@@ -35,7 +35,7 @@ export interface ShareHost {
   changed(share: HostedShare): void;
 }
 
-/** The purgatory key of a share partition. A long group id is cut, which can only wake more requests. */
+/** The purgatory key of a share partition. A long group id is truncated, which at worst wakes extra requests. */
 export function shareKey(groupId: string, logKey: string): string {
   return `share ${logKey} ${groupId.slice(0, GROUP_KEY_LENGTH_MAX)}`;
 }
@@ -228,7 +228,7 @@ export class HostedShare {
     }
   }
 
-  /** Forgets the state, which the next request loads again. That read fences any write in flight (SH16). */
+  /** Drops the state, which the next request loads again. That read fences any write in flight (SH16). */
   discard(): void {
     this.#machine = null;
     this.deadLetterSource = null;
@@ -246,9 +246,10 @@ export class HostedShare {
     this.discard();
   }
 
-  // ---- calls to the coordinator, one at a time
-
-  /** The call to send now. It must be followed by `onRead`, `onWritten`, `onRejected` or `onCallFailed`. */
+  /**
+   * The coordinator call to send now, if none is in flight. It must be followed by `onRead`, `onWritten`, `onRejected`
+   * or `onCallFailed`.
+   */
   takeCall(): StateCall | null {
     if (this.#isClosed || this.#isCalling || this.#host.runtime.nowMs < this.#retryAtMs) return null;
     if (this.#call === null) this.#callFirstSentAtMs = this.#host.runtime.nowMs;

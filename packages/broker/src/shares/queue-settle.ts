@@ -61,7 +61,7 @@ export function queueSettle(asked: ShareRequest, reply: Reply): void {
   });
 }
 
-/** Applies the settlements of a receive that need no waiting (SH45). A string says why they are invalid. */
+/** Applies the settlements of a receive that need no waiting (SH45). Returns an error message if they are invalid. */
 export function settleCarried(asked: ShareRequest, body: Body): readonly SettleSlot[] | string {
   const topics = body.topics.map(({ topicId, partitions }) => ({
     topicId,

@@ -24,7 +24,7 @@ export function hasQueueTag(struct: Tagged): boolean {
   return tagData(struct, QUEUE_TAG) !== null;
 }
 
-/** Each function returns the value, or a message that says what is invalid. */
+/** Returns an error message if the tag is invalid, as do the other parsers in this file. */
 export function queueFetchOf(request: Tagged): QueueFetch | string {
   const { type, worker, workers = [], lockMs, isShared } = fieldsOf(jsonOf(request, REQUEST_TAG_BYTES_MAX));
   if (type === "wait")

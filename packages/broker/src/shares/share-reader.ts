@@ -122,7 +122,7 @@ export class ShareReader {
     return batches;
   }
 
-  /** The message for a read from this offset that failed; null if the error's name says enough. */
+  /** The message for a failed read from this offset; null if the error code is sufficient. */
   describeError(error: ErrorName, from: number): string | null {
     const range = error === "CORRUPT_MESSAGE" && this.#log.damaged.find(({ upTo }) => upTo > from);
     return range ? describeNoGoodCopy(this.#partition.topicName, this.#partition.index, range) : null;
@@ -168,7 +168,7 @@ export class ShareReader {
         window.cleanings === this.#log.cleanings &&
         window.readsCommitted === readsCommitted &&
         window.from <= from &&
-        // An empty result holds until the deliverable records end elsewhere.
+        // An empty result stays valid until the end of the deliverable records changes.
         (from < window.end || (window.batches.length === 0 && from === window.from && upTo === window.upTo)),
     );
   }

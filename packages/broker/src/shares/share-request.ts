@@ -12,7 +12,7 @@ import { SHARE_METADATA_KEY } from "./shares.ts";
 /** Per request and per session. */
 export const PARTITIONS_MAX = 10_000;
 export const MEMBER_ID_LENGTH_MAX = 36;
-/** How long a request waits for the state or the disk, even if it asks not to wait. */
+/** How long a request waits for the state or the disk, even if its maximum wait is 0. */
 export const LOAD_WAIT_MS = 5_000;
 
 export const FEATURE_DISABLED: ShareError = {
@@ -111,7 +111,7 @@ export function keysOf(groupId: string, slots: readonly ShareSlot[]): string[] {
   return [SHARE_METADATA_KEY, ...logKeys, ...logKeys.map((key) => shareKey(groupId, key))];
 }
 
-/** Calls `attempt` now, and whenever a key is touched, until it returns true or the time is over. */
+/** Calls `attempt` now, and whenever a key is touched, until it returns true or the wait expires. */
 export function waitUntil(
   { runtime, purgatory }: BrokerParts,
   waitMs: number,

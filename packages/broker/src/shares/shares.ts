@@ -78,7 +78,7 @@ export class Shares implements BrokerPart {
     this.configs = new ShareGroupConfigs(runtime.config, options.image);
   }
 
-  /** The share partition, if it is in memory; or why this broker cannot serve it. */
+  /** Returns the share partition, null if it is not in memory, or an error if this broker cannot serve it. */
   find(groupId: string, at: TopicIdPartition): HostedShare | ShareError | null {
     const topic = this.#options.image().topicsById.get(at.topicId);
     if (!topic) return { error: "UNKNOWN_TOPIC_ID", message: null };

@@ -23,7 +23,7 @@ const EMPTY = new Uint8Array(0);
 export interface FetchTerms {
   readonly acquirer: Acquirer;
   readonly maxWaitMs: number;
-  /** The request ends without records once `isOver` returns true, which is checked when `key` is touched. */
+  /** The request ends without records once `isSuperseded` returns true, which is checked when `key` is touched. */
   readonly session?: { readonly key: string; isOver(): boolean };
 }
 

@@ -9,11 +9,11 @@ import type { PushTelemetryRequest } from "@vitrine/protocol/types";
 import { PushedMetrics } from "./pushed-metrics.ts";
 import { type ClientFacts, Subscriptions, type Wanted } from "./subscriptions.ts";
 
-/** One client, by the id that its first broker gave it. */
+/** The state of one client instance id. */
 interface Instance {
   readonly wanted: Wanted;
   readonly subscriptionId: number;
-  /** Of the subscriptions that it was made from. */
+  /** The version of the subscriptions from which this entry was computed. */
   readonly version: number;
   askedMs: number;
   pushedMs: number;
@@ -28,14 +28,14 @@ export interface Subscribed extends Wanted {
 
 type Result<Value> = ({ readonly ok: true } & Value) | { readonly ok: false; readonly error: ErrorName };
 
-/** B95: clients remembered, as in Kafka. Beyond it the one that was quiet longest is forgotten, and begins anew when it comes again. */
+/** Maximum number of tracked clients, as in Kafka. The least recently active one is evicted (B95). */
 const INSTANCES_MAX = 16_384;
 
 export class ClientTelemetry {
   readonly pushed = new PushedMetrics();
   readonly #random: Random;
   readonly #maxBytes: number;
-  /** Least recently heard first. */
+  /** Least recently active first. */
   readonly #instances = new Map<Uuid, Instance>();
   #subscriptions: Subscriptions;
   #version = 0;
@@ -46,7 +46,7 @@ export class ClientTelemetry {
     this.#subscriptions = new Subscriptions(image);
   }
 
-  /** Where subscriptions changed, each client hears of it with its next request. */
+  /** Changed subscriptions take effect with each client's next request. */
   applyDelta({ configs, after }: MetadataDelta): void {
     if (!configs.some(({ resourceType }) => resourceType === "client-metrics")) return;
     this.#subscriptions = new Subscriptions(after);
@@ -66,7 +66,7 @@ export class ClientTelemetry {
     return { ok: true, instanceId, subscriptionId, ...wanted };
   }
 
-  /** PushTelemetry, before anybody looks into the report. */
+  /** Validates a PushTelemetry request before its payload is decoded. */
   admit(request: PushTelemetryRequest, facts: ClientFacts, nowMs: number): Result<{ readonly intervalMs: number }> {
     const { clientInstanceId, terminating } = request;
     if (clientInstanceId === ZERO_UUID) return { ok: false, error: "INVALID_REQUEST" };
@@ -79,7 +79,7 @@ export class ClientTelemetry {
 
   #refusal(instance: Instance, request: PushTelemetryRequest, nowMs: number): ErrorName | null {
     if (instance.isTerminating) return "INVALID_REQUEST";
-    // The first report after the question may come at any time: clients spread theirs.
+    // The first push after GetTelemetrySubscriptions is always allowed, because clients add jitter to it.
     const isDue = instance.askedMs > instance.pushedMs || nowMs - instance.pushedMs >= instance.wanted.intervalMs;
     if (isDue) instance.pushedMs = nowMs;
     else if (!request.terminating) return "THROTTLING_QUOTA_EXCEEDED";
@@ -109,7 +109,7 @@ export class ClientTelemetry {
   }
 }
 
-/** The same on every broker: a client may ask one and push to another. */
+/** The id is the same on every broker, because a client may subscribe at one broker and push to another. */
 function subscriptionIdOf(id: Uuid, { metrics, intervalMs }: Wanted): number {
   return crc32c(new TextEncoder().encode(`${id} ${intervalMs} ${metrics.join(",")}`)) | 0;
 }

@@ -10,17 +10,17 @@ interface Held extends PushingClient {
   readonly endMs: number;
 }
 
-/** B96. Series beyond the bound of a client are left out; clients beyond theirs take the place of the one that was quiet longest. */
+/** At the client limit, the least recently active client is evicted. Excess series are dropped (B96). */
 const CLIENTS_MAX = 100;
 const SERIES_MAX = 200;
 const POINTS_MAX = 30;
 const TEXT_MAX = 200;
-/** A client that has missed three reports is gone. */
+/** A client expires after this many missed pushes. */
 const REPORTS_MISSED = 3;
 const KEPT_MS_MIN = 60_000;
 
 export class PushedMetrics {
-  /** Least recently heard first. */
+  /** Least recently active first. */
   readonly #clients = new Map<Uuid, Held>();
 
   take(
@@ -53,7 +53,7 @@ export class PushedMetrics {
     if (this.#clients.size > CLIENTS_MAX) this.#clients.delete(this.#clients.keys().next().value!);
   }
 
-  /** Whoever pushes still. */
+  /** The clients that have not expired. */
   clients(nowMs: number): readonly PushingClient[] {
     for (const [id, { endMs }] of this.#clients) if (endMs <= nowMs) this.#clients.delete(id);
     return [...this.#clients.values()];
@@ -64,7 +64,7 @@ function keyOf(metric: string, attributes: string): string {
   return `${metric}\n${attributes}`;
 }
 
-/** A copy: a mere slice would keep the whole text alive. */
+/** Copies the prefix, because a slice would keep the original string in memory. */
 function cut(text: string): string {
   if (text.length <= TEXT_MAX) return text;
   return new TextDecoder().decode(new TextEncoder().encode(text.slice(0, TEXT_MAX)));

@@ -11,12 +11,12 @@ import {
   resourceOf,
 } from "@vitrine/metadata";
 
-/** What is known of a client; null: it did not say. */
+/** An attribute is null if the client did not send it. */
 export type ClientFacts = Readonly<Record<ClientMatch, string | null>>;
 
-/** What one client is to do. */
+/** The merged subscription of one client. */
 export interface Wanted {
-  /** Beginnings of names, sorted, so that every broker asks in the same words; `*` alone: all. */
+  /** Metric name prefixes, or `*` for all. They are sorted, so that every broker computes the same subscription id. */
   readonly metrics: readonly string[];
   readonly intervalMs: number;
 }
@@ -27,7 +27,7 @@ interface Subscription {
   readonly patterns: readonly ClientPattern[];
 }
 
-/** Kafka's default, also of a client that nobody subscribes to: it asks again after that time. */
+/** Kafka's default push interval. A client without a subscription checks for one at this interval. */
 const INTERVAL_MS = 300_000;
 const ALL = "*";
 

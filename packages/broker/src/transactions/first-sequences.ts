@@ -10,19 +10,19 @@ import type { Partition } from "@vitrine/replication";
 interface Beginning {
   readonly partition: Partition;
   readonly leaderEpoch: number;
-  /** Of all batches that came and are not in the log. */
+  /** The lowest base sequence of the batches that were received but not appended. */
   lowestSequence: number;
 }
 
 export type ProducerAt = Pick<BatchFacts, "producerId" | "producerEpoch">;
 
-/** Producers that were refused and never came back stay until then; the oldest go first. */
+/** Bounds the entries of producers that were rejected and never retried. The oldest is evicted. */
 const BEGINNINGS_MAX = 10_000;
 
 export class FirstSequences {
   readonly #beginnings = new Map<string, Beginning>();
 
-  /** A batch has come, and its transaction is not open here. */
+  /** Records a received batch, unless its producer has already written to the partition. */
   arrived(partition: Partition, facts: BatchFacts): void {
     if (hasWritten(partition, facts)) return;
     const key = producerKey(partition, facts);
@@ -36,7 +36,10 @@ export class FirstSequences {
     if (this.#beginnings.size > BEGINNINGS_MAX) this.#beginnings.delete(this.#beginnings.keys().next().value!);
   }
 
-  /** Whether an earlier batch has to come first. With transactions v2 every transaction begins a new epoch, so its first sequence is 0. */
+  /**
+   * Whether an earlier batch must be appended first. In transactions v2, every transaction has a new epoch and starts
+   * at sequence 0.
+   */
   isAhead(partition: Partition, facts: BatchFacts, isV2: boolean): boolean {
     if (hasWritten(partition, facts)) return false;
     const first = isV2
@@ -45,24 +48,23 @@ export class FirstSequences {
     return facts.baseSequence > first;
   }
 
-  /** The log knows the producer now, or its transaction is over. */
+  /** Called when the producer's first batch is appended, or its transaction ends. */
   forget(key: string): void {
     this.#beginnings.delete(key);
   }
 
-  /** Leaders know only what came to them. */
+  /** Drops the entries of earlier leader epochs. */
   applyDelta(): void {
     for (const [key, { partition, leaderEpoch }] of this.#beginnings)
       if (partition.leaderEpoch !== leaderEpoch) this.#beginnings.delete(key);
   }
 }
 
-/** A marker alone says nothing about the producer's sequence (L33). */
+/** Markers do not count, because they have no sequence number (L33). */
 function hasWritten({ log }: Partition, { producerId }: ProducerAt): boolean {
   return (log.producers.get(producerId)?.batches.length ?? 0) > 0;
 }
 
-/** Names a producer in one epoch at a partition. */
 export function producerKey(
   { log }: Partition,
   { producerId, producerEpoch }: ProducerAt,

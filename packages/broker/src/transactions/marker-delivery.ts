@@ -13,7 +13,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 
 export type MarkersToWrite = Extract<TransactionEffect, { readonly type: "writeMarkers" }>;
 
-/** A marker on its way to one partition. */
+/** A marker that remains to be written to one partition. */
 interface Marker {
   readonly delivery: Delivery;
   readonly at: TopicPartition;
@@ -21,16 +21,15 @@ interface Marker {
 
 interface Delivery {
   readonly markers: MarkersToWrite;
-  /** These partitions have their marker, or exist no more. */
+  /** Called with partitions that have their marker or no longer exist. */
   readonly onWritten: (partitions: readonly TopicPartition[]) => void;
   isOver: boolean;
 }
 
-/** Before what failed is tried again. */
 const RETRY_MS = 50;
-/** Markers in one request; what is beyond them leaves with the next. */
+/** Maximum number of markers per request. */
 const REQUEST_MARKERS_MAX = 5_000;
-/** Requests without an answer, per broker: their answers wait for the replicas, so one alone would hold up whoever comes next. */
+/** Requests in flight per broker. Each waits for replication, so a limit of one would delay later transactions. */
 const IN_FLIGHT_MAX = 5;
 
 export class MarkerDelivery implements BrokerPart {
@@ -40,7 +39,7 @@ export class MarkerDelivery implements BrokerPart {
   /** By broker. Bounded by the transactions that are decided and not complete. */
   readonly #queues = new Map<NodeId, Marker[]>();
   readonly #inFlight = new Map<NodeId, number>();
-  /** Without a leader, or refused: looked at again at `#retryAtMs`. */
+  /** Markers that failed or whose partition has no leader. They are retried at `#retryAtMs`. */
   #stalled: Marker[] = [];
   #retryAtMs = Infinity;
   #isFlushing = false;
@@ -51,7 +50,10 @@ export class MarkerDelivery implements BrokerPart {
     this.#image = image;
   }
 
-  /** `onWritten` is called in later turns, with parts of the partitions. Returns the way to stop, for a coordinator that is not it any more: the next one delivers anew. */
+  /**
+   * Calls `onWritten` in later turns, each time with some of the partitions. Returns a cancel function for a
+   * coordinator that is unloaded; its successor sends the markers again.
+   */
   deliver(markers: MarkersToWrite, onWritten: (partitions: readonly TopicPartition[]) => void): () => void {
     const delivery: Delivery = { markers, onWritten, isOver: false };
     this.#route(markers.partitions.map((at) => ({ delivery, at })));
@@ -89,7 +91,7 @@ export class MarkerDelivery implements BrokerPart {
     for (const [delivery, partitions] of gone) this.#runtime.enqueue(() => delivery.onWritten(partitions));
     if (this.#isFlushing || this.#queues.size === 0) return;
     this.#isFlushing = true;
-    // What else is decided in this turn goes with it.
+    // Send in the next turn, so that all markers of this turn share a request.
     this.#runtime.enqueue(() => {
       this.#isFlushing = false;
       for (const to of this.#queues.keys()) this.#send(to);
@@ -133,12 +135,12 @@ export class MarkerDelivery implements BrokerPart {
           append(written, delivery, at);
           break;
         case "INVALID_PRODUCER_EPOCH":
-          // A later epoch begins after the end of this transaction: there is nothing left to end.
+          // The producer has a later epoch, so this transaction has already ended in the partition.
           this.#tellRefusal(marker, error);
           append(written, delivery, at);
           break;
         case "TRANSACTION_COORDINATOR_FENCED":
-          // Another coordinator delivers all of them.
+          // A newer coordinator sends all markers of this transaction.
           this.#tellRefusal(marker, error);
           delivery.isOver = true;
           break;
@@ -184,7 +186,7 @@ function append<Key, Item>(map: Map<Key, Item[]>, key: Key, item: Item): void {
   else map.set(key, [item]);
 }
 
-/** Topic names hold no space. */
+/** Topic names cannot contain spaces. */
 function keyOf(producerId: number, topic: string, partition: number): string {
   return `${producerId} ${topic} ${partition}`;
 }

@@ -28,25 +28,25 @@ export interface TransactionWriter {
 
 type EndOfTransaction = Pick<TransactionMarker, "producerId" | "producerEpoch" | "transactionVersion">;
 
-/** null: it takes part. */
+/** `error` is null if the partition is in the transaction. */
 type Answered = (error: ErrorName | null) => void;
 
 interface Entrance {
   readonly writer: TransactionWriter;
   readonly partition: Partition;
   readonly leaderEpoch: number;
-  /** "verify": the client has said itself that the partition takes part. */
+  /** "verify": the client is responsible for adding the partition. */
   readonly mode: "verify" | "add";
-  /** Those who wait for the answer, in order; null: it is there, and it was yes. */
+  /** The callbacks that wait for the result, in order; null once the verification has succeeded. */
   waiting: Answered[] | null;
-  /** A marker came meanwhile: whatever the answer is, it is about the transaction before. */
+  /** A marker has since been written, so the result refers to a transaction that has ended. */
   isOver: boolean;
-  /** While the last transaction of this producer still gets its markers. */
+  /** The deadline for retries after CONCURRENT_TRANSACTIONS. */
   readonly giveUpAtMs: number;
   pauseMs: number;
 }
 
-/** First pause before a coordinator is asked again that is still ending the last transaction: that takes some milliseconds. */
+/** The initial backoff after CONCURRENT_TRANSACTIONS. Completing a transaction takes a few milliseconds. */
 const FIRST_PAUSE_MS = 2;
 
 export class TransactionGate implements BrokerPart {
@@ -54,9 +54,12 @@ export class TransactionGate implements BrokerPart {
   readonly #runtime: Runtime;
   readonly #calls: BrokerCalls;
   readonly #coordinatorOf: (transactionalId: string) => NodeId | null;
-  /** By partition, producer and epoch: whoever was fenced may still try. Bounded by the batches that wait (B67) and the transactions that have entered and written nothing yet. */
+  /**
+   * Keyed by partition, producer id and epoch, because a fenced producer may still send. Bounded by the waiting batches
+   * (B67) and the verified transactions that have not written yet.
+   */
   readonly #entrances = new Map<string, Entrance>();
-  /** To be asked for at the end of the turn, by coordinator. */
+  /** The verifications to send in the next turn, by coordinator. */
   readonly #queues = new Map<NodeId, Entrance[]>();
   readonly #pausing = new Map<Entrance, number>();
   #isFlushing = false;
@@ -67,7 +70,10 @@ export class TransactionGate implements BrokerPart {
     this.#coordinatorOf = coordinatorOf;
   }
 
-  /** Lets a batch through once its partition takes part in the transaction. The answer comes once, in this or a later turn, in the order of asking. */
+  /**
+   * Verifies that the partition is in the transaction, or adds it. The callback is called once, in this turn or a later
+   * one, and in call order for each producer and partition.
+   */
   enter(partition: Partition, writer: TransactionWriter, mode: "verify" | "add", onAnswered: Answered): void {
     const key = producerKey(partition, writer);
     const known = this.#entrances.get(key);
@@ -95,14 +101,14 @@ export class TransactionGate implements BrokerPart {
     this.#ask(entrance);
   }
 
-  /** Whether a transactional batch may be appended at this moment. */
+  /** Whether a transactional batch may be appended now. */
   admits(partition: Partition, producer: ProducerAt): boolean {
     if (isOpen(partition, producer)) return true;
     const entrance = this.#entrances.get(producerKey(partition, producer));
     return entrance?.waiting === null && !entrance.isOver && entrance.leaderEpoch === partition.leaderEpoch;
   }
 
-  /** The producer has begun to write: from here on the log knows. */
+  /** Called after a transactional append. From then on, the log's producer state tracks the transaction. */
   begun(partition: Partition, producer: ProducerAt): void {
     const key = producerKey(partition, producer);
     this.firstSequences.forget(key);
@@ -110,8 +116,9 @@ export class TransactionGate implements BrokerPart {
   }
 
   /**
-   * A marker has ended the producer's transaction. It has the epoch of the transaction, or the next one: that of whoever was fenced, or in transactions v2 of
-   * every transaction. There the marker's own epoch belongs to the next transaction, which may be waiting here already.
+   * Called after a marker is appended. A marker has its transaction's epoch, or the next one if the producer was
+   * fenced. In transactions v2 it always has the next one, which the next transaction uses and may already be
+   * verifying.
    */
   ended(partition: Partition, { producerId, producerEpoch, transactionVersion }: EndOfTransaction): void {
     this.#end(producerKey(partition, { producerId, producerEpoch: producerEpoch - 1 }));
@@ -141,7 +148,7 @@ export class TransactionGate implements BrokerPart {
     return earliestMs;
   }
 
-  /** What was answered for a leadership that is over is of no use to the next one. */
+  /** Drops the results of earlier leader epochs. */
   applyDelta(): void {
     this.firstSequences.applyDelta();
     for (const [key, { partition, leaderEpoch, waiting }] of this.#entrances)
@@ -166,7 +173,9 @@ export class TransactionGate implements BrokerPart {
     });
   }
 
-  /** An answer names the transactional id alone, so what one of them asks in two ways goes in two requests. */
+  /**
+   * Results are keyed by transactional id, so entries with the same id but another mode or epoch need another request.
+   */
   #send(to: NodeId, entrances: readonly Entrance[]): void {
     const rest: Entrance[] = [];
     const asked = new Map<string, Entrance[]>();
@@ -218,11 +227,11 @@ export class TransactionGate implements BrokerPart {
   }
 }
 
-/** Why a yes of the coordinator is worth nothing any more; NONE: it is. */
+/** Returns an error if a successful verification is no longer valid, otherwise NONE. */
 function whyOfPast({ partition, leaderEpoch, isOver }: Entrance): ErrorName {
-  // What a marker has overtaken is about the transaction before: the client must know that this one does not hold.
+  // The verified transaction has ended.
   if (isOver) return "INVALID_TXN_STATE";
-  // The transaction holds, and the client asks who leads now.
+  // After a leader change the transaction is still valid, so the client gets a retriable error.
   return partition.isLeader && partition.leaderEpoch === leaderEpoch ? "NONE" : "NOT_LEADER_OR_FOLLOWER";
 }
 

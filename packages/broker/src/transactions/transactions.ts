@@ -22,7 +22,6 @@ import type { MarkerDelivery } from "./marker-delivery.ts";
 import { TRANSACTION_LOG, TRANSACTIONS_TOPIC } from "./transaction-log.ts";
 
 type TransactionPartition = CoordinatedPartition<TransactionRecord, Decision, TransactionCoordinator>;
-/** A command before it has a token. */
 type Ask<T extends CommandType> = Omit<Extract<Command, { readonly type: T }>, "token"> & { readonly type: T };
 
 export const TRANSACTION_VERSION = "transaction.version";
@@ -31,7 +30,7 @@ export interface TransactionsOptions {
   readonly runtime: Runtime;
   readonly channel: ControllerChannel;
   readonly image: () => MetadataImage;
-  /** null on nodes that are no brokers, which coordinate nothing. */
+  /** null on nodes without the broker role, which have no coordinators. */
   readonly producerIds: ProducerIds | null;
   readonly delivery: MarkerDelivery;
 }
@@ -40,7 +39,7 @@ export class Transactions {
   readonly topic: CoordinatorTopic;
   readonly host: Coordinators<TransactionRecord, Decision, TransactionCoordinator>;
   readonly #options: TransactionsOptions;
-  /** How to stop the deliveries of a coordinator. */
+  /** The cancel functions of each coordinator's marker deliveries. */
   readonly #deliveries = new Map<TransactionPartition, Set<() => void>>();
 
   constructor(options: TransactionsOptions) {
@@ -79,7 +78,10 @@ export class Transactions {
     );
   }
 
-  /** Asks the coordinator of a transactional id where it is here. Exactly one of the two is called, once. */
+  /**
+   * Submits a command to the transactional id's coordinator on this broker. Exactly one of the callbacks is called,
+   * once.
+   */
   ask<T extends CommandType>(
     transactionalId: string,
     command: Ask<T>,
@@ -91,7 +93,7 @@ export class Transactions {
     else this.askAt(at, command, onReply);
   }
 
-  /** Asks the coordinator of one partition. */
+  /** Submits a command to the coordinator of one partition. */
   askAt<T extends CommandType>(at: TransactionPartition, command: Ask<T>, onReply: (reply: ReplyOf<T>) => void): void {
     at.submit(
       (machine, token, moment) => machine.decide({ ...command, token } as never, moment),
@@ -99,13 +101,13 @@ export class Transactions {
     );
   }
 
-  /** The partition of `__transaction_state` that a transactional id lives in; null while there is no such topic. */
+  /** The transactional id's partition of `__transaction_state`; null until that topic exists. */
   partitionOf(transactionalId: string): PartitionIndex | null {
     const { partitionCount } = this.topic;
     return partitionCount === null ? null : coordinatorPartition(transactionalId, partitionCount);
   }
 
-  /** The broker that coordinates a transactional id; null while nobody does. */
+  /** The broker that coordinates a transactional id; null if none is available. */
   coordinatorOf(transactionalId: string): NodeId | null {
     const index = this.partitionOf(transactionalId);
     const { topicsByName, brokers } = this.#options.image();
@@ -119,7 +121,7 @@ export class Transactions {
       const provide = (producerId: number | null) => {
         if (at.isActive) at.act((machine, moment) => machine.provideProducerId(token, producerId, moment));
       };
-      // Never inside the decision that asks for it.
+      // Deferred, so that the state machine is not re-entered.
       this.#options.runtime.enqueue(() => this.#options.producerIds?.next(provide));
       return;
     }

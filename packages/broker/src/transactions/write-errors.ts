@@ -2,13 +2,12 @@
 import type { ErrorName } from "@vitrine/core";
 
 export interface WriterKnows {
-  /** Transactions v2: the client begins the next transaction while the last one still gets its markers. */
+  /** The client handles CONCURRENT_TRANSACTIONS on a write (transactions v2). */
   readonly concurrentTransactions: boolean;
-  /** TRANSACTION_ABORTABLE: abort, and go on. */
+  /** The client handles TRANSACTION_ABORTABLE. */
   readonly abortable: boolean;
 }
 
-/** The error for a produce, and why, for people. */
 export function writeErrorOf(
   error: ErrorName,
   knows: WriterKnows,
@@ -28,7 +27,7 @@ export function writeErrorOf(
       };
     case "CONCURRENT_TRANSACTIONS":
       return { error: knows.concurrentTransactions ? error : "NOT_ENOUGH_REPLICAS", message: asked };
-    // Older clients repeat a write on this one without asking for metadata.
+    // Older clients retry NOT_ENOUGH_REPLICAS without refreshing their metadata.
     case "NETWORK_EXCEPTION":
     case "COORDINATOR_LOAD_IN_PROGRESS":
     case "COORDINATOR_NOT_AVAILABLE":

@@ -28,7 +28,7 @@ export type RecordMark =
 
 export type RecordListener = (mark: RecordMark) => void;
 
-/** Who fetched, as far as a request says it: a group is known only when it commits. */
+/** The client that fetched a record. Fetch requests do not name a group. */
 export interface Reader {
   readonly clientId: string | null;
   readonly remote: string;
@@ -36,13 +36,13 @@ export interface Reader {
 
 interface Trace {
   readonly partition: Partition;
-  /** Log end when it began: the offset that the next record gets. */
+  /** The traced record's offset: the log end offset when the trace started. */
   readonly offset: number;
   readonly tell: RecordListener;
   readonly sentTo: Set<NodeId>;
   readonly storedBy: Set<NodeId>;
   readonly readers: Set<string>;
-  /** The request that brought the record; null: it has not come. */
+  /** The record's produce request; null until the record is appended. */
   request: object | null;
   isReadable: boolean;
 }
@@ -55,7 +55,7 @@ interface CommitWatch {
   readonly tell: RecordListener;
 }
 
-/** Of each kind at once; and readers and groups that one trace tells of. */
+/** The limits on concurrent traces and watches, and on the readers or groups that each reports. */
 const TRACES_MAX = 16;
 const TOLD_MAX = 100;
 
@@ -64,17 +64,17 @@ export class RecordTraces {
   readonly #traces = new Set<Trace>();
   readonly #watches = new Set<CommitWatch>();
 
-  /** `nowMs`: monotonic, and running on within a turn. */
+  /** `nowMs` is a monotonic clock that also advances within a turn. */
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
   }
 
-  /** Whether nobody waits for commits. */
+  /** Whether no commits are being watched. */
   get isIdle(): boolean {
     return this.#watches.size === 0;
   }
 
-  /** Follows the next record of a partition that is led here; null: as many are followed as may be. */
+  /** Traces the next record of a partition that this broker leads. Returns null at the trace limit. */
   follow(partition: Partition, tell: RecordListener): { readonly offset: number; readonly stop: () => void } | null {
     if (this.#traces.size >= TRACES_MAX) return null;
     const offset = partition.log.logEndOffset;
@@ -84,7 +84,7 @@ export class RecordTraces {
     return { offset, stop: () => this.#traces.delete(trace) };
   }
 
-  /** Tells of each group that commits behind an offset, once; null: as many are watched as may be. */
+  /** Reports each group once when it commits past the offset. Returns null at the watch limit. */
   watchCommits(at: Pick<CommitWatch, "topic" | "partition" | "offset">, tell: RecordListener): (() => void) | null {
     if (this.#watches.size >= TRACES_MAX) return null;
     const watch = { ...at, groups: new Set<string>(), tell };
@@ -105,14 +105,14 @@ export class RecordTraces {
     }
   }
 
-  /** The disk has reported. */
+  /** Called after a disk commit. */
   stored(span: CommitSpan | undefined): void {
     for (const trace of this.#traces)
       if (trace.request !== null && trace.partition.log.durableEndOffset > trace.offset)
         this.#storedBy(trace, trace.partition.localId, span?.endedMs ?? this.#nowMs());
   }
 
-  /** An answer leaves for a follower, with everything of a partition below an offset. */
+  /** Called when the records below an offset are sent to a follower. */
   sent(partition: Partition, broker: NodeId, belowOffset: number): void {
     for (const trace of this.#traces) {
       if (trace.partition !== partition || belowOffset <= trace.offset || trace.sentTo.has(broker)) continue;
@@ -121,14 +121,14 @@ export class RecordTraces {
     }
   }
 
-  /** A follower says how far its disk is. */
+  /** Called when a follower reports its durable end offset. */
   reported(partition: Partition, broker: NodeId, durableEndOffset: number): void {
     for (const trace of this.#traces)
       if (trace.partition === partition && durableEndOffset > trace.offset)
         this.#storedBy(trace, broker, this.#nowMs());
   }
 
-  /** Something about a partition has changed. */
+  /** Called when any partition changes, to check leadership and high watermarks. */
   touched(): void {
     for (const trace of this.#traces) {
       const { partition, offset } = trace;
@@ -147,7 +147,7 @@ export class RecordTraces {
       if (trace.request === request) trace.tell({ stage: "answered", atMs: this.#nowMs() });
   }
 
-  /** Records of a partition leave for somebody who reads them. */
+  /** Called when records are sent to a consumer. */
   delivered(
     partition: Partition,
     { fromOffset, belowOffset }: { readonly fromOffset: number; readonly belowOffset: number },
@@ -162,7 +162,7 @@ export class RecordTraces {
     }
   }
 
-  /** A group's offset is committed; `offset` is the next that it reads. */
+  /** Called when a group commits an offset, which is the next one that it will read. */
   committed(
     at: { readonly topic: string; readonly partition: number; readonly offset: number },
     by: { readonly group: string; readonly clientId: string | null },

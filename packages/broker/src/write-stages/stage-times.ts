@@ -5,7 +5,7 @@ const BOUNDS_SECONDS = STAGE_BOUNDS_MS.map((ms) => ms / 1000);
 
 export interface StageReading {
   readonly boundsSeconds: readonly number[];
-  /** One for each bound, and one for what took longer than the last. */
+  /** One count per bound, and a last one for longer durations. */
   readonly counts: readonly number[];
   readonly sumSeconds: number;
 }

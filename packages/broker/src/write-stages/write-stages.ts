@@ -10,42 +10,42 @@ import { type StageReading, StageTimes } from "./stage-times.ts";
 
 export const WRITE_STAGES = [
   ...WRITE_PARTS,
-  /** The same write in a follower: from its arrival until the disk begins. */
+  /** On a follower: from the arrival of the records to the start of their disk commit. */
   "follower_commit_wait",
   "follower_commit",
   "follower_commit_told",
-  /** Until the request leaves that tells the leader. */
+  /** From the commit notification to the fetch that reports it to the leader. */
   "follower_report",
 ] as const;
 export type WriteStage = (typeof WRITE_STAGES)[number];
 
-/** What is not through by then is given up: it waits for a broker that is gone. */
+/** A sample is abandoned after this time, because it probably waits for a failed broker. */
 const FOLLOWED_MS_MAX = 10_000;
 
-/** The write that is followed through its leader. */
+/** The sampled write on the leader path. */
 export interface FollowedWrite {
   readonly partition: Partition;
-  /** Log end behind it. */
+  /** The log end offset after the append. */
   readonly endOffset: number;
   readonly receivedMs: number;
   readonly appendedMs: number;
-  /** When it left for a follower. */
+  /** When the write was sent to each follower. */
   readonly sentMs: Map<NodeId, number>;
   isCommitted: boolean;
-  /** When something that it waited for was last heard of. */
+  /** The time of the latest append, disk commit or follower acknowledgement. */
   lastMs: number;
 }
 
-/** What is followed through this broker as a replica. */
+/** The sampled write on the follower path. */
 interface FollowedCopy {
   readonly partition: Partition;
   readonly endOffset: number;
   readonly arrivedMs: number;
-  /** null: not on disk yet. */
+  /** When the event loop learned of the disk commit; null before that. */
   toldMs: number | null;
 }
 
-/** What a request to a leader says of a partition. */
+/** A partition's position in a follower's fetch. */
 type ToldPartition = Pick<PlannedFetch["partitions"][number], "topicId" | "partitionIndex" | "durableEndOffset">;
 
 export class WriteStages {
@@ -54,35 +54,34 @@ export class WriteStages {
   );
   readonly #nowMs: () => number;
   readonly #traces: RecordTraces;
-  /** When the request came that is being handled. */
   #receivedMs: number | null = null;
   #write: FollowedWrite | null = null;
   #copy: FollowedCopy | null = null;
 
-  /** `nowMs`: monotonic, and running on within a turn. */
+  /** `nowMs` is a monotonic clock that also advances within a turn. */
   constructor(nowMs: () => number, traces: RecordTraces) {
     this.#nowMs = nowMs;
     this.#traces = traces;
   }
 
-  /** Since the broker began. */
+  /** The histograms since the broker started. */
   reading(): ReadonlyMap<WriteStage, StageReading> {
     return new Map(Array.from(this.#times, ([stage, times]) => [stage, times.reading()]));
   }
 
-  /** When the produce request that is being handled was here; null: none is. */
+  /** The arrival time of the produce request that is being handled; null outside `handle`. */
   get receivedMs(): number | null {
     return this.#receivedMs;
   }
 
-  /** Handles a produce request that had arrived at that time. */
+  /** Runs the handler of a produce request that arrived at `receivedMs`. */
   handle(receivedMs: number, handler: () => void): void {
     this.#receivedMs = receivedMs;
     handler();
     this.#receivedMs = null;
   }
 
-  /** A batch is in the leader's log. The write to be told of with `answered`, when it is the one to be followed. */
+  /** Called after a leader append. If the write is sampled, returns the sample to pass to `responded`. */
   appended(partition: Partition, endOffset: number): FollowedWrite | null {
     if (this.#receivedMs === null) return null;
     const now = this.#nowMs();
@@ -93,7 +92,7 @@ export class WriteStages {
     return this.#write;
   }
 
-  /** The disk has reported; `span` where it says when it worked. */
+  /** Called after a disk commit. `span` has its start and end times, if the store reports them. */
   committed(span: CommitSpan | undefined): void {
     this.#traces.stored(span);
     const write = this.#write;
@@ -106,7 +105,7 @@ export class WriteStages {
       copy.toldMs = this.#noteCommit("follower", copy.arrivedMs, span);
   }
 
-  /** An answer leaves for a follower, with everything of a partition below an offset. */
+  /** Called when the records below an offset are sent to a follower. */
   sent(partition: Partition, replicaId: NodeId, belowOffset: number): void {
     this.#traces.sent(partition, replicaId, belowOffset);
     const write = this.#write;
@@ -116,7 +115,7 @@ export class WriteStages {
     this.#note("fetch_wait", now - write.appendedMs);
   }
 
-  /** A follower says how far its disk is. */
+  /** Called when a follower reports its durable end offset. */
   reported(partition: Partition, replicaId: NodeId, durableEndOffset: number): void {
     this.#traces.reported(partition, replicaId, durableEndOffset);
     const write = this.#write;
@@ -125,7 +124,7 @@ export class WriteStages {
     if (sentMs === undefined || sentMs === Infinity) return;
     write.lastMs = this.#nowMs();
     this.#note("replication", write.lastMs - sentMs);
-    // Once for each follower.
+    // Measure each follower only once.
     write.sentMs.set(replicaId, Infinity);
   }
 
@@ -137,14 +136,14 @@ export class WriteStages {
     this.#write = null;
   }
 
-  /** Records of a leader are in this follower's log. */
+  /** Called after a follower append. */
   copied(partition: Partition): void {
     const now = this.#nowMs();
     if (this.#copy !== null && now - this.#copy.arrivedMs < FOLLOWED_MS_MAX) return;
     this.#copy = { partition, endOffset: partition.log.logEndOffset, arrivedMs: now, toldMs: null };
   }
 
-  /** A request leaves that tells a leader how far this disk is. */
+  /** Called when this follower sends a fetch, which reports its durable end offsets. */
   told(partitions: readonly ToldPartition[]): void {
     const copy = this.#copy;
     if (copy === null || copy.toldMs === null) return;
@@ -155,7 +154,7 @@ export class WriteStages {
     this.#copy = null;
   }
 
-  /** Returns when it was heard of: now. */
+  /** Returns the current time. */
   #noteCommit(of: "leader" | "follower", sinceMs: number, span: CommitSpan | undefined): number {
     const now = this.#nowMs();
     if (span === undefined) return now;

@@ -5,28 +5,27 @@ import type { TopicPartitions } from "../consumer-group/partitions.ts";
 export interface AssignedMember {
   readonly memberId: string;
   readonly instanceId: string | null;
-  /** Where it runs (`client.rack`); null: it does not say. */
+  /** `client.rack`; null if it is not set. */
   readonly rackId: string | null;
-  /** Topics it reads that exist. */
+  /** The subscribed topics that exist. */
   readonly topicIds: ReadonlySet<Uuid>;
-  /** What it was to have before. */
+  /** The member's previous target assignment. */
   readonly before: TopicPartitions;
 }
 
 export interface AssignorInput {
   readonly members: readonly AssignedMember[];
-  /** All members read the same topics. */
+  /** Whether all members subscribe to the same topics. */
   readonly isHomogeneous: boolean;
-  /** Size of every topic that a member reads. */
+  /** The partition count of every subscribed topic. */
   readonly partitionCounts: ReadonlyMap<Uuid, PartitionIndex>;
-  /** Racks with a replica, the preferred leader's first; those of brokers that have none are left out. */
+  /** The racks of a partition's replicas, preferred leader first. Brokers without a rack are omitted. */
   readonly racksOf: (topicId: Uuid, partition: PartitionIndex) => readonly string[];
 }
 
-/** Every partition of every topic goes to one of the members that read it. Members that get nothing may be left out. */
+/** Assigns every partition to one subscriber of its topic. The result may omit members without partitions. */
 export type Assignor = (input: AssignorInput) => ReadonlyMap<string, TopicPartitions>;
 
-/** An assignment in the making. */
 export type Building = Map<Uuid, Set<PartitionIndex>>;
 
 export function give(into: Building, topicId: Uuid, partition: PartitionIndex): void {

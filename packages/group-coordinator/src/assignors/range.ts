@@ -12,7 +12,7 @@ export function assignRanges({ members, partitionCounts }: AssignorInput): Reado
   const readers = new Map<Uuid, number>();
   for (const { topicIds } of sorted)
     for (const topicId of topicIds) readers.set(topicId, (readers.get(topicId) ?? 0) + 1);
-  /** Readers that had their range, and where the next one begins. */
+  /** Per topic: the number of ranges assigned so far, and the first unassigned partition. */
   const served = new Map<Uuid, { count: number; next: PartitionIndex }>();
   return new Map(
     sorted.map(({ memberId, topicIds }) => {

@@ -7,13 +7,16 @@ import { compareText, invariant, type PartitionIndex, type Uuid } from "@vitrine
 import type { TopicPartitions } from "../consumer-group/partitions.ts";
 import { give, take, type AssignorInput, type Building } from "./assignor.ts";
 
-/** Rounds of balancing. Where readers overlap in chains it may go on for long, and each round about halves what is left. */
+/**
+ * Limits balancing, which can take many rounds if subscriptions overlap in a chain. Each round about halves the
+ * imbalance.
+ */
 const ROUNDS_MAX = 16;
 
 interface Reader {
   readonly rackId: string | null;
   readonly assigned: Building;
-  /** Partitions of all topics. */
+  /** The number of assigned partitions, over all topics. */
   load: number;
 }
 
@@ -78,7 +81,7 @@ function add(reader: Reader, topicId: Uuid, partition: PartitionIndex): void {
   reader.load += 1;
 }
 
-/** Of several with the least one in these racks. */
+/** Ties go to a subscriber in one of `racks`. */
 function leastLoaded(readers: readonly Reader[], racks: readonly string[] = []): Reader {
   let least = readers[0]!;
   for (const reader of readers)
@@ -98,7 +101,10 @@ function mostLoadedWith(topicId: Uuid, readers: readonly Reader[]): Reader | nul
   return most;
 }
 
-/** Topics with many partitions for few readers come first, because there is the least choice; ties by anything that does not change. */
+/**
+ * Topics with the most partitions per subscriber come first, because they are the most constrained. Ties are broken
+ * deterministically.
+ */
 function byPartitionsForEachReader(a: Topic, b: Topic): number {
   return (
     b.partitionCount / b.readers.length - a.partitionCount / a.readers.length ||

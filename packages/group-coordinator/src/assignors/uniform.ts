@@ -12,7 +12,7 @@ export function assignUniformly(input: AssignorInput): ReadonlyMap<string, Topic
   return input.isHomogeneous ? assignAlike(input) : assignMixed(input);
 }
 
-/** All members read the same topics (`UniformHomogeneousAssignmentBuilder.java`). */
+/** For members with identical subscriptions (`UniformHomogeneousAssignmentBuilder.java`). */
 function assignAlike({ members, partitionCounts, racksOf }: AssignorInput): ReadonlyMap<string, TopicPartitions> {
   const topicIds = members[0]?.topicIds ?? new Set<Uuid>();
   let total = 0;
@@ -36,7 +36,8 @@ function assignAlike({ members, partitionCounts, racksOf }: AssignorInput): Read
         room -= 1;
       }
     }
-    // Whoever has room left gives the one more to somebody who may have it already, as long as there are enough members for it.
+    // A member below its quota leaves the extra partition to a later member, which may already own one more. That
+    // requires enough remaining members to take all extra partitions.
     if (room > 0 && isLarger && members.length - index > oneMore) {
       room -= 1;
       isLarger = false;
@@ -65,7 +66,7 @@ interface FreePartition {
   readonly partition: PartitionIndex;
 }
 
-/** Returns what no member beside a replica has room for. */
+/** Assigns partitions to members in a replica's rack, and returns the partitions that remain. */
 function giveInRacks(
   unfilled: readonly Unfilled[],
   free: readonly FreePartition[],

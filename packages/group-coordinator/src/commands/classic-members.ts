@@ -1,7 +1,7 @@
 /**
  * Serves classic-protocol members of a consumer group. Their JoinGroup, SyncGroup, Heartbeat and LeaveGroup requests
- * are handled as if a group leader had computed the target assignment. The member epoch serves as their generation. To
- * make progress they rejoin when a heartbeat response tells them to.
+ * are handled as if a group leader had computed the target assignment. The member epoch serves as their generation.
+ * They reconcile by rejoining when a heartbeat returns REBALANCE_IN_PROGRESS.
  */
 import { errorCode, type ErrorName, sameItems } from "@vitrine/core";
 import {
@@ -102,7 +102,7 @@ export function joinConsumerGroup(draft: Draft, group: ConsumerGroup, command: C
   const classic = isDowngrade ? downgrade(draft, group) : null;
   if (classic) {
     response.generationId = classic.generation;
-    // Only who was told that it leads looks whether topics change; Kafka leaves the group without one until somebody joins.
+    // Only a client that knows it is the leader watches for topic changes. Unlike Kafka, rebalance so that one does.
     prepareRebalance(draft, classic, "the group was downgraded to a classic group and needs a leader");
   } else {
     unlimitMember(draft, groupId, memberId, "join", "rebalance");
@@ -167,7 +167,7 @@ export function syncConsumerGroup(draft: Draft, group: ConsumerGroup, { token, r
   );
 }
 
-/** REBALANCE_IN_PROGRESS: there is a step to take, so the member is to join again. */
+/** Returns REBALANCE_IN_PROGRESS if the member must rejoin to continue its reconciliation. */
 export function heartbeatConsumerGroup(
   draft: Draft,
   group: ConsumerGroup,
@@ -186,7 +186,7 @@ export function heartbeatConsumerGroup(
   respond(hasToJoin ? "REBALANCE_IN_PROGRESS" : "NONE");
 }
 
-/** Takes members of both protocols out: operators remove them by their instance ids. */
+/** Removes members of either protocol, because operators use LeaveGroup to remove static members. */
 export function leaveConsumerGroup(
   draft: Draft,
   group: ConsumerGroup,

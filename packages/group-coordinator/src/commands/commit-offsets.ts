@@ -27,7 +27,7 @@ export function commitOffsets(draft: Draft, { token, request, client }: Command<
       : checkWithoutGroup(request, client.apiVersion);
   if (error) return draft.answer(token, commitRefusal(request, error));
   const group = consumers ? null : (known ?? draft.newGroup(request.groupId));
-  // A commit is a sign of life.
+  // A commit also counts as a heartbeat.
   if (
     group &&
     (group.state === "Stable" || group.state === "PreparingRebalance") &&
@@ -65,7 +65,10 @@ export function commitOffsets(draft: Draft, { token, request, client }: Command<
   });
 }
 
-/** When the client has its offsets forgotten; -1: when everybody's are. Who means "never" names the longest time there is, which must not pass what a record can hold. */
+/**
+ * The expiry time that the client requests, or -1 for the broker's retention. It is capped, because clients send the
+ * largest possible value to disable expiry.
+ */
 function expiryOf({ retentionTimeMs }: OffsetCommitRequest, wallMs: number): number {
   return retentionTimeMs < 0 ? -1 : Math.min(wallMs + retentionTimeMs, Number.MAX_SAFE_INTEGER);
 }
@@ -90,7 +93,7 @@ function checkCommit(group: ClassicGroup, request: OffsetCommitRequest): ErrorNa
   const error = group.checkMember(memberId, groupInstanceId);
   if (error) return error;
   if (generation !== group.generation) return "ILLEGAL_GENERATION";
-  // It knows the new generation but not yet what it owns in it.
+  // The member has joined the new generation, but has no assignment yet.
   return group.state === "CompletingRebalance" ? "REBALANCE_IN_PROGRESS" : null;
 }
 

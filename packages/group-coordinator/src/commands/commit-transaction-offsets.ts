@@ -56,7 +56,7 @@ export function commitTransactionOffsets(draft: Draft, command: Command<"commitT
   });
 }
 
-/** Producers know generations only, so a member epoch that is too old is told as one. */
+/** Producers do not handle STALE_MEMBER_EPOCH, so they get ILLEGAL_GENERATION instead. */
 function checkConsumers(
   group: ConsumerGroup,
   { request, topicIds }: Command<"commitTransactionOffsets">,
@@ -78,7 +78,7 @@ function checkConsumers(
 function checkCommit(group: ClassicGroup, request: TxnOffsetCommitRequest): ErrorName | null {
   const { memberId, groupInstanceId, generationId } = request;
   if (generationId < 0 && group.state === "Empty") return null;
-  // Producers before KIP-447 name no member.
+  // Producers before KIP-447 send no member id.
   if (generationId < 0 && memberId === "" && groupInstanceId === null) return null;
   return (
     group.checkMember(memberId, groupInstanceId) ?? (generationId === group.generation ? null : "ILLEGAL_GENERATION")

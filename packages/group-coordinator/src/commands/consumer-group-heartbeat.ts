@@ -63,7 +63,8 @@ function beat(draft: Draft, { token, request, client }: Command<"consumerGroupHe
   }
   const { writeError } = draft.at;
   if (writeError !== null) {
-    // Whoever has nothing new to say stays a member; the others say it again later, because the group does not change before it can be written.
+    // While the partition is not writable, a heartbeat without changes still extends the session. Others must be
+    // retried.
     if (isOther || request.memberEpoch === 0 || request.topicPartitions !== null)
       return refusal(coordinatorErrorOf(writeError));
     limitMember(draft, request.groupId, before, "session");
@@ -96,7 +97,7 @@ function beat(draft: Draft, { token, request, client }: Command<"consumerGroupHe
   return null;
 }
 
-/** What a request leaves out stays as it was; what the client is comes with every request. */
+/** Merges a request into the member's metadata. Omitted fields are unchanged. */
 function whatIsSaid(
   { said }: ConsumerMember,
   request: ConsumerGroupHeartbeatRequest,
@@ -123,7 +124,10 @@ function noteJoin(draft: Draft, request: ConsumerGroupHeartbeatRequest, memberId
   draft.note({ type: "memberJoined", groupId, memberId, groupInstanceId, clientId, clientHost, reason });
 }
 
-/** The answer leaves when all that it rests on is committed. What the member has is told when that changed, and to whoever says everything anew. */
+/**
+ * Responds once all earlier records are committed. The response includes the assignment if it has changed, or if the
+ * member is joining or has sent a full request.
+ */
 function respond(
   draft: Draft,
   token: Token,
@@ -157,7 +161,7 @@ function answerWhenCommitted(draft: Draft, token: Token, response: ConsumerGroup
   );
 }
 
-/** Epoch -1: the member is out. -2: a static member goes away for a while, its partitions wait for it until its session is over. */
+/** Epoch -1 removes the member. With -2, a static member retains its partitions until its session expires. */
 function leave(draft: Draft, token: Token, request: ConsumerGroupHeartbeatRequest): Refusal | null {
   const { groupId, memberId, instanceId, memberEpoch } = request;
   const group = draft.shard.durable.consumers.get(groupId);
@@ -177,7 +181,7 @@ function fencedBy(memberId: string, instanceId: string | null, { memberId: prese
   return `Static member ${memberId} with instance id ${instanceId} was fenced by member ${present}.`;
 }
 
-/** Whoever comes back under its instance id may commit for these partitions from its first epoch on. */
+/** Resets the assignment epochs to 0, so that the member's replacement can commit these partitions in any epoch. */
 function goneForAWhile(member: ConsumerMember): ConsumerMember {
   const assigned = new Map(
     [...member.assigned].map(([topicId, epochs]) => [topicId, new Map([...epochs.keys()].map((at) => [at, 0]))]),

@@ -49,7 +49,7 @@ function deleteIfEmpty(draft: Draft, group: ShareGroup): ErrorName {
 
 type AnyGroup = ClassicGroup | ConsumerGroup;
 
-/** Of a group without members. */
+/** The group must have no members. */
 function tombstonesOf(group: AnyGroup): readonly GroupRecord[] {
   const { groupId } = group;
   return group instanceof ConsumerGroup
@@ -63,8 +63,9 @@ function checkDelete(group: AnyGroup | undefined): ErrorName | null {
 }
 
 /**
- * Every `offsets.retention.check.interval.ms`: offsets that are old enough go, and groups that have nothing left. Never while a group
- * rebalances (KAFKA-13636), and counted by the wall clock of the records, not from when they were loaded (KAFKA-8069).
+ * Deletes expired offsets, and empty groups without offsets. Runs every `offsets.retention.check.interval.ms`. Nothing
+ * expires during a classic rebalance (KAFKA-13636). Age is measured from the stored timestamps, not from the time of
+ * loading (KAFKA-8069).
  */
 export function expireOffsets(draft: Draft): void {
   const records: GroupRecord[] = [];
@@ -102,7 +103,7 @@ function expireOffsetsOf(draft: Draft, group: AnyGroup, records: GroupRecord[]):
   return isAllGone;
 }
 
-/** From when an offset's retention counts; null = nothing expires in this state. */
+/** Returns a function that gives the start of an offset's retention time; null if no offset expires in this state. */
 function retentionBegin(group: AnyGroup): ((value: OffsetCommitValue) => number) | null {
   const ofCommit = (value: OffsetCommitValue) => value.commitTimestamp;
   if (group instanceof ConsumerGroup || group.protocolType === null) return ofCommit;
@@ -110,7 +111,9 @@ function retentionBegin(group: AnyGroup): ((value: OffsetCommitValue) => number)
   return group.state === "Stable" && group.isConsumerGroup && group.knowsSubscriptions ? ofCommit : null;
 }
 
-/** The offsets of topics that are gone. An offset that names another topic id is of a topic that was made anew, and stays. */
+/**
+ * Deletes the offsets of deleted topics. An offset with another topic id belongs to a recreated topic and is retained.
+ */
 export function forgetTopics(draft: Draft, topics: readonly DeletedTopic[]): void {
   const records: GroupRecord[] = [];
   for (const { id, name } of topics)
@@ -132,7 +135,7 @@ function writeDeletion(
   const { leaving } = draft.shard;
   if (draft.at.writeError === null)
     for (const group of deleted) {
-      // Nothing is left of a group of consumers when its tombstones are written.
+      // Applying a consumer group's tombstones removes it from memory.
       if (group instanceof ConsumerGroup) continue;
       if (group.isVisible) leaving.set(group.groupId, group);
       draft.dropGroup(group);

@@ -31,7 +31,7 @@ export function deleteOffsets(draft: Draft, { token, request }: Command<"deleteO
   );
 }
 
-/** Only of consumers is it known what they read. */
+/** Groups of other protocol types must be empty, because their subscriptions are unknown. */
 function checkDelete(group: ClassicGroup): ErrorName | null {
   switch (group.state) {
     case "Dead":

@@ -40,7 +40,7 @@ function describe(draft: Draft, group: ConsumerGroup): DescribedGroup {
   });
 }
 
-/** Partitions that are to be given up count as the member's until it gave them up. */
+/** The assignment includes the partitions that are pending revocation. */
 function describeMember(draft: Draft, group: ConsumerGroup, member: ConsumerMember): DescribedMember {
   const { memberId, said, epoch: memberEpoch } = member;
   return {

@@ -21,7 +21,7 @@ export function describeGroups(draft: Draft, { token, groupIds, client }: Comman
   draft.answer(token, described);
 }
 
-/** Before version 6 a group that does not exist, or is not classic, is "Dead" and no error (KIP-1043). */
+/** Before version 6, a missing or non-classic group is reported as "Dead" without an error (KIP-1043). */
 function describeMissing(groupId: string, apiVersion: number, why: string): DescribeGroupsResponseDescribedGroup {
   const groupState = "Dead";
   if (apiVersion < 6) return newDescribed({ groupId, groupState });
@@ -29,7 +29,7 @@ function describeMissing(groupId: string, apiVersion: number, why: string): Desc
   return newDescribed({ groupId, groupState, errorCode: errorCode("GROUP_ID_NOT_FOUND"), errorMessage });
 }
 
-/** What a member subscribes to is told of a stable group only: else there is no protocol in which it would be meant. */
+/** The protocol and the members' subscriptions are returned only for a stable group, in which they are settled. */
 function describe(group: ClassicGroup): DescribeGroupsResponseDescribedGroup {
   const isStable = group.state === "Stable";
   return newDescribed({
@@ -48,12 +48,12 @@ function describe(group: ClassicGroup): DescribeGroupsResponseDescribedGroup {
   });
 }
 
-/** Kafka's types of the groups that a coordinator has. */
+/** Kafka's group type names. */
 const CLASSIC = "classic";
 const CONSUMER = "consumer";
 const SHARE = "share";
 
-/** Filters do not look at upper and lower case, nor that of states at spaces around them; without filters every group is listed. */
+/** Filters are case-insensitive, and state filters are trimmed. An empty filter matches every group. */
 export function listGroups(draft: Draft, { token, statesFilter, typesFilter }: Command<"listGroups">): void {
   const states = new Set(statesFilter.map((state) => state.trim().toLowerCase()));
   const types = new Set(typesFilter.map((type) => type.toLowerCase()));

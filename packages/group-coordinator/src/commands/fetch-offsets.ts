@@ -65,7 +65,7 @@ function allOffsets(draft: Draft, reading: Reading): OffsetFetchResponseOffsetFe
   return [...topics].map(([name, partitions]) => ({ name, topicId: ZERO_UUID, partitions }));
 }
 
-/** null: there is no offset. */
+/** Returns null if there is no offset. */
 function read(entry: OffsetEntry, { requireStable }: Reading): OffsetFetchResponseOffsetFetchResponsePartitions | null {
   const { partition, openTransactions } = entry;
   if (requireStable && openTransactions > 0)
@@ -87,7 +87,7 @@ function isSameTopic(a: Uuid, b: Uuid): boolean {
   return a === ZERO_UUID || b === ZERO_UUID || a === b;
 }
 
-/** Clients before 3.9 do not ask again after COORDINATOR_NOT_AVAILABLE here, so they are sent to look the coordinator up. */
+/** Clients before 3.9 do not retry OffsetFetch after COORDINATOR_NOT_AVAILABLE, so they get NOT_COORDINATOR. */
 function fetchErrorOf(writeError: ErrorName): ErrorName {
   const error = coordinatorErrorOf(writeError);
   return error === "COORDINATOR_NOT_AVAILABLE" ? "NOT_COORDINATOR" : error;

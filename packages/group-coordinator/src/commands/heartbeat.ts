@@ -4,7 +4,7 @@ import type { Command } from "../coordinator-types.ts";
 import { hasUnassignedPartitions, prepareRebalance } from "../rebalance.ts";
 import type { Draft } from "../shard.ts";
 
-/** A member is alive; it learns here that the group rebalances. */
+/** Handles Heartbeat: extends the member's session, and notifies the member of a rebalance. */
 export function heartbeat(draft: Draft, { token, request }: Command<"heartbeat">): void {
   draft.answer(token, newHeartbeatResponse({ errorCode: errorCode(beat(draft, request)) }));
 }

@@ -18,11 +18,11 @@ import {
 import { coordinatorErrorOf, groupMetadataRecord } from "../records.ts";
 import type { Draft } from "../shard.ts";
 
-/** Groups of one partition. At the bound no new ones are made (COORDINATOR_NOT_AVAILABLE): their members can still join others. */
+/** Maximum number of classic groups per partition. At the limit, joining a new group gets COORDINATOR_NOT_AVAILABLE. */
 const GROUPS_MAX = 200_000;
-/** Members of one group that were given an id and have not used it. Beyond it newcomers are asked to come again later. */
+/** Maximum number of pending members per group. Further members get a retriable error. */
 const PENDING_JOINS_MAX = 20_000;
-/** Kafka cuts a client's reason here. */
+/** Kafka truncates a client's reason to this length. */
 const REASON_MAX = 255;
 
 interface Join {
@@ -51,7 +51,7 @@ export function joinGroup(draft: Draft, { token, request, client }: Command<"joi
     token,
     request,
     client,
-    // The request's bytes are gone when its frame is; the group keeps them for as long as the member stays.
+    // Copied, because the group retains the metadata for longer than the request's memory is valid.
     protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: metadata.slice() })),
     // Version 0 has no rebalance timeout of its own.
     rebalanceTimeoutMs: client.apiVersion === 0 ? sessionTimeoutMs : request.rebalanceTimeoutMs,
@@ -63,14 +63,16 @@ export function joinGroup(draft: Draft, { token, request, client }: Command<"joi
     if (member) draft.memberLeft(group, member, "the group is larger than group.max.size");
     else draft.cancelSession(group, memberId);
     draft.answer(token, refuseJoin("GROUP_MAX_SIZE_REACHED", ""));
-    // Perhaps it was the last one that the others waited for.
+    // The rebalance may have been waiting only for this member.
     completeJoinIfAll(draft, group);
   } else if (memberId === "") joinAsNewMember(draft, group, join);
   else joinAgain(draft, group, join);
   if (!known) writeNewGroup(draft, group);
 }
 
-/** `group.max.size`: while members join again those who wait count, so that the last ones stay outside if the limit was lowered. */
+/**
+ * Enforces `group.max.size`. During a rebalance only rejoined members count, so a lowered limit excludes the last ones.
+ */
 function mayJoin(draft: Draft, group: ClassicGroup, memberId: string): boolean {
   const { maxSize } = draft.shard.settings;
   const member = group.members.get(memberId);
@@ -110,7 +112,7 @@ function joinAgain(draft: Draft, group: ClassicGroup, join: Join): void {
   const { memberId, groupInstanceId } = request;
   if (!group.supports(request.protocolType, join.protocols))
     return draft.answer(token, refuseJoin("INCONSISTENT_GROUP_PROTOCOL", memberId));
-  // An id that was given to a dynamic member; a static one that uses it is unknown.
+  // Only dynamic members have pending ids. A static member that sends one is rejected below.
   if (group.pendingJoins.has(memberId) && groupInstanceId === null) return addMember(draft, group, memberId, join);
   const error = group.checkMember(memberId, groupInstanceId);
   if (error) return draft.answer(token, refuseJoin(error, memberId));
@@ -118,11 +120,11 @@ function joinAgain(draft: Draft, group: ClassicGroup, join: Join): void {
   const saysNothingNew = saysTheSame(member, join.protocols);
   switch (group.state) {
     case "CompletingRebalance":
-      // Perhaps the answer to its join was lost.
+      // The member may have missed its JoinGroup response.
       if (saysNothingNew) return draft.answer(token, generationFor(group, member));
       break;
     case "Stable":
-      // A leader that joins again has seen something that the others have not, such as more partitions.
+      // A rejoining leader always triggers a rebalance, because it may have seen a change such as new partitions.
       if (saysNothingNew && group.leaderId !== memberId)
         return draft.answer(token, { ...generationFor(group, member), members: [] });
       break;
@@ -163,7 +165,7 @@ function addMember(draft: Draft, group: ClassicGroup, memberId: string, join: Jo
     clientHost: client.clientHost,
     reason,
   });
-  // It has no heartbeats before it is answered; if it went away in between, nothing else would tell.
+  // A new member sends no heartbeats before its response, so only this timeout detects that it has failed.
   draft.scheduleSession(group, memberId, draft.shard.settings.newMemberJoinTimeoutMs);
   rebalanceOrComplete(draft, group, `new member ${memberId}; client reason: ${reason}`);
 }
@@ -172,12 +174,15 @@ function updateMember(draft: Draft, member: ClassicMember, join: Join): void {
   member.protocols = join.protocols;
   member.rebalanceTimeoutMs = join.rebalanceTimeoutMs;
   member.sessionTimeoutMs = join.request.sessionTimeoutMs;
-  // The same member asks twice: the earlier request must not stay without an answer.
+  // Complete the member's earlier JoinGroup request, if one is still parked.
   answerJoin(draft, member, refuseJoin("REBALANCE_IN_PROGRESS", member.memberId));
   member.awaitingJoin = join.token;
 }
 
-/** A static member came back without its member id: it gets a new one and keeps its assignment, without a rebalance where that is possible. */
+/**
+ * Handles a restarted static member. It gets a new member id and retains its assignment, if possible without a
+ * rebalance.
+ */
 function replaceStaticMember(
   draft: Draft,
   group: ClassicGroup,
@@ -189,7 +194,7 @@ function replaceStaticMember(
   if (group.state === "Stable" && writeError !== null)
     return draft.answer(join.token, refuseJoin(coordinatorErrorOf(writeError), ""));
   const leaderBefore = group.leaderId;
-  // Whoever still waits under the old id is another process with the same instance id.
+  // A request that is parked under the old id comes from another process with the same instance id.
   answerJoin(draft, old, refuseJoin("FENCED_INSTANCE_ID", old.memberId));
   answerSync(draft, old, "FENCED_INSTANCE_ID");
   draft.memberLeft(group, old, "replaced by a new member with the same group.instance.id");
@@ -217,7 +222,7 @@ function replaceStaticMember(
       }
       return keepGeneration(draft, group, member, leaderBefore, join);
     case "CompletingRebalance":
-      // The leader may be assigning to the old id at this moment.
+      // The leader may be computing an assignment for the old id.
       return prepareRebalance(draft, group, why);
     default:
       return completeJoinIfAll(draft, group);
@@ -239,14 +244,15 @@ function keepGeneration(
     if (group.state !== "Stable") return;
     const known = generationFor(group, member);
     const isLeader = group.leaderId === memberId;
-    // Since version 9 a leader that came back can be told that there is nothing to assign (KIP-814); before, that somebody else leads.
+    // A restarted leader must not assign again. Since v9 it gets `skipAssignment` (KIP-814). Older clients get the old
+    // leader id, so that they act as followers.
     if (join.client.apiVersion >= 9)
       answerJoin(later, member, { ...known, members: isLeader ? membersOf(group) : [], skipAssignment: isLeader });
     else answerJoin(later, member, { ...known, members: [], leader: leaderBefore ?? "" });
   });
 }
 
-/** A group that has no generation yet is known to the log as well, so that its end is. */
+/** Writes an empty record for a new group, so that the group exists in the log before its first generation. */
 function writeNewGroup(draft: Draft, group: ClassicGroup): void {
   const value: GroupMetadataValue = {
     protocolType: "",
@@ -257,7 +263,7 @@ function writeNewGroup(draft: Draft, group: ClassicGroup): void {
     members: [],
   };
   draft.write([groupMetadataRecord(group.groupId, value)], (later, error) => {
-    // A record that takes too long is in the log all the same.
+    // After a timeout the record is still in the log.
     if (!error || error === "REQUEST_TIMED_OUT") {
       group.isVisible = true;
       later.shard.touch(group.groupId);

@@ -26,7 +26,7 @@ export function syncGroup(draft: Draft, { token, request }: Command<"syncGroup">
     case "PreparingRebalance":
       return refuse("REBALANCE_IN_PROGRESS");
     case "CompletingRebalance":
-      // The same member asks twice: the earlier request must not stay without an answer.
+      // Complete the member's earlier SyncGroup request, if one is still parked.
       answerSync(draft, member, "REBALANCE_IN_PROGRESS");
       member.awaitingSync = token;
       hasSynced(draft, group, member.memberId);
@@ -55,12 +55,12 @@ function hasSynced(draft: Draft, group: ClassicGroup, memberId: string): void {
   if (group.pendingSyncs.size === 0) draft.cancelPendingSync(group);
 }
 
-/** The generation is written with everybody's assignment; nobody hears of it before it is committed. */
+/** Writes the generation with its assignment. Members receive their partitions only after that record is committed. */
 function writeAssignment(draft: Draft, group: ClassicGroup, request: SyncGroupRequest): void {
   const { generation } = group;
   const assignment = new Map(request.assignments.map((item) => [item.memberId, item.assignment.slice()]));
   draft.write([generationRecord(group, assignment)], (later, error) => {
-    // Members may have come or gone meanwhile: then this generation is over.
+    // Another rebalance may have started during the write.
     if (group.state !== "CompletingRebalance" || group.generation !== generation) return;
     if (error) {
       const told = coordinatorErrorOf(error);

@@ -6,7 +6,7 @@ import type { ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
 import { AWAY, LEFT } from "./consumer-member.ts";
 import { refusal, type Refusal } from "./refusal.ts";
 
-/** From here on members make their ids themselves (KIP-1082). */
+/** The first version in which members generate their own ids (KIP-1082). */
 const OWN_MEMBER_IDS_SINCE = 1;
 
 export function checkHeartbeat(
@@ -37,7 +37,6 @@ export function checkHeartbeat(
   return null;
 }
 
-/** What is not said is not blank. */
 function isBlank(text: string | null): boolean {
   return text !== null && text.trim() === "";
 }

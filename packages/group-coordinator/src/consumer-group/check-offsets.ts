@@ -3,20 +3,23 @@ import type { ErrorName, PartitionIndex, Uuid } from "@vitrine/core";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import { classicSide, type ConsumerMember } from "./consumer-member.ts";
 
-/** Members of the consumer protocol know their epochs from here on. */
+/** The first OffsetCommit version that carries a member epoch. */
 const MEMBER_EPOCHS_SINCE = 9;
 
 export interface CommitBy {
   readonly memberId: string;
-  /** Member epoch, or generation; -1: none. */
+  /** The member epoch or generation; -1 for a non-member. */
   readonly epoch: number;
   readonly apiVersion: number;
-  /** Offsets inside a transaction: the producer need not say whose they are. */
+  /** A transactional commit need not identify a member. */
   readonly isTransactional: boolean;
   readonly partitions: Iterable<{ readonly topicId: Uuid; readonly partition: PartitionIndex }>;
 }
 
-/** null: it may. An older epoch will do for partitions that the member has had since then. */
+/**
+ * Returns null if the commit is allowed. An older epoch is accepted if the member has owned all the partitions since
+ * then.
+ */
 export function checkConsumerCommit(group: ConsumerGroup, by: CommitBy): ErrorName | null {
   const { memberId, epoch, isTransactional } = by;
   if (epoch < 0 && group.members.size === 0) return null;
@@ -34,7 +37,7 @@ export function checkConsumerCommit(group: ConsumerGroup, by: CommitBy): ErrorNa
   return null;
 }
 
-/** Without member id and epoch (admin tools, older clients) everybody may read. */
+/** Requests without a member id and epoch, from admin tools and older clients, are always allowed. */
 export function checkConsumerFetch(group: ConsumerGroup, memberId: string | null, epoch: number): ErrorName | null {
   if (memberId === null && epoch < 0) return null;
   const member = memberId === null ? undefined : group.members.get(memberId);

@@ -32,30 +32,30 @@ import { Tally } from "./tally.ts";
 
 export type ConsumerGroupState = "Empty" | "Assigning" | "Reconciling" | "Stable" | "Dead";
 
-/** A new group's epochs, before any record says another one: members are never told 0, which asks to join. */
+/** Epochs start at 1, because members send epoch 0 to join. */
 const FIRST_EPOCH = 1;
 
 export class ConsumerGroup {
   readonly groupId: string;
   readonly members = new Map<string, ConsumerMember>();
-  /** What each member is to have. */
+  /** The target assignment, by member id. */
   readonly targets = new Map<string, TopicPartitions>();
   /** `group.instance.id` to member id. */
   readonly staticMembers = new Map<string, string>();
   readonly regexes = new Map<string, ResolvedRegex>();
-  /** How many members name a topic, use a regular expression, wish for an assignor, know a classic protocol. */
+  /** The number of members per subscribed topic, regular expression, preferred assignor and classic protocol. */
   readonly topicNames = new Tally();
   readonly regexMembers = new Tally();
   readonly assignors = new Tally();
   readonly classicProtocols = new Tally();
   classicMemberCount = 0;
-  /** A record of before Kafka 4.1 that is to be taken out of the log. */
+  /** Whether the log has a partition metadata record from before Kafka 4.1, which needs a tombstone. */
   hasPartitionMetadata = false;
-  /** Soft: `topicsVersion` of the cluster when the group last looked at it. */
+  /** Not persisted: the `topicsVersion` at which the metadata hash was last checked. */
   seenTopicsVersion = -1;
-  /** Soft: whether readers may see it, because something about it is committed. */
+  /** Not persisted: the group is listed and described only once one of its records is committed. */
   isVisible = false;
-  /** Soft: the state that people were told, and since when (wall clock, null: not known). */
+  /** Not persisted: the state in the last `stateChanged` event, and its wall-clock time if known. */
   notedState: ConsumerGroupState = "Empty";
   stateSinceMs: number | null = null;
   #epoch: { readonly epoch: number; readonly metadataHash: bigint } | null = null;
@@ -78,7 +78,7 @@ export class ConsumerGroup {
     return this.#target?.epoch ?? FIRST_EPOCH;
   }
 
-  /** Wall clock; 0: never, or not known. */
+  /** Wall clock; 0 if unknown. */
   get assignmentTimestampMs(): number {
     return this.#target?.timestampMs ?? 0;
   }
@@ -90,12 +90,11 @@ export class ConsumerGroup {
     return "Stable";
   }
 
-  /** Whether a record was applied that a tombstone has not taken back: else there is no such group. */
+  /** The group exists while at least one of its records has no tombstone. */
   get isWritten(): boolean {
     return this.recordCount > 0;
   }
 
-  /** An id that no member has. */
   newMemberId(random: Random): string {
     for (;;) {
       const memberId = randomUuid(random);
@@ -112,7 +111,7 @@ export class ConsumerGroup {
     return this.targets.get(memberId) ?? NO_PARTITIONS;
   }
 
-  /** Who has the partition, also if it is to be given up. */
+  /** The id of the member that owns the partition, even if it is pending revocation. */
   ownerOf(topicId: Uuid, partition: PartitionIndex): string | undefined {
     return this.#owners.get(topicId)?.get(partition);
   }
@@ -130,14 +129,14 @@ export class ConsumerGroup {
     return false;
   }
 
-  /** The topics one member reads. */
+  /** The topics that one member subscribes to, by name or by regular expression. */
   topicsOf(member: ConsumerMember): ReadonlySet<string> {
     const regex = regexOf(member);
     const matched = regex === null ? undefined : this.regexes.get(regex)?.topics;
     return new Set([...member.said.subscribedTopicNames, ...(matched ?? [])]);
   }
 
-  /** Whether all members read the same topics; when in doubt, not. */
+  /** Whether all members subscribe to the same topics. Different but equivalent subscriptions return false. */
   get isHomogeneous(): boolean {
     const count = this.members.size;
     if (this.regexMembers.size === 0)
@@ -149,7 +148,7 @@ export class ConsumerGroup {
     );
   }
 
-  /** Whether it waits for a partition of its target that another member has not given up. */
+  /** Whether another member still owns a partition of this member's target assignment. */
   waitsForOthers(member: ConsumerMember): boolean {
     if (member.state !== UNRELEASED_PARTITIONS) return false;
     for (const [topicId, partitions] of this.targetOf(member.memberId)) {
@@ -199,13 +198,12 @@ export class ConsumerGroup {
     }
   }
 
-  /** How many records `records` gives. */
   get recordCount(): number {
     const ofGroup = (this.#epoch ? 1 : 0) + (this.#target ? 1 : 0);
     return ofGroup + 2 * this.members.size + this.targets.size + this.regexes.size;
   }
 
-  /** Records that say all this anew. */
+  /** The records that recreate this group. */
   *records(): Iterable<ConsumerGroupRecord> {
     const { groupId } = this;
     for (const member of this.members.values()) yield memberRecord(groupId, member);
@@ -230,7 +228,7 @@ export class ConsumerGroup {
     this.#count(member, 1);
   }
 
-  /** Everything that is derived from members goes up and down with them. */
+  /** Adds a member to the derived counts and indexes, or removes it from them. */
   #count(member: ConsumerMember, by: 1 | -1): void {
     const { said, memberId } = member;
     for (const name of said.subscribedTopicNames) this.topicNames.add(name, by);
@@ -251,7 +249,7 @@ export class ConsumerGroup {
     this.#own(member.revoking, memberId, by);
   }
 
-  /** The last one to write wins: in the log a partition is given away before somebody else gets it. */
+  /** The latest record wins, because a partition's revocation precedes its reassignment in the log. */
   #own(partitions: OwnedPartitions, memberId: string, by: 1 | -1): void {
     for (const [topicId, epochs] of partitions) {
       let owners = this.#owners.get(topicId);

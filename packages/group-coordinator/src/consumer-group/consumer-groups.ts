@@ -7,7 +7,7 @@ export class ConsumerGroups {
   #recordCount = 0;
   #memberCount = 0;
 
-  /** A tombstone for a group that is not there changes nothing: its other records may have been compacted away. */
+  /** A tombstone for an unknown group is ignored, because compaction may have removed the group's other records. */
   apply(record: ConsumerGroupRecord): void {
     const { groupId } = record.key;
     let group = this.#groups.get(groupId);
@@ -31,7 +31,7 @@ export class ConsumerGroups {
     return this.#groups.values();
   }
 
-  /** Of all groups together. */
+  /** The total over all groups. */
   get memberCount(): number {
     return this.#memberCount;
   }

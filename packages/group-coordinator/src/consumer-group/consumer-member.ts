@@ -8,16 +8,16 @@ import type {
 import { newConsumerGroupMemberMetadataValue } from "@vitrine/protocol/types";
 import { NO_PARTITIONS, sameOwned, type OwnedPartitions } from "./partitions.ts";
 
-/** Kafka's numbers (`MemberState.java`). */
+/** The member states, with the ids of Kafka's `MemberState.java`. */
 export const STABLE = 0;
-/** It has partitions to give up, and has not said yet that it did. */
+/** The member has not yet acknowledged the revocation of some partitions. */
 export const UNREVOKED_PARTITIONS = 1;
-/** It is to get partitions that others still have. */
+/** The member waits for partitions that other members still own. */
 export const UNRELEASED_PARTITIONS = 2;
 
-/** A member epoch: it is about to be removed. */
+/** The member epoch of a member that leaves the group. */
 export const LEFT = -1;
-/** A member epoch: a static member that is away and will come back. */
+/** The member epoch of a static member that leaves temporarily. */
 export const AWAY = -2;
 
 export interface ConsumerMember {
@@ -27,7 +27,7 @@ export interface ConsumerMember {
   readonly previousEpoch: number;
   readonly state: number;
   readonly assigned: OwnedPartitions;
-  /** To be given up; nobody else gets them before the member says that it did. */
+  /** The partitions pending revocation. No other member gets them until this member acknowledges the revocation. */
   readonly revoking: OwnedPartitions;
 }
 
@@ -51,12 +51,12 @@ export function newConsumerMember(memberId: string): ConsumerMember {
   };
 }
 
-/** Whether it has all of the target of this epoch, and nothing else. */
+/** Whether the member owns exactly its target assignment of this epoch. */
 export function isReconciled(member: ConsumerMember, targetEpoch: number): boolean {
   return member.state === STABLE && member.epoch === targetEpoch;
 }
 
-/** Members that speak the classic protocol inside a consumer group: what they sent with JoinGroup. null: it speaks the consumer protocol. */
+/** The JoinGroup data of a classic-protocol member; null if the member uses the consumer protocol. */
 export function classicSide(member: ConsumerMember): ClassicMemberMetadata | null {
   return member.said.classicMemberMetadata;
 }
@@ -105,7 +105,10 @@ export function sameStanding(a: ConsumerMember, b: ConsumerMember): boolean {
   );
 }
 
-/** The member as its record of `ConsumerGroupCurrentMemberAssignment` says. Before Kafka 4.3 these had no assignment epochs: then the member's counts. */
+/**
+ * Applies a `ConsumerGroupCurrentMemberAssignment` record to a member. Records from before Kafka 4.3 have no assignment
+ * epochs, so the member epoch is used instead.
+ */
 export function standingFrom(member: ConsumerMember, value: ConsumerGroupCurrentMemberAssignmentValue): ConsumerMember {
   const fallback = Math.max(value.memberEpoch, 0);
   const owned = (listed: ConsumerGroupCurrentMemberAssignmentValue["assignedPartitions"]): OwnedPartitions =>

@@ -11,11 +11,11 @@ import { isRefusal, refusal, type Refusal } from "./refusal.ts";
 import { unlimitMember } from "./limits.ts";
 
 export interface Entry {
-  /** As it is now, or as it is to be when `begin` was called. */
+  /** The group, or a preview of it if it has yet to be created or upgraded. */
   readonly group: ConsumerGroup;
-  /** As it was before the request; new ones have nothing. */
+  /** The member before this request; a blank one if it is new. */
   readonly member: ConsumerMember;
-  /** Writes what must be there first: a classic group becomes one of consumers, a static member gets its new id. */
+  /** Writes the preparatory records, which upgrade a classic group or replace a static member's id. */
   readonly begin: () => ConsumerGroup;
 }
 
@@ -32,7 +32,7 @@ export function enterGroup(draft: Draft, request: ConsumerGroupHeartbeatRequest)
       `The consumer group has reached its maximum capacity of ${consumerMaxSize} members.`,
     );
   if (memberEpoch === 0 && holder && holder.memberId !== memberId) {
-    // Two processes with the consumer protocol under one instance id: the first must have left.
+    // With the consumer protocol, the previous owner of an instance id must leave before it can be replaced.
     if (holder.epoch !== AWAY && classicSide(holder) === null)
       return refusal(
         "UNRELEASED_INSTANCE_ID",
@@ -78,7 +78,10 @@ function findGroup(draft: Draft, groupId: string, isJoining: boolean): Found | R
   return isRefusal(plan) ? plan : { group: plan.group, begin: () => upgrade(draft, classic, plan) };
 }
 
-/** 0 is a member that comes (back) with nothing. The epoch before the last one counts if the answer with the new one may have been lost. */
+/**
+ * Accepts epoch 0 (a rejoin) and the current epoch. It also accepts the previous epoch if the member may have missed
+ * the last response.
+ */
 function checkEpoch(
   member: ConsumerMember,
   { memberEpoch, topicPartitions }: ConsumerGroupHeartbeatRequest,
@@ -97,7 +100,7 @@ function checkEpoch(
   );
 }
 
-/** A static member came back under a new id: it takes the place of the old one with all that belongs there. */
+/** Transfers a restarted static member's metadata and assignments to its new member id. */
 export function replaceMember(
   draft: Draft,
   group: ConsumerGroup,

@@ -4,9 +4,12 @@
  */
 import type { ConsumerGroupConfig } from "../cluster-view.ts";
 
-/** Who waits for something is asked to be back so soon, whatever is set. */
+/** The longest interval for a member that is waiting for an assignment, whatever the configured interval. */
 const WAITING_MS = 500;
-/** Where nobody has set an interval, each member adds so much to it: one coordinator is sent 40 idle heartbeats a second at most. */
+/**
+ * If no interval is configured, it grows by this much per member, which limits idle heartbeats to 40 per second until
+ * the default interval is reached.
+ */
 const PER_MEMBER_MS = 25;
 const UNSET_MIN_MS = 250;
 
@@ -15,7 +18,7 @@ export function nextHeartbeatMs(
   {
     isWaiting,
     memberCount,
-  }: { readonly isWaiting: boolean; /** Of all groups of the coordinator. */ readonly memberCount: number },
+  }: { readonly isWaiting: boolean; /** Over all groups of the coordinator. */ readonly memberCount: number },
 ): number {
   const unset = Math.max(UNSET_MIN_MS, memberCount * PER_MEMBER_MS);
   const idle = isHeartbeatIntervalSet ? heartbeatIntervalMs : Math.min(heartbeatIntervalMs, unset);

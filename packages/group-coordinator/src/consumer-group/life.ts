@@ -4,7 +4,7 @@ import { classicSide, UNREVOKED_PARTITIONS } from "./consumer-member.ts";
 import { limitMember, retryLimit, type MemberLimitEvent } from "./limits.ts";
 import { removeOrDowngrade } from "./migration.ts";
 
-/** Every member has a full session to be heard of, and full time to give up what it must. */
+/** After a coordinator change, each member gets its full session and rebalance timeouts. */
 export function startConsumers(draft: Draft): void {
   for (const group of draft.shard.durable.consumers.values()) {
     const { groupId } = group;

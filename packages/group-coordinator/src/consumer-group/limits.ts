@@ -18,7 +18,7 @@ export function limitMember(draft: Draft, groupId: string, member: ConsumerMembe
   });
 }
 
-/** Does not prolong a limit that runs. */
+/** Does not extend a timeout that is already running. */
 export function limitMemberOnce(draft: Draft, groupId: string, member: ConsumerMember, limit: MemberLimit): void {
   if (!draft.shard.timers.has(keyOf(groupId, member.memberId, limit))) limitMember(draft, groupId, member, limit);
 }
@@ -27,7 +27,7 @@ export function unlimitMember(draft: Draft, groupId: string, memberId: string, .
   for (const limit of limits.length > 0 ? limits : LIMITS) draft.shard.timers.cancel(keyOf(groupId, memberId, limit));
 }
 
-/** While the partition takes no writes nobody can be taken out: the member's time is looked at again so much later. */
+/** A member cannot be removed while the partition is not writable, so its timeout fires again after this delay. */
 const RETRY_MS = 500;
 
 export function retryLimit(draft: Draft, event: MemberLimitEvent): void {
@@ -35,12 +35,12 @@ export function retryLimit(draft: Draft, event: MemberLimitEvent): void {
   draft.shard.timers.schedule(keyOf(groupId, memberId, limit), draft.at.nowMs + RETRY_MS, event);
 }
 
-/** Members of the classic protocol chose their own. */
+/** Classic-protocol members specify their own session timeout. */
 function sessionTimeoutMs(draft: Draft, groupId: string, member: ConsumerMember): number {
   return classicSide(member)?.sessionTimeoutMs ?? draft.shard.cluster.consumerGroupConfig(groupId).sessionTimeoutMs;
 }
 
-/** Group ids may hold any character, so their length says where the member id begins. */
+/** A group id may contain any character, so its length marks where the member id begins. */
 function keyOf(groupId: string, memberId: string, limit: MemberLimit): string {
   return `consumer ${limit} ${groupId.length} ${groupId} ${memberId}`;
 }

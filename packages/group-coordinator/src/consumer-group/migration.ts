@@ -33,12 +33,15 @@ import {
 import { refusal, type Refusal } from "./refusal.ts";
 
 export interface UpgradePlan {
-  /** As it will be. */
+  /** The group as it will be after the upgrade. */
   readonly group: ConsumerGroup;
   readonly records: readonly ConsumerGroupRecord[];
 }
 
-/** What a classic group is as one of consumers; changes nothing. A group without members leaves nothing but its offsets. */
+/**
+ * Computes the consumer group that replaces a classic group, without changing state. An empty group retains only its
+ * offsets.
+ */
 export function planUpgrade(draft: Draft, classic: ClassicGroup): UpgradePlan | Refusal {
   const { groupId } = classic;
   const { migrationPolicy, consumerMaxSize } = draft.shard.settings;
@@ -58,7 +61,7 @@ export function planUpgrade(draft: Draft, classic: ClassicGroup): UpgradePlan | 
   const { generation } = classic;
   const records = [
     ...members.map(({ member }) => memberRecord(groupId, member)),
-    // Nobody knows for which partitions the classic leader assigned, so the topics count as changed.
+    // The metadata that the classic leader used is unknown, so a zero hash forces a new assignment.
     epochRecord(groupId, generation, 0n),
     ...members.map(({ member, target }) => targetRecord(groupId, member.memberId, target)),
     targetEpochRecord(groupId, generation, 0),
@@ -68,7 +71,7 @@ export function planUpgrade(draft: Draft, classic: ClassicGroup): UpgradePlan | 
   return { group, records };
 }
 
-/** Members go on with what they have. Those who wait for a generation are told to join again. */
+/** Executes an upgrade. Members retain their partitions, and parked requests get REBALANCE_IN_PROGRESS. */
 export function upgrade(draft: Draft, classic: ClassicGroup, { group, records }: UpgradePlan): ConsumerGroup {
   const { groupId } = classic;
   for (const member of classic.members.values()) {
@@ -86,14 +89,14 @@ export function upgrade(draft: Draft, classic: ClassicGroup, { group, records }:
   return upgraded;
 }
 
-/** A sentence: why not. */
+/** Converts a classic member. Returns an error message if that is not possible. */
 function consumerFrom(
   member: ClassicMember,
   { generation, protocolName }: ClassicGroup,
   cluster: ClusterView,
 ): { member: ConsumerMember; target: TopicPartitions } | string {
   const chosen = metadataFor(member, protocolName);
-  // Before the first generation nothing is chosen.
+  // No protocol is selected before the first generation.
   const subscription = readEmbeddedSubscription(chosen.length > 0 ? chosen : (member.protocols[0]?.metadata ?? chosen));
   const assignment = readEmbeddedAssignment(member.assignment);
   if (!subscription || !assignment) return "the embedded consumer protocol is malformed";
@@ -135,7 +138,7 @@ function ownedFrom(listed: readonly TopicAndPartitions[], epoch: number, cluster
   return owned;
 }
 
-/** Members are out. If only members of the classic protocol are left the group is theirs again. */
+/** Removes members, and downgrades the group if only classic-protocol members remain. */
 export function removeOrDowngrade(
   draft: Draft,
   group: ConsumerGroup,
@@ -147,13 +150,14 @@ export function removeOrDowngrade(
   const staying = [...group.members.values()].filter(({ memberId }) => !leaving.has(memberId));
   const hadConsumers = group.classicMemberCount < group.members.size;
   removeConsumers(draft, group, members, reason);
-  // Without a new epoch: members of the classic protocol give up partitions in an orderly way only as long as their generation is the present one.
+  // Downgrade without bumping the epoch, because classic members revoke gracefully only while their generation is
+  // current.
   const classic = hadConsumers && mayDowngrade(draft, staying) ? downgrade(draft, group) : null;
   if (classic) prepareRebalance(draft, classic, "the last member using the consumer protocol left");
   else rebalanceWithout(draft, group, reason);
 }
 
-/** Whether these, all members that there are, may be a classic group. */
+/** Whether a group with exactly these members can be downgraded. */
 export function mayDowngrade(draft: Draft, staying: readonly ConsumerMember[]): boolean {
   const { migrationPolicy, maxSize } = draft.shard.settings;
   return (
@@ -164,7 +168,10 @@ export function mayDowngrade(draft: Draft, staying: readonly ConsumerMember[]): 
   );
 }
 
-/** The group as a classic one, stable with what its members are to have; null: its members have no assignor in common. */
+/**
+ * Converts the group to a stable classic group with its target assignment. Returns null if the members have no common
+ * protocol.
+ */
 export function downgrade(draft: Draft, group: ConsumerGroup): ClassicGroup | null {
   const { groupId } = group;
   const members = [...group.members.values()];
@@ -204,7 +211,7 @@ export function downgrade(draft: Draft, group: ConsumerGroup): ClassicGroup | nu
   draft.shard.groups.set(groupId, classic);
   for (const { memberId, said } of members) {
     const member = classic.members.get(memberId)!;
-    // The record knows only the protocol that was chosen.
+    // The record contains only the selected protocol.
     member.protocols = said.classicMemberMetadata!.supportedProtocols;
     draft.scheduleSession(classic, memberId, member.sessionTimeoutMs);
   }
@@ -212,7 +219,7 @@ export function downgrade(draft: Draft, group: ConsumerGroup): ClassicGroup | nu
   return classic;
 }
 
-/** All records of the group go, its offsets stay. */
+/** Deletes the group's records, but not its offsets. */
 export function deleteConsumers(draft: Draft, group: ConsumerGroup): void {
   const { groupId } = group;
   const memberIds = [...group.members.keys()];

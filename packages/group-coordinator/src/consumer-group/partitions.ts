@@ -2,7 +2,7 @@
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 
 export type TopicPartitions = ReadonlyMap<Uuid, ReadonlySet<PartitionIndex>>;
-/** Each with the assignment epoch in which the member got it: offsets may be committed with any epoch since (KIP-1251). */
+/** Maps each partition to the epoch in which it was assigned. Commits may use any epoch since then (KIP-1251). */
 export type OwnedPartitions = ReadonlyMap<Uuid, ReadonlyMap<PartitionIndex, number>>;
 
 export const NO_PARTITIONS: ReadonlyMap<Uuid, never> = new Map<Uuid, never>();
@@ -12,7 +12,7 @@ interface Listed {
   readonly partitions: readonly PartitionIndex[];
 }
 
-/** Ascending, as Kafka writes small sets of numbers. */
+/** Partitions are sorted, which matches the order in which Kafka writes small sets. */
 export function listPartitions(
   partitions: TopicPartitions | OwnedPartitions,
 ): { topicId: Uuid; partitions: number[] }[] {

@@ -33,20 +33,20 @@ import {
   targetRecord,
 } from "./records.ts";
 
-/** The server's assignors, by the names that members ask for them with. */
+/** The server-side assignors, by name. */
 export const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
   ["uniform", assignUniformly],
   ["range", assignRanges],
 ]);
 
-/** A group looks no more often than this which topics its regular expressions match. */
+/** The minimum time between two resolutions of a regular expression. */
 const REGEX_INTERVAL_MS = 1_000;
 
-/** Writes records of a group; readers see it when they are committed. */
+/** Writes a group's records, and makes the group visible once they are committed. */
 export function append(draft: Draft, groupId: string, records: readonly GroupRecord[]): void {
   if (records.length === 0) return;
   draft.write(records, (later, error) => {
-    // A record that takes too long is in the log all the same.
+    // After a timeout the records are still in the log.
     if (error !== null && error !== "REQUEST_TIMED_OUT") return;
     const group = later.shard.durable.consumers.get(groupId);
     if (group) group.isVisible = true;
@@ -89,7 +89,7 @@ export function refreshRegexes(
   return isOther;
 }
 
-/** A new epoch for the group: if something is said to have changed, or when the topics that it reads have. */
+/** Bumps the group epoch if `hasChanged` is true or the subscribed topics' metadata has changed. */
 export function refreshEpoch(draft: Draft, group: ConsumerGroup, hasChanged: boolean): void {
   const { cluster } = draft.shard;
   if (!hasChanged && group.seenTopicsVersion >= cluster.topicsVersion) return;
@@ -101,14 +101,14 @@ export function refreshEpoch(draft: Draft, group: ConsumerGroup, hasChanged: boo
   append(draft, group.groupId, records);
 }
 
-/** The target of the group's epoch, if there is none yet; `consumer.assignment.interval.ms` after the one before. */
+/** Computes the target assignment of the group epoch, at most once per `consumer.assignment.interval.ms`. */
 export function refreshTarget(draft: Draft, group: ConsumerGroup): void {
   const { groupId, epoch, assignmentTimestampMs } = group;
   if (group.assignmentEpoch >= epoch) return;
   const { assignmentIntervalMs } = draft.shard.cluster.consumerGroupConfig(groupId);
   const { wallMs } = draft.at;
   const sinceMs = wallMs - assignmentTimestampMs;
-  // Below 0 another coordinator with another clock wrote it: that says nothing.
+  // The elapsed time is negative if a coordinator with another clock wrote the timestamp.
   if (assignmentTimestampMs > 0 && sinceMs >= 0 && sinceMs < assignmentIntervalMs) return;
   const assigned = assignorOf(draft, group)(assignorInput(draft, group));
   const records = [...group.members.keys()].flatMap((memberId) => {
@@ -119,7 +119,7 @@ export function refreshTarget(draft: Draft, group: ConsumerGroup): void {
   append(draft, groupId, [...records, targetEpochRecord(groupId, epoch, wallMs)]);
 }
 
-/** The one that most members ask for; the first of `group.consumer.assignors` if nobody does. */
+/** The assignor that most members prefer; by default the first of `group.consumer.assignors`. */
 export function assignorNameOf(settings: GroupCoordinatorSettings, group: ConsumerGroup): string {
   return group.assignors.most ?? settings.consumerAssignors[0] ?? "uniform";
 }
@@ -150,7 +150,7 @@ function assignorInput(draft: Draft, group: ConsumerGroup) {
   return { members, isHomogeneous: group.isHomogeneous, partitionCounts, racksOf };
 }
 
-/** The member goes one step towards its target. Returns it as it is then. */
+/** Runs one reconciliation step, writes the result, and returns the updated member. */
 export function advanceMember(
   draft: Draft,
   group: ConsumerGroup,
@@ -174,7 +174,7 @@ export function advanceMember(
   });
   if (after === member || sameStanding(after, member)) return member;
   append(draft, groupId, [standingRecord(groupId, after)]);
-  // Members of the classic protocol have limits for JoinGroup and SyncGroup instead.
+  // Classic-protocol members have JoinGroup and SyncGroup timeouts instead.
   if (classicSide(after) === null) {
     if (after.state === UNREVOKED_PARTITIONS) limitMember(draft, groupId, after, "rebalance");
     else unlimitMember(draft, groupId, memberId, "rebalance");
@@ -182,7 +182,9 @@ export function advanceMember(
   return after;
 }
 
-/** Members are out, and what they had is free. Whoever stays has to hear of it: `rebalanceWithout`, or a new protocol. */
+/**
+ * Removes members and frees their partitions. The caller must then call `rebalanceAfterRemoval` or downgrade the group.
+ */
 export function removeConsumers(
   draft: Draft,
   group: ConsumerGroup,
@@ -201,16 +203,16 @@ export function removeConsumers(
   }
 }
 
-/** Members are gone: the others' next heartbeats find a new epoch. */
+/** Bumps the group epoch. A later heartbeat computes the new target assignment. */
 export function rebalanceWithout(draft: Draft, group: ConsumerGroup, reason: string): void {
   refreshRegexes(draft, group);
   refreshEpoch(draft, group, true);
-  // There is nothing to assign; without a time, so that the next member does not wait.
+  // Without a timestamp, so that the next member does not wait for the assignment interval.
   if (group.members.size === 0) append(draft, group.groupId, [targetEpochRecord(group.groupId, group.epoch, 0)]);
   noteState(draft, group, reason);
 }
 
-/** Tells people when the group's state is another one. */
+/** Emits a `stateChanged` event if the state differs from the last one reported. */
 export function noteState(draft: Draft, group: ConsumerGroup, reason: string): void {
   const { groupId, state: to, notedState: from, epoch: generation } = group;
   if (from === to) return;

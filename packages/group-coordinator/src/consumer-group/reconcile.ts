@@ -10,17 +10,17 @@ import { NO_PARTITIONS, ownsAny, type OwnedPartitions, type TopicPartitions } fr
 export interface Surroundings {
   readonly targetEpoch: number;
   readonly target: TopicPartitions;
-  /** Topics that the member reads. */
+  /** The member's subscribed topics. */
   readonly topicIds: ReadonlySet<Uuid>;
-  /** It changed what it reads with this request. */
+  /** Whether this request changed the subscription. */
   readonly hasNewSubscription: boolean;
-  /** Partitions that the member says it has; null: it does not say. */
+  /** The partitions that the member reports as owned; null if the request omits them. */
   readonly told: readonly { readonly topicId: Uuid; readonly partitions: readonly PartitionIndex[] }[] | null;
-  /** Whether nobody else has the partition. */
+  /** Whether no other member owns the partition. */
   isFree(topicId: Uuid, partition: PartitionIndex): boolean;
 }
 
-/** The member after the step; the same object where there is none to take. */
+/** Returns the updated member, or the same object if there is no step to take. */
 export function reconcile(member: ConsumerMember, around: Surroundings): ConsumerMember {
   switch (member.state) {
     case STABLE:
@@ -34,7 +34,7 @@ export function reconcile(member: ConsumerMember, around: Surroundings): Consume
   }
 }
 
-/** A member that does not say what it has may have everything. */
+/** A member that does not report its partitions is assumed to own all of them still. */
 function mayStillHave(revoking: OwnedPartitions, { told }: Surroundings): boolean {
   return told === null || ownsAny(revoking, told);
 }
@@ -68,7 +68,7 @@ function next(member: ConsumerMember, around: Surroundings): ConsumerMember {
   };
 }
 
-/** Takes away at once what the member does not read any more, before there is a new target. */
+/** Revokes the partitions of unsubscribed topics without waiting for a new target assignment. */
 function dropUnsubscribed(member: ConsumerMember, around: Surroundings): ConsumerMember {
   const gone = [...member.assigned].filter(([topicId]) => !around.topicIds.has(topicId));
   if (gone.length === 0) return member;

@@ -61,10 +61,10 @@ function listOwned(owned: OwnedPartitions) {
   });
 }
 
-/** A regular expression, and the topics that it matched when last looked at. */
+/** The topics that a regular expression matched when it was last resolved. */
 export interface ResolvedRegex {
   readonly topics: ReadonlySet<string>;
-  /** Offset of the metadata that was looked at. */
+  /** The `topicsVersion` at that time. */
   readonly version: number;
   /** Wall clock. */
   readonly timestampMs: number;
@@ -84,7 +84,7 @@ export function partitionMetadataTombstone(groupId: string): ConsumerGroupRecord
   return record("ConsumerGroupPartitionMetadata", { groupId }, null);
 }
 
-/** The member is gone: in this order, because each needs the ones after it. */
+/** Deletes a member. Each record depends on those listed after it, so a partial append leaves a valid state. */
 export function memberTombstones(groupId: string, memberId: string): ConsumerGroupRecord[] {
   const key = { groupId, memberId };
   return [
@@ -94,7 +94,7 @@ export function memberTombstones(groupId: string, memberId: string): ConsumerGro
   ];
 }
 
-/** The group is gone, with all its members. */
+/** Deletes a group and all its members. */
 export function consumerGroupTombstones(
   groupId: string,
   memberIds: readonly string[],

@@ -1,6 +1,6 @@
 import type { ErrorName } from "@vitrine/core";
 
-/** Why a member's request is refused, with a sentence for people. */
+/** The error code and message of a rejected request. */
 export interface Refusal {
   readonly error: ErrorName;
   readonly message: string | null;

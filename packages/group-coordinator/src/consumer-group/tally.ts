@@ -24,7 +24,7 @@ export class Tally {
     return this.#counts.keys();
   }
 
-  /** The name that occurs most often, the first of several; null: none does. */
+  /** The most frequent name, or null if there is none. Ties go to the earliest. */
   get most(): string | null {
     let best: string | null = null;
     for (const name of this.#counts.keys()) if (best === null || this.of(name) > this.of(best)) best = name;

@@ -3,21 +3,21 @@
  * compiler is injected, because its library takes longer to load than a broker takes to start.
  */
 
-/** Says of a topic's whole name whether it matches. */
+/** Whether the expression matches the entire topic name. */
 export type TopicRegex = (topicName: string) => boolean;
 
 export type CompileTopicRegex = (
   regex: string,
 ) => { readonly ok: true; readonly matches: TopicRegex } | { readonly ok: false; readonly reason: string };
 
-/** Longer ones take longer to read than a heartbeat may (a tenth of a second). */
+/** Longer expressions could block the broker for more than 100 ms while they are compiled. */
 const LENGTH_MAX = 10_000;
-/** Expressions that are kept with what they matched; others are read again. */
+/** Maximum number of cached expressions. The oldest is evicted. */
 const KEPT_MAX = 100;
 
 interface Kept {
   readonly matches: TopicRegex;
-  /** What it said of the topics that were there the last time. */
+  /** The result for each topic of the last `match` call. */
   told: ReadonlyMap<string, boolean>;
 }
 
@@ -29,13 +29,13 @@ export class TopicRegexes {
     this.#compile = compile;
   }
 
-  /** Why the expression cannot be used; null: it can. */
+  /** Returns an error message if the expression is invalid, otherwise null. */
   check(regex: string): string | null {
     const read = this.#read(regex);
     return typeof read === "string" ? read : null;
   }
 
-  /** Those of the topics that match. A topic that was there the last time is not tried again. */
+  /** Returns the matching topics. Only names that are new since the last call are tested. */
   match(regex: string, topicNames: Iterable<string>): ReadonlySet<string> {
     const kept = this.#read(regex);
     const matched = new Set<string>();

@@ -24,7 +24,7 @@ export function shareGroupNotFound(draft: Draft, groupId: string): Refusal {
   return refusal("GROUP_ID_NOT_FOUND", message);
 }
 
-/** Why a missing share group cannot be created; null if it can. */
+/** Returns an error if a share group with this id cannot be created, otherwise null. */
 export function checkCreation(draft: Draft, groupId: string): Refusal | null {
   if (isOtherType(draft, groupId)) return shareGroupNotFound(draft, groupId);
   if (draft.shard.durable.shares.size < GROUPS_MAX) return null;

@@ -113,7 +113,7 @@ export class StoredPartition {
     return (this.#builtIndex ??= new PageIndex(this.#pages));
   }
 
-  /** GC125 */
+  /** Moves the start offset back, and marks the offsets in between as complete (GC125). */
   *#rewind(startOffset: number): Records {
     const span = { firstOffset: startOffset, lastOffset: this.header.startOffset - 1 };
     const passed = { ...span, state: "complete", deliveryCount: 0, availableAtMs: 0, reason: null } as const;

@@ -13,7 +13,7 @@ import type { ListenerSecurity } from "./listener-security.ts";
 export interface ClusterSecurityOptions {
   readonly secret: string;
   readonly tls?: TlsSource | undefined;
-  /** Of an authenticated connection. Default: ANONYMOUS. */
+  /** The principal of an authenticated connection. Default: ANONYMOUS. */
   readonly principal?: Principal;
 }
 

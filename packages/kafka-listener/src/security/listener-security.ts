@@ -8,7 +8,7 @@ export interface ListenerSecurity {
   readonly tls: ListenerTls | null;
   /** null: no SASL. */
   readonly sasl: SaslAuthenticator | null;
-  /** Decides who a connection is before SASL. `subject` is the RFC 2253 name of its verified certificate, if any. */
+  /** Identifies the caller before SASL. `subject` is the RFC 2253 name of its verified certificate, if any. */
   identify(host: string | undefined, subject: string | null): Caller | { readonly rejection: string };
 }
 

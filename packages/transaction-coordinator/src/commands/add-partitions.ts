@@ -15,11 +15,17 @@ import type { Draft, Entry, WaitingAddition } from "../shard.ts";
 import { withAdded } from "../transaction-metadata.ts";
 import { isPrepared } from "../transaction-state.ts";
 
-/** From this version on the request comes from brokers, whose clients speak transactions v2. */
+/** The first version that brokers send, on behalf of transactions v2 clients. */
 const FIRST_OF_BROKERS = 4;
-/** How long the end of the last transaction is waited for. Brokers: less than they try, so that they learn of a coordinator that moved. */
+/**
+ * How long a broker's request waits for the previous transaction to complete. It is below the broker's retry limit, so
+ * that the broker notices a coordinator change.
+ */
 const WAIT_OF_BROKERS_MS = 50;
-/** Clients would ask again after a pause of their own: 20 ms for most, 300 ms for kafkajs, which also logs an error. */
+/**
+ * Clients wait longer here, because a retry costs their own backoff: 20 ms for most, and 300 ms and an error log for
+ * kafkajs.
+ */
 const WAIT_OF_CLIENTS_MS = 1_000;
 
 interface Addition extends Pick<WaitingAddition, "producerId" | "producerEpoch" | "transactionVersion" | "partitions"> {
@@ -68,7 +74,10 @@ export function addOffsets(draft: Draft, { token, request, apiVersion, partition
   );
 }
 
-/** Goes on with what has waited for ids that are free now. What one producer has waiting becomes one change. */
+/**
+ * Resumes the requests of transactional ids that are no longer busy. One producer's requests are merged into one
+ * record.
+ */
 export function resumeAdditions(draft: Draft): void {
   const { additions } = draft.shard;
   for (const [entry, waiting] of additions) {
@@ -85,7 +94,7 @@ export function resumeAdditions(draft: Draft): void {
   }
 }
 
-/** Tells those that have waited long enough. */
+/** Fails the waiting requests whose deadline has passed. */
 export function refuseOverdueAdditions(draft: Draft): void {
   const { additions } = draft.shard;
   for (const [entry, waiting] of additions) {
@@ -102,7 +111,7 @@ function keyOf({ producerId, producerEpoch, transactionVersion }: WaitingAdditio
   return `${producerId} ${producerEpoch} ${transactionVersion}`;
 }
 
-/** Whether something about the id is being written, or its last transaction has partitions without a marker. */
+/** Whether the id has an uncommitted change, or a transaction whose markers are still being written. */
 function isBusy({ pending, committed }: Entry): boolean {
   return pending !== null || (committed !== null && isPrepared(committed.state));
 }
@@ -112,7 +121,7 @@ function add(draft: Draft, addition: Addition, reply: (draft: Draft, error: Erro
   if (transactionalId === "") return reply(draft, "INVALID_REQUEST");
   const entry = draft.shard.entries.get(transactionalId);
   const known = entry?.committed;
-  // First, because the answer to the end of the last transaction may have told the producer an id that is known here once all markers are written.
+  // Check this first: EndTxn may have returned a producer id that becomes current only once all markers are written.
   if (entry && isBusy(entry)) {
     const { additions } = draft.shard;
     additions.set(entry, [...(additions.get(entry) ?? []), { ...addition, reply }]);
@@ -129,7 +138,10 @@ function add(draft: Draft, addition: Addition, reply: (draft: Draft, error: Erro
   draft.change(entry, to, "the first partition was added", (later, failed) => reply(later, failed ?? "NONE"));
 }
 
-/** The partitions of the transaction, or why there is none. What is about to change is not looked at: the partition's log has the last word. */
+/**
+ * Returns the transaction's partitions, or an error. Pending changes are ignored, because the leader checks again when
+ * it appends.
+ */
 function verify(
   draft: Draft,
   { transactionalId, producerId, producerEpoch }: Pick<Addition, "transactionalId" | "producerId" | "producerEpoch">,

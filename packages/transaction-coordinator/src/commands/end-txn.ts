@@ -10,10 +10,10 @@ import { completed, endOf, isExhausted, NONE, prepared, type TransactionMetadata
 import { isPrepared } from "../transaction-state.ts";
 
 type EndTxn = Command<"endTxn">;
-/** `repeated`: the same request took effect before, and its answer was lost. */
+/** "repeated": a retry of a request that has already taken effect. */
 type Verdict = "end" | "repeated" | ErrorName;
 
-/** From this version on each transaction ends with a new epoch, which the answer tells (KIP-890). */
+/** The first version of transactions v2, in which every EndTxn bumps the epoch and returns it (KIP-890). */
 const FIRST_V2 = 5;
 
 export function endTxn(draft: Draft, command: EndTxn, newProducerId: number | null = null): void {
@@ -24,8 +24,8 @@ export function endTxn(draft: Draft, command: EndTxn, newProducerId: number | nu
   const known = entry?.committed;
   if (!entry || !known) return refuse(draft, command, "INVALID_PRODUCER_ID_MAPPING");
   const isV2 = apiVersion >= FIRST_V2;
-  // Partitions that wait to be added came first. Judged before them, an abort would meet the last
-  // transaction's commit, and INVALID_TXN_STATE is fatal to its client.
+  // Waiting additions must be handled first. Otherwise an abort would conflict with the previous transaction's commit
+  // and get INVALID_TXN_STATE, which is fatal to the client.
   const isChanging = entry.pending !== null || draft.shard.additions.has(entry);
   const verdict = (isV2 ? judgeV2 : judgeV1)(request, known, isChanging);
   if (verdict === "repeated") return answer(draft, command, known);
@@ -47,7 +47,7 @@ export function endTxn(draft: Draft, command: EndTxn, newProducerId: number | nu
   });
 }
 
-/** Each epoch sees any number of transactions, so the state alone tells a repeated request. */
+/** Many transactions share an epoch, so only the state identifies a retry. */
 function judgeV1(request: EndTxn["request"], known: TransactionMetadata, isChanging: boolean): Verdict {
   const { producerId, producerEpoch, committed: commits } = request;
   if (producerId !== known.producerId) return "INVALID_PRODUCER_ID_MAPPING";
@@ -58,10 +58,10 @@ function judgeV1(request: EndTxn["request"], known: TransactionMetadata, isChang
   return isPrepared(known.state) ? "CONCURRENT_TRANSACTIONS" : "repeated";
 }
 
-/** Each transaction has an epoch of its own: the last one repeats a request, the present one is of the next transaction. */
+/** Each transaction has its own epoch, so a request with the previous epoch is a retry. */
 function judgeV2(request: EndTxn["request"], known: TransactionMetadata, isChanging: boolean): Verdict {
   const { producerId, producerEpoch, committed: commits } = request;
-  // First, because the producer may have the id and the epoch of its next transaction already: they were in the answer, the markers come after it.
+  // Check this first: the producer gets its next id and epoch before the markers are written, and may already use them.
   if (isChanging || isPrepared(known.state)) return "CONCURRENT_TRANSACTIONS";
   const isOfLastId = producerId === known.previousProducerId && isExhausted(producerEpoch) && known.producerEpoch === 0;
   if (producerId !== known.producerId && !isOfLastId) return "INVALID_PRODUCER_ID_MAPPING";
@@ -70,7 +70,7 @@ function judgeV2(request: EndTxn["request"], known: TransactionMetadata, isChang
   if (known.state === "Ongoing") return isPresent ? "end" : "PRODUCER_FENCED";
   if (isRepeated && known.state !== "Empty") return commits === isCommit(known) ? "repeated" : "INVALID_TXN_STATE";
   if (!isPresent) return "PRODUCER_FENCED";
-  // A producer that does not know whether anything reached a partition aborts to be sure.
+  // An abort without a transaction is valid, because the producer may not know whether any write succeeded.
   return commits ? "INVALID_TXN_STATE" : "end";
 }
 
@@ -78,7 +78,7 @@ function isCommit({ state }: TransactionMetadata): boolean {
   return state === "PrepareCommit" || state === "CompleteCommit";
 }
 
-/** With transactions v2 the producer goes on under this id and epoch. */
+/** In transactions v2, the response has the producer id and epoch for the next transaction. */
 function answer(draft: Draft, { token, apiVersion }: EndTxn, next: TransactionMetadata): void {
   const { producerId, producerEpoch } = next;
   draft.answer(token, newEndTxnResponse(apiVersion >= FIRST_V2 ? { producerId, producerEpoch } : {}));

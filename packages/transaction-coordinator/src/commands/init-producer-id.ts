@@ -19,7 +19,7 @@ import {
 import { isPrepared } from "../transaction-state.ts";
 
 type Init = Command<"initProducerId">;
-/** The producer as it will be; `null` as its id = a new one is needed. */
+/** The resulting producer id and epochs. `producerId` is null if a new one must be allocated. */
 type Producer = Pick<TransactionMetadata, "producerEpoch" | "lastProducerEpoch"> & {
   readonly producerId: number | null;
 };
@@ -44,7 +44,7 @@ export function initProducerId(draft: Draft, command: Init, newProducerId: numbe
     const transactionVersion = draft.shard.transactionVersion();
     const end = endOf(known, { commits: false, transactionVersion }, newProducerId);
     if (!end) return awaitProducerId(draft, command);
-    // The client asks again, and then gets an epoch beyond the one that fenced the old transaction.
+    // The client retries, and then gets an epoch above the one that fenced the old transaction.
     return draft.change(entry, fenced(known, end, wallMs), "a producer was reinitialized", (later, failed) =>
       refuse(later, command, failed ?? "CONCURRENT_TRANSACTIONS"),
     );
@@ -59,13 +59,13 @@ export function initProducerId(draft: Draft, command: Init, newProducerId: numbe
 function checkRequest(request: InitProducerIdRequest, maxTimeoutMs: number): ErrorName | null {
   const { transactionalId, transactionTimeoutMs, producerId, producerEpoch } = request;
   if (!transactionalId || (producerId === NONE) !== (producerEpoch === NONE)) return "INVALID_REQUEST";
-  // What Kafka says where transaction.two.phase.commit.enable is false.
+  // Kafka's error when `transaction.two.phase.commit.enable` is false.
   if (request.enable2Pc) return "TRANSACTIONAL_ID_AUTHORIZATION_FAILED";
   if (request.keepPreparedTxn) return "UNSUPPORTED_VERSION";
   return transactionTimeoutMs > 0 && transactionTimeoutMs <= maxTimeoutMs ? null : "INVALID_TRANSACTION_TIMEOUT";
 }
 
-/** Whether the producer that the client says it was may go on (KIP-360): under the present id, or under the last one with its last epoch. */
+/** Whether the request has no producer id, the current one, or the previous one with an exhausted epoch (KIP-360). */
 function isOfProducer({ producerId, producerEpoch }: InitProducerIdRequest, known: TransactionMetadata): boolean {
   return (
     producerId === NONE ||
@@ -83,7 +83,7 @@ function nextProducer(request: InitProducerIdRequest, known: TransactionMetadata
       ? { producerId: null, producerEpoch: 0, lastProducerEpoch }
       : { producerId: known.producerId, producerEpoch: epoch + 1, lastProducerEpoch };
   }
-  // The same request again, whose answer was lost. Had another producer come since, there would be no last epoch.
+  // A retry after a lost response. If another producer had been initialized since, the last epoch would be unset.
   if (request.producerEpoch === last)
     return { producerId: known.producerId, producerEpoch: epoch, lastProducerEpoch: last };
   return "PRODUCER_FENCED";

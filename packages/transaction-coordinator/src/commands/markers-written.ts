@@ -4,8 +4,9 @@ import type { Draft } from "../shard.ts";
 import { isPrepared } from "../transaction-state.ts";
 
 /**
- * Partitions have their marker; after the last one the transaction is complete. What is told of another delivery is passed over: before
- * transactions v2 the producer's next transaction has the same id and epoch, and would be completed without markers (KAFKA-10080, 16352).
+ * Records that partitions have their marker, and completes the transaction after the last one. Reports from another
+ * delivery are ignored: before transactions v2, the next transaction has the same producer id and epoch, and would be
+ * completed without its markers (KAFKA-10080, KAFKA-16352).
  */
 export function markersWritten(draft: Draft, command: Command<"markersWritten">): void {
   const { token, transactionalId, producerId, producerEpoch, deliveryId, partitions } = command;

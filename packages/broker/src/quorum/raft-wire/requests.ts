@@ -25,7 +25,7 @@ import {
 import type { RaftRequest } from "@vitrine/raft";
 import { METADATA_TOPIC, METADATA_TOPIC_ID, metadataTopicWith } from "../metadata-topic.ts";
 
-/** Kafka's "does not care" for the high watermark a follower knows. */
+/** Kafka's value for a follower that does not report its high watermark. */
 const ANY_HIGH_WATERMARK = 9223372036854775807n;
 
 export interface WireRequest {
@@ -33,7 +33,6 @@ export interface WireRequest {
   readonly body: unknown;
 }
 
-/** What raft wants to ask, as the request of Kafka that asks it. */
 export function raftRequestToWire(request: RaftRequest): WireRequest {
   switch (request.type) {
     case "vote":
@@ -138,7 +137,7 @@ export function raftRequestToWire(request: RaftRequest): WireRequest {
   }
 }
 
-/** A request of a peer as raft takes it; null when it does not speak of the metadata partition. */
+/** Returns null if the request has no partition or is not a raft request. */
 export function raftRequestFromWire(apiKey: number, body: unknown): RaftRequest | null {
   switch (apiKey) {
     case ApiKey.Vote: {

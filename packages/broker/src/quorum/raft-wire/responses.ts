@@ -25,7 +25,6 @@ import type { RaftResponse } from "@vitrine/raft";
 import { joinBatches } from "../../log/joined-batches.ts";
 import { METADATA_TOPIC, METADATA_TOPIC_ID, metadataTopicWith } from "../metadata-topic.ts";
 
-/** What raft answers, as the body of Kafka's response to the request that it answers. */
 export function raftResponseToWire(response: RaftResponse): unknown {
   switch (response.type) {
     case "vote":
@@ -97,7 +96,7 @@ export function raftResponseToWire(response: RaftResponse): unknown {
   }
 }
 
-/** A peer's answer as raft takes it; null when it is damaged, which raft hears of as a lost answer. */
+/** Returns null for a malformed response, which raft treats as a lost one. */
 export function raftResponseFromWire(apiKey: number, body: unknown): RaftResponse | null {
   switch (apiKey) {
     case ApiKey.Vote: {
@@ -162,7 +161,7 @@ function epochFromWire(wire: VoteResponse | BeginQuorumEpochResponse | EndQuorum
   return { error: errorFromCode((partition ?? wire).errorCode).name, leaderEpoch, leaderId };
 }
 
-/** Cuts and checks the batches of an answer; null when one of them is damaged. */
+/** Splits the records into batches and verifies their CRCs. Returns null if any is corrupt. */
 function readBatches(records: Uint8Array | null): Batch[] | null {
   if (records === null) return [];
   const { batches, error } = splitBatches(records);
