@@ -772,6 +772,9 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
+      '@vitrine/formats':
+        specifier: workspace:*
+        version: link:../formats
       typebox:
         specifier: 'catalog:'
         version: 1.4.3

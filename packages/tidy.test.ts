@@ -12,7 +12,7 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 /** What each package may import of ours. `types` and `batch` are the pure entries of protocol. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/core": [],
-  "packages/api": ["@vitrine/core"],
+  "packages/api": ["@vitrine/core", "@vitrine/formats/decimal", "@vitrine/formats/json"],
   "packages/security": ["@vitrine/core"],
   "packages/authentication": ["@vitrine/core"],
   "packages/certificates": ["@vitrine/core"],
@@ -94,6 +94,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "streams/shared-serdes",
     "formats/json",
     "formats/lines",
+    "formats/decimal-bytes",
   ].map((name) => `@vitrine/${name}`),
   "packages/connect": [
     "core",
@@ -105,6 +106,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "protocol",
     "protocol/types",
     "formats/json",
+    "formats/decimal",
+    "formats/decimal-bytes",
   ].map((name) => `@vitrine/${name}`),
   "packages/schema-registry": [
     "core",
@@ -156,6 +159,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "formats/registry-client",
     "formats/codecs",
     "formats/json",
+    "formats/decimal",
+    "formats/decimal-bytes",
   ].map((name) => `@vitrine/${name}`),
   "packages/kafka-listener": [
     "core",

@@ -1,5 +1,6 @@
 /** Decimals as digits. JSON otherwise has them as Connect does: the unscaled value's bytes in base64. */
 import { dataJson, exactDigits, jsonOf, type SchemaAndValue } from "@vitrine/connect/plugin";
+import { formatDecimal, SCALE_MAX } from "@vitrine/formats/decimal";
 
 export const DECIMAL_FORMAT = {
   type: "string",
@@ -11,19 +12,9 @@ export const DECIMAL_FORMAT = {
 
 export type DecimalFormat = (typeof DECIMAL_FORMAT.oneOf)[number];
 
-/** Reads big-endian two's complement. */
-export function unscaledOf(bytes: Uint8Array): bigint {
-  return bytes.length === 0 ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${Buffer.from(bytes).toString("hex")}`));
-}
-
-/** A larger scale is written as an exponent, so that a small value cannot become a huge string. */
-const PLAIN_SCALE_MAX = 16_383;
-
+/** A very large scale is written as an exponent, so that a small value cannot become a huge string. */
 export function decimalDigits(unscaled: bigint, scale: number): string {
-  if (scale === 0) return String(unscaled);
-  if (scale < 0 || scale > PLAIN_SCALE_MAX) return `${unscaled}E${-scale}`;
-  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, "0");
-  return `${unscaled < 0n ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+  return scale < 0 || scale > SCALE_MAX ? `${unscaled}E${-scale}` : formatDecimal({ unscaled, scale });
 }
 
 export function jsonWithDecimals(data: SchemaAndValue, format: DecimalFormat): string {

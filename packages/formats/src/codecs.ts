@@ -5,7 +5,7 @@ import { parseProtobufSchema } from "./protobuf/protobuf-schema.ts";
 import type { ParsedSchema, ResolvedReference, SchemaType } from "./schema.ts";
 
 export { AvroSchema } from "./avro/avro-schema.ts";
-export { formatDecimal, parseDecimal, rescaled, twosComplement, unscaledOf } from "./avro/decimal.ts";
+export { parseBoundedDecimal } from "./avro/decimal.ts";
 export { decodeAvro } from "./avro/decode-value.ts";
 export { invalidDefault } from "./avro/default-value.ts";
 export { encodeAvro } from "./avro/encode-value.ts";

@@ -1,5 +1,5 @@
 import { ownValue } from "@vitrine/core";
-import { LongNumber } from "./decimal.ts";
+import { ExactNumber, parseWithNumbers } from "@vitrine/formats/json";
 
 /** A record as filters look at it: texts and JSON are made when the first term asks for them, and once. */
 export interface FilterSource {
@@ -83,15 +83,14 @@ const LONG_NUMBER = /\d(?:\.?\d){15}|\de\+?\d{3}/i;
 function jsonOf(text: string | null): FilterValue {
   if (text === null) return undefined;
   try {
-    return LONG_NUMBER.test(text) ? JSON.parse(text, exactNumber) : JSON.parse(text);
+    return LONG_NUMBER.test(text) ? parseWithNumbers(text, readNumber) : JSON.parse(text);
   } catch {
     return undefined;
   }
 }
 
-function exactNumber(_name: string, value: unknown, context?: { readonly source?: string }): unknown {
-  const source = context?.source;
-  return typeof value === "number" && source !== undefined && LONG_NUMBER.test(source) ? new LongNumber(source) : value;
+function readNumber(source: string, double: number): unknown {
+  return LONG_NUMBER.test(source) ? new ExactNumber(source) : double;
 }
 
 /** A text of JSON is compared without its quotes, as it is shown. */
@@ -110,7 +109,7 @@ export function quotedWord(text: string): string {
 function memberOf(json: FilterValue, path: readonly (string | number)[]): FilterValue {
   let found = json;
   for (const name of path) {
-    if (typeof found !== "object" || found === null || found instanceof LongNumber) return undefined;
+    if (typeof found !== "object" || found === null || found instanceof ExactNumber) return undefined;
     found = ownValue(found as Readonly<Record<string, unknown>>, String(name));
   }
   return found;

@@ -2,7 +2,9 @@
  * The record filter language (FL1 to FL5): `alice`, `"two words"`, `value.total > 100 and not headers.region = eu`. A
  * filter is parsed once into a predicate, which cannot loop, call functions or access anything but the record.
  */
-import { compareDecimals, isDecimal, LongNumber } from "./decimal.ts";
+import { ownValue } from "@vitrine/core";
+import { compareDecimals } from "@vitrine/formats/decimal";
+import { ExactNumber } from "@vitrine/formats/json";
 import { FILTER_FIELDS, type FilteredRecord, type FilterField, type FilterValue } from "./filtered-record.ts";
 import {
   type FilterFault,
@@ -255,7 +257,7 @@ function equals(value: FilterValue, text: string, isQuoted: boolean): boolean {
  * operands are not comparable.
  */
 function compare(value: FilterValue, text: string, isQuoted: boolean): number | null {
-  const found = value instanceof LongNumber ? value.text : typeof value === "number" ? String(value) : value;
+  const found = value instanceof ExactNumber ? value.text : typeof value === "number" ? String(value) : value;
   if (typeof found !== "string") return null;
   if (!isQuoted && isDecimal(text)) return isDecimal(found) ? compareDecimals(found, text) : null;
   if (typeof value !== "string") return null;
@@ -264,7 +266,7 @@ function compare(value: FilterValue, text: string, isQuoted: boolean): number | 
 
 function textOf(value: FilterValue): string | null {
   if (value === undefined || value === null) return null;
-  if (value instanceof LongNumber) return value.text;
+  if (value instanceof ExactNumber) return value.text;
   if (typeof value !== "object") return String(value as string | number | boolean);
   try {
     return JSON.stringify(value, longAsText);
@@ -275,6 +277,11 @@ function textOf(value: FilterValue): string | null {
   }
 }
 
-function longAsText(_name: string, member: unknown): unknown {
-  return member instanceof LongNumber ? member.text : member;
+function longAsText(this: Record<string, unknown>, name: string, member: unknown): unknown {
+  const original = ownValue(this, name);
+  return original instanceof ExactNumber ? original.text : member;
+}
+
+function isDecimal(text: string): boolean {
+  return /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i.test(text);
 }

@@ -1,5 +1,6 @@
 /** Converts one value to a primitive type. A value that the type cannot hold is rejected, never wrapped (CN54). */
-import { decimalText, parseDecimal, rescale } from "../values/decimal.ts";
+import { parseDecimal, rescaled, truncateToScale } from "@vitrine/formats/decimal";
+import { decimalText } from "../values/decimal.ts";
 import { exactDigits } from "../values/exact-digits.ts";
 import { integerOfType, isIntegerType, shortestFloat32 } from "../values/numbers.ts";
 import { kindOf } from "../values/typed-value.ts";
@@ -42,7 +43,7 @@ function fromNumber(text: string | null, type: SchemaType): ConnectValue {
   }
   const decimal = parseDecimal(text);
   if (decimal === null) return null;
-  const { unscaled } = rescale(decimal, 0);
+  const unscaled = truncateToScale(decimal, 0);
   return type === "boolean" ? unscaled !== 0n : integerOfType(type, unscaled);
 }
 
@@ -50,7 +51,7 @@ function fromString(text: string, type: SchemaType): ConnectValue {
   if (type === "boolean") return text.toLowerCase() === "true" || (FALSE_WORDS.has(text.toLowerCase()) ? false : null);
   if (isIntegerType(type)) {
     const decimal = parseDecimal(text);
-    return decimal !== null && rescale(decimal, 0).isExact ? fromNumber(text, type) : null;
+    return decimal !== null && rescaled(decimal, 0) !== null ? fromNumber(text, type) : null;
   }
   // Java allows a type suffix, as in 1.5f.
   const literal = text.replace(/(?<=[\d.])[fFdD]$/, "");

@@ -1,5 +1,5 @@
 /** Transforms that convert timestamps and route by them. */
-import { parseDecimal, rescale } from "../values/decimal.ts";
+import { parseDecimal, truncateToScale } from "@vitrine/formats/decimal";
 import { exactDigits } from "../values/exact-digits.ts";
 import { integerOfType } from "../values/numbers.ts";
 import { kindOf } from "../values/typed-value.ts";
@@ -112,9 +112,9 @@ function readMs(data: SchemaAndValue, format: JavaDateFormat | null, scale: numb
   const number = isNumber ? parseDecimal(exactDigits(data, "value") ?? String(value)) : null;
   if (number === null) throw new Error(`TimestampConverter needs a string or a number, but got ${kindOf(value)}`);
   if (schema?.name === DATE || schema?.name === "io.debezium.time.Date")
-    return rescale(number, 0).unscaled * BigInt(DAY_MS);
+    return truncateToScale(number, 0) * BigInt(DAY_MS);
   const isMs = schema?.name === TIME || schema?.name === TIMESTAMP;
-  return rescale(number, isMs ? 0 : -scale).unscaled;
+  return truncateToScale(number, isMs ? 0 : -scale);
 }
 
 const ISO_DATE = javaDateFormat("yyyy-MM-dd");
@@ -145,7 +145,7 @@ function write(
   const dayMs = BigInt(DAY_MS);
   const timeOfDayMs = ((timeMs % dayMs) + dayMs) % dayMs;
   const forms = {
-    unix: rescale({ unscaled: timeMs, scale: 0 }, scale).unscaled,
+    unix: truncateToScale({ unscaled: timeMs, scale: 0 }, scale),
     Date: (timeMs - timeOfDayMs) / dayMs,
     Time: timeOfDayMs,
     Timestamp: timeMs,

@@ -1,33 +1,21 @@
 /** Values as JSON text and back. Numbers keep all their digits, and bytes are base64. */
-import { objectOf, ownValue } from "@vitrine/core";
-import { exactNumber, hasOnlySafeNumbers } from "@vitrine/formats/json";
+import { objectOf } from "@vitrine/core";
+import { compareDecimals } from "@vitrine/formats/decimal";
+import {
+  exactInteger,
+  exactNumber,
+  hasOnlySafeNumbers,
+  isPlainJson,
+  parseWithNumbers,
+  rawJson,
+} from "@vitrine/formats/json";
 import type { ConnectValue, SchemaAndValue } from "../plugin/schema.ts";
 import { exactDigits, hasExactDigits, keepDigits } from "./exact-digits.ts";
 import { isJsonNumber } from "./numbers.ts";
 
-/** ECMAScript 2026, which TypeScript's library does not have yet. */
-const json = JSON as unknown as {
-  parse(
-    text: string,
-    reviver: (this: object, name: string, value: unknown, context: { readonly source?: string }) => unknown,
-  ): ConnectValue;
-  rawJSON(text: string): unknown;
-};
-
 /** As in Kafka, NaN and the infinities are written as strings. */
 export function jsonOf(value: ConnectValue): string {
-  return JSON.stringify(isPlain(value) && !hasExactDigits(value) ? value : writable(value));
-}
-
-/** Whether `JSON.stringify` writes the value correctly, as it does for most records. */
-function isPlain(value: ConnectValue): boolean {
-  if (typeof value === "number") return isJsonNumber(value);
-  if (value === null || typeof value !== "object") return typeof value !== "bigint";
-  if (value instanceof Uint8Array) return false;
-  if (isList(value)) return value.every(isPlain);
-  // Object.values would cost more than the check.
-  for (const name in value) if (!isPlain(ownValue(value, name) ?? null)) return false;
-  return true;
+  return JSON.stringify(isPlainJson(value) && !hasExactDigits(value) ? value : writable(value));
 }
 
 function writable(value: ConnectValue): unknown {
@@ -37,8 +25,8 @@ function writable(value: ConnectValue): unknown {
   if (value instanceof Uint8Array) return base64Of(value);
   const member = (name: string, of: ConnectValue) => {
     const digits = exactDigits(value, name);
-    if (digits !== undefined) return json.rawJSON(digits);
-    return isPlain(of) && !hasExactDigits(of) ? of : writable(of);
+    if (digits !== undefined) return rawJson(digits);
+    return isPlainJson(of) && !hasExactDigits(of) ? of : writable(of);
   };
   if (isList(value)) return value.map((item, at) => member(String(at), item));
   return objectOf(Object.entries(value).map(([name, of]) => [name, member(name, of)]));
@@ -61,12 +49,10 @@ export function isMembers(value: ConnectValue): value is Readonly<Record<string,
 export function parseJson(text: string): ConnectValue {
   const parsed = JSON.parse(text) as ConnectValue;
   if (hasOnlySafeNumbers(parsed) && !hasRoundedFraction(text)) return parsed;
-  return json.parse(text, function (name, value, { source }) {
-    if (typeof value !== "number" || source === undefined) return value;
-    if (/^-?\d+$/.test(source)) return Number.isSafeInteger(value) ? value : BigInt(source);
-    if (isRounded(source)) keepDigits(this, name, source);
-    return value;
-  });
+  return parseWithNumbers(text, (source, double, holder, name) => {
+    if (isRounded(source)) keepDigits(holder, name, source);
+    return exactInteger(source, double) ?? double;
+  }) as ConnectValue;
 }
 
 /** A schemaless key or value. Unlike `parseJson`, it also keeps the digits of a document that is a single number. */
@@ -95,11 +81,6 @@ function hasLongFractionAt(character: "." | "-", text: string): boolean {
 /** Whether the nearest double prints as another number. Integer literals become bigints instead. */
 function isRounded(literal: string): boolean {
   if (!/[.eE]/.test(literal)) return false;
-  const printed = String(Number(literal));
-  return printed !== literal && significantDigits(printed) !== significantDigits(literal);
-}
-
-function significantDigits(literal: string): string {
-  const digits = literal.split(/e/i)[0]!.replaceAll(/[-.]/g, "");
-  return /[1-9](?:\d*[1-9])?|Infinity/.exec(digits)?.[0] ?? "";
+  const double = Number(literal);
+  return !Number.isFinite(double) || compareDecimals(String(double), literal) !== 0;
 }

@@ -1,7 +1,8 @@
 /** Checks values against their schema, and converts JSON's forms to the schema's types. */
 import { ownValue } from "@vitrine/core";
+import { parseDecimal, rescaled } from "@vitrine/formats/decimal";
 import { type ConnectValue, DECIMAL, type Schema } from "../plugin/schema.ts";
-import { decimalBytes, parseDecimal, rescale } from "./decimal.ts";
+import { decimalBytes } from "./decimal.ts";
 import { type Entry, entriesOf, exactDigits, fromEntries, hasExactDigits, keepDigits } from "./exact-digits.ts";
 import { fitsSchema } from "./fits-schema.ts";
 import { isList, isMembers, jsonOf } from "./json-value.ts";
@@ -103,8 +104,8 @@ function primitive(schema: Schema, value: ConnectValue, digits: string | undefin
       if (digits === undefined)
         return typeof value === "bigint" || Number.isInteger(value) ? integerOfType(type, BigInt(value)) : null;
       const decimal = parseDecimal(digits);
-      const integer = decimal && rescale(decimal, 0);
-      return integer?.isExact ? integerOfType(type, integer.unscaled) : null;
+      const integer = decimal && rescaled(decimal, 0);
+      return integer === null ? null : integerOfType(type, integer);
     }
     case "float32":
     case "float64": {

@@ -2,7 +2,7 @@
 import { type ConnectValue, DECIMAL, type Schema } from "@vitrine/connect/plugin";
 import { objectOf, ownValue, randomBelow, seededRandom } from "@vitrine/core";
 import { type AvroSchema, type AvroType, type AvroUnion, type Json, parseSchemaText } from "@vitrine/formats/codecs";
-import { decimalBytes } from "../jdbc/value-text.ts";
+import { decimalBytes } from "@vitrine/formats/decimal-bytes";
 import { readAvroOptions } from "../registry-converters/avro/avro-options.ts";
 import { ConnectReader } from "../registry-converters/avro/avro-to-connect.ts";
 import {

@@ -1,6 +1,6 @@
 /** Further quickstarts that tutorials use. Field names and types are Confluent's; the values are made up here. */
 import { DATE, DECIMAL, type Schema, TIMESTAMP } from "@vitrine/connect/plugin";
-import { decimalBytes } from "../jdbc/value-text.ts";
+import { decimalBytes } from "@vitrine/formats/decimal-bytes";
 import { between, oneOf, type Quickstart, struct } from "./quickstarts.ts";
 
 const FIRST_NAMES = ["Amara", "Bruno", "Chen", "Dalia", "Emil", "Farah", "Goran", "Hana"];

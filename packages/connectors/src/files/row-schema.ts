@@ -2,7 +2,7 @@
 import type { ConnectValue, Schema, SchemaAndValue, SchemaField, SchemaType } from "@vitrine/connect/plugin";
 import { DATE, DECIMAL, exactDigits, isMembers, jsonOf, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
 import { objectOf, ownValue } from "@vitrine/core";
-import { decimalBytes } from "../jdbc/value-text.ts";
+import { decimalBytes } from "@vitrine/formats/decimal-bytes";
 import { epochNanosOf } from "../time-text.ts";
 
 const TYPES: readonly SchemaType[] = ["string", "boolean", "int8", "int16", "int32", "int64", "float32", "float64"];

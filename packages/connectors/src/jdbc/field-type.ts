@@ -5,6 +5,7 @@
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { isMembers } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
+import { SCALE_MAX } from "@vitrine/formats/decimal";
 import { dateText, decimalText, shortestFloat32, timeText, timestampText } from "./value-text.ts";
 
 export type ColumnKind =
@@ -57,8 +58,6 @@ const INFINITE_TIMESTAMPS = new Map([
   [-9_223_372_036_832_400n, "-infinity"],
 ]);
 const UNBOUNDED_BITS = 2_147_483_647;
-/** PostgreSQL's limit; it also bounds the work that a record can cause. */
-const SCALE_MAX = 16_383;
 
 export function bytesOf(value: ConnectValue): Uint8Array {
   if (value instanceof Uint8Array) return value;

@@ -1,4 +1,6 @@
 /** Connect's encodings of decimals, dates and times as SQL literals, and back, without losing a digit. */
+import { formatDecimal, normalizeDecimal, truncateToScale } from "@vitrine/formats/decimal";
+import { unscaledOf } from "@vitrine/formats/decimal-bytes";
 
 const DAY_SECONDS = 86_400n;
 /** The Gregorian calendar repeats every 400 years, which extends `Date` to PostgreSQL's range. */
@@ -11,35 +13,13 @@ export const floorDivide = (value: bigint, divisor: bigint) => value / divisor -
 
 /** `bytes` is a big-endian two's complement integer. */
 export function decimalText(bytes: Uint8Array, scale: number): string {
-  const unscaled =
-    bytes.length === 0 ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${Buffer.from(bytes).toString("hex")}`));
-  if (scale <= 0) return String(unscaled * 10n ** BigInt(-scale));
-  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, "0");
-  return `${unscaled < 0n ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
-}
-
-/** A number without leading or trailing zeros: `digits` times ten to the power of `exponent`. */
-export interface ExactNumber {
-  readonly digits: string;
-  readonly exponent: number;
-}
-
-/** null: the text is not a finite number. */
-export function parseNumber(text: string): ExactNumber | null {
-  const [, sign, whole = "", fraction = "", power = "0"] =
-    /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i.exec(text.trim()) ?? [];
-  const all = whole + fraction;
-  if (all === "") return null;
-  let end = all.length;
-  while (all[end - 1] === "0") end -= 1;
-  if (end === 0) return { digits: "0", exponent: 0 };
-  const digits = (sign === "-" ? "-" : "") + all.slice(0, end).replace(/^0+/, "");
-  return { digits, exponent: Number(power) + whole.length - end };
+  const decimal = { unscaled: unscaledOf(bytes), scale };
+  return scale < 0 ? String(truncateToScale(decimal, 0)) : formatDecimal(decimal);
 }
 
 export function isSameNumber(one: string, other: string): boolean {
-  const [a, b] = [parseNumber(one), parseNumber(other)];
-  return a?.digits === b?.digits && a?.exponent === b?.exponent;
+  const [a, b] = [normalizeDecimal(one), normalizeDecimal(other)];
+  return a?.sign === b?.sign && a?.digits === b?.digits && a?.exponent === b?.exponent;
 }
 
 /** The shortest decimal that identifies a 32-bit float: 0.1 instead of 0.10000000149011612. */
@@ -107,14 +87,4 @@ export function parseTimestamp(text: string): ParsedTimestamp | null {
   const minutes = (Number(digits.slice(0, 2)) * 60 + Number(digits.slice(2))) * (offset?.startsWith("-") ? -1 : 1);
   const seconds = BigInt(date.getTime() / DAY_MS + eras * ERA_DAYS) * DAY_SECONDS - BigInt(minutes * 60);
   return { microseconds: seconds * 1_000_000n + timeUs, hasOffset: offset !== undefined };
-}
-
-/** The inverse of `decimalText`; null: the text is not a finite number, or has more fraction digits. */
-export function decimalBytes(text: string, scale: number): Uint8Array | null {
-  const number = parseNumber(text);
-  if (number === null || (number.digits !== "0" && number.exponent + scale < 0)) return null;
-  const unscaled = BigInt(number.digits) * 10n ** BigInt(Math.max(0, number.exponent + scale));
-  const length = Math.floor((unscaled < 0n ? ~unscaled : unscaled).toString(2).length / 8) + 1;
-  const hex = BigInt.asUintN(length * 8, unscaled).toString(16);
-  return Buffer.from(hex.padStart(length * 2, "0"), "hex");
 }

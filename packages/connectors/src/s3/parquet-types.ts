@@ -2,8 +2,9 @@
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { checked, DATE, DECIMAL, isMembers, jsonOf, parseJson, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
+import { unscaledOf } from "@vitrine/formats/decimal-bytes";
 import type { SchemaElement } from "hyparquet-writer";
-import { decimalDigits, unscaledOf } from "../numeric-decimals.ts";
+import { decimalDigits } from "../numeric-decimals.ts";
 import { epochNanosOf } from "../time-text.ts";
 import { shown } from "./record-time.ts";
 

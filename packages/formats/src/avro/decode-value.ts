@@ -2,7 +2,9 @@
 import { isUtf8 } from "node:buffer";
 import { objectOf } from "@vitrine/core";
 import { spend } from "../budget/bounded.ts";
-import { DECIMAL_BYTES_MAX, decimalTypeOf, formatDecimal, SCALE_MAX, unscaledOf } from "./decimal.ts";
+import { unscaledOf } from "../decimal/bytes.ts";
+import { formatDecimal, SCALE_MAX } from "../decimal/decimal.ts";
+import { DECIMAL_BYTES_MAX, decimalTypeOf } from "./decimal.ts";
 import type { AvroInput } from "./input.ts";
 import { type AvroType, type AvroUnion, branchesWithValue, branchName, DEPTH_MAX, type Json } from "./types.ts";
 import { BranchChooser } from "./union-branch.ts";

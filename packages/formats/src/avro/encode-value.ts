@@ -1,7 +1,8 @@
 /** Encodes JSON values in Avro's binary form, as Confluent's serializers do (SR33). */
 import { ownValue } from "@vitrine/core";
 import { spend } from "../budget/bounded.ts";
-import { type Decimal, twosComplement } from "./decimal.ts";
+import { twosComplement } from "../decimal/bytes.ts";
+import type { Decimal } from "../decimal/decimal.ts";
 import { invalidDefault } from "./default-value.ts";
 import { type AvroInput, type AvroMembers, type InputForm, isMembers } from "./input.ts";
 import { type AvroScalar, Mismatch, OTHER_TYPE, scalarValue, type ScalarValue } from "./scalar.ts";

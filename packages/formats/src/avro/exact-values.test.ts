@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { twosComplement, unscaledOf } from "../decimal/bytes.ts";
 import { formatEditable } from "../json/stringify.ts";
 import { type AvroSchema, parseAvroSchema } from "./avro-schema.ts";
-import { twosComplement, unscaledOf } from "./decimal.ts";
 import { decodeAvro } from "./decode-value.ts";
 import { encodeAvro } from "./encode-value.ts";
 import { parseAvroInput } from "./input.ts";

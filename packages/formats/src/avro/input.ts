@@ -1,17 +1,12 @@
 /** What the Avro encoder accepts: JSON, plus forms for values that a JavaScript number or string would change. */
-import { parseExact } from "../json/parse.ts";
+import { ExactNumber } from "../json/exact-number.ts";
+import { exactInteger, MAY_BE_ROUNDED, parseExact, parseWithNumbers } from "../json/parse.ts";
 import { isPlainObject } from "../json/stringify.ts";
 
 /** A JSON number with more digits, or a larger exponent, than a double holds. */
-export class Numeral {
-  readonly text: string;
-
-  constructor(text: string) {
-    this.text = text;
-  }
-
-  /** For error messages. */
-  toJSON(): string {
+export class Numeral extends ExactNumber {
+  /** Error messages show it in quotes. */
+  override toJSON(): string {
     return this.text;
   }
 }
@@ -51,15 +46,11 @@ export function isMembers(value: AvroInput): value is AvroMembers {
  */
 export type InputForm = "plain" | "named" | "native";
 
-const MAY_BE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
-
 /** Throws SyntaxError as `JSON.parse` does. */
 export function parseAvroInput(json: string): AvroInput {
   if (!MAY_BE_ROUNDED.test(json)) return parseExact(json) as AvroInput;
-  return JSON.parse(json, (_name, value: unknown, context?: { readonly source?: string }) => {
-    const source = context?.source;
-    if (typeof value !== "number" || source === undefined || !MAY_BE_ROUNDED.test(source)) return value;
-    if (!/^-?\d+$/.test(source)) return String(value) === source ? value : new Numeral(source);
-    return Number.isSafeInteger(value) ? value : BigInt(source);
+  return parseWithNumbers(json, (source, double) => {
+    if (!MAY_BE_ROUNDED.test(source)) return double;
+    return exactInteger(source, double) ?? (String(double) === source ? double : new Numeral(source));
   }) as AvroInput;
 }

@@ -1,16 +1,8 @@
 /** Converts an input to what is written for an Avro type that has no parts, or explains why it does not fit. */
+import { twosComplement, unscaledOf } from "../decimal/bytes.ts";
+import { type Decimal, formatDecimal, rescaled } from "../decimal/decimal.ts";
 import { shortJson } from "../json/stringify.ts";
-import {
-  type Decimal,
-  DECIMAL_BYTES_MAX,
-  type DecimalType,
-  decimalTypeOf,
-  formatDecimal,
-  parseDecimal,
-  rescaled,
-  twosComplement,
-  unscaledOf,
-} from "./decimal.ts";
+import { DECIMAL_BYTES_MAX, type DecimalType, decimalTypeOf, parseBoundedDecimal } from "./decimal.ts";
 import { isBytes, isLong, NON_FINITE } from "./default-value.ts";
 import { type AvroInput, type InputForm, Numeral, ScaledBytes } from "./input.ts";
 import { type AvroEnum, type AvroFixed, type AvroPrimitive, type AvroType, describeType } from "./types.ts";
@@ -84,7 +76,7 @@ export function isExact({ kind }: AvroScalar, value: AvroInput): boolean {
 }
 
 function integerOf({ text }: Numeral): bigint | null {
-  const decimal = parseDecimal(text);
+  const decimal = parseBoundedDecimal(text);
   return decimal && rescaled(decimal, 0);
 }
 
@@ -100,7 +92,7 @@ function floatingPoint(kind: "float" | "double", value: AvroInput): number | Mis
     return new Mismatch(`is outside the range of ${kind}`);
   if (!/^-?\d+$/.test(text) || BigInt(stored) === BigInt(text) || String(stored) === text) return stored;
   const digits = Math.min(100, text.replace(/^-|0+$/g, "").length);
-  if (rescaled(parseDecimal(stored.toPrecision(digits))!, 0) === BigInt(text)) return stored;
+  if (rescaled(parseBoundedDecimal(stored.toPrecision(digits))!, 0) === BigInt(text)) return stored;
   return new Mismatch(`has more digits than a ${kind} holds and would become ${BigInt(stored)}`);
 }
 
@@ -127,7 +119,7 @@ function decimalValue(type: DecimalType, sizeBytes: number | null, value: AvroIn
 function decimalOf(value: AvroInput): Decimal | null {
   if (value instanceof ScaledBytes)
     return value.bytes.length > DECIMAL_BYTES_MAX ? null : { unscaled: unscaledOf(value.bytes), scale: value.scale };
-  if (value instanceof Numeral) return parseDecimal(value.text);
+  if (value instanceof Numeral) return parseBoundedDecimal(value.text);
   const isNumeric = typeof value === "string" || typeof value === "number" || typeof value === "bigint";
-  return isNumeric ? parseDecimal(String(value)) : null;
+  return isNumeric ? parseBoundedDecimal(String(value)) : null;
 }

@@ -1,6 +1,7 @@
 /** JSON text, read without losing a digit (SR44). */
 import { ownValue } from "@vitrine/core";
 import { doubleOf, ExactNumber, isNumber, numberKey, numberOf } from "../json/exact-number.ts";
+import { exactInteger, MAY_BE_ROUNDED, parseWithNumbers } from "../json/parse.ts";
 
 export type JsonObject = { readonly [name: string]: unknown };
 
@@ -11,12 +12,8 @@ export interface ExactJson {
   readonly compact: string;
 }
 
-type Reviver = (name: string, value: unknown, context: { readonly source: string }) => unknown;
-const parseWithSource = JSON.parse as unknown as (text: string, reviver: Reviver) => unknown;
-
 /** A double holds every number of this length that has no exponent. */
 const EXACT_CHARS = 15;
-const MAY_BE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
 const [SPACE, QUOTE, DOT, ZERO, NINE, COLON, BACKSLASH] = [0x20, 0x22, 0x2e, 0x30, 0x39, 0x3a, 0x5c];
 const [UPPER_E, LOWER_E] = [0x45, 0x65];
 
@@ -24,7 +21,7 @@ const [UPPER_E, LOWER_E] = [0x45, 0x65];
 export function readJson(text: string): ExactJson {
   const rounded: unknown = JSON.parse(text);
   const { compact, members, isExact } = scan(text);
-  const value = isExact ? rounded : parseWithSource(text, exactMember);
+  const value = isExact ? rounded : parseWithNumbers(text, numberOf);
   // Only the last of duplicate names is validated, so only that one may be kept.
   return { value, compact: members === membersIn(value) ? compact : JSON.stringify(value) };
 }
@@ -33,17 +30,13 @@ export function parseJsonExactly(text: string): unknown {
   return readJson(text).value;
 }
 
-const exactMember: Reviver = (_name, member, { source }) =>
-  typeof member === "number" ? numberOf(source, member) : member;
-
 /** For applications: long integers become bigints, and only a number that no double stands for stays an ExactNumber. */
 export function parseJsonNatively(text: string): unknown {
-  const rounded: unknown = JSON.parse(text);
-  if (!MAY_BE_ROUNDED.test(text)) return rounded;
-  return parseWithSource(text, (_name, member, { source }) => {
-    if (typeof member !== "number") return member;
-    if (/^-?\d+$/.test(source)) return Number.isSafeInteger(member) ? member : BigInt(source);
-    const number = numberOf(source, member);
+  if (!MAY_BE_ROUNDED.test(text)) return JSON.parse(text);
+  return parseWithNumbers(text, (source, double) => {
+    const integer = exactInteger(source, double);
+    if (integer !== null) return integer;
+    const number = numberOf(source, double);
     return doubleOf(number) ?? number;
   });
 }

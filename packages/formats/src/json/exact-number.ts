@@ -1,4 +1,6 @@
 /** JSON numbers as exact decimals. A double stands for its shortest decimal spelling, so 0.01 is one hundredth. */
+import { compareDecimals, type NormalizedDecimal, normalizeDecimal } from "../decimal/decimal.ts";
+import { rawJson } from "./parse.ts";
 
 /** A number that a double may not hold, as it was written. */
 export class ExactNumber {
@@ -13,18 +15,11 @@ export class ExactNumber {
   }
 
   toJSON(): unknown {
-    return (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(this.text);
+    return rawJson(this.text);
   }
 }
 
 export type JsonNumber = number | ExactNumber;
-
-/** sign × digits × 10^exponent. The digits have no leading or trailing zeros, so zero has none. */
-interface Decimal {
-  readonly sign: number;
-  readonly digits: string;
-  readonly exponent: number;
-}
 
 export function isNumber(value: unknown): value is JsonNumber {
   return typeof value === "number" || value instanceof ExactNumber;
@@ -44,7 +39,7 @@ export function doubleOf(value: JsonNumber): number | null {
   if (typeof value === "number") return value;
   if (!Number.isFinite(double)) return null;
   const printed = double.toPrecision(Math.min(100, Math.max(1, decimalOf(value).digits.length)));
-  return compareNumbers(value, double) === 0 || compareNumbers(value, new ExactNumber(printed)) === 0 ? double : null;
+  return compareNumbers(value, double) === 0 || compareDecimals(value.text, printed) === 0 ? double : null;
 }
 
 export function isInteger(value: JsonNumber): boolean {
@@ -54,11 +49,7 @@ export function isInteger(value: JsonNumber): boolean {
 /** Negative, zero or positive. */
 export function compareNumbers(left: JsonNumber, right: JsonNumber): number {
   if (typeof left === "number" && typeof right === "number") return left - right;
-  const [a, b] = [decimalOf(left), decimalOf(right)];
-  if (a.sign !== b.sign || a.sign === 0) return a.sign - b.sign;
-  const byMagnitude = a.digits.length + a.exponent - (b.digits.length + b.exponent);
-  if (byMagnitude !== 0) return byMagnitude * a.sign;
-  return a.digits === b.digits ? 0 : a.digits < b.digits ? -a.sign : a.sign;
+  return compareDecimals(String(left), String(right));
 }
 
 export function isMultipleOf(value: JsonNumber, divisor: JsonNumber): boolean {
@@ -79,12 +70,6 @@ export function numberKey(value: JsonNumber): string {
   return `${sign}*${digits}e${exponent}`;
 }
 
-function decimalOf(value: JsonNumber): Decimal {
-  const [, minus, whole = "", fraction = "", power = "0"] = /^(-?)(\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(String(value))!;
-  const all = whole + fraction;
-  const first = all.search(/[^0]/);
-  if (first === -1) return { sign: 0, digits: "", exponent: 0 };
-  let end = all.length;
-  while (all[end - 1] === "0") end--;
-  return { sign: minus ? -1 : 1, digits: all.slice(first, end), exponent: Number(power) + whole.length - end };
+function decimalOf(value: JsonNumber): NormalizedDecimal {
+  return normalizeDecimal(String(value))!;
 }

@@ -1,28 +1,48 @@
-/** JSON with exact integers: an integer that a double cannot represent is a bigint. */
+/** Reads JSON without rounding its numbers. Each parser throws a `SyntaxError` as `JSON.parse` does. */
 import { ownValue } from "@vitrine/core";
 
-/** ECMAScript 2026 APIs that TypeScript's library does not declare yet. */
-interface JsonWithSource {
-  parse(
-    text: string,
-    reviver: (name: string, value: unknown, context: { readonly source?: string }) => unknown,
-  ): unknown;
-  rawJSON(text: string): unknown;
+/** `JSON.stringify` writes its text unchanged. */
+export interface RawJson {
+  readonly rawJSON: string;
 }
 
-const json = JSON as unknown as JsonWithSource;
+/** ECMAScript 2026 APIs that TypeScript's library does not declare yet. */
+const json = JSON as unknown as { rawJSON(text: string): RawJson; isRawJSON(value: unknown): boolean };
 
-/** Throws SyntaxError as `JSON.parse` does. */
+export const rawJson = (text: string): RawJson => json.rawJSON(text);
+export const isRawJson = (value: unknown): value is RawJson => json.isRawJSON(value);
+
+/** Matches every number that has more digits, or a larger exponent, than a double holds. */
+export const MAY_BE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
+
+/** Returns the value for the number `holder[name]`, given its source text and the nearest double. */
+export type NumberReader = (source: string, double: number, holder: object, name: string) => unknown;
+
+/** Several times slower than `JSON.parse`, so callers first check whether the text needs it. */
+export function parseWithNumbers(text: string, read: NumberReader): unknown {
+  return JSON.parse(text, function (this: object, name, value: unknown, context?: { readonly source: string }) {
+    // Older browsers pass no context.
+    return typeof value === "number" && context !== undefined ? read(context.source, value, this, name) : value;
+  });
+}
+
+/** An integer literal as a number if it is a safe integer, otherwise as a bigint. Null for any other literal. */
+export function exactInteger(source: string, double: number): number | bigint | null {
+  if (!/^-?\d+$/.test(source)) return null;
+  return Number.isSafeInteger(double) ? double : BigInt(source);
+}
+
+/** Integers beyond the safe range become bigints. Fractions become the nearest double. */
 export function parseExact(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  // Parsing is several times faster without a reviver, and checking the result costs less than searching the text for
-  // long numbers.
+  // Checking the result costs less than searching the text for long numbers.
   if (hasOnlySafeNumbers(value)) return value;
-  return json.parse(text, (_name, member, { source }) =>
-    typeof member === "number" && source !== undefined && !Number.isSafeInteger(member) && /^-?\d+$/.test(source)
-      ? BigInt(source)
-      : member,
-  );
+  return parseWithNumbers(text, (source, double) => exactInteger(source, double) ?? double);
+}
+
+/** A number that JavaScript would print differently, such as `1.0`, becomes a `RawJson`. */
+export function parseWithSource(text: string): unknown {
+  return parseWithNumbers(text, (source, double) => (String(double) === source ? double : rawJson(source)));
 }
 
 /** Beyond the safe integers, a double may differ from the number in the text. */
@@ -36,5 +56,5 @@ export function hasOnlySafeNumbers(value: unknown): boolean {
 
 /** A value that `JSON.stringify` writes as the exact integer. */
 export function exactNumber(value: bigint | "-0.0"): unknown {
-  return json.rawJSON(String(value));
+  return rawJson(String(value));
 }

@@ -9,17 +9,20 @@ export function formatExact(value: unknown): string {
 /** Also keeps the sign of a floating-point zero. */
 export function formatEditable(value: unknown): string {
   // A replacer makes it several times slower.
-  if (isPlain(value)) return JSON.stringify(value);
+  if (isPlainJson(value)) return JSON.stringify(value);
   return JSON.stringify(value, (name, member: unknown) =>
     Object.is(member, -0) ? exactNumber("-0.0") : exactMember(name, member),
   );
 }
 
-function isPlain(value: unknown): boolean {
+/** Whether `JSON.stringify` writes the value correctly, as it does for most records. */
+export function isPlainJson(value: unknown): boolean {
   if (typeof value === "number") return Number.isFinite(value) && !Object.is(value, -0);
   if (typeof value !== "object" || value === null) return typeof value !== "bigint";
-  if (Array.isArray(value)) return value.every(isPlain);
-  for (const name in value) if (!isPlain(ownValue(value as Record<string, unknown>, name))) return false;
+  if (value instanceof Uint8Array) return false;
+  if (Array.isArray(value)) return value.every(isPlainJson);
+  // Object.values would cost more than the check.
+  for (const name in value) if (!isPlainJson(ownValue(value as Record<string, unknown>, name))) return false;
   return true;
 }
 

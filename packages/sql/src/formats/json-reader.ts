@@ -2,6 +2,7 @@
  * Reads JSON text as a value of a type (XF1 to XF4). The native parser rounds numbers and forgets their spelling, so
  * the text is parsed again, with each number's source, only if a column depends on that and the text has such a number.
  */
+import { isRawJson, MAY_BE_ROUNDED, parseWithSource } from "@vitrine/formats/json";
 import { ValueError } from "../language/errors.ts";
 import { type Field, formatType, type SqlType, type TypeOf } from "../language/types.ts";
 import { abbreviate } from "../values/invalid-value.ts";
@@ -13,19 +14,6 @@ import type { Shape } from "./shape.ts";
 /** Never called with null. */
 type Reader = (json: unknown) => Value;
 
-/** A number as it was written. `JSON.stringify` writes it back unchanged. */
-interface RawNumber {
-  readonly rawJSON: string;
-}
-
-/** ECMAScript 2026 APIs that TypeScript's library does not declare yet. */
-export const SOURCE_JSON = JSON as unknown as {
-  parse(text: string, reviver: (name: string, value: unknown, context: { source: string }) => unknown): unknown;
-  rawJSON(text: string): RawNumber;
-  isRawJSON(value: unknown): value is RawNumber;
-};
-
-const MAY_BE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
 const MAY_BE_RESPELLED = /(?:^|[:,[\s])(?:-0(?![.\d])|-?(?:\d[\d.]{15}|[\d.]+[eE]|\d+\.\d*0(?!\d)|0\.0{6}))/;
 /** Of the properties of one object, how many positions remember their last match. */
 const POSITIONS_MAX = 4_096;
@@ -33,12 +21,6 @@ const BYTE_ORDER_MARK = 0xfeff;
 
 /** Set by the readers of the current text: if the text matches, their results may be wrong. */
 let doubt: RegExp | null = null;
-
-export function parseWithSource(text: string): unknown {
-  return SOURCE_JSON.parse(text, (_name, value, { source }) =>
-    typeof value === "number" && String(value) !== source ? SOURCE_JSON.rawJSON(source) : value,
-  );
-}
 
 /** `wanted` selects fields of a struct; `shape` is the writer's JSON Schema, if there is one. */
 export function jsonReaderFor(type: SqlType, wanted?: readonly boolean[], shape?: Shape): (text: string) => Value {
@@ -76,7 +58,7 @@ function mismatch(type: SqlType, json: unknown): ValueError {
 function isObject(json: unknown): json is object {
   // A raw number has no prototype, and so no constructor; that test is much faster than `isRawJSON`.
   if (typeof json !== "object" || Array.isArray(json)) return false;
-  return (json as object).constructor !== undefined || !SOURCE_JSON.isRawJSON(json);
+  return (json as object).constructor !== undefined || !isRawJson(json);
 }
 
 function readerFor(type: SqlType, shape: Shape | undefined): Reader {
@@ -107,7 +89,7 @@ function scalarReader(type: SqlType): Reader {
   const isNumber = type.kind !== "BOOLEAN" && type.kind !== "BYTES";
   const readOther: Reader = (json) => {
     if (typeof json === "string") return parse(json);
-    if (isNumber && SOURCE_JSON.isRawJSON(json)) return parse(json.rawJSON);
+    if (isNumber && isRawJson(json)) return parse(json.rawJSON);
     if (!isNumber || typeof json !== "number") throw mismatch(type, json);
     doubt ??= MAY_BE_ROUNDED;
     return parse(String(json));

@@ -1,5 +1,6 @@
 /** The output of PRINT: each record in the first format that fits it and the records before it (XF16). */
 import { schemaIdHeader } from "@vitrine/core";
+import { parseWithSource } from "@vitrine/formats/json";
 import type { FetchedSchema } from "@vitrine/formats/registry-client";
 import type { Header } from "@vitrine/streams";
 import { bufferOf, formats, PendingError, StreamsError } from "@vitrine/streams/shared-serdes";
@@ -7,7 +8,6 @@ import { STRING } from "../language/types.ts";
 import { formatDouble } from "../values/double.ts";
 import { jsonWriterFor } from "../values/json-text.ts";
 import { formatTimestamp } from "../values/time.ts";
-import { parseWithSource } from "./json-reader.ts";
 import type { RegistryAccess } from "./registry/connection.ts";
 import { typeOfShape } from "./registry/convert.ts";
 import { lookUpSchema } from "./registry/schema-cache.ts";

@@ -1,10 +1,10 @@
 /** What bytes of an unknown format may be. */
 import { isUtf8 } from "node:buffer";
+import { parseWithSource } from "@vitrine/formats/json";
 import type { FetchedSchema } from "@vitrine/formats/registry-client";
 import type { ProtobufSchema } from "@vitrine/formats/codecs";
 import { bufferOf } from "@vitrine/streams/shared-serdes";
 import type { Format } from "../catalog/definitions.ts";
-import { parseWithSource } from "./json-reader.ts";
 import { FORMAT_NAMES, parseSchema } from "./registry/schemas.ts";
 
 /** Binary numbers are often valid UTF-8, but have control characters other than these: tab, line ends and escape. */

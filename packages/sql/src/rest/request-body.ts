@@ -1,6 +1,7 @@
 /** Reads request bodies with any content type, since curl's default type is not JSON. */
 import type { IncomingMessage } from "node:http";
 import { errorMessageOf } from "@vitrine/core";
+import { parseWithNumbers } from "@vitrine/formats/json";
 import { discardRest } from "@vitrine/http-server";
 import { SqlError } from "../language/errors.ts";
 import type { Session } from "../server/caller.ts";
@@ -70,9 +71,7 @@ export function decodeText(bytes: Uint8Array): string {
 export function parseFields(text: string): Fields {
   let parsed: unknown;
   try {
-    parsed = JSON.parse(text, (_name, value: unknown, context?: { source?: string }) =>
-      typeof value === "number" ? context?.source : value,
-    );
+    parsed = parseWithNumbers(text, (source) => source);
   } catch (error) {
     throw badRequest(`the request is not valid JSON: ${errorMessageOf(error)}`);
   }

@@ -2,7 +2,7 @@
  * JSON for state, where a value must come back with its type (SS13). Plain JSON turns 1n into a number and 1e16 into a
  * bigint. Here they are written as `1E0` and `1e+16`, which any JSON parser reads. All other values keep their bytes.
  */
-import { parseExact } from "@vitrine/formats/json";
+import { parseExact, parseWithNumbers, rawJson } from "@vitrine/formats/json";
 import type { Serde } from "../api/serde.ts";
 import { checkJson, JSON_TEXT, jsonSerde } from "./text.ts";
 
@@ -10,27 +10,20 @@ import { checkJson, JSON_TEXT, jsonSerde } from "./text.ts";
 const BIGINT_SUFFIX = "E0";
 const MARKED_BIGINT = /\dE0(?:[,\]}]|$)/;
 
-/** ECMAScript 2026 APIs that TypeScript's library does not declare yet. */
-const json = JSON as unknown as {
-  parse(text: string, reviver: (name: string, value: unknown, context: { source: string }) => unknown): unknown;
-  rawJSON(text: string): unknown;
-};
-
 function stringify(value: unknown): string {
   if (!checkJson(value)) return JSON.stringify(value);
   return JSON.stringify(value, (_name, part: unknown) => {
-    if (typeof part === "bigint") return json.rawJSON(part + (Number.isSafeInteger(Number(part)) ? BIGINT_SUFFIX : ""));
+    if (typeof part === "bigint") return rawJson(part + (Number.isSafeInteger(Number(part)) ? BIGINT_SUFFIX : ""));
     const isLarge = typeof part === "number" && Math.abs(part) > Number.MAX_SAFE_INTEGER;
-    return isLarge ? json.rawJSON(part.toExponential()) : part;
+    return isLarge ? rawJson(part.toExponential()) : part;
   });
 }
 
 function parse(text: string): unknown {
   if (!text.includes(BIGINT_SUFFIX) || !MARKED_BIGINT.test(text)) return parseExact(text);
-  return json.parse(text, (_name, part, { source }) => {
-    if (typeof part !== "number") return part;
-    return Number.isSafeInteger(part) && source.endsWith(BIGINT_SUFFIX) ? BigInt(part) : parseExact(source);
-  });
+  return parseWithNumbers(text, (source, double) =>
+    Number.isSafeInteger(double) && source.endsWith(BIGINT_SUFFIX) ? BigInt(double) : parseExact(source),
+  );
 }
 
 const STORED_JSON = jsonSerde(stringify, parse);

@@ -1,9 +1,10 @@
 /** Binds a value for the column that receives it, or rejects it if the column would silently change it (IO45). */
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { exactDigits, isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
+import { normalizeDecimal } from "@vitrine/formats/decimal";
 import type { Column, Database, SqlValue } from "../database.ts";
 import { type ColumnKind, bytesOf } from "../field-type.ts";
-import { dateText, decimalText, isSameNumber, parseNumber } from "../value-text.ts";
+import { dateText, decimalText, isSameNumber } from "../value-text.ts";
 import { type Cell, type RowChange, excerpt } from "./row-change.ts";
 import { RecordError } from "./sink-options.ts";
 
@@ -108,22 +109,22 @@ function postgresScalar(column: Column): Conversion {
 function numericText(value: Exclude<ConnectValue, null>, scale: number | null, isUntypedChange: boolean): string {
   const isVariableScale = isUntypedChange && isMembers(value) && typeof value["scale"] === "number";
   const text = isVariableScale ? decimalText(bytesOf(value["value"] ?? null), Number(value["scale"])) : textOf(value);
-  const number = parseNumber(text);
+  const number = normalizeDecimal(text);
   if (number === null && !/^\s*[+-]?(?:nan|inf|infinity)\s*$/i.test(text))
     throw new Error(`it is not a number; for a decimal in base64, set decimal.handling.mode=string or ${NEEDS_SCHEMA}`);
-  if (number !== null && scale !== null && number.digits !== "0" && -number.exponent > scale) throw new Error(ROUNDED);
+  if (number !== null && scale !== null && number.sign !== 0 && -number.exponent > scale) throw new Error(ROUNDED);
   return text;
 }
 
 /** Whether the float prints as the text, with as many digits as the text has. */
 function isKeptAs(text: string, float: number): boolean {
-  const digits = parseNumber(text)!.digits.replace("-", "").length;
+  const digits = normalizeDecimal(text)!.digits.length;
   return isSameNumber(text, String(float)) || (digits <= 100 && isSameNumber(text, float.toPrecision(digits)));
 }
 
 function floatText(value: Exclude<ConnectValue, null>, round: (number: number) => number): string {
   const text = textOf(value);
-  if (parseNumber(text) === null || isKeptAs(text, round(Number(text)))) return text;
+  if (normalizeDecimal(text) === null || isKeptAs(text, round(Number(text)))) return text;
   throw new Error(ROUNDED);
 }
 
@@ -176,7 +177,7 @@ function sqliteConversion({ type }: Column): Conversion {
         return Number.isNaN(value) || (!isNumeric && type !== "" && !isBlob) ? String(value) : value;
       case "string":
         if (isBlob) checkNotEncodedBytes(value, origin);
-        if (isNumeric && parseNumber(value) !== null) checkSqliteNumber(value, isReal, cell);
+        if (isNumeric && normalizeDecimal(value) !== null) checkSqliteNumber(value, isReal, cell);
         return value;
       default:
         return value instanceof Uint8Array ? value : jsonOf(value);

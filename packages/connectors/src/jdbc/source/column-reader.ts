@@ -1,9 +1,10 @@
 /** The Connect schema of a result column, and the conversion of its values. */
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { DATE, DECIMAL, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
+import { decimalBytes } from "@vitrine/formats/decimal-bytes";
 import type { ColumnType, Database, SqlValue } from "../database.ts";
 import { epochUsOf } from "../time-zone.ts";
-import { decimalBytes, floorDivide, isSameNumber, parseTimeUs, timeText, timestampText } from "../value-text.ts";
+import { floorDivide, isSameNumber, parseTimeUs, timestampText, timeText } from "../value-text.ts";
 import type { SourceConfig } from "./source-settings.ts";
 
 type Value = Exclude<SqlValue, null>;

@@ -1,5 +1,6 @@
 /** `numeric` and `money` in each `decimal.handling.mode`. */
 import { DECIMAL } from "@vitrine/connect/plugin";
+import { decimalBytes } from "@vitrine/formats/decimal-bytes";
 import type { PostgresSourceConfig } from "../settings.ts";
 import { UnrepresentableValue, type ValueKind, logical, textKind } from "./value-kind.ts";
 
@@ -26,7 +27,7 @@ const VARIABLE_SCALE: ValueKind = {
   },
   read(text) {
     const scale = text.split(".")[1]?.length ?? 0;
-    return { scale, value: decimalBytes(text, scale) };
+    return { scale, value: unscaledBytes(text, scale) };
   },
   zero: { scale: 0, value: Buffer.alloc(1) },
 };
@@ -56,20 +57,14 @@ function withPoint(digits: string, scale: number): string {
 function fixedScale(scale: number, parameters: Readonly<Record<string, string>>): ValueKind {
   return {
     schema: { type: "bytes", name: DECIMAL, version: 1, parameters: { scale: String(scale), ...parameters } },
-    read: (text) => decimalBytes(text, scale),
+    read: (text) => unscaledBytes(text, scale),
     zero: Buffer.alloc(1),
   };
 }
 
-/** The unscaled value in big-endian two's complement. */
-function decimalBytes(text: string, scale: number): Uint8Array {
-  const [, sign, whole, fraction = ""] = /^(-?)(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
-  if (whole === undefined) throw new UnrepresentableValue("a Decimal is a finite number");
-  const digits = whole + fraction.padEnd(scale, "0");
-  const end = Math.max(whole.length + scale, 0);
-  if (/[1-9]/.test(digits.slice(end))) throw new UnrepresentableValue(`it has more than ${scale} fraction digits`);
-  const unscaled = BigInt(`${sign}0${digits.slice(0, end)}`);
-  const length = ((unscaled < 0n ? ~unscaled : unscaled).toString(2).length >> 3) + 1;
-  const hex = BigInt.asUintN(length * 8, unscaled).toString(16);
-  return Buffer.from(hex.padStart(length * 2, "0"), "hex");
+function unscaledBytes(text: string, scale: number): Uint8Array {
+  if (!/^-?\d+(?:\.\d+)?$/.test(text)) throw new UnrepresentableValue("a Decimal is a finite number");
+  const bytes = decimalBytes(text, scale);
+  if (bytes === null) throw new UnrepresentableValue(`it has more than ${scale} fraction digits`);
+  return bytes;
 }

@@ -8,15 +8,9 @@ import {
   type SchemaAndValue,
 } from "@vitrine/connect/plugin";
 import { objectOf, ownValue } from "@vitrine/core";
-import {
-  doubleOf,
-  isJsonObject,
-  isNumber,
-  type JsonNumber,
-  parseDecimal,
-  rescaled,
-  twosComplement,
-} from "@vitrine/formats/codecs";
+import { doubleOf, isJsonObject, isNumber, type JsonNumber, parseBoundedDecimal } from "@vitrine/formats/codecs";
+import { rescaled } from "@vitrine/formats/decimal";
+import { twosComplement } from "@vitrine/formats/decimal-bytes";
 import { atPath, below, scaleOf, ValueError } from "./value-error.ts";
 
 const INTEGER_BITS = new Map([
@@ -123,7 +117,7 @@ function digitsOf(schema: Schema | null, json: unknown, read: unknown): string |
 }
 
 function atScale(json: JsonNumber, scale: number): bigint | null {
-  const decimal = parseDecimal(String(json));
+  const decimal = parseBoundedDecimal(String(json));
   return decimal && rescaled(decimal, scale);
 }
 

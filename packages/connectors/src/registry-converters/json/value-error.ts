@@ -1,5 +1,6 @@
 /** Errors with the path of a value, which is collected only when one is thrown. */
 import type { Schema } from "@vitrine/connect/plugin";
+import { SCALE_MAX } from "@vitrine/formats/decimal";
 
 /** Its message follows the path: `is missing`. */
 export class ValueError extends Error {
@@ -22,8 +23,6 @@ export function atPath<Result>(convert: () => Result): Result {
     throw error instanceof ValueError ? new Error(`${error.path || "the value"} ${error.message}`) : error;
   }
 }
-
-const SCALE_MAX = 16_383;
 
 export function scaleOf({ parameters }: Schema): number {
   const scale = Number(parameters?.["scale"]);

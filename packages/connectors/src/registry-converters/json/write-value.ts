@@ -9,7 +9,8 @@ import {
   type Schema,
 } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
-import { formatDecimal, unscaledOf } from "@vitrine/formats/codecs";
+import { formatDecimal } from "@vitrine/formats/decimal";
+import { unscaledOf } from "@vitrine/formats/decimal-bytes";
 import type { JsonOptions } from "./json-options.ts";
 import { atPath, below, scaleOf, ValueError } from "./value-error.ts";
 

@@ -17,11 +17,10 @@ import {
   formatEditable,
   hasPresence,
   type ProtobufSchema,
-  rescaled,
   ScalarType,
-  twosComplement,
-  unscaledOf,
 } from "@vitrine/formats/codecs";
+import { rescaled } from "@vitrine/formats/decimal";
+import { twosComplement, unscaledOf } from "@vitrine/formats/decimal-bytes";
 import {
   DATE_MESSAGE,
   DAY_MS,

@@ -10,8 +10,10 @@ import {
   TIMESTAMP,
 } from "@vitrine/connect/plugin";
 import { objectOf } from "@vitrine/core";
+import { formatDecimal } from "@vitrine/formats/decimal";
+import { unscaledOf } from "@vitrine/formats/decimal-bytes";
 import { parseExact } from "@vitrine/formats/json";
-import { type DescField, type DescMessage, formatDecimal, ScalarType, unscaledOf } from "@vitrine/formats/codecs";
+import { type DescField, type DescMessage, ScalarType } from "@vitrine/formats/codecs";
 import { scrubbed } from "../avro/names.ts";
 import {
   DATE_MESSAGE,

@@ -1,5 +1,5 @@
 /** Decimals as the schema formats store them: an unscaled two's-complement integer and a scale. */
-import { formats } from "@vitrine/streams/shared-serdes";
+import { twosComplement, unscaledOf } from "@vitrine/formats/decimal-bytes";
 import { Big } from "big.js";
 import { ValueError } from "../../language/errors.ts";
 import { DECIMAL_PRECISION_MAX } from "../../language/limits.ts";
@@ -20,10 +20,10 @@ export function readDecimal(unscaled: Uint8Array, scale: number): Big {
   // A byte holds more than a digit, and converting a long value would take noticeable time.
   if (unscaled.length > DECIMAL_PRECISION_MAX)
     throw new ValueError(`a decimal has ${unscaled.length} bytes, more than any DECIMAL holds`);
-  return new Big(`${formats().unscaledOf(unscaled)}e${-scale}`);
+  return new Big(`${unscaledOf(unscaled)}e${-scale}`);
 }
 
 /** The value has at most that scale. */
 export function unscaledBytes(value: Big, scale: number): Uint8Array {
-  return formats().twosComplement(BigInt(value.toFixed(scale).replace(".", "")));
+  return twosComplement(BigInt(value.toFixed(scale).replace(".", "")));
 }

@@ -1,6 +1,7 @@
 /** JSON Schema, with Confluent's annotations for the types that JSON lacks. */
 import { objectOf, ownValue } from "@vitrine/core";
 import type { Documents, JsonSchemaText, Located, ParsedSchema } from "@vitrine/formats/codecs";
+import { rawJson } from "@vitrine/formats/json";
 import type { Big } from "big.js";
 import { ValueError } from "../../language/errors.ts";
 import {
@@ -19,7 +20,7 @@ import { parseDecimal } from "../../values/decimal.ts";
 import { jsonWriterFor } from "../../values/json-text.ts";
 import { formatBase64 } from "../../values/text.ts";
 import type { Value } from "../../values/value.ts";
-import { jsonReaderFor, SOURCE_JSON } from "../json-reader.ts";
+import { jsonReaderFor } from "../json-reader.ts";
 import { jsonEncoderFor } from "../json-writer.ts";
 import { parseBase64 } from "../scalars.ts";
 import { objectMapShape, scalarShape, type Shape, type ShapeField } from "../shape.ts";
@@ -54,7 +55,7 @@ const listOf = (value: unknown): unknown[] => (value === undefined ? [] : [value
 /** Its `read` is unused, because JSON is read by the declared type. */
 function plainShape(type: SqlType): Shape {
   const write = jsonWriterFor(type, { times: "number" });
-  return scalarShape(type, undefined, (value: Value) => SOURCE_JSON.rawJSON(write(value)));
+  return scalarShape(type, undefined, (value: Value) => rawJson(write(value)));
 }
 
 /** The schemas that all apply to a value that is not null. `isMixed`: it has one of several types. */
