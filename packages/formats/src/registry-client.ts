@@ -1,6 +1,6 @@
 /**
- * A registry client's side of the REST API, without I/O. Connect's converters run these exchanges asynchronously, and
- * the serdes of `vitrine/streams` synchronously.
+ * The Schema Registry client. An operation is an `Exchange`, which does no I/O. `runExchange` or `runExchangeSync` runs
+ * it over the caller's transport, which adds credentials, timeouts and failover.
  */
 import type { ResolvedReference, SchemaReference, SchemaType } from "./schema.ts";
 
@@ -25,7 +25,7 @@ export interface SchemaBody {
   readonly references?: readonly SchemaReference[];
 }
 
-/** Yields requests, and is resumed with the bodies of their responses. */
+/** Yields requests, and is resumed with the bodies of their responses. A failed request throws at its `yield`. */
 export type Exchange<Result> = Generator<RegistryRequest, Result, SchemaBody>;
 
 export interface RegisteredSchema {
@@ -39,6 +39,65 @@ export interface FetchedSchema extends RegisteredSchema {
   readonly directReferences: readonly SchemaReference[];
 }
 
+/** The registry's own rejection of a schema, id or subject. */
+export class RegistryRejection extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+export function isNotFound(error: unknown): error is RegistryRejection {
+  return error instanceof RegistryRejection && error.status === 404;
+}
+
+export async function runExchange<Result>(
+  exchange: Exchange<Result>,
+  send: (request: RegistryRequest) => Promise<SchemaBody>,
+): Promise<Result> {
+  let step = exchange.next();
+  while (step.done !== true)
+    step = await send(step.value).then(
+      (body) => exchange.next(body),
+      (error: unknown) => exchange.throw(error),
+    );
+  return step.value;
+}
+
+export function runExchangeSync<Result>(
+  exchange: Exchange<Result>,
+  send: (request: RegistryRequest) => SchemaBody,
+): Result {
+  let step = exchange.next();
+  while (step.done !== true) {
+    let body: SchemaBody;
+    try {
+      body = send(step.value);
+    } catch (error) {
+      step = exchange.throw(error);
+      continue;
+    }
+    step = exchange.next(body);
+  }
+  return step.value;
+}
+
+export function* single(request: RegistryRequest): Exchange<SchemaBody> {
+  return yield request;
+}
+
+/** Null if the subject or schema does not exist. */
+export function* optional<Result>(exchange: Exchange<Result>): Exchange<Result | null> {
+  try {
+    return yield* exchange;
+  } catch (error) {
+    if (isNotFound(error)) return null;
+    throw error;
+  }
+}
+
 /** By id or GUID; a schema that is found by GUID has the id 0. */
 export function* fetchSchema(id: number | string): Exchange<FetchedSchema> {
   const body = yield { method: "GET", path: `/schemas/${typeof id === "number" ? "ids" : "guids"}/${id}` };
@@ -46,8 +105,25 @@ export function* fetchSchema(id: number | string): Exchange<FetchedSchema> {
 }
 
 export function* fetchLatest(subject: string): Exchange<FetchedSchema> {
-  const body = yield { method: "GET", path: `/subjects/${encodeURIComponent(subject)}/versions/latest` };
+  const body = yield versionRequest(subject, "latest");
   return yield* fetched(body.id!, body);
+}
+
+/** The subject's last `depth` versions, newest first, without deleted ones. */
+export function* fetchHistory(subject: string, depth: number): Exchange<FetchedSchema[]> {
+  const latest = depth === 0 ? null : yield* optional(single(versionRequest(subject, "latest")));
+  if (latest === null) return [];
+  const { version = 1 } = latest;
+  const found: FetchedSchema[] = [];
+  for (let age = 0; age < Math.min(depth, version); age++) {
+    const body = age === 0 ? latest : yield* optional(single(versionRequest(subject, version - age)));
+    if (body !== null) found.push(yield* fetched(body.id!, body));
+  }
+  return found;
+}
+
+function versionRequest(subject: string, version: number | "latest", query = ""): RegistryRequest {
+  return { method: "GET", path: `/subjects/${encodeURIComponent(subject)}/versions/${version}${query}` };
 }
 
 /** Looks a schema up in a subject, or registers it there. Only a lookup is certain to return the version. */
@@ -77,10 +153,7 @@ function* resolveInto(references: readonly SchemaReference[], found: Map<string,
   for (const { name, subject, version } of references) {
     if (found.has(name)) continue;
     if (found.size >= REFERENCES_MAX) throw new Error(`a schema refers to more than ${REFERENCES_MAX} others`);
-    const body = yield {
-      method: "GET",
-      path: `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`,
-    };
+    const body = yield versionRequest(subject, version, "?deleted=true");
     yield* resolveInto(body.references ?? [], found);
     found.set(name, body.schema);
   }

@@ -1,13 +1,16 @@
-/** An HTTP client for a schema registry. */
+/** The converters' transport for the Schema Registry client. Its errors name the settings that resolve them. */
 import {
   type Exchange,
+  fetchHistory,
   fetchLatest,
   fetchSchema,
+  isNotFound,
   readResponse,
   type RegisteredSchema,
+  RegistryRejection,
   type RegistryRequest,
-  resolveReferences,
   RESPONSE_BYTES_MAX,
+  runExchange,
   type SchemaBody,
   submitSchema,
 } from "@vitrine/formats/registry-client";
@@ -17,19 +20,9 @@ import { RetriableError } from "../retriable-error.ts";
 import type { RegistryAddress } from "./converter-settings.ts";
 import { endpointOf } from "./registry-endpoint.ts";
 
-/** An error response from the registry. */
-export class Refused extends Error {
-  readonly status: number;
-
-  constructor(status: number, message: string) {
-    super(message);
-    this.status = status;
-  }
-}
-
 /** The status with which the registry rejected a request; null: the error has another cause. */
 export function rejectionStatus(error: unknown): number | null {
-  if (error instanceof Refused) return error.status;
+  if (error instanceof RegistryRejection) return error.status;
   return error instanceof Error ? rejectionStatus(error.cause) : null;
 }
 
@@ -47,7 +40,7 @@ export class RegistryClient {
     try {
       return await this.#run(fetchSchema(id));
     } catch (error) {
-      if (!(error instanceof Refused) || error.status !== 404) throw error;
+      if (!isNotFound(error)) throw error;
       throw new Error(
         `${error.message}; check that the record was written with this registry, ` +
           "or register the schema under that id again in IMPORT mode",
@@ -60,26 +53,8 @@ export class RegistryClient {
     return this.#run(fetchLatest(subject));
   }
 
-  /** The subject's last `depth` versions, newest first, without deleted ones. */
-  async history(subject: string, depth: number): Promise<RegisteredSchema[]> {
-    const find = (version: number | "latest") =>
-      this.#ask({ method: "GET", path: `/subjects/${encodeURIComponent(subject)}/versions/${version}` }).catch(
-        (error: unknown) => {
-          if (rejectionStatus(error) !== 404) throw error;
-          return null;
-        },
-      );
-    const latest = depth === 0 ? null : await find("latest");
-    if (latest === null) return [];
-    const { version = 1 } = latest;
-    const found: RegisteredSchema[] = [];
-    for (let age = 0; age < Math.min(depth, version); age++) {
-      const body = age === 0 ? latest : await find(version - age);
-      if (body === null) continue;
-      const references = await this.#run(resolveReferences(body.references ?? []));
-      found.push({ id: body.id!, type: body.schemaType ?? "AVRO", text: body.schema, references });
-    }
-    return found;
+  history(subject: string, depth: number): Promise<RegisteredSchema[]> {
+    return this.#run(fetchHistory(subject, depth));
   }
 
   /** The id of the schema in this subject, which gets it where `registers` allows that. */
@@ -92,7 +67,7 @@ export class RegistryClient {
     try {
       return (await this.#run(submitSchema(subject, body, { registers, normalizes }))).id!;
     } catch (error) {
-      if (registers || !(error instanceof Refused) || error.status !== 404) throw error;
+      if (registers || !isNotFound(error)) throw error;
       throw new Error(
         `${error.message}; register the schema, set auto.register.schemas=true to register it automatically, ` +
           "or set use.latest.version=true to use the subject's latest version",
@@ -101,13 +76,11 @@ export class RegistryClient {
     }
   }
 
-  async #run<Result>(exchange: Exchange<Result>): Promise<Result> {
-    let step = exchange.next();
-    while (step.done !== true) step = exchange.next(await this.#ask(step.value));
-    return step.value;
+  #run<Result>(exchange: Exchange<Result>): Promise<Result> {
+    return runExchange(exchange, (request) => this.#ask(request));
   }
 
-  /** Throws Refused if the registry rejects the request, and a retriable error if no address can serve it. */
+  /** Throws RegistryRejection if the registry rejects the request, and a retriable error if no address can serve it. */
   async #ask({ method, path, body }: RegistryRequest): Promise<SchemaBody> {
     const { urls, timeoutMs } = this.#address;
     let failure: unknown;
@@ -140,7 +113,7 @@ function bodyOf(url: string, answer: HttpAnswer): SchemaBody {
     case "ok":
       return response.body;
     case "rejected":
-      throw new Refused(answer.status, response.message);
+      throw new RegistryRejection(answer.status, response.message);
     case "unavailable":
       throw new RetriableError(response.message);
     case "foreign":

@@ -10,12 +10,12 @@ import {
   type SchemaAndValue,
 } from "@vitrine/connect/plugin";
 import { schemaIdHeader } from "@vitrine/core";
-import type { RegisteredSchema } from "@vitrine/formats/registry-client";
+import { RegistryRejection, type RegisteredSchema } from "@vitrine/formats/registry-client";
 import type { ParsedSchema } from "@vitrine/formats/codecs";
 import { RetriableError } from "../retriable-error.ts";
 import { type ConverterSettings, readConverterSettings } from "./converter-settings.ts";
 import { firstSchemaOf, grown, loosened } from "./grown-schema.ts";
-import { Refused, RegistryClient, rejectionStatus } from "./registry-client.ts";
+import { RegistryClient, rejectionStatus } from "./registry-client.ts";
 import type { ReadsValue, RegistryFormat, WritesValue } from "./registry-format.ts";
 import { schemaError } from "./schema-error.ts";
 
@@ -166,7 +166,7 @@ class RegistryConverter implements Converter {
       );
       return schema === null || schema.type !== "struct" || schema.name !== undefined ? null : loosened(schema);
     } catch (error) {
-      if (error instanceof Refused ? error.status !== 404 : error instanceof RetriableError) throw error;
+      if (error instanceof RegistryRejection ? error.status !== 404 : error instanceof RetriableError) throw error;
       return null;
     }
   }

@@ -1,6 +1,6 @@
 /** Makes a topic queryable without a declaration, from its schemas or a sample of its records (XF15). */
 import { schemaIdHeader } from "@vitrine/core";
-import { type FetchedSchema, fetchLatest, fetchSchema } from "@vitrine/formats/registry-client";
+import { type FetchedSchema, fetchLatest, fetchSchema, optional } from "@vitrine/formats/registry-client";
 import type { Header } from "@vitrine/streams";
 import { formats } from "@vitrine/streams/shared-serdes";
 import type { Format, FormatName, TopicLayout } from "../catalog/definitions.ts";
@@ -13,7 +13,7 @@ import { type RegistryAccess, type RegistryAddress, run } from "./registry/conne
 import { typeOfSchema } from "./registry/infer-columns.ts";
 import { fetchRecordSchema } from "./registry/record-schema.ts";
 import { subjectOf } from "./registry/schema-format.ts";
-import { optional, parseSchema, schemaFormatOf } from "./registry/schemas.ts";
+import { parseSchema, schemaFormatOf } from "./registry/schemas.ts";
 import { formatOfPayload, jsonIn, textIn } from "./sniff.ts";
 
 export interface SampleRecord {

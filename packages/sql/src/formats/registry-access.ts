@@ -1,5 +1,5 @@
 /** What statements do with the Schema Registry. Each function throws a `SqlError`. */
-import { type Exchange, fetchLatest, fetchSchema } from "@vitrine/formats/registry-client";
+import { type Exchange, fetchLatest, fetchSchema, optional } from "@vitrine/formats/registry-client";
 import type { TopicLayout } from "../catalog/definitions.ts";
 import { ValueError } from "../language/errors.ts";
 import type { Field } from "../language/types.ts";
@@ -14,7 +14,7 @@ import {
 } from "./registry/connection.ts";
 import { columnsOfSchema } from "./registry/infer-columns.ts";
 import { type SchemaWriter, subjectOf, type TopicPart } from "./registry/schema-format.ts";
-import { chooseWriter, optional, registerSchema, schemaWithId } from "./registry/schemas.ts";
+import { chooseWriter, registerSchema, schemaWithId } from "./registry/schemas.ts";
 import { wrappingOf } from "./wrapping.ts";
 
 export type { RegistryAccess };

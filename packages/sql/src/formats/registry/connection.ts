@@ -5,11 +5,15 @@ import type { Principal } from "@vitrine/core";
 import {
   type Exchange,
   readResponse,
+  RegistryRejection,
   type RegistryRequest,
   RESPONSE_BYTES_MAX,
+  runExchange,
+  runExchangeSync,
   type SchemaBody,
+  single,
 } from "@vitrine/formats/registry-client";
-import { RegistryClient, Rejection, StreamsError } from "@vitrine/streams/shared-serdes";
+import { RegistryClient, StreamsError } from "@vitrine/streams/shared-serdes";
 import { SqlError, ValueError } from "../../language/errors.ts";
 import type { SchemaWriter } from "./schema-format.ts";
 
@@ -52,14 +56,6 @@ export function requireRegistry(registry: RegistryAccess, purpose: string): Regi
   throw new SqlError(reason, undefined, "registryNotConfigured");
 }
 
-export function isNotFound(error: unknown): boolean {
-  return error instanceof Rejection && error.status === 404;
-}
-
-function* single(request: RegistryRequest): Exchange<SchemaBody> {
-  return yield request;
-}
-
 /** After a request has blocked the process in vain, none is sent for this many times as long. */
 const OUTAGE_PAUSE_FACTOR = 4;
 /** A quicker failure, such as a refused connection, does not hold up other queries. */
@@ -82,34 +78,17 @@ function sendBlocking(registry: RegistryAddress, request: RegistryRequest): Sche
   }
 }
 
-/** A failed request throws inside the exchange: a `Rejection`, or a `StreamsError` if the registry is unavailable. */
+/** A failed request throws inside the exchange: a `RegistryRejection`, or a `StreamsError` if the registry is unavailable. */
 export function runBlocking<Result>(registry: RegistryAddress, exchange: Exchange<Result>): Result {
-  let step = exchange.next();
-  while (step.done !== true) {
-    let body: SchemaBody;
-    try {
-      body = sendBlocking(registry, step.value);
-    } catch (error) {
-      step = exchange.throw(error);
-      continue;
-    }
-    step = exchange.next(body);
-  }
-  return step.value;
+  return runExchangeSync(exchange, (request) => sendBlocking(registry, request));
 }
 
 /** As `runBlocking`, for statements: what the exchange does not handle becomes a `SqlError`. */
 export async function run<Result>(registry: RegistryAddress, exchange: Exchange<Result>): Promise<Result> {
   try {
-    let step = exchange.next();
-    while (step.done !== true)
-      step = await bodyOf(registry, step.value).then(
-        (body) => exchange.next(body),
-        (error: unknown) => exchange.throw(error),
-      );
-    return step.value;
+    return await runExchange(exchange, (request) => bodyOf(registry, request));
   } catch (error) {
-    throw error instanceof Rejection || error instanceof ValueError ? new SqlError(error.message) : error;
+    throw error instanceof RegistryRejection || error instanceof ValueError ? new SqlError(error.message) : error;
   }
 }
 
@@ -118,7 +97,7 @@ async function bodyOf(registry: RegistryAddress, request: RegistryRequest): Prom
   const { status, text } = await send(registry, request.method, request.path, request.body);
   const response = readResponse(registry.url, status, text);
   if (response.outcome === "ok") return response.body;
-  if (response.outcome === "rejected") throw new Rejection(status, response.message);
+  if (response.outcome === "rejected") throw new RegistryRejection(status, response.message);
   throw unexpected(registry, status, text);
 }
 

@@ -4,15 +4,16 @@ import {
   type FetchedSchema,
   fetchLatest,
   fetchSchema,
+  optional,
+  RegistryRejection,
   submitSchema,
 } from "@vitrine/formats/registry-client";
 import type { ParsedSchema, SchemaType } from "@vitrine/formats/codecs";
-import { formats, Rejection } from "@vitrine/streams/shared-serdes";
+import { formats } from "@vitrine/streams/shared-serdes";
 import type { Format, FormatName } from "../../catalog/definitions.ts";
 import { ValueError } from "../../language/errors.ts";
 import type { SqlType } from "../../language/types.ts";
 import { AVRO } from "./avro.ts";
-import { isNotFound } from "./connection.ts";
 import { JSON_SCHEMA } from "./json-schema.ts";
 import { PROTOBUF } from "./protobuf.ts";
 import { type SchemaFormat, type SchemaWriter, subjectOf, type TopicPart } from "./schema-format.ts";
@@ -36,16 +37,6 @@ export function parseSchema(
   const parsed = formats().parseSchemaText(type, text, references);
   if (typeof parsed === "string") throw new ValueError(`the schema is invalid: ${parsed}`);
   return parsed;
-}
-
-/** Null if the subject or schema does not exist. */
-export function* optional<Result>(exchange: Exchange<Result>): Exchange<Result | null> {
-  try {
-    return yield* exchange;
-  } catch (error) {
-    if (isNotFound(error)) return null;
-    throw error;
-  }
 }
 
 export function* schemaWithId(id: number | string): Exchange<FetchedSchema> {
@@ -90,7 +81,7 @@ function* registeredWriter(part: TopicPart, type: SqlType): Exchange<SchemaWrite
   try {
     return yield* generatedWriter(part, type, false);
   } catch (error) {
-    if (error instanceof Rejection || error instanceof ValueError) return null;
+    if (error instanceof RegistryRejection || error instanceof ValueError) return null;
     throw error;
   }
 }
@@ -118,7 +109,7 @@ export function* registerSchema(part: TopicPart, type: SqlType, isSink: boolean)
     } else if (isSink && part.isKey) yield* chooseWriter(part, type);
     else if (isSink || (yield* optional(fetchLatest(subject))) === null) yield* generatedWriter(part, type, true);
   } catch (error) {
-    if (!(error instanceof Rejection)) throw error;
+    if (!(error instanceof RegistryRejection)) throw error;
     if (schemaId === undefined && (yield* latestWriter(part, type)) !== null) return;
     throw new ValueError(
       `the schema cannot be registered in the subject ${subject}; use another topic, or change the columns or the ` +

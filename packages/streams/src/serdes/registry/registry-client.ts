@@ -1,9 +1,11 @@
-/** A synchronous client for a Confluent-compatible Schema Registry. */
+/** The serdes' blocking transport for the Schema Registry client. It throws a `RegistryRejection` or a `StreamsError`. */
 import {
   type Exchange,
   readResponse,
+  RegistryRejection,
   type RegistryRequest,
   RESPONSE_BYTES_MAX,
+  runExchangeSync,
   type SchemaBody,
 } from "@vitrine/formats/registry-client";
 import { RetriableError, StreamsError, TopologyError } from "../../api/errors.ts";
@@ -13,16 +15,6 @@ import { blockingRequest, type HttpResult } from "./blocking-http.ts";
 import { mockRegistry } from "./mock-registry.ts";
 
 const TIMEOUT_MS = 5_000;
-
-/** The registry's own rejection of a schema, id or subject. Every other failure is a `StreamsError`. */
-export class Rejection extends Error {
-  readonly status: number;
-
-  constructor(status: number, message: string) {
-    super(message);
-    this.status = status;
-  }
-}
 
 interface ClientOptions extends RegistrySerdeOptions {
   /** For Vitrine's own servers: returns the `Authorization` header of each request. */
@@ -46,9 +38,7 @@ export class RegistryClient {
   /** All requests of the exchange share one timeout. */
   run<Result>(exchange: Exchange<Result>): Result {
     const deadlineMs = performance.now() + this.#timeoutMs;
-    let step = exchange.next();
-    while (step.done !== true) step = exchange.next(this.#request(step.value, deadlineMs));
-    return step.value;
+    return runExchangeSync(exchange, (request) => this.#request(request, deadlineMs));
   }
 
   #request(request: RegistryRequest, deadlineMs: number): SchemaBody {
@@ -61,7 +51,7 @@ export class RegistryClient {
         const { status, text } = result;
         const response = readResponse(url, status, text);
         if (response.outcome === "ok") return response.body;
-        if (response.outcome === "rejected") throw new Rejection(status, response.message);
+        if (response.outcome === "rejected") throw new RegistryRejection(status, response.message);
         const message =
           "message" in response ? response.message : `${url} responded ${status}, but not as a schema registry does`;
         if (status === 401 || status === 403)

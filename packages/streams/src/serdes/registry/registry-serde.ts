@@ -5,6 +5,7 @@ import {
   type FetchedSchema,
   fetchLatest,
   fetchSchema,
+  isNotFound,
   resolveReferences,
   type SchemaBody,
   submitSchema,
@@ -15,7 +16,7 @@ import type { ProtobufSerdeOptions, RegistrySerdeOptions, SchemaReference } from
 import type { Serde, SerdeContext } from "../../api/serde.ts";
 import { stringify } from "../text.ts";
 import { type Format, formats } from "./formats.ts";
-import { RegistryClient, Rejection } from "./registry-client.ts";
+import { RegistryClient } from "./registry-client.ts";
 import { type SubjectOf, subjectStrategy } from "./subject-names.ts";
 
 /** Entries of each cache. The records of a topic share a few schemas. */
@@ -192,10 +193,6 @@ export class RegistrySerde<T> implements Serde<T> {
     if (typeof parsed === "string") throw new Error(parsed);
     return parsed;
   }
-}
-
-function isNotFound(error: unknown): boolean {
-  return error instanceof Rejection && error.status === 404;
 }
 
 /** A `StreamsError` retains its class, because that decides whether the task is retried. */
