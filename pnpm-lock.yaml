@@ -446,6 +446,9 @@ importers:
       '@vitrine/engine-kafka':
         specifier: workspace:*
         version: link:../../packages/engine-kafka
+      '@vitrine/formats':
+        specifier: workspace:*
+        version: link:../../packages/formats
       '@vitrine/http-api':
         specifier: workspace:*
         version: link:../../packages/http-api

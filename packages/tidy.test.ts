@@ -161,6 +161,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "formats/json",
     "formats/decimal",
     "formats/decimal-bytes",
+    "formats/lines",
   ].map((name) => `@vitrine/${name}`),
   "packages/kafka-listener": [
     "core",

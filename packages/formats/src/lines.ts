@@ -1,70 +1,78 @@
-/**
- * Splits a stream of chunks into records at LF. A CR before the LF stays in the record, and a last line without LF
- * counts. Also handles RFC 7464 (json-seq), where RS starts a record. Buffers at most one incomplete record, and stops
- * at a record over the size limit.
- */
+/** Splits a stream of bytes into records, without decoding them. */
+
+/** `lines` splits at LF, and leaves a CR before it in the record. In `json-seq` (RFC 7464), RS starts a record. */
 export type SplitMode = "lines" | "json-seq";
 
-const LF = 0x0a;
+/** Returns the index of the byte that ends a record at or after `from`, or -1. A CR takes a following LF with it. */
+export type FindBreak = (chunk: Uint8Array, from: number) => number;
+
+export const LF = 0x0a;
+export const CR = 0x0d;
 const RS = 0x1e;
 
+/** Buffers at most one incomplete record. Records are views of their chunk where possible, otherwise `Buffer`s. */
 export class RecordSplitter {
-  readonly #separator: number;
+  readonly #findBreak: FindBreak;
   readonly #recordBytesMax: number;
   #held: Uint8Array[] = [];
-  #heldBytes = 0;
-  #seenAny = false;
-  #overflow = false;
+  /** No record precedes the first RS of a sequence. */
+  #skipsEmpty: boolean;
+  /** Size of the incomplete record. */
+  heldBytes = 0;
+  /** The last chunk ended with a CR. Its record is held back, because the next chunk may start with the LF. */
+  endsWithCr = false;
+  /** A record exceeded the limit. All later input is ignored. */
+  overflow = false;
 
-  constructor(mode: SplitMode, recordBytesMax: number) {
-    this.#separator = mode === "lines" ? LF : RS;
+  constructor(mode: SplitMode | FindBreak, recordBytesMax = Infinity) {
+    const separator = mode === "lines" ? LF : RS;
+    this.#findBreak = typeof mode === "function" ? mode : (chunk, from) => chunk.indexOf(separator, from);
     this.#recordBytesMax = recordBytesMax;
+    this.#skipsEmpty = mode === "json-seq";
   }
 
-  /** A record was longer than the limit: nothing after it is cut. */
-  get overflow(): boolean {
-    return this.#overflow;
-  }
-
-  /** Records that the chunk completes, up to one over the limit. They are views on the chunk where they can be. */
-  push(chunk: Uint8Array): Uint8Array[] {
+  /** The records that the chunk completes. The size of each one's line break is appended to `breakSizes`. */
+  push(chunk: Uint8Array, breakSizes?: number[]): Uint8Array[] {
     const records: Uint8Array[] = [];
-    if (this.#overflow) return records;
-    let start = 0;
-    for (let at = chunk.indexOf(this.#separator); at !== -1; at = chunk.indexOf(this.#separator, start)) {
-      if (this.#heldBytes + at - start > this.#recordBytesMax) return this.#stop(records);
-      const record = this.#finish(chunk.subarray(start, at));
-      // What stands before the first RS of a sequence is nothing.
-      if (this.#separator === LF || this.#seenAny || record.length > 0) records.push(record);
-      this.#seenAny = true;
-      start = at + 1;
+    if (this.overflow || chunk.length === 0) return records;
+    let from = 0;
+    if (this.endsWithCr) {
+      from = chunk[0] === LF ? 1 : 0;
+      records.push(this.end()!);
+      breakSizes?.push(1 + from);
     }
-    if (this.#heldBytes + chunk.length - start > this.#recordBytesMax) return this.#stop(records);
-    if (start < chunk.length) this.#hold(chunk.subarray(start));
+    for (let end = this.#findBreak(chunk, from); end !== -1; end = this.#findBreak(chunk, from)) {
+      this.endsWithCr = chunk[end] === CR && end === chunk.length - 1;
+      if (this.endsWithCr || this.heldBytes + end - from > this.#recordBytesMax) break;
+      const breakBytes = chunk[end] === CR && chunk[end + 1] === LF ? 2 : 1;
+      const record = this.#complete(chunk.subarray(from, end));
+      if (!this.#skipsEmpty || record.length > 0) {
+        records.push(record);
+        breakSizes?.push(breakBytes);
+      }
+      this.#skipsEmpty = false;
+      from = end + breakBytes;
+    }
+    const restBytes = chunk.length - from - Number(this.endsWithCr);
+    this.heldBytes += restBytes;
+    this.overflow = this.heldBytes > this.#recordBytesMax;
+    if (this.overflow) this.#held = [];
+    else if (restBytes > 0) this.#held.push(chunk.subarray(from, from + restBytes));
     return records;
   }
 
-  /** The last record, when the stream ended without a separator; null when nothing is left. */
+  /** Takes the record that is held back, if there is one. */
   end(): Uint8Array | null {
-    return this.#heldBytes === 0 || this.#overflow ? null : this.#finish(new Uint8Array(0));
+    if (this.overflow || (this.heldBytes === 0 && !this.endsWithCr)) return null;
+    this.endsWithCr = false;
+    return this.#complete(Buffer.alloc(0));
   }
 
-  #stop(records: Uint8Array[]): Uint8Array[] {
-    this.#overflow = true;
-    this.#held = [];
-    return records;
-  }
-
-  #hold(part: Uint8Array): void {
-    this.#heldBytes += part.length;
-    this.#held.push(part);
-  }
-
-  #finish(last: Uint8Array): Uint8Array {
-    if (this.#heldBytes === 0) return last;
+  #complete(last: Uint8Array): Uint8Array {
+    if (this.heldBytes === 0) return last;
     const record = Buffer.concat([...this.#held, last]);
     this.#held = [];
-    this.#heldBytes = 0;
+    this.heldBytes = 0;
     return record;
   }
 }

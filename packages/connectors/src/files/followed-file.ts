@@ -1,10 +1,11 @@
 /** One file that is read while others append to it, rename it or overwrite it. */
 import { type FileHandle, open } from "node:fs/promises";
 import type { Position } from "@vitrine/connect/plugin";
+import { CR, LF } from "@vitrine/formats/lines";
 import type { FilePosition } from "./file-position.ts";
 import { type Checksums, extended, matchesHead, matchesTail, NO_CHECKSUMS, readAt } from "./fingerprint.ts";
 import { millisOf } from "./found-files.ts";
-import { CR, type FileRecord, LF, type RecordCutter } from "./record-cutter.ts";
+import type { FileRecord, RecordCutter } from "./record-cutter.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 /** A file that changes all the time is reread at this average rate at most; its tail is verified on every change. */

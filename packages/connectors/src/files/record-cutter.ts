@@ -1,4 +1,5 @@
 /** Splits the bytes of a file into records at LF, CR LF or CR. Each record knows where reading resumes after it. */
+import { CR, LF, RecordSplitter } from "@vitrine/formats/lines";
 
 export interface FileRecord {
   /** Without its line break. */
@@ -24,75 +25,46 @@ export interface RecordCutter {
   last(): FileRecord | null;
 }
 
-export const LF = 0x0a;
-export const CR = 0x0d;
 const SPACE = 0x20;
 const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
 
 /** Returns the index of the CR or LF that ends a record at or after `from`, or -1. `at` is the chunk's position. */
-type FindBreak = (chunk: Buffer, from: number, at: number) => number;
+type FindBreak = (chunk: Uint8Array, from: number, at: number) => number;
 
-class Cutter implements RecordCutter {
-  readonly #findBreak: FindBreak;
-  /** Position of the first byte that is held back. */
-  #position: number;
-  #open: Buffer[] = [];
-  /** The last chunk ended with a CR, and the next one may start with its LF. */
-  #endsWithCr = false;
-  openBytes = 0;
-
-  constructor(position: number, findBreak: FindBreak) {
-    this.#position = position;
-    this.#findBreak = findBreak;
-  }
-
-  get isHolding(): boolean {
-    return this.openBytes > 0 || this.#endsWithCr;
-  }
-
-  push(chunk: Buffer): FileRecord[] {
-    if (chunk.length === 0) return [];
-    const records: FileRecord[] = [];
-    let from = 0;
-    if (this.#endsWithCr) {
-      from = chunk[0] === LF ? 1 : 0;
-      records.push(this.#close(chunk.subarray(0, 0), 1 + from));
-    }
-    const at = this.#position + this.openBytes - from;
-    let end = this.#findBreak(chunk, from, at);
-    for (; end !== -1; end = this.#findBreak(chunk, from, at)) {
-      this.#endsWithCr = chunk[end] === CR && end === chunk.length - 1;
-      if (this.#endsWithCr) break;
-      const breakBytes = chunk[end] === CR && chunk[end + 1] === LF ? 2 : 1;
-      records.push(this.#close(chunk.subarray(from, end), breakBytes));
-      from = end + breakBytes;
-    }
-    const rest = chunk.subarray(from, this.#endsWithCr ? end : chunk.length);
-    if (rest.length > 0) this.#open.push(rest);
-    this.openBytes += rest.length;
-    return records;
-  }
-
-  last(): FileRecord | null {
-    if (this.#endsWithCr) return { ...this.#close(Buffer.alloc(0), 1), endsWithCr: true };
-    return this.openBytes === 0 ? null : { ...this.#close(Buffer.alloc(0), 0), isOpen: true };
-  }
-
-  #close(rest: Buffer, breakBytes: number): FileRecord {
-    const bytes = this.openBytes === 0 ? rest : Buffer.concat([...this.#open, rest]);
-    const start = this.#position;
-    this.#open = [];
-    this.openBytes = 0;
-    this.#endsWithCr = false;
-    this.#position += bytes.length + breakBytes;
-    return { bytes, start, end: this.#position };
-  }
+function cutterAt(position: number, findBreak: FindBreak): RecordCutter {
+  let chunkPosition = position;
+  let end = position;
+  const splitter = new RecordSplitter((chunk, from) => findBreak(chunk, from, chunkPosition));
+  const locate = (bytes: Uint8Array, breakBytes: number): FileRecord => {
+    const start = end;
+    end += bytes.length + breakBytes;
+    return { bytes: bytes as Buffer, start, end };
+  };
+  return {
+    get openBytes() {
+      return splitter.heldBytes;
+    },
+    get isHolding() {
+      return splitter.heldBytes > 0 || splitter.endsWithCr;
+    },
+    push(chunk) {
+      const breakSizes: number[] = [];
+      const records = splitter.push(chunk, breakSizes);
+      chunkPosition += chunk.length;
+      return records.map((bytes, i) => locate(bytes, breakSizes[i]!));
+    },
+    last() {
+      const { endsWithCr } = splitter;
+      const bytes = splitter.end();
+      return bytes && (endsWithCr ? { ...locate(bytes, 1), endsWithCr } : { ...locate(bytes, 0), isOpen: true });
+    },
+  };
 }
 
 export function lineCutter(position: number): RecordCutter {
   // Most files have only one kind of line break, so the search for the other kind runs once per chunk.
   let [searchedAt, lf, cr] = [-1, -1, -1];
-  return new Cutter(position, (chunk, from, at) => {
+  return cutterAt(position, (chunk, from, at) => {
     const isNewChunk = at !== searchedAt;
     searchedAt = at;
     if (isNewChunk || (lf !== -1 && lf < from)) lf = chunk.indexOf(LF, from);
@@ -117,7 +89,7 @@ export function csvCutter(position: number, separators: readonly string[], quoti
   let isQuoted = false;
   /** A quote here would open a cell, or be the second of a doubled quote. */
   let mayOpen = true;
-  return new Cutter(position, (chunk, from, at) => {
+  return cutterAt(position, (chunk, from, at) => {
     for (let i = from; i < chunk.length; i++) {
       const byte = chunk[i]!;
       if (byte === quote) {

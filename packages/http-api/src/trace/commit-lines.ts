@@ -1,6 +1,7 @@
 /** Only a group's coordinator sees its commits, so the trace subscribes to commits on every other broker. */
 import type { ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
+import { RecordSplitter } from "@vitrine/formats/lines";
 import { HOP } from "../groups/member-forward.ts";
 import type { RecordMark } from "./record-follower.ts";
 
@@ -44,13 +45,11 @@ async function readLines(
     send(options).once("response", resolve).on("error", reject).end();
   });
   if (response.statusCode !== 200) return void response.resume();
-  let rest = "";
-  for await (const text of response.setEncoding("utf8") as AsyncIterable<string>) {
+  const splitter = new RecordSplitter("lines");
+  for await (const chunk of response as AsyncIterable<Buffer>) {
     const atMs = performance.now();
-    const lines = (rest + text).split("\n");
-    rest = lines.pop() ?? "";
-    for (const line of lines) {
-      const { stage, group, client_id: clientId } = JSON.parse(line) as CommitLine;
+    for (const line of splitter.push(chunk) as Buffer[]) {
+      const { stage, group, client_id: clientId } = JSON.parse(line.toString()) as CommitLine;
       tell({ stage, atMs, group, clientId });
     }
   }
