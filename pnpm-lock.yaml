@@ -554,6 +554,9 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../../packages/core
+      '@vitrine/formats':
+        specifier: workspace:*
+        version: link:../../packages/formats
       '@vitrine/live-client':
         specifier: workspace:*
         version: link:../../packages/live-client

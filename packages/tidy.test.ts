@@ -146,6 +146,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "protocol/batch",
     "queues",
     "formats/lines",
+    "formats/csv",
   ].map((name) => `@vitrine/${name}`),
   // The client is for the mirror, which reads another cluster.
   "packages/connectors": [
@@ -162,6 +163,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "formats/decimal",
     "formats/decimal-bytes",
     "formats/lines",
+    "formats/csv",
   ].map((name) => `@vitrine/${name}`),
   "packages/kafka-listener": [
     "core",
@@ -208,6 +210,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "@vitrine/security/acl",
     "@vitrine/live-client",
     "@vitrine/sql/language",
+    "@vitrine/formats/csv",
   ],
 };
 

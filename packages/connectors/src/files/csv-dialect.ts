@@ -1,9 +1,7 @@
 /** Detects the separator and the header row of a CSV file (IO17). */
+import { detectDialect } from "@vitrine/formats/csv";
 import { parse } from "csv-parse/sync";
 import { withoutMark } from "./file-text.ts";
-
-/** The separators that are detected, the likeliest first. */
-export const SEPARATORS = [",", ";", "\t", "|"] as const;
 
 /** Rows at the start of a file among which the header row is searched. */
 export const HEADER_ROWS_MAX = 200;
@@ -22,14 +20,11 @@ export interface CsvSettings {
   readonly quote: string;
 }
 
+/** Uses only the header row, so that a file is read the same way after it has grown or the task has restarted. */
 export function dialectOf(header: string | null, { separator: given, quote }: CsvSettings): CsvDialect {
   const unquoted = (header ?? "").split(quote).filter((_, i) => i % 2 === 0);
-  const bare = unquoted.join("");
-  const [first = ",", ...others] = SEPARATORS.filter((separator) => bare.includes(separator));
-  // In "Name, first;City" the comma is part of a name, because a space follows it.
-  const separator = given ?? (first === "," && others.length > 0 && !/,(?! )/.test(bare) ? others[0]! : first);
-  const [, ...later] = bare.split(separator);
-  return { separator, quote, isSpaced: later.length > 0 && later.every((cell) => cell.startsWith(" ")) };
+  const { separator, isSpaced } = detectDialect([{ line: 1, text: unquoted.join("") }], given);
+  return { separator, quote, isSpaced };
 }
 
 /** An empty row, or Excel's `sep=;` line. */

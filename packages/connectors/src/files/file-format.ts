@@ -1,7 +1,8 @@
 /** Turns the bytes of records into keys and values, according to the connector's settings. */
 import type { ConnectValue, Schema, SchemaAndValue } from "@vitrine/connect/plugin";
 import { isMembers, parseJson } from "@vitrine/connect/plugin";
-import { type CsvSettings, dialectOf, HEADER_ROWS_MAX, headerIndex, type IsNull, SEPARATORS } from "./csv-dialect.ts";
+import { SEPARATORS } from "@vitrine/formats/csv";
+import { type CsvSettings, dialectOf, HEADER_ROWS_MAX, headerIndex, type IsNull } from "./csv-dialect.ts";
 import { readRows } from "./csv-table.ts";
 import { characterOf, type FileSourceConfig, formatOf } from "./file-source-settings.ts";
 import { type FileText, hasUtf16Mark, textReader, withoutMark } from "./file-text.ts";

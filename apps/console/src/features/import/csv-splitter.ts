@@ -1,7 +1,8 @@
 /** Splits CSV text into rows with `csv-parse` (IM4). Imported lazily, because the parser is large. */
+import { type CsvAmbiguity, CsvSampler } from "@vitrine/formats/csv";
 import { CsvError, Parser } from "csv-parse/browser/esm";
 import { RECORD_BYTES_MAX } from "./file-text.ts";
-import { LINE_BREAK, LineSplitter, type Splitter, tooLarge } from "./splitters.ts";
+import { LINE_BREAK, type Splitter, tooLarge } from "./splitters.ts";
 
 export interface CsvRow {
   /** Where the row starts, from 1. */
@@ -16,7 +17,6 @@ export interface CsvOptions {
   readonly headerLine: number;
 }
 
-const DELIMITERS = [",", ";", "\t", "|"];
 const SAMPLED_ROWS = 10;
 
 /** The first chunk must contain the header line. Blank rows are dropped, so the first row is the header. */
@@ -42,16 +42,20 @@ export class CsvSplitter implements Splitter<CsvRow> {
 
   /** Creates the parser, and returns the text from the header line on. */
   #start(text: string): string {
-    const declared = /^"?sep=(.)"?[\r\n]/i.exec(text)?.[1];
-    this.#line = Math.max(this.#options.headerLine, declared === undefined ? 1 : 2);
-    const rest = text.replace(new RegExp(`^(?:[^\\r\\n]*(?:\\r\\n|\\n|\\r(?!\\n)|$)){${this.#line - 1}}`), "");
-    const sample = sampleRows(rest, this.#line);
-    const delimiter = this.#options.delimiter || (declared ?? detectDelimiter(sample));
-    const [, ...laterNames] = (sample[0]?.text ?? "").split(delimiter);
+    const { delimiter, headerLine } = this.#options;
+    const sampler = new CsvSampler({
+      separator: delimiter || null,
+      headerLine,
+      rowsMin: SAMPLED_ROWS,
+      rowsMax: SAMPLED_ROWS,
+    });
+    sampler.push(text);
+    const { separator, isSpaced, ambiguity, index, line } = sampler.end();
+    if (ambiguity !== null) throw new Error(ambiguityMessage(ambiguity));
+    this.#line = Math.max(line, headerLine);
     this.#parser = new Parser({
-      delimiter,
-      // Typed files have a space after every delimiter.
-      ltrim: laterNames.length > 0 && laterNames.every((name) => name.startsWith(" ")),
+      delimiter: separator,
+      ltrim: isSpaced,
       record_delimiter: ["\r\n", "\n", "\r"],
       max_record_size: RECORD_BYTES_MAX,
       // A quote inside an unquoted cell is text: 5" pipe.
@@ -63,7 +67,7 @@ export class CsvSplitter implements Splitter<CsvRow> {
         return null;
       },
     });
-    return rest;
+    return text.slice(index);
   }
 
   async #run(step: (parser: Parser, done: (error?: Error | null) => void) => void): Promise<CsvRow[]> {
@@ -80,35 +84,13 @@ export class CsvSplitter implements Splitter<CsvRow> {
   }
 }
 
-/** The first rows that have any text, with each quoted cell reduced to a letter and its line breaks. */
-function sampleRows(text: string, firstLine: number): { line: number; text: string }[] {
-  const lines = new LineSplitter();
-  const quoted = /(?<=^|[,;\t|\r\n] *)"[^"]*(?:""[^"]*)*"/g;
-  const reduced = text.replaceAll(quoted, (cell) => `q${"\0".repeat(cell.match(LINE_BREAK)?.length ?? 0)}`);
-  let hiddenBreaks = 0;
-  return [...lines.push(reduced), ...lines.end()]
-    .map((row) => {
-      const line = firstLine - 1 + row.line + hiddenBreaks;
-      hiddenBreaks += row.text.split("\0").length - 1;
-      return { line, text: row.text };
-    })
-    .filter((row) => /[^\s,;|]/.test(row.text))
-    .slice(0, SAMPLED_ROWS);
-}
-
-function detectDelimiter([header, ...rows]: readonly { line: number; text: string }[]): string {
-  if (header === undefined) return ",";
-  const count = (text: string, delimiter: string) => text.split(delimiter).length;
-  const possible = DELIMITERS.filter((one) => header.text.includes(one));
-  const wider = rows.find(({ text }) => DELIMITERS.some((one) => text.includes(one)));
-  if (wider !== undefined && !possible.some((one) => wider.text.includes(one)))
-    throw new Error(
-      `Line ${header.line} does not have the columns of line ${wider.line}. ` +
-        "If it is a title, set the header line; otherwise select the delimiter.",
+function ambiguityMessage(ambiguity: CsvAmbiguity): string {
+  const { line } = ambiguity.header;
+  if (ambiguity.kind === "title")
+    return (
+      `Line ${line} does not have the columns of line ${ambiguity.row.line}. ` +
+      "If it is a title, set the header line; otherwise select the delimiter."
     );
-  if (possible.length <= 1) return possible[0] ?? ",";
-  const even = possible.filter((one) => rows.every(({ text }) => count(text, one) === count(header.text, one)));
-  if (even.length === 1) return even[0]!;
-  const names = possible.map((one) => JSON.stringify(one)).join(" or ");
-  throw new Error(`The delimiter of line ${header.line} could be ${names}. Select the delimiter.`);
+  const names = ambiguity.candidates.map((one) => JSON.stringify(one)).join(" or ");
+  return `The delimiter of line ${line} could be ${names}. Select the delimiter.`;
 }

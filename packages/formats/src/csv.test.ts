@@ -1,0 +1,23 @@
+import { expect, test } from "vitest";
+import { CsvSampler } from "./csv.ts";
+
+function detect(chunks: readonly string[]) {
+  const sampler = new CsvSampler({ separator: null, headerLine: 1, rowsMin: 2, rowsMax: 10 });
+  for (const chunk of chunks) if (sampler.push(chunk)) break;
+  return sampler.end();
+}
+
+test.each([
+  ["a separator in a quoted name does not hide the spacing", '"a,b", c\n1, 2\n', { isSpaced: true }],
+  ["a space in a quoted name is not spacing", '"a, b"\n 1\n', { isSpaced: false }],
+  ["an empty row above the header does not hide the spacing", ";\na; b\n1; 2\n", { separator: ";", isSpaced: true }],
+  ["a quote opens a cell after a spaced separator", 'a; "b,c"\n1; "2,3"\n', { separator: ";", isSpaced: true }],
+  ["a doubled quote in an unquoted cell is text", 'a"";b\n1;2\n', { separator: ";" }],
+  ["a row of empty quoted cells is skipped", '""\na;b\n1;2\n', { separator: ";" }],
+  ["Excel's first line sets the separator", "sep=|\r\na,b|c\r\n", { separator: "|", index: 7, line: 2 }],
+  ["a row that shares no separator with the next may be a title", "a,b;c\n1|2\n", { ambiguity: { kind: "title" } }],
+  ["two fitting separators are ambiguous", "a, b;c\n1,2;3\n", { separator: ";", ambiguity: { kind: "separator" } }],
+])("%s", (_title, text, expected) => {
+  expect(detect([text])).toMatchObject({ ambiguity: null, ...expected });
+  expect(detect(text.split(""))).toEqual(detect([text]));
+});

@@ -1,0 +1,141 @@
+/** Detects the separator of a CSV text from its first rows. It uses no Node API. */
+
+/** The separators that are detected, the likeliest first. */
+export const SEPARATORS: readonly string[] = [",", ";", "\t", "|"];
+
+export interface SampleRow {
+  /** Where the row starts, from 1. */
+  readonly line: number;
+  /** The row without the content of its quoted cells. */
+  readonly text: string;
+}
+
+export type CsvAmbiguity =
+  /** `header` may be a title above `row`, or the name of the only column. */
+  | { readonly kind: "title"; readonly header: SampleRow; readonly row: SampleRow }
+  | { readonly kind: "separator"; readonly header: SampleRow; readonly candidates: readonly string[] };
+
+export interface DetectedDialect {
+  /** The best guess, if there is an ambiguity. */
+  readonly separator: string;
+  /** A space follows each separator of the header row. Such spaces are not part of the cells. */
+  readonly isSpaced: boolean;
+  readonly ambiguity: CsvAmbiguity | null;
+}
+
+const separatorsIn = ({ text }: SampleRow) => SEPARATORS.filter((separator) => text.includes(separator));
+
+/** Unless the separator is `given`, chooses the one that gives every row as many cells as the header row. */
+export function detectDialect(
+  [header = { line: 1, text: "" }, ...rows]: readonly SampleRow[],
+  given: string | null,
+): DetectedDialect {
+  const dialect = (separator: string, ambiguity: CsvAmbiguity | null = null) => {
+    const [, ...later] = header.text.split(separator);
+    return { separator, isSpaced: later.length > 0 && later.every((cell) => cell.startsWith(" ")), ambiguity };
+  };
+  if (given !== null) return dialect(given);
+  const candidates = separatorsIn(header);
+  const [first = ",", second] = candidates;
+  const row = rows.find((one) => separatorsIn(one).length > 0);
+  if (row !== undefined && !candidates.some((one) => row.text.includes(one)))
+    return dialect(first, { kind: "title", header, row });
+  if (second === undefined) return dialect(first);
+  const even = candidates.filter((one) =>
+    rows.every(({ text }) => text.split(one).length === header.text.split(one).length),
+  );
+  if (even.length === 1) return dialect(even[0]!);
+  // In "Name, first;City" the comma is part of a name, because a space follows it.
+  const guess = first === "," && !/,(?! )/.test(header.text) ? second : first;
+  return dialect(guess, { kind: "separator", header, candidates });
+}
+
+export interface CsvSamplerOptions {
+  /** Null to use Excel's first line, `sep=;`, or else to detect it. */
+  readonly separator: string | null;
+  /** Earlier lines are skipped. */
+  readonly headerLine: number;
+  /** Rows to sample, including the header row. Sampling continues up to `rowsMax` while no row has a separator. */
+  readonly rowsMin: number;
+  readonly rowsMax: number;
+}
+
+/** Collects the first non-empty rows of a text that arrives in chunks. */
+export class CsvSampler {
+  readonly #options: CsvSamplerOptions;
+  readonly #rows: SampleRow[] = [];
+  #separator: string | null;
+  #start = { index: 0, line: 1 };
+  #row = { line: 1, text: "", hasContent: false };
+  /** Enough of the first line to recognize `"sep=;"`. */
+  #prefix = "";
+  #index = 0;
+  #line = 1;
+  #afterCr = false;
+  #isQuoted = false;
+  /** A quote here would open a cell, or be the second of a doubled quote. */
+  #mayOpen = true;
+  /** Spaces may precede an opening quote: in the header row, and below it if it has a space after a separator. */
+  #skipsSpaces = true;
+
+  constructor(options: CsvSamplerOptions) {
+    this.#options = options;
+    this.#separator = options.separator;
+  }
+
+  /** Returns true when the sample is complete. */
+  push(text: string): boolean {
+    for (let at = 0; at < text.length; at++) if (this.#take(text[at]!)) return true;
+    return false;
+  }
+
+  /** `index` and `line` are where the table starts in the text. */
+  end(): DetectedDialect & { readonly index: number; readonly line: number } {
+    if (this.#isSkipping()) this.#start.index = this.#index;
+    else if (this.#row.hasContent) this.#rows.push(this.#row);
+    return { ...detectDialect(this.#rows, this.#separator), ...this.#start };
+  }
+
+  #take(char: string): boolean {
+    const isCrLf = char === "\n" && this.#afterCr;
+    this.#afterCr = char === "\r";
+    if (isCrLf && this.#start.index === this.#index) this.#start.index++;
+    this.#index++;
+    if (isCrLf) return false;
+    if (char === "\n" || char === "\r") {
+      this.#line++;
+      if (!this.#isQuoted || this.#isSkipping()) return this.#endRow();
+    }
+    if (this.#prefix.length < 8) this.#prefix += char;
+    if (!this.#isQuoted) this.#row.text += char;
+    if (char === '"' && (this.#isQuoted || this.#mayOpen)) {
+      this.#isQuoted = !this.#isQuoted;
+      this.#mayOpen = true;
+    } else if (!this.#isQuoted && (char === this.#separator || SEPARATORS.includes(char))) this.#mayOpen = true;
+    else {
+      this.#mayOpen &&= char === " " && this.#skipsSpaces;
+      this.#row.hasContent ||= char.trim() !== "";
+    }
+    return false;
+  }
+
+  #endRow(): boolean {
+    const declared = this.#row.line === 1 ? /^"?sep=(.)"?$/i.exec(this.#prefix)?.[1] : undefined;
+    this.#separator ??= declared ?? null;
+    const isSkipped = declared !== undefined || this.#isSkipping();
+    const row = this.#row;
+    this.#row = { line: this.#line, text: "", hasContent: false };
+    this.#isQuoted = false;
+    this.#mayOpen = true;
+    if (isSkipped) this.#start = { index: this.#index, line: this.#line };
+    if (isSkipped || !row.hasContent) return false;
+    const count = this.#rows.push(row);
+    if (count === 1) this.#skipsSpaces = SEPARATORS.some((separator) => row.text.includes(`${separator} `));
+    if (this.#separator !== null || count === this.#options.rowsMax) return true;
+    return count >= this.#options.rowsMin && this.#rows.some((one) => separatorsIn(one).length > 0);
+  }
+
+  #isSkipping(): boolean {
+    return this.#row.line < this.#options.headerLine;
+  }
+}
