@@ -9,6 +9,13 @@ export function unscaledOf(bytes: Uint8Array): bigint {
 
 /** The shortest form, sign-extended to at least `sizeBytes`. */
 export function twosComplement(unscaled: bigint, sizeBytes = 1): Uint8Array {
+  const small = Number(unscaled);
+  // Most values fit into 32 bits, and need no detour through hexadecimal text.
+  if (sizeBytes === 1 && (small | 0) === small) {
+    const bytes = Buffer.allocUnsafe(((32 - Math.clz32(small < 0 ? ~small : small)) >> 3) + 1);
+    bytes.writeIntBE(small, 0, bytes.length);
+    return bytes;
+  }
   const magnitude = (unscaled < 0n ? ~unscaled : unscaled).toString(16);
   const digits = magnitude.length + (magnitude >= "8" ? 1 : 0);
   const length = Math.max(sizeBytes, Math.ceil(digits / 2));
