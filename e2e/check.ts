@@ -17,7 +17,7 @@ const CHECKS: readonly (readonly [name: string, program: string, args: readonly 
 /** `pnpm test` runs the checks in the CPU time that the tests leave idle. */
 const OPTIONS = { niceness: 19, timeoutMs: 60 * 60_000, env: GO_RUNTIME_ENV };
 
-/** Runs every check, one after the other. `echo`: print each outcome, and the output of a failed check. */
+/** Runs the checks sequentially. `echo` prints each outcome, and the output of a failed check. */
 export async function runChecks(echo: boolean): Promise<readonly TestResult[]> {
   const results: TestResult[] = [];
   for (const [name, program, args] of CHECKS) {

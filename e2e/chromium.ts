@@ -17,7 +17,7 @@ const SYSTEM = [
   "/usr/bin/google-chrome-stable",
 ];
 
-/** Quiet in a closed network, usable as root in a container. */
+/** Disable background network traffic, and allow running as root in a container. */
 const ARGS = [
   "--no-sandbox",
   "--disable-gpu",
@@ -28,7 +28,7 @@ const ARGS = [
   "--disable-sync",
 ];
 
-/** Arguments of that package which end the whole browser with a page, or switch off what the security tests look at. */
+/** Default flags of @sparticuz/chromium that make a page crash fatal, or disable protections under test. */
 const UNWANTED =
   /^--(?:single-process|no-zygote|in-process-gpu|disable-web-security|disable-site-isolation|allow-running-insecure|headless)/;
 
@@ -38,7 +38,7 @@ export async function findChromium(): Promise<ChromiumLaunch> {
   if (existsSync(own)) return { executablePath: own, args: ARGS, origin: "Playwright's own" };
   const system = SYSTEM.find((path) => existsSync(path));
   if (system) return { executablePath: system, args: ARGS, origin: "the system's" };
-  // The package unpacks its shared libraries only where it believes to be in that runtime.
+  // The package extracts its shared libraries only if it detects AWS Lambda.
   process.env["AWS_LAMBDA_JS_RUNTIME"] ??= "nodejs22.x";
   const { default: packaged } = await import("@sparticuz/chromium");
   const args = packaged.args.filter((arg) => !UNWANTED.test(arg));

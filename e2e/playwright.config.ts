@@ -7,7 +7,7 @@ if (process.env["TEST_WORKER_INDEX"] === undefined) console.log(`browser tests u
 /** Only these get one retry, which the summary reports. A test that can notice a lost or duplicated record gets none. */
 const WITHOUT_RECORD_CHECKS = /\/(?:accessibility|clients|clusters|gateway|limits|past|silence|traffic)\.spec\.ts$/;
 
-/** A real browser against real clusters: two files at a time, each with a cluster of its own, because tests wait more than they compute. */
+/** Runs two files at a time, each with its own cluster, because the tests spend most of their time waiting. */
 export default defineConfig({
   testDir: ".",
   globalSetup: "./runner/build-console.ts",
@@ -26,7 +26,7 @@ export default defineConfig({
     locale: "en-US",
     timezoneId: "UTC",
     viewport: { width: 1280, height: 800 },
-    // Recording a trace of every test takes as much of the processor as the tests; `pnpm e2e --trace on` records one.
+    // Tracing doubles the CPU time, so it is off. `pnpm e2e --trace on` enables it.
     screenshot: "only-on-failure",
     launchOptions: { executablePath: browser.executablePath, args: [...browser.args] },
   },

@@ -13,12 +13,12 @@ export interface CommandResult {
 }
 
 export interface CommandOptions {
-  /** Copies the output to this process as it comes. */
+  /** Streams the output to this process's standard output. */
   readonly echo?: boolean;
   readonly env?: Record<string, string>;
-  /** Where it runs; the repository's root unless told otherwise. */
+  /** Defaults to the repository root. */
   readonly cwd?: string;
-  /** The child is ended after this; the result then has exit code 124. */
+  /** On timeout the child is killed, and the result has exit code 124. */
   readonly timeoutMs?: number;
   /** Lowers the CPU priority, from 1 (a little) to 19 (idle time only). Ignored on Windows. */
   readonly niceness?: number;

@@ -2,10 +2,10 @@ import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { SlowFilesFirst } from "./runner/slow-files-first.ts";
 
-// Clients run as programs of their own, many times.
+// The tests start the same Node clients many times.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "../node_modules/.cache/test-compile");
 
-/** Real processes, real sockets, real clients: four files at a time, each with a cluster of its own, because tests wait more than they compute. */
+/** Runs four files at a time, each with its own cluster, because the tests spend most of their time waiting. */
 export default defineConfig({
   test: {
     root: join(import.meta.dirname, ".."),
@@ -21,11 +21,11 @@ export default defineConfig({
     experimental: { viteModuleRunner: false, nodeLoader: false },
     maxWorkers: 4,
     sequence: { sequencer: SlowFilesFirst },
-    // Loading the same clients anew for each file took a second of processor time; what a file keeps is its own.
+    // Reloading the client libraries would cost a second of CPU time per file.
     isolate: false,
     // Otherwise the start of one concurrent test erases the calls that another has recorded.
     clearMocks: false,
-    // For what hangs, not for what is slow.
+    // These limits detect hangs. They do not assert speed.
     testTimeout: 300_000,
     hookTimeout: 300_000,
     expect: { poll: { timeout: 30_000 } },

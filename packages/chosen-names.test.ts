@@ -16,7 +16,7 @@ const PROGRAMS = ["tsconfig.json", "apps/console/tsconfig.json"];
 const THIS_FILE = "packages/chosen-names.test.ts";
 const ALLOWED_ACCESSORS = "packages/core/src/chosen-names.ts";
 
-/** Ours, and in the product: a test may name what it likes. */
+/** Only product code is checked, because tests control the names that they use. */
 const isChecked = (path: string) =>
   path === THIS_FILE ||
   (/^(?:packages|apps)\/(?!.*node_modules\/)/.test(path) &&
@@ -28,7 +28,7 @@ interface Access {
   readonly name: Node;
 }
 
-/** `object[name]` and `name in object`; a literal needs no look at its type. */
+/** Finds `object[name]` and `name in object`, except with a literal name. */
 function accessesIn(file: SourceFile): Access[] {
   const found: Access[] = [];
   const visit = (node: Node): void => {
@@ -41,14 +41,14 @@ function accessesIn(file: SourceFile): Access[] {
   return found.filter(({ name }) => name.kind !== SyntaxKind.NumericLiteral && name.kind !== SyntaxKind.StringLiteral);
 }
 
-/** Whether a value of the type may be any text at all. */
+/** Whether the type admits arbitrary strings. */
 function isAnyText(type: Type | undefined): boolean {
   if (type === undefined) return false;
   if (type.isUnionType()) return type.getTypes().some(isAnyText);
   return (type.flags & (TypeFlags.String | TypeFlags.TemplateLiteral | TypeFlags.Any)) !== 0;
 }
 
-/** Every access by a name that may be any text, as path:line and code. */
+/** Lists every access with an arbitrary string key, as `path:line code`. */
 function accessesByAnyName(): string[] {
   const api = new API({ cwd: ROOT });
   try {
@@ -76,7 +76,7 @@ function accessesByAnyName(): string[] {
   }
 }
 
-/** What the rule is there to find, and beside it what it must leave alone. Nobody calls it. */
+/** Never called. Contains four accesses that the check must report, followed by some that it must allow. */
 export function planted(
   byTopic: Record<string, number[]>,
   topic: string,
@@ -90,7 +90,7 @@ export function planted(
 }
 
 // It type-checks the whole repository while `pnpm test` runs the compiler and the linter, so its hang limit is longer.
-test("no object is read or written by a name that may be any text, but for the four places planted here", () => {
+test("no object is accessed with an arbitrary string key, except in the four planted cases", () => {
   const found = accessesByAnyName();
   const own = found.filter((access) => access.startsWith(THIS_FILE)).map((access) => access.replace(/^\S+ /, ""));
   expect(own).toEqual(["byTopic[topic]", "topic in byTopic", "byTopic[`${topic}-1`]", "byTopic[topic]"]);

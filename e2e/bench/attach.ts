@@ -14,9 +14,8 @@ import { type Bench, rounded, skipped } from "./result.ts";
 import { streamLatency } from "./stream-latency.ts";
 
 const ROUNDS = 5;
-/** They find cold programs on both sides. */
 const WARM_UP_ROUNDS = 2;
-/** What the brokers still do for the many records belongs to no single one. */
+/** Lets the brokers finish deferred work from the bulk load before latency is measured. */
 const SETTLE_MS = 2_000;
 const RECORDS = 1_000_000;
 const STREAMS = 4;
@@ -34,7 +33,7 @@ const SHAPE: Shape = {
 const RATE = 5_000;
 const PACED: Shape = { ...SHAPE, kind: "latency", partitions: 6, records: 6 * RATE, properties: { "linger.ms": "1" } };
 
-/** Records a second; latencies in milliseconds. */
+/** Rates are in records per second, and latencies in milliseconds. */
 interface Round {
   readonly directWrite: number;
   readonly httpWrite: number;
@@ -172,7 +171,7 @@ async function readEvents(url: string, topic: string): Promise<number> {
   });
 }
 
-/** Records a second until the reader has seen the last. */
+/** Reads up to the last record, and returns records per second. */
 async function read(url: string, path: string, accept: string, isLast: (chunk: Buffer) => boolean): Promise<number> {
   const startedMs = performance.now();
   const { body } = await request(new URL(`/topics/${path}`, url), { headers: { accept } });

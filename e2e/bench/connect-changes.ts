@@ -61,7 +61,7 @@ export async function changesToSqlite(room: PipelineRoom, program: string): Prom
       records: TOTAL,
       perSecond: (ROWS * 1_000) / tookMs,
       lost: TOTAL - rowsIn(table),
-      // A row that comes twice takes the place of itself.
+      // The sink upserts, so duplicates show only in its read count.
       doubled: (await connect.progress("table")).read - TOTAL,
     };
   } finally {
@@ -82,7 +82,7 @@ function rowsIn(table: string): number {
       file.close();
     }
   } catch {
-    // The sink has not made it yet, or is about to write.
+    // The table does not exist yet, or the sink has locked it.
     return 0;
   }
 }

@@ -42,7 +42,7 @@ export async function datagenToFile({
   };
 }
 
-/** When each order was made, by its number; 0: it is not there. */
+/** Each order's creation time by order number, or 0 if the order is missing. */
 async function timesIn(file: string): Promise<{ readonly times: Float64Array; readonly lines: number }> {
   const times = new Float64Array(TOTAL);
   let lines = 0;

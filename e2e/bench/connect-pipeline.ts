@@ -2,10 +2,9 @@
 import type { RunningCluster } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";
 
-/** What a pipeline needs of the benchmark. */
 export interface PipelineRoom {
   readonly cluster: RunningCluster;
-  /** As many as there are brokers. */
+  /** Equal to the number of brokers. */
   readonly replication: number;
   readonly connect: ConnectClient;
   /** Empty, and removed afterwards. */
@@ -13,7 +12,7 @@ export interface PipelineRoom {
 }
 
 export interface PipelineResult {
-  /** Through the whole pipeline, those before the clock began too. */
+  /** The total, including the warm-up. */
   readonly records: number;
   readonly perSecond: number;
   readonly lost: number;

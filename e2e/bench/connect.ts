@@ -14,7 +14,7 @@ import { median } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, rounded } from "./result.ts";
 
 const ROUNDS = 2;
-/** One is what two cores have room for; three keep every record three times. */
+/** One broker suits a two-core host; three add the cost of replication. */
 const BROKERS = [1, 3];
 
 interface Round extends PipelineResult {
@@ -73,7 +73,7 @@ async function round({ shape, run }: Pipeline, brokers: number, options: BenchOp
   await using cluster = await startCluster({ args: ["--brokers", String(brokers)] });
   try {
     const client = new ConnectClient(cluster.ready.connect);
-    // Its process starts with the first call.
+    // The first request starts the Connect process.
     await client.ask("GET", "/");
     const worker = new CpuMeter();
     const pid = childrenOf(cluster.ready.pid).find(({ command }) => command.includes("connect-main"))?.pid;

@@ -9,7 +9,7 @@ import { addCpu } from "./cpu-seconds.ts";
 import type { Bench, BenchOptions, Measured } from "./result.ts";
 
 const POINTS = [0, 1_000, 2_500, 5_000];
-/** Opened together. */
+/** The number of connections opened concurrently. */
 const AT_ONCE = 50;
 /** Defaults of Kafka's consumer. */
 const FETCH_WAIT_MS = 500;

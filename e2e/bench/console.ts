@@ -19,11 +19,11 @@ const MINUTES = 10;
 interface Stage {
   readonly cluster: RunningCluster;
   readonly page: Page;
-  /** Opens a page of the console and lets it come to rest. */
+  /** Opens a console page and waits for it to settle. */
   readonly open: (path: string) => Promise<PageCost>;
 }
 
-/** Each on a cluster of its own. */
+/** Each workload gets a new cluster. */
 const SHAPES: Readonly<Record<string, (stage: Stage) => Promise<readonly BenchRow[]>>> = {
   "first-load": firstLoad,
   busy: (stage) => watch(stage, BUSY, ["/topics/wide", "/live?q=wide"]),
@@ -164,7 +164,7 @@ async function change({ cluster, page, open }: Stage): Promise<readonly BenchRow
       look();
     })`);
     waits.push(Number(seenMs) - writtenMs);
-    // Not in step with the ticks of the cluster.
+    // Varies the delay, so that writes are not synchronized with the cluster's ticks.
     await page.waitForTimeout(200 + ((at * 37) % 250));
   }
   const figures = {

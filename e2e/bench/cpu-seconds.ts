@@ -26,7 +26,7 @@ export function cpuSecondsOf(pid: number): number | null {
 
 /** User and system time in a `stat` of /proc, of a process or of a thread. */
 export function secondsIn(stat: string): number {
-  // The name in brackets may contain blanks; fields 14 and 15 count from behind it.
+  // The parenthesized name may contain spaces, so fields 14 and 15 are located from its end.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
@@ -37,14 +37,14 @@ export class CpuMeter {
   #spent = 0;
   #unreadable = false;
 
-  /** From now on. A process that has just been started counts from its start. */
+  /** Counts the process's CPU time from now, or from its start. */
   watch(pid: number, fromItsStart = false): void {
     const now = cpuSecondsOf(pid);
     if (now === null) this.#unreadable = true;
     else this.#before.set(pid, fromItsStart ? 0 : now);
   }
 
-  /** To be called just before a process ends: afterwards nobody can ask it. */
+  /** Call this just before a process exits, while its counters are still readable. */
   settle(pid: number): void {
     const before = this.#before.get(pid);
     const now = cpuSecondsOf(pid);

@@ -19,10 +19,10 @@ export const CURVE_METHOD =
   "topic. The cost of each is the increase over the first row, divided by the count, without file-backed memory.";
 
 export interface Curve {
-  /** Ascending; the first is what the others are compared with. */
+  /** Client counts in ascending order. The first is the baseline. */
   readonly points: readonly number[];
   readonly what: string;
-  /** Brings their number to this. */
+  /** Adds clients until there are `count`. */
   growTo(count: number): Promise<void>;
 }
 

@@ -20,9 +20,9 @@ interface Kill {
   readonly controller: boolean;
   readonly gapMs: number;
   readonly acknowledged: number;
-  /** Answered with an error that says nothing was written. */
+  /** Failed with an error that guarantees nothing was written. */
   readonly refused: number;
-  /** Not confirmed within its time, or never answered. */
+  /** Timed out, or got no response. */
   readonly unknown: number;
   readonly wrong: readonly string[];
 }
@@ -79,7 +79,7 @@ async function killMany(
   return { kills, cpu: cpu.result() };
 }
 
-/** A broker that is not the active controller, in turn. */
+/** Rotates through the brokers that are not the active controller. */
 function other(active: number, turn: number): number {
   const others = [1, 2, 3].filter((id) => id !== active);
   return others[Math.floor(turn / 2) % others.length]!;

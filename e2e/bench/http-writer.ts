@@ -44,7 +44,7 @@ export class HttpWriter {
     return new HttpWriter(socket, Buffer.concat([Buffer.from(head + HEAD_END), body]));
   }
 
-  /** Sends the request once more; rejects when the connection ends without an answer. */
+  /** Rejects if the connection closes before the response. */
   send(): Promise<HttpAnswer> {
     return new Promise((resolve, reject) => {
       this.#told = { resolve, reject };

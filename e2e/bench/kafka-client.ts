@@ -7,7 +7,6 @@ import { build, type Histogram } from "hdr-histogram-js";
 import { runCommand } from "../run-command.ts";
 import { RECORD_BYTES, type Shape } from "./kafka-shapes.ts";
 
-/** A run that hangs ends after this. */
 const RUN_TIMEOUT_MS = 120_000;
 
 export interface ClientRun {
@@ -15,7 +14,7 @@ export interface ClientRun {
   /** Acknowledged, or consumed. */
   readonly records: number;
   readonly failed: number;
-  /** Of open loops: from produce() to the acknowledgement, microseconds. */
+  /** Open loops only: the time from produce() to the acknowledgement. */
   readonly latencyUs: Histogram | null;
 }
 
@@ -23,11 +22,11 @@ export interface Load {
   readonly shape: Shape;
   readonly topic: string;
   readonly bootstrapServers: string;
-  /** What `-r` is told; see `pacing`. */
+  /** The value for `-r`; see `pacing`. */
   readonly rate?: number;
 }
 
-/** Fills or produces as the shape says. Rejects with what the client printed when it did not come to an end. */
+/** Rejects with the client's output if the run does not complete. */
 export async function produce(tool: string, load: Load): Promise<ClientRun> {
   const { shape, rate } = load;
   const dir = mkdtempSync(join(tmpdir(), "vitrine-bench-"));
@@ -61,7 +60,7 @@ export async function consume(tool: string, load: Load): Promise<ClientRun> {
   };
 }
 
-/** The same load against the mock broker inside the client: what the client can do alone on this machine. */
+/** Runs the workload against librdkafka's built-in mock broker, to measure the client's own limit. */
 export function produceToMock(tool: string, shape: Shape, rate?: number): Promise<ClientRun> {
   const properties = { ...shape.properties, "test.mock.num.brokers": String(shape.brokers) };
   return produce(tool, {
@@ -73,8 +72,8 @@ export function produceToMock(tool: string, shape: Shape, rate?: number): Promis
 }
 
 /**
- * What `-r` must be told to reach a rate: the client waits whole microseconds after each record, on top of the time that the record itself
- * took. Found with the mock broker.
+ * Calibrates `-r` for a target rate, using the mock broker. The client sleeps an integer number of microseconds after
+ * each record, in addition to the time needed to send it.
  */
 export async function pacing(tool: string, shape: Shape, wantedPerSecond: number): Promise<number> {
   const short = { ...shape, records: wantedPerSecond };

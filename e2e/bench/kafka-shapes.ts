@@ -9,7 +9,7 @@ export interface Shape {
   readonly partitions: number;
   readonly replication: 1 | 3;
   readonly records: number;
-  /** The topic is written in transactions of so many, by the Java client. */
+  /** If set, the Java client writes the topic in transactions of this size. */
   readonly recordsPerTransaction?: number;
   /** Records per second of an open loop. */
   readonly rate?: number;
@@ -26,7 +26,7 @@ const LINGER_5_MS = { "linger.ms": "5" };
 const BATCH_16_KB = { ...LINGER_5_MS, "batch.size": "16384" };
 const ONE_PER_REQUEST = { "linger.ms": "0", "batch.num.messages": "1", "max.in.flight": "50" };
 
-/** What has to be unpacked before it is acknowledged. Without zstd, because the load generator is built without it. */
+/** Brokers decompress these batches to validate them. The load generator is built without zstd. */
 export const COMPRESSED: readonly Shape[] = ["gzip", "snappy", "lz4"].map((codec) => ({
   name: `produce-${codec}`,
   title: `produce acks=1, RF 1, 1 MB batches in ${codec}`,
@@ -39,7 +39,7 @@ export const COMPRESSED: readonly Shape[] = ["gzip", "snappy", "lz4"].map((codec
   acks: 1,
 }));
 
-/** What readers of committed records pay, against the others. */
+/** Compares the cost of read_committed with read_uncommitted. */
 const TRANSACTIONS_READ: readonly Shape[] = ["read_uncommitted", "read_committed"].map((isolation) => ({
   name: isolation.replace("_", "-"),
   title: `consume transactions of 5,000 records, ${isolation}`,

@@ -7,20 +7,19 @@ import { startKafka } from "../fixtures/kafka-peer.ts";
 import type { BenchOptions, Peer } from "./result.ts";
 import { readStages, type StageCounts } from "./write-stages.ts";
 
-/** As production has it; the default of the fixture is for tests. */
+/** Kafka's production default. The fixture's default is smaller. */
 const KAFKA_HEAP = "1g";
 
 export interface Target {
   readonly name: string;
   readonly brokers: number;
   readonly bootstrapServers: string;
-  /** Settings that its topics get. */
   readonly topicConfig: Readonly<Record<string, string>>;
-  /** Processes of its brokers. */
+  /** The broker processes. */
   readonly pids: readonly number[];
-  /** Records that brokers had to write anew, since they began; null where nobody counts. */
+  /** The number of records that the brokers have re-encoded since they started. Null for Apache Kafka. */
   decodedRecords(): Promise<number | null>;
-  /** Where writes spent their time, since the brokers began; null where nobody measures it. */
+  /** Write latency by stage since the brokers started. Null for Apache Kafka. */
   writeStages(): Promise<StageCounts | null>;
   stop(): Promise<void>;
 }
@@ -47,7 +46,7 @@ export async function startVitrine(brokers: number): Promise<Target> {
   };
 }
 
-/** Apache Kafka with its own defaults, where acknowledgements do not wait for an fsync; or with topics that sync each batch. */
+/** Starts Apache Kafka with its defaults, which do not fsync, or with topics that fsync each batch. */
 export async function startKafkaPeer(
   peer: Peer,
   brokers: number,
@@ -87,7 +86,7 @@ export async function startTargets(brokers: number, options: BenchOptions) {
   return { all, [Symbol.asyncDispose]: stop };
 }
 
-/** Through an ordinary admin client, so that both kinds are asked alike. Resolves when every partition has its leader. */
+/** Uses kafkajs, so that both systems get the same request. Resolves when every partition has a leader. */
 export async function createTopic(
   target: Pick<Target, "bootstrapServers" | "topicConfig">,
   topic: string,
@@ -101,7 +100,7 @@ export async function createTopic(
     const configEntries = Object.entries(target.topicConfig).map(([name, value]) => ({ name, value }));
     const spec = { topic, numPartitions, replicationFactor, configEntries };
     await admin.createTopics({ topics: [spec], waitForLeaders: false });
-    // kafkajs gives up where the broker that it asks has not heard of the topic yet.
+    // kafkajs's own wait fails if it reaches a broker whose metadata lacks the new topic.
     await untilKnown(brokers, topic, numPartitions);
   } finally {
     await admin.disconnect();

@@ -59,7 +59,7 @@ interface Round extends ClientRun {
   readonly threads: { readonly before: ThreadSeconds; readonly after: ThreadSeconds };
 }
 
-/** What is added up over all shapes, of our brokers. */
+/** Totals for Vitrine's brokers over all workloads. */
 interface Spent {
   cpuSeconds: number;
   decoded: number | null;
@@ -255,7 +255,10 @@ function rowOf(shape: Shape, target: Target, rounds: readonly Round[], alone: Cl
   return { shape: `${shape.title}: ${target.name}${isVoid ? " (void: missed its rate)" : ""}`, figures };
 }
 
-/** Of neighbours, because the minute decides as much as the program. Tails the other way round, so that above 1 is better everywhere. */
+/**
+ * Compares adjacent rounds, because the host's speed varies over time. Latency ratios are inverted, so a value above 1
+ * always favours Vitrine.
+ */
 function ratioRow(shape: Shape, ours: readonly Round[], theirs: readonly Round[]): BenchRow {
   const ratio = (value: (round: Round) => number | null) => {
     const each = ours.map((round, at) => (value(round) ?? Number.NaN) / (value(theirs[at]!) ?? Number.NaN));

@@ -1,13 +1,13 @@
 import { cpus, loadavg, platform, release, totalmem } from "node:os";
 
-/** Where a figure was measured: without it a figure cannot be compared with another. */
+/** The host that a result was measured on. */
 export interface Machine {
   readonly cpu: string;
   readonly cores: number;
   readonly memoryGib: number;
   readonly node: string;
   readonly system: string;
-  /** Load average of the last minute before the run, over all cores: above the number of cores others were working too. */
+  /** The one-minute load average before the run, which reveals competing work. */
   readonly loadBefore: number;
 }
 

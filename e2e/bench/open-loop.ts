@@ -3,20 +3,20 @@ import { Pool } from "undici";
 import type { Acknowledged, LoadReport, Refused } from "../fixtures/write-load.ts";
 
 /**
- * Produces over HTTP at a fixed rate, whatever the answers do: requests are due at times that were fixed before, and latency counts from
- * the due time. A generator that waits for answers would leave out just the moments that hurt (coordinated omission).
+ * Produces over HTTP at a fixed rate, regardless of responses. Latency is measured from each request's scheduled time,
+ * which avoids coordinated omission.
  */
 export interface OpenLoopOptions {
   readonly url: string;
   readonly path: string;
   readonly ratePerSecond: number;
-  /** Bytes per record; the value is a number at its front, so that every record is its own. */
+  /** Each value starts with a unique number. */
   readonly valueBytes: number;
-  /** Requests at once; beyond it a due request is dropped and counted. */
+  /** The limit on requests in flight. Further requests are dropped and counted. */
   readonly outstandingMax: number;
 }
 
-/** How often due requests are looked for. */
+/** The interval between checks for due requests. */
 const TICK_MS = 2;
 
 export class OpenLoop {
@@ -43,7 +43,7 @@ export class OpenLoop {
     this.#timer = setInterval(() => this.#sendDue(), TICK_MS);
   }
 
-  /** Requests that were sent a second, over the whole run: below the wanted rate the run is void. */
+  /** Requests sent per second over the entire run. A run that misses its target rate is invalid. */
   get achievedPerSecond(): number {
     return (
       this.acknowledged.length / (((this.#stopped ? this.#stoppedAtMs : performance.now()) - this.#startedAtMs) / 1000)
@@ -54,7 +54,7 @@ export class OpenLoop {
     return this.histogramUs.getValueAtPercentile(percentile) / 1000;
   }
 
-  /** No further requests; waits for the answers to those under way. */
+  /** Stops sending, and waits for the requests in flight. */
   async stop(): Promise<LoadReport> {
     clearInterval(this.#timer);
     this.#stopped = true;
@@ -67,7 +67,7 @@ export class OpenLoop {
 
   #sendDue(): void {
     const { ratePerSecond, outstandingMax } = this.#options;
-    // The first is due at once.
+    // The first request is due immediately.
     const due = 1 + Math.floor(((performance.now() - this.#startedAtMs) * ratePerSecond) / 1000);
     while (this.#sent < due) {
       const value = this.#sent++;

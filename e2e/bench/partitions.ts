@@ -10,11 +10,11 @@ import { quantile } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, rounded } from "./result.ts";
 
 const COUNTS = [10, 1_000, 10_000, 50_000];
-/** As many as one request may ask for. */
+/** The partition limit of a single request. */
 const PER_TOPIC_MAX = 10_000;
 const IDLE_MS = 20_000;
 const WRITES = 300;
-/** Busier than this it has not settled yet. */
+/** The brokers count as settled below this CPU usage. */
 const SETTLED_CORES = 0.3;
 const SETTLED_WITHIN_MS = 180_000;
 const START_TIMEOUT_MS = 180_000;
@@ -64,7 +64,7 @@ async function measure(count: number, options: BenchOptions): Promise<{ row: Ben
       await cluster.stop();
       const startedAtMs = performance.now();
       cluster = await startCluster({ dataDir, readyTimeoutMs: START_TIMEOUT_MS });
-      // Until the followers are back in the ISR, writes are refused at once.
+      // Writes are rejected immediately until the followers rejoin the ISR.
       await waitFor(() => produce(cluster, PROBE, "after the restart", "acks=all&timeout=60s").then(() => true), {
         what: "a write to be acknowledged after the restart",
         timeoutMs: START_TIMEOUT_MS,
@@ -94,7 +94,7 @@ async function measure(count: number, options: BenchOptions): Promise<{ row: Ben
   }
 }
 
-/** One after the other; how long each took. */
+/** Writes sequentially, and returns each write's latency. */
 async function write(cluster: RunningCluster, count: number): Promise<number[]> {
   const tookMs: number[] = [];
   for (let i = 0; i < count; i++) {
@@ -149,7 +149,7 @@ async function kill(cluster: RunningCluster): Promise<number> {
   const startedAtMs = performance.now();
   const reply = await cluster.control(`/brokers/${last.leader}/kill`);
   if (reply.status !== 200) throw new Error(`kill returned ${reply.status}: ${await reply.text()}`);
-  // What was on its way to the broker when it died has no answer; a client sends it again.
+  // A request in flight during the kill gets no response, so it is retried.
   const write = () =>
     produce(cluster, topicName(0), "after the kill", `partition=${last.partition}&acks=all&timeout=60s`);
   await waitFor(() => write().then(() => true), {

@@ -3,7 +3,7 @@ export function median(values: readonly number[]): number {
   return quantile(values, 0.5);
 }
 
-/** Between neighbours it is interpolated; of 20 values the 0.99 quantile is therefore close to the largest. */
+/** Interpolates between adjacent values, so the 0.99 quantile of 20 values is close to the maximum. */
 export function quantile(values: readonly number[], at: number): number {
   if (values.length === 0) return Number.NaN;
   const sorted = values.toSorted((a, b) => a - b);

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 
-/** Node's own HTTP server in a process of its own: reads each body and answers as a write of one record is answered. */
+/** Starts a bare Node HTTP server process that reads each body and returns a fixed produce response. */
 export async function startPlainServer(): Promise<{ readonly url: string } & AsyncDisposable> {
   const entry = fileURLToPath(new URL("./plain-server-main.ts", import.meta.url));
   const child = spawn(process.execPath, [entry], { stdio: ["ignore", "pipe", "inherit"] });

@@ -140,7 +140,7 @@ async function round(cluster: RunningCluster, shape: Shape, seconds: number): Pr
   return { ...load, cpu: cpu.result() };
 }
 
-/** The same requests to a server that only reads and answers them. */
+/** The baseline: the same requests against a server that stores nothing. */
 async function plainRow(shape: Shape): Promise<BenchRow> {
   await using server = await startPlainServer();
   await closedLoop(server.url, shape, WARM_UP_SECONDS);
@@ -192,9 +192,9 @@ const LINES_100 = Buffer.from(LINE.repeat(100));
 
 const NDJSON = { "content-type": "application/x-ndjson", prefer: "return=minimal" };
 
-/** One connection that writes again and again. */
+/** One connection that sends writes repeatedly. */
 interface Writer {
-  /** Gives the records that were acknowledged, or null. A stream ends at `until`, in milliseconds of performance.now(). */
+  /** Returns the number of acknowledged records, or null. A stream ends when performance.now() reaches `until`. */
   send(until: number): Promise<number | null>;
   close(): Promise<void> | void;
 }
@@ -230,7 +230,7 @@ function* chunks(count: number, until: number): Generator<Buffer> {
   for (let i = 0; i < count && performance.now() < until; i++) yield LINES_100;
 }
 
-/** With `Prefer: return=minimal` the answer is one sum of what was taken. */
+/** With `Prefer: return=minimal`, the response is one summary of the accepted records. */
 export function recordsIn(text: string): number {
   const { taken } = JSON.parse(text) as { taken?: number };
   if (typeof taken !== "number") throw new Error(`no sum in ${text.slice(0, 200)}`);

@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 
-/** Kafka's frames begin with their length; then come an answer's correlation id and the rest, which nobody looks at here. */
+/** Only the length prefix of each response frame is parsed. */
 const LENGTH_BYTES = 4;
 
 /** A connection that repeats one request. Responses are counted, not parsed, so the client uses almost no CPU. */
@@ -31,7 +31,7 @@ export class RepeatedRequest {
     return !this.#socket.destroyed;
   }
 
-  /** Called with each whole answer. */
+  /** Called for each complete response. */
   onAnswer: () => void = () => {};
 
   send(frame: Uint8Array): void {

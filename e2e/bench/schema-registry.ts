@@ -44,7 +44,7 @@ export const schemaRegistry: Bench = {
 async function measure(cluster: RunningCluster, schemas: number, options: BenchOptions): Promise<BenchRow> {
   const rounds: Round[] = [];
   for (let at = 0; at < (options.repeat ?? ROUNDS); at++) {
-    // Each brings a registry of its own over the same topic.
+    // Each attached gateway starts a new registry on the same topic.
     const attached = await attachTo(cluster.bootstrapServers);
     try {
       rounds.push(await askRegistry(attached, schemas));
@@ -81,7 +81,7 @@ async function askRegistry({ schemaRegistry: url }: Attached, schemas: number): 
     const byIdMs: number[] = [];
     const latestMs: number[] = [];
     for (let at = 0; at < (schemas === 0 ? 0 : QUESTIONS); at++) {
-      // Far from each other, so that none is still at hand from the one before.
+      // Scattered ids avoid cache hits from the previous lookup.
       const id = 1 + ((at * 7_919) % schemas);
       byIdMs.push(await ask(`/schemas/ids/${id}`));
       latestMs.push(await ask(`/subjects/${subjectOf(id)}/versions/latest`));

@@ -26,7 +26,7 @@ interface Start {
   readonly cpu: CpuSeconds;
 }
 
-/** A shape that is started again and again; `dir` is empty, or what the shape before it in the round left. */
+/** One way to start a cluster. `dir` is empty, or holds the data from the round's previous start. */
 interface Shape {
   readonly name: string;
   start(dir: string): Promise<Start>;
@@ -95,7 +95,7 @@ async function startVitrine(args: readonly string[], topic: string): Promise<Sta
   const startedAtMs = performance.now();
   const child = spawn(process.execPath, [entry, "up", "--port", "0", "--json", ...args], {
     cwd: ROOT,
-    // The cluster ends with this process, however that ends.
+    // The IPC channel makes the cluster exit with this process, even after a kill.
     stdio: ["ignore", "pipe", "inherit", "ipc"],
   });
   const ended = new Promise<void>((resolve) => child.once("exit", () => resolve()));
@@ -154,7 +154,7 @@ function cpuOf(ready: ReadyFile): CpuSeconds {
     return { brokers: null, gateway: null, client: null, reason: "/proc/PID/stat cannot be read on this system" };
   const brokers = sum(ready.brokers.map((broker) => cpuSecondsOf(broker.pid) ?? Number.NaN));
   const gateway = childrenOf(ready.pid).find((child) => child.command.includes("gateway"))?.pid;
-  // One process has no gateway beside it.
+  // A single-process cluster has no separate gateway.
   return { brokers: rounded(brokers), gateway: gateway === undefined ? 0 : cpuSecondsOf(gateway), client: null };
 }
 

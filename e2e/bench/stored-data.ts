@@ -109,7 +109,7 @@ async function fill(dataDir: string, gigabytes: number): Promise<void> {
 
 async function killWhileWriting(dataDir: string): Promise<void> {
   const cluster = await open(dataDir);
-  // Ends with the cluster.
+  // Fails when the cluster is killed.
   const writing = write(cluster, 100e6).catch(() => {});
   try {
     await produce(cluster, TOPIC, "while others write", "acks=all&timeout=60s");
@@ -121,7 +121,7 @@ async function killWhileWriting(dataDir: string): Promise<void> {
   await writing;
 }
 
-/** Rejects where a stream is not answered with 200. */
+/** Rejects unless every stream gets status 200. */
 async function write(cluster: RunningCluster, bytes: number): Promise<void> {
   const pool = new Pool(cluster.url, { connections: WRITERS, bodyTimeout: 0, headersTimeout: 0 });
   const chunks = Math.ceil(bytes / WRITERS / LINES.byteLength);

@@ -3,18 +3,18 @@ import { type IncomingMessage, request } from "node:http";
 import { createInterface } from "node:readline";
 import { build, type Histogram } from "hdr-histogram-js";
 
-/** How often due records are looked for. */
+/** The interval between checks for due records. */
 const TICK_MS = 1;
 
 export interface StreamLoad {
   readonly url: URL;
-  /** One record, with its end of line. */
+  /** One record, including its newline. */
   readonly line: string;
   readonly records: number;
   readonly ratePerSecond: number;
 }
 
-/** Microseconds from due to acknowledged. Rejects where a record was not taken. */
+/** Returns the latencies in microseconds. Rejects if any record fails. */
 export async function streamLatency({ url, line, records, ratePerSecond }: StreamLoad): Promise<Histogram> {
   const latencyUs = build({
     lowestDiscernibleValue: 1,
@@ -27,7 +27,7 @@ export async function streamLatency({ url, line, records, ratePerSecond }: Strea
   const startedAtMs = performance.now();
   let sent = 0;
   const sendDue = () => {
-    // The first is due at once.
+    // The first record is due immediately.
     const due = Math.min(records, 1 + Math.floor(((performance.now() - startedAtMs) * ratePerSecond) / 1000));
     if (due > sent) call.write(line.repeat(due - sent));
     sent = due;

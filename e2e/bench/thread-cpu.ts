@@ -3,10 +3,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { secondsIn } from "./cpu-seconds.ts";
 import { type BenchRow, rounded } from "./result.ts";
 
-/** Title of the table that `threadRows` gives. */
 export const THREADS_TITLE = "Broker CPU time by thread, in milliseconds per 1,000 records.";
 
-/** Names as the system has them, which cuts them off, and what the thread does. */
+/** Thread names, as truncated by the kernel, with their labels. */
 const THREADS = [
   ["MainThread", "main thread: sockets, requests, replication"],
   ["vitrine storage", "storage thread: commits"],
@@ -19,7 +18,7 @@ const THREADS = [
 ] as const;
 const OTHERS = "others";
 
-/** Processor seconds of each kind of thread since the processes began; empty where there is no /proc. */
+/** Cumulative CPU seconds by kind of thread. Empty without /proc. */
 export type ThreadSeconds = ReadonlyMap<string, number>;
 
 export function readThreads(pids: readonly number[]): ThreadSeconds {
@@ -33,7 +32,7 @@ export function readThreads(pids: readonly number[]): ThreadSeconds {
   return seconds;
 }
 
-/** `stat` of each thread. One may end meanwhile. */
+/** Reads each thread's `stat`, and tolerates threads that exit meanwhile. */
 function tasksOf(pid: number): string[] {
   const dir = `/proc/${pid}/task`;
   try {
@@ -49,13 +48,13 @@ function tasksOf(pid: number): string[] {
   }
 }
 
-/** What one load needed, and of how many records it was. */
+/** One workload's CPU time and record count. */
 export interface ThreadLoad {
   records: number;
   readonly seconds: Map<string, number>;
 }
 
-/** Adds what came between two readings. */
+/** Adds the difference between two samples. */
 export function addThreads(
   load: ThreadLoad,
   { before, after }: { readonly before: ThreadSeconds; readonly after: ThreadSeconds },

@@ -6,16 +6,16 @@ import type { ClientRun, Load } from "./kafka-client.ts";
 import { RECORD_BYTES } from "./kafka-shapes.ts";
 
 const RUN_TIMEOUT_MS = 300_000;
-/** Transactions before the clock starts, for a JVM that has just started. */
+/** Unmeasured transactions that warm up the JVM. */
 const WARM_UP = 20;
 
-/** Why there is none; null: there is. */
+/** The reason why the Java client is unavailable, or null. */
 export function whyNoTransactions(): string | null {
   const program = javaProgram("TransactionLoad.java");
   return program.ok ? null : program.reason;
 }
 
-/** Latencies are those of whole transactions. Rejects with what the client printed when one of them failed. */
+/** Measures latency per transaction. Rejects with the client's output if a transaction fails. */
 export async function produceInTransactions({ shape, topic, bootstrapServers }: Load): Promise<ClientRun> {
   const program = javaProgram("TransactionLoad.java");
   if (!program.ok) throw new Error(program.reason);
@@ -32,7 +32,7 @@ export async function produceInTransactions({ shape, topic, bootstrapServers }: 
   for (const latency of latenciesUs) latencyUs.recordValue(latency);
   return {
     recordsPerSecond: (transactions * recordsEach * 1000) / Math.max(1, elapsedMs),
-    // The brokers worked for those of the warm-up too.
+    // The brokers' CPU time includes the warm-up.
     records: (transactions + WARM_UP) * recordsEach,
     failed: 0,
     latencyUs,

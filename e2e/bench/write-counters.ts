@@ -24,7 +24,7 @@ export function sumCounters(all: readonly WriteCounters[]): WriteCounters {
   return eachCounter((name) => all.reduce((sum, counters) => sum + counters[name], 0));
 }
 
-/** A sentence that shows whether Apache Kafka's warm-up was long enough; empty if Kafka did not run. */
+/** Describes whether Apache Kafka's warm-up was long enough. Empty if Kafka did not run. */
 export function describeJit(kafka: WriteCounters | undefined): string {
   if (kafka === undefined) return "";
   const percent = Math.round((100 * kafka.jitSeconds) / kafka.cpuSeconds);

@@ -3,7 +3,7 @@ import { addStages, stageRows } from "./write-stages.ts";
 
 const counts = (...below: [number, number][]) => new Map([["queue", new Map(below)]]);
 
-test("stages are told as the median and the last percent of what came between two readings", () => {
+test("each stage reports the median and p99 of the writes between two samples", () => {
   const before = counts([0.001, 100], [0.002, 100], [Infinity, 100]);
   const after = counts([0.001, 150], [0.002, 200], [Infinity, 200]);
   const once = addStages(null, before, after);
@@ -12,7 +12,7 @@ test("stages are told as the median and the last percent of what came between tw
   expect(twice).toEqual(counts([0.001, 250], [0.002, 300], [Infinity, 300]));
 });
 
-test("a load in which nothing was followed has no figure", () => {
+test("a workload without sampled writes has no figure", () => {
   const nothing = counts([0.001, 5], [Infinity, 5]);
   expect(stageRows(new Map([["consume", addStages(null, nothing, nothing)]]))).toEqual([
     { shape: "queue", figures: { consume: null } },

@@ -1,11 +1,10 @@
 /** Write latency by stage during a workload, from `vitrine_write_stage_seconds` of all brokers. */
 import { type BenchRow, rounded } from "./result.ts";
 
-/** Title of the table that `stageRows` gives. */
 export const STAGES_TITLE =
   "Write latency by stage of `vitrine_write_stage_seconds`: median / p99 in milliseconds, excluding the client.";
 
-/** Writes of one stage that took at most so many seconds, by that bound; since the brokers began. */
+/** Cumulative histograms: write counts by stage and by upper bound in seconds. */
 export type StageCounts = ReadonlyMap<string, ReadonlyMap<number, number>>;
 
 const BUCKET = /^vitrine_write_stage_seconds_bucket\{stage="(\w+)",le="([^"]+)"\} (\S+)$/gm;
@@ -23,7 +22,7 @@ export async function readStages(brokers: readonly string[]): Promise<StageCount
   return stages;
 }
 
-/** What came between two readings, added to what is known. */
+/** Adds the difference between two samples to `known`. */
 export function addStages(known: StageCounts | null, before: StageCounts, after: StageCounts): StageCounts {
   const sum = new Map<string, Map<number, number>>();
   for (const [stage, counts] of after) {
@@ -38,7 +37,7 @@ export function addStages(known: StageCounts | null, before: StageCounts, after:
   return sum;
 }
 
-/** A row for each stage, a column for each load: half of the writes took at most the first time, all but one percent the second. */
+/** A row per stage and a column per workload. Each cell has the median and p99. */
 export function stageRows(byShape: ReadonlyMap<string, StageCounts>): BenchRow[] {
   const stages = new Set([...byShape.values()].flatMap((counts) => [...counts.keys()]));
   return Array.from(stages, (stage) => {
@@ -52,7 +51,7 @@ function cellOf(counts: ReadonlyMap<number, number> | undefined): string | null 
   return counts && total > 0 ? `${quantileMs(counts, total * 0.5)} / ${quantileMs(counts, total * 0.99)}` : null;
 }
 
-/** As evenly spread within its bucket. */
+/** Interpolates linearly within the bucket. */
 function quantileMs(counts: ReadonlyMap<number, number>, rank: number): number {
   let below = { bound: 0, count: 0 };
   for (const [bound, count] of counts) {

@@ -3,7 +3,7 @@ import { expect, test } from "../fixtures/browser-cluster.ts";
 import { unlessInstalled } from "../fixtures/installed.ts";
 import { describeTopic } from "../fixtures/topics.ts";
 
-test("first run: create a topic in the form, produce from the form, see the record; the URL restores the view, the curl line does the same", async ({
+test("first run: forms create a topic and a record, the URL restores the view, and the curl command works", async ({
   ui,
 }) => {
   test.skip(...unlessInstalled("curl"));
@@ -19,7 +19,7 @@ test("first run: create a topic in the form, produce from the form, see the reco
   await page.getByTestId("create-topic-submit").click();
   await expect(page.getByTestId("create-topic-dialog")).toBeHidden();
 
-  // The table against an independent read.
+  // Compare the table with an independent read.
   await ui.open("/topics/first-run");
   const described = await describeTopic(cluster, "first-run");
   expect(described.partitions).toHaveLength(3);
@@ -60,7 +60,7 @@ test("first run: create a topic in the form, produce from the form, see the reco
   await expect(page.getByTestId("tab-messages")).toHaveAttribute("aria-selected", "true");
   await expect(page.getByTestId("record-value")).toContainText("hello from the form");
 
-  // The same command outside ensures the same topic: it is there already, and the same.
+  // The curl command is idempotent: it finds the existing topic with the same settings.
   const again = execFileSync("bash", ["-c", curl.replace(/^curl /, "curl -sS -w '\\n%{http_code}' ")], {
     encoding: "utf8",
     env: { ...process.env, B: cluster.url },
@@ -68,7 +68,7 @@ test("first run: create a topic in the form, produce from the form, see the reco
   expect(again.trim().split("\n").at(-1)).toBe("200");
 });
 
-test("a ticket that was used does not open the door again; without a session the console shows, but controls nothing", async ({
+test("a used ticket cannot sign in again, and process control requires a session", async ({
   browser,
   cluster,
   session,

@@ -3,7 +3,7 @@ import { expect, test, untilIsr } from "../fixtures/browser-cluster.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
 import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
-test("kill the leader from the page while acks=all writers run: the page shows it happen, nothing acknowledged is lost, restart fills the ISR", async ({
+test("killing the leader under acks=all load is shown, loses nothing acknowledged, and a restart refills the ISR", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -13,7 +13,7 @@ test("kill the leader from the page while acks=all writers run: the page shows i
   const before = (await describeTopic(cluster, "broken")).partitions;
   const victim = before[0]!.leader;
 
-  // A second tab stays on the topic, as somebody would who watches.
+  // A second tab stays on the topic page.
   const watcher = await page.context().newPage();
   await watcher.goto(`${cluster.url}${ui.root}/topics/broken`);
   await expect(watcher.getByTestId("partition-0-leader")).toHaveText(String(victim));
@@ -26,7 +26,7 @@ test("kill the leader from the page while acks=all writers run: the page shows i
     for (const partition of (await describeTopic(cluster, name)).partitions)
       if (partition.leader === victim) led.push(`${name}-${partition.partition}`);
   await expect(dialog.getByTestId("preflight-moves")).toHaveText(new RegExp(`^${led.length} partition`));
-  // A long table draws the rows that are in sight, and tells how many there are.
+  // A virtual table renders only the visible rows, but reports the total.
   await expect(dialog.getByRole("table")).toHaveAttribute("aria-rowcount", String(led.length + 1));
   const shown = await dialog
     .locator("[data-row]")
@@ -51,7 +51,7 @@ test("kill the leader from the page while acks=all writers run: the page shows i
 
   await page.getByTestId("nav-events").click();
   const events = page.getByTestId("event-row");
-  // The partitions of __consumer_offsets move as well: what is looked for is filtered for, as a person would.
+  // Partitions of __consumer_offsets move too, so the events must be filtered.
   const only = (type: string) => page.getByTestId("event-filter-type").selectOption(type);
   await only("broker");
   await expect(events.filter({ hasText: `Broker ${victim} is fenced` }).first()).toBeVisible();
@@ -79,7 +79,7 @@ test("kill the leader from the page while acks=all writers run: the page shows i
   await watcher.close();
 });
 
-test("stop, seen from the page, hands the leaders over first: no acknowledged write waits for an election", async ({
+test("stopping a broker moves its leaderships first, so no acknowledged write waits for an election", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -96,7 +96,7 @@ test("stop, seen from the page, hands the leaders over first: no acknowledged wr
   await untilIsr(cluster, "handed", 3);
 });
 
-test("with the quorum gone, a leader that is dead is shown as dead", async ({ ui }) => {
+test("a dead leader is shown as dead even without a controller quorum", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "orphaned");
   await untilIsr(cluster, "orphaned", 3);
@@ -113,13 +113,13 @@ test("with the quorum gone, a leader that is dead is shown as dead", async ({ ui
   await untilIsr(cluster, "orphaned", 3);
 });
 
-test("in the timeline a kill is a few lines, which unfold, and stand still under the pointer", async ({ ui }) => {
+test("the timeline groups a kill into a few expandable rows, and pauses on hover", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "many", { partitions: 30 });
   await untilIsr(cluster, "many", 3);
   await ui.open("/events");
   await expect(page.getByTestId("event-row").filter({ hasText: "Topic many was created" })).toBeVisible();
-  // Those of earlier tests stand below.
+  // Rows from earlier tests come after this one.
   const all = page.getByTestId("event-row").filter({ hasText: /partitions moved from broker 2: now led by/ });
   const earlier = await all.count();
   expect((await cluster.control("/brokers/2/kill")).status).toBe(200);

@@ -4,7 +4,7 @@ import { gzipSync } from "node:zlib";
 import { expect, numberIn, test } from "../fixtures/browser-cluster.ts";
 import { createTopic, json, produce } from "../fixtures/topics.ts";
 
-test("500 records from curl come into the live tail once each, in order per partition", async ({ ui }) => {
+test("the live tail shows 500 records from curl once each, in order per partition", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "tail", { partitions: 3 });
   await ui.open("/topics/tail?tab=messages&from=latest");
@@ -48,9 +48,7 @@ test("500 records from curl come into the live tail once each, in order per part
   }
 });
 
-test("when a topic is deleted and created again while its records are shown, a notice says so and the new ones stand alone", async ({
-  ui,
-}) => {
+test("recreating the displayed topic shows a notice and only the new records", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "remade");
   await produce(cluster, "remade", "old");
@@ -65,7 +63,7 @@ test("when a topic is deleted and created again while its records are shown, a n
   await expect(rows).toContainText(["new"]);
 });
 
-test("what records hold is shown as it is: 64-bit digits, tombstone, headers, hostile text, a large body", async ({
+test("records are shown exactly: 64-bit integers, tombstones, headers, hostile text and large values", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -101,7 +99,7 @@ test("what records hold is shown as it is: 64-bit digits, tombstone, headers, ho
   await expect
     .poll(async () => (await drawer.getByTestId("record-value").textContent())!.length)
     .toBeGreaterThan(100_000);
-  // All of it, or the words that it is not all.
+  // The drawer shows either the full value or a truncation notice.
   const isWhole = (await drawer.getByTestId("record-value").textContent())!.length >= 900_000;
   expect(isWhole || (await drawer.getByText(/the first .* of/).count()) > 0, "a value that is cut says so").toBe(true);
   const [download] = await Promise.all([page.waitForEvent("download"), drawer.getByTestId("record-download").click()]);
@@ -129,7 +127,7 @@ test("the tail receives and renders only a preview of a large value", async ({ u
   for (const text of await page.getByTestId("tail-row").allTextContents()) expect(text.length).toBeLessThan(1_000);
 });
 
-test("where to begin: earliest, an offset, a partition; the URL says it and a filter narrows what is held", async ({
+test("the start position (earliest, offset, partition) is in the URL, and a filter narrows the loaded records", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -156,7 +154,7 @@ test("where to begin: earliest, an offset, a partition; the URL says it and a fi
   await expect(page.getByTestId("tail-row")).toContainText("value-17");
 });
 
-test("the last records of many partitions are more than a page, and the tail is live all the same", async ({ ui }) => {
+test("the tail goes live even if the latest records of all partitions exceed one page", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "wide", { partitions: 11 });
   const lines = Array.from({ length: 11 * 50 }, (_, i) => `{"partition":${i % 11},"value":${i}}\n`).join("");
@@ -167,7 +165,7 @@ test("the last records of many partitions are more than a page, and the tail is 
   await expect(page.getByTestId("tail-status")).toHaveText("live");
 });
 
-test("the whole value is copied, also where the page holds only its beginning", async ({ ui }) => {
+test("copying a value copies all of it, even if the page has only a preview", async ({ ui }) => {
   const { page, cluster } = ui;
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   await createTopic(cluster, "copied");
@@ -190,9 +188,7 @@ test("the whole value is copied, also where the page holds only its beginning", 
   }
 });
 
-test("records do not run away from who points at them, and the pause of the top bar holds them as well", async ({
-  ui,
-}) => {
+test("hovering over the records pauses the list, as does the top bar's pause button", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "calm");
   await ui.open("/topics/calm?tab=messages&from=latest");
@@ -217,7 +213,7 @@ test("records do not run away from who points at them, and the pause of the top 
   await expect(rows).toHaveCount(6);
 });
 
-test("what was typed for a record is still there after a look at another tab", async ({ ui }) => {
+test("a draft record survives switching tabs", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "typed");
   await ui.open("/topics/typed?tab=produce");
@@ -227,11 +223,11 @@ test("what was typed for a record is still there after a look at another tab", a
   await expect(page.getByTestId("produce-key")).toHaveValue("k1");
 });
 
-test("records are selected by mouse and keyboard, saved, and sent again, as they are or edited", async ({ ui }) => {
+test("records can be selected by mouse and keyboard, saved, and resent with or without edits", async ({ ui }) => {
   const { page, cluster } = ui;
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   for (const name of ["failed", "once-more"]) await createTopic(cluster, name);
-  const long = "x".repeat(3_000); // the page holds its beginning
+  const long = "x".repeat(3_000); // the page has only a preview
   const records = Array.from({ length: 8 }, (_, n) => ({ key: `k${n}`, headers: { try: "1" }, value: { n, long } }));
   await cluster.fetch("/topics/failed/records", json("POST", records));
   await ui.open("/topics/failed?tab=messages");
@@ -243,7 +239,7 @@ test("records are selected by mouse and keyboard, saved, and sent again, as they
   await expect(count).toHaveText("4 records selected");
   await box(2).click();
   await expect(count).toHaveText("3 records selected");
-  // What is selected stays where it is while others come.
+  // The selection does not move when new records arrive.
   await page.mouse.move(0, 0);
   await cluster.fetch("/topics/failed/records", json("POST", [{ key: "k8", value: 8 }]));
   await expect(page.getByTestId("tail-new")).toHaveText("1 new");
@@ -297,7 +293,7 @@ test("records are selected by mouse and keyboard, saved, and sent again, as they
   expect(sent.records[3]!.headers).toEqual([["try", "1"]]);
 });
 
-test("a value that is no text is read as hex, gzip or MessagePack", async ({ ui }) => {
+test("a binary value can be viewed as hex, gzip or MessagePack", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "packed");
   const headers = { "content-type": "application/octet-stream" };
@@ -314,9 +310,7 @@ test("a value that is no text is read as hex, gzip or MessagePack", async ({ ui 
   await expect(page.getByTestId("record-reading-fault")).toContainText("this value has 7");
 });
 
-test("from a record to its neighbours, and changed into another topic: the way out of a dead-letter topic", async ({
-  ui,
-}) => {
+test("a dead letter links to adjacent records, and can be edited and sent to another topic", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "payments");
   await createTopic(cluster, "payments-dead");
@@ -325,7 +319,7 @@ test("from a record to its neighbours, and changed into another topic: the way o
       "/topics/payments-dead/records",
       json("POST", { partition: 0, key: `p${amount}`, headers: { reason: "refused" }, value: { amount } }),
     );
-  // Retention has taken the first: what is before is looked for from the start of the log on.
+  // With the first record deleted, the search for earlier ones must begin at the log start offset.
   await cluster.fetch("/topics/payments-dead/partitions/0/records?before=1", { method: "DELETE" });
   await ui.open("/topics/payments-dead?tab=messages&record=0:1");
   const drawer = page.getByTestId("record-drawer");

@@ -15,7 +15,7 @@ const example = (name: string) => readFileSync(join(ROOT, "apps/examples", name)
 
 let site: FileServer;
 let cluster: RunningCluster;
-/** Files that are no example. */
+/** Files that the tests generate. */
 const made = new Map<string, string>();
 
 test.beforeAll(async () => {
@@ -29,7 +29,7 @@ test.afterAll(async () => {
   await site?.[Symbol.asyncDispose]();
 });
 
-test("what one page does, every page shows: orders that move on, vans that drive", async ({ context }) => {
+test("order updates and van positions from one page appear on every page", async ({ context }) => {
   const [here, there] = [await context.newPage(), await context.newPage()];
   for (const page of [here, there]) await page.goto(`http://localhost:${site.port}/orders.html`);
   await here.getByRole("button", { name: "New order" }).click();
@@ -45,7 +45,7 @@ test("what one page does, every page shows: orders that move on, vans that drive
   await expect(there.locator("main div")).toHaveCount(1);
 });
 
-test("what visitors of a page do is in a file for whoever counts it later", async ({ page }) => {
+test("visitor activity is archived to a file", async ({ page }) => {
   test.skip(...unlessInstalled("curl"));
   const archive = join(mkdtempSync(join(tmpdir(), "vitrine-activity-")), "activity.ndjson");
   const sees = (text: string) => existsSync(archive) && readFileSync(archive, "utf8").includes(text);
@@ -59,9 +59,7 @@ test("what visitors of a page do is in a file for whoever counts it later", asyn
   rmSync(dirname(archive), { recursive: true });
 });
 
-test("React's hooks show records, topics and groups; an origin that was not allowed is told what to do", async ({
-  page,
-}) => {
+test("React hooks show records, topics and groups, and a disallowed origin gets instructions", async ({ page }) => {
   const bundle = await rolldown({
     input: join(ROOT, "e2e/fixtures/react-page.jsx"),
     platform: "browser",
@@ -82,7 +80,7 @@ test("React's hooks show records, topics and groups; an origin that was not allo
   expect((await told).text()).toContain(`--allow-origin http://127.0.0.1:${site.port}`);
 });
 
-test("the manual shows the examples as they are", () => {
+test("the manual matches the example files", () => {
   const manual = readFileSync(join(ROOT, "apps/docs/http/your-own-page.md"), "utf8");
   for (const name of ["orders.html", "map.html", "style.css"])
     expect(manual, name).toContain(`\n${example(name)}\`\`\`\n`);

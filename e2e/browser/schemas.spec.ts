@@ -6,7 +6,7 @@ test.use({ clusterArgs: ["--brokers", "1"] });
 const order = (...names: readonly string[]) =>
   JSON.stringify({ type: "record", name: "Order", fields: names.map((name) => ({ name, type: "string" })) });
 
-test("versions stand side by side, the next one is checked before it is registered, and records are read by it", async ({
+test("schema versions are compared, a new one is checked before registration, and records are decoded with it", async ({
   ui,
 }) => {
   const { page, cluster } = ui;

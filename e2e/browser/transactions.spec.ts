@@ -2,7 +2,7 @@ import { expect, numberIn, test } from "../fixtures/browser-cluster.ts";
 import { openTransaction } from "../fixtures/open-transaction.ts";
 import { createTopic, produce } from "../fixtures/topics.ts";
 
-test("a transaction left open shows whom it holds back; aborted, it lets readers go on", async ({ ui }) => {
+test("an open transaction shows the consumers that it blocks, and aborting it unblocks them", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "tills", { partitions: 2 });
   await ui.open("/transactions");

@@ -119,7 +119,7 @@ export class GroupScenario implements AsyncDisposable {
     await this.#admin.createPartitions({ topicPartitions: [{ topic: this.topic, count }] });
   }
 
-  /** Writes to every partition, again and again, until the readers share them evenly and each has read new records. */
+  /** Writes to all partitions until the readers share them evenly and each has read new records. */
   async untilShared(readers: readonly Reader[], partitions = PARTITIONS): Promise<void> {
     const messages = PARTITIONS.flatMap((partition) => ["a", "b", "c"].map((value) => ({ partition, value })));
     const counts = readers.map((reader) => reader.records().length);

@@ -10,7 +10,7 @@ export function tell(event: AgentEvent): void {
   process.stdout.write(`${JSON.stringify(event)}\n`);
 }
 
-/** Answers each line with what its handler gives, as they come, until the input ends. */
+/** Handles input lines concurrently, and prints each handler's result, until the input ends. */
 export function serve(handlers: Handlers): void {
   // Node writes the cache at exit, which a killed agent never reaches.
   flushCompileCache();
@@ -21,12 +21,12 @@ export function serve(handlers: Handlers): void {
 
 let isFinishing = false;
 
-/** From now on a sequence has only so many more to send. */
+/** Makes `sendSequence` stop after its final `more` values. */
 export function finishSequence(): void {
   isFinishing = true;
 }
 
-/** Hands over `0`, `1`, ..., ten at a time, until told to finish and `more` after that; gives how many. */
+/** Sends `0`, `1`, ... ten at a time, until `more` values after `finishSequence`. Returns the count. */
 export async function sendSequence(more: number, send: (values: readonly string[]) => Promise<void>): Promise<number> {
   let count = 0;
   for (let left = more; left > 0; left -= isFinishing ? 10 : 0) {
@@ -50,7 +50,7 @@ async function answer(handlers: Handlers, line: string): Promise<void> {
   }
 }
 
-/** The message, with those of the errors inside. */
+/** The error's message, including those of nested errors. */
 function textOf(error: unknown): string {
   if (!(error instanceof Error)) return JSON.stringify(error);
   const parts = error as { errors?: unknown[]; partitions?: { error?: unknown }[] };

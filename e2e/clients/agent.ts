@@ -30,7 +30,7 @@ export interface RecordRead {
 }
 
 interface GroupDescription {
-  /** In Kafka's words, lower case, without spaces: `stable`, `empty`, `dead`, ... */
+  /** Kafka's state name in lower case, without spaces: `stable`, `empty`, `dead`, ... */
   readonly state: string;
   readonly members: readonly { readonly instanceId: string | null; readonly clientId: string }[];
 }
@@ -38,11 +38,11 @@ interface GroupDescription {
 export interface CommittedOffset {
   readonly partition: number;
   readonly offset: number;
-  /** null: the client does not tell. */
+  /** Null if the client does not expose it. */
   readonly metadata: string | null;
 }
 
-/** What an agent may be asked for: what goes in, what comes out. */
+/** The arguments and result of each agent operation. */
 export interface Operations {
   createTopic: [
     { topic: string; partitions: number; replication: number; configs?: Record<string, string> },
@@ -53,27 +53,30 @@ export interface Operations {
   topics: [Record<string, never>, string[]];
   topicConfig: [{ topic: string }, Record<string, string>];
   setTopicConfig: [{ topic: string; configs: Record<string, string> }, Record<string, never>];
-  /** Purges a partition up to that offset; then the log starts there. */
+  /** Advances the log start offset to `before`. */
   deleteRecords: [{ topic: string; partition: number; before: number }, Record<string, never>];
   offsets: [{ topic: string }, { partition: number; low: number; high: number }[]];
   groups: [Record<string, never>, string[]];
   describeGroup: [{ group: string }, GroupDescription];
   committed: [{ group: string; topic: string }, CommittedOffset[]];
   deleteGroup: [{ group: string }, Record<string, never>];
-  /** Sends as one producer with acks=all and Java's rule for keys, and comes back when everything is acknowledged. */
+  /** Produces with acks=all and Java's partitioner, and waits for all acknowledgements. */
   produce: [
     { topic: string; records: readonly RecordToSend[]; codec: Codec; messageBytesMax?: number },
     Record<string, never>,
   ];
-  /** Reads every partition from its earliest record, or from the first at that time, until so many are there. */
+  /** Reads `count` records from all partitions, starting at the earliest offset or at `fromMs`. */
   read: [{ topic: string; count: number; fromMs?: number; messageBytesMax?: number }, RecordRead[]];
   /**
-   * An idempotent producer sends `0`, `1`, ... to partition 0, ten at a time, whatever happens meanwhile, until `finish` and so many more.
-   * Tells `sent` with how many are acknowledged; gives how many there are in the end.
+   * Sends `0`, `1`, ... to partition 0 with an idempotent producer, ten at a time, until `more` values after `finish`.
+   * Emits `sent` events with the acknowledged count, and returns the total.
    */
   sequence: [{ topic: string; more: number }, { count: number }];
   finish: [Record<string, never>, Record<string, never>];
-  /** Joins and consumes from the earliest record where nothing is committed. Tells `assigned` (all it now has) and `record`. */
+  /**
+   * Joins a group and consumes, from the earliest offset if none is committed. Emits `record` events, and `assigned`
+   * events with the full assignment.
+   */
   join: [
     {
       group: string;
@@ -83,17 +86,17 @@ export interface Operations {
       instanceId?: string;
       autoCommit: boolean;
       /**
-       * `group.protocol`: that of KIP-848 instead of the classic one. The broker then says how long a session is, and a topic that begins with ^
-       * is a regular expression.
+       * Selects the consumer protocol (KIP-848). The broker then sets the session timeout, and a topic that starts with
+       * ^ is a regular expression.
        */
       protocol?: "consumer";
     },
     Record<string, never>,
   ];
-  /** Polls no more, at the latest when the next record is there, without a word to the group, until `resume`; heartbeats go on. */
+  /** Stops polling, at the latest after the next record, until `resume`. Heartbeats continue. */
   stall: [Record<string, never>, Record<string, never>];
   resume: [Record<string, never>, Record<string, never>];
-  /** As the member it is. */
+  /** Commits as the current group member. */
   commit: [{ offsets: readonly { topic: string; partition: number; offset: number; metadata: string }[] }, object];
   leave: [Record<string, never>, Record<string, never>];
   /**
@@ -114,12 +117,11 @@ export type AgentEvent =
   | { readonly event: "record"; readonly record: RecordRead }
   | { readonly event: "sent"; readonly count: number };
 
-/** What scenarios talk to. */
 export interface ClientAgent {
   readonly name: string;
   call<O extends Operation>(op: O, args: Operations[O][0]): Promise<Operations[O][1]>;
   readonly events: readonly AgentEvent[];
-  /** Ends it without a word. */
+  /** Stops the client without leaving its group. */
   kill(): Promise<void>;
 }
 
@@ -129,12 +131,12 @@ interface Pending {
   readonly timer: NodeJS.Timeout;
 }
 
-/** How long an answer may take: less than a test may, so that the failure names what was asked. */
+/** Shorter than the test timeout, so that a failure names the operation. */
 const ANSWER_TIMEOUT_MS = 100_000;
-/** A sequence goes on until it is told to finish, which others' records are waited for. */
+/** Longer, because the test finishes a sequence only after all clients have made progress. */
 const SEQUENCE_TIMEOUT_MS = 150_000;
 
-/** Lines of an agent's own noise that are kept for the message of a failure. */
+/** Lines of diagnostic output retained for failure messages. */
 const NOISE_LINES_MAX = 40;
 
 /** A handle to an agent process. */
@@ -153,7 +155,7 @@ export class AgentProcess implements ClientAgent {
     createInterface({ input: this.#child.stderr! }).on("line", (line) => this.#keep(line));
     this.#child.stdin!.on("error", () => {});
     this.#child.on("exit", (code, signal) => this.#fail(`ended (${signal ?? code})`));
-    // Also where it could not be started at all; then nobody tells of an exit.
+    // A failed spawn emits `error` but no `exit`.
     this.#child.on("error", (error) => this.#fail(`has failed: ${error.message}`));
   }
 
@@ -227,7 +229,7 @@ export class AgentProcess implements ClientAgent {
   }
 }
 
-/** The partitions a member has now; null before it was told of any assignment. */
+/** A member's current partitions, or null before its first assignment. */
 export function assignedTo(member: ClientAgent): readonly number[] | null {
   const last = member.events.findLast((event) => event.event === "assigned");
   return last === undefined ? null : last.partitions.toSorted((a, b) => a - b);

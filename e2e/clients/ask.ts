@@ -17,7 +17,7 @@ import {
 import { waitFor } from "../fixtures/cluster.ts";
 import { RawSocket } from "../fixtures/raw-http.ts";
 
-/** One request to one broker, on a connection of its own. */
+/** Sends one request to one broker on a new connection. */
 export async function ask<K extends ApiKeyNumber>(
   address: string,
   apiKey: K,
@@ -48,7 +48,7 @@ export async function createAssignedTopic(address: string, topic: string, replic
   if (errorCode !== 0) throw new Error(`${topic} was not created: ${errorFromCode(errorCode).name} ${errorMessage}`);
 }
 
-/** Has all clients push all their metrics (KIP-714). */
+/** Subscribes to all metrics of all clients (KIP-714). */
 export async function subscribeToClientMetrics(address: string, intervalMs: number): Promise<void> {
   const configs = Object.entries({ metrics: "*", "interval.ms": String(intervalMs) }).map(([name, value]) => ({
     name,
@@ -61,7 +61,7 @@ export async function subscribeToClientMetrics(address: string, intervalMs: numb
   if (errorCode !== 0) throw new Error(`nobody was subscribed: ${errorFromCode(errorCode).name} ${errorMessage}`);
 }
 
-/** Waits until every one of these brokers tells clients of the topic with so many partitions, each with a leader. */
+/** Waits until each broker's metadata lists the topic with this partition count, and a leader for each. */
 export async function untilKnown(addresses: readonly string[], topic: string, partitions: number): Promise<void> {
   const asked = newMetadataRequest({
     topics: [newMetadataRequestTopic({ name: topic })],
@@ -76,7 +76,7 @@ export async function untilKnown(addresses: readonly string[], topic: string, pa
   });
 }
 
-/** Every partition there is, with who leads it and who is in sync, as this broker knows it. */
+/** The leader and ISR of every partition, from this broker's metadata. */
 export async function partitionsKnownAt(address: string) {
   const { topics } = await ask(address, ApiKey.Metadata, 9, newMetadataRequest({ topics: null }));
   return topics.flatMap(({ name, partitions }) => partitions.map((partition) => ({ topic: name, ...partition })));
@@ -85,7 +85,7 @@ export async function partitionsKnownAt(address: string) {
 /** FindCoordinator's key types. */
 export const COORDINATOR = { group: 0, transaction: 1 } as const;
 
-/** The broker that coordinates a group, or a transactional id; asks again while there is none yet. Who may die is looked up each time. */
+/** Returns the coordinator's broker id for a group or transactional id. Retries until there is one. */
 export async function coordinatorOf(
   address: string | (() => Promise<string>),
   key: string,
@@ -103,7 +103,7 @@ export async function coordinatorOf(
   return found.nodeId;
 }
 
-/** A group's id, or a transactional one, with that beginning whose coordinator is this broker. */
+/** Finds a group id or transactional id with this prefix whose coordinator is the given broker. */
 export async function coordinatedBy(
   address: string,
   brokerId: number,

@@ -26,15 +26,15 @@ export type ClientName = "kafkajs" | "platformatic" | "kafka-javascript" | "libr
 
 export interface Client {
   readonly name: ClientName;
-  /** As the compatibility page calls it. */
+  /** The name on the compatibility page. */
   readonly label: string;
   readonly version: string;
   readonly codecs: readonly Codec[];
-  /** Whether requests under this name (software name and version, or client id) are its own. */
+  /** Whether a software name and version, or a client id, identifies this client. */
   isNamed(name: string): boolean;
-  /** Another process of it, or, of a client that has none of its own, its command line. */
+  /** Starts a new agent process, or returns a wrapper for a command-line client. */
   start(bootstrapServers: string): ClientAgent;
-  /** The command line of its worker for `exactly-once/`; without one it is not asked for transactions. */
+  /** The command of its exactly-once worker. Clients without one are excluded from those tests. */
   readonly worker?: readonly string[];
 }
 
@@ -58,14 +58,14 @@ function npmClient(name: ClientName, packageName: string, env: NodeJS.ProcessEnv
     version: manifest.version,
     // Built without libzstd's headers, librdkafka has no zstd.
     codecs: name === "kafka-javascript" ? CODECS.filter((codec) => codec !== "zstd") : CODECS,
-    // Its client id, or the software name it gives.
+    // Matches the client id or the software name.
     isNamed: (client) => client.replace("confluent-", "").startsWith(name),
     start: (servers) => new AgentProcess(packageName, NODE, [join(HERE, `${name}-agent.ts`), servers], env),
     ...(name === "kafkajs" && { worker: [NODE, join(HERE, "kafkajs-worker-agent.ts")] }),
   };
 }
 
-/** librdkafka once more, inside Node. */
+/** librdkafka's Node binding. */
 async function kafkaJavascript(): Promise<Found> {
   const binding = await nodeBinding();
   if (!binding.ok) return { name: "kafka-javascript", reason: binding.reason };
@@ -90,12 +90,12 @@ function librdkafka(): Found {
   };
 }
 
-/** Flags for a JVM that lives for seconds: little memory, no second compiler. */
+/** A small heap and no optimizing compiler, because these JVMs run for seconds. */
 export const JAVA_FLAGS: readonly string[] = [
   "-Xmx256m",
   ...SHORT_LIVED_JVM_FLAGS,
   "-Xshare:auto",
-  // Whatever the locale: the first for Java 17, the second for later ones.
+  // Forces UTF-8 in any locale. The first flag is for Java 17, and the second for later versions.
   "-Dfile.encoding=UTF-8",
   "-Dstdout.encoding=UTF-8",
   "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",

@@ -25,7 +25,7 @@ import { waitFor } from "../fixtures/cluster.ts";
 import { ask, coordinatorOf } from "./ask.ts";
 import { aliveOf, type Brokers, leaderOf } from "./log-questions.ts";
 
-/** What a client waits out: who leads or coordinates changes, or the last transaction is still being written down. */
+/** The leader or coordinator is changing, or the previous transaction is still completing. */
 const PASSING = new Set([
   "NOT_LEADER_OR_FOLLOWER",
   "NOT_COORDINATOR",
@@ -37,8 +37,8 @@ const PASSING = new Set([
 const RETRY_TIMEOUT_MS = 40_000;
 
 /**
- * transaction.version 1 names every partition to the coordinator before it writes there; 2 (KIP-890) leaves that to the leaders, and gets a new
- * epoch with each end of a transaction.
+ * With transaction.version 1, the producer adds each partition before writing to it. With version 2 (KIP-890), the
+ * leaders add partitions, and every transaction bumps the producer epoch.
  */
 export type TransactionVersion = 1 | 2;
 
@@ -58,7 +58,7 @@ export class HandmadeProducer {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** InitProducerId: ends what an earlier one under this name left open, and fences it. */
+  /** InitProducerId: fences the previous producer with this id and aborts its open transaction. */
   async init(): Promise<string> {
     const { transactionalId } = this;
     const body = newInitProducerIdRequest({ transactionalId, transactionTimeoutMs: this.#timeoutMs });
@@ -82,7 +82,7 @@ export class HandmadeProducer {
     return nameOf(first(await this.#askCoordinator(ApiKey.AddPartitionsToTxn, 3, body, first)));
   }
 
-  /** One batch. In version 1 the partition is added first, unless told otherwise. */
+  /** Sends one batch. In version 1, adds the partition first unless `isAdded` is set. */
   async produce(topic: string, partition: number, values: readonly string[], isAdded = false): Promise<string> {
     if (this.version === 1 && !isAdded) {
       const added = await this.add(topic, [partition]);
@@ -107,7 +107,7 @@ export class HandmadeProducer {
     return error;
   }
 
-  /** How far `group` has read, as a part of this transaction. */
+  /** Commits a group offset within the transaction. */
   async sendOffset(group: string, topic: string, partition: number, committedOffset: number): Promise<string> {
     const { transactionalId, producerId, producerEpoch } = this;
     const me = { transactionalId, producerId, producerEpoch };
@@ -159,7 +159,7 @@ export class HandmadeProducer {
     return answer!;
   }
 
-  /** Asks again, also where the connection broke, until an answer is final. */
+  /** Retries after retriable errors and connection failures. */
   #untilDecided(once: () => Promise<string>): Promise<string> {
     let last = "no answer";
     return waitFor(

@@ -12,7 +12,7 @@ interface Reply {
   readonly assignment: Readonly<Record<string, readonly number[]>>;
 }
 
-/** An answer may wait for the others to join. */
+/** A response can be delayed until the other members have joined. */
 const ANSWER_TIMEOUT_MS = 50_000;
 
 export class HttpMember implements ClientAgent {

@@ -18,7 +18,7 @@ const kafka = new Kafka({
   kafkaJS: { brokers: process.argv[2]!.split(","), logLevel: logLevel.NOTHING },
 });
 let member: Consumer | null = null;
-/** What the member does with a record waits for it. */
+/** While set, blocks the member's record handler. */
 let stalled: PromiseWithResolvers<void> | null = null;
 
 const textOf = (bytes: Buffer | string | null | undefined) =>
@@ -52,7 +52,7 @@ async function connected(settings: kafkaJavascript.KafkaJS.ProducerConstructorCo
   return producer;
 }
 
-/** It reads with a group only; a seek comes after the first fetches may have brought something: what is before the place does not count. */
+/** This client needs a group, and may fetch before a seek applies, so records before the start are dropped. */
 async function read(topic: string, count: number, fromMs: number | undefined, bytesMax = 1 << 20) {
   const admin = kafka.admin();
   await admin.connect();
@@ -129,7 +129,7 @@ serve({
       // librdkafka's own default; the package's is round robin alone.
       "partition.assignment.strategy": "range,roundrobin",
       ...(args.instanceId !== undefined && { "group.instance.id": args.instanceId }),
-      // The package doubles it: it reads ahead, and counts from when a record is handed over.
+      // The package doubles this setting to allow for its read-ahead.
       ...(args.maxPollIntervalMs !== undefined && { "max.poll.interval.ms": args.maxPollIntervalMs / 2 }),
       rebalance_cb: (error: { code: number }, assignment: readonly { partition: number }[]) => {
         if (error.code === kafkaJavascript.CODES.ERRORS.ERR__ASSIGN_PARTITIONS)

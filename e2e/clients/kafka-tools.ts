@@ -36,7 +36,7 @@ const TOOLS = {
 
 type ToolName = keyof typeof TOOLS;
 
-/** They do part of their work when their process ends, and so need one of their own. */
+/** These tools use shutdown hooks, so each needs its own JVM. */
 const ALONE: readonly ToolName[] = ["kafka-verifiable-producer", "kafka-verifiable-consumer"];
 
 const LONGEST_RUN_MS = 60_000;
@@ -76,7 +76,7 @@ export class KafkaTools {
     });
   }
 
-  /** Runs a tool to its end; gives what it printed. Throws when it fails. */
+  /** Returns the tool's output. Throws if it fails. */
   async run(tool: ToolName, args: readonly string[], input = ""): Promise<string> {
     const reply = await this.#ask(tool, args, input);
     if (reply.exitCode !== 0)
@@ -84,7 +84,7 @@ export class KafkaTools {
     return reply.output;
   }
 
-  /** Runs a tool that is to refuse; gives what it said. Throws when it does not fail. */
+  /** Returns the output of a tool that is expected to fail. Throws if it succeeds. */
   async refused(tool: ToolName, args: readonly string[]): Promise<string> {
     const reply = await this.#ask(tool, args, "");
     if (reply.exitCode === 0) throw new Error(`${tool} ${args.join(" ")} was not refused:\n${reply.output}`);
@@ -98,7 +98,7 @@ export class KafkaTools {
   #ask(tool: ToolName, args: readonly string[], input: string): Promise<Outcome> {
     const option = tool === "transactional-message-copier" ? "--broker-list" : "--bootstrap-server";
     const servers = [option, this.#bootstrapServers];
-    // Most take them before a subcommand, this one only behind it.
+    // kafka-cluster accepts the servers only after its subcommand.
     const withServers = tool === "kafka-cluster" ? [...args, ...servers] : [...servers, ...args];
     if (ALONE.includes(tool)) return runAlone(this.#classPath, tool, withServers);
     const id = this.#nextId++;
@@ -127,7 +127,7 @@ interface Partition {
   readonly partition: number;
 }
 
-/** What kafka-verifiable-consumer tells, one JSON object a line. */
+/** One line of kafka-verifiable-consumer's JSON output. */
 type ConsumerEvent =
   | { readonly name: "startup_complete" | "shutdown_complete" | "offsets_committed" }
   | { readonly name: "partitions_assigned" | "partitions_revoked"; readonly partitions: readonly Partition[] }
@@ -151,7 +151,7 @@ export class VerifiableConsumer {
     });
   }
 
-  /** The partitions it has after what it was given and lost, as a cooperative member is told. */
+  /** The current assignment, computed from the incremental assign and revoke events. */
   get assigned(): readonly number[] {
     const owned = new Set<number>();
     for (const event of this.events) {

@@ -70,7 +70,7 @@ function readRecord(partition: number, message: KafkaMessage): RecordRead {
   };
 }
 
-/** It reads with a group only, and a seek comes after the first fetches may have brought something: what is before the place does not count. */
+/** kafkajs needs a group, and may fetch before a seek applies, so records before the start are dropped. */
 async function read(topic: string, count: number, fromMs: number | undefined, bytesMax = 1 << 20) {
   const starts = fromMs === undefined ? [] : await admin.fetchTopicOffsetsByTimestamp(topic, fromMs);
   const startOf = new Map(starts.map(({ partition, offset }) => [partition, Number(offset)]));
@@ -137,7 +137,7 @@ serve({
     const reply = await admin.describeConfigs({ resources, includeSynonyms: true });
     return Object.fromEntries(reply.resources[0]!.configEntries.map((entry) => [entry.configName, entry.configValue]));
   },
-  // AlterConfigs, the older request: it replaces all that is set on the topic.
+  // Uses the legacy AlterConfigs, which replaces all of the topic's overrides.
   setTopicConfig: ({ topic, configs }: { topic: string; configs: Record<string, string> }) =>
     admin.alterConfigs({
       validateOnly: false,
@@ -150,12 +150,12 @@ serve({
       ],
     }),
   deleteRecords: async ({ topic, partition, before }: { topic: string; partition: number; before: number }) => {
-    // It knows the leaders of topics only that it was asked about before.
+    // Loads the topic's leaders into the admin client's metadata cache.
     await admin.fetchTopicOffsets(topic);
     await admin.deleteTopicRecords({ topic, partitions: [{ partition, offset: String(before) }] });
   },
   offsets: async ({ topic }: { topic: string }) => {
-    // Its own, because an admin client keeps what it knows of a topic's partitions for minutes.
+    // A new admin client, because kafkajs caches a topic's partitions for minutes.
     const fresh = kafka.admin();
     await fresh.connect();
     const offsets = await fresh.fetchTopicOffsets(topic);

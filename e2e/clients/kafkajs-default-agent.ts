@@ -29,7 +29,7 @@ while (!stopping.signal.aborted) {
 }
 console.log(`sent ${count}`);
 
-/** Judged by the innermost cause, as kafkajs does when it restarts a consumer. */
+/** Uses the innermost cause, as kafkajs does when it restarts a consumer. */
 function isRetriable(error: unknown): boolean {
   const { cause, retriable } = error as { readonly cause?: unknown; readonly retriable?: boolean };
   return cause === undefined ? retriable === true : isRetriable(cause);

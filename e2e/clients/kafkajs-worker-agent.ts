@@ -29,7 +29,7 @@ async function transform({ input, output, group, ...settings }: TransformJob): P
     allowAutoTopicCreation: false,
   });
   await producer.connect();
-  // It asks for its transactional id when it first begins, and only then is the one before fenced. Until that is done the offsets may still move.
+  // kafkajs fences its predecessor only when its first transaction begins. Until then, offsets can still change.
   await (await producer.transaction()).abort();
   say({ event: "ready" });
   const consumer = kafka.consumer({
@@ -42,8 +42,8 @@ async function transform({ input, output, group, ...settings }: TransformJob): P
   });
   consumer.on(consumer.events.CRASH, ({ payload }) => fail(payload.error));
   /**
-   * It asks for committed offsets without asking for stable ones, and tells the transaction no generation of its group. So it is alone in its
-   * group, by its transactional id, and remembers itself how far it has come.
+   * kafkajs neither fetches stable offsets nor sends its group generation with transactional commits. It must therefore
+   * be the group's only member, fenced by its transactional id, and track its own position.
    */
   const next = new Map<number, number>();
   let transactions = 0;
@@ -55,7 +55,7 @@ async function transform({ input, output, group, ...settings }: TransformJob): P
       partition: (partition + offset) % settings.outputPartitions,
       value: `${isWanted ? "" : "aborted "}${partition}:${offset}`,
     }));
-    // One partition at a time: where a send has several and their leaders change, it remembers brokers, not partitions, and doubles records.
+    // One partition per send: kafkajs retries by broker, so a leader change would otherwise duplicate records.
     for (const some of Map.groupBy(messages, (message) => message.partition).values())
       await transaction.send({ topic: output, acks: -1, messages: some });
     const end = offsets.at(-1)! + 1;
@@ -91,7 +91,7 @@ async function transform({ input, output, group, ...settings }: TransformJob): P
   process.stdin.on("end", () => void consumer.disconnect().then(() => process.exit(0)));
 }
 
-/** Everything up to each partition's last record, which says `end`. */
+/** Reads each partition up to its final record, whose value is `end`. */
 async function read({ topic, isolation }: ReadJob): Promise<void> {
   const admin = kafka.admin();
   await admin.connect();
@@ -100,7 +100,7 @@ async function read({ topic, isolation }: ReadJob): Promise<void> {
   const readUncommitted = isolation === "read_uncommitted";
   const consumer = kafka.consumer({ groupId: `read-${randomUUID()}`, maxWaitTimeInMs: 200, readUncommitted });
   consumer.on(consumer.events.CRASH, ({ payload }) => fail(payload.error));
-  /** Who joins its group again may get again what it had. */
+  /** A consumer that rejoins its group may receive records again. */
   const next = new Map<number, number>();
   const eachBatch = async ({ batch }: EachBatchPayload) => {
     const fresh = batch.messages.filter(({ offset }) => Number(offset) >= (next.get(batch.partition) ?? 0));

@@ -8,11 +8,11 @@ import type { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AgentEvent, ClientAgent, Codec, RecordRead, RecordToSend } from "./agent.ts";
 
-/** Ends a message on kcat's input, and a key; they stand in no value of ours. */
+/** The message and key delimiters for kcat's input. No test value contains them. */
 const DELIMITER = "\u0001";
 const KEY_DELIMITER = "\u0002";
 const LONGEST_RUN_MS = 60_000;
-/** Between ten records of a sequence and the next ten. */
+/** The pause after every ten records of a sequence. */
 const PAUSE_MS = 5;
 
 interface Envelope {
@@ -54,14 +54,14 @@ export class Kcat implements ClientAgent {
     return this.#end("SIGKILL");
   }
 
-  /** One run for each record: key and headers are options. */
+  /** Runs kcat once per record, because the key and headers are command-line options. */
   async #produce(args: { topic: string; records: readonly RecordToSend[]; codec: Codec; messageBytesMax?: number }) {
     for (const record of args.records) {
       const options = ["-P", "-Z", "-t", args.topic, "-D", DELIMITER, "-X", "topic.partitioner=murmur2_random"];
       options.push("-X", "acks=-1", "-X", `compression.codec=${args.codec}`);
       if (args.messageBytesMax !== undefined) options.push("-X", `message.max.bytes=${args.messageBytesMax}`);
       if (record.partition !== undefined) options.push("-p", String(record.partition));
-      // Only a line with a key and nothing behind it becomes a tombstone.
+      // kcat writes a tombstone only for a line with a key and an empty value.
       const isTombstone = record.key !== null && record.value === null;
       if (isTombstone) options.push("-K", KEY_DELIMITER);
       else if (record.key !== null) options.push("-k", record.key);
@@ -71,7 +71,7 @@ export class Kcat implements ClientAgent {
     }
   }
 
-  /** One run that is fed ten lines at a time; it does not tell what was acknowledged, so `sent` means handed to it. */
+  /** kcat does not report acknowledgements, so `sent` counts the lines written to its input. */
   async #sequence({ topic, more }: { topic: string; more: number }) {
     const options = ["-P", "-t", topic, "-p", "0", "-X", "enable.idempotence=true", "-X", "linger.ms=0"];
     let count = 0;

@@ -25,15 +25,14 @@ import { ask, coordinatorOf, partitionsKnownAt } from "./ask.ts";
 import type { Target } from "./target.ts";
 
 const LATEST = -1;
-/** A broker that starts on a busy machine, and then reads what it missed. */
+/** Long enough for a broker to restart and catch up on a busy machine. */
 const IN_SYNC_TIMEOUT_MS = 90_000;
 export const ISOLATION = { read_uncommitted: 0, read_committed: 1 } as const;
 export type Isolation = keyof typeof ISOLATION;
 
-/** All that one has to know of a cluster to ask its brokers. */
 export type Brokers = Pick<Target, "brokerIds" | "addressOf">;
 
-/** The address of a broker that answers. */
+/** The address of a responsive broker. */
 export async function aliveOf(target: Brokers): Promise<string> {
   const addresses = target.brokerIds.map((id) => target.addressOf(id));
   return Promise.any(addresses.map((address) => partitionsKnownAt(address).then(() => address)));
@@ -46,7 +45,7 @@ export async function leaderOf(target: Brokers, topic: string, partition: number
   return target.addressOf(found.leaderId);
 }
 
-/** Waits until every broker answers and sees every partition with all its replicas in sync. */
+/** Waits until every broker reports a full ISR for every partition. */
 export async function untilInSync(target: Brokers): Promise<void> {
   let behind: readonly string[] = [];
   const isInSync = async (brokerId: number) => {
@@ -63,7 +62,7 @@ export async function untilInSync(target: Brokers): Promise<void> {
   });
 }
 
-/** A plain batch, acknowledged by all in-sync replicas. Throws where it is not. */
+/** Writes a non-transactional batch with acks=all. Throws on failure. */
 export async function write(target: Target, topic: string, partition: number, values: readonly string[]) {
   const records = buildBatch(
     values.map((value) => ({ key: null, value: Buffer.from(value), timestampMs: Date.now() })),
@@ -75,7 +74,7 @@ export async function write(target: Target, topic: string, partition: number, va
   throwUnlessNone(answer.responses[0]!.partitionResponses[0]!.errorCode, `${topic}-${partition}`);
 }
 
-/** `latest`: the high watermark, or for readers of committed records the last stable offset. */
+/** The high watermark, or the last stable offset with read_committed. */
 export async function endOffset(target: Target, topic: string, partition: number, isolation: Isolation) {
   const partitions = [newListOffsetsRequestListOffsetsPartition({ partitionIndex: partition, timestamp: LATEST })];
   const topics = [newListOffsetsRequestListOffsetsTopic({ name: topic, partitions })];
@@ -86,7 +85,7 @@ export async function endOffset(target: Target, topic: string, partition: number
   return found.offset;
 }
 
-/** Everything up to the high watermark, with as many fetches as that takes. */
+/** Fetches repeatedly, up to the high watermark. */
 export async function fetchWhole(target: Brokers, topic: string, partition: number, isolation: Isolation) {
   const values: string[] = [];
   for (let from = 0; ;) {
@@ -97,7 +96,7 @@ export async function fetchWhole(target: Brokers, topic: string, partition: numb
   }
 }
 
-/** One Fetch from the beginning, and what a reader makes of it: it leaves out the batches of the transactions it is told were aborted. */
+/** Sends one Fetch from the start of the log, and filters out aborted batches as a consumer would. */
 export async function fetchAll(target: Brokers, topic: string, partition: number, isolation: Isolation) {
   return (await fetchFrom(target, topic, partition, isolation, 0)).answer;
 }
@@ -128,7 +127,7 @@ interface Aborted {
   readonly firstOffset: number;
 }
 
-/** As Kafka's clients do it: from its first offset to its marker, an aborted producer's batches do not count. */
+/** Drops an aborted producer's batches from the transaction's first offset to its marker. */
 function visible(records: Uint8Array | null, aborted: readonly Aborted[]): string[] {
   const waiting = aborted.toSorted((a, b) => a.firstOffset - b.firstOffset);
   const hidden = new Set<number>();
@@ -142,7 +141,7 @@ function visible(records: Uint8Array | null, aborted: readonly Aborted[]): strin
   return values;
 }
 
-/** The offset that a group has committed (-1: none), or the name of the error; `isStable`: only what no open transaction may change. */
+/** Returns the committed offset (-1 if none) or the error name. `isStable` sets RequireStable. */
 export async function committedOffset(
   target: Target,
   group: string,

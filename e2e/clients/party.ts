@@ -10,7 +10,7 @@ const { clients, missing } = await findClients();
 
 /** A test file that uses this list also calls `reportMissingClients`. */
 export const CLIENTS = clients;
-/** kcat has no words for administration, kafka-javascript none for settings and partitions. */
+/** kcat has no admin API, and kafka-javascript cannot alter configs or add partitions. */
 export const ADMIN_CLIENTS = CLIENTS.filter(({ name }) => name !== "kcat" && name !== "kafka-javascript");
 
 /** Reports one skipped test for each client that cannot run here, out of `names` or all. */
@@ -30,31 +30,31 @@ export class Party {
     this.#testFile = testFile;
   }
 
-  /** `testFile` owns a part of what is written down about requests sent. */
+  /** `testFile` selects the section of sent-requests.json to compare with. */
   static async start(testFile: string): Promise<Party> {
     return new Party(await startTarget(), testFile);
   }
 
-  /** The client's first process, for what no member does. */
+  /** The client's shared agent, for operations outside a group. */
   agent(client: Client): ClientAgent {
     const agent = this.#agents.get(client.name) ?? this.another(client);
     this.#agents.set(client.name, agent);
     return agent;
   }
 
-  /** The client's own words for administration; kafkajs's for a client that has none. */
+  /** The client's shared agent, or that of kafkajs if the client lacks an admin API. */
   admin(client: Client): ClientAgent {
     return this.agent(ADMIN_CLIENTS.includes(client) ? client : CLIENTS[0]!);
   }
 
-  /** A client makes a topic; comes back when every broker tells of it. */
+  /** Creates a topic with the client, and waits until it is in every broker's metadata. */
   async createTopic(client: Client, settings: Operations["createTopic"][0]): Promise<void> {
     await this.admin(client).call("createTopic", settings);
     const addresses = this.target.brokerIds.map((id) => this.target.addressOf(id));
     await untilKnown(addresses, settings.topic, settings.partitions);
   }
 
-  /** One more process of it. */
+  /** Starts an additional agent. */
   another(client: Client): ClientAgent {
     const agent = client.start(this.target.bootstrapServers);
     this.#all.push(agent);
@@ -62,7 +62,7 @@ export class Party {
     return agent;
   }
 
-  /** Ends everything; then complains when a client sent what is not written down. */
+  /** Stops the agents and the cluster. Throws if a client sent a request that sent-requests.json lacks. */
   async stop(): Promise<void> {
     await Promise.all(this.#all.map((agent) => agent.kill()));
     await this.target.stop();
@@ -70,7 +70,7 @@ export class Party {
   }
 }
 
-/** Done when first asked for, and only once: what several concurrent tests need. */
+/** Memoizes setup that concurrent tests share. */
 export function once<T>(make: () => Promise<T>): () => Promise<T> {
   let made: Promise<T> | null = null;
   return () => (made ??= make());

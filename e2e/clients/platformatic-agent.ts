@@ -152,7 +152,7 @@ serve({
       partitioner: compatibilityPartitioner,
       ...(args.codec !== "none" && { compression: args.codec }),
     });
-    // Said here: what a producer was made with gives way to the default of `send`, the leader alone.
+    // `send` defaults to acks=1, overriding the producer's setting.
     await producer.send({ acks: -1, messages: args.records.map((record) => toSend(args.topic, record)) });
     await producer.close();
   },
@@ -188,7 +188,7 @@ serve({
       const mine = assignments?.find((item) => item.topic === args.topic);
       tell({ event: "assigned", partitions: mine?.partitions ?? [] });
     });
-    // With the newer protocol it only tells of heartbeats.
+    // With the consumer protocol, the client emits only heartbeat events.
     let told = "";
     consumer.on("consumer:heartbeat:end", () => {
       if (args.protocol === undefined) return;

@@ -6,10 +6,10 @@
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { ApiKey, decodeRequest, decodeResponse, encodeResponse, Reader, readRequestHeader } from "@vitrine/protocol";
 
-/** Requests that were answered, by client (software name and version, or client id where it tells none), then key, then versions. */
+/** The request versions that got a response, by client (software name and version, or client id) and API key. */
 export type Answered = Map<string, Map<number, Set<number>>>;
 
-/** The answers in which a broker's address may stand. */
+/** The responses that can contain broker addresses. */
 const WITH_ADDRESSES = new Set<number>([
   ApiKey.Produce,
   ApiKey.Fetch,
@@ -19,7 +19,7 @@ const WITH_ADDRESSES = new Set<number>([
   ApiKey.ShareFetch,
   ApiKey.ShareAcknowledge,
 ]);
-/** From these versions on they name a new leader's address (KIP-951). */
+/** From these versions, responses include a new leader's address (KIP-951). */
 const NAMES_LEADER_FROM: ReadonlyMap<number, number> = new Map([
   [ApiKey.Produce, 10],
   [ApiKey.Fetch, 16],
@@ -31,7 +31,7 @@ export class RecordingProxy {
   readonly answered: Answered = new Map();
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
-  /** The proxy's port for each broker's. */
+  /** Proxy ports by broker port. */
   readonly #ports = new Map<number, number>();
 
   private constructor() {}
@@ -86,7 +86,7 @@ export class RecordingProxy {
   }
 }
 
-/** One connection: what was asked, so that the answers can be read. */
+/** Tracks one connection's requests, so that their responses can be decoded. */
 class Conversation {
   readonly #answered: Answered;
   readonly #ports: ReadonlyMap<number, number>;
@@ -119,7 +119,7 @@ class Conversation {
     this.#asked.set(correlationId, { client: this.#software ?? clientId ?? "", apiKey, apiVersion });
   }
 
-  /** The answer with the proxy's addresses; null where it is to pass as it is. */
+  /** Returns the response with the proxy's addresses, or null to forward it unchanged. */
   #rewrite(frame: Buffer): Uint8Array | null {
     const correlationId = frame.readInt32BE(0);
     const asked = this.#asked.get(correlationId);
@@ -150,7 +150,7 @@ class Conversation {
   }
 }
 
-/** Whole frames, without their length, out of chunks. */
+/** Splits a byte stream into frames, without their length prefixes. */
 class FrameCutter {
   #chunks: Buffer[] = [];
   #bytes = 0;
@@ -171,7 +171,7 @@ class FrameCutter {
     return frames;
   }
 
-  /** Makes the first chunk at least so long. */
+  /** Merges chunks so that the first has at least this length. */
   #join(bytes: number): Buffer {
     if (this.#chunks[0]!.length < bytes) this.#chunks = [Buffer.concat(this.#chunks)];
     return this.#chunks[0]!;

@@ -26,7 +26,7 @@ export function readSentRequests(): SentRequestsFile {
   return JSON.parse(readFileSync(FILE, "utf8")) as SentRequestsFile;
 }
 
-/** Throws when a client sent something that is not written down: the page would say less than was tested. */
+/** Throws if a client sent an unrecorded request, which means that the compatibility page is out of date. */
 export function checkSent(testFile: string, answered: Answered, clients: readonly Client[]): void {
   const seen = clients.flatMap((client) => sentBy(client, answered));
   const file = readSentRequests();
@@ -42,7 +42,7 @@ export function checkSent(testFile: string, answered: Answered, clients: readonl
     );
 }
 
-/** What was seen replaces what was written, request by request: some are sent only when something goes wrong at the right moment. */
+/** Merges per request and retains unseen ones, because some requests are sent only after rare failures. */
 function merged(written: readonly SentRequests[], seen: readonly SentRequests[]): readonly SentRequests[] {
   const others = written.filter((item) => !seen.some((one) => one.client === item.client));
   const updated = seen.map((item) => {
@@ -74,7 +74,7 @@ function sentBy(client: Client, answered: Answered): SentRequests[] {
 
 function notWrittenDown(seen: SentRequests, written: readonly SentRequests[]): string[] {
   const known = written.filter((item) => item.client === seen.client && item.version === seen.version);
-  // A client of the machine's own (kcat) may be another one elsewhere; that says nothing about what was tested.
+  // kcat comes from the host, so its version may differ from the recorded one.
   if (known.length === 0 && seen.client === "kcat") return [];
   return Object.entries(seen.requests).flatMap(([name, versions]) =>
     versions

@@ -9,24 +9,24 @@ import { type Answered, RecordingProxy } from "./recording-proxy.ts";
 
 export interface Target {
   readonly name: "vitrine" | "kafka";
-  /** What clients are given. */
+  /** The recording proxy's addresses. */
   readonly bootstrapServers: string;
-  /** null: this cluster speaks no HTTP. */
+  /** Null for Apache Kafka. */
   readonly httpUrl: string | null;
-  /** What they sent, and got an answer to. */
+  /** The requests that the proxy has recorded. */
   readonly answered: Answered;
   readonly brokerIds: readonly number[];
-  /** A broker's own address, past the proxy. */
+  /** A broker's direct address, which bypasses the proxy. */
   addressOf(brokerId: number): string;
   killBroker(brokerId: number): Promise<void>;
-  /** Starts a killed one again, on its port and its data. */
+  /** Restarts a killed broker with the same port and data. */
   restartBroker(brokerId: number): Promise<void>;
   /** SIGSTOP, or SIGCONT. */
   setFrozen(brokerId: number, isFrozen: boolean): Promise<void>;
   stop(): Promise<void>;
 }
 
-/** Kafka's defaults, but for what makes tests wait. */
+/** Shortens the default delays that would slow tests down. */
 const SETTINGS: Readonly<Record<string, string>> = {
   "group.initial.rebalance.delay.ms": "0",
   // The default, which `startKafka` would lower. Tests compute the partition of a group.

@@ -2,14 +2,14 @@
 import { waitFor } from "../fixtures/cluster.ts";
 import type { KafkaTools } from "./kafka-tools.ts";
 
-/** The cells of the lines in a tool's table that have so many. */
+/** Splits a tool's table into cells, and returns the rows with this column count. */
 export const rowsOf = (output: string, columns: number) =>
   output
     .split("\n")
     .map((line) => line.trim().split(/\s+/))
     .filter((cells) => cells.length === columns);
 
-/** What `kafka-topics --describe` says of each partition. */
+/** Parses the partition rows of `kafka-topics --describe`. */
 export async function describeTopic(tools: KafkaTools, topic: string) {
   const output = await tools.run("kafka-topics", ["--describe", "--topic", topic]);
   const numbers = (text: string) => text.split(",").map(Number);
@@ -23,16 +23,16 @@ export async function describeTopic(tools: KafkaTools, topic: string) {
   );
 }
 
-/** Makes a topic and waits until it is described. */
+/** Creates a topic and waits until it can be described. */
 export async function createTopic(tools: KafkaTools, topic: string, ...options: string[]): Promise<void> {
   await tools.run("kafka-topics", ["--create", "--topic", topic, ...options]);
   await waitFor(async () => (await describeTopic(tools, topic)).length > 0, { what: `${topic} to be described` });
 }
 
-/** Records with keys, as the console producer takes them. */
+/** Keyed records in the console producer's input format. */
 export const LINES = Array.from({ length: 30 }, (_, i) => `key-${i % 7}:größer als ${i} €`);
 
-/** Writes them with the console producer; comes back when all are in. */
+/** Writes lines with the console producer, and waits until all are stored. */
 export async function produceLines(
   tools: KafkaTools,
   topic: string,

@@ -15,12 +15,12 @@ export class ToolsSession {
     this.tools = new KafkaTools(classPath, party.target.bootstrapServers);
   }
 
-  /** `testFile`: who asks, for the target's log. */
+  /** `testFile` selects the section of sent-requests.json to compare with. */
   static async start(testFile: string, classPath: string): Promise<ToolsSession> {
     return new ToolsSession(await Party.start(testFile), classPath);
   }
 
-  /** A file with this text, or with this value as JSON; its path. */
+  /** Writes a string, or another value as JSON, to a file. Returns its path. */
   file(name: string, content: unknown): string {
     const path = join(this.#folder, name);
     writeFileSync(path, typeof content === "string" ? content : JSON.stringify(content));

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { testSources } from "./runner.ts";
 
-/** Into that folder. Where there is no Java, the test that wants them fails; `say` hears why. */
+/** Without Java, logs the reason; the test that needs these programs then fails. */
 export function javaPrograms(folder: string, say: (line: string) => void): void {
   mkdirSync(folder, { recursive: true });
   const jars = kafkaJars();

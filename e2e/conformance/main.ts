@@ -60,7 +60,7 @@ if (
   process.exit(values.help ? 0 : 2);
 }
 const say = (line: string) => console.error(line);
-// What was started is ended on the way out.
+// Exit handlers stop the child processes.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
 process.setMaxListeners(0);
 

@@ -10,9 +10,9 @@ import type { TargetName } from "./targets.ts";
 
 export interface RecordedResult extends SuiteResult {
   readonly variant: Variant;
-  /** What it ran against, with the version. */
+  /** The target's name and version. */
   readonly against: string;
-  /** The day, as in ISO 8601. */
+  /** An ISO 8601 date. */
   readonly on: string;
 }
 
@@ -46,10 +46,7 @@ export function recordedResults(target: TargetName): readonly RecordedResult[] {
   return existsSync(file) ? parse(readFileSync(file, "utf8")) : [];
 }
 
-/**
- * Puts new results in the place of older ones of the same test and variant; after a whole run, in the place of all older ones of the
- * variants that ran.
- */
+/** Replaces stored results by test and variant. A full run replaces all results of the variants that it ran. */
 export function record(target: TargetName, results: readonly RecordedResult[], isWhole: boolean): void {
   const key = (result: RecordedResult) => `${result.test} ${result.variant}`;
   const variants = new Set(results.map((result) => result.variant));
@@ -64,7 +61,7 @@ function fileOf(target: TargetName): string {
   return join(RESULTS, `${target}.ndjson`);
 }
 
-/** A line that was cut by the end of a process counts as not there. */
+/** Ignores a line that an interrupted run left incomplete. */
 function parse(text: string): readonly RecordedResult[] {
   return text.split("\n").flatMap((line) => {
     try {

@@ -14,7 +14,7 @@ import { type Scenario, SCENARIOS, type SuiteRun, upstreamScenario } from "./sui
 import type { Target, TargetCluster } from "./targets.ts";
 import { type RunnerEnd, type TestResult, verdicts } from "./verdict.ts";
 
-/** As the suite stands; with every producer idempotent; with every consumer in the group protocol of KIP-848. */
+/** The suite unchanged, with idempotent producers, and with the consumer protocol (KIP-848). */
 export const VARIANTS = ["plain", "idempotent", "consumer"] as const;
 export type Variant = (typeof VARIANTS)[number];
 
@@ -23,17 +23,17 @@ export interface SuiteOptions {
   readonly target: Target;
   readonly variant: Variant;
   readonly runs: readonly SuiteRun[];
-  /** How many at a time. */
+  /** The number of concurrent tests. */
   readonly jobs: number;
-  /** For one run of the runner. */
+  /** The limit per runner process. */
   readonly timeLimitMs: number;
-  /** How often what failed is repeated before that counts. */
+  /** The number of retries before a failure counts. */
   readonly repeats: number;
   /** librdkafka's CI mode, in which a step that is slower than expected is a warning. Default: it is a failure. */
   readonly toleratesSlowSteps?: boolean;
   readonly say: (line: string) => void;
   readonly onResult: (result: SuiteResult) => void;
-  /** Keeps what the runner printed, one file per test. */
+  /** Receives the runner's output, one file per test. */
   readonly outputDir: string;
 }
 
@@ -43,11 +43,11 @@ export interface SuiteResult extends TestResult {
 
 /** Newest broker version of which the suite (2.15) has tests. */
 const BROKER_VERSION = "4.2.0.0";
-/** As upstream's own continuous integration has it. */
+/** The value in librdkafka's own CI. */
 const TIMEOUT_MULTIPLIER = 2;
-/** One of them goes through a hundred rebalances, each with the delay: ten minutes where nothing is wrong. */
+/** With the initial rebalance delay, one test's hundred rebalances take ten minutes. */
 const TIME_LIMIT_FACTOR = 4;
-/** Looks for Kafka's JmxTool where it finds Kafka's scripts, and skips itself where not. */
+/** This test needs JmxTool if it finds Kafka's scripts, and otherwise skips itself. */
 const WITHOUT_SCRIPTS = new Set(["0016"]);
 /** Starts a Java program of the suite, which writes the transactions. */
 const WITH_JAVA = new Set(["0098"]);
@@ -69,7 +69,7 @@ export async function runSuite(options: SuiteOptions): Promise<void> {
   }
 }
 
-/** Runs beside each other, until a broker is lost: then what was under way is run again, one at a time, so that the culprit is known. */
+/** Runs tests concurrently. If a broker fails, reruns the interrupted tests one at a time to find the cause. */
 async function runScenario(options: SuiteOptions, scenario: Scenario, work: string): Promise<void> {
   const waiting = [...options.runs];
   const suspects: SuiteRun[] = [];
@@ -99,7 +99,7 @@ function startCluster(options: SuiteOptions, scenario: Scenario): Promise<Target
   return options.target.start(scenario);
 }
 
-/** Takes runs from the list until it is empty or a broker is lost. Gives the runs that were under way when that happened. */
+/** Runs tests until the list is empty or a broker fails. Returns the runs in progress at the failure. */
 async function runPool(
   options: SuiteOptions,
   cluster: TargetCluster,
@@ -167,11 +167,11 @@ function isBad(result: TestResult): boolean {
 
 function runOnce(options: SuiteOptions, cluster: TargetCluster, run: SuiteRun, work: string): Promise<RunnerEnd> {
   const { runner } = options;
-  // The runner leaves reports and statistics where it stands.
+  // The runner writes reports and statistics to its working directory.
   const directory = mkdtempSync(join(work, `${run.number}-`));
   if (WITH_JAVA.has(run.number)) {
     symlinkSync(join(work, "java"), join(directory, "java"));
-    // It asks for them to be built, which they are.
+    // The test runs `make java`, but the programs are already built.
     writeFileSync(join(directory, "Makefile"), ".PHONY: java\njava:\n");
   }
   const configuration = join(directory, "test.conf");
@@ -179,7 +179,7 @@ function runOnce(options: SuiteOptions, cluster: TargetCluster, run: SuiteRun, w
     configuration,
     `bootstrap.servers=${cluster.bootstrapServers}\ntest.timeout.multiplier=${TIMEOUT_MULTIPLIER}\n`,
   );
-  // Without -Q: the runner's quick mode leaves out so many parts of tests that some of them do nothing at all, and pass.
+  // No -Q: quick mode skips so much that some tests pass without checking anything.
   const flags = [
     "-p1",
     "-L",
@@ -189,7 +189,7 @@ function runOnce(options: SuiteOptions, cluster: TargetCluster, run: SuiteRun, w
   ];
   const env: NodeJS.ProcessEnv = {
     ...process.env,
-    // Without this an installed librdkafka of another version would be taken.
+    // Prevents loading a system librdkafka of another version.
     LD_LIBRARY_PATH: runner.dir,
     RDKAFKA_TEST_CONF: configuration,
     TEST_KAFKA_VERSION: BROKER_VERSION,
@@ -203,7 +203,7 @@ function runOnce(options: SuiteOptions, cluster: TargetCluster, run: SuiteRun, w
   else delete env["CI"];
   const startedAtMs = performance.now();
   return new Promise((resolve) => {
-    // A group of its own: the runner starts scripts, and all of it must end at the limit.
+    // A separate process group, so that a timeout also kills the scripts that the runner starts.
     const child = spawn(join(runner.dir, "test-runner"), flags, {
       cwd: directory,
       env,

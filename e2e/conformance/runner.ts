@@ -19,7 +19,7 @@ const CONFIGURE_FLAGS = "--disable-curl --disable-sasl --disable-optimization --
 /** The runner has more tests if these are installed (Debian: rapidjson-dev, libzstd-dev). */
 const OPTIONAL_HEADERS = ["rapidjson/schema.h", "zstd.h"];
 
-/** The test of statistics reads it at `../src/` of where it runs. */
+/** The statistics test reads this file from `../src/`, relative to its working directory. */
 export const SCHEMA = "statistics_schema.json";
 
 export interface Runner {
@@ -28,7 +28,7 @@ export interface Runner {
   readonly dir: string;
 }
 
-/** What the runner contains, by its own sources. */
+/** Lists the runner's tests by parsing its sources. */
 export function suiteOf(runner: Runner): SuiteSource {
   const read = (file: string) => readFileSync(join(runner.dir, file), "utf8");
   const parts = Object.entries(IN_PARTS).map(([number, file]) => [number, partsOf(read(file))] as const);
@@ -39,7 +39,7 @@ export type RunnerOutcome =
   | { readonly ok: true; readonly runner: Runner }
   | { readonly ok: false; readonly reason: string };
 
-/** Why the runner cannot be built here; null where it can, or is built already. */
+/** The reason why the runner cannot be built, or null if it can be or already is. */
 export function runnerObstacle(): string | null {
   if (existsSync(join(runnerDirectory(), "test-runner"))) return null;
   const tools = TOOLS.filter((tool) => spawnSync(tool, ["--version"]).status !== 0);
@@ -50,7 +50,7 @@ export function runnerObstacle(): string | null {
   return `librdkafka's test suite needs ${missing.map(([header, name]) => `${header} (Debian: ${name})`).join(" and ")}`;
 }
 
-/** The runner, built where it is not yet (half a minute on two cores). */
+/** Builds the runner unless it is cached, which takes half a minute on two cores. */
 export async function buildRunner(say: (line: string) => void): Promise<RunnerOutcome> {
   const obstacle = runnerObstacle();
   if (obstacle !== null) return { ok: false, reason: obstacle };

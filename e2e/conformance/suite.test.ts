@@ -19,7 +19,7 @@ struct test tests[] = {
     {NULL}};
 `;
 
-test("the table of tests is read with flags and scenarios, and what needs no broker is left out of the plan", () => {
+test("the test table is parsed with flags and scenarios, and the plan omits tests that need no broker", () => {
   const tests = suiteTests(SOURCE);
   expect(tests.map((entry) => entry.name)).toContain("0000_unittests");
   const suite = { tests, parts: new Map() };
@@ -33,7 +33,7 @@ test("the table of tests is read with flags and scenarios, and what needs no bro
   expect(planRuns(suite, ["0045_removed", "0001"]).map((run) => run.number)).toEqual(["0001", "0045"]);
 });
 
-test("a test of unrelated parts is planned and judged part by part", () => {
+test("a test with independent parts is planned and evaluated per part", () => {
   const source = `
 static void do_test_apis(rd_kafka_type_t cltype) {
         /* do_test_Later("x"); */
@@ -55,7 +55,7 @@ static void do_test_apis(rd_kafka_type_t cltype) {
   expect(verdicts(["0001_multiobj/DeleteTopics"], end(passed))).toMatchObject([{ verdict: "skip" }]);
 });
 
-test("a source without the table is refused, rather than taken for a suite without tests", () => {
+test("a source without the test table is rejected instead of treated as an empty suite", () => {
   expect(() => suiteTests("int main() {}")).toThrow("no table of tests");
 });
 
@@ -66,7 +66,7 @@ const end = (output: string, exitCode: number | null = 0, timedOut = false) => (
   seconds: 12.5,
 });
 
-test("the table at the end of the runner's output decides", () => {
+test("results come from the runner's summary table", () => {
   const output = [
     "\u001B[36m| <MAIN>                                   |     PASSED |   1.500s \u001B[0m|",
     "|\u001B[32m 0001_multiobj                            |     PASSED |   1.250s \u001B[0m|",
@@ -80,7 +80,7 @@ test("the table at the end of the runner's output decides", () => {
   ]);
 });
 
-test("a runner that fails after its test passed fails the test; one that is killed hangs; one that crashes fails", () => {
+test("a runner error or crash fails its test, even after a pass, and a timeout counts as a hang", () => {
   const passed = "|\u001B[32m 0001_multiobj                            |     PASSED |   1.250s \u001B[0m|";
   const leaked = `${passed}\n### Test "<MAIN>" failed at test.c:1:f() at now: ###\nf():1: 3 thread(s) still active in librdkafka`;
   expect(verdicts(["0001_multiobj"], end(leaked, null))).toMatchObject([
@@ -94,7 +94,7 @@ test("a runner that fails after its test passed fails the test; one that is kill
   ]);
 });
 
-test("a test that failed and took the runner with it says what went wrong first", () => {
+test("a test that aborts the runner reports its first failure", () => {
   const output = `### Test "0081_admin (do_test_X:1)" failed at 0081-admin.c:1:f() at now: ###
 no such topic
 ### Test "<MAIN>" failed at test.c:1:test_wait_exit() at now: ###
@@ -102,7 +102,7 @@ no such topic
   expect(verdicts(["0081_admin"], end(output, null))).toMatchObject([{ verdict: "fail", said: "no such topic" }]);
 });
 
-test("a test that the runner leaves out says why", () => {
+test("a skipped test reports the reason", () => {
   const output =
     "[<MAIN> /0.1s] ================= Skipping test 0170_share (not applicable for broker version 4.1.0.0) ===";
   expect(verdicts(["0170_share"], end(output))).toEqual([

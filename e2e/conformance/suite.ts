@@ -4,10 +4,10 @@
 export interface SuiteTest {
   readonly number: string;
   readonly name: string;
-  /** Talks to no broker, or to librdkafka's own mock of one: says nothing about us. */
+  /** Uses no broker, or librdkafka's mock broker, and so does not test the target. */
   readonly isLocal: boolean;
   readonly isManual: boolean;
-  /** Which cluster it wants: `default`, or others, separated by commas. */
+  /** The cluster configurations that the test needs, separated by commas. */
   readonly scenario: string;
 }
 
@@ -30,31 +30,32 @@ export function suiteTests(testSource: string): readonly SuiteTest[] {
   });
 }
 
-/** One run of the runner: every test of that number which wants this scenario, or one part of one test. */
+/** One runner invocation: all tests with this number and scenario, or one part of a test. */
 export interface SuiteRun {
   readonly number: string;
   readonly scenario: Scenario;
-  /** The test, and the part of it where it is run in parts: `0081_admin`, `0081_admin/DeleteTopics`. */
+  /** Test names, with the part if any: `0081_admin`, `0081_admin/DeleteTopics`. */
   readonly names: readonly string[];
   readonly part: string | null;
 }
 
 export const SCENARIOS = ["default", "patient", "noautocreate"] as const;
 /**
- * The clusters that we set up. `patient` is upstream's `default` with Kafka's own `group.initial.rebalance.delay.ms`; elsewhere groups start
- * at once, which saves minutes. What wants another one (`ak23`: Kafka 2.3) wants a broker that nobody runs any more.
+ * The supported cluster configurations. `patient` is upstream's `default` with Kafka's default
+ * `group.initial.rebalance.delay.ms`; the others have no delay, which saves minutes. Upstream's remaining scenarios,
+ * such as `ak23` for Kafka 2.3, need obsolete brokers.
  */
 export type Scenario = (typeof SCENARIOS)[number];
 
-/** Count on members that join within the delay to get into one rebalance. */
+/** These tests expect members that join within the initial delay to share one rebalance. */
 const PATIENT = new Set(["0089_max_poll_interval", "0113_cooperative_rebalance", "0118_commit_rebalance"]);
 
-/** By its name here; the suite itself knows two of them. */
+/** Maps a scenario to its name in librdkafka's suite. */
 export function upstreamScenario(scenario: Scenario): string {
   return scenario === "patient" ? "default" : scenario;
 }
 
-/** Tests that are a list of unrelated parts and end at the first that fails; run part by part, each says something. */
+/** Tests with independent parts. They stop at the first failure, so each part is run separately. */
 export const IN_PARTS = { "0081": "0081-admin.c" } as const;
 
 /** The parts that such a test runs, in its order: `do_test_CreateTopics(...)` is `CreateTopics`. */
@@ -67,7 +68,7 @@ export function partsOf(source: string): readonly string[] {
 
 export interface SuiteSource {
   readonly tests: readonly SuiteTest[];
-  /** By number, for those of IN_PARTS. */
+  /** The parts of each test in IN_PARTS, by test number. */
   readonly parts: ReadonlyMap<string, readonly string[]>;
 }
 

@@ -12,7 +12,7 @@ export type TargetName = "vitrine" | "kafka";
 
 export interface TargetCluster {
   readonly bootstrapServers: string;
-  /** What is wrong with its brokers: dead, or connected and silent. Empty when all is well. */
+  /** Describes the brokers that have exited or are unresponsive. */
   problems(): Promise<readonly string[]>;
   stop(): Promise<void>;
 }
@@ -23,7 +23,7 @@ export interface Target {
   start(scenario: Scenario): Promise<TargetCluster>;
 }
 
-/** The topology that upstream runs its suite on: three brokers, replication factor 3, four partitions, groups that start at once. */
+/** Upstream's setup: three brokers, replication factor 3, four partitions and no initial rebalance delay. */
 export function scenarioSettings(scenario: Scenario): Record<string, string> {
   return {
     "auto.create.topics.enable": String(scenario !== "noautocreate"),
@@ -37,10 +37,10 @@ export function scenarioSettings(scenario: Scenario): Record<string, string> {
 }
 
 const BROKERS = 3;
-/** The suite asks the replica in rack `RACK2` for records and looks whether broker 2 sent them. */
+/** The suite consumes with rack `RACK2`, and checks that broker 2 served the records. */
 const RACK_PREFIX = "RACK";
 
-/** Where the brokers' logs of the last cluster are, for whoever looks for the cause of a failure. */
+/** The last cluster's broker logs, for diagnosing failures. */
 export const VITRINE_LOGS = join(ROOT, ".cache/conformance/vitrine-logs");
 
 export function vitrineTarget(): Target {
@@ -58,7 +58,6 @@ export function vitrineTarget(): Target {
   };
 }
 
-/** Settings as the brokers take them from the environment. */
 function asEnvironment(settings: Readonly<Record<string, string>>): Record<string, string> {
   const name = (setting: string) => `VITRINE_SET_${setting.toUpperCase().replaceAll("-", "__").replaceAll(".", "_")}`;
   return Object.fromEntries(Object.entries(settings).map(([setting, value]) => [name(setting), value]));
@@ -133,7 +132,7 @@ async function problemsOf(brokers: readonly BrokerCheck[]): Promise<string[]> {
     brokers.map(async (broker) => {
       if (!broker.isAlive()) return `broker ${broker.id} is dead`;
       let silence: string | null = null;
-      // A machine that is busy may need more than one question; a broker that hangs answers none.
+      // Retries distinguish a busy host from a hung broker.
       for (let asked = 0; asked < 3; asked++) {
         silence = await silenceOf(broker.address);
         if (silence === null) return null;
@@ -144,7 +143,7 @@ async function problemsOf(brokers: readonly BrokerCheck[]): Promise<string[]> {
   return answers.filter((answer) => answer !== null);
 }
 
-/** null when a broker tells its metadata on a new connection; else what went wrong. */
+/** Requests metadata on a new connection. Returns the error, or null on success. */
 async function silenceOf(address: string): Promise<string | null> {
   try {
     const socket = await KafkaSocket.open(address);

@@ -6,7 +6,7 @@ export interface TestResult {
   readonly test: string;
   readonly verdict: Verdict;
   readonly seconds: number;
-  /** The runner's own words; empty when it passed. */
+  /** The runner's message. Empty if the test passed. */
   readonly said: string;
 }
 
@@ -22,7 +22,7 @@ const SUMMARY_LINE = /^\| (\d{4}\w*) +\| +(PASSED|FAILED|SKIPPED|RUNNING) \| +([
 // oxlint-disable-next-line no-control-regex
 const COLOUR = /\u001B\[[0-9;]*m/g;
 
-/** `names` as the plan has them: where a test is run in parts, the runner knows only what stands before the slash. */
+/** `names` are from the plan. For a test that runs in parts, the runner prints only the text before the slash. */
 export function verdicts(names: readonly string[], end: RunnerEnd): readonly TestResult[] {
   const lines = end.output.replaceAll(COLOUR, "").split("\n");
   const found = new Map<string, TestResult>();
@@ -38,7 +38,7 @@ export function verdicts(names: readonly string[], end: RunnerEnd): readonly Tes
     const [test, part] = name.split("/") as [string, string | undefined];
     const result = { ...(found.get(test) ?? missing(test, lines, end)), test: name };
     if (result.verdict !== "pass") return result;
-    // A test may say "passed" and its runner still find threads of the client that never end.
+    // The runner can fail after a test has passed, for example on leaked client threads.
     if (end.exitCode !== 0 && !someFailed)
       return { ...result, verdict: "fail", said: said(lastFailure(lines) || `the runner ended with ${end.exitCode}`) };
     const isRun = part === undefined || lines.some((line) => line.includes(`[ do_test_${part}:`));
@@ -46,7 +46,7 @@ export function verdicts(names: readonly string[], end: RunnerEnd): readonly Tes
   });
 }
 
-/** What did not come as far as the table: the runner was killed, or aborted and lost what it had not printed yet. */
+/** The result of a test that is missing from the summary table, because the runner was killed or aborted. */
 function missing(test: string, lines: readonly string[], end: RunnerEnd): TestResult {
   const seconds = Number(end.seconds.toFixed(3));
   const failed = firstFailure(test, lines);
@@ -59,7 +59,7 @@ function missing(test: string, lines: readonly string[], end: RunnerEnd): TestRe
   return { test, verdict: "fail", seconds, said: said(lastFailure(lines) || lastLine) };
 }
 
-/** The sentence after the runner's `### Test "..." failed at ...: ###`. */
+/** The message after the runner's `### Test "..." failed at ...: ###`. */
 function firstFailure(test: string, lines: readonly string[]): string {
   const at = lines.findIndex((line) => line.startsWith(`### Test "${test}`) && line.includes(" failed at "));
   return at === -1 ? "" : (lines[at + 1] ?? "");

@@ -10,7 +10,7 @@ export class Breaker {
   readonly #target: Target;
   readonly #slots: readonly Slot[];
   readonly #say: (line: string) => void;
-  /** The broker that is away or catching up: the next one waits for it, so that partitions keep their minimum in sync. */
+  /** The broker fault in progress. The next one waits for its recovery, so that partitions stay at min ISR. */
   #broker = Promise.resolve();
   readonly #held = new Set<Promise<void>>();
 
@@ -20,7 +20,7 @@ export class Breaker {
     this.#say = say;
   }
 
-  /** Comes back while the fault still lasts. */
+  /** Resolves once the fault has started. */
   async begin(fault: Fault): Promise<void> {
     const slot = this.#slots[fault.pick % this.#slots.length]!;
     switch (fault.kind) {
@@ -41,7 +41,7 @@ export class Breaker {
     this.#count(fault.kind, slot.name);
   }
 
-  /** Resolves when every worker goes on and every broker is back and in sync. */
+  /** Resolves when all workers have resumed and all brokers are in sync. */
   async settled(): Promise<void> {
     await Promise.all(this.#held);
     await this.#broker;
@@ -75,7 +75,7 @@ export class Breaker {
       await untilInSync(this.#target);
     };
     this.#broker = back();
-    // Whoever waits for it hears of its failure; until then it is nobody's.
+    // Prevents an unhandled rejection. The error surfaces when the promise is next awaited.
     this.#broker.catch(() => {});
   }
 }

@@ -11,11 +11,11 @@ export const BROKER_FAULTS = [
 
 export interface Fault {
   readonly kind: (typeof WORKER_FAULTS)[number] | (typeof BROKER_FAULTS)[number];
-  /** How long after the one before. */
+  /** The delay after the previous fault. */
   readonly afterMs: number;
-  /** How long a worker is held, or a broker away. */
+  /** How long the worker is frozen or the broker is down. */
   readonly forMs: number;
-  /** Which worker, or whose coordinator, leader, follower: modulo how many there are. */
+  /** Selects the victim, modulo the number of candidates. */
   readonly pick: number;
 }
 

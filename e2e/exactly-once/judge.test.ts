@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { judge, problemsIn } from "./judge.ts";
 
-test("every record once, in any order, is no problem; a record lost, doubled, aborted or made up is named", () => {
+test("records may arrive in any order, but lost, duplicated, aborted and unknown ones are reported", () => {
   expect(problemsIn(judge([2, 1], ["1:0", "0:1", "0:0"]))).toEqual([]);
   const findings = judge([3, 1], ["0:0", "0:0", "0:2", "aborted 0:1", "1:7", "nonsense"]);
   expect(findings).toEqual({

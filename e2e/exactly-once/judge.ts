@@ -1,13 +1,13 @@
 /** Compares the records read from the output topic with the input. Free of I/O. */
 
 export interface Findings {
-  /** Places (`partition:offset`) of input records that have no record in the output. */
+  /** The input records, as `partition:offset`, that are absent from the output. */
   readonly missing: readonly string[];
-  /** Those that have more than one. */
+  /** The input records that appear more than once. */
   readonly doubled: readonly string[];
-  /** Values out of transactions that were aborted on purpose. */
+  /** Values from deliberately aborted transactions. */
   readonly aborted: readonly string[];
-  /** Values that nobody wrote. */
+  /** Values that match no input record. */
   readonly strange: readonly string[];
 }
 
@@ -33,7 +33,7 @@ export function judge(ends: readonly number[], values: readonly string[]): Findi
 
 const SHOWN_MAX = 5;
 
-/** One sentence for each kind of finding; none where all is as it should be. */
+/** Returns one message for each kind of anomaly found. */
 export function problemsIn(findings: Findings): string[] {
   const kinds = [
     ["are lost", findings.missing],

@@ -49,7 +49,7 @@ if (clients.length === 0) {
   say("none of the selected clients can run on this machine");
   process.exit(2);
 }
-// What was started is ended on the way out.
+// Exit handlers stop the child processes.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
 process.setMaxListeners(0);
 

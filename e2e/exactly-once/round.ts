@@ -20,11 +20,11 @@ export const canWork = (client: Client): client is WorkingClient => client.worke
 export interface RoundOptions {
   readonly target: Target;
   readonly clients: readonly WorkingClient[];
-  /** Topics, groups and transactional ids begin with it. */
+  /** The prefix of topic names, group ids and transactional ids. */
   readonly name: string;
   readonly groupProtocol: "classic" | "consumer";
   readonly faults: Iterable<Fault>;
-  /** How long records are written and things go wrong; null: until the last of the faults. */
+  /** The duration of writes and faults. Null runs until the last fault. */
   readonly forMs: number | null;
   readonly say: (line: string) => void;
 }
@@ -33,13 +33,13 @@ export interface ClientResult {
   readonly client: ClientName;
   readonly records: number;
   readonly transactions: number;
-  /** Transactions that had to be aborted, and workers that gave up, with what the last one said. */
+  /** Unplanned aborts. */
   readonly aborts: number;
   readonly failures: number;
   readonly lastFailure: string;
-  /** Records of aborted transactions that a reader of uncommitted records saw. */
+  /** The number of aborted records visible with read_uncommitted. */
   readonly abortedSeen: number;
-  /** Empty: exactly once. */
+  /** Empty if every record was copied exactly once. */
   readonly problems: readonly string[];
 }
 
@@ -50,7 +50,7 @@ export interface RoundResult {
 
 const PARTITIONS = [0, 1, 2];
 const WORKERS = 2;
-/** kafkajs tells a transaction nothing of its group, so that only one may copy a partition, and it cannot choose its partitions. */
+/** Runs as a single worker, because it has neither generation fencing in transactions nor manual assignment. */
 const ALONE: ClientName = "kafkajs";
 const RECORDS_PER_WRITE = 10;
 const WRITE_EVERY_MS = 50;
@@ -147,7 +147,7 @@ function startWorkers(client: WorkingClient, topics: { input: string; output: st
       group,
       groupProtocol: options.groupProtocol,
       sessionTimeoutMs: 3_000,
-      // One of two, so that both kinds of members die.
+      // Only the first worker is static, so that faults hit both kinds of member.
       instanceId: at === 0 && client.name !== ALONE ? name : null,
       transactionalId: name,
       transactionTimeoutMs: 10_000,
@@ -157,7 +157,7 @@ function startWorkers(client: WorkingClient, topics: { input: string; output: st
   });
 }
 
-/** Writes to every partition until it is over. What it writes twice, or not, does not matter: the log decides what there is to copy. */
+/** Writes to every partition until aborted. Failed and duplicate writes are harmless: the log defines the input. */
 async function feed(target: Target, topic: string, over: AbortSignal): Promise<void> {
   const values = Array.from({ length: RECORDS_PER_WRITE }, () => "in");
   while (!over.aborted) {

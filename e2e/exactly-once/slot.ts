@@ -1,7 +1,7 @@
 import { type TransformJob, WorkerProcess } from "./worker.ts";
 
 const FINISH_TIMEOUT_MS = 15_000;
-/** A worker that ends by itself is not started again at once: what it stumbled over may take a moment. */
+/** The backoff before a failed worker is restarted. */
 const RESTART_AFTER_MS = 200;
 
 /** Runs one worker at a time. When it exits, a successor starts with the same transactional id. */
@@ -10,15 +10,15 @@ export class Slot {
   readonly job: TransformJob;
   readonly #command: readonly string[];
   readonly #bootstrapServers: string;
-  /** Those whose name another one has now. They must find out by themselves. */
+  /** Workers whose transactional id was taken over. They must detect that they are fenced. */
   readonly #replaced = new Set<WorkerProcess>();
   #current!: WorkerProcess;
   #isStopping = false;
   committedRecords = 0;
   transactions = 0;
-  /** Not on purpose. */
+  /** Unplanned aborts. */
   aborts = 0;
-  /** Those that ended by themselves. */
+  /** Workers that exited without being killed. */
   failures = 0;
   lastFailure = "";
 
@@ -57,7 +57,7 @@ export class Slot {
     this.#current.kill();
   }
 
-  /** Long enough, and its group gives its partitions to another one, whom it then must not disturb. */
+  /** If the session expires, the partitions move, and the resumed worker must not affect their new owner. */
   async freeze(forMs: number): Promise<void> {
     const worker = this.#current;
     worker.freeze();
@@ -65,7 +65,7 @@ export class Slot {
     worker.thaw();
   }
 
-  /** Its successor starts while it is held in the middle of whatever it does; then it goes on. */
+  /** Freezes the worker, starts its successor, and resumes the old one as a zombie. */
   async replace(): Promise<void> {
     const old = this.#current;
     old.freeze();
@@ -75,7 +75,7 @@ export class Slot {
     old.thaw();
   }
 
-  /** Ends the worker after its transaction, and whoever else is still there. */
+  /** Stops the worker after its current transaction, and any zombies. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     for (const worker of this.#replaced) worker.kill();

@@ -13,13 +13,13 @@ export interface TransformJob {
   readonly group: string;
   readonly groupProtocol: "classic" | "consumer";
   readonly sessionTimeoutMs: number;
-  /** A static member; null: a dynamic one. */
+  /** Null for a dynamic member. */
   readonly instanceId: string | null;
   readonly transactionalId: string;
   readonly transactionTimeoutMs: number;
-  /** Records in a transaction, at most. */
+  /** The maximum number of records per transaction. */
   readonly batch: number;
-  /** The first transaction of each worker, and then every so many, is aborted on purpose; its records say so. */
+  /** Each worker deliberately aborts its first transaction and every nth after it, and marks their records. */
   readonly abortEvery: number;
 }
 
@@ -31,7 +31,7 @@ export interface ReadJob {
 type WorkerEvent =
   | { readonly event: "ready" }
   | { readonly event: "committed"; readonly records: number }
-  /** reason null: on purpose. */
+  /** A null reason means that the abort was deliberate. */
   | { readonly event: "aborted"; readonly reason: string | null }
   | { readonly event: "read"; readonly values: readonly string[] };
 
@@ -41,7 +41,7 @@ export class WorkerProcess<Event extends { readonly event: string } = WorkerEven
   readonly #child: ChildProcess;
   readonly #noise: string[] = [];
   readonly #ready = Promise.withResolvers<void>();
-  /** Resolves with null when it ended as it should, else with what it said. */
+  /** Resolves with null after a clean exit, and otherwise with the worker's output. */
   readonly ended: Promise<string | null>;
 
   constructor(
@@ -62,7 +62,7 @@ export class WorkerProcess<Event extends { readonly event: string } = WorkerEven
       if (this.#noise.length > NOISE_LINES_MAX) this.#noise.shift();
     });
     this.#child.stdin!.on("error", () => {});
-    // Nobody is left behind by a program that ends in the middle.
+    // Prevents an orphaned worker if this process exits early.
     const kill = () => this.kill();
     process.once("exit", kill);
     this.ended = new Promise((resolve) => {
@@ -74,7 +74,7 @@ export class WorkerProcess<Event extends { readonly event: string } = WorkerEven
     });
   }
 
-  /** Resolves when it has its producer id, or has ended. */
+  /** Resolves when the worker has its producer id or has exited. */
   async ready(): Promise<void> {
     await Promise.race([this.#ready.promise, this.ended]);
   }
@@ -83,7 +83,7 @@ export class WorkerProcess<Event extends { readonly event: string } = WorkerEven
     this.#child.kill("SIGKILL");
   }
 
-  /** Holds it as it stands; it knows nothing of the time until `thaw`. */
+  /** Suspends the process until `thaw`. */
   freeze(): void {
     this.#child.kill("SIGSTOP");
   }
@@ -92,7 +92,7 @@ export class WorkerProcess<Event extends { readonly event: string } = WorkerEven
     this.#child.kill("SIGCONT");
   }
 
-  /** Lets it end its transaction and leave its group; ends it after that time. */
+  /** Lets the worker complete its transaction and leave its group. Kills it on timeout. */
   async finish(timeoutMs: number): Promise<string | null> {
     this.#child.stdin!.end();
     const timer = setTimeout(() => this.kill(), timeoutMs);

@@ -34,12 +34,12 @@ const PAGES = [
   "/security",
   "/settings",
 ];
-/** As people name topics. */
+/** A realistic long topic name. */
 const LONG = "com.example.warehouse.inventory-adjustments.v2.enriched-with-supplier-data.production";
 const WIDE = { width: 1280, height: 800 } as const;
 const NARROW = { width: 320, height: 640 } as const;
 
-/** The one rule whose answer depends on the colour scheme alone. */
+/** The only rule that depends on the colour scheme. */
 const contrast = (page: Page) => axeViolations(page, (axe) => axe.withRules(["color-contrast"]));
 
 test.beforeAll(async ({ cluster }) => {
@@ -53,7 +53,7 @@ test.beforeAll(async ({ cluster }) => {
   await (await openTransaction(cluster, { id: "seen-open", topic: "held" })).leave();
 });
 
-/** Each page is looked at three times; all rules a fourth time would find what one of these finds. */
+/** Three checks per page. The fourth combination of width and colour scheme would find nothing new. */
 const LOOKS = [
   { size: WIDE, colorScheme: "light", look: axeViolations },
   { size: WIDE, colorScheme: "dark", look: contrast },
@@ -66,7 +66,7 @@ const openTabIsHidden = `[...document.querySelectorAll("main [role=tab][aria-sel
   return own.right > list.right + 1 || own.left < list.left - 1;
 })`;
 
-/** Half of the pages each: all of them take longer than a test may. */
+/** Checking all pages in one test would exceed its timeout. */
 const HALVES = [PAGES.slice(0, PAGES.length / 2), PAGES.slice(PAGES.length / 2)] as const;
 
 for (const [half, pages] of HALVES.entries()) {
@@ -120,7 +120,7 @@ test("axe reports every violation that appears after its first check of a page",
   expect(await axeViolations(page)).toMatchObject([{ id: "color-contrast", nodes: [{}, {}] }]);
 });
 
-test("axe finds nothing in the dialogs, the palette and a page in trouble", async ({ ui }) => {
+test("axe finds nothing in the dialogs, the palette and a degraded cluster's page", async ({ ui }) => {
   const { page, cluster } = ui;
   const check = async (what: string) => {
     const violations = await axeViolations(page);
@@ -176,7 +176,7 @@ test("axe finds nothing in the dialogs, the palette and a page in trouble", asyn
   await untilIsr(cluster, "seen", 3);
 });
 
-test("kill and restart with the keyboard alone; what happens is announced politely", async ({ ui }) => {
+test("a broker can be killed and restarted by keyboard, with polite screen reader announcements", async ({ ui }) => {
   const { page, cluster } = ui;
   await untilIsr(cluster, "seen", 3);
   await ui.open("");
@@ -197,7 +197,7 @@ test("kill and restart with the keyboard alone; what happens is announced polite
     }
     throw new Error(`Tab does not reach ${testId}`);
   };
-  // On its way in it lies partly below what dims the page.
+  // While the dialog fades in, the backdrop shows through it.
   const dialogStands = () => expect(page.getByTestId("process-dialog")).toHaveCSS("opacity", "1");
   await tabTo("broker-2-kill");
   await page.keyboard.press("Enter");
@@ -207,11 +207,11 @@ test("kill and restart with the keyboard alone; what happens is announced polite
   await page.keyboard.press("Enter");
   await expect(page.getByTestId("broker-2-state")).toHaveText("down");
   await expect(page.getByTestId("announcer")).toContainText("Node 2 is down");
-  // Another test killed a node before this page was opened: that is no news.
+  // An earlier test killed a node before this page opened, which must not be announced.
   const said = ((await page.evaluate("said")) as string[]).join(" ");
   expect(said.match(/node \d is down/gi)).toEqual(["Node 2 is down"]);
   await expect(page.getByTestId("announcer")).toHaveAttribute("aria-live", "polite");
-  // The dialog goes a moment before what dims the page behind it.
+  // The backdrop disappears slightly after the dialog.
   await expect(page.getByTestId("scrim")).toHaveCount(0);
   await tabTo("broker-2-restart");
   await page.keyboard.press("Enter");
@@ -222,7 +222,7 @@ test("kill and restart with the keyboard alone; what happens is announced polite
   await untilIsr(cluster, "seen", 3);
 });
 
-test("a virtual table tells its true size and position to assistive technology, and arrow keys walk through it", async ({
+test("a virtual table reports its size and position to assistive technology, and supports arrow keys", async ({
   ui,
 }) => {
   const { page, cluster } = ui;

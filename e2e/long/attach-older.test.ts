@@ -13,7 +13,7 @@ import { LiveClient } from "../fixtures/live-client.ts";
 import { expectResendsWriteNothing, RESENT_TOPIC } from "../fixtures/resent-frame.ts";
 import { createTopic, describeTopic, json, produce, valuesOf } from "../fixtures/topics.ts";
 
-/** Longer than the start itself waits, which then ends what it began. */
+/** Longer than the fixture's own timeout, so that it can clean up after a failed start. */
 const START_MS = 300_000;
 const SHORT_TIMEOUTS = { "group.initial.rebalance.delay.ms": "0", "transaction.state.log.num.partitions": "3" };
 
@@ -38,11 +38,11 @@ describe.each(
     if (kafka !== undefined) rmSync(kafka.dataDir, { recursive: true, force: true });
   });
 
-  test.skipIf(!jars.ok)("records, groups and transactions with offsets go as over the newest", async () => {
+  test.skipIf(!jars.ok)("records, groups and transactional offsets work as on the latest release", async () => {
     await createTopic(attached, "orders", { partitions: 1, replication: 1, config: { "retention.ms": "7200000" } });
     await produce(attached, "orders", "first");
     expect(await (await attached.fetch("/topics/orders/values?offset=earliest")).text()).toBe("first\n");
-    // The first group and the first transaction make their topics.
+    // The first group and the first transaction create the internal topics.
     const untilDone = (path: string, init: RequestInit) =>
       waitFor(async () => (await attached.fetch(path, init)).ok, { what: path, timeoutMs: 60_000 });
     await untilDone("/groups/billing/offsets", json("PUT", { orders: { 0: 0 } }));

@@ -22,10 +22,10 @@ import { kafkaWorker } from "../queue-contract/kafka-worker.ts";
 import { problem, queuesAt } from "../queue-contract/queues-at.ts";
 import { redriveContract } from "../queue-contract/redrive.ts";
 
-/** Kafka waits for more members; here nobody else is coming. */
+/** No test needs the group to wait for more members. */
 const SHORT_TIMEOUTS = { "group.initial.rebalance.delay.ms": "0" };
 
-/** Longer than the start itself waits, which then ends what it began. */
+/** Longer than the fixture's own timeout, so that it can clean up after a failed start. */
 const START_MS = 300_000;
 
 describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
@@ -51,11 +51,11 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
     rmSync(dir, { recursive: true, force: true });
   });
 
-  /** What a cluster of ours alone has. */
+  /** Process control needs Vitrine's supervisor. */
   const isOfProcesses = (command: string) => command.includes("/brokers/2/");
-  /** What only our brokers do or tell. */
+  /** These features need Vitrine's brokers. */
   const isOfOurBrokers = (command: string) => /\/trace|\?at=|"colour"/.test(command);
-  /** A batch that is sent again gets its offset again, and nobody says that it was there: 201, as the first time. */
+  /** Kafka returns a duplicate batch's original offset without flagging it, so the status is 201 again. */
   const isRepeated = (command: string, at: number) => tour[at - 1]?.command === command && /Idempotency/.test(command);
 
   const untilAllInSync = () =>
@@ -67,7 +67,7 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
   const tour = readTour().filter(({ command }) => !isOfProcesses(command));
 
   test.each(tour.map((line, at) => ({ ...line, at })))("$command", async ({ command, status, at }) => {
-    // On a slow machine a broker may have been missed for a moment.
+    // On a slow machine, a broker may have dropped out of the ISR briefly.
     if (command.endsWith("/elections")) await untilAllInSync();
     const result = await runTourLine(command, { url: attached.url, token: "", dir });
     const expected = isOfOurBrokers(command) ? 501 : isRepeated(command, at) ? 201 : status;
@@ -88,11 +88,11 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
     browsersOnKafka(() => kafka.bootstrapServers);
   });
 
-  test("who does not say who it is, is told why nothing is attached", async () => {
+  test("attaching without credentials fails with the reason", async () => {
     await expect(attachTo(kafka.secure!.servers)).rejects.toThrow(/no broker is reachable at 127\.0\.0\.1:\d+/);
   });
 
-  test("a leader is killed under load: its death is shown at once, nothing acknowledged is lost, and writes go on", async () => {
+  test("a leader killed under load is reported immediately, nothing acknowledged is lost, and writes resume", async () => {
     // The tour drained broker 2, so a kill could leave the coordinators' topics below their minimum ISR.
     const topics = ["__share_group_state", "__consumer_offsets"];
     expect((await attached.fetch("/reassignments", json("POST", { topics, replication: 3 }))).status).toBeLessThan(300);
@@ -158,16 +158,16 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
         { what: "the group to be shown, caught up", timeoutMs: 40_000 },
       );
       live.socket.terminate();
-      // Minute by minute, once one is over.
+      // A data point appears only after a full minute.
       expect(await attached.json("/groups/readers/metrics")).toMatchObject({ step_ms: 60_000 });
     } finally {
       await consumer.disconnect();
     }
   });
 
-  test("topics move here from a cluster of ours with settings, records and how far groups have read, and a second run copies what is new", async () => {
+  test("a move from Vitrine copies settings, records and group offsets, and a second run copies new records", async () => {
     await using own = await startCluster({ args: ["--brokers", "1"] });
-    // Who stamps records itself must not do so with those that are moved.
+    // LogAppendTime must not overwrite the timestamps of moved records.
     const config = { "retention.ms": "7200000", "message.timestamp.type": "LogAppendTime" };
     await createTopic(own, "moving", { partitions: 2, replication: 1, config });
     for (let at = 0; at < 20; at++) await produce(own, "moving", `value ${at}`, `partition=${at % 2}&key=k${at}`);
@@ -175,7 +175,7 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
     const both = { records: [0, 1].map((partition) => ({ topic: "moving", partition, value: "together" })) };
     for (let at = 0; at < 3; at++) await own.fetch("/transactions:run", json("POST", both));
     await own.fetch("/groups/readers-of-it/offsets", json("PUT", { moving: { 0: 12, 1: 3 } }));
-    // As it is packed it is small enough for both, and only so.
+    // This batch fits both clusters' size limits only while compressed.
     await createTopic(own, "packed", { partitions: 1, replication: 1 });
     const producer = new Kafka({ brokers: own.bootstrapServers.split(","), logLevel: logLevel.ERROR }).producer();
     await producer.connect();
@@ -197,7 +197,7 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
     const first = await run("--topic", "packed");
     expect(first).toContainEqual(expect.objectContaining({ event: "topic", topic: "moving", copied: 26, there: 0 }));
     expect(first).toContainEqual(expect.objectContaining({ event: "topic", topic: "packed", copied: 1, there: 0 }));
-    // Settings that others change are looked at every ten seconds.
+    // External config changes are polled every ten seconds.
     await expect
       .poll(() => describeTopic(attached, "moving"), { timeout: 30_000 })
       .toMatchObject({ config, partitions: [{}, {}] });
@@ -214,7 +214,7 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
       offsets: { moving: { 0: 11, 1: 3 } },
     });
     await produce(own, "moving", "later", "partition=0");
-    // As retention does it all the time.
+    // Simulates retention.
     await own.fetch("/topics/moving/partitions/0/records?before=5", { method: "DELETE" });
     expect(await run()).toContainEqual(expect.objectContaining({ event: "topic", copied: 1, there: 26, deleted: 5 }));
     expect(await values(attached)).toEqual(await values(own));

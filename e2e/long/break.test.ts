@@ -48,7 +48,7 @@ async function expectNothingLost(load: WriteLoad, name: string): Promise<Awaited
   return report;
 }
 
-/** Does something to the leader of partition 0 under load, and undoes it. `pnpm bench failover` measures how long writes pause. */
+/** Injects a fault into partition 0's leader under load, and heals it. `pnpm bench failover` measures the pause. */
 async function breakLeader(
   verb: "kill" | "freeze" | "isolate",
   heal: "restart" | "unfreeze" | "rejoin",
@@ -73,12 +73,12 @@ async function breakLeader(
   await expectNothingLost(load, "orders");
 }
 
-test("a leader that is killed is replaced before its session ends, with epoch + 1, writes go on, nothing acknowledged is lost, and a restart fills the ISR", async () => {
+test("a killed leader is replaced before its session expires, loses nothing acknowledged, and rejoins the ISR", async () => {
   cluster = await startCluster(LONG_SESSION);
   await breakLeader("kill", "restart");
 });
 
-test("a leader that is also the active controller is killed: the same", async () => {
+test("a killed leader that is also the active controller is replaced without loss", async () => {
   cluster = await startCluster(LONG_SESSION);
   const { controller } = await cluster.json<{ controller: number }>("/cluster");
   // Partition 0 of a topic whose first replica is the controller.
@@ -101,14 +101,14 @@ test.each([
   ["freeze", "unfreeze"],
   ["isolate", "rejoin"],
 ] as const)(
-  "a leader that falls silent (%s) is replaced, nothing acknowledged is lost, and it comes back (%s)",
+  "an unresponsive leader (%s) is replaced, loses nothing acknowledged, and rejoins (%s)",
   async (verb, heal) => {
     cluster = await startCluster();
     await breakLeader(verb, heal);
   },
 );
 
-test("with min.insync.replicas=3 and one broker dead, producers read NOT_ENOUGH_REPLICAS in words and the high watermark stands", async () => {
+test("with min.insync.replicas=3 and a broker down, writes get NOT_ENOUGH_REPLICAS and the high watermark stops", async () => {
   cluster = await startCluster();
   await createTopic("strict", { "min.insync.replicas": "3" });
   expect((await cluster.fetch("/topics/strict/values?partition=0", { method: "POST", body: "1" })).status).toBe(201);
@@ -128,7 +128,7 @@ test("with min.insync.replicas=3 and one broker dead, producers read NOT_ENOUGH_
   expect(problem.side_effects).toBe("none");
   expect(problem.retriable).toBe(true);
   expect(problem.detail).toMatch(/min\.insync\.replicas/);
-  // acks=1 goes into the log, but nobody may read it.
+  // An acks=1 write is appended, but stays above the high watermark.
   const weak = await cluster.fetch("/topics/strict/values?partition=0&acks=1", { method: "POST", body: "3" });
   expect(weak.status).toBe(201);
   expect((await topicOf("strict")).partitions[0]!.high_watermark).toBe(before.high_watermark);
@@ -140,7 +140,7 @@ test("with min.insync.replicas=3 and one broker dead, producers read NOT_ENOUGH_
   });
 });
 
-test("with two of three dead the quorum is gone: writes end in words, reads below the high watermark go on, and one return heals everything", async () => {
+test("without a quorum, writes fail clearly and committed records stay readable; one restart restores service", async () => {
   cluster = await startCluster();
   await createTopic("orders");
   for (let partition = 0; partition < PARTITIONS; partition++)
@@ -178,7 +178,7 @@ test("with --controllers all brokers but one can die and the last in-sync replic
   const last = (await topicOf("orders")).partitions[0]!.leader;
   for (const id of [1, 2, 3].filter((other) => other !== last))
     expect((await cluster.control(`/brokers/${id}/kill`)).status).toBe(200);
-  // Each try is a record of its own: one that timed out may still be committed.
+  // Each attempt has a new value, because one that timed out may still be committed.
   let attempt = 1;
   await waitFor(
     async () => {
@@ -196,7 +196,7 @@ test("with --controllers all brokers but one can die and the last in-sync replic
   );
   const kept = (await readAll(cluster, "orders", 0)).map((record) => record.value);
   expect([kept[0], kept.at(-1)]).toEqual([1, attempt]);
-  // A controller can be killed too: two of three still decide.
+  // Two of three controllers are still a quorum.
   const { id } = cluster.ready.controllers[0]!;
   expect((await cluster.control(`/controllers/${id}/kill`)).status).toBe(200);
   await waitFor(

@@ -267,7 +267,7 @@ withProgram("postgres", (program) => {
   });
 
   describe("values", () => {
-    test("IO55 what its schema cannot hold is sent as text, or fails the task if that is asked for", async () => {
+    test("IO55 a value that its schema cannot hold is sent as text, or fails the task if so configured", async () => {
       const odd = { n: "NaN", grid: "{{1,2},{3,4}}", at: "294276-12-31 23:59:59", span: "P178000000Y" };
       const db = await CdcDatabase.create(
         server,

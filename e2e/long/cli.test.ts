@@ -124,7 +124,7 @@ describe("produce", () => {
     expect(await producer.finished).toMatchObject({ code: 130, stderr: expect.stringContaining("Produced 1 record") });
   });
 
-  test("a failure names the line and says how many records were written", async () => {
+  test("a failure reports the line and the number of records written", async () => {
     const invalid = await run(["produce", "invalid", "-K", ":"], "a:1\nb:2\nc\nd:4\n");
     expect(invalid).toMatchObject({ code: 1, stdout: "" });
     expect(invalid.stderr).toMatch(
@@ -267,7 +267,7 @@ describeWith(javaProgram("KafkaTools.java"), "beside kafka-consumer-groups", ({ 
   });
 });
 
-test("exit codes tell a conflict, a missing resource and an unreachable cluster apart", async () => {
+test("exit codes distinguish a conflict, a missing resource and an unreachable cluster", async () => {
   await createTopic("exists", { partitions: 2 });
   await using proxy = await startReverseProxy({ target: cluster.url, prefix: "/kafka", strips: true });
   const cases = [

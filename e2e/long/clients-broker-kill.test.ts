@@ -10,7 +10,7 @@ import type { Client, ClientName } from "../clients/available.ts";
 import { CLIENTS, Party, reportMissingClients } from "../clients/party.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 
-/** Records of each client before the broker dies, at least, and after. */
+/** The minimum number of records per client before and after the kill. */
 const BEFORE = 500;
 const AFTER = 1_000;
 
@@ -18,14 +18,14 @@ interface Story {
   readonly topic: string;
   readonly group: string;
   readonly member: ClientAgent;
-  /** How many records were sent, all of them acknowledged, or why not. */
+  /** The number of acknowledged records, or the producer's error. */
   readonly outcome: { readonly count: number } | Error;
 }
 
 reportMissingClients();
 
 let party: Party;
-/** Leads what all write, coordinates all groups, and is killed. */
+/** The broker to kill. It leads every test partition and coordinates every group. */
 let victim: number;
 const stories = new Map<ClientName, Story>();
 
@@ -79,7 +79,7 @@ function countOf({ outcome }: Story): number {
   return outcome.count;
 }
 
-test.each(CLIENTS)("$name's idempotent producer: nothing lost, nothing twice, nothing out of order", async (client) => {
+test.each(CLIENTS)("$name's idempotent producer loses, duplicates and reorders nothing", async (client) => {
   const story = stories.get(client.name)!;
   const count = countOf(story);
   const log = await party.admin(client).call("read", { topic: story.topic, count });
@@ -91,14 +91,14 @@ test.each(CLIENTS)("$name's idempotent producer: nothing lost, nothing twice, no
   ]);
 });
 
-test.each(CLIENTS)("$name's member reads on in order at the new coordinator", async (client) => {
+test.each(CLIENTS)("$name's member continues in order with the new coordinator", async (client) => {
   const story = stories.get(client.name)!;
   const count = countOf(story);
   await waitFor(() => recordsOf(story.member).some((record) => record.offset === count - 1), {
     what: () => `the last record; there are ${recordsOf(story.member).length}`,
     timeoutMs: 40_000,
   });
-  // Who joins again may read again what was not committed; nobody skips.
+  // A member that rejoins may reread uncommitted records, but must not skip any.
   let next = 0;
   for (const record of recordsOf(story.member)) {
     expect(record.offset).toBeLessThanOrEqual(next);
@@ -121,9 +121,9 @@ async function untilCommitted(client: Client): Promise<void> {
 }
 
 /**
- * Where it had no request under way to the coordinator when that died, and the broker is out of the metadata before its next one,
- * @platformatic/kafka 2.12.1 reads the metadata anew for ever and does not ask for the coordinator (`Consumer.#handleError` does either the
- * one or the other), until that broker is listed again. At Apache Kafka it takes heartbeats that are rarer than broker.session.timeout.ms.
+ * If the coordinator dies and leaves the metadata between two requests, version 2.12.1 of @platformatic/kafka refreshes
+ * metadata in a loop until that broker returns, and never looks up the new coordinator (`Consumer.#handleError` does
+ * only one of the two). On Apache Kafka, this requires a heartbeat interval above broker.session.timeout.ms.
  */
 const KEEPS_DEAD_COORDINATOR: ClientName = "platformatic";
 

@@ -22,7 +22,7 @@ afterAll(async () => {
 
 const admin = (): ClientAgent => party.agent(CLIENTS[0]!);
 
-/** No codec makes this small: batches with it are large enough to be unpacked and checked in a thread of their own. */
+/** Random data, so that compressed batches stay large enough to be validated in a worker thread. */
 const NOISE = randomBytes(3_000).toString("hex");
 
 /** What one client writes with one codec; kcat cannot write an empty value. */
@@ -120,7 +120,7 @@ describe("reading from a point in time", () => {
       value: String(i),
       timestampMs: START_MS + i * 1_000,
     }));
-    // One record a batch: the place in time is found by batch and by record.
+    // One record per batch, so that the timestamp lookup must find the right batch.
     for (let at = 0; at < 20; at++)
       await admin().call("produce", { topic: "times", codec: "none", records: [records[at]!] });
     await admin().call("produce", { topic: "times", codec: "gzip", records: records.slice(20) });
@@ -142,7 +142,7 @@ describe("messages of ten megabytes", () => {
   const BYTES = 10_000_000;
   const messageBytesMax = BYTES + 100_000;
 
-  test.concurrent.each(CLIENTS)("$name writes and reads one where the topic allows it", async (client) => {
+  test.concurrent.each(CLIENTS)("$name writes and reads one if the topic allows it", async (client) => {
     const topic = `large-${client.name}`;
     const configs = { "max.message.bytes": String(messageBytesMax) };
     await party.createTopic(CLIENTS[0]!, { topic, partitions: 1, replication: 3, configs });
@@ -153,7 +153,7 @@ describe("messages of ten megabytes", () => {
     expect(read!.value === value).toBe(true);
   });
 
-  test.concurrent.each(CLIENTS)("$name is refused where the topic does not", async (client) => {
+  test.concurrent.each(CLIENTS)("$name gets an error if the topic does not allow it", async (client) => {
     const topic = `small-${client.name}`;
     const configs = { "max.message.bytes": "10000" };
     await party.createTopic(CLIENTS[0]!, { topic, partitions: 1, replication: 1, configs });
@@ -166,47 +166,53 @@ describe("messages of ten megabytes", () => {
 });
 
 describe("administration", () => {
-  test.concurrent.each(ADMIN_CLIENTS)("$name makes, changes, purges, grows and deletes a topic", async (client) => {
-    const agent = party.agent(client);
-    const topic = `admin-${client.name}`;
-    await party.createTopic(client, { topic, partitions: 1, replication: 3, configs: { "retention.ms": "3600000" } });
-    expect(await agent.call("topics", {})).toContain(topic);
-    const before = await agent.call("topicConfig", { topic });
-    expect(before).toMatchObject({
-      "retention.ms": "3600000",
-      "cleanup.policy": "delete",
-      "max.message.bytes": "1048588",
-      "segment.bytes": "1073741824",
-    });
-    await agent.call("setTopicConfig", { topic, configs: { "retention.ms": "7200000", "cleanup.policy": "compact" } });
-    const after = { ...before, "retention.ms": "7200000", "cleanup.policy": "compact" };
-    await waitFor(
-      async () => {
-        expect(await agent.call("topicConfig", { topic })).toEqual(after);
-        return true;
-      },
-      { what: "the new configuration at every broker" },
-    );
-    await expect(agent.call("setTopicConfig", { topic, configs: { "segment.ms": "0" } })).rejects.toThrow(
-      /segment\.ms|invalid.?config|configuration is invalid/i,
-    );
-    await agent.call("setTopicConfig", { topic, configs: { "retention.ms": "7200000", "cleanup.policy": "delete" } });
-    // With keys: a leader that has not heard of the last change yet may still want them.
-    const records = Array.from({ length: 10 }, (_, i) => ({ partition: 0, key: String(i), value: String(i) }));
-    await agent.call("produce", { topic, codec: "none", records });
-    expect(await agent.call("offsets", { topic })).toEqual([{ partition: 0, low: 0, high: 10 }]);
-    await agent.call("deleteRecords", { topic, partition: 0, before: 4 });
-    expect(await agent.call("offsets", { topic })).toEqual([{ partition: 0, low: 4, high: 10 }]);
-    expect((await agent.call("read", { topic, count: 6 })).map((record) => record.value)).toEqual(
-      records.slice(4).map((record) => record.value),
-    );
-    await agent.call("createPartitions", { topic, count: 3 });
-    await waitFor(
-      async () => (await agent.call("offsets", { topic })).map(({ partition }) => partition).join() === "0,1,2",
-      { what: "three partitions" },
-    );
-    await expect(agent.call("createPartitions", { topic, count: 2 })).rejects.toThrow(/partitions/i);
-    await agent.call("deleteTopic", { topic });
-    await waitFor(async () => !(await agent.call("topics", {})).includes(topic), { what: "the topic to be gone" });
-  });
+  test.concurrent.each(ADMIN_CLIENTS)(
+    "$name creates, configures, purges, expands and deletes a topic",
+    async (client) => {
+      const agent = party.agent(client);
+      const topic = `admin-${client.name}`;
+      await party.createTopic(client, { topic, partitions: 1, replication: 3, configs: { "retention.ms": "3600000" } });
+      expect(await agent.call("topics", {})).toContain(topic);
+      const before = await agent.call("topicConfig", { topic });
+      expect(before).toMatchObject({
+        "retention.ms": "3600000",
+        "cleanup.policy": "delete",
+        "max.message.bytes": "1048588",
+        "segment.bytes": "1073741824",
+      });
+      await agent.call("setTopicConfig", {
+        topic,
+        configs: { "retention.ms": "7200000", "cleanup.policy": "compact" },
+      });
+      const after = { ...before, "retention.ms": "7200000", "cleanup.policy": "compact" };
+      await waitFor(
+        async () => {
+          expect(await agent.call("topicConfig", { topic })).toEqual(after);
+          return true;
+        },
+        { what: "the new configuration at every broker" },
+      );
+      await expect(agent.call("setTopicConfig", { topic, configs: { "segment.ms": "0" } })).rejects.toThrow(
+        /segment\.ms|invalid.?config|configuration is invalid/i,
+      );
+      await agent.call("setTopicConfig", { topic, configs: { "retention.ms": "7200000", "cleanup.policy": "delete" } });
+      // A leader that has not applied the last config change may still require keys.
+      const records = Array.from({ length: 10 }, (_, i) => ({ partition: 0, key: String(i), value: String(i) }));
+      await agent.call("produce", { topic, codec: "none", records });
+      expect(await agent.call("offsets", { topic })).toEqual([{ partition: 0, low: 0, high: 10 }]);
+      await agent.call("deleteRecords", { topic, partition: 0, before: 4 });
+      expect(await agent.call("offsets", { topic })).toEqual([{ partition: 0, low: 4, high: 10 }]);
+      expect((await agent.call("read", { topic, count: 6 })).map((record) => record.value)).toEqual(
+        records.slice(4).map((record) => record.value),
+      );
+      await agent.call("createPartitions", { topic, count: 3 });
+      await waitFor(
+        async () => (await agent.call("offsets", { topic })).map(({ partition }) => partition).join() === "0,1,2",
+        { what: "three partitions" },
+      );
+      await expect(agent.call("createPartitions", { topic, count: 2 })).rejects.toThrow(/partitions/i);
+      await agent.call("deleteTopic", { topic });
+      await waitFor(async () => !(await agent.call("topics", {})).includes(topic), { what: "the topic to be gone" });
+    },
+  );
 });

@@ -29,7 +29,7 @@ async function produceNumbers(agent: ClientAgent, topic: string, partitions: num
   await agent.call("produce", { topic, codec: "none", records });
 }
 
-/** Waits until the members have read these numbers, all of them, whoever of them. */
+/** Waits until each of these numbers has been read by some member. */
 async function untilRead(members: readonly ClientAgent[], from: number, to: number): Promise<void> {
   const missing = () => {
     const read = new Set(members.flatMap((member) => recordsOf(member)).map((record) => Number(record.value)));
@@ -41,14 +41,14 @@ async function untilRead(members: readonly ClientAgent[], from: number, to: numb
   });
 }
 
-/** kcat ends a partition's records at its own pace and commits by itself. */
+/** kcat supports only automatic commits. */
 const commitsItself = (client: Client) => client.name === "kcat";
-/** @platformatic/kafka cannot say any, and @confluentinc/kafka-javascript 1.10 sends a NUL behind it. */
+/** @platformatic/kafka cannot send commit metadata, and @confluentinc/kafka-javascript 1.10 appends a NUL. */
 const keepsMetadata = ({ name }: Client) => name === "kafkajs" || name === "librdkafka" || name === "java";
 
 describe("a group", () => {
   test.concurrent.each(CLIENTS)(
-    "$name: two members share, the group outlives one that is killed, and is described, committed for and deleted",
+    "$name: two members share a topic, one is killed, and the group commits and is described and deleted",
     async (client) => {
       const topic = `group-${client.name}`;
       const group = `g-${client.name}`;
@@ -93,7 +93,7 @@ describe("a group", () => {
   );
 });
 
-/** kafkajs brings assignors of its own, @platformatic/kafka only round robin; the others know Range. */
+/** kafkajs and @platformatic/kafka lack the range assignor. */
 const thatKnowRange = CLIENTS.filter(({ name }) => name !== "kafkajs" && name !== "platformatic");
 
 test("members of different clients, one of them over HTTP, share a topic in one group", async () => {
@@ -101,7 +101,7 @@ test("members of different clients, one of them over HTTP, share a topic in one 
   const admin = party.agent(CLIENTS[0]!);
   await party.createTopic(CLIENTS[0]!, { topic, partitions: all.length, replication: 3 });
   const members: ClientAgent[] = thatKnowRange.map((client) => party.another(client));
-  // Apache Kafka speaks no HTTP.
+  // Apache Kafka has no HTTP API.
   if (party.target.httpUrl !== null) members.push(new HttpMember(party.target.httpUrl));
   const settings = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: true };
   try {
@@ -122,15 +122,15 @@ test("members of different clients, one of them over HTTP, share a topic in one 
 });
 
 describe("static members", () => {
-  /** kafkajs and kcat have none. */
+  /** kafkajs and kcat do not support static membership. */
   const withStaticMembers = CLIENTS.filter(({ name }) => name !== "kafkajs" && name !== "kcat");
 
   test.concurrent.each(withStaticMembers)(
-    "$name: who comes back under its name within its session gets its partitions, and nobody else notices",
+    "$name: a member that restarts within its session regains its partitions without a rebalance",
     async (client) => {
       const topic = `static-${client.name}`;
       const group = `g-${topic}`;
-      // kafkajs, which speaks for those without words for administration, does not tell the names.
+      // kafkajs, the fallback admin client, does not report instance ids.
       const admin = party.agent(CLIENTS.find(({ name }) => name === "platformatic")!);
       await party.createTopic(client, { topic, partitions: 4, replication: 3 });
       const settings = { group, topic, sessionTimeoutMs: STATIC_SESSION_TIMEOUT_MS, autoCommit: false };
@@ -157,13 +157,13 @@ describe("static members", () => {
 
 describe("a member that stops polling", () => {
   const MAX_POLL_INTERVAL_MS = 6_000;
-  /** @confluentinc/kafka-javascript 1.10 says nothing, here and at Apache Kafka. */
+  /** @confluentinc/kafka-javascript 1.10 does not report rejected commits, on Apache Kafka either. */
   const tellsRefusedCommits = ({ name }: Client) => name !== "kafka-javascript";
-  /** kafkajs and @platformatic/kafka have no max.poll.interval.ms, and nobody stops kcat. */
+  /** kafkajs and @platformatic/kafka have no max.poll.interval.ms, and kcat cannot be stalled. */
   const thatHaveToPoll = CLIENTS.filter(({ name }) => ["java", "librdkafka", "kafka-javascript"].includes(name));
 
   test.concurrent.each(thatHaveToPoll)(
-    "$name: its partitions go to the other though it lives, its commit is refused, and it has its share again when it polls",
+    "$name: loses its partitions, cannot commit, and rejoins when it polls again",
     async (client) => {
       const topic = `stalled-${client.name}`;
       const group = `g-${topic}`;
@@ -182,7 +182,7 @@ describe("a member that stops polling", () => {
       await first.call("stall", {});
       await produceNumbers(admin, topic, 4, 40, 80);
       await untilShared([second], [0, 1, 2, 3]);
-      // Nothing was committed, so the other begins where the group began.
+      // Nothing was committed, so the other member starts from the beginning.
       await untilRead([second], 0, 80);
       expect((await admin.call("describeGroup", { group })).members).toHaveLength(1);
       const offsets = lost.map((partition) => ({ topic, partition, offset: 10, metadata: "" }));
@@ -210,10 +210,10 @@ describe("a member that stops polling", () => {
 });
 
 describe("a topic that grows", () => {
-  /** @platformatic/kafka 2.12 looks at a topic's partitions only when it joins. */
+  /** @platformatic/kafka 2.12 refreshes a topic's partitions only when it joins. */
   const thatLookAgain = CLIENTS.filter((client) => client.name !== "platformatic");
 
-  test.concurrent.each(thatLookAgain)("$name reads the new partitions without being told", async (client) => {
+  test.concurrent.each(thatLookAgain)("$name discovers and reads the new partitions", async (client) => {
     const topic = `growing-${client.name}`;
     const admin = party.admin(client);
     await party.createTopic(client, { topic, partitions: 1, replication: 3 });
@@ -232,13 +232,13 @@ describe("a topic that grows", () => {
 });
 
 describe("groups of the consumer protocol", () => {
-  /** kafkajs speaks the classic protocol only; kcat and kafka-javascript bring an older librdkafka. */
+  /** kafkajs supports only the classic protocol; kcat and kafka-javascript have an older librdkafka. */
   const thatKnowIt = CLIENTS.filter(({ name }) => ["java", "librdkafka", "platformatic"].includes(name));
-  /** @platformatic/kafka has no regular expressions, and its static members leave for good. */
+  /** @platformatic/kafka has no regex subscriptions, and its static members leave permanently. */
   const thatKnowAll = thatKnowIt.filter(({ name }) => name !== "platformatic");
   const protocol = "consumer" as const;
 
-  test("clients share, a classic group becomes one while its member reads, and a classic one again", async () => {
+  test("clients share a topic while a classic group is upgraded and downgraded online", async () => {
     const [topic, group, all] = ["changing", "g-changing", [0, 1, 2, 3, 4, 5]];
     const admin = party.agent(CLIENTS[0]!);
     await party.createTopic(CLIENTS[0]!, { topic, partitions: all.length, replication: 3 });
@@ -259,7 +259,7 @@ describe("groups of the consumer protocol", () => {
   });
 
   test.concurrent.each(thatKnowAll)(
-    "$name: a static member that comes back has its partitions again, and nobody else notices",
+    "$name: a restarted static member regains its partitions without a rebalance",
     async (client) => {
       const [topic, group] = [`returning-${client.name}`, `g-returning-${client.name}`];
       await party.createTopic(client, { topic, partitions: 4, replication: 3 });

@@ -132,7 +132,7 @@ describeWith(javaProgram("KafkaTools.java"), "Kafka's tools with the generated c
     const [ours, reference] = await outputs(tool, args);
     expect(ours, args).toEqual(reference);
   };
-  /** Brokers apply a change a moment after the controller has confirmed it. */
+  /** Brokers apply a change shortly after the controller confirms it. */
   const expectListing = (tool: Tool, args: string, pattern: RegExp, count: number) =>
     expect
       .poll(async () => {

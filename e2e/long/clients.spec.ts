@@ -11,7 +11,7 @@ import { createTopic, describeTopic } from "../fixtures/topics.ts";
 const kafkaOf = (bootstrapServers: string, clientId: string) =>
   new Kafka({ clientId, brokers: bootstrapServers.split(","), logLevel: logLevel.NOTHING });
 
-test("an idempotent kafkajs producer: its connection by name with its rate, and in the partition its id, epoch and last sequence", async ({
+test("an idempotent kafkajs producer is shown with its connection, rate, producer id, epoch and last sequence", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -54,7 +54,7 @@ test("an idempotent kafkajs producer: its connection by name with its rate, and 
   const id = (await producers.first().getAttribute("data-row"))!;
   const cell = (name: string) => page.getByTestId(`producer-${id}-${name}`);
   await expect(cell("epoch")).toHaveText("0");
-  // Ten records in this partition: numbered from 0, at the end of its log.
+  // The partition's ten records have the sequences 0 to 9.
   await expect(cell("sequence")).toHaveText("9");
   await expect(cell("offset")).toHaveText("9");
   await send();
@@ -62,7 +62,7 @@ test("an idempotent kafkajs producer: its connection by name with its rate, and 
   const { high_watermark } = (await describeTopic(cluster, "exactly")).partitions[1]!;
   await expect.poll(async () => numberIn(await cell("offset").textContent())).toBe(high_watermark! - 1);
 
-  // Another broker leads: it knows the producer as well, because it is in the log.
+  // The new leader recovers the producer's state from the log.
   expect((await cluster.control(`/brokers/${leader}/kill`)).status).toBe(200);
   await waitFor(async () => (await describeTopic(cluster, "exactly")).partitions[1]!.leader !== leader, {
     what: "the election",
@@ -75,9 +75,7 @@ test("an idempotent kafkajs producer: its connection by name with its rate, and 
   await expect(page.getByTestId("client-table")).toBeHidden();
 });
 
-test("a client that tells its software is shown with name and version; the others with what they do not say", async ({
-  ui,
-}) => {
+test("clients are shown with their software name and version, or a note that they sent none", async ({ ui }) => {
   const { page, cluster } = ui;
   const told = new Admin({ clientId: "teller", bootstrapBrokers: cluster.bootstrapServers.split(",") });
   await told.metadata({ topics: [] });
@@ -90,7 +88,7 @@ test("a client that tells its software is shown with name and version; the other
   await expect(rows.first()).toContainText(/platformatic-kafka \d+\.\d+\.\d+/);
   await page.getByTestId("client-search").fill("silent");
   await expect(rows.first()).toContainText("not reported");
-  // What comes over HTTP comes through the gateway, which says what it is, too.
+  // HTTP requests reach the brokers through the gateway, which identifies itself too.
   expect((await cluster.fetch("/groups")).status).toBe(200);
   await page.getByTestId("client-search").fill("vitrine-http");
   await expect(rows.first()).toContainText(/vitrine-http \d+\.\d+\.\d+/);
@@ -98,7 +96,7 @@ test("a client that tells its software is shown with name and version; the other
   await silent.disconnect();
 });
 
-test("a client of another age is refused in words, with its name", async ({ ui }) => {
+test("a request with an unsupported version is shown as rejected, with the client's name", async ({ ui }) => {
   const { page, cluster } = ui;
   const [host, port] = cluster.ready.brokers[0]!.kafka.split(":");
   const socket = connect(Number(port), host);
@@ -106,7 +104,7 @@ test("a client of another age is refused in words, with its name", async ({ ui }
   const answered = new Promise((resolve) => socket.once("data", resolve));
   socket.write(request({ apiKey: 18, version: 0, clientId: "time-traveller" }));
   await answered;
-  // Metadata as a client from the future would ask for it.
+  // A Metadata version that does not exist yet.
   socket.write(request({ apiKey: 3, version: 99, clientId: "time-traveller" }));
   await ui.open("/clients?refused=1");
   await expect(page.getByTestId("client-refusals")).toContainText("time-traveller");
@@ -114,12 +112,12 @@ test("a client of another age is refused in words, with its name", async ({ ui }
   socket.destroy();
 });
 
-test("what a client measures itself stands in plain words beside its connection", async ({ ui }) => {
+test("a client's pushed metrics are shown beside its connection with readable labels", async ({ ui }) => {
   const { page, cluster } = ui;
   const [host, port] = cluster.ready.brokers[0]!.kafka.split(":");
   await subscribeToClientMetrics(`${host}:${port}`, 100);
   const client = await ClientConnection.open({ host: host!, port: Number(port), clientId: "measuring" });
-  // The subscription is on its way to this broker.
+  // The subscription may not have reached this broker yet.
   const { clientInstanceId, subscriptionId } = await waitFor(
     async () => {
       const told = await client.request(ApiKey.GetTelemetrySubscriptions, 0, newGetTelemetrySubscriptionsRequest());
@@ -139,7 +137,7 @@ test("what a client measures itself stands in plain words beside its connection"
   client.close();
 });
 
-/** OpenTelemetry's protobuf of one number. */
+/** Encodes one gauge in OpenTelemetry's Protobuf format. */
 function gauge(name: string, value: number): Uint8Array {
   const field = (tag: number, ...parts: Buffer[]) => {
     const bytes = Buffer.concat(parts);
@@ -150,7 +148,7 @@ function gauge(name: string, value: number): Uint8Array {
   return field(1, field(2, field(2, field(1, Buffer.from(name)), field(5, field(1, number)))));
 }
 
-/** A request of Kafka's protocol with a header and nothing else. */
+/** A Kafka request with a header and no body. */
 function request({ apiKey, version, clientId }: { apiKey: number; version: number; clientId: string }): Buffer {
   const frame = Buffer.alloc(14 + clientId.length);
   frame.writeInt32BE(frame.length - 4);

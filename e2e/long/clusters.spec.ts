@@ -16,7 +16,7 @@ test.describe("one console over two clusters", () => {
     await prod?.stop();
   });
 
-  test("name and colour say in which one is, on the page and in dialogs, and a click leads to the other", async ({
+  test("pages and dialogs show the current cluster's name and colour, and a click switches clusters", async ({
     page,
   }) => {
     const name = page.getByTestId("cluster-name");
@@ -58,7 +58,7 @@ test.describe("one console over two clusters", () => {
     }
   });
 
-  test("one that is down stays in the list, with the reason", async ({ page }) => {
+  test("an unreachable cluster stays in the list, with the reason", async ({ page }) => {
     await page.goto(own.url);
     await prod.control("/brokers/1/kill");
     await page.getByTestId("cluster-switch").click();

@@ -7,7 +7,7 @@ import { attachTo } from "../fixtures/attached.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { createTopic, produce } from "../fixtures/topics.ts";
 
-describe("a cluster of ours, and one beside it", () => {
+describe("a local cluster and an attached one", () => {
   let prod: RunningCluster;
   let own: RunningCluster;
   beforeAll(async () => {
@@ -20,7 +20,7 @@ describe("a cluster of ours, and one beside it", () => {
   });
 
   const rowOf = async (name: string) => {
-    // A question that is lost is asked again.
+    // The timeout lets the caller retry a request that hangs.
     const init = { signal: AbortSignal.timeout(5_000) };
     const { data } = await own.json<{ data: readonly ServedCluster[] }>("/clusters", init);
     return data.find((row) => row.name === name)!;
@@ -28,7 +28,7 @@ describe("a cluster of ours, and one beside it", () => {
   const untilProdIs = (state: ServedCluster["state"]) =>
     waitFor(async () => (await rowOf("prod")).state === state, { what: `prod to be ${state}`, timeoutMs: 40_000 });
 
-  test("each has its topics, behind its name", async () => {
+  test("each cluster's topics are served under its name", async () => {
     await untilProdIs("up");
     await createTopic(own, "mine", { partitions: 1, replication: 1 });
     await createTopic(prod, "theirs", { partitions: 1, replication: 1 });
@@ -43,7 +43,7 @@ describe("a cluster of ours, and one beside it", () => {
     expect(await rowOf("prod")).toMatchObject({ path: "/clusters/prod/", colour: "red", attached: true });
   });
 
-  test("one that is down says since when and why, the other goes on, and it comes back by itself", async () => {
+  test("an unreachable cluster reports the time and cause, does not affect the other, and reconnects", async () => {
     const before = Date.now();
     expect((await prod.control("/brokers/1/kill")).status).toBe(200);
     await untilProdIs("down");
@@ -60,7 +60,7 @@ describe("a cluster of ours, and one beside it", () => {
     expect(written.status).toBe(201);
   });
 
-  test("connectors of the first go on once it is there, also where it was down at the start", async () => {
+  test("the first cluster's connectors resume when it is reachable, even if it was down at start-up", async () => {
     const config = { "cleanup.policy": "compact" };
     await createTopic(prod, "connect-configs", { partitions: 1, replication: 1, config });
     expect((await prod.control("/brokers/1/kill")).status).toBe(200);
@@ -78,7 +78,7 @@ describe("a cluster of ours, and one beside it", () => {
     }
   });
 
-  test("one that is frozen under load: each write is told why it is late, nothing piles up, and it goes on by itself", async () => {
+  test("writes to a frozen cluster time out with the reason, do not accumulate, and resume automatically", async () => {
     const write = (timeout: string) =>
       own.fetch(`/clusters/prod/topics/theirs/values?timeout=${timeout}`, { method: "POST", body: "x".repeat(10_000) });
     await waitFor(async () => (await write("5s")).status === 201, { what: "writes to go on", timeoutMs: 40_000 });

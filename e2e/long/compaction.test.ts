@@ -33,7 +33,7 @@ interface Seen {
   readonly offset: number;
 }
 
-/** Everything that is in the partition, through the leader of the moment. */
+/** Reads the entire partition from the current leader. */
 async function readAll(): Promise<Seen[]> {
   const reply = await cluster.fetch(`/topics/${TOPIC}/partitions/0/records?offset=earliest&limit=5000`);
   const { records } = (await reply.json()) as { records: { key: string; value: string | null; offset: number }[] };
@@ -60,7 +60,7 @@ const send = (key: string, value: string | null, timestampMs: number) =>
   producer.send({ topic: TOPIC, messages: [{ key, value, timestamp: String(timestampMs) }] });
 
 test(
-  "L50 L53 a key written a thousand times is there once, at its old offset, whoever leads and after a kill; a tombstone stays for its time",
+  "L50 L53 each replica retains a key's last record at its offset across kills, and tombstones until expiry",
   { timeout: 120_000 },
   async () => {
     await createTopic(cluster, TOPIC, { partitions: 1, replication: 3, config: CONFIG });
@@ -84,7 +84,7 @@ test(
     expect(await readAll()).toEqual(expected);
     const compaction = async () =>
       (await cluster.json<{ compaction: { last_run_ms: number | null } }>(`/topics/${TOPIC}`)).compaction;
-    // Brokers tell each other of it with the next tick.
+    // Compaction statistics propagate with the next tick.
     await waitFor(async () => (await compaction()).last_run_ms !== null, {
       what: "the topic to tell of its compaction",
     });
@@ -97,7 +97,7 @@ test(
     expect(ends).toMatchObject({ low: "0", high: "1002" });
     expect((await range({ "if-none-match": before.headers.get("etag")! })).status).toBe(200);
     expect(await consumeAll(3)).toEqual(expected);
-    // Every replica compacts by itself: each leads once, after the one before it was killed.
+    // Replicas compact independently, so each is checked as leader after its predecessor is killed.
     for (let round = 0; round < 2; round++) {
       const { leader } = (await describeTopic(cluster, TOPIC)).partitions[0]!;
       expect((await cluster.control(`/brokers/${leader}/kill`)).status).toBe(200);
@@ -115,7 +115,7 @@ test(
         timeoutMs: 60_000,
       });
     }
-    // The producer's sequence has outlived what it wrote.
+    // The producer's sequence survives the compaction of its records.
     await send("k1", "after", atMs + 4_000);
     expect((await readAll()).at(-1)).toEqual({ key: "k1", value: "after", offset: 1_002 });
   },

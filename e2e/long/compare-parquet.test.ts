@@ -18,7 +18,7 @@ import { describeWith } from "../fixtures/prerequisite.ts";
 type Records = Parameters<TestedSink["put"]>[0];
 
 interface Table {
-  /** Of each object. */
+  /** The column types of each object. */
   readonly types: readonly Readonly<Record<string, string>>[];
   readonly rows: readonly Readonly<Record<string, Shown>>[];
 }
@@ -43,7 +43,7 @@ withProgram("weed", (weed) =>
       server = await startS3(weed);
       const endpoint = `http://127.0.0.1:${server.port}`;
       client = new S3Client({ endpoint, region: "us-west-2", forcePathStyle: true, credentials: S3_KEY });
-      // Its port answers before all of it is up.
+      // The store accepts connections before it is ready.
       await waitFor(() => client.send(new CreateBucketCommand({ Bucket })), { what: "a bucket", timeoutMs: 60_000 });
     });
     afterAll(async () => {

@@ -21,7 +21,7 @@ const BACKOFF = { "errors.retry.delay.max.ms": String(OUTAGE_MS) };
 const CLUSTER_OUTAGE_MS = 60_000;
 const BACK_MS = 120_000;
 const EVERY_MS = 20;
-/** Offsets are kept once a second, and committed once a second: so much may be under way at a crash, on a slow machine. */
+/** Bounds the duplicates after a crash. Source and sink offsets are each committed once a second, plus a margin. */
 const UNDER_WAY_MAX = (2 * 2_500) / EVERY_MS;
 const CHANGES = "shop.public.numbers";
 const KEYS = { "key.converter": "Json", "key.converter.schemas.enable": "false" };
@@ -29,7 +29,7 @@ const KEYS = { "key.converter": "Json", "key.converter.schemas.enable": "false" 
 const directory = mkdtempSync(join(tmpdir(), "vitrine-outages-"));
 const [inFile, outFile] = [join(directory, "in.log"), join(directory, "out.log")];
 
-/** One number after the other, as a line of a file and as a row of a table; where the table is away, they wait. */
+/** Writes consecutive numbers to a file and to a table. Inserts are retried while the database is down. */
 class Numbers {
   readonly #address: string;
   lines = 0;
@@ -59,7 +59,7 @@ class Numbers {
       try {
         await client.connect();
         for (; !this.#isOver; await pause(EVERY_MS)) {
-          // The answer to the last one may have been lost.
+          // The response to the previous attempt may have been lost.
           await client.query("INSERT INTO numbers VALUES ($1) ON CONFLICT DO NOTHING", [this.rows + 1]);
           this.rows++;
         }
@@ -137,7 +137,7 @@ withProgram("postgres", (program) => {
   const countOf = async (topic: string) =>
     (await describeTopic(cluster, topic)).partitions.reduce((sum, { high_watermark: end }) => sum + end!, 0);
 
-  /** What stands somewhere more than once, after all that was written has arrived. */
+  /** Waits until everything written has arrived, and counts the duplicates. */
   async function settle() {
     await numbers.end();
     const { lines: written, rows } = numbers;
@@ -164,7 +164,7 @@ withProgram("postgres", (program) => {
   async function duplicatesOfOutage(begin: () => Promise<unknown>, end: () => Promise<unknown>, outageMs = OUTAGE_MS) {
     const before = await settle();
     const { lines: written, rows } = numbers;
-    // Under way, so that there is something to lose.
+    // Records must be in flight when the outage starts.
     await waitFor(() => numbers.lines > written + 100 && numbers.rows > rows + 100, { what: "numbers on their way" });
     await begin();
     await pause(outageMs);
@@ -181,9 +181,9 @@ withProgram("postgres", (program) => {
 
   const kill = async (broker: number) => expect((await cluster.control(`/brokers/${broker}/kill`)).status).toBe(200);
 
-  /** Resolves when it has all that the others have: only then may the next one go. */
+  /** Resolves when the broker is in sync, so that the next one can be killed safely. */
   async function restart(broker: number): Promise<void> {
-    // On a slow machine it is back later than the answer may take.
+    // On a slow machine, the restart can outlast the request's timeout.
     await cluster.control(`/brokers/${broker}/restart`).catch(() => undefined);
     const isBack = async () =>
       (await Promise.all(["lines", CHANGES].map((topic) => describeTopic(cluster, topic)))).every(({ partitions }) =>
@@ -215,7 +215,7 @@ withProgram("postgres", (program) => {
     expect(await nextChanges(await db.start(settings, task.offsets), 3)).toEqual(["r a 2", "r b 1", "r b 2"]);
   });
 
-  test("without the database nothing is lost, and nothing comes twice", { timeout: 300_000 }, async () => {
+  test("a database outage loses and duplicates nothing", { timeout: 300_000 }, async () => {
     const doubled = await duplicatesOfOutage(
       () => server.end("SIGKILL"),
       () => server.start(),
@@ -223,18 +223,22 @@ withProgram("postgres", (program) => {
     expect(doubled).toEqual({ linesInTopic: 0, linesInFile: 0, changesInTopic: 0 });
   });
 
-  test("without a worker the other goes on, and what was under way comes twice", { timeout: 300_000 }, async () => {
-    const { body } = await workers[0]!.client.ask("GET", "/connectors/lines/status");
-    const { worker_id: owner } = (body as { tasks: { worker_id: string }[] }).tasks[0]!;
-    const victim = workers.find((worker) => worker.isCalled(owner))!;
-    const doubled = await duplicatesOfOutage(
-      () => victim.end("SIGKILL"),
-      () => victim.start(),
-    );
-    for (const count of Object.values(doubled)) expect(count).toBeLessThanOrEqual(UNDER_WAY_MAX);
-  });
+  test(
+    "when a worker dies the other takes over, and only in-flight records are duplicated",
+    { timeout: 300_000 },
+    async () => {
+      const { body } = await workers[0]!.client.ask("GET", "/connectors/lines/status");
+      const { worker_id: owner } = (body as { tasks: { worker_id: string }[] }).tasks[0]!;
+      const victim = workers.find((worker) => worker.isCalled(owner))!;
+      const doubled = await duplicatesOfOutage(
+        () => victim.end("SIGKILL"),
+        () => victim.start(),
+      );
+      for (const count of Object.values(doubled)) expect(count).toBeLessThanOrEqual(UNDER_WAY_MAX);
+    },
+  );
 
-  test("without one of the brokers, each in its turn, nothing comes twice", { timeout: 300_000 }, async () => {
+  test("an outage of each broker in turn duplicates nothing", { timeout: 300_000 }, async () => {
     const ids = cluster.ready.brokers.map(({ id }) => id);
     const doubled = await duplicatesOfOutage(
       () => kill(ids[0]!),
@@ -251,7 +255,7 @@ withProgram("postgres", (program) => {
   });
 
   test(
-    "without all brokers nothing is lost, and only what was under way comes twice",
+    "an outage of all brokers loses nothing, and only in-flight records are duplicated",
     { timeout: 300_000 },
     async () => {
       const ids = cluster.ready.brokers.map(({ id }) => id);

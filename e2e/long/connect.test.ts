@@ -108,7 +108,7 @@ test("statuses and bodies are those of Kafka Connect", async () => {
   expect((await connect.ask("GET", "/connectors")).body).toEqual([]);
 });
 
-test("each configuration of the manual has only settings that something goes by", async () => {
+test("no configuration in the manual has an ignored setting", async () => {
   for (const configuration of documentedConfigurations()) {
     const path = `/connector-plugins/${configuration["connector.class"]}/config/validate`;
     const { status, body } = await connect.ask("PUT", path, { name: "documented", ...configuration });
@@ -116,7 +116,7 @@ test("each configuration of the manual has only settings that something goes by"
   }
 });
 
-test("the connector of the manual runs, and a worker that comes shares its work", async () => {
+test("the manual's connector runs, and a new worker takes some of its tasks", async () => {
   const tick = { "connector.class": "Tick", topic: "ticks", "interval.ms": "50" };
   const names = ["a", "b", "c", "d", "e", "f"].map((name) => `tick-${name}`);
   for (const name of names) await connect.create(name, tick);
@@ -136,7 +136,7 @@ test("the connector of the manual runs, and a worker that comes shares its work"
   for (const name of names) expect((await connect.ask("DELETE", `/connectors/${name}`)).status).toBe(204);
 });
 
-test("from a file to a file through the log, over the death of the worker and a restart of the cluster", async () => {
+test("a file-to-file pipeline survives a worker crash and a cluster restart", async () => {
   writeFileSync(file("from.txt"), "a\nb\n");
   const text = { "value.converter": "org.apache.kafka.connect.storage.StringConverter" };
   await connect.create("from", {
@@ -150,7 +150,7 @@ test("from a file to a file through the log, over the death of the worker and a 
   const [worker] = (await processesOf(cluster.ready.pid)).filter(({ command }) => command.includes("connect-main"));
   process.kill(worker!.pid, "SIGKILL");
   appendFileSync(file("from.txt"), "c\n");
-  // Nobody calls: it comes back by itself.
+  // The worker must restart without a request.
   await waitFor(() => linesOf("to.txt").includes("c"), { what: "the line after the death", timeoutMs: 40_000 });
   await cluster.stop();
   appendFileSync(file("from.txt"), "d\n");
@@ -159,7 +159,7 @@ test("from a file to a file through the log, over the death of the worker and a 
   expect([...new Set(linesOf("to.txt"))]).toEqual(["a", "b", "c", "d"]);
 });
 
-test("a source writes by the cluster's own registry, HTTP reads it, and a sink gets what it was", async () => {
+test("a source encodes with the cluster's registry, and HTTP and a sink decode the same values", async () => {
   const line = '{"id":1152921504606846976,"name":"Ada","tags":["a","b"]}';
   writeFileSync(file("people.ndjson"), `${line}\n`);
   const formats = ["Avro", "JsonSchema", "Protobuf"];
@@ -180,12 +180,12 @@ test("a source writes by the cluster's own registry, HTTP reads it, and a sink g
     const subject = await fetch(`${cluster.ready.schema_registry}/subjects/${topic}-value/versions`);
     expect(await subject.json()).toEqual([1]);
     const records = await fetch(`${cluster.url}/topics/${topic}/records?value_format=schema`);
-    // Protobuf's own JSON has numbers of 64 bits as text.
+    // Protobuf's JSON mapping encodes 64-bit integers as strings.
     expect(await records.text()).toContain(format === "Protobuf" ? line.replace(/\d{16,}/, '"$&"') : line);
   }
 });
 
-/** Children of a process, as Linux tells them. */
+/** Lists a process's children (Linux). */
 async function processesOf(parent: number): Promise<{ readonly pid: number; readonly command: string }[]> {
   const pids = readFileSync(`/proc/${parent}/task/${parent}/children`, "utf8").trim().split(" ").map(Number);
   return pids.map((pid) => ({ pid, command: readFileSync(`/proc/${pid}/cmdline`, "utf8") }));

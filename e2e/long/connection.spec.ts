@@ -4,7 +4,7 @@ import { expect, numberIn, test } from "../fixtures/browser-cluster.ts";
 import { createTopic, describeTopic, produce } from "../fixtures/topics.ts";
 import { WriteLoad } from "../fixtures/write-load.ts";
 
-test("the socket is cut: a banner within 2 s with the age, then by itself live again, the missed records in order and none twice", async ({
+test("a lost connection shows a banner within 2 s, and the reconnect delivers missed records once and in order", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -16,7 +16,7 @@ test("the socket is cut: a banner within 2 s with the age, then by itself live a
     route.connectToServer();
     open.push(route);
   });
-  // The twin would carry on; this test is about the loss of everything.
+  // Block the SSE fallback too.
   await page.route(/\/v1\/live|\/records/, (route) => (isBlocked ? route.abort() : route.fallback()));
   await page.clock.install();
   await ui.open("/topics/cut?tab=messages&from=earliest");
@@ -47,7 +47,7 @@ test("the socket is cut: a banner within 2 s with the age, then by itself live a
   ]);
 });
 
-test("the gateway is away: a page that was never open says so, those before it still show the last known, and it opens by itself", async ({
+test("while the gateway is down, visited pages show their last state, and a new page explains and loads later", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -78,7 +78,7 @@ test("the gateway is away: a page that was never open says so, those before it s
   await expect(page.getByTestId("topic-name")).toHaveText("unopened");
 });
 
-test("WebSocket blocked from the start: everything live over SSE", async ({ ui }) => {
+test("live data uses SSE if WebSocket is blocked from the start", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "sse-only");
   await page.routeWebSocket(/\/v1\/ws/, (route) => route.close({ code: 1011 }));
@@ -91,9 +91,7 @@ test("WebSocket blocked from the start: everything live over SSE", async ({ ui }
   await expect(page.getByTestId("tail-row").filter({ hasText: "over the twin" })).toBeVisible();
 });
 
-test("the broker that leads what the page shows is gone: the page goes on, with the last known view and its age", async ({
-  ui,
-}) => {
+test("when the displayed partition's leader dies, the page shows its last known state and age", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "led");
   const { leader } = (await describeTopic(cluster, "led")).partitions[0]!;
@@ -106,9 +104,7 @@ test("the broker that leads what the page shows is gone: the page goes on, with 
   await expect(page.getByTestId(`broker-${leader}-state`)).toHaveText("online");
 });
 
-test("Pause stands still, says so and goes on with the truth; Space does the same; the cluster does not care", async ({
-  ui,
-}) => {
+test("the Pause button and Space freeze only the display, and resuming shows the current state", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "still");
   await ui.open("/topics/still");
@@ -129,7 +125,7 @@ test("Pause stands still, says so and goes on with the truth; Space does the sam
     .toBe(high_watermark);
 });
 
-test("a hidden tab sends pause, and one snap brings it up to date when it is seen again", async ({ ui }) => {
+test("a hidden tab sends pause, and catches up with one snapshot when it is visible again", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "hidden");
   const sent: string[] = [];

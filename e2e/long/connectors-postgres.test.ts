@@ -54,7 +54,7 @@ withProgram("postgres", (path) => {
     { hasServer: true },
   );
 
-  test("IO43 a table that another task creates at the same moment is taken as it is", async () => {
+  test("IO43 a table that another task creates concurrently is used unchanged", async () => {
     await using server = await startPostgres(path);
     const settings = documented("JdbcSink", { "connection.url": urlOf(server), "table.name.format": "shared" });
     const task = await startSink(sink("JdbcSink"), settings);
@@ -72,7 +72,7 @@ withProgram("postgres", (path) => {
     await task.stop();
   });
 
-  test("IO41 keys that are bytes are told apart", async () => {
+  test("IO41 distinct binary keys remain distinct", async () => {
     await using server = await startPostgres(path);
     await query(server, "CREATE TABLE raw (id bytea PRIMARY KEY, total bigint)");
     const settings = documented("JdbcSink", { "connection.url": urlOf(server), "table.name.format": "raw" });
@@ -104,7 +104,7 @@ withProgram("postgres", (path) => {
           await query(server, `CREATE TABLE numbers_${(count += 1)} (number int PRIMARY KEY)`);
           return documented("PostgresConnector", place(server, `numbers_${count}`));
         },
-        // In two transactions: a task may end between them.
+        // Two transactions, so that a task can stop between them.
         write: async ([first, ...others]) => {
           await query(server, `INSERT INTO numbers_${count} VALUES (${first})`);
           if (others.length > 0) await query(server, `INSERT INTO numbers_${count} VALUES (${others.join("), (")})`);
@@ -124,7 +124,7 @@ withProgram("postgres", (path) => {
     });
     afterAll(() => server?.[Symbol.asyncDispose]());
 
-    test("IO50 IO53 rows, then changes: a new key is another row, a deletion has a tombstone", async () => {
+    test("IO50 IO53 changes follow the snapshot, a key change is a new row, and a delete has a tombstone", async () => {
       await query(
         server,
         "CREATE TABLE orders (id int PRIMARY KEY, total numeric(8,2)); INSERT INTO orders VALUES (1, 1.5)",
@@ -149,7 +149,7 @@ withProgram("postgres", (path) => {
       await tested.stop();
     });
 
-    test("IO50 nothing of the snapshot is held open once its last rows are given", async () => {
+    test("IO50 the snapshot's transaction closes once its last rows are returned", async () => {
       await query(server, "CREATE TABLE few (id int PRIMARY KEY); INSERT INTO few VALUES (1)");
       const settings = documented("PostgresConnector", place(server, "few"));
       const tested = await startSource(source("PostgresConnector"), settings);
@@ -159,7 +159,7 @@ withProgram("postgres", (path) => {
       await tested.stop();
     });
 
-    test("IO50 changes come again whole after a question about one of their tables has failed", async () => {
+    test("IO50 changes are redelivered in full after a catalog query fails", async () => {
       await query(server, "CREATE TABLE half_a (id int PRIMARY KEY); CREATE TABLE half_b (id int PRIMARY KEY)");
       const settings = documented("PostgresConnector", place(server, "half_[ab]"));
       const named = { ...settings, "topic.prefix": "half", "slot.name": "half", "publication.name": "half" };
@@ -182,7 +182,7 @@ withProgram("postgres", (path) => {
       await tested.stop();
     });
 
-    test("IO51 a transaction goes on where a task ended in it", async () => {
+    test("IO51 a restarted task resumes in the middle of a transaction", async () => {
       await query(server, "CREATE TABLE parts (id int PRIMARY KEY)");
       const settings = documented("PostgresConnector", { ...place(server, "parts"), "max.batch.size": "10" });
       const first = await startSource(source("PostgresConnector"), { ...settings, "snapshot.mode": "no_data" });
@@ -199,7 +199,7 @@ withProgram("postgres", (path) => {
       );
     });
 
-    test("IO52 the log may be forgotten as soon as its changes are kept, also what other tables write", async () => {
+    test("IO52 the slot advances once changes are stored, also past writes to other tables", async () => {
       await query(server, "CREATE TABLE watched (id int PRIMARY KEY); CREATE TABLE noise (id int)");
       const tested = await startSource(
         source("PostgresConnector"),
@@ -222,7 +222,7 @@ withProgram("postgres", (path) => {
       await tested.stop();
     });
 
-    test("IO54a a connector of an earlier release keeps its column types until it is told otherwise", async () => {
+    test("IO54a a connector from an earlier release retains its column types until it is reconfigured", async () => {
       await query(
         server,
         `CREATE DOMAIN cents AS int;
@@ -250,8 +250,8 @@ withProgram("postgres", (path) => {
       expect(await nextRow("30", { "legacy.types.enabled": "false" })).toMatchObject(current);
     });
 
-    test("IO54 values of every type come without loss, the same from the snapshot and from the log", async () => {
-      // Not to be packed into its row.
+    test("IO54 values of every type are exact, and equal in the snapshot and the stream", async () => {
+      // Too large to be stored inline, even when compressed.
       const large = randomBytes(10_000).toString("hex");
       await query(
         server,

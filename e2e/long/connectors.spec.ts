@@ -9,10 +9,10 @@ test.use({ clusterArgs: ["--brokers", "1"] });
 const files = mkdtempSync(join(tmpdir(), "vitrine-connectors-"));
 test.afterAll(() => rmSync(files, { recursive: true, force: true }));
 
-/** Kafka Connect starts with the first look, and its tasks join groups. */
+/** Kafka Connect starts on the first request, and its tasks must then join groups. */
 const SOON = { timeout: 40_000 };
 
-test("a connector is made by its form, paused with its states before and after, and what it skipped is sent again", async ({
+test("a connector is created in the form and paused with a preview, and its dead letters can be resent", async ({
   ui,
 }) => {
   test.setTimeout(120_000);
@@ -50,7 +50,7 @@ test("a connector is made by its form, paused with its states before and after, 
   await page.getByTestId("connector-archive").click();
   await expect(page.getByTestId("dead-letter-reason")).toContainText("a record of lines is not valid JSON", SOON);
   await page.getByTestId("dead-letter-send").click();
-  // It is as bad as before, and comes back.
+  // The resent record is still invalid, so it becomes a dead letter again.
   await expect(page.getByTestId("dead-letter")).toHaveCount(2, SOON);
   await expect(page.getByTestId("dead-letter").first()).toContainText("lines-0@3");
 
@@ -59,7 +59,7 @@ test("a connector is made by its form, paused with its states before and after, 
   await page.getByTestId("connector-act-confirm").click();
   await expect(page.getByTestId("connector-state")).toHaveText("Paused", SOON);
   await expect(page.getByTestId("connector-archive-state")).toHaveText("Paused", SOON);
-  // Nobody reads, so no task knows what waits; the group does.
+  // A paused task reports no lag, but its group does.
   await expect(page.getByTestId("connector-task-0")).not.toContainText(", lag ", SOON);
   await page.getByTestId("connector-group").click();
   await expect(page.getByTestId("group-name")).toHaveText("connect-archive");

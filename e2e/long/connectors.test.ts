@@ -78,7 +78,7 @@ withProgram("redis-server", (path) => {
     { hasServer: true },
   );
 
-  test("IO61 a hash has the fields of its record, and what Redis refuses is told", async () => {
+  test("IO61 a hash has its record's fields, and records that Redis rejects are reported", async () => {
     await using server = await startRedis(path);
     const settings = documented("RedisSink", { "redis.uri": urlOf(server), "redis.command": "HSET", "redis.key": "h" });
     const tested = await startSink(sink("RedisSink"), settings);
@@ -124,7 +124,7 @@ withProgram("mosquitto", (path) => {
           await client.endAsync();
         },
         read: ({ value }) => Number(Buffer.from(value.value as Uint8Array).toString()),
-        // It writes what it keeps for others when it ends.
+        // Mosquitto persists its sessions on SIGTERM.
         outage: outageOf(server, "SIGTERM"),
         [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
       };
@@ -139,7 +139,7 @@ withProgram("mosquitto", (path) => {
       const server = await startMosquitto(path);
       let came: number[] = [];
       let count = 0;
-      // It comes back by itself, and the broker keeps what it has missed.
+      // The client reconnects automatically, and the broker queues the messages that it misses.
       const client = await mqtt.connectAsync(urlOf(server), { clean: false, clientId: "reader", reconnectPeriod: 20 });
       client.on("message", (topic, payload) => {
         if (topic === `n${count}/7/commands`) came.push(Number(payload.toString()));
@@ -157,7 +157,7 @@ withProgram("mosquitto", (path) => {
         },
         record: (number) => ({ key: { value: "7" }, value: { value: String(number) } }),
         async stored() {
-          // What was published before this has come when this has.
+          // A sentinel: once it arrives, all earlier messages have arrived.
           const last = Promise.withResolvers<void>();
           client.on("message", (topic) => void (topic === "last" && last.resolve()));
           const other = await mqtt.connectAsync(urlOf(server));
@@ -166,7 +166,7 @@ withProgram("mosquitto", (path) => {
           await other.endAsync();
           return came;
         },
-        // It writes what it keeps for others when it ends.
+        // Mosquitto persists its sessions on SIGTERM.
         outage: outageOf(server, "SIGTERM"),
         async [Symbol.asyncDispose]() {
           await client.endAsync(true);
@@ -177,7 +177,7 @@ withProgram("mosquitto", (path) => {
     { hasServer: true },
   );
 
-  test("IO71 a record whose topic cannot be published to is told", async () => {
+  test("IO71 a record with an invalid MQTT topic is reported", async () => {
     await using server = await startMosquitto(path);
     const tested = await startSink(sink("MqttSink"), documented("MqttSink", { "mqtt.server.uri": urlOf(server) }));
     await tested.put([{ key: { value: "#" }, value: { value: "x" } }]);
@@ -197,7 +197,7 @@ withProgram("weed", (path) => {
 
   const Bucket = "lake";
 
-  /** The texts of all objects in a folder. */
+  /** The contents of all objects in a folder. */
   async function objectsIn(server: OtherServer, folder: string): Promise<string[]> {
     const client = clientOf(server);
     const { Contents = [] } = await client.send(new ListObjectsV2Command({ Bucket, Prefix: `${folder}/` }));
@@ -214,7 +214,7 @@ withProgram("weed", (path) => {
     sink("S3Sink"),
     async () => {
       const server = await startS3(path);
-      // Its port answers before all of it is up.
+      // The store accepts connections before it is ready.
       await waitFor(() => clientOf(server).send(new CreateBucketCommand({ Bucket })), {
         what: "a bucket",
         timeoutMs: 60_000,

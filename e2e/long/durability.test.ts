@@ -41,7 +41,7 @@ const isGone = (pid: number) => {
   }
 };
 
-/** SIGKILL to the supervisor, the gateway and every broker, in one go. */
+/** Sends SIGKILL to the supervisor, the gateway and every broker at once. */
 async function killEverything(running: RunningCluster): Promise<void> {
   const pids = [
     running.ready.pid,
@@ -53,7 +53,7 @@ async function killEverything(running: RunningCluster): Promise<void> {
     try {
       process.kill(pid, "SIGKILL");
     } catch {
-      // It ended by itself a moment ago, because the supervisor did.
+      // The process has already exited with its supervisor.
     }
   }
   await ended;
@@ -63,7 +63,7 @@ async function killEverything(running: RunningCluster): Promise<void> {
 const isFull = async (topic: string) =>
   (await describeTopic(cluster!, topic)).partitions.every((partition) => partition.isr.length === 3);
 
-test("everything is killed at once under load: the same directory has every acknowledged record at its offset, in order, once", async () => {
+test("after all processes are killed under load, every acknowledged record is at its offset, once and in order", async () => {
   cluster = await startCluster({ dataDir });
   await createTopic(cluster, "killed", { partitions: 3 });
   const load = new WriteLoad(cluster, "killed", { partitions: 3, timeout: "2s" });
@@ -74,18 +74,18 @@ test("everything is killed at once under load: the same directory has every ackn
   await waitFor(() => isFull("killed"), { what: "every ISR to be full after the restart", timeoutMs: 30_000 });
   for (let partition = 0; partition < 3; partition++)
     expect(judge(report, partition, await readAll(cluster, "killed", partition))).toEqual([]);
-  // And it goes on where it was.
+  // Writes continue at the end of the log.
   expect(
     (await cluster.fetch("/topics/killed/values?acks=all&partition=0", { method: "POST", body: "-1" })).status,
   ).toBe(201);
 });
 
-test("the files open with SQLite, say what is in them, and hold the bytes that were sent, on every replica", async () => {
+test("every replica's files open with SQLite, describe their contents, and hold the produced bytes", async () => {
   cluster = await startCluster({ dataDir });
   await createTopic(cluster, "plain");
   const values = Array.from({ length: 20 }, (_, i) => `needle-${i}-in-the-haystack`);
   for (const value of values) await produce(cluster, "plain", value);
-  // Also while the broker runs: a reader disturbs nobody.
+  // The files are also readable while the broker runs.
   const live = readStored(dataDir, 1, "plain");
   expect(live?.logEnd).toBeGreaterThan(0);
   await cluster.stop();
@@ -126,7 +126,7 @@ async function readWithKafkajs(from: RunningCluster, topic: string, count: numbe
 
 test("a flipped bit is repaired from another replica; without one, readers get its offset until the loss is accepted", async () => {
   cluster = await startCluster({ dataDir });
-  // One topic lives on broker 1 alone, so that nobody else can answer; the other has three replicas and begins on broker 1.
+  // One topic has its only replica on broker 1. The other has three replicas, and broker 1 leads it.
   await createTopic(cluster, "single", { assignments: { "0": [1] }, config: { "min.insync.replicas": "1" } });
   await createTopic(cluster, "threefold", { assignments: { "0": [1, 2, 3] } });
   for (let i = 0; i < 10; i++) {
@@ -199,12 +199,12 @@ test("a flipped bit is repaired from another replica; without one, readers get i
     .toMatchObject({ data: [{ changes: [{ name: "single", after: "offset 5" }] }] });
   const internal = await cluster.json("/topics/__consumer_offsets/partitions/0/accept-loss", { method: "POST" });
   expect(internal).toMatchObject({ lost: [] });
-  // The cluster goes on: both topics take writes.
+  // Both topics still accept writes.
   expect(await produce(cluster, "single", "after")).toBe(10);
   expect(await produce(cluster, "threefold", "after")).toBe(10);
 });
 
-test("the WAL of a killed broker is cut to 70 %: it rejoins, nothing acknowledged is lost, and its own files are whole again", async () => {
+test("a killed broker whose WAL is truncated to 70 % rejoins, loses nothing acknowledged, and restores its files", async () => {
   cluster = await startCluster({ dataDir });
   await createTopic(cluster, "shortened", { assignments: { "0": [1, 2, 3], "1": [2, 3, 1], "2": [3, 1, 2] } });
   const load = new WriteLoad(cluster, "shortened", { partitions: 3, timeout: "3s" });
@@ -233,7 +233,7 @@ test("the WAL of a killed broker is cut to 70 %: it rejoins, nothing acknowledge
   }
 });
 
-test("data and metadata WALs that were cut while everything was down: the broker does not lead with what is left, and the record is not lost", async () => {
+test("a broker whose data and metadata WALs were truncated in a full outage does not lead, and no record is lost", async () => {
   cluster = await startCluster({ dataDir });
   await createTopic(cluster, "cut-cold", { assignments: { "0": [1, 2, 3] } });
   const load = new WriteLoad(cluster, "cut-cold", { partitions: 1, timeout: "2s" });

@@ -10,7 +10,7 @@ import { startCluster, waitFor } from "../fixtures/cluster.ts";
 import { findProgram, startPostgres } from "../fixtures/other-servers.ts";
 import { ROOT } from "../run-command.ts";
 
-test("search-table.sh makes a table that follows one of PostgreSQL", async (context) => {
+test("search-table.sh maintains a copy of a PostgreSQL table", async (context) => {
   const program = findProgram("postgres");
   if (!program.ok) return context.skip(program.reason);
   const files = mkdtempSync(join(tmpdir(), "vitrine-search-table-"));

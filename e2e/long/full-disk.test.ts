@@ -14,10 +14,10 @@ import { createTopic, valuesOf } from "../fixtures/topics.ts";
 import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 const MEBIBYTE = 1024 * 1024;
-/** Three brokers with their ballast, and some hundred MB above the bound of 512. */
+/** Fits three brokers' ballast files, with a few hundred MB above the 512 MB free-space limit. */
 const DISK_MEBIBYTES = 1_200;
 
-/** A disk of our own: a tmpfs takes only root, so elsewhere there is a reason to print. */
+/** Mounts a tmpfs, which requires root. Otherwise returns the reason to skip. */
 function mountDisk(): { readonly ok: true; readonly dir: string } | { readonly ok: false; readonly reason: string } {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-disk-"));
   try {
@@ -35,7 +35,7 @@ function mountDisk(): { readonly ok: true; readonly dir: string } | { readonly o
 let cluster: RunningCluster | null = null;
 const files: number[] = [];
 
-/** Fills the disk up to so many free bytes. What it holds is given back by `makeRoom`. */
+/** Fills the disk until `leaveBytes` are free. `makeRoom` undoes this. */
 function fill(dir: string, leaveBytes: number): void {
   const file = openSync(join(dir, `filler-${files.length}`), "w");
   files.push(file);
@@ -83,7 +83,7 @@ describeWith(mountDisk(), "a disk of its own", ({ dir }) => {
     rmSync(dir, { recursive: true });
   });
 
-  test("below 512 MB free a write is refused with 507 and a sentence, reading goes on; with room again it is taken", async () => {
+  test("below 512 MB free, writes get 507 with a message and reads continue; writes resume when space is freed", async () => {
     expect((await write("before")).status).toBe(201);
     fill(dir, 300 * MEBIBYTE);
     const refused = await waitFor(
@@ -106,7 +106,7 @@ describeWith(mountDisk(), "a disk of its own", ({ dir }) => {
     expect((await valuesOf(cluster!, "full")).slice(0, kept.length)).toEqual(kept);
   });
 
-  test("full to the last byte while writers run: no process ends, nothing acknowledged is lost, and it goes on when there is room", async () => {
+  test("a disk that fills completely under load ends no process, loses nothing acknowledged, and recovers", async () => {
     await createTopic(cluster!, "loaded", { partitions: 3 });
     const load = new WriteLoad(cluster!, "loaded", { partitions: 3, timeout: "2s" });
     await waitFor(() => load.acknowledgedCount > 200, { what: "two hundred acknowledgements" });

@@ -8,7 +8,7 @@ test.use({
   clusterArgs: ["--rack-per-broker", "--allowed-host", "kafka.localhost", "--path-prefix", "/ops/kafka"],
 });
 
-test("the gateway's process is killed: the page keeps what it knows, lives again by itself, and a new ticket opens the door again", async ({
+test("after a gateway kill the page retains its state and reconnects, and a new ticket signs in again", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -41,7 +41,7 @@ test("the gateway's process is killed: the page keeps what it knows, lives again
 });
 
 for (const strips of [true, false])
-  test(`behind a proxy with its own name and path, which ${strips ? "takes the path off" : "passes it on"}`, async ({
+  test(`behind a proxy with its own host and path, which ${strips ? "strips the prefix" : "forwards the prefix"}`, async ({
     browser,
     cluster,
   }) => {
@@ -60,7 +60,7 @@ for (const strips of [true, false])
     expect(page.url()).toMatch(new RegExp(`^${url}/c/[^/?]+$`));
     expect(sockets).toEqual([`${url.replace("http", "ws")}/v1/ws`]);
 
-    // A command, a page that is loaded when it is needed, and the same address typed anew.
+    // Covers a command, a lazily loaded page and a direct load of its URL.
     const topic = strips ? "taken-off" : "passed-on";
     await page.getByTestId("nav-topics").click();
     await page.getByTestId("create-topic").first().click();
@@ -71,7 +71,7 @@ for (const strips of [true, false])
     await page.reload();
     await expect(page.getByTestId("partition-0-leader")).toBeVisible();
 
-    // The session's cookie comes back, and does not go to others on the same name.
+    // The session cookie is scoped to the prefix, so other applications on the host do not receive it.
     const cookies = await context.cookies(`${url}/`);
     expect(cookies).toMatchObject([{ path: "/ops/kafka", httpOnly: true }]);
     expect(await page.evaluate(async () => (await fetch("/ops/kafka/v1/session")).json())).toEqual({ control: true });

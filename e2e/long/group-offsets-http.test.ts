@@ -36,7 +36,7 @@ function socketOf(): LiveSocket {
 }
 
 // First in the file: it reads the metrics of all brokers, and a later test kills one.
-test("a commit marker is no lag, and neither it nor measuring lag counts as consumption", async () => {
+test("a commit marker adds no lag, and neither it nor measuring lag counts as consumption", async () => {
   await topic("marked", 1);
   const records = [1, 2].map((value) => ({ topic: "marked", value }));
   expect((await call("POST", "/transactions:run", { records })).status).toBe(200);
@@ -69,7 +69,7 @@ test("a commit marker is no lag, and neither it nor measuring lag counts as cons
   expect(await recordsOut()).toBe(2);
 });
 
-test("a member that has no partition waits, and keeps nobody else waiting", async () => {
+test("a member without partitions waits without blocking the others", async () => {
   await topic("narrow", 1);
   for (const member of ["first", "second"])
     await call("POST", "/groups/narrow/members?wait=10", { topics: ["narrow"], member });
@@ -87,7 +87,7 @@ test("a member that has no partition waits, and keeps nobody else waiting", asyn
 });
 
 describe("lag, commits and resets", () => {
-  test("GC41 lag is end less committed and its seconds the age of the record there; offsets of an empty group go where they are sent, of a live one nowhere", async () => {
+  test("GC41 lag is reported in records and seconds, and only an empty group's offsets can be reset", async () => {
     await topic("billed", 2);
     const startedMs = Date.now();
     await produce("billed", 2, 0, 10);
@@ -140,7 +140,7 @@ describe("lag, commits and resets", () => {
     expect((await call("GET", "/groups/books")).status).toBe(404);
   });
 
-  test("records that were deleted do not wait for a group", async () => {
+  test("deleted records do not count as lag", async () => {
     await topic("purged", 1);
     await produce("purged", 1, 0, 10);
     await call("PUT", "/groups/slow/offsets", { purged: { 0: 3 } });
@@ -151,7 +151,7 @@ describe("lag, commits and resets", () => {
     expect(await lag()).toMatchObject({ lag: 0, lag_seconds: 0, worst: null });
   });
 
-  test("a change of offsets with If-Match is made only while they are those that were looked at", async () => {
+  test("an offset update with If-Match succeeds only if the offsets are unchanged", async () => {
     await topic("matched", 1);
     await produce("matched", 1, 0, 5);
     const put = (offset: number, ifMatch: string) =>
@@ -179,7 +179,7 @@ describe("lag, commits and resets", () => {
     expect((await call("DELETE", "/groups/careful?missing_ok=1")).status).toBe(204);
   });
 
-  test("a caller that stops polling leaves after its time, and is told so", async () => {
+  test("a member that stops polling is removed after its timeout, and gets an error", async () => {
     await topic("quiet", 1);
     const join = { topics: ["quiet"], member: "sleepy", max_poll_interval_ms: 1_500 };
     expect((await call("POST", "/groups/nap/members", join)).status).toBe(201);
@@ -196,7 +196,7 @@ describe("lag, commits and resets", () => {
     });
   });
 
-  test("a member whose name says which broker holds it is found from everywhere; when that broker is gone it is said", async () => {
+  test("a member whose name identifies its broker is reachable from any server, and that broker's loss is reported", async () => {
     await topic("spread", 1);
     await produce("spread", 1, 0, 3);
     const [first, second] = cluster.ready.brokers.map((broker) => broker.http) as [string, string];
@@ -222,7 +222,7 @@ describe("lag, commits and resets", () => {
     });
     expect(await at(cluster.url, "POST", `${path}/commit`, { "no-such": { 0: 1 } })).toMatchObject({ status: 404 });
     expect(await at(first, "DELETE", path)).toMatchObject({ status: 200, body: { left: true } });
-    // It is gone there, and whoever passes on is told so in the holder's words.
+    // The forwarding server relays the hosting broker's error.
     expect(await at(first, "GET", `${path}/records`)).toMatchObject({
       status: 404,
       body: { kafka_error: "UNKNOWN_MEMBER_ID" },
@@ -236,7 +236,7 @@ describe("lag, commits and resets", () => {
     expect((await cluster.control("/v1/brokers/2/restart")).ok).toBe(true);
   });
 
-  test("a member asked for at a process that does not hold it says where it is", async () => {
+  test("a request to a process that does not host the member reports its location", async () => {
     await topic("elsewhere", 1);
     expect((await call("POST", "/groups/away/members", { topics: ["elsewhere"], member: "here" })).status).toBe(201);
     const response = await fetch(new URL("/groups/away/members/here/records", cluster.ready.brokers[0]!.http));
@@ -247,7 +247,7 @@ describe("lag, commits and resets", () => {
 });
 
 describe("the live view of a group", () => {
-  test("says what the REST answer says, and goes on when the coordinator is killed, which costs the member nothing", async () => {
+  test("matches the REST response, and survives a coordinator kill that does not affect the member", async () => {
     await topic("watched", 2);
     const join = { topics: ["watched"], member: "w" };
     const joined = await call<MemberReply>("POST", "/groups/seen/members", join);

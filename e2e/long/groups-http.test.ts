@@ -29,7 +29,7 @@ const topic = (name: string, partitions: number) => createTopic(cluster, name, {
 const produce = (name: string, partitions: number, from: number, count: number) =>
   writeNumbered(cluster, name, { partitions, from, count });
 
-/** A curl loop: polls until it is stopped, and commits what it was given when it was noted. */
+/** Polls like a curl loop until stopped, and commits records after recording them. */
 class CurlLoop {
   readonly seen: string[] = [];
   assignment: Record<string, number[]> = {};
@@ -46,7 +46,7 @@ class CurlLoop {
   async #run(): Promise<void> {
     while (!this.#stopped) {
       const poll = await call<MemberRecordsReply>("GET", `${this.#path}/records?wait=1s`);
-      // Seen by the wait that then lasts too long; a rejection of its own would hide it.
+      // Reported by the wait that then times out. A separate rejection would hide that failure.
       if (poll.status !== 200) {
         this.failure = `the poll got ${poll.status}: ${JSON.stringify(poll.body)}`;
         return;
@@ -68,7 +68,7 @@ class CurlLoop {
 const count = (assignment: Record<string, number[]>, name: string) => assignment[name]?.length ?? 0;
 
 describe("a shared group", () => {
-  test("curl, WebSocket and kafkajs share six partitions; a killed socket's partitions go to the others, and nothing is missed", async () => {
+  test("curl, WebSocket and kafkajs share six partitions, and a killed socket's partitions move without loss", async () => {
     await topic("shared", 6);
     const joined = await call<MemberReply>("POST", "/groups/mixed/members", { topics: ["shared"], member: "loop" });
     expect(joined).toMatchObject({ status: 201, body: { member: "loop", state: "stable", served_by: "gateway" } });
@@ -174,7 +174,7 @@ describe("a shared group", () => {
       await waitFor(() => loop.seen.length + overKafka.length >= values.length, { what: "everything to be read" });
       expect([...loop.seen, ...overKafka].toSorted()).toEqual(values.toSorted());
 
-      // One that offers another assignor alone is told what the group has.
+      // A member with an incompatible assignor gets an error that names the group's assignor.
       const refused = await call<{ detail: string }>("POST", `/groups/${group}/members`, {
         topics: [name],
         assignor: "range",
@@ -188,7 +188,7 @@ describe("a shared group", () => {
     },
   );
 
-  test("a subscriber that comes back with its member name in time finds its partitions, without a rebalance", async () => {
+  test("a subscriber that reconnects in time with its member name regains its partitions without a rebalance", async () => {
     await topic("pages", 2);
     const sub = { t: "sub", id: 1, topics: ["pages"], group: "tabs", member: "tab-1", grace_ms: 20_000 };
     const first = await LiveClient.open(cluster.url);
@@ -202,7 +202,7 @@ describe("a shared group", () => {
     second.send(sub);
     const after = await second.next("assigned", 1, 30_000);
     expect(after).toMatchObject({ generation: before.generation, member_id: before.member_id });
-    // Nothing was acknowledged, so everything comes again.
+    // Nothing was acknowledged, so every record is redelivered.
     expect(after.start).toEqual({ pages: "0:0,1:0" });
     await second.next("records", 1);
     second.send({ t: "unsub", id: 1 });
@@ -212,18 +212,18 @@ describe("a shared group", () => {
   });
 });
 
-test("GM41 GM42 GM43 latest is the moment of joining, whoever has a partition later, and also for partitions that come later", async () => {
+test("GM41 GM42 GM43 latest means the time of joining, also after a rebalance and for partitions added later", async () => {
   const group = "/groups/newcomers";
   const join = (member: string) =>
     call<MemberReply>("POST", `${group}/members`, { topics: ["news"], member, from: "latest" });
   await topic("news", 2);
   await produce("news", 2, 0, 6);
   expect((await join("first")).status).toBe(201);
-  // It is committed, so this process may die now.
+  // The start position is committed, so it would survive a crash of this process.
   const { offsets } = (await call<{ offsets: unknown }>("GET", `${group}/offsets`)).body;
   expect(offsets).toEqual({ news: { 0: 3, 1: 3 } });
   const expected = await produce("news", 2, 6, 4);
-  // Nobody has polled yet when the partitions are shared anew.
+  // The rebalance happens before any member has polled.
   const second = join("second");
   const loops = [new CurlLoop("newcomers", "first")];
   await second;
@@ -247,7 +247,7 @@ test("GM41 GM42 GM43 latest is the moment of joining, whoever has a partition la
   for (const loop of loops) await loop.leave();
 });
 
-test("every process can hold a member and commit for it, whichever broker coordinates the group", async () => {
+test("every process can host a member and commit for it, whichever broker coordinates the group", async () => {
   await topic("everywhere", 2);
   await produce("everywhere", 2, 0, 4);
   const bases = [cluster.url, ...cluster.ready.brokers.map((broker) => broker.http)];
@@ -285,7 +285,7 @@ test("every process can hold a member and commit for it, whichever broker coordi
   }
 });
 
-test("a hello that goes on with an earlier session finds its nameless member; one with a guessed session does not", async () => {
+test("a hello that resumes a session regains its unnamed member, and a guessed session does not", async () => {
   await topic("resumed", 1);
   const sub = { t: "sub", id: 1, topics: ["resumed"], group: "again", grace_ms: 20_000 };
   const first = await LiveClient.open(cluster.url, { silent: true });
@@ -309,7 +309,7 @@ test("a hello that goes on with an earlier session finds its nameless member; on
   for (const client of [second, stranger]) client.send({ t: "unsub", id: 1 });
 });
 
-test("an acknowledgement with an epoch that no request has room for is refused where it comes in", async () => {
+test("an acknowledgement with an out-of-range epoch is rejected on arrival", async () => {
   await topic("bounded", 1);
   await produce("bounded", 1, 0, 1);
   for (const [index, base] of [cluster.url, ...cluster.ready.brokers.map((broker) => broker.http)].entries()) {
@@ -324,7 +324,7 @@ test("an acknowledgement with an epoch that no request has room for is refused w
   }
 });
 
-test("B59 what a timer or a socket throws is counted, and its broker goes on", async () => {
+test("B59 an exception in a timer or socket callback is counted, and the broker continues", async () => {
   const [broker] = cluster.ready.brokers;
   process.kill(broker!.pid, "SIGUSR2");
   await waitFor(async () => (await containedErrors(cluster)).length > 0, { what: "the error to be counted" });
@@ -343,7 +343,7 @@ describe("the client library", () => {
         { group: "workers", topics: ["worked"], member: name },
         {
           async records(batch) {
-            // Slow enough that a batch is in hand when the partitions move.
+            // Slow enough that a batch is being processed when the partitions move.
             await new Promise((resolve) => setTimeout(resolve, 50));
             processed.push(...batch.records.map((record) => JSON.parse(record.value!) as string));
           },
@@ -373,7 +373,7 @@ describe("the client library", () => {
       what: "everything to be committed",
     });
     socket.stop();
-    // The handover was clean: nobody read a record again that another had processed.
+    // No record was processed by both members.
     expect(processed.toSorted()).toEqual([...values, ...more].toSorted());
   });
 });

@@ -34,13 +34,13 @@ async function send(ui: Console, topic: string, count: number): Promise<void> {
   await producer.disconnect();
 }
 
-/** A consumer that reads and commits; `stop` leaves the group in order. */
+/** Starts a consumer that reads and commits. */
 async function consume(ui: Console, topic: string, groupId: string, clientId: string): Promise<Consumer> {
   const consumer = kafkaOf(ui, clientId).consumer({
     groupId,
     sessionTimeout: 6_000,
     heartbeatInterval: 500,
-    // kafkajs looks for another coordinator after five fetches in vain: by default that is half a minute.
+    // kafkajs looks up the coordinator again after five failed fetches, which takes 30 s by default.
     maxWaitTimeInMs: 500,
   });
   const joined = new Promise<void>((resolve) => consumer.on(consumer.events.GROUP_JOIN, () => resolve()));
@@ -51,7 +51,7 @@ async function consume(ui: Console, topic: string, groupId: string, clientId: st
   return consumer;
 }
 
-test("a group of two: who owns what, lag that grows and shrinks, a member that is killed, a coordinator that is killed, and its commits live on", async ({
+test("the group page shows owners and lag through a member kill and a coordinator kill, and commits survive", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -88,7 +88,7 @@ test("a group of two: who owns what, lag that grows and shrinks, a member that i
     for (const p of [0, 1, 2])
       await expect(page.getByTestId(`ownership-lagging-${p}`)).toHaveAttribute("data-member", /^[12]$/);
 
-    // Nobody reads for a while: the lag grows to exactly what was sent, and the wait with it.
+    // While consumption is paused, the lag grows to exactly the number of records sent, and the time lag grows too.
     first.pause([{ topic: "lagging" }]);
     const generation = numberIn(await page.getByTestId("group-generation").textContent());
     await second.kill();
@@ -151,7 +151,7 @@ test("a group of two: who owns what, lag that grows and shrinks, a member that i
   }
 });
 
-test("reset by dialog: refused in words while somebody reads, then a dry run, then exactly what the dry run said; the group is deleted", async ({
+test("the reset dialog rejects an active group and applies exactly its dry run, and the group can be deleted", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -201,7 +201,7 @@ test("reset by dialog: refused in words while somebody reads, then a dry run, th
   await admin.disconnect();
 });
 
-test("the topic tells who reads it and how far behind; a group that is not there is told in words; the filter is in the URL", async ({
+test("a topic lists its groups and their lag, a missing group is explained, and the filter is in the URL", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -239,9 +239,7 @@ test("the topic tells who reads it and how far behind; a group that is not there
   await expect(page.getByTestId("no-group")).toContainText("Group not-there does not exist");
 });
 
-test("in a group of the consumer protocol one sees what each member has, is to get and still has to give up", async ({
-  ui,
-}) => {
+test("a consumer-protocol group shows each member's current, target and revoking partitions", async ({ ui }) => {
   const { page, cluster } = ui;
   const beat = await heartbeatsOf(cluster, { group: "movers", topic: "moving" });
   const joining = { rebalanceTimeoutMs: 60_000, subscribedTopicNames: ["moving"], topicPartitions: [] };
@@ -252,7 +250,7 @@ test("in a group of the consumer protocol one sees what each member has, is to g
   let second = await beat({ ...joining, memberId: "second" });
   const member = (id: string) => page.locator(`[data-testid=group-member][data-member-id=${id}]`);
   await expect(member("first").getByTestId("group-member-assigned")).toContainText("moving 0–3");
-  // Partitions are shared out once a second at most: a heartbeat after that finds it due.
+  // The assignment is computed at most once a second, during a heartbeat.
   await expect(async () => {
     second = await beat({ memberId: "second", memberEpoch: second.memberEpoch });
     const revoking = member("first").getByTestId("group-member-revoking");
@@ -261,7 +259,7 @@ test("in a group of the consumer protocol one sees what each member has, is to g
   await expect(member("second").getByTestId("group-member-awaited")).toHaveText(/waiting for moving \d, \d$/);
   await expect(page.locator("[data-testid^=ownership-moving-][data-next='2']")).toHaveCount(2);
 
-  // The first says what it has kept, and the second gets the others with its next heartbeat.
+  // The first member acknowledges the revocation, and the second gets those partitions with its next heartbeat.
   const { assignment } = await beat({ memberId: "first", memberEpoch: first.memberEpoch });
   await beat({ memberId: "first", memberEpoch: first.memberEpoch, topicPartitions: assignment!.topicPartitions });
   await page.evaluate(
@@ -269,7 +267,7 @@ test("in a group of the consumer protocol one sees what each member has, is to g
   );
   await beat({ memberId: "second", memberEpoch: second.memberEpoch });
   await expect(member("second").getByTestId("group-member-assigned")).toContainText(/2 partitions: moving \d, \d/);
-  // They slide into the lane of their new owner, and a table says the same.
+  // The partitions move to their new owner's row, in the chart and in the table.
   const lane = page.locator("[data-testid=ownership-lane][data-member='2']");
   await expect(lane.locator("[data-testid^=ownership-moving-]")).toHaveCount(2);
   const slid = (await page.evaluate("slid")) as string[];
@@ -282,12 +280,12 @@ test("in a group of the consumer protocol one sees what each member has, is to g
   for (const memberId of ["first", "second"]) await beat({ memberId, memberEpoch: -1 });
 });
 
-test("a name is whole as long as its table has room", async ({ ui }) => {
+test("a name is not truncated while its table has room", async ({ ui }) => {
   const { page, cluster } = ui;
   const group = "recommendations-for-the-shop-window";
   await createTopic(cluster, "shown", { partitions: 1 });
   await cluster.fetch(`/groups/${group}/offsets`, json("PUT", { shown: { 0: 0 } }));
-  // Others' groups may need the room.
+  // Other tests' groups could widen the other columns.
   await ui.open("/groups?q=shop-window");
   const name = page.locator(`[data-row="${group}"] [data-column]`).first();
   await expect(name).toHaveText(group);

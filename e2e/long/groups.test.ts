@@ -31,13 +31,13 @@ afterAll(async () => {
 
 interface Member {
   readonly consumer: Consumer;
-  /** Partitions it was last assigned, ascending; null = in no generation yet. */
+  /** The last assignment in ascending order, or null before the first. */
   assigned: number[] | null;
 }
 
-/** A member that notes what it reads. Values that come twice are legal (at least once), values that never come are not. */
+/** Starts a member that reports each value. Delivery is at least once, so duplicates are allowed. */
 async function member(groupId: string, topic: string, onValue: (value: string) => void): Promise<Member> {
-  // kafkajs looks for another coordinator only after some fetches in vain: short ones, so that this does not take it half a minute.
+  // kafkajs looks up the coordinator again only after several failed fetches, so short fetches save 30 s.
   const timing = { sessionTimeout: 6_000, heartbeatInterval: 500, rebalanceTimeout: 10_000, maxWaitTimeInMs: 500 };
   const consumer = kafka.consumer({ groupId, ...timing });
   const state: Member = { consumer, assigned: null };
@@ -138,7 +138,7 @@ test("four members share three partitions, one is killed, two leave, the coordin
     what: "the member that stayed to have all partitions",
   });
 
-  // Every broker that coordinates something dies in turn would take long; the one of this group is enough.
+  // Killing only this group's coordinator is sufficient, and quicker than killing each broker.
   const coordinator = await findCoordinator(groupId);
   expect((await cluster.control(`/v1/brokers/${coordinator}/kill`)).ok).toBe(true);
   await waitFor(async () => (await findCoordinator(groupId)) !== coordinator, {
@@ -172,7 +172,7 @@ test("four members share three partitions, one is killed, two leave, the coordin
 });
 
 async function findCoordinator(groupId: string): Promise<number> {
-  // kafkajs keeps its coordinator to itself; a client of its own asks anew.
+  // kafkajs does not expose its cached coordinator, so a new client does the lookup.
   const asking = new Kafka({
     clientId: "asking",
     brokers: cluster.bootstrapServers.split(","),
@@ -189,7 +189,7 @@ async function findCoordinator(groupId: string): Promise<number> {
   }
 }
 
-/** From the metadata: the leader of the group's partition. `readers` lives in one that Java's hash names. */
+/** The leader of the group's __consumer_offsets partition, which Java's string hash selects. */
 async function coordinatorOf(groupId: string): Promise<number> {
   let hash = 0;
   for (const char of groupId) hash = (Math.imul(hash, 31) + char.charCodeAt(0)) | 0;

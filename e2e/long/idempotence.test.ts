@@ -17,7 +17,7 @@ afterEach(async () => {
   cluster = null;
 });
 
-/** Values of one writer lie beside those of others: they are told apart by their millions. */
+/** Each writer has its own range of values. */
 const VALUES_PER_WRITER = 1_000_000;
 
 function startWriters(topic: string, partitions: number, perPartition: number): void {
@@ -28,7 +28,7 @@ function startWriters(topic: string, partitions: number, perPartition: number): 
 
 const slowest = () => Math.min(...writers.map((writer) => writer.acknowledgedCount));
 
-/** Every record of every writer is where it was acknowledged, once, and nothing else is there. */
+/** Asserts that the topic has exactly the acknowledged records, each at its acknowledged offset. */
 async function expectExactlyOnce(topic: string, partitions: number): Promise<void> {
   for (let partition = 0; partition < partitions; partition++) {
     const read = await readAll(cluster!, topic, partition);
@@ -46,7 +46,7 @@ async function expectExactlyOnce(topic: string, partitions: number): Promise<voi
   }
 }
 
-test("P5 a leader is killed twice under six idempotent producers: no record lost, none doubled, and a batch sent again gets its old offset", async () => {
+test("P5 two leader kills under six producers lose and duplicate nothing, and a resent batch gets its old offset", async () => {
   cluster = await startCluster();
   await createTopic(cluster, "orders", { partitions: 3, replication: 3 });
   startWriters("orders", 3, 2);
@@ -68,7 +68,7 @@ test("P5 a leader is killed twice under six idempotent producers: no record lost
   await Promise.all(writers.map((writer) => writer.stop()));
   await expectExactlyOnce("orders", 3);
 
-  // Once more a change of leader, and then what was acknowledged before it is sent again.
+  // Changes the leader again, and resends batches that the previous leader acknowledged.
   const { leader } = (await describeTopic(cluster, "orders")).partitions[0]!;
   expect((await cluster.control(`/brokers/${leader}/kill`)).status).toBe(200);
   for (const writer of writers)
@@ -85,7 +85,7 @@ test("P5 a leader is killed twice under six idempotent producers: no record lost
   await expectExactlyOnce("orders", 3);
 });
 
-test("P5 a broker that is alone is killed and started again: it knows the batches that it had acknowledged", async () => {
+test("P5 a single broker recognizes its acknowledged batches after a kill and restart", async () => {
   cluster = await startCluster({ args: ["--brokers", "1"] });
   await createTopic(cluster, "alone", { partitions: 1, replication: 1 });
   startWriters("alone", 1, 2);
@@ -106,7 +106,7 @@ test("P5 a broker that is alone is killed and started again: it knows the batche
   await expectExactlyOnce("alone", 1);
 });
 
-test("P5 kafkajs with idempotence on: the leader dies under it, every message is there once and in order", async () => {
+test("P5 idempotent kafkajs writes every message once and in order through a leader kill", async () => {
   cluster = await startCluster();
   await createTopic(cluster, "kafkajs", { partitions: 1, replication: 3 });
   const kafka = new Kafka({

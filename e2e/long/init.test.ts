@@ -145,7 +145,7 @@ test.each([1, 3])("reset() restores the declared state with %i broker(s)", async
   expect((await fetch(`${vitrine.url}/topics/extra`)).status).toBe(404);
 });
 
-test("startVitrine() rejects with the declaration that the cluster refused", async () => {
+test("startVitrine() fails with the declaration that the cluster rejected", async () => {
   const schemas = [{ subject: "t-value", schema: '"long"' }];
   await expect(startVitrine({ init: { schemas, topics: [{ name: "t", records: [{ value: "a" }] }] } })).rejects.toThrow(
     "init: topics[0].records[0]: the value does not match its schema",

@@ -84,7 +84,7 @@ describeWith(program, "configuration", () => {
 });
 
 describeWith(program, "the cluster", () => {
-  test("kafka-reassign-partitions plans, moves under a throttle and verifies; kafka-leader-election puts the first replica back", async () => {
+  test("kafka-reassign-partitions plans, throttles and verifies; kafka-leader-election restores the preferred leader", async () => {
     const [one, two, three] = session.party.target.brokerIds as [number, number, number];
     await createTopic(tools, "moving", "--replica-assignment", `${one}:${two}`);
     await produceLines(tools, "moving", LINES);
@@ -125,7 +125,7 @@ describeWith(program, "the cluster", () => {
     expect(await tools.run("kafka-leader-election", election)).toContain("Valid replica already elected");
   });
 
-  test("kafka-log-dirs tells the size of every replica", async () => {
+  test("kafka-log-dirs reports the size of every replica", async () => {
     await createTopic(tools, "sized", "--partitions", "2", "--replication-factor", "3");
     await produceLines(tools, "sized", LINES);
     const output = await tools.run("kafka-log-dirs", ["--describe", "--topic-list", "sized"]);
@@ -144,7 +144,7 @@ describeWith(program, "the cluster", () => {
     }
   });
 
-  test("kafka-metadata-quorum, kafka-features and kafka-broker-api-versions say who decides and what is spoken", async () => {
+  test("kafka-metadata-quorum, kafka-features and kafka-broker-api-versions report the quorum and versions", async () => {
     const status = await tools.run("kafka-metadata-quorum", ["describe", "--status"]);
     const leader = Number(/LeaderId:\s+(\d+)/.exec(status)?.[1]);
     expect(session.party.target.brokerIds).toContain(leader);
@@ -168,7 +168,7 @@ describeWith(program, "the cluster", () => {
     expect(versions).not.toContain("ERROR");
   });
 
-  test("an unsecured cluster says so: kafka-acls finds no authorizer, and SASL is refused", async () => {
+  test("on an unsecured cluster, kafka-acls finds no authorizer and SASL is rejected", async () => {
     const grant = ["--allow-principal", "User:bob", "--operation", "Read", "--topic", "tools", "--force"];
     for (const args of [["--list"], ["--add", ...grant], ["--remove", ...grant]])
       expect(await tools.refused("kafka-acls", args)).toContain("SecurityDisabledException");
@@ -181,7 +181,7 @@ describeWith(program, "the cluster", () => {
     );
   });
 
-  test("kafka-transactions, kafka-configs, kafka-features and kafka-cluster ask for what else there is", async () => {
+  test("the remaining commands of kafka-transactions, kafka-configs, kafka-features and kafka-cluster work", async () => {
     await createTopic(tools, "written", "--partitions", "1", "--replication-factor", "3");
     await produceLines(tools, "written", LINES);
     const producers = ["describe-producers", "--topic", "written", "--partition", "0"];
@@ -243,7 +243,7 @@ describeWith(program, "transactions", () => {
     // CoordinatorId TransactionalId ProducerId ProducerEpoch TransactionState TransactionTimeoutMs CurrentTransactionStartTimeMs TransactionDurationMs TopicPartitions
     const described = async () => {
       const output = await tools.run("kafka-transactions", ["describe", "--transactional-id", "tools-open"]);
-      // The last column is empty when no partition takes part any more.
+      // The last column is empty once the transaction has no partitions.
       return output.trimEnd().split("\n").at(-1)!.trim().split(/\s+/);
     };
     const open = await described();
@@ -270,13 +270,13 @@ describeWith(program, "transactions", () => {
     );
 
     await tools.run("kafka-transactions", ["forceTerminateTransaction", "--transactionalId", "tools-open"]);
-    // It comes back when a new producer could begin.
+    // The tool returns only when a new producer could start.
     expect((await described())[4]).toBe("Empty");
     expect(await endOffset(target, "undecided", 1, "read_committed")).toBe(3);
     expect(await producer.end(true)).toBe("PRODUCER_FENCED");
   });
 
-  test("kafka-features takes transaction.version down and up again; at either level transactions go on", async () => {
+  test("kafka-features downgrades and upgrades transaction.version, and transactions work at both levels", async () => {
     await createTopic(tools, "levels", "--partitions", "1", "--replication-factor", "3");
     const level = async () => {
       const described = await tools.run("kafka-features", ["describe"]);
@@ -310,7 +310,7 @@ describeWith(program, "transactions", () => {
     expect((await tools.run("kafka-console-consumer", all)).trimEnd().split("\n")).toHaveLength(40);
   });
 
-  test("kafka-producer-perf-test writes in transactions; Kafka's own copier copies in them, with its offsets", async () => {
+  test("kafka-producer-perf-test and Kafka's message copier use transactions, including offset commits", async () => {
     for (const topic of ["measured", "original", "copy"])
       await createTopic(tools, topic, "--partitions", "2", "--replication-factor", "3");
     const read = async (topic: string, count: number) => {

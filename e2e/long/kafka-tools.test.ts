@@ -26,7 +26,7 @@ async function offsetsOf(topic: string, time: string): Promise<Record<number, nu
   return Object.fromEntries(rowsOf(output.replaceAll(":", " "), 3).map(([, p, offset]) => [Number(p), Number(offset)]));
 }
 
-/** `hashCode()` of a string: who coordinates a group hangs on it. */
+/** Java's `String.hashCode()`, which determines a group's coordinator. */
 function javaHash(text: string): number {
   let hash = 0;
   for (const unit of text) hash = (Math.imul(hash, 31) + unit.charCodeAt(0)) | 0;
@@ -113,7 +113,7 @@ describeWith(program, "topics and records", () => {
   });
 });
 
-/** A line of Kafka's formatters: the number before the body, and the body. */
+/** One line from Kafka's formatters. The key has its type, and the value its version. */
 interface FormattedRecord {
   readonly key: { readonly type: number; readonly data: { readonly group: string } };
   readonly value: { readonly version: number; readonly data: { readonly members: readonly unknown[] } } | null;
@@ -152,7 +152,7 @@ describeWith(program, "groups", () => {
     expect((await tools.run("kafka-consumer-groups", ["--list"])).split("\n")).not.toContain(group);
   });
 
-  test("kafka-consumer-groups tells groups of both protocols apart", async () => {
+  test("kafka-consumer-groups distinguishes the two group protocols", async () => {
     if (!program.ok) return;
     await createTopic(tools, "both", "--partitions", "2", "--replication-factor", "3");
     await produceLines(tools, "both", LINES);
@@ -194,14 +194,14 @@ describeWith(program, "groups", () => {
       const name = `org.apache.kafka.tools.consumer.${formatter}`;
       const options = ["--topic", "__consumer_offsets", ...all, "--formatter", name];
       const output = await tools.run("kafka-console-consumer", options);
-      // They write one object behind the other, without a line's end.
+      // The formatters print no newline between objects.
       const lines = output.replaceAll("}{", "}\n{").split("\n");
       return lines.flatMap((line) => (line.startsWith("{") ? [JSON.parse(line) as FormattedRecord] : []));
     };
     const offsets = (await recordsBy("OffsetsMessageFormatter")).filter(({ key }) => key.data.group === group);
     expect(offsets.at(-1)).toMatchObject({
       key: { type: 1, data: { group, topic: "formatted", partition: 0 } },
-      // 3; Kafka 4.3 writes 4, which has the topic's id too.
+      // Vitrine writes version 3. Kafka 4.3 writes version 4, which adds the topic id.
       value: { version: expect.any(Number), data: { offset: LINES.length, metadata: "" } },
     });
     const generations = (await recordsBy("GroupMetadataMessageFormatter")).filter(
@@ -214,9 +214,9 @@ describeWith(program, "groups", () => {
     });
   });
 
-  // Five JVMs, one after the other.
+  // Starts five JVMs sequentially.
   test(
-    "a cooperative-sticky group of three outlives one that is killed; nobody else gives up a partition for it",
+    "when one of three cooperative-sticky members is killed, the others revoke no partitions",
     { timeout: 120_000 },
     async () => {
       if (!program.ok) return;

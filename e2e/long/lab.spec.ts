@@ -1,15 +1,13 @@
 import { expect, test } from "../fixtures/browser-cluster.ts";
 
-test("a scenario of the lab: what it will do, the story as it goes, what was counted, and a whole cluster", async ({
-  ui,
-}) => {
+test("a lab scenario shows its plan, its progress, its counts and the cluster's recovery", async ({ ui }) => {
   const { page } = ui;
   await ui.open("/lab?scenario=zombie-producer");
   await expect(page.getByTestId("lab-scenario")).toContainText("stops no processes");
   await page.getByTestId("lab-play").click();
   await expect(page.getByTestId("lab-steps")).toContainText("The producer hangs halfway");
   await expect(page.getByTestId("lab-beats").locator("svg")).toHaveCount(4);
-  // It belongs to the page, not to what is shown of it.
+  // The run continues when the user navigates within the console.
   await page.getByTestId("nav-topics").click();
   await page.getByTestId("nav-lab").click();
   await expect(page.getByTestId("lab-healthy")).toHaveText("Cluster recovered", { timeout: 30_000 });

@@ -45,7 +45,7 @@ async function play(scenario: LabScenarioName): Promise<Story> {
   return { topics: begins.topics, clients: new Map(ends.clients.map(({ name, counts }) => [name, counts])) };
 }
 
-/** How often each record of each producer is in these topics. */
+/** Counts the occurrences of each producer's records in these topics. */
 async function inTheLog(topics: readonly string[]): Promise<Map<string, Map<number, number>>> {
   const { brokers } = cluster.ready;
   const target = {
@@ -67,7 +67,7 @@ async function clear(topics: readonly string[]): Promise<void> {
   for (const topic of topics) expect((await cluster.fetch(`/topics/${topic}`, { method: "DELETE" })).status).toBe(204);
 }
 
-/** Plays it, and checks what it found and what is doubled against the log. */
+/** Runs the scenario, and checks its found and duplicate counts against the log. */
 async function playWithProducers(scenario: LabScenarioName): Promise<Story["clients"]> {
   const { topics, clients } = await play(scenario);
   const log = await inTheLog(topics);
@@ -75,14 +75,14 @@ async function playWithProducers(scenario: LabScenarioName): Promise<Story["clie
     const numbers = [...(log.get(name) ?? new Map<number, number>()).values()];
     const doubled = numbers.filter((times) => times > 1).length;
     expect([name, counts.found, counts.doubled]).toEqual([name, numbers.length, doubled]);
-    // What nobody promised may be there as well.
+    // Unacknowledged records may also be in the log.
     expect(counts.found! + counts.lost!, name).toBeGreaterThanOrEqual(counts.acknowledged ?? counts.sent!);
   }
   await clear(topics);
   return clients;
 }
 
-test("LB7 acks: all loses nothing, 1 and 0 lose what only the dead leader had, and an idempotent producer doubles nothing", async () => {
+test("LB7 acks: all loses nothing, 1 and 0 lose unreplicated records, and idempotence prevents duplicates", async () => {
   const clients = await playWithProducers("acks");
   expect(clients.get("acks=0")!.lost).toBeGreaterThan(0);
   expect(clients.get("acks=1")!.lost).toBeGreaterThan(0);
@@ -91,7 +91,7 @@ test("LB7 acks: all loses nothing, 1 and 0 lose what only the dead leader had, a
   expect(clients.get("acks=all, idempotent")).toMatchObject({ lost: 0, doubled: 0 });
 });
 
-test("min-insync: two of three replicas take writes where two are needed, and refuse them where three are", async () => {
+test("min-insync: two of three replicas accept writes with a minimum of two, and reject them with three", async () => {
   const clients = await playWithProducers("min-insync");
   expect(clients.get("2 needed, acks=all")).toMatchObject({ lost: 0 });
   expect(clients.get("3 needed, acks=all")).toMatchObject({ lost: 0 });
@@ -104,14 +104,14 @@ test("frozen-follower: acks=all waits until the follower is out of the in-sync r
   expect(clients.get("acks=all")!.longest_wait_ms).toBeGreaterThan(clients.get("acks=1")!.longest_wait_ms!);
 });
 
-test("split: what the old leader acknowledges by itself is gone, what waits for followers is not", async () => {
+test("split: writes that only the old leader acknowledged are lost, and replicated ones are not", async () => {
   const clients = await playWithProducers("split");
   expect(clients.get("cut off, acks=1")!.lost).toBeGreaterThan(0);
   expect(clients.get("cut off, acks=all")).toMatchObject({ lost: 0 });
   expect(clients.get("on the other side")).toMatchObject({ lost: 0 });
 });
 
-test("LB6 full-disk: writes are refused, and nothing is lost", async () => {
+test("LB6 full-disk: writes are rejected, and nothing is lost", async () => {
   const clients = await playWithProducers("full-disk");
   expect(clients.get("tries once")!.refused).toBeGreaterThan(0);
   expect(clients.get("tries again")).toMatchObject({ lost: 0 });
@@ -123,7 +123,7 @@ test("LB8 damaged-replica: only the lab's topic is damaged, and nothing is lost"
   expect([...new Set(events)]).toEqual(["lab-damaged-replica damaged", "lab-damaged-replica repaired"]);
 });
 
-test("zombie-producer: with a transactional id every order is there once", async () => {
+test("zombie-producer: with a transactional id every order is written once", async () => {
   const { topics, clients } = await play("zombie-producer");
   const log = await inTheLog(topics);
   const doubledOf = (way: string) => [...log.get(way)!.values()].filter((times) => times > 1).length;
@@ -133,21 +133,21 @@ test("zombie-producer: with a transactional id every order is there once", async
   await clear(topics);
 });
 
-test("slow-consumer: who is too slow is thrown out, and stays with smaller polls", async () => {
+test("slow-consumer: a slow member is evicted, but stays with smaller polls", async () => {
   const { topics, clients } = await play("slow-consumer");
   expect(clients.get("slow, 50 at once")!.thrown_out).toBeGreaterThan(0);
   expect(clients.get("slow, 10 at once")).toMatchObject({ thrown_out: 0 });
   await clear(topics);
 });
 
-test("rebalance-storm: the consumer protocol takes fewer partitions away, and they stand still for less", async () => {
+test("rebalance-storm: the consumer protocol revokes fewer partitions and pauses them for less time", async () => {
   const { topics, clients } = await play("rebalance-storm");
   const [classic, consumer] = [clients.get("classic protocol")!, clients.get("consumer protocol")!];
   expect(consumer.taken_away).toBeLessThan(classic.taken_away!);
   await clear(topics);
 });
 
-test("LB5 Ctrl-C in the middle: the cluster is whole, and nothing of the lab is left", async () => {
+test("LB5 after Ctrl-C during a run, the cluster recovers and the lab's resources are removed", async () => {
   const child = spawn(process.execPath, [entry, "lab", "split", "--json", "--data-dir", cluster.dataDir], {
     stdio: ["ignore", "pipe", "inherit"],
   });
@@ -162,11 +162,11 @@ test("LB5 Ctrl-C in the middle: the cluster is whole, and nothing of the lab is 
   expect(end).toMatchObject({ lab: "ends", outcome: "stopped", healthy: true });
   const { data } = await cluster.json<{ data: { name: string }[] }>("/topics?prefix=lab-split");
   expect(data).toEqual([]);
-  // Whoever wonders about the broker finds it in the log of actions.
+  // The audit log records the broker's isolation.
   expect(JSON.stringify(await cluster.json("/actions"))).toMatch(/"before":"running","after":"isolated"/);
 });
 
-test("LB5 the gateway dies in the middle: the supervisor brings the broker back", async () => {
+test("LB5 if the gateway dies during a run, the supervisor restores the broker", async () => {
   const { processes } = JSON.parse(readFileSync(join(cluster.dataDir, "cluster.lock"), "utf8")) as {
     processes: { pid: number }[];
   };
@@ -193,7 +193,7 @@ test("LB5 the gateway dies in the middle: the supervisor brings the broker back"
   await waitFor(async () => (await obstacle()) === null, { what: "the cluster to be ready for the next scenario" });
 });
 
-test("LB2 LB3 guests are told what they need, and a scenario that does not exist is answered with those that do", async () => {
+test("LB2 LB3 guests learn which access they need, and an unknown scenario's error lists the valid ones", async () => {
   const guest = await cluster.fetch("/lab/split", { method: "POST" });
   expect([guest.status, await guest.text()]).toEqual([401, expect.stringContaining("token")]);
   const outlook = await cluster.json("/lab/split?dry_run=1", { method: "POST" });

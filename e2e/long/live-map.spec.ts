@@ -1,7 +1,7 @@
 import { expect, test, untilIsr } from "../fixtures/browser-cluster.ts";
 import { createTopic, describeTopic, produce } from "../fixtures/topics.ts";
 
-test("on the live map crowns move after a kill, and one line says how many, how fast and that the high watermarks held", async ({
+test("the live map shows leader changes after a kill, with their count, duration and high watermark check", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -32,7 +32,7 @@ test("on the live map crowns move after a kill, and one line says how many, how 
   for (const { partition, high_watermark: end } of (await describeTopic(cluster, "mapped")).partitions)
     expect([partition, end]).toEqual([partition, 1]);
 
-  // The table says the same as the picture.
+  // The table matches the diagram.
   await page.getByTestId("live-map-as-table").click();
   await expect(page.getByTestId("partition-mapped-0-leader")).toHaveText(String(after[0]));
   await ui.act(`broker-${victim}`, "restart");

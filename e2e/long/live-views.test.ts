@@ -9,7 +9,7 @@ import { createTopic, describeTopic, produce } from "../fixtures/topics.ts";
 import { WriteLoad } from "../fixtures/write-load.ts";
 
 let cluster: RunningCluster;
-/** Opened first, judged last: it never says hello. */
+/** Never sends `hello`. It is opened first and checked last, so its timeout overlaps the other tests. */
 let mute: LiveClient;
 beforeAll(async () => {
   cluster = await startCluster();
@@ -28,7 +28,7 @@ function fold(client: LiveClient, id: string | number, view: string): ClusterVie
   return state;
 }
 
-/** Rows by key, without what moves by itself between two looks. */
+/** Rows by key, without the columns that change over time. */
 function rowsOf(view: ClusterView): Record<string, unknown> {
   const moving = ["in_msgs", "in_bytes", "size"].map((name) => view.cols.indexOf(name));
   return Object.fromEntries(
@@ -37,7 +37,7 @@ function rowsOf(view: ClusterView): Record<string, unknown> {
 }
 
 describe("views", () => {
-  test("folding snap, delta and event through load and a killed leader equals a fresh snap, with no hole in seq", async () => {
+  test("applying snap, delta and event frames through a leader kill equals a new snap, with no gap in seq", async () => {
     await createTopic(cluster, "folded", { partitions: 3 });
     const client = await LiveClient.open(cluster.url);
     const views = ["topic:folded", "topic:*", "cluster", "topics", "quorum"];
@@ -73,7 +73,7 @@ describe("views", () => {
     client.terminate();
   });
 
-  test("a killed leader is pushed at once: the new leader with epoch + 1, before any tick", async () => {
+  test("a leader change is pushed with the next epoch, without waiting for a tick", async () => {
     await createTopic(cluster, "pushed");
     const before = (await describeTopic(cluster, "pushed")).partitions[0]!;
     const client = await LiveClient.open(cluster.url);
@@ -105,7 +105,7 @@ describe("views", () => {
     });
   });
 
-  test("events after a cursor are replayed from the ring after a reconnect; a cursor of another run is a gap, then a snap", async () => {
+  test("a reconnect replays the events after its cursor; a cursor from another run gets a gap and a snap", async () => {
     const first = await LiveClient.open(cluster.url);
     first.send({ t: "sub", id: 1, view: "events" });
     const cursor = (await first.next("snap", 1)).next;
@@ -169,10 +169,10 @@ describe("views", () => {
     client.terminate();
   });
 
-  test("clock frames say how old each node's word is", async () => {
+  test("clock frames report the age of each node's last update", async () => {
     const client = await LiveClient.open(cluster.url);
     client.send({ t: "sub", id: 1, view: "cluster" });
-    // The line to a broker that was just restarted may still be on its way.
+    // The connection to a restarted broker may not be established yet.
     const isFresh = (ms: number | undefined) => ms !== undefined && ms < 3_000;
     await client.nextWhere(
       (frame) => frame.t === "clock" && ["1", "2", "3"].every((id) => isFresh(frame.ages[id])),
@@ -182,8 +182,8 @@ describe("views", () => {
   });
 });
 
-describe("the SSE twin", () => {
-  test("records: first bytes at once, then every record; Last-Event-ID resumes without a hole or a repeat", async () => {
+describe("SSE", () => {
+  test("records: the response starts immediately, and Last-Event-ID resumes without gaps or duplicates", async () => {
     await createTopic(cluster, "sse", { partitions: 2 });
     const load = new WriteLoad(cluster, "sse", { partitions: 2, writersPerPartition: 1 });
     const seen = new Map<number, number[]>([
@@ -247,7 +247,7 @@ describe("the SSE twin", () => {
 });
 
 describe("readers that never read", () => {
-  test("two dozen stalled sockets cost bounded memory, the others are served, and a stalled one reads on where it stood", async () => {
+  test("24 stalled sockets use bounded memory, block no other reader, and can resume at their position", async () => {
     await createTopic(cluster, "wide");
     const line = `"${"x".repeat(60_000)}"\n`;
     for (let i = 0; i < 4; i++) {
@@ -268,7 +268,7 @@ describe("readers that never read", () => {
       client.socket.pause();
       stalled.push(client);
     }
-    // 24 readers of 15 MB would be 360 MB if they were queued; the heap of a busy process moves by tens of MB by itself.
+    // Buffering 15 MB for 24 readers would need 360 MB. A busy process's heap varies by only tens of MB.
     const healthy = await LiveClient.open(cluster.url);
     healthy.send({ t: "sub", id: 1, topics: ["wide"], from: "earliest", credit: "auto" });
     await healthy.next("caught_up", 1, 20_000);
@@ -286,7 +286,7 @@ describe("readers that never read", () => {
     for (const client of [...stalled, healthy]) client.terminate();
   });
 
-  test("a client that says no hello for ten seconds is closed with 4408", async () => {
+  test("a client that sends no hello for ten seconds is closed with 4408", async () => {
     expect(await mute.closed(30_000)).toBe(4408);
   });
 });

@@ -1,7 +1,7 @@
 import { expect, test, untilIsr } from "../fixtures/browser-cluster.ts";
 import { createTopic, describeTopic, produce } from "../fixtures/topics.ts";
 
-test("with min.insync.replicas=3 and a broker dead the page says why writes are refused, and shows the high watermark stand", async ({
+test("with min.insync.replicas=3 and a broker down, the page explains rejected writes and the stalled high watermark", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -13,7 +13,7 @@ test("with min.insync.replicas=3 and a broker dead the page says why writes are 
   const dialog = await ui.ask(`broker-${victim}`, "kill");
   await expect(dialog.getByTestId("preflight-below-min-isr")).toHaveText(/^1 partition/);
   await expect(dialog.getByTestId("preflight-verdict")).toContainText("stops writes with acks=all");
-  // Lost writes are confirmed by typing the id.
+  // An action that blocks writes must be confirmed by typing the broker id.
   await expect(dialog.getByTestId("process-confirm")).toBeDisabled();
   await dialog.getByTestId("process-typed").fill(String(victim));
   await dialog.getByTestId("process-confirm").click();
@@ -31,7 +31,7 @@ test("with min.insync.replicas=3 and a broker dead the page says why writes are 
   const receipt = page.getByTestId("produce-receipt").first();
   await expect(receipt).toHaveAttribute("data-ok", "false");
   await expect(receipt).toContainText(/min\.insync\.replicas/);
-  // acks=1 goes into the log: its end moves, the high watermark stands.
+  // An acks=1 write advances the log end offset, but not the high watermark.
   const weak = await cluster.fetch("/topics/strict/values?partition=0&acks=1", { method: "POST", body: "3" });
   expect(weak.status).toBe(201);
   await page.getByTestId("tab-partitions").click();
@@ -45,7 +45,7 @@ test("with min.insync.replicas=3 and a broker dead the page says why writes are 
   await expect(page.getByTestId("verdict")).toHaveAttribute("data-level", "ok");
 });
 
-test("two of three dead: the dialog warns and names what would have saved it, the verdict says no quorum and why, one return heals it", async ({
+test("killing two of three brokers shows a warning and then the quorum loss, and one restart restores service", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -68,7 +68,7 @@ test("two of three dead: the dialog warns and names what would have saved it, th
   for (const id of [2, 3]) await expect(page.getByTestId("verdict-text")).toContainText(`broker ${id} has been down`);
   await page.getByTestId("nav-quorum").click();
   await expect(page.getByTestId("quorum-state")).toHaveText("no quorum");
-  // What was committed is still read, from the partition whose leader lives.
+  // Committed records remain readable in the partition whose leader is alive.
   const read = await cluster.json<{ records: unknown[] }>("/topics/quorumless/partitions/0/records");
   expect(read.records).toHaveLength(1);
 

@@ -32,7 +32,7 @@ interface Read {
 
 const PARTITIONS = 3;
 
-/** Of each partition, from its beginning. */
+/** Reads each partition from its beginning. */
 async function recordsOf(cluster: RunningCluster, topic: string): Promise<Read[][]> {
   return Promise.all(
     Array.from({ length: PARTITIONS }, async (_, partition) => {
@@ -42,7 +42,7 @@ async function recordsOf(cluster: RunningCluster, topic: string): Promise<Read[]
   );
 }
 
-test("IO90 IO91 IO92 topics are copied into their partitions, and a group goes on without missing a record", async () => {
+test("IO90 IO91 IO92 records are copied to the same partitions, and a group resumes without missing any", async () => {
   await createTopic(west, "orders", { partitions: PARTITIONS, replication: 1 });
   const write = async (from: number, to: number) => {
     const records = Array.from({ length: to - from }, (_, i) => ({ key: `k${from + i}`, value: from + i }));

@@ -1,4 +1,4 @@
-/** `vitrine move` between real clusters: the seeded model, and the command itself. kafkajs judges every result. */
+/** `vitrine move` between real clusters: the seeded model, and the command itself. kafkajs verifies every result. */
 import { spawn } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { expectSame } from "../../packages/move/test/judge.ts";

@@ -3,7 +3,7 @@ import { createTopic, json, produce, topicNames } from "../fixtures/topics.ts";
 
 test.use({ clusterArgs: ["--brokers", "1"] });
 
-test("topics are picked by mouse and keyboard, changed and deleted together, and the audit log says so", async ({
+test("topics are selected by mouse and keyboard, changed and deleted in bulk, and the audit log records it", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -38,9 +38,7 @@ test("topics are picked by mouse and keyboard, changed and deleted together, and
   ]);
 });
 
-test("a shorter retention says what it deletes before it is saved, and the old value can be put back", async ({
-  ui,
-}) => {
+test("shortening retention previews the deletion, and the old value can be restored", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "kept", { config: { "retention.ms": "-1" } });
   const old = [1, 2, 3].map((value) => ({ value, timestamp: 1_700_000_000_000 }));
@@ -61,7 +59,7 @@ test("a shorter retention says what it deletes before it is saved, and the old v
   await expect(page.getByTestId("leading-retention.ms-words")).toHaveText("Records are retained without a time limit.");
 });
 
-test("the name and colour of the cluster are everybody's, on every page and in the tab", async ({ ui }) => {
+test("the cluster's name and colour apply to all users, on every page and in the browser tab", async ({ ui }) => {
   const { page, cluster } = ui;
   await ui.open("/settings");
   await page.getByTestId("cluster-label-name").fill("Staging");

@@ -3,9 +3,7 @@ import { waitFor } from "../fixtures/cluster.ts";
 import { expect, test, untilIsr } from "../fixtures/browser-cluster.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
 
-test("after a broker was killed, every page can be seen as it was before and right after, by its address too", async ({
-  ui,
-}) => {
+test("pages show the cluster before and after a broker kill, also when opened by URL", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "seen-then", { partitions: 1 });
   const victim = (await describeTopic(cluster, "seen-then")).partitions[0]!.leader;

@@ -131,7 +131,7 @@ function factStruct(message: FactMessage, name: string): FactField[] {
 }
 
 function factDefault(field: FactField, type: string, isArray: boolean): string {
-  // Null as a value of JSON is no default to Kafka's generator, only the word is.
+  // Kafka's generator treats a JSON null as no default. Only the string "null" sets a null default.
   if ((field.default ?? null) === null) return plainDefault(type, isArray);
   const text = String(field.default);
   return /^(-?\d+|0x[\da-f]+)$/.test(text) && text.startsWith("0x") ? String(Number(text)) : text;

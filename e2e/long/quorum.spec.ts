@@ -6,7 +6,7 @@ import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 test.use({ clusterArgs: ["--controllers", "3"] });
 
-test("kill the active controller, then a second: a new leader with the next epoch, writes never stop, no quorum is said in words, and it heals", async ({
+test("writes continue through a controller failover and a quorum loss, which the page explains until recovery", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -46,7 +46,7 @@ test("kill the active controller, then a second: a new leader with the next epoc
 
   const lostAtMs = Date.now();
 
-  // The data plane goes on; a topic cannot be made, and the page says why.
+  // Producing still works, but topic creation fails and the page shows why.
   const withoutQuorumAtMs = performance.now();
   await waitFor(() => [0, 1, 2].every((partition) => load.acknowledgedSince(withoutQuorumAtMs, partition) > 5), {
     what: "writes without a quorum",

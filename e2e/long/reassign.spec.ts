@@ -1,7 +1,7 @@
 import { expect, test, untilIsr } from "../fixtures/browser-cluster.ts";
 import { createTopic, describeTopic, produce } from "../fixtures/topics.ts";
 
-test("a broker is emptied from its card: too few brokers, the plan, the move; then the leaders go home", async ({
+test("draining a broker reports too few brokers, then plans and reassigns; preferred leaders are then elected", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -21,13 +21,13 @@ test("a broker is emptied from its card: too few brokers, the plan, the move; th
   );
   await page.getByTestId("reassign-start").click();
   await expect(page.getByTestId("reassign-text")).toContainText("Nothing moves");
-  // Nothing is left to plan once it is on its way; the old replicas go when the new ones are in sync.
+  // A running reassignment leaves nothing to plan. Old replicas are removed once the new ones are in sync.
   const replicasNow = async () =>
     (await describeTopic(cluster, "placed")).partitions.map((row) => row.replicas.toSorted((a, b) => a - b).join());
   await expect.poll(replicasNow).toEqual(["1,3", "1,3"]);
   await untilIsr(cluster, "placed", 2);
 
-  // The order of the replicas says who is to lead.
+  // The first replica is the preferred leader.
   const leader = (await describeTopic(cluster, "placed")).partitions[0]!.leader;
   const replicas = leader === 1 ? [3, 1] : [1, 3];
   const body = JSON.stringify({ partitions: [{ topic: "placed", partition: 0, replicas }] });

@@ -26,7 +26,7 @@ async function write(topic: string, value: unknown) {
   return { status: response.status, text: await response.text() };
 }
 
-/** On a busy machine the budget cannot be used up, and the response says to retry. */
+/** On a busy machine the budget cannot be used up, and the response is a retriable error. */
 async function unlessBusy<Reply extends { readonly text: string }>(call: () => Promise<Reply>): Promise<Reply> {
   const reply = await call();
   return reply.text.includes("the server is busy") ? unlessBusy(call) : reply;
@@ -41,7 +41,7 @@ async function meanwhile<Reply>(slow: Promise<Reply>, other: (count: number) => 
   return { reply: await done, others: state.others };
 }
 
-test("SR60 SR61 a value that never finishes is over budget, not invalid, and other writes go on", async () => {
+test("SR60 SR61 a value that never finishes is over budget, not invalid, and other writes continue", async () => {
   await register("slow-value", { pattern: BACKTRACKING });
   await register("quick-value", { type: "integer" });
   expect([(await write("quick", 0)).status, (await write("slow", "a")).status]).toEqual([201, 201]);

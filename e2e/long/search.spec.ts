@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { createTopic, json } from "../fixtures/topics.ts";
 
-test("a search looks through the whole topic, by text and by condition, and is an address", async ({ ui }) => {
+test("a search scans the entire topic by text or condition, and is stored in the URL", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "haystack", { partitions: 2 });
   for (let batch = 0; batch < 4; batch++) {
@@ -43,7 +43,7 @@ test("a search looks through the whole topic, by text and by condition, and is a
   await expect(page.getByTestId("tail-status")).toHaveText("live");
 });
 
-test("from a record to the one before and after it with the same key", async ({ ui }) => {
+test("a record links to the previous and next records with its key", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "by-key");
   const records = ["a", "b", "a", "c", "a"].map((key, value) => ({ partition: 0, key, value }));
@@ -60,7 +60,7 @@ test("from a record to the one before and after it with the same key", async ({ 
   await expect(offset).toHaveText("0");
 });
 
-test("what a search found is saved as a file, and sent to another topic", async ({ ui }) => {
+test("search results can be saved to a file and sent to another topic", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "refused", { config: { "retention.ms": "-1" } });
   await createTopic(cluster, "second-try");
@@ -78,7 +78,7 @@ test("what a search found is saved as a file, and sent to another topic", async 
   const file = await download;
   expect(file.suggestedFilename()).toBe("refused.csv");
   const rows = (await readFile(await file.path(), "utf8")).trimEnd().split("\r\n");
-  // The mark tells spreadsheets that it is UTF-8.
+  // Spreadsheets need the byte order mark to detect UTF-8.
   expect(rows[0]).toBe("\uFEFFpartition,offset,time,key,value,headers");
   expect(rows).toHaveLength(501);
 

@@ -6,7 +6,7 @@ import { attachTo } from "../fixtures/attached.ts";
 import { expectDenied, test } from "../fixtures/secure-console.ts";
 import { createTopic, json, produce } from "../fixtures/topics.ts";
 
-test("on an attached cluster, a user signs in with Kafka credentials and is told what is unavailable", async ({
+test("on an attached cluster, a user signs in with Kafka credentials and sees which features are unavailable", async ({
   ui,
 }) => {
   const { page, cluster } = ui;

@@ -77,7 +77,7 @@ test("the sign-in page explains a rate limit and an unreachable cluster", async 
   await expect(page.getByRole("alert")).toContainText("The cluster is unavailable");
 });
 
-test("a viewer sees every page but Connectors, and every control that changes something says what it requires", async ({
+test("a viewer sees every page but Connectors, and each write control shows the permission it requires", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -192,7 +192,7 @@ test("revoking an ACL hides the records being watched, and deleting the user lea
   await expect(page.getByTestId("produce-value")).toHaveValue("");
 });
 
-test("changing the own password keeps this session live", async ({ ui }) => {
+test("a user's session stays live after they change their password", async ({ ui }) => {
   const { page, cluster } = ui;
   const user = await cluster.createUser("carol", { role: "viewer" });
   await ui.signIn(user, "/topics");

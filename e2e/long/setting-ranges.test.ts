@@ -12,7 +12,7 @@ import { createTopic, describeTopic } from "../fixtures/topics.ts";
 
 const EAGER = { "cleanup.policy": "compact,delete", "segment.ms": "500", "min.cleanable.dirty.ratio": "0.01" };
 
-/** The workload of the virtual cluster; gives its first error. */
+/** Runs the same workload as on the virtual cluster, and returns the first error. */
 async function write(cluster: RunningCluster, topic: string): Promise<string> {
   const firstMs = Date.now() - 60_000;
   const records = [

@@ -7,7 +7,7 @@ for (const [verb, undo, state] of [
   ["freeze", "unfreeze", "frozen"],
   ["isolate", "rejoin", "isolated"],
 ] as const) {
-  test(`${verb} a follower under load: its lag grows, the ISR shrinks, the high watermark goes on; ${undo}: it catches up and joins again`, async ({
+  test(`${verb} a follower under load: the ISR shrinks and the high watermark advances; ${undo}: it rejoins`, async ({
     ui,
   }) => {
     const { page, cluster } = ui;

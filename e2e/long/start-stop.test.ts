@@ -14,7 +14,7 @@ const ENTRY = await vitrineEntry();
 const isAlive = (pid: number): boolean => {
   try {
     process.kill(pid, 0);
-    // A process that ended and was not waited for yet is a zombie, not a process that was left behind.
+    // A zombie has exited, and does not count as an orphan.
     return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
   } catch {
     return false;
@@ -65,7 +65,7 @@ test("a start prints the console's URL with a ticket, the token, the bootstrap a
   }
 });
 
-test("SIGTERM stops everything in order, leaves no process behind, and the data is there at the next start", async () => {
+test("SIGTERM shuts down gracefully, leaves no process, and preserves the data", async () => {
   const dataDir = mkdtempSync(join(tmpdir(), "vitrine-e2e-"));
   try {
     const first = await startCluster({ dataDir });
@@ -91,7 +91,7 @@ test("a SIGKILL of the supervisor leaves no process behind, not even a frozen on
   await waitFor(() => pids.every((pid) => !isAlive(pid)), { what: "every process to be gone", timeoutMs: 15_000 });
 });
 
-test("a taken port is one clear sentence and exit code 1, and no new directory", async () => {
+test("a port in use gives a clear error and exit code 1, and creates no directory", async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as { port: number };
@@ -110,7 +110,7 @@ test("a taken port is one clear sentence and exit code 1, and no new directory",
   }
 });
 
-test("a data directory that cannot be written is one clear sentence and exit code 1", () => {
+test("an unwritable data directory gives a clear error and exit code 1", () => {
   const parent = mkdtempSync(join(tmpdir(), "vitrine-e2e-"));
   const file = join(parent, "file");
   writeFileSync(file, "in the way");
@@ -121,7 +121,7 @@ test("a data directory that cannot be written is one clear sentence and exit cod
   rmSync(parent, { recursive: true, force: true });
 });
 
-test("a data directory in use by another cluster, and a smaller number of brokers, are refused with a sentence", async () => {
+test("a data directory in use and a reduced broker count are rejected with a clear error", async () => {
   const dataDir = mkdtempSync(join(tmpdir(), "vitrine-e2e-"));
   try {
     {
@@ -149,7 +149,7 @@ test.each([[[]], [["--detach"]]])("an invalid setting ends the start and leaves 
   expect(left).toEqual([]);
 });
 
-test("a setting that there is none of is named by who starts the cluster: its log goes with it", () => {
+test("an unknown setting is reported in the start-up output, which outlasts the cluster's logs", () => {
   const run = vitrineIn({ ...process.env, VITRINE_SET_NUM_PARTITONS: "3", VITRINE_SET_NUM_PARTITIONS: "3" }, [
     "exec",
     "--",
@@ -162,7 +162,7 @@ test("a setting that there is none of is named by who starts the cluster: its lo
   ]);
 });
 
-test("a bind that is not loopback is refused without --insecure", () => {
+test("binding beyond loopback is rejected without --insecure", () => {
   const run = up(["--port", "0", "--host", "0.0.0.0", "--data-dir", join(tmpdir(), "vitrine-never-made")]);
   expect(run.status).toBe(1);
   expect(run.output).toMatch(/--insecure/);
@@ -173,7 +173,7 @@ test.each([
   [["up", "3"], "up takes options only, not '3'"],
   [["start", "--prot", "3"], "Did you mean --port?"],
   [["exec", "sh", "-c", "true"], "put the command to run and its options after --"],
-])("a command line that is wrong, %j, is told why in three lines at most", (args, sentence) => {
+])("the invalid arguments %j get an error of at most three lines", (args, sentence) => {
   const { status, output } = vitrine(...args);
   expect(status).toBe(1);
   expect(output).toContain(sentence);
@@ -206,7 +206,7 @@ test("--brokers 5 --controllers 3 --rack-per-broker starts eight nodes", async (
   expect(new Set(data.map((broker) => broker.rack)).size).toBe(5);
 });
 
-test("--restart on-crash brings a killed broker back", async () => {
+test("--restart on-crash restarts a killed broker", async () => {
   await using cluster = await startCluster({ args: ["--restart", "on-crash"] });
   const victim = cluster.ready.brokers[1]!;
   process.kill(victim.pid, "SIGKILL");

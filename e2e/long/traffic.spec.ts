@@ -3,7 +3,7 @@ import { expect, test } from "../fixtures/browser-cluster.ts";
 // An empty cluster of its own.
 test.use({ clusterArgs: ["--brokers", "1"] });
 
-test("on an empty cluster one button makes traffic: records flow, one group keeps up, the other falls behind, until it is stopped", async ({
+test("one button generates traffic on an empty cluster, with a fast group and a lagging one, until stopped", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -16,7 +16,7 @@ test("on an empty cluster one button makes traffic: records flow, one group keep
     return lag ?? 0;
   };
   await expect(page.getByText("demo-fast")).toBeVisible();
-  // What comes between two commits waits with the fast one, too.
+  // The fast group also has some lag between commits.
   await expect.poll(() => lagOf("demo-slow"), { timeout: 45_000 }).toBeGreaterThan(900);
   expect(await lagOf("demo-fast")).toBeLessThan(await lagOf("demo-slow"));
   await page.getByTestId("traffic-stop").click();
@@ -26,7 +26,7 @@ test("on an empty cluster one button makes traffic: records flow, one group keep
   const { records } = await cluster.json<{ records: object[] }>("/topics/demo-orders/records?limit=100");
   expect(records).toHaveLength(100);
 
-  // A page that is closed leaves its groups behind: they hide no other group, though they have waited longer.
+  // A closed page leaves its demo groups behind. They must not hide other groups, despite their greater time lag.
   for (const [group, offset] of [
     ["demo-slow", 0],
     ["billing", 20],

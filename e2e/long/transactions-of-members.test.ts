@@ -34,7 +34,7 @@ async function join(group: string, topic: string, member: string, more: object =
   return body;
 }
 
-/** Where reading goes on behind what the member was given, which is both records. */
+/** Polls both records, and returns the offsets after them. */
 async function poll({ records }: Pick<MemberReply, "records">): Promise<Offsets> {
   const { body } = await callJson<MemberRecordsReply>(cluster, "GET", `${records}?wait=10s`);
   expect(body.records, JSON.stringify(body)).toHaveLength(2);
@@ -50,7 +50,7 @@ async function countOf(topic: string): Promise<number> {
   return (await cluster.json<{ records: unknown[] }>(`/topics/${topic}/records`)).records.length;
 }
 
-test("who left the group commits nothing in a transaction, whoever has its partitions does", async () => {
+test("a member that left cannot commit offsets in a transaction, but the partitions' new owner can", async () => {
   await withRecords("left");
   await createTopic(cluster, "left-done");
   const a = await join("left", "left", "a");
@@ -77,12 +77,12 @@ test("who left the group commits nothing in a transaction, whoever has its parti
   expect(await countOf("left-done")).toBe(3);
 });
 
-test("a member whose partitions were shared out anew commits nothing of what it read before", async () => {
+test("after a rebalance, a member cannot commit offsets that it read before", async () => {
   await withRecords("slow");
-  // It is not waited for longer than half of this.
+  // A rebalance waits for this member for at most half of the interval.
   const a = await join("slow", "slow", "a", { max_poll_interval_ms: 10_000 });
   const read = await poll(a);
-  // Who waits for its join lives, however rarely it means to poll.
+  // A member does not expire while its join is pending, whatever its poll interval.
   await join("slow", "slow", "b", { max_poll_interval_ms: 2_000 });
   expect(await run("slow", { slow: read }, { slow: "a" })).toMatchObject({
     status: 409,
@@ -91,7 +91,7 @@ test("a member whose partitions were shared out anew commits nothing of what it 
   expect(await countOf("slow")).toBe(2);
 });
 
-test("a member that a broker holds commits in a transaction from every process", async () => {
+test("a member hosted by a broker can commit in a transaction through any process", async () => {
   await withRecords("held");
   const [broker] = cluster.ready.brokers;
   const joined = await fetch(new URL("/groups/held/members", broker!.http), {
@@ -101,7 +101,7 @@ test("a member that a broker holds commits in a transaction from every process",
   const member = (await joined.json()) as MemberReply;
   const offsets = { held: await poll(member) };
   const bases = [cluster.url, ...cluster.ready.brokers.map((row) => row.http)];
-  // Several from one process: each begins while the one before is still being ended.
+  // Several per process, so that each starts while the previous one is still completing.
   for (const http of [...bases, ...bases]) {
     const body = JSON.stringify({ offsets, members: { held: member.member } });
     const answer = await fetch(new URL("/transactions:run", http), { method: "POST", body });
@@ -109,7 +109,7 @@ test("a member that a broker holds commits in a transaction from every process",
   }
 });
 
-test("what a transaction wrote is read as soon as it is answered, from every process", async () => {
+test("a transaction's records are readable through every process as soon as its response arrives", async () => {
   await createTopic(cluster, "read-back", { partitions: 3 });
   const urls = [cluster.url, ...cluster.ready.brokers.map((broker) => broker.http)];
   for (let round = 0; round < 24; round++) {
@@ -132,7 +132,7 @@ test("what a transaction wrote is read as soon as it is answered, from every pro
   }
 });
 
-test("a member begins behind what an open transaction commits, and waits for its end; who asks for offsets may", async () => {
+test("a new member waits for pending transactional offsets and starts after them; offset reads can wait too", async () => {
   await withRecords("half");
   const groups = ["half", "half-socket"];
   for (const group of groups)
@@ -164,7 +164,7 @@ test("a member begins behind what an open transaction commits, and waits for its
   await producer.disconnect();
 });
 
-test("a worker that joins again by its name is given again what it has not committed", async () => {
+test("a worker that rejoins with its name receives its uncommitted records again", async () => {
   await withRecords("again");
   const read = await poll(await join("again", "again", "a"));
   const again = await callJson<MemberReply>(cluster, "POST", "/groups/again/members", {

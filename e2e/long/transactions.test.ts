@@ -18,7 +18,7 @@ afterAll(() => target?.stop());
 
 const PARTITIONS = [0, 1, 2];
 
-/** Three partitions, each led by another broker. */
+/** Three partitions, each with a different leader. */
 async function createTopic(topic: string): Promise<void> {
   const [a, b, c] = target.brokerIds as [number, number, number];
   const replicas = [
@@ -31,7 +31,7 @@ async function createTopic(topic: string): Promise<void> {
   await untilKnown(addresses, topic, replicas.length);
 }
 
-/** The markers of a transaction are written after its end was answered. */
+/** Transaction markers are written after the EndTxn response. */
 const untilStable = (topic: string, partition: number) =>
   waitFor(
     async () =>
@@ -71,11 +71,11 @@ test("kafkajs skips an aborted record when its fetch starts inside another abort
 
 const VERSIONS: readonly TransactionVersion[] = [1, 2];
 
-describe.each(VERSIONS)("by hand, transaction.version %i", (version) => {
+describe.each(VERSIONS)("raw requests, transaction.version %i", (version) => {
   const producer = (name: string, timeoutMs?: number) =>
     new HandmadeProducer(target, `${name}-${version}`, version, timeoutMs);
 
-  test("an open transaction holds readers of committed records back, also from what others wrote behind it", async () => {
+  test("an open transaction blocks read_committed consumers, also from other producers' later records", async () => {
     const topic = `open-${version}`;
     await createTopic(topic);
     await write(target, topic, 0, ["before"]);
@@ -106,7 +106,7 @@ describe.each(VERSIONS)("by hand, transaction.version %i", (version) => {
     });
   });
 
-  test("what was aborted is never seen by readers of committed records, what the same producer wrote around it is", async () => {
+  test("read_committed hides aborted records, but not the same producer's committed ones", async () => {
     const topic = `aborted-${version}`;
     await createTopic(topic);
     const mine = producer("aborted");
@@ -134,7 +134,7 @@ describe.each(VERSIONS)("by hand, transaction.version %i", (version) => {
     }
   });
 
-  test("a second producer under the same transactional id aborts what the first left open, and fences it", async () => {
+  test("a second producer with the same transactional id fences the first and aborts its transaction", async () => {
     const topic = `fenced-${version}`;
     await createTopic(topic);
     const [first, second] = [producer("fenced"), producer("fenced")];
@@ -154,7 +154,7 @@ describe.each(VERSIONS)("by hand, transaction.version %i", (version) => {
       produce: "INVALID_PRODUCER_EPOCH",
       produceElsewhere: "INVALID_PRODUCER_EPOCH",
       add: "PRODUCER_FENCED",
-      // Asks the transaction's coordinator first in version 1, the group's alone in version 2.
+      // Version 1 contacts the transaction coordinator first; version 2 contacts only the group coordinator.
       sendOffset: version === 1 ? "PRODUCER_FENCED" : "INVALID_PRODUCER_EPOCH",
       commit: "PRODUCER_FENCED",
       abort: "PRODUCER_FENCED",
@@ -166,7 +166,7 @@ describe.each(VERSIONS)("by hand, transaction.version %i", (version) => {
     expect(await endOffset(target, topic, 1, "read_uncommitted")).toBe(0);
   });
 
-  test("a transaction that takes too long is aborted, and cannot be committed any more", async () => {
+  test("a transaction that times out is aborted and cannot be committed", async () => {
     const topic = `slow-${version}`;
     await createTopic(topic);
     const mine = producer("slow", 500);
@@ -184,7 +184,7 @@ describe.each(VERSIONS)("by hand, transaction.version %i", (version) => {
     expect((await fetchAll(target, topic, 0, "read_committed")).values).toEqual(["in time"]);
   });
 
-  test("offsets sent to a transaction count from its commit on; before, whoever wants stable ones has to wait", async () => {
+  test("transactional offsets become visible at the commit, and stable reads must wait until then", async () => {
     const [topic, group] = [`offsets-${version}`, `offsets-${version}`];
     await createTopic(topic);
     const committed = (isStable: boolean) => committedOffset(target, group, topic, 0, isStable);
@@ -205,7 +205,7 @@ describe.each(VERSIONS)("by hand, transaction.version %i", (version) => {
   });
 });
 
-test("a coordinator dies before, while and after it commits: every transaction is whole", async () => {
+test("transactions stay atomic when the coordinator dies before, during and after their commit", async () => {
   const topic = "coordinator-dies";
   await createTopic(topic);
   const [first, victim] = target.brokerIds as [number, number];
@@ -224,7 +224,7 @@ test("a coordinator dies before, while and after it commits: every transaction i
   const meanwhile = await openAll(["a", "b", "c", "d", "e"]);
   const after = await openAll(["after"]);
   for (const { producer } of after) expect(await producer.end(true)).toBe("NONE");
-  // Each a little further when the broker dies.
+  // Staggered, so that the kill hits each commit at a different stage.
   const ending = meanwhile.map(async ({ producer }, at) => {
     await new Promise((resolve) => setTimeout(resolve, (meanwhile.length - at) * 2));
     return producer.end(true);

@@ -30,7 +30,7 @@ test("every state of a view is in its URL: a reload and a second tab show the sa
   await expect(page.getByTestId("event-drawer")).toBeHidden();
 });
 
-test("a record has an URL of its own, and a topic that is not there is told in words", async ({ ui }) => {
+test("a record has its own URL, and a missing topic is explained", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "linked");
   await produce(cluster, "linked", "the linked one");
@@ -80,7 +80,7 @@ test("figures on Overview, Topics and Brokers are those of an independent read",
   }
 });
 
-test("a compacted topic shows what waits for compaction and what it has won, as HTTP has it", async ({ ui }) => {
+test("a compacted topic shows the same backlog and reclaimed bytes as the HTTP API", async ({ ui }) => {
   const { page, cluster } = ui;
   const atMs = Date.now() - 60_000;
   const write = async (key: string, timestamp: number) => {
@@ -96,7 +96,7 @@ test("a compacted topic shows what waits for compaction and what it has won, as 
   await ui.open("/topics/prices");
   await expect(page.getByTestId("compaction-newest")).toBeVisible();
   await write("rum", atMs + 2_000);
-  // A changed setting has the brokers look at once.
+  // A config change triggers an immediate compaction check.
   await set("min.cleanable.dirty.ratio", "0.8");
   await expect(page.getByTestId("compaction-last")).toContainText("ago", { timeout: 30_000 });
   await expect(page.getByTestId("compaction-newest")).toHaveCount(0);
@@ -114,7 +114,7 @@ test("a compacted topic shows what waits for compaction and what it has won, as 
   await expect(page.getByTestId("topic-compaction")).toHaveCount(0);
 });
 
-test("a config that is changed on the page is what HTTP reads, and the other way round", async ({ ui }) => {
+test("config changes on the page are visible over HTTP, and vice versa", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "configured");
   await ui.open("/topics/configured?tab=config");

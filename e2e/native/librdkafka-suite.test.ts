@@ -12,7 +12,7 @@ import { planRuns } from "../conformance/suite.ts";
 import { vitrineTarget } from "../conformance/targets.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 
-/** Quick, and each about something else: acknowledgements, order, sizes, codecs, headers, timestamps, offsets, groups, purging, administration. */
+/** Quick tests of acks, ordering, sizes, codecs, headers, timestamps, offsets, groups, purging and admin APIs. */
 const SMOKE = [
   "0001_multiobj",
   "0002_unkpart",

@@ -10,7 +10,7 @@ import { runCommand } from "../run-command.ts";
 import { cachePath } from "../runner/user-cache.ts";
 
 export type NativeTool =
-  | { readonly ok: true; readonly path: string; /** Of librdkafka. */ readonly version: string }
+  | { readonly ok: true; readonly path: string; /** librdkafka's version. */ readonly version: string }
   | { readonly ok: false; readonly reason: string };
 
 export interface Program {

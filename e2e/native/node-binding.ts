@@ -26,14 +26,14 @@ export type NodeBinding =
   | {
       readonly ok: true;
       readonly version: string;
-      /** With it the package finds what was built. */ readonly env: Record<string, string>;
+      /** Points the package to the compiled binding. */ readonly env: Record<string, string>;
     }
   | { readonly ok: false; readonly reason: string };
 
-/** Set by `pnpm test long`: what is not compiled yet may be, which takes minutes of processor time on a slow machine. */
+/** Set by `pnpm test long` to allow compiling, which takes minutes on a slow machine. */
 export const MAY_COMPILE = "VITRINE_COMPILE_CLIENTS";
 
-/** The binding, built where it is not yet and where that is allowed. */
+/** Returns the cached binding, or builds it if compiling is allowed. */
 export async function nodeBinding(): Promise<NodeBinding> {
   const require = createRequire(import.meta.url);
   const packageDir = realpathSync(dirname(require.resolve(`${PACKAGE}/package.json`)));
@@ -42,7 +42,7 @@ export async function nodeBinding(): Promise<NodeBinding> {
   const { node } = process.versions;
   // Inside the cache entry of the libraries that it links to, so that the two are deleted together.
   const compiled = join(runnerDirectory(), `kafka-javascript-${version}`);
-  // Where the package `bindings` looks, below the directory it is told of.
+  // The subdirectory that the `bindings` package searches.
   const place = join(compiled, node, platform, arch);
   const file = join(place, "confluent-kafka-javascript.node");
   const env = { NODE_BINDINGS_COMPILED_DIR: relative(packageDir, compiled) };
@@ -85,7 +85,7 @@ export async function nodeBinding(): Promise<NodeBinding> {
   }
 }
 
-/** Beside the Node of this workspace, or in the npm package that it came out of; null where neither can be had. */
+/** Finds the headers beside this Node or in its npm package. Returns null if neither is available. */
 async function nodeHeaders(node: string, platform: string, arch: string, cache: string): Promise<string | null> {
   const name = `node-${platform}-${arch}`;
   const bin = dirname(realpathSync(process.execPath));

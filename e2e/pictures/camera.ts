@@ -8,7 +8,7 @@ const SETTLE_MS = 2_500;
 /** A browser page that is signed in through the link printed at startup. */
 export class Camera {
   readonly page: Page;
-  /** Address of the console's pages of this cluster. */
+  /** The console's base URL for this cluster. */
   readonly #root: string;
 
   private constructor(page: Page, root: string) {
@@ -36,7 +36,7 @@ export class Camera {
 
   async take(file: string, colorScheme: "light" | "dark"): Promise<void> {
     await this.page.emulateMedia({ colorScheme });
-    // Charts follow a new width of the window a moment later.
+    // Charts resize asynchronously after the window.
     await waitFor(() => this.page.evaluate<boolean>(chartsFitTheirBoxes), { what: "the charts to fit their boxes" });
     await this.page.screenshot({ path: file, animations: "disabled" });
     console.log(file);

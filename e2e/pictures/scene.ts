@@ -38,7 +38,7 @@ export class Scene {
     this.#cluster = cluster;
   }
 
-  /** Everything moves when it resolves. */
+  /** Resolves once the workload is running. */
   async play(): Promise<void> {
     for (const { name, partitions, config = {} } of TOPICS)
       await createTopic(this.#cluster, name, { partitions, config });
@@ -48,7 +48,7 @@ export class Scene {
       this.join({ group: "billing", topic: "payments", clientId: "billing-b" }),
       this.join({ group: "recommendations", topic: "clicks", clientId: "recommender", recordMs: 4 }),
     ]);
-    // Somebody read it once, and is gone.
+    // An inactive group with committed offsets.
     await this.#cluster.fetch("/groups/night-report/offsets", json("PUT", { shipments: { 0: 3, 1: 2, 2: 4 } }));
   }
 
@@ -114,7 +114,7 @@ export class Scene {
     if (!answer.ok) throw new Error(`${path} answered ${answer.status}: ${await answer.text()}`);
   }
 
-  /** One more member, an unmodified client; `recordMs`: what a record costs it. */
+  /** Adds a kafkajs member that spends `recordMs` on each record. */
   async join(member: { group: string; topic: string; clientId: string; recordMs?: number }): Promise<Consumer> {
     const kafka = new Kafka({
       clientId: member.clientId,
@@ -146,7 +146,7 @@ export class Scene {
   #write(): void {
     const batch = this.#batches++;
     for (const { name, share } of TOPICS) {
-      // Rates that rise and fall, as those of people do.
+      // Varies the rate, so that the charts look realistic.
       const count = Math.round(share * (0.7 + 0.3 * Math.sin(batch / 70) + 0.1 * Math.sin(batch / 9)));
       const records = Array.from({ length: count }, (_, at) => recordOf(name, batch * 100 + at));
       if (count > 0)

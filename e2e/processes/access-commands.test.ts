@@ -126,7 +126,7 @@ test("US1 US7 US9 a disabled user is rejected on every port, and its queue repor
   expect((await queue()).dead_letter_error).toContain("does not exist");
 });
 
-test("US7 a terminal offers to transfer a user's queue, and a script deletes the user and is told about it", async () => {
+test("US7 a terminal offers to transfer a user's queue, and a script deletes the user with a warning", async () => {
   const robin = await cluster.createUser("robin", { role: "operator" });
   await cluster.createUser("sam", { role: "operator" });
   await robin.fetch("/queues/invoices", { method: "PUT" });
@@ -149,7 +149,7 @@ test("a demotion also removes what remains of an incomplete role", async () => {
   expect(check).toMatchObject({ allowed: false });
 });
 
-test("US5 an administrator who is not a super user is told why it cannot set a super user's password", async () => {
+test("US5 an administrator who is not a super user cannot set a super user's password, and gets the reason", async () => {
   const password = "correct horse";
   await send("PUT", "/users/gil", { password, role: "admin" });
   for (const init of [

@@ -50,15 +50,15 @@ async function set(type: number, name: string, configs: Readonly<Record<string, 
   expect(reply.responses).toEqual([expect.objectContaining({ errorCode: 0 })]);
 }
 
-test("a partition moves under load, throttled: nothing is lost, progress can be watched, and nothing stays behind", async () => {
+test("a throttled reassignment under load loses nothing, reports progress, and removes the old replica", async () => {
   await createTopic(cluster, "moved", { assignments: { 0: [1, 2] } });
-  // Something to carry: four megabytes in keys, because values are what is counted at the end.
+  // Four megabytes to reassign. The bulk is in the keys, because the final check counts values.
   const producer = new Kafka({
     brokers: cluster.bootstrapServers.split(","),
     logLevel: logLevel.ERROR,
   }).producer();
   await producer.connect();
-  // The partition is named, so that kafkajs need not hash such keys: that costs it a second each.
+  // An explicit partition saves kafkajs from hashing these keys, which takes a second each.
   const ballast = Array.from({ length: 40 }, (_, at) => ({
     key: "x".repeat(100_000),
     value: String(1_000_000 + at),
@@ -80,7 +80,7 @@ test("a partition moves under load, throttled: nothing is lost, progress can be 
   await admin.alterPartitionReassignments({
     topics: [{ topic: "moved", partitionAssignment: [{ partition: 0, replicas: [3, 2] }] }],
   });
-  // Two megabytes beyond what one answer may carry take seconds at that rate: the move is seen again and again meanwhile.
+  // At this rate, the two megabytes beyond the first fetch take seconds, so the reassignment is observable.
   const seen = await admin.listPartitionReassignments({ topics: [{ topic: "moved", partitions: [0] }] });
   expect(seen.topics.map(({ partitions }) => partitions)).toEqual([
     [{ partition: 0, replicas: [3, 2, 1], addingReplicas: [3], removingReplicas: [1] }],
@@ -122,7 +122,7 @@ test("a partition moves under load, throttled: nothing is lost, progress can be 
     { what: "broker 1 to have nothing of the topic any more" },
   );
   former.close();
-  // A move that nothing holds is over before anybody could cancel it.
+  // An unthrottled reassignment completes before it can be cancelled.
   const nothing = await wire.request(
     ApiKey.AlterPartitionReassignments,
     0,
@@ -133,7 +133,7 @@ test("a partition moves under load, throttled: nothing is lost, progress can be 
   expect(nothing.responses[0]!.partitions[0]!.errorCode).toBe(85);
 });
 
-test("a client's quota makes it wait, and it says so; others are not held up", async () => {
+test("a client over its quota is throttled and reports it, and other clients are unaffected", async () => {
   await createTopic(cluster, "metered");
   const entity = [{ entityType: "client-id", entityName: "metered" }];
   const quota = (remove: boolean) =>
@@ -164,14 +164,14 @@ test("a client's quota makes it wait, and it says so; others are not held up", a
     await producer.disconnect();
   };
   await Promise.all([writer("metered"), writer("free")]);
-  // Three times 80 kB in ten seconds are 24 kB/s: the last write is over by a fifth.
+  // Three 80 kB writes in a ten-second window are 24 kB/s, so the last exceeds the quota by a fifth.
   expect(waits["metered"]!.length).toBeGreaterThan(0);
   expect(Math.max(...waits["metered"]!)).toBeGreaterThan(500);
   expect(waits["free"]).toEqual([]);
   expect((await quota(true)).entries[0]!.errorCode).toBe(0);
 });
 
-test("HTTP is a client with quotas, too: used up for long it is 429, at every process, and other clients go on", async () => {
+test("an HTTP client far over its quota gets 429 from every process, and other clients are unaffected", async () => {
   await createTopic(cluster, "posted");
   const quota = (remove: boolean) =>
     wire.request(
@@ -205,7 +205,7 @@ test("HTTP is a client with quotas, too: used up for long it is 429, at every pr
       "violated-policies": ["produce"],
       side_effects: "none",
     });
-    // What is not about records goes on, through the same processes.
+    // Requests that transfer no records still succeed.
     expect((await fetch(new URL("/groups", base))).status).toBe(200);
   }
   const free = new Kafka({
@@ -223,7 +223,7 @@ test("HTTP is a client with quotas, too: used up for long it is 429, at every pr
   );
 });
 
-test("an address that connects faster than its quota is closed at the door, and comes in when the quota is gone", async () => {
+test("connections beyond an IP address's rate quota are closed until the quota is removed", async () => {
   const quota = (remove: boolean) =>
     wire.request(
       ApiKey.AlterClientQuotas,
@@ -238,7 +238,7 @@ test("an address that connects faster than its quota is closed at the door, and 
       }),
     );
   const ask = newDescribeLogDirsRequest({ topics: [] });
-  /** A connection that asks something: whether it was answered. */
+  /** Returns whether a request on a new connection gets a response. */
   const knock = async (broker = 1) => {
     const client = await connect(broker, "knocking");
     const isIn = await client.request(ApiKey.DescribeLogDirs, 1, ask).then(
@@ -250,21 +250,21 @@ test("an address that connects faster than its quota is closed at the door, and 
   };
   expect(await knock()).toBe(true);
   expect((await quota(false)).entries[0]!.errorCode).toBe(0);
-  // Ten are there at first; sooner or later one is too many.
+  // The quota allows an initial burst of ten connections.
   await waitFor(async () => !(await knock()), { what: "a connection to be closed" });
-  // Who is in already stays.
+  // Existing connections stay open.
   expect((await quota(true)).entries[0]!.errorCode).toBe(0);
   await waitFor(() => knock(), { what: "connections to be let in again" });
   const bound = await connect(2, "bound");
   await set(BROKER, "3", { "max.connections.per.ip": "1" });
-  // The controller has taken it; broker 3 learns it with the metadata.
+  // The controller has accepted the change, and broker 3 receives it through the metadata log.
   await waitFor(async () => !(await knock(2)), { what: "one more connection to be closed" });
   await expect(bound.request(ApiKey.DescribeLogDirs, 1, ask)).resolves.toBeDefined();
   bound.close();
   await set(BROKER, "3", { "max.connections.per.ip": "2147483647" });
 });
 
-test("settings: all of them are told, AlterConfigs replaces, and a change holds at once", async () => {
+test("all configs are described, AlterConfigs replaces them, and changes apply immediately", async () => {
   await createTopic(cluster, "settled", { config: { "retention.ms": "1000000" } });
   const resource = { type: ConfigResourceTypes.TOPIC, name: "settled" };
   const told = await admin.describeConfigs({ resources: [resource], includeSynonyms: true });

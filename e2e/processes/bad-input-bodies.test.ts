@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-test("invalid JSON is 400 with the position, and nothing is taken", async () => {
+test("invalid JSON is 400 with the position, and nothing is written", async () => {
   for (const [path, body] of [
     ["/topics/orders/records", '[{"value":1},\n{"value":}]'],
     ["/topics/orders/values", '{"id":7,}'],
@@ -32,7 +32,7 @@ test("invalid JSON is 400 with the position, and nothing is taken", async () => 
   for (const partition of [0, 1, 2]) expect(await valuesOf(cluster, "orders", partition)).toEqual([]);
 });
 
-test("unknown members of an envelope are 422 with a hint that helps", async () => {
+test("unknown envelope fields are 422 with a hint", async () => {
   const bare = await expectProblem(await cluster.fetch("/topics/orders/records", json("POST", { id: 7 })), {
     status: 422,
   });
@@ -42,7 +42,7 @@ test("unknown members of an envelope are 422 with a hint that helps", async () =
     status: 422,
   });
   expect(JSON.stringify(typo)).toMatch(/did you mean.*value/i);
-  // One fault refuses the whole request: one JSON request is one batch per partition.
+  // One invalid record rejects the request, because a JSON request is one batch per partition.
   await expectProblem(await cluster.fetch("/topics/orders/records", json("POST", [{ value: "good" }, { id: 7 }])), {
     status: 422,
   });
@@ -74,11 +74,11 @@ test("a value is opaque: __proto__ inside it comes back byte for byte", async ()
   expect(await (await cluster.fetch("/topics/opaque/partitions/0/records?offset=0")).text()).toContain(value);
 });
 
-test("a body over the limit is 413, said with the limit, and nothing of it is taken", async ({ skip }) => {
+test("an oversized body is 413 with the limit, and nothing is written", async ({ skip }) => {
   skip(...unlessInstalled("curl"));
   const large = `[${`{"value":"${"x".repeat(1000)}"},`.repeat(17_000)}{"value":1}]`;
   for (const collection of ["records", "values"]) {
-    // curl reads the answer also when the server stops reading the body; Node's fetch may only see a broken pipe.
+    // curl reads the response even if the server stops reading the body. Node's fetch may see only a broken pipe.
     const run = spawnSync(
       "curl",
       [
@@ -101,7 +101,7 @@ test("a body over the limit is 413, said with the limit, and nothing of it is ta
   expect(await topicNames(cluster)).not.toContain("large");
 });
 
-test("a record over max.message.bytes is 413 with Kafka's code, and its neighbours of the request stay out too", async () => {
+test("a record over max.message.bytes is 413 with Kafka's code, and rejects the rest of its request", async () => {
   const expected: Expected = { status: 413, kafka: [10, "MESSAGE_TOO_LARGE"], detail: /small|1000/ };
   await expectProblem(
     await cluster.fetch("/topics/small/values", { method: "POST", body: "x".repeat(1001) }),
@@ -111,7 +111,7 @@ test("a record over max.message.bytes is 413 with Kafka's code, and its neighbou
   expect(await valuesOf(cluster, "small")).toHaveLength(1);
 });
 
-test("a compressed bomb and compressed garbage end in words, and the gateway stays small", async () => {
+test("a decompression bomb and corrupt compressed data get clear errors, and gateway memory stays bounded", async () => {
   const bomb = gzipSync(Buffer.alloc(300 << 20, "[1,"), { level: 1 });
   const headers = { "content-type": "application/json", "content-encoding": "gzip" };
   const growth = await watchMemoryGrowth(cluster.url);
@@ -141,7 +141,7 @@ test("a compressed bomb and compressed garbage end in words, and the gateway sta
   expect(await topicNames(cluster)).not.toContain("bomb");
 });
 
-test("a content type that /records does not speak is 415 and names those that it does", async () => {
+test("an unsupported content type on /records is 415 and lists the supported ones", async () => {
   const answer = await cluster.fetch("/topics/orders/records", {
     method: "POST",
     headers: { "content-type": "application/xml" },
@@ -151,7 +151,7 @@ test("a content type that /records does not speak is 415 and names those that it
   expect(JSON.stringify(problem)).toMatch(/application\/json/);
 });
 
-test("timestamps: two hours ahead are refused, 1970 is fine", async () => {
+test("a timestamp two hours ahead is rejected, and one from 1970 is accepted", async () => {
   await createTopic(cluster, "timed", { config: { "retention.ms": "-1" } });
   const ahead = Date.now() + 2 * 3_600_000;
   const answer = await cluster.fetch("/topics/timed/records", json("POST", { timestamp: ahead, value: 1 }));
@@ -160,7 +160,7 @@ test("timestamps: two hours ahead are refused, 1970 is fine", async () => {
   expect(await valuesOf(cluster, "timed")).toEqual(["old"]);
 });
 
-test("a record without a key is refused on a compacted topic, and so is the batch it is in", async () => {
+test("a compacted topic rejects a batch that has a record without a key", async () => {
   const expected: Expected = { status: 422, kafka: [87, "INVALID_RECORD"], detail: /key/ };
   await expectProblem(await cluster.fetch("/topics/compacted/values", { method: "POST", body: "1" }), expected);
   await expectProblem(
@@ -172,7 +172,7 @@ test("a record without a key is refused on a compacted topic, and so is the batc
 });
 
 test.each([["acks=2"], ["timeout=soon"], ["partiton=0"], ["acks=all&acks=0"]])(
-  "?%s is refused and nothing is taken",
+  "?%s is rejected and nothing is written",
   async (query) => {
     const problem = await expectProblem(
       await cluster.fetch(`/topics/orders/values?${query}`, { method: "POST", body: "1" }),

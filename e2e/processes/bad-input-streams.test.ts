@@ -38,7 +38,7 @@ async function stream(
   return receiptsOf(await reply.text());
 }
 
-/** Opens a chunked POST by hand; the receipts of what was sent come on the same socket. */
+/** Starts a chunked POST on a raw socket, which also receives the receipts. */
 async function openUpload(path: string, contentType: string): Promise<RawSocket> {
   const socket = await RawSocket.open(cluster.url);
   const { host } = new URL(cluster.url);
@@ -50,15 +50,15 @@ async function openUpload(path: string, contentType: string): Promise<RawSocket>
 
 const receiptCount = (received: Buffer) => received.toString().match(/"offset":\d+/g)?.length ?? 0;
 
-/** One record through a fresh connection: the cluster is alive, and everything before it is decided. */
+/** Writes a record on a new connection, to show that the cluster is alive and earlier writes have completed. */
 async function barrier(topic: string): Promise<void> {
   expect((await cluster.fetch(`/topics/${topic}/values?partition=0`, { method: "POST", body: "barrier" })).status).toBe(
     201,
   );
 }
 
-describe("a stream that is not whole", () => {
-  test("one bad line in the middle is told at its place; the lines around it are taken in order", async () => {
+describe("malformed and truncated streams", () => {
+  test("an invalid line gets an error receipt at its position, and the other lines are written in order", async () => {
     const receipts = await stream(
       "/topics/middle/records?partition=0",
       '{"value":0}\n{"value":1}\n{"value":}\n{"value":3}\n{"valeu":4}\n{"value":5}\n',
@@ -70,7 +70,7 @@ describe("a stream that is not whole", () => {
     expect(await valuesOf(cluster, "middle")).toEqual(["0", "1", "3", "5"]);
   });
 
-  test("a body that ends in the middle of a record: the receipts name the half one, the whole ones are there", async () => {
+  test("if a body ends within a record, the receipts report it and the complete records are written", async () => {
     const receipts = await stream("/topics/ended/records?partition=0", '{"value":"a"}\n{"value":"b"}\n{"value":"c');
     expect(receipts.slice(0, 2).map((receipt) => receipt.offset)).toEqual([0, 1]);
     expectProblemBody(receipts[2]!.error!, { status: 400 });
@@ -82,7 +82,7 @@ describe("a stream that is not whole", () => {
     ["application/x-ndjson", ""],
     ["text/plain", "?split=lines"],
   ])(
-    "a connection cut in the middle of a record (%s): what had a receipt is there, the half record is not",
+    "a disconnect within a record (%s) preserves the acknowledged records and drops the partial one",
     async (type, query) => {
       const topic = type === "text/plain" ? "cut-lines" : "cut-ndjson";
       await createTopic(cluster, topic);
@@ -98,7 +98,7 @@ describe("a stream that is not whole", () => {
     },
   );
 
-  test("a line longer than the limit of a record ends the stream with a receipt that says so; the lines before it are taken", async () => {
+  test("an oversized line ends the stream with an error receipt, and the earlier lines are written", async () => {
     const socket = await openUpload("/topics/long-line/values?split=lines", "text/plain");
     socket.writeChunk("short\n");
     for (let i = 0; i < 40; i++) socket.writeChunk("x".repeat(64 << 10));
@@ -118,7 +118,7 @@ describe("a stream that is not whole", () => {
     expect(await valuesOf(cluster, "small-lines")).toEqual(["1", "3"]);
   });
 
-  test("records that only the leader knows to be wrong fail alone, however many; the others are written once and in order", async () => {
+  test("records that the leader rejects fail individually, and the others are written once and in order", async () => {
     const config = { "cleanup.policy": "compact", "message.timestamp.before.max.ms": "3600000" };
     await createTopic(cluster, "picky", { config });
     const lines = Array.from({ length: 5_000 }, (_, i) => {
@@ -134,7 +134,7 @@ describe("a stream that is not whole", () => {
     expect(await valuesOf(cluster, "picky")).toEqual(lines.map((_, i) => String(i)).filter(isGood));
   });
 
-  test("a compressed stream that unpacks into one endless record is ended at the limit of a record", async () => {
+  test("a stream that decompresses to one endless record ends at the record size limit", async () => {
     const bomb = gzipSync(Buffer.alloc(300 << 20, "x"), { level: 1 });
     const reply = await cluster.fetch("/topics/bombed/values", {
       method: "POST",
@@ -146,7 +146,7 @@ describe("a stream that is not whole", () => {
     expect(await valuesOf(cluster, "bombed")).toEqual(["barrier"]);
   });
 
-  test("a compressed stream cut in the middle: what could be unpacked whole is taken, the end is told", async () => {
+  test("a truncated compressed stream writes its complete records and reports the truncation", async () => {
     const lines = Array.from({ length: 20_000 }, (_, i) => `"${i}-${(i * 2_654_435_761) % 4_294_967_296}"\n`).join("");
     const compressed = gzipSync(lines);
     const receipts = await stream(
@@ -169,7 +169,7 @@ describe("a stream that is not whole", () => {
 });
 
 describe("connections that misbehave", () => {
-  test("a client that disconnects in the middle of a closed body leaves nothing behind", async () => {
+  test("a disconnect within a non-streaming body writes nothing", async () => {
     await createTopic(cluster, "left");
     const { host } = new URL(cluster.url);
     const whole = JSON.stringify(Array.from({ length: 50 }, (_, i) => ({ value: i })));
@@ -184,7 +184,7 @@ describe("connections that misbehave", () => {
     expect(await valuesOf(cluster, "left")).toEqual(["barrier"]);
   });
 
-  test("a client that leaves without waiting for the answer has its request done once or not at all", async () => {
+  test("a request whose client disconnects before the response is applied at most once", async () => {
     await createTopic(cluster, "gone");
     const { host } = new URL(cluster.url);
     for (let i = 0; i < 20; i++) {
@@ -199,7 +199,7 @@ describe("connections that misbehave", () => {
     expect(new Set(values).size).toBe(values.length);
   });
 
-  test("two hundred requests pipelined on one connection are answered in order, each once", async () => {
+  test("200 pipelined requests get one response each, in order", async () => {
     await createTopic(cluster, "pipelined");
     const { host } = new URL(cluster.url);
     const socket = await RawSocket.open(cluster.url);
@@ -221,7 +221,7 @@ describe("connections that misbehave", () => {
     expect(offsets.map((offset) => values[offset])).toEqual(Array.from({ length: 200 }, (_, i) => `p${i}`));
   });
 
-  test("a header over 16 KB is 431, a target over it 414 or 431, and the server goes on", async () => {
+  test("a header over 16 KB is 431, such a URL is 414 or 431, and the server continues", async () => {
     const big = await call(cluster.url, "/topics", { headers: { "x-long": "x".repeat(20_000) } });
     expect(big.status).toBe(431);
     const socket = await RawSocket.open(cluster.url);
@@ -238,7 +238,7 @@ describe("connections that misbehave", () => {
     expect(socket.received.toString()).toMatch(/^HTTP\/1\.1 400 /);
   });
 
-  test("a length that is no number, or that is given twice, is 400", async () => {
+  test("a non-numeric or repeated Content-Length is 400", async () => {
     for (const lengths of ["Content-Length: x", "Content-Length: 1\r\nContent-Length: 2"]) {
       const socket = await RawSocket.open(cluster.url);
       socket.write(

@@ -38,7 +38,7 @@ describe("topic names", () => {
     ["%2e%2e", "two encoded dots"],
     ["..%2f..%2fetc", "a path"],
   ];
-  test.each(cases)("%s is refused as a new topic (%s)", async (name) => {
+  test.each(cases)("%s is rejected as a new topic (%s)", async (name) => {
     const answer = await call(cluster.url, `/topics/${name}`, { method: "PUT" });
     await expectProblem(answer, illegal);
     expect(await topicNames(cluster)).not.toContain(decodeURIComponent(name));
@@ -84,7 +84,7 @@ describe("unknown topics and partitions", () => {
     expect(await topicNames(cluster)).not.toContain("nowhere");
   });
 
-  test("DELETE of nothing is 404, and fine with missing_ok", async () => {
+  test("deleting a missing topic is 404, and succeeds with missing_ok", async () => {
     await expectProblem(await cluster.fetch("/topics/nowhere", { method: "DELETE" }), {
       status: 404,
       kafka: UNKNOWN,
@@ -98,7 +98,7 @@ describe("unknown topics and partitions", () => {
     expect(await valuesOf(cluster, "by-produce")).toEqual(["first"]);
   });
 
-  test("a partition that the topic does not have is 404 for reads and writes, and the write is nowhere", async () => {
+  test("a missing partition is 404 for reads and writes, and nothing is written", async () => {
     const expected: Expected = { status: 404, kafka: UNKNOWN, detail: /orders.*9/ };
     await expectProblem(await cluster.fetch("/topics/orders/partitions/9/records"), expected);
     await expectProblem(
@@ -114,7 +114,7 @@ describe("unknown topics and partitions", () => {
     for (const partition of [0, 1, 2]) expect(await valuesOf(cluster, "orders", partition)).toEqual([]);
   });
 
-  test.each(["x", "-1", "1.5", "99999999999"])("partition %s is no partition", async (partition) => {
+  test.each(["x", "-1", "1.5", "99999999999"])("%s is not a valid partition", async (partition) => {
     await expectProblem(await cluster.fetch(`/topics/orders/partitions/${partition}/records`), {
       status: [400, 404, 422],
     });
@@ -148,7 +148,7 @@ describe("offsets outside the log", () => {
     expect(read.records.map((record) => record.offset)).toEqual([3, 4, 5, 6, 7, 8, 9]);
   });
 
-  test("beyond the end: 416 with the end; the end itself is an empty read; clamp=1 goes there", async () => {
+  test("beyond the end: 416 with the end offset; reading at the end is empty; clamp=1 moves there", async () => {
     const answer = await cluster.fetch("/topics/trimmed/partitions/0/records?offset=11");
     const problem = await expectProblem(answer, {
       status: 416,
@@ -173,7 +173,7 @@ describe("offsets outside the log", () => {
     "limit=10001",
     "wait=forever",
     "timestamp=yesterday",
-  ])("%s is refused with the name of the parameter", async (query) => {
+  ])("%s is rejected with the parameter's name", async (query) => {
     const problem = await expectProblem(await cluster.fetch(`/topics/trimmed/partitions/0/records?${query}`), {
       status: [400, 416, 422],
     });
@@ -193,14 +193,14 @@ describe("offsets outside the log", () => {
   });
 });
 
-describe("topics that cannot be", () => {
+describe("invalid topic specifications", () => {
   test("more replicas than brokers", async () => {
     const answer = await cluster.fetch("/topics/too-many", json("PUT", { partitions: 1, replication: 4 }));
     await expectProblem(answer, { status: 422, kafka: [38, "INVALID_REPLICATION_FACTOR"], detail: /4.*3|3.*4/ });
     expect(await topicNames(cluster)).not.toContain("too-many");
   });
 
-  test("fewer partitions than there are", async () => {
+  test("a reduced partition count", async () => {
     const answer = await cluster.fetch("/topics/orders", json("PATCH", { partitions: 2 }));
     await expectProblem(answer, { status: 422, kafka: [37, "INVALID_PARTITIONS"], detail: /3/ });
   });
@@ -211,7 +211,7 @@ describe("topics that cannot be", () => {
     ["segment.bytes", "1024"],
     ["cleanup.policy", "shred"],
     ["retention.hours", "1"],
-  ])("config %s=%s is refused at creation and later, and changes nothing", async (key, value) => {
+  ])("config %s=%s is rejected at creation and later, and changes nothing", async (key, value) => {
     const expected: Expected = {
       status: 422,
       kafka: [40, "INVALID_CONFIG"],
@@ -236,7 +236,7 @@ describe("topics that cannot be", () => {
     expect(await topicNames(cluster)).not.toContain("quoted");
   });
 
-  test("a member nobody knows is refused with a hint, not stripped", async () => {
+  test("an unknown field is rejected with a hint, not stripped", async () => {
     for (const body of [{ partition: 3 }, { partitions: 1, superUser: true }, { partitions: 1, brokerEpoch: 7 }]) {
       const problem = await expectProblem(await cluster.fetch("/topics/stray", json("PUT", body)), { status: 422 });
       const member = Object.keys(body).at(-1)!;
@@ -278,7 +278,7 @@ describe("paths and methods", () => {
 
 const ask = <T>(method: string, path: string, body?: unknown) => callJson<T>(cluster, method, path, body);
 
-test("topics, members, headers and clients may have the names that every object has", async () => {
+test("topics, members, headers and clients can be named after Object.prototype properties", async () => {
   const names = ["__proto__", "constructor", "toString", "1"];
   const headers = [...names, "a b", "\u0007", "🙂"].map((name) => [name, name]);
   for (const name of names) {

@@ -23,14 +23,14 @@ test("a member that subscribes by a regular expression is shown with it", async 
   expect(group.members).toMatchObject([{ topics: [], topic_regex: "^match.*" }]);
 });
 
-test("a member that has not given up its partitions yet is shown with what it has, is to have and gives up", async () => {
+test("a member with a pending revocation is shown with its current, target and revoking partitions", async () => {
   const beat = await heartbeatsOf(cluster, { group: "movers", topic: "moving" });
   const joining = { rebalanceTimeoutMs: 60_000, subscribedTopicNames: ["moving"], topicPartitions: [] };
   const first = await beat({ ...joining, memberId: "first" });
   const partitions = first.assignment!.topicPartitions;
   expect(partitions[0]?.partitions).toEqual([0, 1, 2, 3]);
   await beat({ ...joining, memberId: "second" });
-  // Told to give two up; it has not said yet that it did.
+  // The member must revoke two partitions, and has not acknowledged that yet.
   const told = await beat({ memberId: "first", memberEpoch: first.memberEpoch, topicPartitions: partitions });
   const kept = told.assignment!.topicPartitions[0]!.partitions;
   const given = [0, 1, 2, 3].filter((partition) => !kept.includes(partition));

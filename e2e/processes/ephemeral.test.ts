@@ -33,7 +33,7 @@ async function startEphemeral(...args: readonly string[]): Promise<Ephemeral> {
   throw new Error("the cluster ended while it started");
 }
 
-test("one broker is one process, which has no verbs; it goes with its data when the channel to its parent breaks", async () => {
+test("one broker is one process without process control; it exits and deletes its data when its parent disconnects", async () => {
   const { child, url, dataDir } = await startEphemeral("--brokers", "1");
   const exited = once(child, "exit");
   const sent = await fetch(`${url}/topics/orders/values`, { method: "POST", body: "hello" });
@@ -82,7 +82,7 @@ test("a reset removes topics, groups, queues and settings, and the cluster conti
   }
 });
 
-test("a service whose producer writes in transactions goes on through a reset", async () => {
+test("a transactional producer continues across a reset", async () => {
   const { child, url, bootstrapServers } = await startEphemeral("--brokers", "1");
   const exited = once(child, "exit");
   const { Kafka, logLevel } = kafkajs;
@@ -99,7 +99,7 @@ test("a service whose producer writes in transactions goes on through a reset", 
       await waitFor(isRead, { what: `the transaction ${value} the reset` });
       expect((await fetch(`${url}/v1/reset`, { method: "POST" })).status).toBe(204);
     }
-    // One that is open during the reset ends in the new topic, where the next one continues its sequence.
+    // A transaction that spans the reset ends in the new topic, where the next one continues its sequence.
     await fetch(`${url}/topics/orders`, { method: "PUT" });
     const open = await producer.transaction();
     await open.send({ topic: "orders", messages: [{ value: "open" }] });

@@ -23,7 +23,7 @@ beforeAll(async () => {
 });
 
 afterEach(() => {
-  // With the programs that they have started.
+  // Signals the process group, to stop the scripts' children too.
   for (const script of running.splice(0)) if (script.exitCode === null) process.kill(-script.pid!);
 });
 
@@ -51,7 +51,7 @@ function run(name: string, args: readonly string[], env: Readonly<Record<string,
 
 const until = (what: string, holds: () => boolean) => waitFor(holds, { what, timeoutMs: 40_000 });
 
-test("log-aggregation.sh shows what goes wrong in any program", async ({ skip }) => {
+test("log-aggregation.sh shows the errors of all programs", async ({ skip }) => {
   skip(...unlessInstalled("curl"));
   const logs = join(files, "logs");
   mkdirSync(logs);
@@ -62,7 +62,7 @@ test("log-aggregation.sh shows what goes wrong in any program", async ({ skip })
   expect(script.said()).not.toContain("Accepted");
 });
 
-test("metrics.sh keeps the latest of each place in a table", async ({ skip }) => {
+test("metrics.sh stores each location's latest reading in a table", async ({ skip }) => {
   skip(...unlessInstalled("curl"));
   const file = join(files, "metrics.db");
   await run("metrics.sh", ["store", file]).ended;
@@ -72,7 +72,7 @@ test("metrics.sh keeps the latest of each place in a table", async ({ skip }) =>
   await until("both places", () => places().join() === "here,there");
 });
 
-test("pub-sub.sh: every service hears all, and its programs share them", async ({ skip }) => {
+test("pub-sub.sh: each service receives every record, shared between its instances", async ({ skip }) => {
   skip(...unlessInstalled("curl"));
   const [billing, ...stock] = ["billing", "stock", "stock"].map((service) => run("pub-sub.sh", ["subscribe", service]));
   const orders = Array.from({ length: 6 }, (_, total) => `{"total":${total}}`);
@@ -88,7 +88,7 @@ test("pub-sub.sh: every service hears all, and its programs share them", async (
   );
 });
 
-test("shipments.sh gives on what is real, without what nobody else should see", async ({ skip }) => {
+test("shipments.sh forwards real orders without their private fields", async ({ skip }) => {
   skip(...unlessInstalled("curl"));
   const order = (id: number, headers: Record<string, string>) => ({
     key: String(id),

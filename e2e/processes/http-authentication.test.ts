@@ -65,7 +65,7 @@ async function send(method: string, path: string, headers: Headers, body?: objec
   return { status: response.status, headers: response.headers, text: await response.text(), session };
 }
 
-/** Brokers learn of a change a moment after the gateway. */
+/** Brokers apply a change shortly after the gateway. */
 async function everywhere(path: string, headers: Headers, status: number): Promise<void> {
   for (const port of ports)
     await waitFor(async () => (await send("GET", port + path, headers)).status === status, {

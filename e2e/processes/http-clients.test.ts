@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-test("a transaction that was left open: where it began, how far readers wait, and its end by somebody else", async () => {
+test("an open transaction shows its first offset and the last stable offset, and another client can abort it", async () => {
   await createTopic(cluster, "left-open");
   const kafka = new Kafka({ brokers: cluster.bootstrapServers.split(","), logLevel: logLevel.NOTHING });
   const producer = kafka.producer({ transactionalId: "described", maxInFlightRequests: 1, retry: { retries: 0 } });
@@ -44,7 +44,7 @@ test("a transaction that was left open: where it began, how far readers wait, an
   expect(await cluster.json("/topics/left-open/records")).toMatchObject({ records: [], up_to_date: true });
 });
 
-test("whoever makes a client from /openapi.json gets what it says, from every path that is read", async () => {
+test("the response of every GET route matches /openapi.json", async () => {
   const document = await cluster.json<OpenApi>("/openapi.json");
   const description = new Description(document);
   await createTopic(cluster, "described", { partitions: 2 });
@@ -97,11 +97,11 @@ interface Produced {
   readonly duplicate?: boolean;
 }
 
-describe("a request that is sent again", () => {
+describe("a retried request", () => {
   const write = (path: string, body: unknown, headers: Record<string, string>) =>
     callJson<Produced & Record<string, unknown>>(cluster, "POST", path, body, headers);
 
-  test("writes nothing where it names itself by Idempotency-Key, and is answered as before", async () => {
+  test("writes nothing with an Idempotency-Key, and gets the original result", async () => {
     await createTopic(cluster, "once", { partitions: 3 });
     const records = [{ value: 1 }, { key: "a", value: 2 }, { key: "b", value: 3 }];
     const first = await write("/topics/once/records", records, { "idempotency-key": '"k1"' });
@@ -115,7 +115,7 @@ describe("a request that is sent again", () => {
     expect(read.body.records).toHaveLength(3);
   });
 
-  test("writes nothing where a producer counts; a gap and an older epoch are refused, and told", async () => {
+  test("writes nothing with a producer sequence; a gap and a stale epoch are rejected with the reason", async () => {
     await createTopic(cluster, "counted");
     const send = (epoch: number, sequence: number) =>
       write("/topics/counted/records", [{ value: epoch }, { value: sequence }], {
@@ -149,7 +149,7 @@ test("a transaction over HTTP: records of two topics and the offset of a group, 
       offsets,
     },
   });
-  // The marker of the first is at 1; the second ends at a record that no leader takes.
+  // The first transaction's marker is at offset 1. The second fails on a record that the leader rejects.
   const future = Date.now() + 7_200_000;
   const refused = await run({ records: [records[0], { topic: "shipped", value: 1, timestamp: future }], offsets });
   expect(refused).toMatchObject({ status: 422, body: { side_effects: "none", kafka_error: "INVALID_TIMESTAMP" } });
@@ -165,7 +165,7 @@ test("a transaction over HTTP: records of two topics and the offset of a group, 
   expect((await callJson(cluster, "GET", "/groups/billing/offsets")).body).toMatchObject({ offsets: offsets.billing });
 });
 
-test("offsets that a transaction committed are read as soon as it is answered, from every process", async () => {
+test("a transaction's offsets are readable through every process as soon as its response arrives", async () => {
   await createTopic(cluster, "read-on", { partitions: 3 });
   const urls = [cluster.url, ...cluster.ready.brokers.map((broker) => broker.http)];
   for (let next = 1; next <= 12; next++) {
@@ -180,7 +180,7 @@ test("offsets that a transaction committed are read as soon as it is answered, f
   }
 });
 
-test("a transaction whose caller gave up does not count later, when a silent leader is back", async () => {
+test("a transaction that its caller abandoned is not committed when an unresponsive leader returns", async () => {
   await createTopic(cluster, "given-up");
   const { partitions } = await cluster.json<{ partitions: { leader: number }[] }>("/topics/given-up");
   const control = (verb: string) => cluster.control(`/brokers/${partitions[0]!.leader}/${verb}`);
@@ -199,7 +199,7 @@ test("a transaction whose caller gave up does not count later, when a silent lea
   expect(await count("committed")).toBe(0);
 });
 
-test("gateway and brokers, which speak other versions to a leader, run transactions alike, again and again", async () => {
+test("the gateway and brokers run repeated transactions alike, although they use different request versions", async () => {
   await createTopic(cluster, "alike", { partitions: 3 });
   const records = [0, 1, 2].map((partition) => ({ topic: "alike", partition, value: partition }));
   const bases = [cluster.url, ...cluster.ready.brokers.map((broker) => broker.http)];

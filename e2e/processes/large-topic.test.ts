@@ -8,7 +8,7 @@ import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 const PARTITIONS = 3_000;
 
-test("T14 no broker is fenced while 3,000 partitions come in under load, writes go on, and the last partition takes records", async () => {
+test("T14 creating 3,000 partitions under load fences no broker, writes continue, and the last one accepts records", async () => {
   await using cluster = await startCluster();
   await createTopic(cluster, "busy");
   const load = new WriteLoad(cluster, "busy", { partitions: 1, timeout: "30s" });

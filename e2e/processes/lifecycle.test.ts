@@ -20,7 +20,7 @@ function vitrine(...args: readonly string[]): { status: number | null; stdout: s
   return spawnSync(process.execPath, [ENTRY, ...args], { encoding: "utf8", timeout: 40_000 });
 }
 
-test("up --detach returns when the cluster serves; status finds it; down returns when it is gone", async () => {
+test("up --detach waits until the cluster is ready, status finds it, and down waits for its exit", async () => {
   const where = ["--data-dir", dataDir];
   expect(vitrine("status", ...where).status).toBe(1);
   const readyFile = join(dataDir, "ready.json");
@@ -48,7 +48,7 @@ test("up --detach returns when the cluster serves; status finds it; down returns
   expect([vitrine("status", ...where).status, vitrine("down", ...where).status]).toEqual([1, 0]);
 });
 
-test("exec gives a command a cluster of its own, takes over its exit code, and leaves nothing", () => {
+test("exec runs a command with its own cluster, returns its exit code, and cleans up", () => {
   const program = `fetch(process.env.VITRINE_URL + "/topics/orders/values", { method: "POST", body: "x" }).then(async (sent) => {
     const { data } = await (await fetch(process.env.VITRINE_URL + "/brokers")).json();
     console.log(JSON.stringify([sent.status, process.env.KAFKA_BOOTSTRAP_SERVERS, data[0].process.pid]));
@@ -65,7 +65,7 @@ test("exec gives a command a cluster of its own, takes over its exit code, and l
 test.each([
   ["SIGINT", 130],
   ["SIGTERM", 143],
-] as const)("exec that gets %s while the cluster starts ends with %d, without a word", async (signal, status) => {
+] as const)("exec that gets %s during start-up exits silently with %d", async (signal, status) => {
   const TMPDIR = mkdtempSync(join(tmpdir(), "vitrine-exec-"));
   const run = spawn(process.execPath, [ENTRY, "exec", "--", "no-such-program"], {
     env: { ...process.env, TMPDIR },

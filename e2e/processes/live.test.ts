@@ -23,7 +23,7 @@ async function produceBatch(topic: string, from: number, count: number): Promise
 const range = (from: number, until: number) => Array.from({ length: until - from }, (_, i) => from + i);
 
 describe("connecting", () => {
-  test("the subprotocol is agreed on; without a known one the upgrade is 400", async () => {
+  test("the subprotocol is negotiated, and an upgrade without a known one is 400", async () => {
     const client = await LiveClient.open(cluster.url);
     expect(client.socket.protocol).toBe("vitrine.v1+json");
     expect(client.socket.extensions, "no compression on live sockets").toBe("");
@@ -53,7 +53,7 @@ describe("connecting", () => {
     }
   });
 
-  test("frames may come several in one message", async () => {
+  test("one message can contain several frames", async () => {
     await createTopic(cluster, "array");
     const client = await LiveClient.open(cluster.url);
     client.send([
@@ -67,7 +67,7 @@ describe("connecting", () => {
 });
 
 describe("records", () => {
-  test("a subscription replays in order, says when it has caught up, and goes on live", async () => {
+  test("a subscription replays in order, reports that it has caught up, and continues live", async () => {
     await createTopic(cluster, "replay");
     await produceBatch("replay", 0, 20);
     const client = await LiveClient.open(cluster.url);
@@ -87,7 +87,7 @@ describe("records", () => {
     client.terminate();
   });
 
-  test("a subscription without a position starts now, also with history there", async () => {
+  test("a subscription without a position starts at the end of the log", async () => {
     await createTopic(cluster, "now");
     await produceBatch("now", 0, 10);
     const client = await LiveClient.open(cluster.url);
@@ -99,7 +99,7 @@ describe("records", () => {
     client.terminate();
   });
 
-  test("never more than the window and one batch is sent; credit opens it again, and nothing is left out", async () => {
+  test("at most the credit window plus one batch is sent, and more credit resumes without a gap", async () => {
     await createTopic(cluster, "window");
     await createTopic(cluster, "beside");
     for (let i = 0; i < 10; i++) await produceBatch("window", i * 10, 10);
@@ -109,7 +109,7 @@ describe("records", () => {
     await client.next("records", "w");
     let granted = 5;
     for (let round = 0; client.offsetsOf("w").length < 100; round++) {
-      // Another subscription on the same socket, read to its end: whatever would have come for the first one has come.
+      // A barrier: once another subscription on this socket has caught up, any frames for the first have arrived.
       client.send({ t: "sub", id: round, topics: ["beside"], from: "earliest" });
       await client.next("caught_up", round);
       client.send({ t: "unsub", id: round });
@@ -128,7 +128,7 @@ describe("records", () => {
     client.terminate();
   });
 
-  test("bytes are a window too", async () => {
+  test("credit also limits bytes", async () => {
     await createTopic(cluster, "bytes");
     await createTopic(cluster, "beside-bytes");
     await produce(cluster, "beside-bytes", "1");
@@ -144,7 +144,7 @@ describe("records", () => {
     client.terminate();
   });
 
-  test("a socket that is cut again and again, resumed by cursor: no record is left out and none comes twice", async () => {
+  test("resuming by cursor after repeated disconnects skips and duplicates nothing", async () => {
     await createTopic(cluster, "resumed", { partitions: 3 });
     const load = new WriteLoad(cluster, "resumed", { partitions: 3, writersPerPartition: 1 });
     const seen = new Map<number, number[]>([0, 1, 2].map((partition) => [partition, []]));
@@ -191,9 +191,9 @@ describe("records", () => {
     }
   });
 
-  test("what retention took away is a gap in words and numbers, and reading goes on behind it", async () => {
+  test("deleted records are reported as a gap with offsets, and reading continues after it", async () => {
     await createTopic(cluster, "gone");
-    // More than a starved subscription may hold.
+    // More than a subscription without credit may buffer.
     for (let i = 0; i < 20; i++) await produce(cluster, "gone", JSON.stringify("x".repeat(60_000)));
     const client = await LiveClient.open(cluster.url);
     client.send({ t: "sub", id: 1, topics: ["gone"], from: "0:0", credit: { records: 1, bytes: 1 << 20 } });
@@ -206,13 +206,13 @@ describe("records", () => {
     expect(gap).toMatchObject({ p: 0, from: before.length, to: 18, reason: "retention" });
     await client.nextWhere(() => client.offsetsOf(1).at(-1) === 19, "the records behind the gap");
     expect(client.offsetsOf(1)).toEqual([...before, 18, 19]);
-    // A cursor that is too old from the start is told the same way.
+    // A cursor that has already expired gets the same gap frame.
     client.send({ t: "sub", id: 2, topics: ["gone"], from: "0:2" });
     expect(await client.next("gap", 2)).toMatchObject({ p: 0, from: 2, to: 18, reason: "retention" });
     client.terminate();
   });
 
-  test("seek reads on elsewhere, and its records carry the generation; pause, resume and unsub do what they say", async () => {
+  test("seek moves the position and tags records with its generation; pause, resume and unsub work", async () => {
     await createTopic(cluster, "seek");
     await produceBatch("seek", 0, 10);
     const client = await LiveClient.open(cluster.url);
@@ -239,7 +239,7 @@ describe("records", () => {
     client.terminate();
   });
 
-  test("values travel as they were produced: digits of 64 bits, text, bytes, tombstones, headers", async () => {
+  test("values arrive unchanged: 64-bit integers, text, bytes, tombstones and headers", async () => {
     await createTopic(cluster, "kinds");
     await cluster.fetch("/topics/kinds/values?partition=0", json("POST", '{"n":9223372036854775807,"f":1.0}'));
     await cluster.fetch(
@@ -289,7 +289,7 @@ describe("records", () => {
       [JSON.parse('{"topics":["sound"],"__proto__":{"polluted":1}}') as object, [400, 422]],
     ];
     for (const [at, [frame, status]] of bad.entries()) {
-      // By hand, because a spread would turn __proto__ into a prototype.
+      // Built as a string, so that __proto__ stays an ordinary key.
       client.send(
         `{"t":"sub","id":${at}${JSON.stringify(frame).replace("{", Object.keys(frame).length > 0 ? "," : "")}`,
       );

@@ -9,13 +9,13 @@ const pad = (number: number, width = 2) => String(number).padStart(width, "0");
 const clock = (at: number) => `${pad(Math.floor(at / 60) % 24)}:${pad(at % 60)}:${pad((at * 7) % 60)}`;
 const lines = (count: number, line: (at: number) => string) => Array.from({ length: count }, (_, at) => line(at));
 
-/** Lines of a storage service: several lines tell of the same block, each block's in order. */
+/** A storage service's log, with several ordered lines per block. */
 const BLOCKS = lines(
   600,
   (at) => `${clock(at)} ${at} INFO storage.Receiver: block blk_${((at * 37) % 50) - 25} from /10.0.0.${at % 9}:50010`,
 );
 
-/** Each in a shape that a reader of lines gets wrong. */
+/** Each file has an edge case that line readers commonly mishandle. */
 const FILES: readonly (readonly [name: string, bytes: Buffer])[] = [
   ["plain", Buffer.from(BLOCKS.join("\n") + "\n")],
   ["without-a-last-newline", Buffer.from(lines(300, (at) => `[${clock(at)}] [error] client ${at} denied`).join("\n"))],
@@ -61,7 +61,7 @@ interface ReadReply {
   readonly up_to_date: boolean;
 }
 
-/** Reads a partition from its start, values as base64, so that no byte can be mistaken. */
+/** Reads a partition from its start, with base64 values to preserve every byte. */
 async function readPartition(
   topic: string,
   partition: number,
@@ -79,7 +79,7 @@ async function readPartition(
 }
 
 describe("log files", () => {
-  test.each(FILES)("%s: goes in as lines and comes back byte for byte, in order", async (name, bytes) => {
+  test.each(FILES)("%s: is produced as lines and read back byte for byte, in order", async (name, bytes) => {
     const topic = `lines.${name}`;
     expect((await cluster.fetch(`/topics/${topic}`, { method: "PUT" })).status).toBe(201);
     const sent = await cluster.fetch(`/topics/${topic}/values?split=lines`, {
@@ -97,7 +97,7 @@ describe("log files", () => {
     expect(joined.subarray(0, bytes.length).equals(bytes)).toBe(true);
   });
 
-  test("as NDJSON keyed by the block they tell of, the same key always lands in the same partition, in order", async () => {
+  test("as NDJSON keyed by block, each key's records go to one partition in order", async () => {
     const body = BLOCKS.map((line) => JSON.stringify({ key: /blk_-?\d+/.exec(line)?.[0] ?? null, value: line })).join(
       "\n",
     );

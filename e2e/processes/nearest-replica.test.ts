@@ -34,7 +34,7 @@ async function fetchFrom(connection: ClientConnection, rackId: string, fetchOffs
   return { error: errorFromCode(errorCode).name, preferredReadReplica, values };
 }
 
-test("B39 a consumer is sent to the replica in its rack, reads there what is committed, and is served by the leader again once that replica is gone", async () => {
+test("B39 a consumer reads committed records from the replica in its rack, and from the leader once that replica dies", async () => {
   cluster = await startCluster({
     args: ["--rack-per-broker"],
     env: { VITRINE_SET_REPLICA_SELECTOR_CLASS: "org.apache.kafka.common.replica.RackAwareReplicaSelector" },

@@ -24,12 +24,12 @@ describe("health", () => {
     },
   );
 
-  test("readyz names its checks when asked", async () => {
+  test("verbose readyz lists its checks", async () => {
     const verbose = await text(`${cluster.ready.brokers[0]!.http}/readyz?verbose=1`);
     for (const check of [/metadata/i, /registered/i, /draining/i]) expect(verbose).toMatch(check);
   });
 
-  test("a broker that is isolated from the quorum is alive, and says why it is not ready", async () => {
+  test("a broker that is isolated from the quorum is live, and reports why it is not ready", async () => {
     const broker = cluster.ready.brokers[2]!;
     expect((await cluster.control(`/brokers/${broker.id}/isolate`)).status).toBe(200);
     try {
@@ -47,7 +47,7 @@ describe("health", () => {
 });
 
 describe("metrics", () => {
-  test("they are OpenMetrics, and what was produced is counted", async () => {
+  test("use the OpenMetrics format and count produced records", async () => {
     await createTopic(cluster, "counted");
     const reply = await cluster.fetch("/metrics", {
       headers: { accept: "application/openmetrics-text; version=1.0.0" },
@@ -76,7 +76,7 @@ interface OpenApi {
 }
 
 describe("documents", () => {
-  test("OpenAPI 3.1 holds the routes of the curl tour, and every error of it is a problem document", async () => {
+  test("OpenAPI 3.1 includes the curl tour's routes, and declares every error as a problem document", async () => {
     const document = JSON.parse(await text("/openapi.json")) as OpenApi;
     expect(document.openapi).toMatch(/^3\.1\./);
     const paths = Object.keys(document.paths).map((path) => path.replace(/^\/v1/, ""));
@@ -92,7 +92,7 @@ describe("documents", () => {
     ])
       expect(paths).toContain(path);
     const wrong: string[] = [];
-    // Probes and people read what is not ready line by line.
+    // Readiness routes report their failed checks as plain text.
     const answersText = new Set(["/v1/readyz", "/v1/ready", "/v1/status/ready"]);
     for (const [path, operations] of Object.entries(document.paths))
       for (const [method, operation] of Object.entries(operations)) {
@@ -116,7 +116,7 @@ describe("documents", () => {
     expect(document).toContain("vitrine.v1+json");
   });
 
-  test("every list has a cursor, and pages through without a hole", async () => {
+  test("every list has a cursor, and paginates without gaps", async () => {
     for (let i = 0; i < 7; i++) await createTopic(cluster, `page-${i}`);
     const names: string[] = [];
     for (let path: string | null = "/topics?prefix=page-&limit=3"; path !== null;) {

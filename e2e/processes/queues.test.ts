@@ -74,7 +74,7 @@ describe.concurrent("jobs", () => {
     await queue.expectState({ lag: 0, partitions: [{ start_offset: 250 }] });
   });
 
-  test("an expired lock and a delay end by themselves, and the earlier receipt is then rejected", async () => {
+  test("locks and delays expire automatically, and the earlier receipt is then rejected", async () => {
     const queue = await filledQueue("delays", 1);
     const [first] = await queue.take(1, { lock_ms: 1_000 });
     const [second] = await queue.take(1);

@@ -23,14 +23,14 @@ const underWay = () => cluster.json<ReassignmentsUnderWay>("/reassignments");
 const replicasOf = async (topic: string) =>
   (await describeTopic(cluster, topic)).partitions.map(({ replicas }) => replicas);
 
-/** Records that weigh four megabytes by their keys; their values are none of the load's. */
+/** Four megabytes of keys, with values that the load never writes. */
 const BALLAST = Array.from({ length: 40 }, (_, at) => ({
   key: "x".repeat(100_000),
   value: 1_000_000 + at,
   partition: 0,
 }));
 
-test("everything leaves a broker under writes: planned, throttled, cancelled, begun again, and nothing acknowledged is lost", async () => {
+test("draining a broker under load is planned, throttled, cancelled and restarted, and loses nothing acknowledged", async () => {
   await createTopic(cluster, "orders", { assignments: { 0: [1, 2], 1: [2, 3], 2: [3, 1] } });
   await createTopic(cluster, "wide");
   for (let at = 0; at < BALLAST.length; at += 8)
@@ -68,7 +68,7 @@ test("everything leaves a broker under writes: planned, throttled, cancelled, be
     [3, 1],
   ]);
 
-  // The plan as it came, as a file would hold it.
+  // Submits the plan as returned, as a user would from a file.
   expect((await ask("POST", "/reassignments", { ...plan, throttle: 300_000 })).status).toBe(202);
   const moving = await waitFor(
     async () => {
@@ -117,7 +117,7 @@ test("everything leaves a broker under writes: planned, throttled, cancelled, be
   expect(await ask("POST", "/reassignments", plan)).toMatchObject({ status: 409, body: { side_effects: "none" } });
 }, 90_000);
 
-test("leaders go home: what would change, the election, and nothing left to do", async () => {
+test("a preferred leader election can be previewed, run and repeated without effect", async () => {
   await createTopic(cluster, "home", { assignments: { 0: [1, 3], 1: [3, 1] } });
   const elect = (query: string) => ask<ElectionReply>("POST", `/elections?topic=home${query}`);
   expect((await elect("")).body).toEqual({ elected: [], unavailable: [] });

@@ -194,7 +194,7 @@ describe.each(SERVERS)("$name", ({ name: server, open }) => {
   ])("HS1 HS3 HS9 exactly the listed routes accept a %s, also through the gateway", async (_kind, limit, listed) => {
     const headers = await pageToken(limit);
     const proxy = PROXIES.get(server);
-    // A response to HEAD does not say why it is a 403.
+    // A response to HEAD has no body with the reason for its 403.
     const routes = routesOf(server).filter(({ method, config }) => method !== "HEAD" && config.permission !== "public");
     const wrong = await mapRoutes(routes, async (route) => {
       const bases = proxy === undefined || route.url.startsWith("/sql") ? [] : [cluster.url + proxy];

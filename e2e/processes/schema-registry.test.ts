@@ -16,7 +16,7 @@ import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 
 let cluster: RunningCluster;
 let attached: Attached;
-/** Where the port of its registry would be, somebody else is. */
+/** The port that the attached gateway's registry would use, which the test occupies. */
 let taken: number;
 const squatter = createServer();
 
@@ -27,7 +27,7 @@ function listens(port: number): Promise<boolean> {
 }
 
 beforeAll(async () => {
-  // Below the ports that systems and clusters give away: the one before it has to stay free.
+  // Below the automatically assigned ranges, because the preceding port must stay free.
   for (taken = 10_001; !(await listens(taken));) taken += 10;
   cluster = await startCluster();
   attached = await attachTo(cluster.bootstrapServers);
@@ -50,9 +50,9 @@ async function ask(registry: string, path: string, body?: unknown, method = body
   return (await (await fetch(`${registry}${path}`, init)).json()) as Record<string, unknown>;
 }
 
-test("two registries over one cluster write in turn, and say the same", async () => {
+test("two registries on one cluster serialize their writes and agree", async () => {
   const registries = [cluster.ready.schema_registry, attached.schemaRegistry];
-  // Nobody has asked for the topic, so there is none.
+  // Reading does not create the schemas topic.
   expect(await ask(registries[0]!, "/subjects")).toEqual([]);
   expect((await cluster.fetch("/topics/_schemas")).status).toBe(404);
 
@@ -69,7 +69,7 @@ test("two registries over one cluster write in turn, and say the same", async ()
   expect(all[1]).toEqual(all[0]);
 });
 
-test("a port that is taken keeps nobody else from starting", async () => {
+test("a registry port in use does not prevent the other services from starting", async () => {
   const beside = await attachTo(cluster.bootstrapServers, ["--port", String(taken - 1)]);
   try {
     expect(beside.schemaRegistry).toBeNull();
@@ -81,7 +81,7 @@ test("a port that is taken keeps nobody else from starting", async () => {
 
 describe("@confluentinc/schemaregistry", () => {
   const value = { id: 7, note: "seven" };
-  /** Another one reads, so that nothing is known from writing. */
+  /** Reads use a new client, so that no schema comes from the writer's cache. */
   const newClient = () => SchemaRegistryClient.newClient({ baseURLs: [cluster.ready.schema_registry] });
 
   test("Avro", async () => {
@@ -107,7 +107,7 @@ describe("@confluentinc/schemaregistry", () => {
     await expect(writer.serialize("json", { id: "x" })).rejects.toThrow("Invalid message");
   });
 
-  test("Protobuf, which it sends and wants as a descriptor", async () => {
+  test("Protobuf, which it sends and requests as a descriptor", async () => {
     const writer = new ProtobufSerializer(newClient(), SerdeType.VALUE, { autoRegisterSchemas: true });
     writer.registry.add(TimestampSchema);
     const bytes = await writer.serialize("times", create(TimestampSchema, { seconds: 7n }));
@@ -118,7 +118,7 @@ describe("@confluentinc/schemaregistry", () => {
   });
 });
 
-test("HTTP writes by a schema what serializers read, and reads what they write", async () => {
+test("schema-encoded records are interchangeable between HTTP and the serializers", async () => {
   const registry = new SchemaRegistry({ host: cluster.ready.schema_registry });
   const { id } = await registry.register({ type: SchemaType.AVRO, schema: order("id") }, { subject: "bills-value" });
   const json = { "content-type": "application/json" };
@@ -134,7 +134,7 @@ test("HTTP writes by a schema what serializers read, and reads what they write",
 
   const raw = await (await cluster.fetch("/topics/bills/values?raw=1&limit=1")).arrayBuffer();
   expect({ ...((await registry.decode(Buffer.from(raw))) as object) }).toEqual({ id: 7 });
-  // A broker by itself, which has not heard of any schema yet.
+  // Reads directly from a broker, which has not cached any schema yet.
   const path = "/topics/bills/records?value_format=schema";
   const { records } = (await (await fetch(`${cluster.ready.brokers[0]!.http}${path}`)).json()) as {
     records: readonly { value: { id: number } }[];
@@ -143,7 +143,7 @@ test("HTTP writes by a schema what serializers read, and reads what they write",
   expect(records[0]).toMatchObject({ schema: { id, subject: "bills-value", version: 1, name: "Order" } });
 });
 
-test("B88 a topic that demands schemas takes them on every port from the moment they are registered, and nothing else", async () => {
+test("B88 a topic with schema validation accepts only registered schemas, immediately and on every port", async () => {
   const config = { "confluent.value.schema.validation": "true" };
   await cluster.fetch("/topics/strict", {
     method: "PUT",
@@ -185,7 +185,7 @@ test("@kafkajs/confluent-schema-registry registers, writes and reads all three t
   }
 });
 
-test("@platformatic/kafka writes and reads by the schemas of the registry", async () => {
+test("@platformatic/kafka writes and reads with the registry's schemas", async () => {
   const url = cluster.ready.schema_registry;
   const { id } = await ask(url, "/subjects/platformatic-value/versions", { schema: order("id") });
   await cluster.fetch("/topics/platformatic", { method: "PUT" });

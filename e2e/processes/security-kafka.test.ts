@@ -31,7 +31,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-/** Whatever was sent: every broker still answers ApiVersions, with the same process. */
+/** After each test, every broker must still respond to ApiVersions without having restarted. */
 afterEach(async () => {
   const { data } = await cluster.json<{ data: { id: number; state: string; process: { pid: number } }[] }>("/brokers");
   for (const broker of cluster.ready.brokers) {
@@ -88,7 +88,7 @@ describe("frames", () => {
     const sockets: RawSocket[] = [];
     for (let i = 0; i < 50; i++) {
       const socket = await RawSocket.open(leader.kafka);
-      // Within what a frame may have, so that it is waited for; the last ones belong to Produce, whose memory is the log's.
+      // The size is within the frame limit, so the broker waits for the body. Produce frames use the log's memory.
       socket.write(Buffer.concat([int32(16 << 20), int16(i < 25 ? KEY.metadata : KEY.produce), int16(9), int32(1)]));
       sockets.push(socket);
     }
@@ -100,7 +100,7 @@ describe("frames", () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  test("bytes one by one make the same request", async () => {
+  test("a request can arrive one byte at a time", async () => {
     const socket = await RawSocket.open(leader.kafka);
     const payload = Buffer.concat([int16(KEY.apiVersions), int16(0), int32(7), string("slow")]);
     for (const byte of Buffer.concat([int32(payload.length), payload])) {
@@ -114,7 +114,7 @@ describe("frames", () => {
 });
 
 describe("requests", () => {
-  test("an unknown version of ApiVersions is answered with 35 and our range (KIP-511)", async () => {
+  test("an unknown ApiVersions version gets error 35 and the supported range (KIP-511)", async () => {
     const socket = await KafkaSocket.open(leader.kafka);
     socket.send(KEY.apiVersions, 99, Buffer.alloc(0), true);
     expect((await socket.answer("ApiVersions v99")).readInt16BE(0)).toBe(35);
@@ -126,7 +126,7 @@ describe("requests", () => {
     ["a negative key", -1, 0],
     ["an unknown version", KEY.metadata, 99],
     ["a version that was taken away", KEY.fetch, 1],
-  ])("%s closes the connection and answers nothing invented", async (_what, key, version) => {
+  ])("%s closes the connection without a response", async (_what, key, version) => {
     await expectRejected(leader.kafka, key, version, Buffer.alloc(16));
   });
 
@@ -141,26 +141,26 @@ describe("requests", () => {
     expect(await growth()).toBeLessThan(64 << 20);
   });
 
-  test("a topic name that is no UTF-8 is answered as one that is not legal", async () => {
+  test("a topic name with invalid UTF-8 is reported as an invalid topic", async () => {
     const socket = await KafkaSocket.open(leader.kafka);
     const name = Buffer.from([0, 3, 0xc3, 0x28, 0xff]);
     socket.send(KEY.metadata, 1, Buffer.concat([int32(1), name]));
-    // INVALID_TOPIC_EXCEPTION, with the name as far as it is text.
+    // INVALID_TOPIC_EXCEPTION, followed by the length of the decoded name.
     expect((await socket.answer("Metadata")).includes(Buffer.concat([int16(17), int16(7)]))).toBe(true);
     socket.destroy();
   });
 
-  test("tags that nobody knows are passed over", async () => {
+  test("unknown tagged fields are skipped", async () => {
     const socket = await KafkaSocket.open(leader.kafka);
     const compact = (text: string) => Buffer.concat([Buffer.from([text.length + 1]), Buffer.from(text)]);
-    // Tags 0 to 2 exist in the answer only.
+    // Tags 0 to 2 exist only in the response.
     const body = Buffer.concat([compact("hostile"), compact("1.0"), Buffer.from([3, 0, 1, 9, 1, 1, 9, 2, 1, 9])]);
     socket.send(KEY.apiVersions, 3, body, true);
     expect((await socket.answer("ApiVersions v3")).readInt16BE(0)).toBe(0);
     socket.destroy();
   });
 
-  test("a software name that is none gets INVALID_REQUEST, and the connection goes on", async () => {
+  test("an invalid software name gets INVALID_REQUEST, and the connection stays open", async () => {
     const socket = await KafkaSocket.open(leader.kafka);
     socket.send(KEY.apiVersions, 3, Buffer.from([3, 0x2d, 0x2d, 2, 0x31, 0]), true);
     expect((await socket.answer("ApiVersions v3")).readInt16BE(0)).toBe(42);
@@ -169,7 +169,7 @@ describe("requests", () => {
     socket.destroy();
   });
 
-  test("a varint of eleven bytes and a tag count beyond the frame are refused", async () => {
+  test("an eleven-byte varint and a tag count beyond the frame are rejected", async () => {
     // Metadata v9: no topics, three flags, no tags. Each rejected request differs from the valid one in one field.
     const metadata = (topicCount: number[], tagCount: number[]) => Buffer.from([...topicCount, 0, 0, 0, ...tagCount]);
     expect((await responseTo(leader.kafka, KEY.metadata, 9, metadata([1], [0]), true)).includes("127.0.0.1")).toBe(
@@ -233,11 +233,11 @@ describe("record batches", () => {
     ["format 3", corrupt((batch) => batch.writeInt8(3, BATCH_AT.magic), false), CORRUPT_MESSAGE],
     ["no bytes at all", Buffer.alloc(0), INVALID_RECORD],
     ["noise", Buffer.from(Array.from({ length: 200 }, (_, i) => (i * 73) % 256)), CORRUPT_MESSAGE],
-  ])("%s is refused", async (_what, records, code) => {
+  ])("%s is rejected", async (_what, records, code) => {
     expect(await produceCode(records)).toBe(code);
   });
 
-  test("a batch of one record is taken, and none of the hostile ones is in the log", async () => {
+  test("a valid batch is accepted, and no malformed one is in the log", async () => {
     expect(await produceCode(batchOf("good"))).toBe(0);
     expect(await valuesOf(cluster, "victim")).toEqual(["good"]);
     for (const { high_watermark } of (await describeTopic(cluster, "victim")).partitions)
@@ -258,11 +258,11 @@ describe("record batches", () => {
   });
 });
 
-describe("bombs", () => {
+describe("decompression bombs", () => {
   const MESSAGE_TOO_LARGE = 10;
 
   test.each(["gzip", "snappy", "lz4", "zstd"] as const)(
-    "a %s batch that unpacks to 256 MB is rejected, costs bounded memory, kills nobody, and hides no neighbour",
+    "a %s batch that expands to 256 MB is rejected with bounded memory, and other writes are unaffected",
     async (compression) => {
       const topic = `bomb-${compression}`;
       await createTopic(cluster, topic, { config: { "max.message.bytes": "20000000" } });
@@ -294,7 +294,7 @@ describe("peers", () => {
     expect(socket.raw.received).toHaveLength(0);
   }
 
-  test("a client that claims to be a replica is told CLUSTER_AUTHORIZATION_FAILED, and gets no bytes", async () => {
+  test("a client that claims to be a replica gets CLUSTER_AUTHORIZATION_FAILED and no records", async () => {
     const fetchAs = (replicaId: number) => responseTo(leader.kafka, KEY.fetch, 4, fetchV4(replicaId, "victim", 0));
     const asReplica = await fetchAs(1);
     // The topic, one partition, its index and its error code.
@@ -308,13 +308,13 @@ describe("peers", () => {
     ["AlterPartition", KEY.alterPartition, 2, newAlterPartitionRequest()],
     ["BrokerRegistration", KEY.brokerRegistration, 0, newBrokerRegistrationRequest()],
     ["BrokerHeartbeat", KEY.brokerHeartbeat, 0, newBrokerHeartbeatRequest()],
-  ])("%s on the client listener is refused and changes nothing", async (_name, key, version, request) => {
+  ])("%s on the client listener is rejected and changes nothing", async (_name, key, version, request) => {
     const before = JSON.stringify((await describeTopic(cluster, "victim")).partitions);
     await expectNotServed(leader.kafka, key, version, request);
     expect(JSON.stringify((await describeTopic(cluster, "victim")).partitions)).toBe(before);
   });
 
-  test("the peer listener answers nothing before the secret of the cluster was shown", async () => {
+  test("the peer listener serves nothing before authentication with the cluster secret", async () => {
     await expectNotServed(leader.controller, KEY.fetch, 4, newFetchRequest());
     await expectNotServed(leader.controller, KEY.metadata, 1, newMetadataRequest());
     await expectNotServed(leader.controller, KEY.vote, 0, newVoteRequest());

@@ -33,7 +33,7 @@ const pidOf = async (id: number) =>
     (broker) => broker.id === id,
   )?.process.pid;
 
-describe("foreign pages", () => {
+describe("cross-origin requests", () => {
   test.each([
     ["a foreign Origin", { origin: "http://evil.test" }],
     ["Origin null", { origin: "null" }],
@@ -43,7 +43,7 @@ describe("foreign pages", () => {
     for (const endpoint of endpoints) expect(await upgradeStatus(endpoint, { headers })).toBe(403);
   });
 
-  test("the console's own Origin and a program without one get in", async () => {
+  test("the console's Origin and requests without one are accepted", async () => {
     expect(
       await upgradeStatus(cluster.url, { headers: { origin: cluster.url, "sec-fetch-site": "same-origin" } }),
     ).toBe(101);
@@ -71,21 +71,24 @@ describe("foreign pages", () => {
   test.each([
     ["text/plain, a type that needs no preflight", { "content-type": "text/plain" }],
     ["a form", { "content-type": "application/x-www-form-urlencoded" }],
-  ])("a cross-site POST of %s is 403 and writes nothing; the same from curl is taken", async (_what, type) => {
-    for (const foreign of [
-      { origin: "http://evil.test" },
-      { "sec-fetch-site": "cross-site" },
-      { "sec-fetch-site": "same-site" },
-    ]) {
-      const post: RawCall = { method: "POST", headers: { ...type, ...foreign }, body: '{"id":1}' };
-      for (const endpoint of endpoints)
-        await expectProblem(await call(endpoint, "/topics/kept/values", post), { status: 403 });
-    }
-    await nothingWritten();
-    expect(
-      (await call(cluster.url, "/topics/by-curl/values", { method: "POST", headers: type, body: '{"id":1}' })).status,
-    ).toBe(201);
-  });
+  ])(
+    "a cross-site POST of %s is 403 and writes nothing; the same request from curl is accepted",
+    async (_what, type) => {
+      for (const foreign of [
+        { origin: "http://evil.test" },
+        { "sec-fetch-site": "cross-site" },
+        { "sec-fetch-site": "same-site" },
+      ]) {
+        const post: RawCall = { method: "POST", headers: { ...type, ...foreign }, body: '{"id":1}' };
+        for (const endpoint of endpoints)
+          await expectProblem(await call(endpoint, "/topics/kept/values", post), { status: 403 });
+      }
+      await nothingWritten();
+      expect(
+        (await call(cluster.url, "/topics/by-curl/values", { method: "POST", headers: type, body: '{"id":1}' })).status,
+      ).toBe(201);
+    },
+  );
 
   test("a cross-site SSE is 403; a link from another site still opens the console", async () => {
     const tail = { accept: "text/event-stream", "sec-fetch-site": "cross-site" };
@@ -100,7 +103,7 @@ describe("foreign pages", () => {
     expect((await call(cluster.url, "/", { headers: link })).status).toBe(200);
   });
 
-  test("a preflight from a foreign origin is told nothing", async () => {
+  test("a preflight from another origin gets no CORS headers", async () => {
     const headers = {
       origin: "http://evil.test",
       "access-control-request-method": "POST",
@@ -114,7 +117,7 @@ describe("foreign pages", () => {
     ).not.toBe("*");
   });
 
-  test("forwarding headers are not believed", async () => {
+  test("forwarding headers are not trusted", async () => {
     const headers = {
       host: "evil.test",
       "x-forwarded-host": host,
@@ -126,7 +129,7 @@ describe("foreign pages", () => {
 });
 
 describe("process control", () => {
-  test("GET on a verb is 405 and does nothing", async () => {
+  test("GET on a process action is 405 and does nothing", async () => {
     const before = await pidOf(1);
     await expectProblem(await call(cluster.url, "/brokers/1/kill"), { status: 405 });
     expect(await pidOf(1)).toBe(before);
@@ -148,7 +151,7 @@ describe("process control", () => {
     expect(await pidOf(1)).toBe(before);
   });
 
-  test("the token in a query string is refused, and is in no log", async () => {
+  test("a token in the query string is rejected and never logged", async () => {
     for (const query of [`token=${cluster.ready.token}`, `access_token=${cluster.ready.token}`]) {
       const answer = await call(cluster.url, `/brokers/1/kill?${query}`, { method: "POST" });
       expect([401, 422]).toContain(answer.status);
@@ -158,7 +161,7 @@ describe("process control", () => {
       expect(readFileSync(file, "utf8"), file).not.toContain(cluster.ready.token);
   });
 
-  test("a foreign page with the right token is still a foreign page", async () => {
+  test("a cross-origin request is rejected even with a valid token", async () => {
     const headers = { authorization: `Bearer ${cluster.ready.token}`, origin: "http://evil.test" };
     await expectProblem(await call(cluster.url, "/brokers/1/kill", { method: "POST", headers }), { status: 403 });
   });
@@ -169,7 +172,7 @@ describe("process control", () => {
     expect([401, 403, 404, 405, 501]).toContain(answer.status);
   });
 
-  test("an unknown broker, an unknown verb and an impossible verb are told apart", async () => {
+  test("an unknown broker, an unknown action and an inapplicable action get different errors", async () => {
     const headers = { authorization: `Bearer ${cluster.ready.token}` };
     await expectProblem(await call(cluster.url, "/brokers/9/kill", { method: "POST", headers }), {
       status: 404,
@@ -189,17 +192,17 @@ describe("tickets and cookies", () => {
       headers: { accept: "text/html", "sec-fetch-mode": "navigate", "sec-fetch-site": "none" },
     });
 
-  test("the printed ticket becomes a strict cookie, once; the cookie controls, until logout", async () => {
+  test("the start-up ticket is exchanged once for a strict cookie, which allows process control until logout", async () => {
     const first = await open(printedTicket());
     const [cookie = ""] = [first.headers["set-cookie"]].flat();
     expect(cookie).toMatch(/HttpOnly/i);
     expect(cookie).toMatch(/SameSite=Strict/i);
     expect(cookie).toMatch(/Path=\//i);
     const name = cookie.split(";")[0]!;
-    // The ticket leaves the address bar.
+    // The redirect removes the ticket from the URL.
     expect([302, 303]).toContain(first.status);
     expect(headerOf(first, "location")).not.toContain("ticket");
-    // A verb that means nothing now: 409 for who may, 401 for who may not.
+    // An inapplicable action gets 409 if the caller is authorized, and 401 otherwise.
     const unfreeze = (headers: Record<string, string>) =>
       call(cluster.url, "/brokers/1/unfreeze", { method: "POST", headers });
     expect((await unfreeze({ cookie: name, origin: cluster.url })).status).toBe(409);
@@ -210,7 +213,7 @@ describe("tickets and cookies", () => {
     expect((await unfreeze({ cookie: name })).status).toBe(401);
   });
 
-  test("a new ticket needs the token, is good once, and is not the token", async () => {
+  test("a new ticket requires the token, works once, and differs from the token", async () => {
     await expectProblem(await call(cluster.url, "/v1/tickets", { method: "POST" }), { status: 401 });
     const made = await call(cluster.url, "/v1/tickets", {
       method: "POST",
@@ -225,7 +228,7 @@ describe("tickets and cookies", () => {
     expect((await open("made-up")).headers["set-cookie"]).toBeUndefined();
   });
 
-  test("what is secret on disk is for its owner only", () => {
+  test("only the owner can read files with secrets", () => {
     for (const file of filesBelow(cluster.dataDir)) {
       if (readFileSync(file).includes(cluster.ready.token)) expect(statSync(file).mode & 0o077, file).toBe(0);
     }
@@ -233,7 +236,7 @@ describe("tickets and cookies", () => {
   });
 });
 
-test("the token of an earlier start is worth nothing at the next", async () => {
+test("the token is invalid after a restart", async () => {
   const dataDir = mkdtempSync(join(tmpdir(), "vitrine-token-"));
   try {
     const first = await startCluster({ dataDir, args: ["--brokers", "1"] });
@@ -249,8 +252,8 @@ test("the token of an earlier start is worth nothing at the next", async () => {
   }
 });
 
-describe("answers", () => {
-  test("every answer carries the headers that keep a browser honest", async () => {
+describe("responses", () => {
+  test("every response has the browser security headers", async () => {
     for (const endpoint of endpoints) {
       for (const path of ["/", "/topics", "/nowhere", "/topics/kept/records", "/metrics", "/openapi.json"]) {
         const answer = await call(endpoint, path, { headers: { accept: path === "/" ? "text/html" : "*/*" } });
@@ -265,7 +268,7 @@ describe("answers", () => {
     }
   });
 
-  test("a raw value is a download, whatever its content type says, and hostile headers of a record split no answer", async () => {
+  test("a raw value is a download regardless of its content type, and record headers cannot split the response", async () => {
     const post = { method: "POST", headers: { "content-type": "text/html" }, body: "<script>alert(1)</script>" };
     expect((await call(cluster.url, "/topics/xss/values?partition=0", post)).status).toBe(201);
     const hostile = { partition: 0, headers: { "content-type": "text/html\r\nSet-Cookie: evil=1" }, value: 1 };
@@ -291,13 +294,13 @@ describe("answers", () => {
     "/docs/../../package.json",
     "//etc/passwd",
     "/assets/%2e%2e/%2e%2e/package.json",
-  ])("%s leads nowhere outside", async (path) => {
+  ])("%s cannot escape the served directory", async (path) => {
     const answer = await call(cluster.url, path);
     expect(answer.text()).not.toMatch(/"dependencies"|"packageManager"|root:x:/);
     expect([200, 301, 302, 400, 403, 404]).toContain(answer.status);
   });
 
-  test("the secret of the cluster and the token are in no answer", async () => {
+  test("no response contains the cluster secret or the token", async () => {
     const { secret } = JSON.parse(readFileSync(join(cluster.dataDir, "cluster.json"), "utf8")) as { secret: string };
     expect(secret).toMatch(/^.{16,}$/);
     for (const path of [
@@ -319,7 +322,7 @@ describe("answers", () => {
 });
 
 describe("slow and idle connections", () => {
-  test("a request line that never ends and two hundred idle sockets keep nobody else waiting", async () => {
+  test("an unfinished request line and 200 idle sockets do not block other clients", async () => {
     const sockets = await Promise.all(Array.from({ length: 200 }, () => RawSocket.open(cluster.url)));
     for (const socket of sockets.slice(0, 100)) socket.write("GET /topics HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Slow: ");
     for (let i = 0; i < 5; i++) {
@@ -333,7 +336,7 @@ describe("slow and idle connections", () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  test("a message with a length and chunks at once does not smuggle a second request", async () => {
+  test("a request with both Content-Length and chunked encoding cannot smuggle a second request", async () => {
     const socket = await RawSocket.open(cluster.url);
     const smuggled = `POST /topics/smuggled/values HTTP/1.1\r\nHost: ${host}\r\nContent-Length: 1\r\n\r\nx`;
     socket.write(

@@ -9,7 +9,7 @@ export class Progress {
   #finished = 0;
   #failed = 0;
 
-  /** `unit`: what is counted, in the plural. */
+  /** `unit` is a plural noun, such as "files". */
   constructor(total: number, unit: string) {
     this.#timer = setInterval(() => {
       const [oldest] = this.#running;

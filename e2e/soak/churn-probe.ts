@@ -6,7 +6,7 @@ import { getHeapSpaceStatistics, setFlagsFromString, writeHeapSnapshot } from "n
 import { runInNewContext } from "node:vm";
 import { isMainThread } from "node:worker_threads";
 
-/** Of the main thread. */
+/** The main thread's retained resources. */
 export interface Retained {
   /** Without machine code and bytecode, which grow while V8 optimizes. */
   readonly objectBytes: number;

@@ -8,7 +8,10 @@ const INSPECTOR = "http://127.0.0.1:9229/json/list";
 const KEPT = "process.memoryUsage().heapUsed + process.memoryUsage().arrayBuffers";
 const CLOSE = `process.getBuiltinModule("node:inspector").close()`;
 
-/** Bytes of the heap and the buffers of its main thread, right after a collection. Throws where its inspector does not open, as where another process has that port. */
+/**
+ * The main thread's heap and buffer bytes after a garbage collection. Throws if the inspector does not open, for
+ * example because its port is in use.
+ */
 export async function keptBytes(pid: number): Promise<number> {
   process.kill(pid, "SIGUSR1");
   const targets = await waitFor(

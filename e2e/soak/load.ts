@@ -18,13 +18,13 @@ const GROUP_LIFE_MS = 45_000;
 const GONE_AFTER_MS = 90_000;
 const TAILS_AT_ONCE = 6;
 const TAIL_LIFE_MS = 20_000;
-/** Beyond it a call is left out: a cluster that is slow is not given more. */
+/** Requests beyond this limit are dropped, so that a slow cluster builds no backlog. */
 const OUTSTANDING_MAX = 64;
 const WORDS = "soak";
 
 export interface LoadOptions {
   readonly cluster: RunningCluster;
-  /** So many times as many groups and tails come and go. */
+  /** Multiplies the rate at which groups and tails are replaced. */
   readonly pace: number;
 }
 
@@ -115,7 +115,7 @@ export class MixedLoad {
     if (reply.statusCode >= 300) throw new Error(`${method} ${path} returned ${reply.statusCode}: ${text}`);
   }
 
-  /** One after the other in this place; the places take turns. */
+  /** Runs short-lived clients sequentially in one slot. The slots start at staggered times. */
   async #comeAndGo(
     place: number,
     places: number,
@@ -134,7 +134,7 @@ export class MixedLoad {
       }
   }
 
-  /** Members of each kind in turn; the group is deleted at its end, as its offsets would rightly be kept for a week. */
+  /** Rotates through the kinds of member. Deletes the group afterwards, or its offsets would stay for a week. */
   async #group(number: number): Promise<() => Promise<void>> {
     const group = `${WORDS}-group-${number}`;
     this.counts.groups++;
@@ -145,7 +145,7 @@ export class MixedLoad {
         const { status } = await this.#cluster.fetch(`/groups/${group}`, { method: "DELETE" });
         return status < 300 || status === 404 || this.#stop.signal.aborted;
       };
-      // One that left while it was joining is missed only after its session.
+      // A member that left while joining is removed only when its session expires.
       await waitFor(isGone, { what: `${group} to be deleted`, everyMs: 1_000, timeoutMs: GONE_AFTER_MS });
     };
   }

@@ -4,7 +4,7 @@ import { type Point, slopeOf, timeForMs, verdictOn } from "./slope.ts";
 
 const HOUR_MS = 3_600_000;
 
-/** A sample every 5 s, with noise of which each value resembles the one before, as memory between two collections does. */
+/** A sample every 5 s with autocorrelated noise, like memory between garbage collections. */
 function noisy(perHour: number, minutes: number, seed: number): Point[] {
   const random = seededRandom(seed);
   let off = 0;
@@ -21,7 +21,7 @@ test("a straight line has its slope, without uncertainty", () => {
   expect(slopeOf(points.slice(0, 4))).toBeNull();
 });
 
-test("the interval holds the true slope in about 19 of 20 runs, though neighbours resemble each other", () => {
+test("the interval contains the true slope in about 19 of 20 runs, despite autocorrelation", () => {
   const held = Array.from({ length: 100 }, (_, seed) => slopeOf(noisy(5, 30, seed))!).filter(
     ({ perHour, plusMinus }) => Math.abs(perHour - 5) <= plusMinus,
   );
@@ -35,7 +35,7 @@ test("a result is inconclusive while its interval contains the limit", () => {
   expect(verdictOn(null, 1)).toBe("inconclusive");
 });
 
-test("the time that it takes is about right", () => {
+test("the estimated duration of a conclusive run is approximately correct", () => {
   const short = slopeOf(noisy(0, 20, 3))!;
   const neededMinutes = timeForMs(20 * 60_000, short, 1) / 60_000;
   expect(slopeOf(noisy(0, Math.ceil(neededMinutes * 1.5), 3))!.plusMinus).toBeLessThan(1);

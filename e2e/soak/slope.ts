@@ -6,7 +6,7 @@ export interface Point {
 
 export interface Slope {
   readonly perHour: number;
-  /** Half the width of the interval that holds the true slope in 19 of 20 runs. */
+  /** The half-width of the 95% confidence interval. */
   readonly plusMinus: number;
 }
 

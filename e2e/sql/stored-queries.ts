@@ -27,7 +27,7 @@ const QUERIES = `
   CREATE TABLE origins AS SELECT item, stock, city FROM items i JOIN makers m ON i.maker = m.maker;
   CREATE TABLE stocks AS SELECT maker, SUM(stock) stock FROM items GROUP BY maker;`;
 
-/** Of the orders and shipments. It must be within their topics' retention when the archive is written and opened. */
+/** The time of the orders and shipments. It must be within retention when the archive is written and opened. */
 const START_MS = Date.parse("2026-12-26T17:00:00Z");
 
 export function insertOrder(id: number, values: string): string {

@@ -11,7 +11,7 @@ import { DOCUMENT_BYTES, documentRecord, type Workload, WORKLOADS } from "./work
 const ROUNDS = 3;
 const RECOVERY = "streams-recovery";
 const STATE_SIZES_MB = [100, 1_000];
-/** Of each restart: enough that the process is killed while it works. */
+/** Records per restart: enough that the process is still busy when it is killed. */
 const RECOVERY_RECORDS = 50_000;
 
 export const streams: Bench = { name: "streams", title: "Streams", shapes: WORKLOADS.map(({ name }) => name), run };

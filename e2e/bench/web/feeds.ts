@@ -59,7 +59,7 @@ export async function natsFeed(program: string): Promise<Feed> {
   };
 }
 
-/** It has no keys. */
+/** The relay does not support keys. */
 export async function relayFeed(): Promise<Feed> {
   const [port] = await freePorts(1);
   const args = [join(import.meta.dirname, "../ws-relay-main.ts"), String(port)];
@@ -103,7 +103,7 @@ export async function vitrineFeed(cluster: RunningCluster): Promise<Feed> {
   };
 }
 
-/** It has no keys. */
+/** This feed does not support keys. */
 export async function sseFeed(cluster: RunningCluster): Promise<Feed> {
   const url = new URL(`/topics/${TOPIC}/records`, cluster.url);
   const subscribe: Feed["subscribe"] = (_key, onText) =>

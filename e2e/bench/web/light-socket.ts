@@ -6,7 +6,7 @@ import { connect, type Socket } from "node:net";
 
 const FINAL_TEXT_FRAME = 0x81;
 const MASKED = 0x80;
-/** In place of a length: two bytes of length follow. */
+/** The length value that announces a 16-bit extended length. */
 const LONG = 126;
 const LOST = 1006;
 

@@ -185,7 +185,7 @@ class CaseGenerator {
     return [...makers, ...makers];
   }
 
-  /** Often of the shape that the schema talks about. */
+  /** Usually generates a value of the shape that the schema describes. */
   #valueFor(schema: unknown, depth: number): unknown {
     if (typeof schema !== "object" || schema === null || depth === 0 || this.#below(6) === 0) return this.#value(1);
     const [keyword, inner] = this.#pick(Object.entries(schema));

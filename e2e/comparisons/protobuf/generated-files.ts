@@ -259,7 +259,7 @@ class FileGenerator {
     return `${prefix}${this.#allowed(false) ? this.#names : ++this.#names}`;
   }
 
-  /** Now and then, also what is not allowed. */
+  /** Occasionally allows an invalid choice. */
   #allowed(isValid: boolean): boolean {
     return isValid || this.#chance(1);
   }

@@ -4,7 +4,7 @@ import { Client, errorName } from "./client.ts";
 /** `name` is free for the script's topics and groups. */
 export type Script = (client: Client, name: string, note: (label: string, response: unknown) => void) => Promise<void>;
 
-/** Vitrine words its own messages. */
+/** Vitrine's error messages differ from Kafka's. */
 const IGNORED_FIELD = "errorMessage";
 
 export async function runScript(address: string, script: Script, name: string): Promise<Record<string, unknown>> {

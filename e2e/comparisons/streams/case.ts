@@ -39,7 +39,7 @@ export interface Options {
   readonly graceMs?: number;
   readonly aggregation?: "count" | "reduce" | "aggregate";
   readonly emitFinal?: boolean;
-  /** Of `suppress`, which waits for windows to close without it. */
+  /** For `suppress`, which otherwise waits for windows to close. */
   readonly waitMs?: number;
   readonly maxRecords?: number;
   readonly maxBytes?: number;
