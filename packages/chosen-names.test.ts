@@ -42,9 +42,9 @@ function accessesIn(file: SourceFile): Access[] {
 }
 
 /** Whether the type admits arbitrary strings. */
-function isAnyText(type: Type | undefined): boolean {
+function isArbitraryString(type: Type | undefined): boolean {
   if (type === undefined) return false;
-  if (type.isUnionType()) return type.getTypes().some(isAnyText);
+  if (type.isUnionType()) return type.getTypes().some(isArbitraryString);
   return (type.flags & (TypeFlags.String | TypeFlags.TemplateLiteral | TypeFlags.Any)) !== 0;
 }
 
@@ -64,7 +64,7 @@ function accessesByAnyName(): string[] {
       });
       const types = checker.getTypeAtLocation(accesses.map((access) => access.name));
       return accesses
-        .filter((_access, at) => isAnyText(types[at]))
+        .filter((_access, at) => isArbitraryString(types[at]))
         .map(({ file, node }) => {
           const code = file.text.slice(node.getStart(file), node.end);
           const line = file.text.slice(0, node.getStart(file)).split("\n").length;

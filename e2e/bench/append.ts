@@ -32,7 +32,7 @@ export const append: Bench = {
         .filter((line) => line.startsWith("{"))
         .map((line) => JSON.parse(line) as AppendLine);
       lines.push(...found);
-      options.say(
+      options.log(
         `  round ${i + 1} of ${repeats}: ${found.map((line) => `${label(line.sizeBytes)} ${line.mbPerSecond} MB/s`).join(", ")}`,
       );
     }

@@ -50,7 +50,7 @@ export const attach: Bench = {
   name: "attach",
   title: "HTTP over an attached Apache Kafka",
   async run(options) {
-    const tool = await performanceTool((line) => options.say(line));
+    const tool = await performanceTool((line) => options.log(line));
     const jars = kafkaJars();
     if (!tool.ok || !jars.ok) return skipped(tool.ok ? (jars.ok ? "" : jars.reason) : tool.reason, options);
     await using kafka = await startKafka(jars.classPath, { heap: "1g", productionJvm: true });
@@ -87,8 +87,8 @@ export const attach: Bench = {
           directP99: directUs.getValueAtPercentile(99) / 1_000,
           httpP99: httpUs.getValueAtPercentile(99) / 1_000,
         };
-        const told = JSON.stringify(round, (_key, value) => (typeof value === "number" ? rounded(value) : value));
-        options.say(`  ${at < 0 ? "(warm-up) " : ""}${told}`);
+        const summary = JSON.stringify(round, (_key, value) => (typeof value === "number" ? rounded(value) : value));
+        options.log(`  ${at < 0 ? "(warm-up) " : ""}${summary}`);
         if (at >= 0) rounds.push(round);
       }
       const of = (figure: (round: Round) => number) => rounded(median(rounds.map(figure)));
@@ -141,13 +141,13 @@ async function writeOverHttp(url: string, topic: string): Promise<number> {
   const lines = Buffer.from(LINE.repeat(LINES_AT_ONCE));
   const body = () => Readable.from(Array.from({ length: RECORDS / STREAMS / LINES_AT_ONCE }, () => lines));
   const headers = { "content-type": "application/x-ndjson", prefer: "return=minimal" };
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     Array.from({ length: STREAMS }, () =>
       request(new URL(`/topics/${topic}/values?acks=all`, url), { method: "POST", headers, body: body() }),
     ),
   );
-  for (const { statusCode, body: answer } of answers) {
-    const text = await answer.text();
+  for (const { statusCode, body: response } of responses) {
+    const text = await response.text();
     if (statusCode >= 300) throw new Error(`a stream request returned ${statusCode}: ${text.slice(0, 500)}`);
   }
   return (RECORDS * 1_000) / (performance.now() - startedMs);

@@ -6,7 +6,7 @@ import pg from "pg";
 import { waitFor } from "../fixtures/cluster.ts";
 import { startPostgres } from "../fixtures/other-servers.ts";
 import { createTopic } from "../fixtures/topics.ts";
-import type { PipelineResult, PipelineRoom } from "./connect-pipeline.ts";
+import type { PipelineResult, PipelineContext } from "./connect-pipeline.ts";
 
 const WARM = 30_000;
 const ROWS = 200_000;
@@ -19,8 +19,8 @@ const KEYS = { "key.converter": "Json", "key.converter.schemas.enable": "false" 
 const documented = (name: string) =>
   documentedConfigurations().find((configuration) => configuration["connector.class"] === name)!;
 
-export async function changesToSqlite(room: PipelineRoom, program: string): Promise<PipelineResult> {
-  const { cluster, replication, connect, directory } = room;
+export async function changesToSqlite(context: PipelineContext, program: string): Promise<PipelineResult> {
+  const { cluster, replication, connect, directory } = context;
   await using server = await startPostgres(program);
   const client = new pg.Client({ connectionString: `postgresql://vitrine@127.0.0.1:${server.port}/postgres` });
   await client.connect();
@@ -62,7 +62,7 @@ export async function changesToSqlite(room: PipelineRoom, program: string): Prom
       perSecond: (ROWS * 1_000) / tookMs,
       lost: TOTAL - rowsIn(table),
       // The sink upserts, so duplicates show only in its read count.
-      doubled: (await connect.progress("table")).read - TOTAL,
+      duplicated: (await connect.progress("table")).read - TOTAL,
     };
   } finally {
     await client.end();

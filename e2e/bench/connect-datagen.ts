@@ -3,7 +3,7 @@ import { createReadStream, statSync } from "node:fs";
 import { join } from "node:path";
 import { waitFor } from "../fixtures/cluster.ts";
 import { createTopic } from "../fixtures/topics.ts";
-import type { PipelineResult, PipelineRoom } from "./connect-pipeline.ts";
+import type { PipelineResult, PipelineContext } from "./connect-pipeline.ts";
 
 const WARM = 200_000;
 const RECORDS = 1_000_000;
@@ -14,7 +14,7 @@ export async function datagenToFile({
   replication,
   connect,
   directory,
-}: PipelineRoom): Promise<PipelineResult> {
+}: PipelineContext): Promise<PipelineResult> {
   const file = join(directory, "orders.ndjson");
   await createTopic(cluster, "orders", { partitions: 3, replication });
   await connect.create("file", { "connector.class": "FileStreamSink", topics: "orders", file, format: "ndjson" });
@@ -38,7 +38,7 @@ export async function datagenToFile({
     records: TOTAL,
     perSecond: (RECORDS * 1_000) / (endedMs - times[WARM]!),
     lost: TOTAL - found,
-    doubled: lines - found,
+    duplicated: lines - found,
   };
 }
 
@@ -48,10 +48,10 @@ async function timesIn(file: string): Promise<{ readonly times: Float64Array; re
   let lines = 0;
   let rest = "";
   for await (const chunk of createReadStream(file, { encoding: "latin1", highWaterMark: 1 << 20 })) {
-    const whole = (rest + String(chunk)).split("\n");
-    rest = whole.pop()!;
-    lines += whole.length;
-    for (const line of whole) {
+    const completeLines = (rest + String(chunk)).split("\n");
+    rest = completeLines.pop()!;
+    lines += completeLines.length;
+    for (const line of completeLines) {
       const [, time, order] = /"ordertime":(\d+),"orderid":(\d+)/.exec(line)!;
       times[Number(order)] = Number(time);
     }

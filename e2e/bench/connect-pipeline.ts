@@ -2,7 +2,7 @@
 import type { RunningCluster } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";
 
-export interface PipelineRoom {
+export interface PipelineContext {
   readonly cluster: RunningCluster;
   /** Equal to the number of brokers. */
   readonly replication: number;
@@ -16,5 +16,5 @@ export interface PipelineResult {
   readonly records: number;
   readonly perSecond: number;
   readonly lost: number;
-  readonly doubled: number;
+  readonly duplicated: number;
 }

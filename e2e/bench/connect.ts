@@ -8,7 +8,7 @@ import { findProgram } from "../fixtures/other-servers.ts";
 import { childrenOf } from "../fixtures/process-memory.ts";
 import { changesToSqlite } from "./connect-changes.ts";
 import { datagenToFile } from "./connect-datagen.ts";
-import type { PipelineResult, PipelineRoom } from "./connect-pipeline.ts";
+import type { PipelineResult, PipelineContext } from "./connect-pipeline.ts";
 import { addCpu, CpuMeter, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { median } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, rounded } from "./result.ts";
@@ -25,7 +25,7 @@ interface Round extends PipelineResult {
 interface Pipeline {
   readonly shape: string;
   readonly title: string;
-  readonly run: (room: PipelineRoom) => Promise<PipelineResult>;
+  readonly run: (context: PipelineContext) => Promise<PipelineResult>;
 }
 
 export const connect: Bench = {
@@ -34,7 +34,7 @@ export const connect: Bench = {
   shapes: ["datagen-file", "postgres-sqlite"],
   async run(options) {
     const postgres = findProgram("postgres");
-    if (!postgres.ok) options.say(`  skipping PostgreSQL CDC: ${postgres.reason}`);
+    if (!postgres.ok) options.log(`  skipping PostgreSQL CDC: ${postgres.reason}`);
     const pipelines: Pipeline[] = [
       { shape: "datagen-file", title: "Datagen → topic → file", run: datagenToFile },
       ...(postgres.ok
@@ -42,7 +42,7 @@ export const connect: Bench = {
             {
               shape: "postgres-sqlite",
               title: "PostgreSQL CDC → topic → SQLite",
-              run: (room: PipelineRoom) => changesToSqlite(room, postgres.path),
+              run: (context: PipelineContext) => changesToSqlite(context, postgres.path),
             },
           ]
         : []),
@@ -74,14 +74,14 @@ async function round({ shape, run }: Pipeline, brokers: number, options: BenchOp
   try {
     const client = new ConnectClient(cluster.ready.connect);
     // The first request starts the Connect process.
-    await client.ask("GET", "/");
+    await client.request("GET", "/");
     const worker = new CpuMeter();
     const pid = childrenOf(cluster.ready.pid).find(({ command }) => command.includes("connect-main"))?.pid;
     if (pid !== undefined) worker.watch(pid);
     const meter = watchCpu(cluster);
     const result = await run({ cluster, replication: brokers, connect: client, directory });
     const one = { ...result, connectCpuS: pid === undefined ? null : worker.total(), cpu: meter.result() };
-    options.say(`  ${shape}, ${brokers}: ${JSON.stringify({ ...one, perSecond: Math.round(one.perSecond) })}`);
+    options.log(`  ${shape}, ${brokers}: ${JSON.stringify({ ...one, perSecond: Math.round(one.perSecond) })}`);
     return one;
   } finally {
     rmSync(directory, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
@@ -101,7 +101,7 @@ function rowOf(title: string, rounds: readonly Round[]): BenchRow {
       "worker CPU-s per million": perMillion(({ connectCpuS }) => connectCpuS),
       "broker CPU-s per million": perMillion(({ cpu }) => cpu.brokers),
       lost: sum(({ lost }) => lost),
-      duplicated: sum(({ doubled }) => doubled),
+      duplicated: sum(({ duplicated }) => duplicated),
       records: sum(({ records }) => records),
     },
   };

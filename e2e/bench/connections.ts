@@ -10,7 +10,7 @@ import type { Bench, BenchOptions, Measured } from "./result.ts";
 
 const POINTS = [0, 1_000, 2_500, 5_000];
 /** The number of connections opened concurrently. */
-const AT_ONCE = 50;
+const CONCURRENCY = 50;
 /** Defaults of Kafka's consumer. */
 const FETCH_WAIT_MS = 500;
 const FETCH_BYTES = 50 << 20;
@@ -52,7 +52,7 @@ async function measure(kind: Kind, options: BenchOptions): Promise<Measured> {
     open.push(connection);
     if (kind === "idle") return;
     const fetch = fetchOf(partition);
-    connection.onAnswer = () => connection.send(fetch);
+    connection.onResponse = () => connection.send(fetch);
   };
   try {
     return await measureCurve(
@@ -62,7 +62,7 @@ async function measure(kind: Kind, options: BenchOptions): Promise<Measured> {
         what: kind === "idle" ? "idle connections" : "waiting consumers",
         async growTo(count) {
           while (open.length < count) {
-            const more = Math.min(AT_ONCE, count - open.length);
+            const more = Math.min(CONCURRENCY, count - open.length);
             await Promise.all(Array.from({ length: more }, (_, i) => openOne(open.length + i)));
           }
           const lost = open.filter(({ isOpen }) => !isOpen).length;

@@ -40,7 +40,7 @@ export const consoleCost: Bench = {
     const cpu: CpuSeconds[] = [];
     for (const [name, measure] of Object.entries(SHAPES)) {
       if (options.only !== null && !options.only.includes(name)) continue;
-      options.say(`  ${name}`);
+      options.log(`  ${name}`);
       const measured = await onStage(measure);
       rows.push(...measured.rows);
       cpu.push(measured.cpuSeconds);
@@ -67,7 +67,7 @@ export const consoleMemory: Bench = {
         const before = await cost.heapMegabytes();
         for (let minute = 1; minute <= MINUTES; minute++) {
           await stage.page.waitForTimeout(60_000);
-          options.say(`  after ${minute} min: ${rounded((await cost.heapMegabytes()) - before)} MB more`);
+          options.log(`  after ${minute} min: ${rounded((await cost.heapMegabytes()) - before)} MB more`);
         }
         const grown = (await cost.heapMegabytes()) - before;
         return [{ shape: `topic of ${BUSY.partitions} partitions`, figures: { "heap growth MB": rounded(grown) } }];
@@ -91,8 +91,8 @@ async function onStage(
   try {
     const page = await browser.newPage({ locale: "en-US", viewport: { width: 1280, height: 800 } });
     // A checkout builds the console when its sources have changed.
-    const ask = () => cluster.fetch("/", { headers: { accept: "text/html" } });
-    await waitFor(async () => (await ask()).ok, { what: "the console to be built", timeoutMs: 120_000 });
+    const fetchConsole = () => cluster.fetch("/", { headers: { accept: "text/html" } });
+    await waitFor(async () => (await fetchConsole()).ok, { what: "the console to be built", timeoutMs: 120_000 });
     const cpu = watchCpu(cluster);
     const open = async (path: string) => {
       await page.goto(cluster.url);

@@ -1,6 +1,6 @@
 /** Measures the cost of each additional client, and its effect on other writers, at several client counts. */
 import type { RunningCluster } from "../fixtures/cluster.ts";
-import { gatewayPid, ownMemoryBytes } from "../fixtures/process-memory.ts";
+import { gatewayPid, anonymousMemoryBytes } from "../fixtures/process-memory.ts";
 import { createTopic } from "../fixtures/topics.ts";
 import { addCpu, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { OpenLoop } from "./open-loop.ts";
@@ -44,10 +44,10 @@ export async function measureCurve(cluster: RunningCluster, curve: Curve, option
     const cpu = watchCpu(cluster);
     const load = await writeFor(cluster, SECONDS * 1000);
     const used = cpu.result();
-    const brokerBytes = cluster.ready.brokers.reduce((sum, { pid }) => sum + ownMemoryBytes(pid), 0);
-    points.push({ count, cpu: used, brokerBytes, gatewayBytes: ownMemoryBytes(gatewayPid(cluster)), load });
+    const brokerBytes = cluster.ready.brokers.reduce((sum, { pid }) => sum + anonymousMemoryBytes(pid), 0);
+    points.push({ count, cpu: used, brokerBytes, gatewayBytes: anonymousMemoryBytes(gatewayPid(cluster)), load });
     const latency = `writes p50 ${load.latencyMs(50).toFixed(1)} ms, p99 ${load.latencyMs(99).toFixed(1)} ms`;
-    options.say(`  ${count} ${curve.what}: ${latency}; CPU seconds: brokers ${used.brokers}, gateway ${used.gateway}`);
+    options.log(`  ${count} ${curve.what}: ${latency}; CPU seconds: brokers ${used.brokers}, gateway ${used.gateway}`);
   }
   return {
     method: "",
@@ -79,7 +79,7 @@ function rowOf(point: Point, first: Point, what: string): BenchRow {
     figures: {
       "write p50 ms": rounded(load.latencyMs(50)),
       "p99 ms": rounded(load.latencyMs(99)),
-      "failed writes": load.refused.length + load.dropped,
+      "failed writes": load.failed.length + load.dropped,
       "broker CPU %": rounded(((cpu.brokers ?? Number.NaN) * 100) / SECONDS),
       "gateway CPU %": rounded(((cpu.gateway ?? Number.NaN) * 100) / SECONDS),
       "broker CPU µs/s each": usEach(({ brokers }) => brokers),

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startCluster, waitFor } from "../fixtures/cluster.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
-import { judge, type LoadReport, readAll } from "../fixtures/write-load.ts";
+import { findAnomalies, type LoadReport, readAll } from "../fixtures/write-load.ts";
 import { addCpu, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { OpenLoop } from "./open-loop.ts";
 import { median } from "./percentiles.ts";
@@ -40,8 +40,8 @@ export const diskStall: Bench = {
       for (let round = 0; round < (options.repeat ?? STALLS); round++) {
         const flagsDir = mkdtempSync(join(tmpdir(), "vitrine-stall-"));
         const stall = await stallOnce(plan, flagsDir).finally(() => rmSync(flagsDir, { recursive: true }));
-        options.say(`  ${plan.shape}: gap ${Math.round(stall.report.longestGapMs)} ms, ${stall.wrong.length} wrong`);
-        for (const message of stall.wrong.slice(0, 5)) options.say(`    ${message}`);
+        options.log(`  ${plan.shape}: gap ${Math.round(stall.report.longestGapMs)} ms, ${stall.wrong.length} wrong`);
+        for (const message of stall.wrong.slice(0, 5)) options.log(`    ${message}`);
         stalls.push(stall);
         cpu.push(stall.cpu);
       }
@@ -91,7 +91,7 @@ async function stallOnce({ isLeader, isController }: (typeof SHAPES)[number], fl
   } finally {
     report = await load.stop();
   }
-  return { report, wrong: judge(report, 0, await readAll(cluster, TOPIC, 0)), cpu: cpu.result() };
+  return { report, wrong: findAnomalies(report, 0, await readAll(cluster, TOPIC, 0)), cpu: cpu.result() };
 }
 
 function rowOf(shape: string, stalls: readonly Stall[]): BenchRow {
@@ -103,7 +103,7 @@ function rowOf(shape: string, stalls: readonly Stall[]): BenchRow {
       "median gap ms": rounded(median(gaps)),
       "longest gap ms": rounded(Math.max(...gaps)),
       acknowledged: stalls.flatMap(({ report }) => report.acknowledged).length,
-      failed: stalls.flatMap(({ report }) => report.refused).length,
+      failed: stalls.flatMap(({ report }) => report.failed).length,
       wrong: stalls.flatMap(({ wrong }) => wrong).length,
     },
   };

@@ -4,7 +4,7 @@
  */
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
-import { judge, type LoadReport, readAll } from "../fixtures/write-load.ts";
+import { findAnomalies, type LoadReport, readAll } from "../fixtures/write-load.ts";
 import { addCpu, type ClusterCpu, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { OpenLoop } from "./open-loop.ts";
 import { median, quantile } from "./percentiles.ts";
@@ -21,7 +21,7 @@ interface Kill {
   readonly gapMs: number;
   readonly acknowledged: number;
   /** Failed with an error that guarantees nothing was written. */
-  readonly refused: number;
+  readonly rejected: number;
   /** Timed out, or got no response. */
   readonly unknown: number;
   readonly wrong: readonly string[];
@@ -70,11 +70,11 @@ async function killMany(
     const victim = controller ? active : other(active, i);
     const kill = await killOnce(cluster, { topic: `failover-${i}`, victim, controller: victim === active, cpu });
     kills.push(kill);
-    options.say(
+    options.log(
       `  kill ${i + 1} of ${phase.kills}${kill.controller ? " (also the active controller)" : ""}: gap ${Math.round(kill.gapMs)} ms, ${kill.acknowledged} acknowledged, ` +
-        `${kill.refused} rejected, ${kill.unknown} of unknown outcome, ${kill.wrong.length} wrong`,
+        `${kill.rejected} rejected, ${kill.unknown} of unknown outcome, ${kill.wrong.length} wrong`,
     );
-    for (const sentence of kill.wrong.slice(0, 5)) options.say(`    ${sentence}`);
+    for (const message of kill.wrong.slice(0, 5)) options.log(`    ${message}`);
   }
   return { kills, cpu: cpu.result() };
 }
@@ -116,8 +116,8 @@ async function killOnce(cluster: RunningCluster, { topic, victim, controller, cp
   } finally {
     report = await load.stop();
   }
-  const unknown = report.refused.filter((item) => item.problem.side_effects !== "none").length;
-  const wrong = judge(report, 0, await readAll(cluster, topic, 0));
+  const unknown = report.failed.filter((item) => item.problem.side_effects !== "none").length;
+  const wrong = findAnomalies(report, 0, await readAll(cluster, topic, 0));
   const back = await cluster.control(`/brokers/${victim}/restart`);
   if (back.status !== 200) throw new Error(`restart returned ${back.status}: ${await back.text()}`);
   cpu.brokers.watch(await pidOf(cluster, victim), true);
@@ -129,7 +129,7 @@ async function killOnce(cluster: RunningCluster, { topic, victim, controller, cp
     controller,
     gapMs: report.longestGapMs,
     acknowledged: report.acknowledged.length,
-    refused: report.refused.length - unknown,
+    rejected: report.failed.length - unknown,
     unknown,
     wrong,
   };
@@ -151,7 +151,7 @@ function rowOf(shape: string, kills: readonly Kill[]): BenchRow {
       "p99 gap ms": rounded(quantile(gaps, 0.99)),
       "longest gap ms": rounded(Math.max(0, ...gaps)),
       acknowledged: sum((kill) => kill.acknowledged),
-      rejected: sum((kill) => kill.refused),
+      rejected: sum((kill) => kill.rejected),
       "outcome unknown": sum((kill) => kill.unknown),
       wrong: sum((kill) => kill.wrong.length),
     },

@@ -8,7 +8,7 @@ import {
   newOffsetCommitRequestOffsetCommitRequestPartition as newOffsetPartition,
   newOffsetCommitRequestOffsetCommitRequestTopic as newOffsetTopic,
 } from "@vitrine/protocol";
-import { ask, coordinatorOf } from "../clients/ask.ts";
+import { sendRequest, coordinatorOf } from "../clients/ask.ts";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { createTopic } from "../fixtures/topics.ts";
 import { CURVE_METHOD, measureCurve } from "./curve.ts";
@@ -16,7 +16,7 @@ import { RepeatedRequest } from "./repeated-request.ts";
 import type { Bench } from "./result.ts";
 
 const POINTS = [0, 100, 500, 1_000];
-const AT_ONCE = 20;
+const CONCURRENCY = 20;
 const TOPIC = "read";
 const CLIENT_ID = "bench";
 /** Defaults: `group.consumer.heartbeat.interval.ms`, `auto.commit.interval.ms`. */
@@ -37,7 +37,7 @@ export const groups: Bench = {
           what: "groups",
           async growTo(count) {
             while (members.length < count) {
-              const more = Math.min(AT_ONCE, count - members.length);
+              const more = Math.min(CONCURRENCY, count - members.length);
               members.push(
                 ...(await Promise.all(Array.from({ length: more }, (_, i) => join(cluster, `g${members.length + i}`)))),
               );
@@ -73,7 +73,7 @@ async function join(cluster: RunningCluster, groupId: string): Promise<Member> {
     subscribedTopicNames: [TOPIC],
     topicPartitions: [],
   });
-  const { errorCode, memberEpoch } = await ask(address, ApiKey.ConsumerGroupHeartbeat, 1, hello);
+  const { errorCode, memberEpoch } = await sendRequest(address, ApiKey.ConsumerGroupHeartbeat, 1, hello);
   if (errorCode !== 0) throw new Error(`joining ${groupId} failed with error ${errorCode}`);
   const head = (apiKey: number, apiVersion: number) => ({ apiKey, apiVersion, correlationId: 1, clientId: CLIENT_ID });
   const beat = encodeRequest(

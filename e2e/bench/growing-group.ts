@@ -30,7 +30,7 @@ export const growingGroup: Bench = {
   async run(options) {
     const program = javaProgram("GrowingGroup.java");
     if (!program.ok) {
-      options.say(`  skipped: ${program.reason}`);
+      options.log(`  skipped: ${program.reason}`);
       const nothing = { brokers: null, gateway: null, client: null };
       return { method: `Not measured here: ${program.reason}.`, cpuSeconds: nothing, rows: [] };
     }
@@ -39,7 +39,7 @@ export const growingGroup: Bench = {
     const rows: BenchRow[] = [ours.row];
     const peer = options.peer === null ? null : await startKafkaPeer(options.peer, 3);
     if (peer?.ok === true) rows.push((await measure(peer.target, program.classPath, rounds, options)).row);
-    else if (peer !== null) options.say(`  without Apache Kafka: ${peer.reason}`);
+    else if (peer !== null) options.log(`  without Apache Kafka: ${peer.reason}`);
     return {
       method:
         `${MEMBERS} Java ${KAFKA_VERSION} consumers with \`group.protocol=consumer\` read a topic of ${PARTITIONS} partitions, and ` +
@@ -60,7 +60,7 @@ async function measure(target: Target, classPath: string, rounds: number, option
     for await (const growth of grow(target, classPath, WARM_UP_ROUNDS + rounds)) {
       growths.push(growth);
       const isWarmUp = growths.length <= WARM_UP_ROUNDS;
-      options.say(`  ${target.name}${isWarmUp ? " (warm-up)" : ""}: shared after ${growth.sharedMs} ms`);
+      options.log(`  ${target.name}${isWarmUp ? " (warm-up)" : ""}: shared after ${growth.sharedMs} ms`);
     }
     const counted = growths.slice(WARM_UP_ROUNDS);
     const shared = counted.map(({ sharedMs }) => sharedMs);
@@ -83,15 +83,15 @@ async function* grow({ bootstrapServers }: Target, classPath: string, rounds: nu
     stdio: ["ignore", "pipe", "pipe"],
   });
   const ended = new Promise<number | null>((resolve) => child.once("close", resolve));
-  let noise = "";
-  child.stderr.on("data", (chunk: Buffer) => (noise = (noise + chunk.toString()).slice(-2_000)));
+  let diagnostics = "";
+  child.stderr.on("data", (chunk: Buffer) => (diagnostics = (diagnostics + chunk.toString()).slice(-2_000)));
   try {
     for await (const line of createInterface({ input: child.stdout })) {
       const [createdMs, sharedMs] = line.split(" ").map(Number);
       yield { createdMs: createdMs!, sharedMs: sharedMs! };
     }
     const code = await ended;
-    if (code !== 0) throw new Error(`the consumers ended with code ${code}:\n${noise}`);
+    if (code !== 0) throw new Error(`the consumers ended with code ${code}:\n${diagnostics}`);
   } finally {
     child.kill("SIGKILL");
   }

@@ -3,7 +3,7 @@ import { connect, type Socket } from "node:net";
 const HEAD_END = "\r\n\r\n";
 const CONTENT_LENGTH = /\r\ncontent-length: (\d+)/i;
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly body: string;
 }
@@ -15,14 +15,14 @@ export interface HttpAnswer {
 export class HttpWriter {
   readonly #socket: Socket;
   readonly #request: Buffer;
-  #come = "";
-  #told: { resolve(answer: HttpAnswer): void; reject(error: Error): void } | null = null;
+  #received = "";
+  #pending: { resolve(response: HttpResponse): void; reject(error: Error): void } | null = null;
 
   private constructor(socket: Socket, request: Buffer) {
     this.#socket = socket;
     this.#request = request;
     socket.on("data", (chunk: Buffer) => this.#take(chunk));
-    socket.on("close", () => this.#told?.reject(new Error("the server closed the connection")));
+    socket.on("close", () => this.#pending?.reject(new Error("the server closed the connection")));
     socket.on("error", () => {});
   }
 
@@ -45,9 +45,9 @@ export class HttpWriter {
   }
 
   /** Rejects if the connection closes before the response. */
-  send(): Promise<HttpAnswer> {
+  send(): Promise<HttpResponse> {
     return new Promise((resolve, reject) => {
-      this.#told = { resolve, reject };
+      this.#pending = { resolve, reject };
       this.#socket.write(this.#request);
     });
   }
@@ -57,16 +57,19 @@ export class HttpWriter {
   }
 
   #take(chunk: Buffer): void {
-    this.#come += chunk.toString("latin1");
-    const headEnd = this.#come.indexOf(HEAD_END);
+    this.#received += chunk.toString("latin1");
+    const headEnd = this.#received.indexOf(HEAD_END);
     if (headEnd === -1) return;
     const bodyStart = headEnd + HEAD_END.length;
-    const length = Number(CONTENT_LENGTH.exec(this.#come)?.[1] ?? 0);
-    if (this.#come.length < bodyStart + length) return;
-    const answer = { status: Number(this.#come.slice(9, 12)), body: this.#come.slice(bodyStart, bodyStart + length) };
-    this.#come = this.#come.slice(bodyStart + length);
-    const told = this.#told;
-    this.#told = null;
-    told?.resolve(answer);
+    const length = Number(CONTENT_LENGTH.exec(this.#received)?.[1] ?? 0);
+    if (this.#received.length < bodyStart + length) return;
+    const response = {
+      status: Number(this.#received.slice(9, 12)),
+      body: this.#received.slice(bodyStart, bodyStart + length),
+    };
+    this.#received = this.#received.slice(bodyStart + length);
+    const pending = this.#pending;
+    this.#pending = null;
+    pending?.resolve(response);
   }
 }

@@ -78,7 +78,7 @@ export async function startTargets(brokers: number, options: BenchOptions) {
   if (options.peer !== null) {
     const peer = await startKafkaPeer(options.peer, brokers);
     if (peer.ok) all.push(peer.target);
-    else options.say(`  without a peer: ${peer.reason}`);
+    else options.log(`  without a peer: ${peer.reason}`);
   }
   const stop = async () => {
     for (const target of all) await target.stop();

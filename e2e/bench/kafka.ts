@@ -3,7 +3,7 @@
  * the same machine. Also measures the client against its built-in mock broker, which shows the client's own limit.
  * Open loops use the paced producer instead, and also run against Kafka with fsync.
  */
-import { shareOfMemoryBytes } from "../fixtures/process-memory.ts";
+import { proportionalMemoryBytes } from "../fixtures/process-memory.ts";
 import { performanceTool } from "../native/performance-tool.ts";
 import { cell } from "./comparison-tables.ts";
 import { type CpuSeconds, CpuMeter, untilIdle } from "./cpu-seconds.ts";
@@ -30,7 +30,7 @@ import {
   threadRows,
   type ThreadSeconds,
 } from "./thread-cpu.ts";
-import { produceInTransactions, whyNoTransactions } from "./transaction-client.ts";
+import { produceInTransactions, transactionsUnavailableReason } from "./transaction-client.ts";
 import { WarmUps } from "./warm-up.ts";
 import { addStages, type StageCounts, stageRows, STAGES_TITLE } from "./write-stages.ts";
 
@@ -83,17 +83,17 @@ function benchOf(name: string, title: string, shapes: readonly Shape[]): Bench {
 }
 
 async function run(all: readonly Shape[], options: BenchOptions): Promise<Measured> {
-  const tool = await performanceTool((line) => options.say(line));
+  const tool = await performanceTool((line) => options.log(line));
   if (!tool.ok) return skipped(tool.reason, options);
-  const paced = await findPacedClient("librdkafka", (line) => options.say(line));
+  const paced = await findPacedClient("librdkafka", (line) => options.log(line));
   if (!paced.ok) return skipped(paced.reason, options);
   const clients = { tool: tool.path, paced };
   const chosen = all
     .filter(({ name, isOptional }) => options.only?.includes(name) ?? !isOptional)
     .map((shape) => scaled(shape, options.scale));
   const context = { clients, options, warmUps: new WarmUps(options.warmUpSeconds, chosen.length) };
-  const noTransactions = chosen.some(isInTransactions) ? whyNoTransactions() : null;
-  if (noTransactions !== null) options.say(`  without transactions: ${noTransactions}`);
+  const noTransactions = chosen.some(isInTransactions) ? transactionsUnavailableReason() : null;
+  if (noTransactions !== null) options.log(`  without transactions: ${noTransactions}`);
   const rows: BenchRow[] = [];
   const spent: Spent = { cpuSeconds: 0, decoded: null, stages: new Map(), threads: new Map() };
   for (const brokers of [1, 3] as const) {
@@ -177,7 +177,7 @@ async function runRounds(context: Context, shape: Shape, targets: readonly Targe
     if (!filled.has(target)) await deleteTopic(target, load.topic);
     const rates = `${cell(Math.round(round.recordsPerSecond))} records/s, ${cell(perCpu(round) ?? "?")} per CPU-s`;
     const tail = round.latencyUs ? `, p50 ${ms(round, 50)} ms, p99 ${ms(round, 99)} ms` : "";
-    options.say(`  ${shape.name}, ${target.name} (${label}): ${rates}${tail}`);
+    options.log(`  ${shape.name}, ${target.name} (${label}): ${rates}${tail}`);
     return round;
   };
   await warmUps.run(shape.title, targets, async (target) => {
@@ -220,7 +220,9 @@ async function measureOnce(clients: Clients, load: Load, target: Target): Promis
   const cpuSeconds = cpu.total();
   const threads = { before: threadsBefore, after: readThreads(target.pids) };
   const residentMiB =
-    process.platform === "linux" ? target.pids.reduce((sum, pid) => sum + shareOfMemoryBytes(pid), 0) / 2 ** 20 : null;
+    process.platform === "linux"
+      ? target.pids.reduce((sum, pid) => sum + proportionalMemoryBytes(pid), 0) / 2 ** 20
+      : null;
   const after = await target.writeStages();
   return { ...run, cpuSeconds, residentMiB, threads, stages: before && after && { before, after } };
 }

@@ -47,9 +47,9 @@ async function run(options: BenchOptions): Promise<Measured> {
   await using producers = new AsyncDisposableStack();
   const clients: PacedProducer[] = [];
   for (const name of PACED_CLIENTS.filter((each) => options.only?.includes(each) ?? true)) {
-    const client = await findPacedClient(name, (line) => options.say(line));
+    const client = await findPacedClient(name, (line) => options.log(line));
     if (client.ok) clients.push(producers.use(startProducer(name, client)));
-    else options.say(`  without ${name}: ${client.reason}`);
+    else options.log(`  without ${name}: ${client.reason}`);
   }
   if (clients.length === 0) return skipped("none of the selected clients can run", options);
   await using targets = await startTargets(BROKERS, { ...options, peer: "kafka" });
@@ -58,7 +58,7 @@ async function run(options: BenchOptions): Promise<Measured> {
 
   const warmUps = new WarmUps(options.warmUpSeconds, clients.length * WARM_UP_RATES.length);
   for (const client of clients) {
-    options.say(`  warming up with ${client.title}`);
+    options.log(`  warming up with ${client.title}`);
     for (const system of systems) await client.connect(system);
     for (const rate of WARM_UP_RATES)
       await warmUps.run(`${client.title}, ${rate} records/s`, systems, async (system) => {
@@ -78,7 +78,7 @@ async function run(options: BenchOptions): Promise<Measured> {
       await settle(targets.all);
       runs.push(await client.run(system, { rate, seconds: ROUND_SECONDS * options.scale }));
       const { shape, figures } = rowOfPoint(pointOf(client, system, rate, runs.at(-1)!));
-      options.say(`  ${shape}: p50 ${figures["p50 ms"]} ms, p99 ${figures["p99 ms"]} ms`);
+      options.log(`  ${shape}: p50 ${figures["p50 ms"]} ms, p99 ${figures["p99 ms"]} ms`);
     }
   }
   const [vitrine, kafka] = counters.map((read) => read());

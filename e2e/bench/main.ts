@@ -115,8 +115,8 @@ function usageError(): string | null {
   const isScalable = positionals.length > 0 && positionals.every((name) => scalable.includes(name));
   if (scale !== 1 && !isScalable) return `--scale works only with the benchmarks ${scalable.join(", ")}`;
   if (scale < 1 && values.write) return `--write needs a --scale of at least 1, not ${values.scale}`;
-  const strange = only?.filter((name) => !SHAPES.includes(name)) ?? [];
-  if (strange.length > 0) return `unknown shape ${strange.join(", ")}`;
+  const unknownShapes = only?.filter((name) => !SHAPES.includes(name)) ?? [];
+  if (unknownShapes.length > 0) return `unknown shape ${unknownShapes.join(", ")}`;
   if (values.peer !== undefined && peer === null) return `unknown peer ${values.peer}; use ${PEERS.join(" or ")}`;
   const writesSummary = values.write && (positionals.length === 0 || positionals.includes(kafkaReplicated.name));
   if (writesSummary && (peer !== "kafka" || only !== null))
@@ -128,10 +128,10 @@ function usageError(): string | null {
 await buildConsole();
 const results: BenchResult[] = [];
 for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || positionals.includes(name))) {
-  const say = (line: string) => {
+  const log = (line: string) => {
     if (!values.json) console.error(line);
   };
-  say(`${bench.title} (${bench.name})`);
+  log(`${bench.title} (${bench.name})`);
   const machine = thisMachine();
   const startedAt = new Date().toISOString();
   const startedAtMs = performance.now();
@@ -141,7 +141,7 @@ for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || pos
     peer: bench.shapes ? peer : null,
     scale,
     warmUpSeconds,
-    say,
+    log,
   });
   const tookSeconds = Math.round((performance.now() - startedAtMs) / 1000);
   const command = [

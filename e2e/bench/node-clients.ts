@@ -46,7 +46,7 @@ export const nodeClients: Bench = {
         for (let round = 0; round < rounds; round++)
           for (const [client, measured] of rates) {
             measured.push(await measure(target, client, workload));
-            options.say(`  ${shape}, ${client}: ${rounded(measured.at(-1)!.perSecond)} records/s`);
+            options.log(`  ${shape}, ${client}: ${rounded(measured.at(-1)!.perSecond)} records/s`);
           }
         for (const [client, measured] of rates) {
           const figures = {

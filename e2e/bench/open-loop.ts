@@ -1,6 +1,6 @@
 import { build, type Histogram } from "hdr-histogram-js";
 import { Pool } from "undici";
-import type { Acknowledged, LoadReport, Refused } from "../fixtures/write-load.ts";
+import type { Acknowledged, LoadReport, FailedWrite } from "../fixtures/write-load.ts";
 
 /**
  * Produces over HTTP at a fixed rate, regardless of responses. Latency is measured from each request's scheduled time,
@@ -26,7 +26,7 @@ export class OpenLoop {
     numberOfSignificantValueDigits: 3,
   });
   readonly acknowledged: Acknowledged[] = [];
-  readonly refused: Refused[] = [];
+  readonly failed: FailedWrite[] = [];
   dropped = 0;
   #sent = 0;
   #outstanding = 0;
@@ -62,7 +62,7 @@ export class OpenLoop {
     const deadline = performance.now() + 10_000;
     while (this.#outstanding > 0 && performance.now() < deadline) await new Promise((next) => setTimeout(next, 10));
     await this.#pool.destroy();
-    return { acknowledged: this.acknowledged, refused: this.refused, longestGapMs: longestGapMs(this.acknowledged) };
+    return { acknowledged: this.acknowledged, failed: this.failed, longestGapMs: longestGapMs(this.acknowledged) };
   }
 
   #sendDue(): void {
@@ -84,15 +84,15 @@ export class OpenLoop {
       const reply = await this.#pool.request({ method: "POST", path, body: String(value).padEnd(valueBytes) });
       const body = (await reply.body.json()) as {
         offsets?: { partition: number; first_offset: number }[];
-      } & Refused["problem"];
+      } & FailedWrite["problem"];
       const atMs = performance.now();
       const at = body.offsets?.[0];
       if (reply.statusCode < 300 && at) {
         this.acknowledged.push({ value, partition: at.partition, offset: at.first_offset, atMs });
         this.histogramUs.recordValue(Math.max(1, Math.round((atMs - dueAtMs) * 1000)));
-      } else this.refused.push({ value, partition: null, status: reply.statusCode, atMs, problem: body });
+      } else this.failed.push({ value, partition: null, status: reply.statusCode, atMs, problem: body });
     } catch (error) {
-      this.refused.push({
+      this.failed.push({
         value,
         partition: null,
         status: 0,

@@ -51,10 +51,10 @@ const ERROR_CHARS_MAX = 2_000;
 /** Builds the client if necessary. */
 export async function findPacedClient(
   name: PacedClientName,
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<({ readonly ok: true } & PacedClient) | { readonly ok: false; readonly reason: string }> {
   if (name === "librdkafka") {
-    const tool = await pacedProducerTool(say);
+    const tool = await pacedProducerTool(log);
     return tool.ok ? { ok: true, title: `librdkafka ${tool.version}`, command: [tool.path] } : tool;
   }
   const program = javaProgram("../bench/PacedProducer.java");

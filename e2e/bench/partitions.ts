@@ -46,7 +46,7 @@ export const partitions: Bench = {
 
 async function measure(count: number, options: BenchOptions): Promise<{ row: BenchRow; cpu: CpuSeconds }> {
   const dataDir = mkdtempSync(join(tmpdir(), "vitrine-partitions-"));
-  const say = (what: string, value: number) => options.say(`  ${count} partitions: ${what} ${rounded(value)}`);
+  const report = (what: string, value: number) => options.log(`  ${count} partitions: ${what} ${rounded(value)}`);
   try {
     let cluster = await startCluster({ dataDir, readyTimeoutMs: START_TIMEOUT_MS });
     try {
@@ -54,11 +54,11 @@ async function measure(count: number, options: BenchOptions): Promise<{ row: Ben
       await createTopic(cluster, PROBE);
       await write(cluster, WRITES);
       const { madeMs, longestWriteMs } = await make(cluster, count);
-      say("ms until they were created and the brokers were idle", madeMs);
+      report("ms until they were created and the brokers were idle", madeMs);
       const idleCores = await coresOver(cluster, IDLE_MS);
-      say("cores when idle", idleCores);
+      report("cores when idle", idleCores);
       const writesMs = await write(cluster, WRITES);
-      say("ms median write latency", quantile(writesMs, 0.5));
+      report("ms median write latency", quantile(writesMs, 0.5));
       const memoryMib = clusterMemoryMib(cluster.ready.pid);
       const cpu = meter.result();
       await cluster.stop();
@@ -71,10 +71,10 @@ async function measure(count: number, options: BenchOptions): Promise<{ row: Ben
         everyMs: 25,
       });
       const restartMs = performance.now() - startedAtMs;
-      say("ms to restart", restartMs);
+      report("ms to restart", restartMs);
       await untilQuiet(cluster, count);
       const againMs = await kill(cluster);
-      say("ms until written again after a kill", againMs);
+      report("ms until written again after a kill", againMs);
       const figures = {
         "idle cores": rounded(idleCores),
         "write p50 ms": rounded(quantile(writesMs, 0.5)),
@@ -115,9 +115,9 @@ async function make(cluster: RunningCluster, count: number): Promise<{ madeMs: n
     while (!isDone) longestWriteMs = Math.max(longestWriteMs, ...(await write(cluster, 1)));
   })();
   try {
-    for (let made = 0; made < count; made += PER_TOPIC_MAX)
-      await createTopic(cluster, topicName(made / PER_TOPIC_MAX), {
-        partitions: Math.min(PER_TOPIC_MAX, count - made),
+    for (let created = 0; created < count; created += PER_TOPIC_MAX)
+      await createTopic(cluster, topicName(created / PER_TOPIC_MAX), {
+        partitions: Math.min(PER_TOPIC_MAX, count - created),
         replication: 3,
       });
   } finally {

@@ -108,7 +108,7 @@ async function measure(cluster: RunningCluster, shape: Shape, options: BenchOpti
   const rounds: Round[] = [];
   for (let i = 0; i < (options.repeat ?? REPEATS); i++) {
     const one = await round(cluster, shape, SECONDS);
-    options.say(`  ${shape.name}: ${Math.round(one.recordsPerSecond)} records/s, p99 ${one.p99Ms.toFixed(1)} ms`);
+    options.log(`  ${shape.name}: ${Math.round(one.recordsPerSecond)} records/s, p99 ${one.p99Ms.toFixed(1)} ms`);
     rounds.push(one);
   }
   return rounds;
@@ -255,12 +255,12 @@ async function openLoop(
   await load.stop();
   const used = cpu.result();
   const isVoid = load.dropped > 0 || achieved < ratePerSecond * 0.95;
-  const why = `void: reached ${Math.round(achieved)}/s, ${load.dropped} requests found all ${OUTSTANDING_MAX} connections taken`;
-  options.say(
+  const reason = `void: reached ${Math.round(achieved)}/s, ${load.dropped} requests found all ${OUTSTANDING_MAX} connections taken`;
+  options.log(
     `  open loop at ${Math.round(ratePerSecond)}/s: achieved ${Math.round(achieved)}/s, p99 ${load.latencyMs(99).toFixed(1)} ms${isVoid ? " (void)" : ""}`,
   );
   const row: BenchRow = {
-    shape: `1 record per request, open loop at ${Math.round(ratePerSecond)}/s${isVoid ? ` (${why})` : ""}`,
+    shape: `1 record per request, open loop at ${Math.round(ratePerSecond)}/s${isVoid ? ` (${reason})` : ""}`,
     figures: {
       connections: OUTSTANDING_MAX,
       "records/s": rounded(achieved),
@@ -268,7 +268,7 @@ async function openLoop(
       "p99 ms": rounded(load.latencyMs(99)),
       "p99.9 ms": rounded(load.latencyMs(99.9)),
       "max ms": rounded(load.histogramUs.maxValue / 1000),
-      failed: load.refused.length,
+      failed: load.failed.length,
     },
   };
   return { row, cpu: used };

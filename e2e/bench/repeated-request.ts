@@ -5,7 +5,7 @@ const LENGTH_BYTES = 4;
 
 /** A connection that repeats one request. Responses are counted, not parsed, so the client uses almost no CPU. */
 export class RepeatedRequest {
-  answers = 0;
+  responses = 0;
   readonly #socket: Socket;
   readonly #head = Buffer.alloc(LENGTH_BYTES);
   #headFilled = 0;
@@ -32,7 +32,7 @@ export class RepeatedRequest {
   }
 
   /** Called for each complete response. */
-  onAnswer: () => void = () => {};
+  onResponse: () => void = () => {};
 
   send(frame: Uint8Array): void {
     this.#socket.write(frame);
@@ -55,8 +55,8 @@ export class RepeatedRequest {
       at += count;
       this.#left -= count;
       if (this.#left > 0) continue;
-      this.answers++;
-      this.onAnswer();
+      this.responses++;
+      this.onResponse();
     }
   }
 }

@@ -42,7 +42,7 @@ export interface BenchOptions {
   /** The time limit for all warm-ups of a benchmark that waits for its rates to level off. */
   readonly warmUpSeconds: number;
   /** Prints progress to standard error, because standard output is reserved for JSON. */
-  say(line: string): void;
+  log(line: string): void;
 }
 
 export interface Bench {
@@ -60,11 +60,11 @@ export type Measured = Pick<BenchResult, "method" | "cpuSeconds" | "rows" | "war
 
 /** The result of a benchmark that cannot run on this machine. */
 export function skipped(reason: string, options: BenchOptions): Measured {
-  options.say(`  skipped: ${reason}`);
+  options.log(`  skipped: ${reason}`);
   return { method: `Not measured: ${reason}.`, cpuSeconds: { brokers: null, gateway: null, client: null }, rows: [] };
 }
 
-/** Rounds to three significant digits. */
+/** Rounds to about three significant digits, but never beyond an integer. */
 export function rounded(value: number): number {
   if (!Number.isFinite(value) || value === 0) return 0;
   const digits = Math.max(0, 2 - Math.floor(Math.log10(Math.abs(value))));

@@ -12,11 +12,11 @@ const ROUNDS = 3;
 const SCHEMAS = 100_000;
 const VERSIONS = 5;
 const AT_ONCE = 1_000;
-const QUESTIONS = 2_000;
+const LOOKUPS = 2_000;
 const TOPIC = "_schemas";
 
 interface Round {
-  readonly firstAnswerMs: number;
+  readonly firstResponseMs: number;
   readonly byIdMs: readonly number[];
   readonly latestMs: readonly number[];
 }
@@ -33,7 +33,7 @@ export const schemaRegistry: Bench = {
     return {
       method:
         `Avro schemas in ${SCHEMAS / VERSIONS} subjects with ${VERSIONS} versions each are preloaded into \`${TOPIC}\`. The first response ` +
-        `includes starting the registry process (median of ${options.repeat ?? ROUNDS}). Then ${QUESTIONS} sequential lookups run over one ` +
+        `includes starting the registry process (median of ${options.repeat ?? ROUNDS}). Then ${LOOKUPS} sequential lookups run over one ` +
         "connection; a lookup of the latest version first checks the topic for changes.",
       cpuSeconds: cpu.result(),
       rows,
@@ -47,7 +47,7 @@ async function measure(cluster: RunningCluster, schemas: number, options: BenchO
     // Each attached gateway starts a new registry on the same topic.
     const attached = await attachTo(cluster.bootstrapServers);
     try {
-      rounds.push(await askRegistry(attached, schemas));
+      rounds.push(await measureLookups(attached, schemas));
     } finally {
       await attached.stop();
     }
@@ -57,19 +57,19 @@ async function measure(cluster: RunningCluster, schemas: number, options: BenchO
   const figure = (values: readonly number[], at: number) =>
     values.length === 0 ? null : rounded(quantile(values, at));
   const figures = {
-    "first response ms": rounded(median(rounds.map(({ firstAnswerMs }) => firstAnswerMs))),
+    "first response ms": rounded(median(rounds.map(({ firstResponseMs }) => firstResponseMs))),
     "by id p50 ms": figure(byId, 0.5),
     "by id p99 ms": figure(byId, 0.99),
     "latest version p50 ms": figure(latest, 0.5),
     "latest version p99 ms": figure(latest, 0.99),
   };
-  options.say(`  ${shape}: ${JSON.stringify(figures)}`);
+  options.log(`  ${shape}: ${JSON.stringify(figures)}`);
   return { shape, figures };
 }
 
-async function askRegistry({ schemaRegistry: url }: Attached, schemas: number): Promise<Round> {
+async function measureLookups({ schemaRegistry: url }: Attached, schemas: number): Promise<Round> {
   const pool = new Pool(url, { connections: 1 });
-  const ask = async (path: string) => {
+  const request = async (path: string) => {
     const beganMs = performance.now();
     const { statusCode, body } = await pool.request({ method: "GET", path });
     const text = await body.text();
@@ -77,16 +77,16 @@ async function askRegistry({ schemaRegistry: url }: Attached, schemas: number): 
     return performance.now() - beganMs;
   };
   try {
-    const firstAnswerMs = await ask("/subjects?limit=1");
+    const firstResponseMs = await request("/subjects?limit=1");
     const byIdMs: number[] = [];
     const latestMs: number[] = [];
-    for (let at = 0; at < (schemas === 0 ? 0 : QUESTIONS); at++) {
+    for (let at = 0; at < (schemas === 0 ? 0 : LOOKUPS); at++) {
       // Scattered ids avoid cache hits from the previous lookup.
       const id = 1 + ((at * 7_919) % schemas);
-      byIdMs.push(await ask(`/schemas/ids/${id}`));
-      latestMs.push(await ask(`/subjects/${subjectOf(id)}/versions/latest`));
+      byIdMs.push(await request(`/schemas/ids/${id}`));
+      latestMs.push(await request(`/subjects/${subjectOf(id)}/versions/latest`));
     }
-    return { firstAnswerMs, byIdMs, latestMs };
+    return { firstResponseMs, byIdMs, latestMs };
   } finally {
     await pool.close();
   }

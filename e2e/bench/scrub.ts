@@ -38,7 +38,7 @@ export const scrub: Bench = {
       const rounds = await measurePair(seconds);
       on.push(rounds[0]!);
       off.push(rounds[1]!);
-      options.say(`  scrub on, off: ${rounds.map((round) => Math.round(round.recordsPerSecond)).join(", ")} records/s`);
+      options.log(`  scrub on, off: ${rounds.map((round) => Math.round(round.recordsPerSecond)).join(", ")} records/s`);
     }
     // The scrub backs off under load, so a single broker or round may see none of its steps.
     if (scrubbedBytesOf(on) === 0) throw new Error("the scrub verified 0 bytes during the measurements; raise --scale");

@@ -57,7 +57,7 @@ interface Round {
 export const security: Bench = { name: "security", title: "Security", shapes: SHAPES.map(({ name }) => name), run };
 
 async function run(options: BenchOptions): Promise<Measured> {
-  const tool = await performanceTool((line) => options.say(line), { withTls: true });
+  const tool = await performanceTool((line) => options.log(line), { withTls: true });
   if (!tool.ok) throw new Error(tool.reason);
   const rows: BenchRow[] = [];
   for (const brokers of [1, 3]) {
@@ -178,7 +178,7 @@ async function measure(
       const recordsPerCpuSecond = records / (cpu.total() ?? Number.NaN);
       if (failed > 0) throw new Error(`${failed} records failed in ${shape.name} with ${setup.name}`);
       await cleanUp();
-      options.say(
+      options.log(
         `  ${shape.name}, ${setup.name}: ${rounded(recordsPerSecond)} records/s, ${rounded(recordsPerCpuSecond)} per CPU-s`,
       );
       if (round >= 0) rounds.get(setup.name)!.push({ recordsPerSecond, recordsPerCpuSecond });

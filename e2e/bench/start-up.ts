@@ -9,7 +9,7 @@ import { untilKnown } from "../clients/ask.ts";
 import type { ReadyFile } from "../fixtures/cluster.ts";
 import { KAFKA_VERSION, kafkaJars } from "../fixtures/kafka-jars.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";
-import { childrenOf, shareOfMemoryBytes } from "../fixtures/process-memory.ts";
+import { childrenOf, proportionalMemoryBytes } from "../fixtures/process-memory.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
 import { ROOT } from "../run-command.ts";
 import { addCpu, cpuSecondsOf, type CpuSeconds } from "./cpu-seconds.ts";
@@ -38,7 +38,7 @@ export const startUp: Bench = {
   async run(options) {
     const repeats = options.repeat ?? REPEATS;
     const jars = kafkaJars();
-    if (!jars.ok) options.say(`  without Apache Kafka: ${jars.reason}`);
+    if (!jars.ok) options.log(`  without Apache Kafka: ${jars.reason}`);
     const shapes = [...vitrineShapes(), ...(jars.ok ? kafkaShapes(jars.classPath) : [])];
     // Fills the caches of compiled code.
     for (const brokers of ["1", "3"]) await startVitrine(["--ephemeral", "--brokers", brokers], "warm");
@@ -49,7 +49,7 @@ export const startUp: Bench = {
         for (const shape of shapes) {
           const one = await shape.start(dir);
           starts.get(shape.name)!.push(one);
-          options.say(`  ${round} of ${repeats}: ${shape.name} ${Math.round(one.acknowledgedMs)} ms`);
+          options.log(`  ${round} of ${repeats}: ${shape.name} ${Math.round(one.acknowledgedMs)} ms`);
         }
       } finally {
         rmSync(dir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
@@ -75,11 +75,11 @@ function vitrineShapes(): Shape[] {
     name,
     start: (dir) => startVitrine(args(dir), topic),
   });
-  const kept = (dir: string) => ["--data-dir", join(dir, "data")];
+  const dataDirArgs = (dir: string) => ["--data-dir", join(dir, "data")];
   return [
     shape("1 broker, ephemeral", "first", () => ["--brokers", "1", "--ephemeral"]),
-    shape("3 brokers, new cluster", "first", kept),
-    shape("3 brokers, second start", "second", kept),
+    shape("3 brokers, new cluster", "first", dataDirArgs),
+    shape("3 brokers, second start", "second", dataDirArgs),
   ];
 }
 
@@ -146,7 +146,7 @@ const sum = (values: readonly number[]) => values.reduce((total, value) => total
 
 /** NaN where there is no /proc. */
 function memoryOf(pids: readonly number[]): number {
-  return process.platform === "linux" ? sum(pids.map(shareOfMemoryBytes)) / MEBIBYTE : Number.NaN;
+  return process.platform === "linux" ? sum(pids.map(proportionalMemoryBytes)) / MEBIBYTE : Number.NaN;
 }
 
 function cpuOf(ready: ReadyFile): CpuSeconds {

@@ -33,7 +33,7 @@ export const storedData: Bench = {
         if (options.only !== null && !options.only.includes(`${gigabytes}gb`)) continue;
         const beganAtMs = performance.now();
         await fill(dataDir, gigabytes - stored);
-        options.say(`  ${gigabytes} GB are there after ${Math.round((performance.now() - beganAtMs) / 1_000)} s`);
+        options.log(`  ${gigabytes} GB are there after ${Math.round((performance.now() - beganAtMs) / 1_000)} s`);
         stored = gigabytes;
         const { row, cpuSeconds } = await measure(dataDir, gigabytes, options);
         rows.push(row);
@@ -71,7 +71,7 @@ async function measure(
       all.push(await start(dataDir, cpu));
     }
     const written = median(all.map(({ writtenMs }) => writtenMs));
-    options.say(`  ${gigabytes} GB, after a ${endsBy}: a record is written after ${Math.round(written)} ms`);
+    options.log(`  ${gigabytes} GB, after a ${endsBy}: a record is written after ${Math.round(written)} ms`);
     return all;
   };
   const stopped = await starts("stop");
@@ -131,13 +131,13 @@ async function write(cluster: RunningCluster, bytes: number): Promise<void> {
   try {
     await Promise.all(
       Array.from({ length: bytes > 0 ? WRITERS : 0 }, async () => {
-        const { statusCode, body: answer } = await pool.request({
+        const { statusCode, body: response } = await pool.request({
           method: "POST",
           path: `/topics/${TOPIC}/values?acks=all&timeout=10s`,
           headers: { "content-type": "application/x-ndjson", prefer: "return=minimal" },
           body: Readable.from(body()),
         });
-        const text = await answer.text();
+        const text = await response.text();
         if (statusCode !== 200) throw new Error(`a write returned ${statusCode}: ${text.slice(0, 300)}`);
       }),
     );

@@ -22,7 +22,7 @@ export async function streamLatency({ url, line, records, ratePerSecond }: Strea
     numberOfSignificantValueDigits: 3,
   });
   const call = request(url, { method: "POST", headers: { "content-type": "application/x-ndjson" } });
-  const { promise: answered, resolve, reject } = Promise.withResolvers<IncomingMessage>();
+  const { promise: responded, resolve, reject } = Promise.withResolvers<IncomingMessage>();
   call.once("response", resolve).once("error", reject);
   const startedAtMs = performance.now();
   let sent = 0;
@@ -39,7 +39,7 @@ export async function streamLatency({ url, line, records, ratePerSecond }: Strea
   const timer = setInterval(sendDue, TICK_MS);
   try {
     let receipts = 0;
-    for await (const text of createInterface({ input: await answered })) {
+    for await (const text of createInterface({ input: await responded })) {
       const receipt = JSON.parse(text) as { n?: number; offset?: number };
       if (receipt.n === undefined || receipt.offset === undefined)
         throw new Error(`no receipt of a written record: ${text}`);

@@ -10,7 +10,7 @@ const RUN_TIMEOUT_MS = 300_000;
 const WARM_UP = 20;
 
 /** The reason why the Java client is unavailable, or null. */
-export function whyNoTransactions(): string | null {
+export function transactionsUnavailableReason(): string | null {
   const program = javaProgram("TransactionLoad.java");
   return program.ok ? null : program.reason;
 }

@@ -55,7 +55,7 @@ async function run(options: BenchOptions): Promise<Measured> {
   const workloads = WORKLOADS.filter(({ name }) => options.only?.includes(name) ?? true);
   if (workloads.length === 0) return skipped("--only names none of its workloads", options);
   if (process.platform !== "linux") return skipped("the counters come from Linux's /proc", options);
-  const client = await findPacedClient("librdkafka", (line) => options.say(line));
+  const client = await findPacedClient("librdkafka", (line) => options.log(line));
   if (!client.ok) return skipped(client.reason, options);
   await using targets = await startTargets(BROKERS, options);
   await using producer = new PacedProducer(client, PROPERTIES);
@@ -70,7 +70,7 @@ async function run(options: BenchOptions): Promise<Measured> {
       await producer.connect(topicOf(target, workload));
       if (workload !== workloads[0]) continue;
       const seconds = (target === targets.all[0] ? WARM_UP_SECONDS : PEER_WARM_UP_SECONDS) * options.scale;
-      options.say(`  warming up ${target.name} for ${rounded(seconds)} s`);
+      options.log(`  warming up ${target.name} for ${rounded(seconds)} s`);
       await producer.run(topicOf(target, workload), { rate: WARM_UP_RATE, seconds, isRoundRobin: true });
     }
     const results = await measure(producer, targets.all, workload, options);
@@ -108,7 +108,7 @@ async function measure(
       const round = { run: await produce(ROUND_SECONDS), counters: readCounters() };
       rounds[at]!.push(round);
       const figures = FIGURES.map(([name, of]) => `${rounded(of(round.counters) / round.run.records)} ${name}`);
-      options.say(`  ${workload.name}, ${target.name}: ${figures.join(", ")}`);
+      options.log(`  ${workload.name}, ${target.name}: ${figures.join(", ")}`);
     }
   }
   return rounds.map((each) => ({

@@ -84,10 +84,10 @@ test("a used ticket cannot sign in again, and process control requires a session
   await expect(freeze).toBeDisabled();
   await freeze.hover();
   await expect(page.getByText("Sign in to control brokers").first()).toBeVisible();
-  const refused = await page.evaluate<number>(
+  const rejected = await page.evaluate<number>(
     "fetch('/v1/brokers/1/freeze', { method: 'POST' }).then((reply) => reply.status)",
   );
-  expect(refused).toBe(401);
+  expect(rejected).toBe(401);
   const { data } = await cluster.json<{ data: { id: number; process: { state: string } }[] }>("/brokers");
   expect(data.find((broker) => broker.id === 1)!.process.state).toBe("running");
   await context.close();

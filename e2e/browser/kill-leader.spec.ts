@@ -1,7 +1,7 @@
 import { waitFor } from "../fixtures/cluster.ts";
 import { expect, test, untilIsr } from "../fixtures/browser-cluster.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
-import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
+import { findAnomalies, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 test("killing the leader under acks=all load is shown, loses nothing acknowledged, and a restart refills the ISR", async ({
   ui,
@@ -19,7 +19,7 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await expect(watcher.getByTestId("partition-0-leader")).toHaveText(String(victim));
 
   await ui.open("/brokers");
-  const dialog = await ui.ask(`broker-${victim}`, "kill");
+  const dialog = await ui.openProcessDialog(`broker-${victim}`, "kill");
   const led: string[] = [];
   const { data } = await cluster.json<{ data: { name: string }[] }>("/topics?limit=1000&internal=1");
   for (const { name } of data)
@@ -45,7 +45,7 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await expect(watcher.getByTestId("partition-0-isr")).toHaveText("2 of 3");
   const after = (await describeTopic(cluster, "broken")).partitions[0]!;
   await expect(watcher.getByTestId("partition-0-leader")).toHaveText(String(after.leader));
-  await waitFor(() => load.acknowledgedSince(killedAtMs, 0) > 20, { what: "writes of partition 0 to go on" });
+  await waitFor(() => load.acknowledgedSince(killedAtMs, 0) > 20, { what: "writes of partition 0 to resume" });
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("verdict-text")).toContainText(`because broker ${victim} has been down`);
 
@@ -66,14 +66,14 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await expect(events.filter({ hasText: fellOut }).first()).toBeVisible();
 
   await page.getByTestId("nav-brokers").click();
-  await ui.act(`broker-${victim}`, "restart");
+  await ui.runProcessAction(`broker-${victim}`, "restart");
   await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText("online");
   for (const partition of [0, 1, 2])
     await expect(watcher.getByTestId(`partition-${partition}-isr`)).toHaveText("3 of 3");
   await untilIsr(cluster, "broken", 3);
   const report = await load.stop();
   for (let partition = 0; partition < 3; partition++)
-    expect(judge(report, partition, await readAll(cluster, "broken", partition))).toEqual([]);
+    expect(findAnomalies(report, partition, await readAll(cluster, "broken", partition))).toEqual([]);
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("verdict")).toHaveAttribute("data-level", "ok");
   await watcher.close();
@@ -86,12 +86,12 @@ test("stopping a broker moves its leaderships first, so no acknowledged write wa
   await createTopic(cluster, "handed", { partitions: 3 });
   const victim = (await describeTopic(cluster, "handed")).partitions[0]!.leader;
   await ui.open("/brokers");
-  await ui.act(`broker-${victim}`, "stop");
+  await ui.runProcessAction(`broker-${victim}`, "stop");
   await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText("stopped");
   await expect(page.getByTestId(`broker-${victim}-kill`)).toBeDisabled();
   for (const partition of (await describeTopic(cluster, "handed")).partitions)
     expect(partition.leader).not.toBe(victim);
-  await ui.act(`broker-${victim}`, "restart");
+  await ui.runProcessAction(`broker-${victim}`, "restart");
   await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText("online");
   await untilIsr(cluster, "handed", 3);
 });

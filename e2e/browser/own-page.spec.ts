@@ -16,11 +16,11 @@ const example = (name: string) => readFileSync(join(ROOT, "apps/examples", name)
 let site: FileServer;
 let cluster: RunningCluster;
 /** Files that the tests generate. */
-const made = new Map<string, string>();
+const generated = new Map<string, string>();
 
 test.beforeAll(async () => {
   site = await startFileServer(
-    (name) => made.get(name) ?? example(name).replaceAll("http://127.0.0.1:8080", cluster.url),
+    (name) => generated.get(name) ?? example(name).replaceAll("http://127.0.0.1:8080", cluster.url),
   );
   cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", `http://localhost:${site.port}`] });
 });
@@ -65,8 +65,8 @@ test("React hooks show records, topics and groups, and a disallowed origin gets 
     platform: "browser",
     transform: { define: { "process.env.NODE_ENV": '"development"' } },
   });
-  made.set("react.js", (await bundle.generate({ format: "esm" })).output[0].code);
-  made.set("react.html", '<!doctype html><main></main><script type="module" src="react.js"></script>');
+  generated.set("react.js", (await bundle.generate({ format: "esm" })).output[0].code);
+  generated.set("react.html", '<!doctype html><main></main><script type="module" src="react.js"></script>');
   for (const value of ["one", "two", "three"]) await produce(cluster, "greetings", value);
   await page.goto(`http://localhost:${site.port}/react.html?cluster=${cluster.url}`);
   await expect(page.getByRole("status")).toHaveText("live");
@@ -75,9 +75,9 @@ test("React hooks show records, topics and groups, and a disallowed origin gets 
   await expect(page.getByTitle("groups")).toContainText("greeters 1");
   await expect(page.getByTitle("error")).toHaveText("422");
 
-  const told = page.waitForEvent("console", (message) => message.type() === "warning");
+  const warning = page.waitForEvent("console", (message) => message.type() === "warning");
   await page.goto(`http://127.0.0.1:${site.port}/react.html?cluster=${cluster.url}`);
-  expect((await told).text()).toContain(`--allow-origin http://127.0.0.1:${site.port}`);
+  expect((await warning).text()).toContain(`--allow-origin http://127.0.0.1:${site.port}`);
 });
 
 test("the manual matches the example files", () => {

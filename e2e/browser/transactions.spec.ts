@@ -14,9 +14,9 @@ test("an open transaction shows the consumers that it blocks, and aborting it un
   await expect(page.getByTestId("transaction-till-1-partitions")).toContainText("tills-0");
   await expect(page.getByTestId("held-tills-0-waiting")).toHaveText("3");
   await expect(page.getByTestId("held-tills-0-by")).toHaveText("till-1");
-  const told = (await (await cluster.fetch("/transactions/till-1")).json()) as { producer_id: number };
+  const response = (await (await cluster.fetch("/transactions/till-1")).json()) as { producer_id: number };
   const shown = await page.getByTestId("transaction-till-1-producer").textContent();
-  expect(numberIn(shown!.split(",")[0]!)).toBe(told.producer_id);
+  expect(numberIn(shown!.split(",")[0]!)).toBe(response.producer_id);
 
   await page.getByTestId("held-tills-0").press("Enter");
   await expect(page.getByTestId("holders-drawer")).toContainText("till-1");

@@ -271,11 +271,11 @@ export const ADMIN_FAILOVER: FailoverCases = {
     const group = await target.idCoordinatedBy(killed, "group");
     const at = { topic: name, partition: 0 };
     const offset = { ...at, offset: 7, leaderEpoch: -1, metadata: "" };
-    const patiently = <Result>(call: () => Promise<Result>) => retry(call, { timeoutMs: 60_000 });
-    await patiently(() => admin.alterOffsets(group, [offset]));
+    const withRetry = <Result>(call: () => Promise<Result>) => retry(call, { timeoutMs: 60_000 });
+    await withRetry(() => admin.alterOffsets(group, [offset]));
     return async () => {
-      expect(await patiently(() => admin.deleteRecords(at, LATEST))).toBe(0);
-      expect(await patiently(() => admin.fetchOffsets(group))).toEqual([offset]);
+      expect(await withRetry(() => admin.deleteRecords(at, LATEST))).toBe(0);
+      expect(await withRetry(() => admin.fetchOffsets(group))).toEqual([offset]);
       expect((await admin.describeGroup(group)).coordinator).not.toBe(killed);
       await expect(admin.electPreferredLeaders([admin.engine.topic(name)!])).rejects.toMatchObject(
         failure("PREFERRED_LEADER_NOT_AVAILABLE", { ...at, to: killed }),

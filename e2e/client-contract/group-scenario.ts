@@ -83,7 +83,7 @@ export class Application implements Reader {
 export class GroupScenario implements AsyncDisposable {
   readonly topic: string;
   readonly groupId: string;
-  /** Of all applications, in order. */
+  /** The callbacks of all applications, in order. */
   readonly callbacks: Callback[] = [];
   readonly #target: Target;
   readonly #applications: Application[] = [];

@@ -9,14 +9,14 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 /**
  * Measures how long a consumer group takes to assign new partitions: GrowingGroup SERVERS MEMBERS BEFORE NEW ROUNDS.
  * Each round uses its own topic and group. It prints the milliseconds from the CreatePartitions request to its
- * response, and to the moment when members have received all partitions.
+ * response, and until all partitions are assigned.
  */
 public class GrowingGroup {
-  static final long PATIENCE_S = 200;
-  /** Longer than `consumer.assignment.interval.ms`: topics grow under groups that have been there for a while. */
+  static final long ASSIGNMENT_TIMEOUT_S = 200;
+  /** Longer than `consumer.assignment.interval.ms`, so that the group has settled before its topic grows. */
   static final long REST_MS = 2_000;
 
-  /** Who has each partition; told by the members' own callbacks. */
+  /** Each partition's owner, as reported by the rebalance callbacks. */
   final Map<TopicPartition, String> owners = new ConcurrentHashMap<>();
   final String servers;
   final String name;
@@ -55,10 +55,10 @@ public class GrowingGroup {
   }
 
   void until(int members, int partitions) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ASSIGNMENT_TIMEOUT_S);
     while (owners.size() < partitions || new HashSet<>(owners.values()).size() < members) {
       if (System.nanoTime() > deadline)
-        throw new IllegalStateException(owners.size() + " of " + partitions + " partitions belong to somebody after " + PATIENCE_S + " s");
+        throw new IllegalStateException(owners.size() + " of " + partitions + " partitions are assigned after " + ASSIGNMENT_TIMEOUT_S + " s");
       Thread.sleep(2);
     }
   }

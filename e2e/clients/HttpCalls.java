@@ -18,7 +18,7 @@ public class HttpCalls {
     }
 
     private static void print(HttpClient client, HttpRequest.Builder request) throws Exception {
-        HttpResponse<String> answer = client.send(request.build(), BodyHandlers.ofString());
-        System.out.println(answer.statusCode() + " " + answer.version() + " " + answer.body().strip());
+        HttpResponse<String> response = client.send(request.build(), BodyHandlers.ofString());
+        System.out.println(response.statusCode() + " " + response.version() + " " + response.body().strip());
     }
 }

@@ -32,7 +32,7 @@ public class KafkaAgent {
   static Member member;
   static volatile boolean finishing;
 
-  static synchronized void say(Map<String, ?> message) {
+  static synchronized void emit(Map<String, ?> message) {
     try {
       OUT.println(JSON.writeValueAsString(message));
       OUT.flush();
@@ -77,7 +77,7 @@ public class KafkaAgent {
         "key", record.key(), "value", record.value(), "headers", headers);
   }
 
-  static Object answer(String op, JsonNode args) throws Exception {
+  static Object dispatch(String op, JsonNode args) throws Exception {
     String topic = args.path("topic").asText(null);
     String group = args.path("group").asText(null);
     switch (op) {
@@ -215,10 +215,10 @@ public class KafkaAgent {
   }
 
   static Map<TopicPartition, Long> offsetsAt(String topic, OffsetSpec spec) throws Exception {
-    Map<TopicPartition, OffsetSpec> asked = new LinkedHashMap<>();
-    for (TopicPartition at : partitionsOf(topic)) asked.put(at, spec);
+    Map<TopicPartition, OffsetSpec> requested = new LinkedHashMap<>();
+    for (TopicPartition at : partitionsOf(topic)) requested.put(at, spec);
     Map<TopicPartition, Long> result = new LinkedHashMap<>();
-    admin.listOffsets(asked).all().get().forEach((at, info) -> result.put(at, info.offset()));
+    admin.listOffsets(requested).all().get().forEach((at, info) -> result.put(at, info.offset()));
     return result;
   }
 
@@ -248,9 +248,9 @@ public class KafkaAgent {
       List<TopicPartition> partitions = partitionsOf(topic);
       consumer.assign(partitions);
       if (args.has("fromMs")) {
-        Map<TopicPartition, Long> asked = new LinkedHashMap<>();
-        for (TopicPartition at : partitions) asked.put(at, args.get("fromMs").asLong());
-        Map<TopicPartition, OffsetAndTimestamp> starts = consumer.offsetsForTimes(asked);
+        Map<TopicPartition, Long> requested = new LinkedHashMap<>();
+        for (TopicPartition at : partitions) requested.put(at, args.get("fromMs").asLong());
+        Map<TopicPartition, OffsetAndTimestamp> starts = consumer.offsetsForTimes(requested);
         for (TopicPartition at : partitions) {
           if (starts.get(at) == null) consumer.seekToEnd(List.of(at));
           else consumer.seek(at, starts.get(at).offset());
@@ -264,7 +264,7 @@ public class KafkaAgent {
 
   static int sequence(String topic, int more) throws Exception {
     AtomicInteger acknowledged = new AtomicInteger();
-    // A slow cluster is not left further and further behind.
+    // Limits the backlog on a slow cluster.
     Semaphore waiting = new Semaphore(200);
     List<Future<RecordMetadata>> sent = new ArrayList<>();
     try (KafkaProducer<String, String> producer = producer("linger.ms", 0, "batch.size", 100, "retry.backoff.ms", 50)) {
@@ -274,7 +274,7 @@ public class KafkaAgent {
           sent.add(producer.send(new ProducerRecord<>(topic, 0, null, String.valueOf(sent.size())), (metadata, error) -> {
             waiting.release();
             int now = acknowledged.incrementAndGet();
-            if (error == null && now % 10 == 0) say(map("event", "sent", "count", now));
+            if (error == null && now % 10 == 0) emit(map("event", "sent", "count", now));
           }));
         Thread.sleep(5);
       }
@@ -283,7 +283,7 @@ public class KafkaAgent {
     return sent.size();
   }
 
-  /** A group member on a thread of its own; what else needs the consumer is handed to that thread. */
+  /** A group member with its own thread. Other consumer calls are queued for that thread. */
   static class Member implements ConsumerRebalanceListener {
     final KafkaConsumer<String, String> consumer;
     final ExecutorService thread = Executors.newSingleThreadExecutor();
@@ -327,7 +327,7 @@ public class KafkaAgent {
       thread.submit(() -> {
         try {
           for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100)))
-            say(map("event", "record", "record", readRecord(record)));
+            emit(map("event", "record", "record", readRecord(record)));
         } catch (Exception error) {
           error.printStackTrace();
         }
@@ -348,7 +348,7 @@ public class KafkaAgent {
 
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
       List<Integer> all = consumer.assignment().stream().map(TopicPartition::partition).collect(Collectors.toList());
-      say(map("event", "assigned", "partitions", all));
+      emit(map("event", "assigned", "partitions", all));
     }
   }
 
@@ -362,10 +362,10 @@ public class KafkaAgent {
       JsonNode request = JSON.readTree(line);
       workers.submit(() -> {
         try {
-          Object result = answer(request.get("op").asText(), request.get("args"));
-          say(map("id", request.get("id").asInt(), "result", result));
+          Object result = dispatch(request.get("op").asText(), request.get("args"));
+          emit(map("id", request.get("id").asInt(), "result", result));
         } catch (Throwable error) {
-          say(map("id", request.get("id").asInt(), "error", String.valueOf(error)));
+          emit(map("id", request.get("id").asInt(), "error", String.valueOf(error)));
         }
       });
     }

@@ -12,13 +12,13 @@ import org.apache.kafka.common.errors.*;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Apache Kafka's Java client as a worker (exactly-once/worker.ts): java -cp lib/*:classes TransformWorker BOOTSTRAP_SERVERS JOB. */
+/** The Java client as a worker (exactly-once/worker.ts): TransformWorker BOOTSTRAP_SERVERS JOB. */
 public class TransformWorker {
   static final ObjectMapper JSON = new ObjectMapper();
   static final PrintStream OUT = System.out;
   static volatile boolean finishing;
 
-  static void say(Object... entries) throws Exception {
+  static void emit(Object... entries) throws Exception {
     Map<String, Object> message = new LinkedHashMap<>();
     for (int i = 0; i < entries.length; i += 2) message.put((String) entries[i], entries[i + 1]);
     OUT.println(JSON.writeValueAsString(message));
@@ -51,7 +51,7 @@ public class TransformWorker {
         "transactional.id", job.get("transactionalId").asText(), "transaction.timeout.ms", job.get("transactionTimeoutMs").asInt(),
         "linger.ms", 0, "retry.backoff.ms", 50), new StringSerializer(), new StringSerializer());
     producer.initTransactions();
-    say("event", "ready");
+    emit("event", "ready");
     consumer.subscribe(List.of(input));
     for (int transactions = 0; !finishing; ) {
       ConsumerRecords<String, String> records = consumer.poll(Duration.ofMillis(100));
@@ -69,19 +69,19 @@ public class TransformWorker {
         producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata());
         if (wanted) {
           producer.commitTransaction();
-          say("event", "committed", "records", records.count());
+          emit("event", "committed", "records", records.count());
           continue;
         }
         producer.flush();
         producer.abortTransaction();
-        say("event", "aborted", "reason", null);
+        emit("event", "aborted", "reason", null);
       } catch (ProducerFencedException | InvalidProducerEpochException | FencedInstanceIdException | OutOfOrderSequenceException
           | TimeoutException error) {
-        // Another one has this name now, or nobody knows how the transaction ended: the next process asks.
+        // The producer is fenced, or the transaction's outcome is unknown. The next process resolves it.
         throw error;
       } catch (KafkaException error) {
         producer.abortTransaction();
-        say("event", "aborted", "reason", String.valueOf(error));
+        emit("event", "aborted", "reason", String.valueOf(error));
       }
       rewind(consumer);
     }
@@ -89,7 +89,7 @@ public class TransformWorker {
     consumer.close();
   }
 
-  /** Back to what is committed: the records of an aborted transaction come again. */
+  /** Seeks to the committed offsets, to reprocess the input of an aborted transaction. */
   static void rewind(KafkaConsumer<String, String> consumer) {
     Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(consumer.assignment());
     for (TopicPartition at : consumer.assignment()) {
@@ -98,7 +98,7 @@ public class TransformWorker {
     }
   }
 
-  /** Everything up to each partition's last record, which says `end`. */
+  /** Reads each partition up to its final record, whose value is `end`. */
   static void read(String servers, JsonNode job) throws Exception {
     String topic = job.get("topic").asText();
     try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(settings(servers, "enable.auto.commit", false,
@@ -113,7 +113,7 @@ public class TransformWorker {
           if (record.value().equals("end")) open.remove(new TopicPartition(topic, record.partition()));
           else values.add(record.value());
         }
-        if (!values.isEmpty()) say("event", "read", "values", values);
+        if (!values.isEmpty()) emit("event", "read", "values", values);
       }
     }
   }

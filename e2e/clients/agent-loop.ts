@@ -6,7 +6,7 @@ import type { AgentEvent } from "./agent.ts";
 
 export type Handlers = Readonly<Record<string, (args: never) => Promise<unknown>>>;
 
-export function tell(event: AgentEvent): void {
+export function emit(event: AgentEvent): void {
   process.stdout.write(`${JSON.stringify(event)}\n`);
 }
 
@@ -15,7 +15,7 @@ export function serve(handlers: Handlers): void {
   // Node writes the cache at exit, which a killed agent never reaches.
   flushCompileCache();
   createInterface({ input: process.stdin })
-    .on("line", (line) => void answer(handlers, line))
+    .on("line", (line) => void respond(handlers, line))
     .on("close", () => process.exit(0));
 }
 
@@ -32,13 +32,13 @@ export async function sendSequence(more: number, send: (values: readonly string[
   for (let left = more; left > 0; left -= isFinishing ? 10 : 0) {
     await send(Array.from({ length: 10 }, (_, i) => String(count + i)));
     count += 10;
-    tell({ event: "sent", count });
+    emit({ event: "sent", count });
     await sleep(5);
   }
   return count;
 }
 
-async function answer(handlers: Handlers, line: string): Promise<void> {
+async function respond(handlers: Handlers, line: string): Promise<void> {
   const { id, op, args } = JSON.parse(line) as { id: number; op: string; args: never };
   try {
     const handler = handlers[op];

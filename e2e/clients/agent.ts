@@ -132,12 +132,12 @@ interface Pending {
 }
 
 /** Shorter than the test timeout, so that a failure names the operation. */
-const ANSWER_TIMEOUT_MS = 100_000;
+const RESPONSE_TIMEOUT_MS = 100_000;
 /** Longer, because the test finishes a sequence only after all clients have made progress. */
 const SEQUENCE_TIMEOUT_MS = 150_000;
 
 /** Lines of diagnostic output retained for failure messages. */
-const NOISE_LINES_MAX = 40;
+const DIAGNOSTIC_LINES_MAX = 40;
 
 /** A handle to an agent process. */
 export class AgentProcess implements ClientAgent {
@@ -145,7 +145,7 @@ export class AgentProcess implements ClientAgent {
   readonly events: AgentEvent[] = [];
   readonly #child: ChildProcess;
   readonly #pending = new Map<number, Pending>();
-  readonly #noise: string[] = [];
+  readonly #diagnostics: string[] = [];
   #nextId = 1;
 
   constructor(name: string, program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) {
@@ -170,7 +170,7 @@ export class AgentProcess implements ClientAgent {
         reject(this.#failure("has ended"));
         return;
       }
-      const timeoutMs = op === "sequence" ? SEQUENCE_TIMEOUT_MS : ANSWER_TIMEOUT_MS;
+      const timeoutMs = op === "sequence" ? SEQUENCE_TIMEOUT_MS : RESPONSE_TIMEOUT_MS;
       const timer = setTimeout(() => {
         this.#pending.delete(id);
         reject(this.#failure(`has not answered ${op} ${JSON.stringify(args).slice(0, 200)} for ${timeoutMs} ms`));
@@ -219,13 +219,13 @@ export class AgentProcess implements ClientAgent {
   }
 
   #keep(line: string): void {
-    this.#noise.push(line.slice(0, 500));
-    if (this.#noise.length > NOISE_LINES_MAX) this.#noise.shift();
+    this.#diagnostics.push(line.slice(0, 500));
+    if (this.#diagnostics.length > DIAGNOSTIC_LINES_MAX) this.#diagnostics.shift();
   }
 
   #failure(what: string): Error {
-    const noise = this.#noise.length === 0 ? "" : `; it also said:\n${this.#noise.join("\n")}`;
-    return new Error(`${this.name} ${what}${noise}`);
+    const diagnostics = this.#diagnostics.length === 0 ? "" : `; it also said:\n${this.#diagnostics.join("\n")}`;
+    return new Error(`${this.name} ${what}${diagnostics}`);
   }
 }
 

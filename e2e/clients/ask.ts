@@ -18,7 +18,7 @@ import { waitFor } from "../fixtures/cluster.ts";
 import { RawSocket } from "../fixtures/raw-http.ts";
 
 /** Sends one request to one broker on a new connection. */
-export async function ask<K extends ApiKeyNumber>(
+export async function sendRequest<K extends ApiKeyNumber>(
   address: string,
   apiKey: K,
   apiVersion: number,
@@ -27,9 +27,9 @@ export async function ask<K extends ApiKeyNumber>(
   const socket = await RawSocket.open(address);
   try {
     socket.write(encodeRequest({ apiKey, apiVersion, correlationId: 1, clientId: "e2e" }, body));
-    const whole = (bytes: Buffer) => bytes.length >= 4 && bytes.length >= 4 + bytes.readInt32BE(0);
-    const answer = await socket.until(whole, `the answer to request ${apiKey}`);
-    return decodeResponse(apiKey, apiVersion, answer.subarray(4)).body;
+    const isComplete = (bytes: Buffer) => bytes.length >= 4 && bytes.length >= 4 + bytes.readInt32BE(0);
+    const response = await socket.until(isComplete, `the response to request ${apiKey}`);
+    return decodeResponse(apiKey, apiVersion, response.subarray(4)).body;
   } finally {
     socket.destroy();
   }
@@ -43,7 +43,12 @@ export async function createAssignedTopic(address: string, topic: string, replic
   const topics = [
     newCreateTopicsRequestCreatableTopic({ name: topic, numPartitions: -1, replicationFactor: -1, assignments }),
   ];
-  const reply = await ask(address, ApiKey.CreateTopics, 7, newCreateTopicsRequest({ topics, timeoutMs: 10_000 }));
+  const reply = await sendRequest(
+    address,
+    ApiKey.CreateTopics,
+    7,
+    newCreateTopicsRequest({ topics, timeoutMs: 10_000 }),
+  );
   const { errorCode, errorMessage } = reply.topics[0]!;
   if (errorCode !== 0) throw new Error(`${topic} was not created: ${errorFromCode(errorCode).name} ${errorMessage}`);
 }
@@ -56,19 +61,25 @@ export async function subscribeToClientMetrics(address: string, intervalMs: numb
     value,
   }));
   const resources = [{ resourceType: 16, resourceName: "all", configs }];
-  const reply = await ask(address, ApiKey.IncrementalAlterConfigs, 1, newIncrementalAlterConfigsRequest({ resources }));
+  const reply = await sendRequest(
+    address,
+    ApiKey.IncrementalAlterConfigs,
+    1,
+    newIncrementalAlterConfigsRequest({ resources }),
+  );
   const { errorCode, errorMessage } = reply.responses[0]!;
-  if (errorCode !== 0) throw new Error(`nobody was subscribed: ${errorFromCode(errorCode).name} ${errorMessage}`);
+  if (errorCode !== 0)
+    throw new Error(`the metrics subscription failed: ${errorFromCode(errorCode).name} ${errorMessage}`);
 }
 
 /** Waits until each broker's metadata lists the topic with this partition count, and a leader for each. */
 export async function untilKnown(addresses: readonly string[], topic: string, partitions: number): Promise<void> {
-  const asked = newMetadataRequest({
+  const request = newMetadataRequest({
     topics: [newMetadataRequestTopic({ name: topic })],
     allowAutoTopicCreation: false,
   });
   const isKnownAt = async (address: string) => {
-    const found = (await ask(address, ApiKey.Metadata, 9, asked)).topics[0]!.partitions;
+    const found = (await sendRequest(address, ApiKey.Metadata, 9, request)).topics[0]!.partitions;
     return found.length === partitions && found.every((partition) => partition.leaderId >= 0);
   };
   await waitFor(async () => (await Promise.all(addresses.map(isKnownAt))).every(Boolean), {
@@ -78,7 +89,7 @@ export async function untilKnown(addresses: readonly string[], topic: string, pa
 
 /** The leader and ISR of every partition, from this broker's metadata. */
 export async function partitionsKnownAt(address: string) {
-  const { topics } = await ask(address, ApiKey.Metadata, 9, newMetadataRequest({ topics: null }));
+  const { topics } = await sendRequest(address, ApiKey.Metadata, 9, newMetadataRequest({ topics: null }));
   return topics.flatMap(({ name, partitions }) => partitions.map((partition) => ({ topic: name, ...partition })));
 }
 
@@ -91,12 +102,12 @@ export async function coordinatorOf(
   key: string,
   type: keyof typeof COORDINATOR = "group",
 ): Promise<number> {
-  const asked = newFindCoordinatorRequest({ keyType: COORDINATOR[type], coordinatorKeys: [key] });
+  const request = newFindCoordinatorRequest({ keyType: COORDINATOR[type], coordinatorKeys: [key] });
   const found = await waitFor(
     async () => {
       const at = typeof address === "string" ? address : await address();
-      const [answer] = (await ask(at, ApiKey.FindCoordinator, 4, asked)).coordinators;
-      return answer!.errorCode === 0 ? answer! : null;
+      const [response] = (await sendRequest(at, ApiKey.FindCoordinator, 4, request)).coordinators;
+      return response!.errorCode === 0 ? response! : null;
     },
     { what: `a broker to coordinate the ${type} ${key}`, timeoutMs: 40_000 },
   );

@@ -138,8 +138,8 @@ export function javaClient(): Found {
 }
 
 function kcat(): Found {
-  const asked = spawnSync("kcat", ["-V"], { encoding: "utf8" });
-  const version = /librdkafka (\d+(?:\.\d+)+)/.exec(asked.stdout ?? "")?.[1];
+  const probe = spawnSync("kcat", ["-V"], { encoding: "utf8" });
+  const version = /librdkafka (\d+(?:\.\d+)+)/.exec(probe.stdout ?? "")?.[1];
   if (version === undefined) return { name: "kcat", reason: "kcat is not installed" };
   return {
     name: "kcat",

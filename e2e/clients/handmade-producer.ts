@@ -22,11 +22,11 @@ import {
   type ResponseOf,
 } from "@vitrine/protocol";
 import { waitFor } from "../fixtures/cluster.ts";
-import { ask, coordinatorOf } from "./ask.ts";
-import { aliveOf, type Brokers, leaderOf } from "./log-questions.ts";
+import { sendRequest, coordinatorOf } from "./ask.ts";
+import { responsiveAddress, type Brokers, leaderOf } from "./log-questions.ts";
 
 /** The leader or coordinator is changing, or the previous transaction is still completing. */
-const PASSING = new Set([
+const RETRIABLE = new Set([
   "NOT_LEADER_OR_FOLLOWER",
   "NOT_COORDINATOR",
   "COORDINATOR_NOT_AVAILABLE",
@@ -42,7 +42,7 @@ const RETRY_TIMEOUT_MS = 40_000;
  */
 export type TransactionVersion = 1 | 2;
 
-export class HandmadeProducer {
+export class RawProducer {
   readonly transactionalId: string;
   readonly version: TransactionVersion;
   producerId = -1;
@@ -62,9 +62,9 @@ export class HandmadeProducer {
   async init(): Promise<string> {
     const { transactionalId } = this;
     const body = newInitProducerIdRequest({ transactionalId, transactionTimeoutMs: this.#timeoutMs });
-    const answer = await this.#askCoordinator(ApiKey.InitProducerId, 5, body);
-    const error = nameOf(answer.errorCode);
-    if (error === "NONE") ({ producerId: this.producerId, producerEpoch: this.producerEpoch } = answer);
+    const response = await this.#sendToCoordinator(ApiKey.InitProducerId, 5, body);
+    const error = nameOf(response.errorCode);
+    if (error === "NONE") ({ producerId: this.producerId, producerEpoch: this.producerEpoch } = response);
     this.#sequences.clear();
     return error;
   }
@@ -77,9 +77,9 @@ export class HandmadeProducer {
       v3AndBelowProducerEpoch: this.producerEpoch,
       v3AndBelowTopics: [newTxnTopic({ name: topic, partitions: [...partitions] })],
     });
-    const first = (answer: ResponseOf<typeof ApiKey.AddPartitionsToTxn>) =>
-      answer.resultsByTopicV3AndBelow[0]!.resultsByPartition[0]!.partitionErrorCode;
-    return nameOf(first(await this.#askCoordinator(ApiKey.AddPartitionsToTxn, 3, body, first)));
+    const first = (response: ResponseOf<typeof ApiKey.AddPartitionsToTxn>) =>
+      response.resultsByTopicV3AndBelow[0]!.resultsByPartition[0]!.partitionErrorCode;
+    return nameOf(first(await this.#sendToCoordinator(ApiKey.AddPartitionsToTxn, 3, body, first)));
   }
 
   /** Sends one batch. In version 1, adds the partition first unless `isAdded` is set. */
@@ -88,8 +88,8 @@ export class HandmadeProducer {
       const added = await this.add(topic, [partition]);
       if (added !== "NONE") return added;
     }
-    const place = `${topic}-${partition}`;
-    const baseSequence = this.#sequences.get(place) ?? 0;
+    const key = `${topic}-${partition}`;
+    const baseSequence = this.#sequences.get(key) ?? 0;
     const records = buildBatch(
       values.map((value) => ({ key: null, value: Buffer.from(value), timestampMs: Date.now() })),
       { producerId: this.producerId, producerEpoch: this.producerEpoch, baseSequence, isTransactional: true },
@@ -100,10 +100,10 @@ export class HandmadeProducer {
     const body = newProduceRequest({ transactionalId, acks: -1, timeoutMs: 10_000, topicData });
     const error = await this.#untilDecided(async () => {
       const address = await leaderOf(this.#target, topic, partition);
-      const answer = await ask(address, ApiKey.Produce, this.version === 1 ? 11 : 12, body);
-      return nameOf(answer.responses[0]!.partitionResponses[0]!.errorCode);
+      const response = await sendRequest(address, ApiKey.Produce, this.version === 1 ? 11 : 12, body);
+      return nameOf(response.responses[0]!.partitionResponses[0]!.errorCode);
     });
-    if (error === "NONE") this.#sequences.set(place, baseSequence + values.length);
+    if (error === "NONE") this.#sequences.set(key, baseSequence + values.length);
     return error;
   }
 
@@ -113,21 +113,21 @@ export class HandmadeProducer {
     const me = { transactionalId, producerId, producerEpoch };
     if (this.version === 1) {
       const body = newAddOffsetsToTxnRequest({ ...me, groupId: group });
-      const added = nameOf((await this.#askCoordinator(ApiKey.AddOffsetsToTxn, 3, body)).errorCode);
+      const added = nameOf((await this.#sendToCoordinator(ApiKey.AddOffsetsToTxn, 3, body)).errorCode);
       if (added !== "NONE") return added;
     }
     const partitions = [newTxnOffsetPartition({ partitionIndex: partition, committedOffset, committedMetadata: "" })];
     const topics = [newTxnOffsetTopic({ name: topic, partitions })];
     const body = newTxnOffsetCommitRequest({ ...me, groupId: group, topics });
     return this.#untilDecided(async () => {
-      const coordinator = await coordinatorOf(() => aliveOf(this.#target), group);
-      const answer = await ask(
+      const coordinator = await coordinatorOf(() => responsiveAddress(this.#target), group);
+      const response = await sendRequest(
         this.#target.addressOf(coordinator),
         ApiKey.TxnOffsetCommit,
         this.version === 1 ? 3 : 5,
         body,
       );
-      return nameOf(answer.topics[0]!.partitions[0]!.errorCode);
+      return nameOf(response.topics[0]!.partitions[0]!.errorCode);
     });
   }
 
@@ -135,28 +135,33 @@ export class HandmadeProducer {
   async end(committed: boolean): Promise<string> {
     const { transactionalId, producerId, producerEpoch } = this;
     const body = newEndTxnRequest({ transactionalId, producerId, producerEpoch, committed });
-    const answer = await this.#askCoordinator(ApiKey.EndTxn, this.version === 1 ? 3 : 5, body);
-    const error = nameOf(answer.errorCode);
+    const response = await this.#sendToCoordinator(ApiKey.EndTxn, this.version === 1 ? 3 : 5, body);
+    const error = nameOf(response.errorCode);
     if (error === "NONE" && this.version === 2) {
-      if (answer.producerId !== this.producerId || answer.producerEpoch !== this.producerEpoch) this.#sequences.clear();
-      ({ producerId: this.producerId, producerEpoch: this.producerEpoch } = answer);
+      if (response.producerId !== this.producerId || response.producerEpoch !== this.producerEpoch)
+        this.#sequences.clear();
+      ({ producerId: this.producerId, producerEpoch: this.producerEpoch } = response);
     }
     return error;
   }
 
-  async #askCoordinator<K extends ApiKeyNumber>(
+  async #sendToCoordinator<K extends ApiKeyNumber>(
     apiKey: K,
     apiVersion: number,
     body: RequestOf<K>,
-    errorOf: (answer: ResponseOf<K>) => number = (answer) => (answer as { errorCode: number }).errorCode,
+    errorOf: (response: ResponseOf<K>) => number = (response) => (response as { errorCode: number }).errorCode,
   ): Promise<ResponseOf<K>> {
-    let answer: ResponseOf<K>;
+    let response: ResponseOf<K>;
     await this.#untilDecided(async () => {
-      const coordinator = await coordinatorOf(() => aliveOf(this.#target), this.transactionalId, "transaction");
-      answer = await ask(this.#target.addressOf(coordinator), apiKey, apiVersion, body);
-      return nameOf(errorOf(answer));
+      const coordinator = await coordinatorOf(
+        () => responsiveAddress(this.#target),
+        this.transactionalId,
+        "transaction",
+      );
+      response = await sendRequest(this.#target.addressOf(coordinator), apiKey, apiVersion, body);
+      return nameOf(errorOf(response));
     });
-    return answer!;
+    return response!;
   }
 
   /** Retries after retriable errors and connection failures. */
@@ -165,9 +170,9 @@ export class HandmadeProducer {
     return waitFor(
       async () => {
         last = await once();
-        return PASSING.has(last) ? null : last;
+        return RETRIABLE.has(last) ? null : last;
       },
-      { what: () => `a final answer to ${this.transactionalId}; the last was ${last}`, timeoutMs: RETRY_TIMEOUT_MS },
+      { what: () => `a final response to ${this.transactionalId}; the last was ${last}`, timeoutMs: RETRY_TIMEOUT_MS },
     );
   }
 }

@@ -13,7 +13,7 @@ interface Reply {
 }
 
 /** A response can be delayed until the other members have joined. */
-const ANSWER_TIMEOUT_MS = 50_000;
+const RESPONSE_TIMEOUT_MS = 50_000;
 
 export class HttpMember implements ClientAgent {
   readonly name = "a member over HTTP";
@@ -41,17 +41,17 @@ export class HttpMember implements ClientAgent {
 
   async #join({ group, topic }: Operations["join"][0]): Promise<void> {
     const member = { topics: [topic], member: "curl", assignor: "range", from: "earliest" };
-    const joined = await this.#ask("POST", `/groups/${group}/members`, member);
+    const joined = await this.#request("POST", `/groups/${group}/members`, member);
     this.#path = `/groups/${group}/members/curl`;
-    this.#tell(topic, joined);
+    this.#emit(topic, joined);
     this.#polling = this.#poll(topic);
   }
 
   async #poll(topic: string): Promise<void> {
-    while (!this.#isStopped) this.#tell(topic, await this.#ask("GET", `${this.#path}/records?wait=300ms`));
+    while (!this.#isStopped) this.#emit(topic, await this.#request("GET", `${this.#path}/records?wait=300ms`));
   }
 
-  #tell(topic: string, { records = [], assignment }: Reply): void {
+  #emit(topic: string, { records = [], assignment }: Reply): void {
     this.events.push({ event: "assigned", partitions: assignment[topic] ?? [] });
     for (const { partition, offset, timestamp, key, value } of records)
       this.events.push({
@@ -62,16 +62,16 @@ export class HttpMember implements ClientAgent {
 
   async #leave(): Promise<void> {
     await this.kill();
-    await this.#ask("DELETE", this.#path);
+    await this.#request("DELETE", this.#path);
   }
 
-  async #ask(method: string, path: string, body?: unknown): Promise<Reply> {
+  async #request(method: string, path: string, body?: unknown): Promise<Reply> {
     const reply = await fetch(new URL(path, this.#url), {
       method,
-      signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS),
+      signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS),
       ...(body !== undefined && { body: JSON.stringify(body), headers: { "content-type": "application/json" } }),
     });
-    if (!reply.ok) throw new Error(`${method} ${path} answers ${reply.status}: ${await reply.text()}`);
+    if (!reply.ok) throw new Error(`${method} ${path} returned ${reply.status}: ${await reply.text()}`);
     return (await reply.json()) as Reply;
   }
 }

@@ -5,7 +5,7 @@
 import { randomUUID } from "node:crypto";
 import kafkaJavascript from "@confluentinc/kafka-javascript";
 import type { Codec, RecordRead, RecordToSend } from "./agent.ts";
-import { finishSequence, sendSequence, serve, tell } from "./agent-loop.ts";
+import { finishSequence, sendSequence, serve, emit } from "./agent-loop.ts";
 
 const { Kafka, logLevel } = kafkaJavascript.KafkaJS;
 type KafkaMessage = kafkaJavascript.KafkaJS.KafkaMessage;
@@ -133,7 +133,7 @@ serve({
       ...(args.maxPollIntervalMs !== undefined && { "max.poll.interval.ms": args.maxPollIntervalMs / 2 }),
       rebalance_cb: (error: { code: number }, assignment: readonly { partition: number }[]) => {
         if (error.code === kafkaJavascript.CODES.ERRORS.ERR__ASSIGN_PARTITIONS)
-          tell({ event: "assigned", partitions: assignment.map(({ partition }) => partition) });
+          emit({ event: "assigned", partitions: assignment.map(({ partition }) => partition) });
       },
     });
     member = consumer;
@@ -142,7 +142,7 @@ serve({
     await consumer.run({
       eachMessage: async ({ partition, message }) => {
         await stalled?.promise;
-        tell({ event: "record", record: readRecord(partition, message) });
+        emit({ event: "record", record: readRecord(partition, message) });
       },
     });
   },

@@ -54,7 +54,7 @@ export class KafkaTools {
   readonly #child: ChildProcess;
   readonly #bootstrapServers: string;
   readonly #waiting = new Map<number, { resolve: (reply: Reply) => void; reject: (error: Error) => void }>();
-  #complaints = "";
+  #stderr = "";
   #nextId = 1;
 
   constructor(classPath: string, bootstrapServers: string) {
@@ -63,7 +63,7 @@ export class KafkaTools {
     this.#child = spawn("java", [...JAVA_FLAGS, ...classPathFlags(classPath), "KafkaTools"], {
       stdio: ["pipe", "pipe", "pipe"],
     });
-    this.#child.stderr!.on("data", (chunk: Buffer) => (this.#complaints += chunk.toString()));
+    this.#child.stderr!.on("data", (chunk: Buffer) => (this.#stderr += chunk.toString()));
     this.#child.stdin!.on("error", () => {});
     createInterface({ input: this.#child.stdout! }).on("line", (line) => {
       const reply = JSON.parse(line) as Reply;
@@ -72,22 +72,22 @@ export class KafkaTools {
     });
     this.#child.once("exit", (code, signal) => {
       for (const { reject } of this.#waiting.values())
-        reject(new Error(`the tools' JVM ended (${signal ?? code}): ${this.#complaints}`));
+        reject(new Error(`the tools' JVM ended (${signal ?? code}): ${this.#stderr}`));
     });
   }
 
   /** Returns the tool's output. Throws if it fails. */
   async run(tool: ToolName, args: readonly string[], input = ""): Promise<string> {
-    const reply = await this.#ask(tool, args, input);
+    const reply = await this.#request(tool, args, input);
     if (reply.exitCode !== 0)
       throw new Error(`${tool} ${args.join(" ")} ended with ${reply.exitCode}:\n${reply.output}\n${reply.errors}`);
     return reply.output;
   }
 
   /** Returns the output of a tool that is expected to fail. Throws if it succeeds. */
-  async refused(tool: ToolName, args: readonly string[]): Promise<string> {
-    const reply = await this.#ask(tool, args, "");
-    if (reply.exitCode === 0) throw new Error(`${tool} ${args.join(" ")} was not refused:\n${reply.output}`);
+  async runFailing(tool: ToolName, args: readonly string[]): Promise<string> {
+    const reply = await this.#request(tool, args, "");
+    if (reply.exitCode === 0) throw new Error(`${tool} ${args.join(" ")} unexpectedly succeeded:\n${reply.output}`);
     return reply.output + reply.errors;
   }
 
@@ -95,7 +95,7 @@ export class KafkaTools {
     this.#child.kill("SIGKILL");
   }
 
-  #ask(tool: ToolName, args: readonly string[], input: string): Promise<Outcome> {
+  #request(tool: ToolName, args: readonly string[], input: string): Promise<Outcome> {
     const option = tool === "transactional-message-copier" ? "--broker-list" : "--bootstrap-server";
     const servers = [option, this.#bootstrapServers];
     // kafka-cluster accepts the servers only after its subcommand.

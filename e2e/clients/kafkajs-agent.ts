@@ -8,7 +8,7 @@ import kafkajs, { type Consumer, type KafkaMessage, type RecordMetadata } from "
 import { compressFrameSync, decompressFrameSync } from "lz4-napi";
 import { compressSync, uncompressSync } from "snappy";
 import type { Codec, RecordRead, RecordToSend } from "./agent.ts";
-import { finishSequence, sendSequence, serve, tell } from "./agent-loop.ts";
+import { finishSequence, sendSequence, serve, emit } from "./agent-loop.ts";
 
 const { CompressionCodecs, CompressionTypes, ConfigResourceTypes, Kafka, logLevel, Partitioners } = kafkajs;
 
@@ -113,8 +113,8 @@ async function sendAll(producer: kafkajs.Producer, topic: string, records: reado
       ...(record.timestampMs !== undefined && { timestamp: String(record.timestampMs) }),
     })),
   });
-  const refused = sent.find((item) => item.errorCode !== 0);
-  if (refused) throw new Error(`partition ${refused.partition} answered error ${refused.errorCode}`);
+  const rejected = sent.find((item) => item.errorCode !== 0);
+  if (rejected) throw new Error(`partition ${rejected.partition} returned error ${rejected.errorCode}`);
 }
 
 serve({
@@ -216,14 +216,14 @@ serve({
     });
     member = consumer;
     consumer.on(consumer.events.GROUP_JOIN, ({ payload }) =>
-      tell({ event: "assigned", partitions: payload.memberAssignment[args.topic] ?? [] }),
+      emit({ event: "assigned", partitions: payload.memberAssignment[args.topic] ?? [] }),
     );
     await consumer.connect();
     await consumer.subscribe({ topic: args.topic, fromBeginning: true });
     await consumer.run({
       autoCommit: args.autoCommit,
       autoCommitInterval: 300,
-      eachMessage: async ({ partition, message }) => tell({ event: "record", record: readRecord(partition, message) }),
+      eachMessage: async ({ partition, message }) => emit({ event: "record", record: readRecord(partition, message) }),
     });
   },
   commit: ({ offsets }: { offsets: { topic: string; partition: number; offset: number; metadata: string }[] }) =>

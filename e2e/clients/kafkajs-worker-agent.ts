@@ -12,7 +12,7 @@ const kafka = new Kafka({
   retry: { initialRetryTime: 50, maxRetryTime: 500, retries: 60 },
 });
 
-const say = (event: object) => process.stdout.write(`${JSON.stringify(event)}\n`);
+const emit = (event: object) => process.stdout.write(`${JSON.stringify(event)}\n`);
 const fail = (error: unknown) => {
   process.stderr.write(`${error instanceof Error ? error.stack : JSON.stringify(error)}\n`);
   process.exit(1);
@@ -31,7 +31,7 @@ async function transform({ input, output, group, ...settings }: TransformJob): P
   await producer.connect();
   // kafkajs fences its predecessor only when its first transaction begins. Until then, offsets can still change.
   await (await producer.transaction()).abort();
-  say({ event: "ready" });
+  emit({ event: "ready" });
   const consumer = kafka.consumer({
     groupId: group,
     sessionTimeout: settings.sessionTimeoutMs,
@@ -63,13 +63,13 @@ async function transform({ input, output, group, ...settings }: TransformJob): P
     await transaction.sendOffsets({ consumerGroupId: group, topics });
     if (!isWanted) {
       await transaction.abort();
-      say({ event: "aborted", reason: null });
+      emit({ event: "aborted", reason: null });
       await write(partition, offsets);
       return;
     }
     await transaction.commit();
     next.set(partition, end);
-    say({ event: "committed", records: offsets.length });
+    emit({ event: "committed", records: offsets.length });
   };
 
   const eachBatch = async (payload: EachBatchPayload) => {
@@ -110,7 +110,7 @@ async function read({ topic, isolation }: ReadJob): Promise<void> {
       values.pop();
       open.delete(batch.partition);
     }
-    say({ event: "read", values });
+    emit({ event: "read", values });
     if (open.size === 0) setImmediate(() => void consumer.disconnect().then(() => process.exit(0)));
   };
   await consumer.connect();

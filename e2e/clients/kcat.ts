@@ -134,16 +134,16 @@ export class Kcat implements ClientAgent {
   async #run(options: readonly string[], input: string | ((stdin: Writable) => Promise<void>)): Promise<string> {
     const child = spawn("kcat", ["-b", this.#servers, ...options], { stdio: ["pipe", "pipe", "pipe"] });
     const output: Buffer[] = [];
-    let complaints = "";
+    let stderr = "";
     child.stdout.on("data", (chunk: Buffer) => output.push(chunk));
-    child.stderr.on("data", (chunk: Buffer) => (complaints += chunk.toString()));
+    child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
     child.stdin.on("error", () => {});
     if (typeof input === "string") child.stdin.end(input);
     else void input(child.stdin);
     const timer = setTimeout(() => child.kill("SIGKILL"), LONGEST_RUN_MS);
     const code = await new Promise<number | null>((resolve) => child.once("close", resolve));
     clearTimeout(timer);
-    if (code !== 0) throw new Error(`kcat ${options.join(" ").slice(0, 300)} ended with ${code}: ${complaints}`);
+    if (code !== 0) throw new Error(`kcat ${options.join(" ").slice(0, 300)} ended with ${code}: ${stderr}`);
     return Buffer.concat(output).toString();
   }
 }

@@ -1,4 +1,4 @@
-"""librdkafka as an agent (agent.ts), through the Python package confluent-kafka: python librdkafka_agent.py BOOTSTRAP_SERVERS."""
+"""librdkafka as an agent (agent.ts), through confluent-kafka: python librdkafka_agent.py BOOTSTRAP_SERVERS."""
 import concurrent.futures
 import json
 import queue
@@ -17,7 +17,7 @@ OUTPUT = threading.Lock()
 TIMEOUT_S = 30
 
 
-def say(message):
+def emit(message):
     with OUTPUT:
         sys.stdout.write(json.dumps(message) + "\n")
         sys.stdout.flush()
@@ -150,8 +150,8 @@ def read(topic, count, fromMs=None, messageBytesMax=1 << 20):
     if fromMs is None:
         starts = [TopicPartition(topic, tp.partition, OFFSET_BEGINNING) for tp in partitions_of(topic)]
     else:
-        asked = [TopicPartition(topic, tp.partition, fromMs) for tp in partitions_of(topic)]
-        starts = consumer.offsets_for_times(asked, timeout=TIMEOUT_S)
+        requested = [TopicPartition(topic, tp.partition, fromMs) for tp in partitions_of(topic)]
+        starts = consumer.offsets_for_times(requested, timeout=TIMEOUT_S)
     consumer.assign(starts)
     records = []
     while len(records) < count:
@@ -174,7 +174,7 @@ def finish():
 
 def sequence(topic, more):
     failed, sent = [], [0]
-    # What waits for a slow cluster would time out here.
+    # Limits the backlog, because queued records would time out on a slow cluster.
     waiting_max = 200
 
     def report(error, _):
@@ -183,7 +183,7 @@ def sequence(topic, more):
             return
         sent[0] += 1
         if sent[0] % 10 == 0:
-            say({"event": "sent", "count": sent[0]})
+            emit({"event": "sent", "count": sent[0]})
 
     producer = Producer(
         base(enable_idempotence=True, linger_ms=0, batch_num_messages=10, retry_backoff_ms=50, message_timeout_ms=60000)
@@ -207,7 +207,7 @@ def sequence(topic, more):
 class Member:
     def __init__(self, group, topic, sessionTimeoutMs, autoCommit, instanceId=None, maxPollIntervalMs=None, protocol="classic"):
         static = {} if instanceId is None else {"group_instance_id": instanceId}
-        # The newer protocol leaves sessions to the broker.
+        # With the consumer protocol, the broker sets the session timeout.
         session = {"session_timeout_ms": sessionTimeoutMs, "heartbeat_interval_ms": 300}
         self.consumer = Consumer(
             base(
@@ -228,24 +228,24 @@ class Member:
         # Work for the thread that polls: a consumer belongs to one thread.
         self.work = queue.Queue()
         if protocol == "classic":
-            self.consumer.subscribe([topic], on_assign=lambda _, assigned: self.tell(assigned))
+            self.consumer.subscribe([topic], on_assign=lambda _, assigned: self.report_assignment(assigned))
         else:
-            # It is told what comes and what goes.
+            # Assignments and revocations are incremental.
             self.owned = []
             self.consumer.subscribe([topic], on_assign=self.take, on_revoke=self.give)
         self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
 
-    def tell(self, assigned):
-        say({"event": "assigned", "partitions": [tp.partition for tp in assigned]})
+    def report_assignment(self, assigned):
+        emit({"event": "assigned", "partitions": [tp.partition for tp in assigned]})
 
     def take(self, _, assigned):
         self.owned = self.owned + assigned
-        self.tell(self.owned)
+        self.report_assignment(self.owned)
 
     def give(self, _, revoked):
         self.owned = [tp for tp in self.owned if tp not in revoked]
-        self.tell(self.owned)
+        self.report_assignment(self.owned)
 
     def run(self):
         while not self.stopping:
@@ -261,7 +261,7 @@ class Member:
                 sys.stderr.write(f"{message.error()}\n")
                 sys.stderr.flush()
                 continue
-            say({"event": "record", "record": read_record(message)})
+            emit({"event": "record", "record": read_record(message)})
 
     def leave(self):
         self.stopping = True
@@ -278,12 +278,12 @@ def join(**args):
 
 
 def commit(offsets):
-    asked = [TopicPartition(o["topic"], o["partition"], o["offset"], metadata=o["metadata"]) for o in offsets]
+    requested = [TopicPartition(o["topic"], o["partition"], o["offset"], metadata=o["metadata"]) for o in offsets]
     committed = concurrent.futures.Future()
 
     def commit_now():
         try:
-            committed.set_result(member.consumer.commit(offsets=asked, asynchronous=False))
+            committed.set_result(member.consumer.commit(offsets=requested, asynchronous=False))
         except Exception as error:
             committed.set_exception(error)
 
@@ -350,16 +350,16 @@ HANDLERS = {
 }
 
 
-def answer(request):
+def respond(request):
     try:
         handler = HANDLERS.get(request["op"])
         if handler is None:
             raise RuntimeError(f"this client has no {request['op']}")
         result = handler(**request["args"])
-        say({"id": request["id"], "result": {} if result is None else result})
+        emit({"id": request["id"], "result": {} if result is None else result})
     except Exception as error:
-        say({"id": request["id"], "error": f"{type(error).__name__}: {error}"})
+        emit({"id": request["id"], "error": f"{type(error).__name__}: {error}"})
 
 
 for line in sys.stdin:
-    threading.Thread(target=answer, args=(json.loads(line),), daemon=True).start()
+    threading.Thread(target=respond, args=(json.loads(line),), daemon=True).start()

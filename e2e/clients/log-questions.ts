@@ -21,7 +21,7 @@ import {
   splitBatches,
 } from "@vitrine/protocol";
 import { waitFor } from "../fixtures/cluster.ts";
-import { ask, coordinatorOf, partitionsKnownAt } from "./ask.ts";
+import { sendRequest, coordinatorOf, partitionsKnownAt } from "./ask.ts";
 import type { Target } from "./target.ts";
 
 const LATEST = -1;
@@ -33,13 +33,13 @@ export type Isolation = keyof typeof ISOLATION;
 export type Brokers = Pick<Target, "brokerIds" | "addressOf">;
 
 /** The address of a responsive broker. */
-export async function aliveOf(target: Brokers): Promise<string> {
+export async function responsiveAddress(target: Brokers): Promise<string> {
   const addresses = target.brokerIds.map((id) => target.addressOf(id));
   return Promise.any(addresses.map((address) => partitionsKnownAt(address).then(() => address)));
 }
 
 export async function leaderOf(target: Brokers, topic: string, partition: number): Promise<string> {
-  const partitions = await partitionsKnownAt(await aliveOf(target));
+  const partitions = await partitionsKnownAt(await responsiveAddress(target));
   const found = partitions.find((item) => item.topic === topic && item.partitionIndex === partition);
   if (found === undefined || found.leaderId < 0) throw new Error(`${topic}-${partition} has no leader`);
   return target.addressOf(found.leaderId);
@@ -70,8 +70,8 @@ export async function write(target: Target, topic: string, partition: number, va
   const partitionData = [newProduceRequestPartitionProduceData({ index: partition, records })];
   const topicData = [newProduceRequestTopicProduceData({ name: topic, partitionData })];
   const body = newProduceRequest({ acks: -1, timeoutMs: 10_000, topicData });
-  const answer = await ask(await leaderOf(target, topic, partition), ApiKey.Produce, 11, body);
-  throwUnlessNone(answer.responses[0]!.partitionResponses[0]!.errorCode, `${topic}-${partition}`);
+  const response = await sendRequest(await leaderOf(target, topic, partition), ApiKey.Produce, 11, body);
+  throwUnlessNone(response.responses[0]!.partitionResponses[0]!.errorCode, `${topic}-${partition}`);
 }
 
 /** The high watermark, or the last stable offset with read_committed. */
@@ -79,25 +79,25 @@ export async function endOffset(target: Target, topic: string, partition: number
   const partitions = [newListOffsetsRequestListOffsetsPartition({ partitionIndex: partition, timestamp: LATEST })];
   const topics = [newListOffsetsRequestListOffsetsTopic({ name: topic, partitions })];
   const body = newListOffsetsRequest({ replicaId: -1, isolationLevel: ISOLATION[isolation], topics });
-  const answer = await ask(await leaderOf(target, topic, partition), ApiKey.ListOffsets, 7, body);
-  const found = answer.topics[0]!.partitions[0]!;
+  const response = await sendRequest(await leaderOf(target, topic, partition), ApiKey.ListOffsets, 7, body);
+  const found = response.topics[0]!.partitions[0]!;
   throwUnlessNone(found.errorCode, `${topic}-${partition}`);
   return found.offset;
 }
 
 /** Fetches repeatedly, up to the high watermark. */
-export async function fetchWhole(target: Brokers, topic: string, partition: number, isolation: Isolation) {
+export async function fetchToEnd(target: Brokers, topic: string, partition: number, isolation: Isolation) {
   const values: string[] = [];
   for (let from = 0; ;) {
-    const { answer, next } = await fetchFrom(target, topic, partition, isolation, from);
-    values.push(...answer.values);
-    if (next === from || next >= answer.highWatermark) return values;
+    const { answer: response, next } = await fetchFrom(target, topic, partition, isolation, from);
+    values.push(...response.values);
+    if (next === from || next >= response.highWatermark) return values;
     from = next;
   }
 }
 
 /** Sends one Fetch from the start of the log, and filters out aborted batches as a consumer would. */
-export async function fetchAll(target: Brokers, topic: string, partition: number, isolation: Isolation) {
+export async function fetchOnce(target: Brokers, topic: string, partition: number, isolation: Isolation) {
   return (await fetchFrom(target, topic, partition, isolation, 0)).answer;
 }
 
@@ -105,14 +105,14 @@ async function fetchFrom(target: Brokers, topic: string, partition: number, isol
   const partitions = [newFetchRequestFetchPartition({ partition, fetchOffset, partitionMaxBytes: 1 << 20 })];
   const topics = [newFetchRequestFetchTopic({ topic, partitions })];
   const limits = { maxWaitMs: 0, minBytes: 0, maxBytes: 1 << 20, isolationLevel: ISOLATION[isolation] };
-  const answer = await ask(
+  const response = await sendRequest(
     await leaderOf(target, topic, partition),
     ApiKey.Fetch,
     11,
     newFetchRequest({ ...limits, topics }),
   );
   const { errorCode, abortedTransactions, lastStableOffset, highWatermark, records } =
-    answer.responses[0]!.partitions[0]!;
+    response.responses[0]!.partitions[0]!;
   throwUnlessNone(errorCode, `${topic}-${partition}`);
   const last = splitBatches(records ?? new Uint8Array()).batches.at(-1)?.facts.lastOffset;
   const values = visible(records, abortedTransactions ?? []);
@@ -151,19 +151,19 @@ export async function committedOffset(
 ) {
   const topics = [newOffsetFetchRequestOffsetFetchRequestTopics({ name: topic, partitionIndexes: [partition] })];
   const groups = [newOffsetFetchRequestOffsetFetchRequestGroup({ groupId: group, topics })];
-  const coordinator = target.addressOf(await coordinatorOf(() => aliveOf(target), group));
-  const answer = await ask(
+  const coordinator = target.addressOf(await coordinatorOf(() => responsiveAddress(target), group));
+  const response = await sendRequest(
     coordinator,
     ApiKey.OffsetFetch,
     8,
     newOffsetFetchRequest({ groups, requireStable: isStable }),
   );
-  const found = answer.groups[0]!;
+  const found = response.groups[0]!;
   throwUnlessNone(found.errorCode, group);
   const { errorCode, committedOffset } = found.topics[0]!.partitions[0]!;
   return errorCode === 0 ? committedOffset : errorFromCode(errorCode).name;
 }
 
 function throwUnlessNone(code: number, what: string): void {
-  if (code !== 0) throw new Error(`${what} answers ${errorFromCode(code).name}`);
+  if (code !== 0) throw new Error(`${what} returned ${errorFromCode(code).name}`);
 }

@@ -18,7 +18,7 @@ export function reportMissingClients(names?: readonly ClientName[]): void {
   for (const { name, reason } of missing) if (names?.includes(name) ?? true) reportSkipped(`client ${name}`, reason);
 }
 
-export class Party {
+export class ClientHarness {
   readonly target: Target;
   readonly #agents = new Map<ClientName, ClientAgent>();
   readonly #all: ClientAgent[] = [];
@@ -31,8 +31,8 @@ export class Party {
   }
 
   /** `testFile` selects the section of sent-requests.json to compare with. */
-  static async start(testFile: string): Promise<Party> {
-    return new Party(await startTarget(), testFile);
+  static async start(testFile: string): Promise<ClientHarness> {
+    return new ClientHarness(await startTarget(), testFile);
   }
 
   /** The client's shared agent, for operations outside a group. */
@@ -66,12 +66,12 @@ export class Party {
   async stop(): Promise<void> {
     await Promise.all(this.#all.map((agent) => agent.kill()));
     await this.target.stop();
-    if (this.target.name === "vitrine") checkSent(this.#testFile, this.target.answered, [...this.#clients]);
+    if (this.target.name === "vitrine") checkSent(this.#testFile, this.target.served, [...this.#clients]);
   }
 }
 
 /** Memoizes setup that concurrent tests share. */
 export function once<T>(make: () => Promise<T>): () => Promise<T> {
-  let made: Promise<T> | null = null;
-  return () => (made ??= make());
+  let result: Promise<T> | null = null;
+  return () => (result ??= make());
 }

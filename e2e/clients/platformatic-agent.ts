@@ -12,7 +12,7 @@ import {
   IncrementalAlterConfigOperationTypes,
 } from "@platformatic/kafka";
 import type { Codec, RecordRead, RecordToSend } from "./agent.ts";
-import { finishSequence, sendSequence, serve, tell } from "./agent-loop.ts";
+import { finishSequence, sendSequence, serve, emit } from "./agent-loop.ts";
 
 const base = {
   clientId: "platformatic-kafka",
@@ -118,8 +118,8 @@ serve({
     const { topics } = await admin.metadata({ topics: [topic], forceUpdate: true });
     const partitions = [...topics.get(topic)!.partitions.keys()];
     const at = async (timestamp: bigint) => {
-      const asked = partitions.map((partitionIndex) => ({ partitionIndex, timestamp }));
-      const listed = await admin.listOffsets({ topics: [{ name: topic, partitions: asked }] });
+      const request = partitions.map((partitionIndex) => ({ partitionIndex, timestamp }));
+      const listed = await admin.listOffsets({ topics: [{ name: topic, partitions: request }] });
       return new Map(listed[0]!.partitions.map((item) => [item.partitionIndex, Number(item.offset)]));
     };
     const [low, high] = [await at(-2n), await at(-1n)];
@@ -186,15 +186,15 @@ serve({
     });
     consumer.on("consumer:group:join", ({ assignments }) => {
       const mine = assignments?.find((item) => item.topic === args.topic);
-      tell({ event: "assigned", partitions: mine?.partitions ?? [] });
+      emit({ event: "assigned", partitions: mine?.partitions ?? [] });
     });
     // With the consumer protocol, the client emits only heartbeat events.
-    let told = "";
+    let lastReported = "";
     consumer.on("consumer:heartbeat:end", () => {
       if (args.protocol === undefined) return;
       const partitions = consumer.assignments?.find((item) => item.topic === args.topic)?.partitions ?? [];
-      if (partitions.join() !== told) tell({ event: "assigned", partitions });
-      told = partitions.join();
+      if (partitions.join() !== lastReported) emit({ event: "assigned", partitions });
+      lastReported = partitions.join();
     });
     const stream = await consumer.consume({
       topics: [args.topic],
@@ -204,7 +204,7 @@ serve({
       fallbackMode: "earliest",
     });
     stream.on("error", (error) => process.stderr.write(`${error.stack}\n`));
-    stream.on("data", (message) => tell({ event: "record", record: readRecord(message) }));
+    stream.on("data", (message) => emit({ event: "record", record: readRecord(message) }));
     member = { consumer, stream };
   },
   commit: ({ offsets }: { offsets: { topic: string; partition: number; offset: number }[] }) =>

@@ -7,7 +7,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { ApiKey, decodeRequest, decodeResponse, encodeResponse, Reader, readRequestHeader } from "@vitrine/protocol";
 
 /** The request versions that got a response, by client (software name and version, or client id) and API key. */
-export type Answered = Map<string, Map<number, Set<number>>>;
+export type ServedRequests = Map<string, Map<number, Set<number>>>;
 
 /** The responses that can contain broker addresses. */
 const WITH_ADDRESSES = new Set<number>([
@@ -28,7 +28,7 @@ const FIRST_WITH_SOFTWARE_NAME = 3;
 const ONLY_FLEXIBLE_HEADER_BYTES_MAX = 1 << 20;
 
 export class RecordingProxy {
-  readonly answered: Answered = new Map();
+  readonly served: ServedRequests = new Map();
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
   /** Proxy ports by broker port. */
@@ -62,10 +62,10 @@ export class RecordingProxy {
 
   #connect(client: Socket, brokerPort: number): void {
     const broker = connect(brokerPort, "127.0.0.1");
-    const conversation = new Conversation(this.answered, this.#ports);
+    const tracker = new ConnectionTracker(this.served, this.#ports);
     const pairs: [Socket, Socket, (chunk: Buffer) => readonly Uint8Array[]][] = [
-      [client, broker, (chunk) => conversation.sent(chunk)],
-      [broker, client, (chunk) => conversation.received(chunk)],
+      [client, broker, (chunk) => tracker.sent(chunk)],
+      [broker, client, (chunk) => tracker.received(chunk)],
     ];
     for (const [from, to, pass] of pairs) {
       this.#sockets.add(from);
@@ -87,16 +87,16 @@ export class RecordingProxy {
 }
 
 /** Tracks one connection's requests, so that their responses can be decoded. */
-class Conversation {
-  readonly #answered: Answered;
+class ConnectionTracker {
+  readonly #served: ServedRequests;
   readonly #ports: ReadonlyMap<number, number>;
-  readonly #requests = new FrameCutter();
-  readonly #responses = new FrameCutter();
-  readonly #asked = new Map<number, { client: string; apiKey: number; apiVersion: number }>();
+  readonly #requests = new FrameSplitter();
+  readonly #responses = new FrameSplitter();
+  readonly #inFlight = new Map<number, { client: string; apiKey: number; apiVersion: number }>();
   #software: string | null = null;
 
-  constructor(answered: Answered, ports: ReadonlyMap<number, number>) {
-    this.#answered = answered;
+  constructor(served: ServedRequests, ports: ReadonlyMap<number, number>) {
+    this.#served = served;
     this.#ports = ports;
   }
 
@@ -116,18 +116,18 @@ class Conversation {
       const body = decodeRequest(frame).body as { clientSoftwareName: string; clientSoftwareVersion: string };
       this.#software = `${body.clientSoftwareName} ${body.clientSoftwareVersion}`;
     }
-    this.#asked.set(correlationId, { client: this.#software ?? clientId ?? "", apiKey, apiVersion });
+    this.#inFlight.set(correlationId, { client: this.#software ?? clientId ?? "", apiKey, apiVersion });
   }
 
   /** Returns the response with the proxy's addresses, or null to forward it unchanged. */
   #rewrite(frame: Buffer): Uint8Array | null {
     const correlationId = frame.readInt32BE(0);
-    const asked = this.#asked.get(correlationId);
-    if (asked === undefined) return null;
-    this.#asked.delete(correlationId);
-    const { apiKey, apiVersion } = asked;
-    const keys = this.#answered.get(asked.client) ?? new Map<number, Set<number>>();
-    this.#answered.set(asked.client, keys);
+    const request = this.#inFlight.get(correlationId);
+    if (request === undefined) return null;
+    this.#inFlight.delete(correlationId);
+    const { apiKey, apiVersion } = request;
+    const keys = this.#served.get(request.client) ?? new Map<number, Set<number>>();
+    this.#served.set(request.client, keys);
     keys.set(apiKey, (keys.get(apiKey) ?? new Set()).add(apiVersion));
     if (!WITH_ADDRESSES.has(apiKey) || apiVersion < (NAMES_LEADER_FROM.get(apiKey) ?? 0)) return null;
     const { body } = decodeResponse(apiKey, apiVersion, frame);
@@ -151,7 +151,7 @@ class Conversation {
 }
 
 /** Splits a byte stream into frames, without their length prefixes. */
-class FrameCutter {
+class FrameSplitter {
   #chunks: Buffer[] = [];
   #bytes = 0;
 

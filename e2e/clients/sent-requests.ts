@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { apiName } from "@vitrine/protocol/types";
 import { ROOT } from "../run-command.ts";
 import type { Client } from "./available.ts";
-import type { Answered } from "./recording-proxy.ts";
+import type { ServedRequests } from "./recording-proxy.ts";
 
 const FILE = join(ROOT, "e2e/docs/sent-requests.json");
 
@@ -27,15 +27,15 @@ export function readSentRequests(): SentRequestsFile {
 }
 
 /** Throws if a client sent an unrecorded request, which means that the compatibility page is out of date. */
-export function checkSent(testFile: string, answered: Answered, clients: readonly Client[]): void {
-  const seen = clients.flatMap((client) => sentBy(client, answered));
+export function checkSent(testFile: string, served: ServedRequests, clients: readonly Client[]): void {
+  const seen = clients.flatMap((client) => sentBy(client, served));
   const file = readSentRequests();
   if (process.env["CLIENTS_RECORD"] === "1") {
     write({ ...file, [testFile]: merged(file[testFile] ?? [], seen) });
     return;
   }
   const written = Object.values(file).flat();
-  const missing = seen.flatMap((item) => notWrittenDown(item, written));
+  const missing = seen.flatMap((item) => unrecorded(item, written));
   if (missing.length > 0)
     throw new Error(
       `${FILE} does not have all that clients send: ${missing.join(", ")}. Run the client tests with CLIENTS_RECORD=1, then node e2e/docs/compatibility.ts.`,
@@ -59,9 +59,9 @@ function write(file: SentRequestsFile): void {
   writeFileSync(FILE, `${oneLineLists}\n`);
 }
 
-function sentBy(client: Client, answered: Answered): SentRequests[] {
+function sentBy(client: Client, served: ServedRequests): SentRequests[] {
   const versions = new Map<number, Set<number>>();
-  for (const [name, keys] of answered) {
+  for (const [name, keys] of served) {
     if (!client.isNamed(name)) continue;
     for (const [key, found] of keys) versions.set(key, new Set([...(versions.get(key) ?? []), ...found]));
   }
@@ -72,7 +72,7 @@ function sentBy(client: Client, answered: Answered): SentRequests[] {
   return [{ client: client.label, version: client.version, requests: Object.fromEntries(requests) }];
 }
 
-function notWrittenDown(seen: SentRequests, written: readonly SentRequests[]): string[] {
+function unrecorded(seen: SentRequests, written: readonly SentRequests[]): string[] {
   const known = written.filter((item) => item.client === seen.client && item.version === seen.version);
   // kcat comes from the host, so its version may differ from the recorded one.
   if (known.length === 0 && seen.client === "kcat") return [];

@@ -5,7 +5,7 @@
 import { startCluster } from "../fixtures/cluster.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";
-import { type Answered, RecordingProxy } from "./recording-proxy.ts";
+import { type ServedRequests, RecordingProxy } from "./recording-proxy.ts";
 
 export interface Target {
   readonly name: "vitrine" | "kafka";
@@ -14,7 +14,7 @@ export interface Target {
   /** Null for Apache Kafka. */
   readonly httpUrl: string | null;
   /** The requests that the proxy has recorded. */
-  readonly answered: Answered;
+  readonly served: ServedRequests;
   readonly brokerIds: readonly number[];
   /** A broker's direct address, which bypasses the proxy. */
   addressOf(brokerId: number): string;
@@ -57,15 +57,15 @@ async function startVitrineTarget(): Promise<Target> {
   const cluster = await startCluster({ env });
   const { brokers } = cluster.ready;
   const proxy = await RecordingProxy.start(brokers.map((broker) => broker.kafka));
-  const control = async (brokerId: number, verb: "kill" | "restart" | "freeze" | "unfreeze") => {
-    const reply = await cluster.control(`/brokers/${brokerId}/${verb}`);
-    if (reply.status !== 200) throw new Error(`broker ${brokerId}: ${verb} is refused: ${await reply.text()}`);
+  const control = async (brokerId: number, action: "kill" | "restart" | "freeze" | "unfreeze") => {
+    const reply = await cluster.control(`/brokers/${brokerId}/${action}`);
+    if (reply.status !== 200) throw new Error(`broker ${brokerId}: ${action} failed: ${await reply.text()}`);
   };
   return {
     name: "vitrine",
     bootstrapServers: proxy.bootstrapServers,
     httpUrl: cluster.url,
-    answered: proxy.answered,
+    served: proxy.served,
     brokerIds: brokers.map((broker) => broker.id),
     addressOf: (brokerId) => brokers.find((broker) => broker.id === brokerId)!.kafka,
     killBroker: (brokerId) => control(brokerId, "kill"),
@@ -90,7 +90,7 @@ async function startKafkaTarget(settings: Readonly<Record<string, string>>): Pro
     name: "kafka",
     bootstrapServers: proxy.bootstrapServers,
     httpUrl: null,
-    answered: proxy.answered,
+    served: proxy.served,
     brokerIds: kafka.brokers.map((broker) => broker.id),
     addressOf: (brokerId) => addresses[kafka.brokers.findIndex((broker) => broker.id === brokerId)]!,
     killBroker: (brokerId) => kafka.killBroker(brokerId),

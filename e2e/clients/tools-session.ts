@@ -2,22 +2,22 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KafkaTools } from "./kafka-tools.ts";
-import { Party } from "./party.ts";
+import { ClientHarness } from "./party.ts";
 
 /** A cluster, Apache Kafka's tools configured for it, and a directory for their input files. */
 export class ToolsSession {
-  readonly party: Party;
+  readonly harness: ClientHarness;
   readonly tools: KafkaTools;
   readonly #folder = mkdtempSync(join(tmpdir(), "vitrine-tools-"));
 
-  private constructor(party: Party, classPath: string) {
-    this.party = party;
-    this.tools = new KafkaTools(classPath, party.target.bootstrapServers);
+  private constructor(harness: ClientHarness, classPath: string) {
+    this.harness = harness;
+    this.tools = new KafkaTools(classPath, harness.target.bootstrapServers);
   }
 
   /** `testFile` selects the section of sent-requests.json to compare with. */
   static async start(testFile: string, classPath: string): Promise<ToolsSession> {
-    return new ToolsSession(await Party.start(testFile), classPath);
+    return new ToolsSession(await ClientHarness.start(testFile), classPath);
   }
 
   /** Writes a string, or another value as JSON, to a file. Returns its path. */
@@ -29,7 +29,7 @@ export class ToolsSession {
 
   async stop(): Promise<void> {
     this.tools.stop();
-    await this.party.stop();
+    await this.harness.stop();
     rmSync(this.#folder, { recursive: true, force: true });
   }
 }

@@ -11,7 +11,7 @@ TIMEOUT_S = 20
 finishing = threading.Event()
 
 
-def say(**message):
+def emit(**message):
     sys.stdout.write(json.dumps(message) + "\n")
     sys.stdout.flush()
 
@@ -29,7 +29,7 @@ def texts(messages):
 
 
 def send_offsets(producer, positions, group):
-    """When the group's coordinator dies this may never come back (librdkafka's issue 5511): then the process ends."""
+    """Exits the process if the call hangs, as it can when the group coordinator dies (librdkafka issue 5511)."""
     faulthandler.dump_traceback_later(TIMEOUT_S + 5, exit=True)
     try:
         producer.send_offsets_to_transaction(positions, group, TIMEOUT_S)
@@ -65,7 +65,7 @@ def transform():
         )
     )
     producer.init_transactions(TIMEOUT_S)
-    say(event="ready")
+    emit(event="ready")
     consumer.subscribe([JOB["input"]])
     transactions = 0
     while not finishing.is_set():
@@ -85,16 +85,16 @@ def transform():
             send_offsets(producer, positions, consumer.consumer_group_metadata())
             if wanted:
                 commit(producer)
-                say(event="committed", records=len(records))
+                emit(event="committed", records=len(records))
                 continue
             producer.flush(TIMEOUT_S)
             producer.abort_transaction(TIMEOUT_S)
-            say(event="aborted", reason=None)
+            emit(event="aborted", reason=None)
         except KafkaException as error:
             if not error.args[0].txn_requires_abort():
                 raise
             producer.abort_transaction(TIMEOUT_S)
-            say(event="aborted", reason=str(error))
+            emit(event="aborted", reason=str(error))
         rewind(consumer)
     consumer.close()
 
@@ -109,18 +109,18 @@ def commit(producer):
 
 
 def rewind(consumer):
-    """Back to what is committed: the records of an aborted transaction come again."""
+    """Seeks to the committed offsets, to reprocess the input of an aborted transaction."""
     for at in consumer.committed(consumer.assignment(), TIMEOUT_S):
         try:
             consumer.seek(TopicPartition(at.topic, at.partition, at.offset if at.offset >= 0 else OFFSET_BEGINNING))
         except KafkaException as error:
-            # Taken away meanwhile: whoever has it now begins at what is committed.
+            # The partition was revoked. Its new owner starts at the committed offset.
             if error.args[0].code() != KafkaError._STATE:
                 raise
 
 
 def read():
-    """Everything up to each partition's last record, which says `end`."""
+    """Reads each partition up to its final record, whose value is `end`."""
     topic = JOB["topic"]
     consumer = Consumer(base(group_id="unused", enable_auto_commit=False, isolation_level=JOB["isolation"]))
     open_partitions = set(consumer.list_topics(topic, TIMEOUT_S).topics[topic].partitions)
@@ -133,7 +133,7 @@ def read():
             else:
                 values.append(record.value().decode())
         if values:
-            say(event="read", values=values)
+            emit(event="read", values=values)
     consumer.close()
 
 

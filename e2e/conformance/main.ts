@@ -59,7 +59,7 @@ if (
   console.error(USAGE);
   process.exit(values.help ? 0 : 2);
 }
-const say = (line: string) => console.error(line);
+const log = (line: string) => console.error(line);
 // Exit handlers stop the child processes.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
 process.setMaxListeners(0);
@@ -68,21 +68,21 @@ if (values.page) {
   writePage();
   process.exit(0);
 }
-const built = await buildRunner(say);
+const built = await buildRunner(log);
 if (!built.ok) {
-  say(`skipped: ${built.reason}`);
+  log(`skipped: ${built.reason}`);
   process.exit(0);
 }
 const chosen = values.peer === "kafka" ? kafkaTarget() : ({ ok: true, target: vitrineTarget() } as const);
 if (!chosen.ok) {
-  say(`skipped: ${chosen.reason}`);
+  log(`skipped: ${chosen.reason}`);
   process.exit(0);
 }
 const { target } = chosen;
 const only = (values.only ?? "").split(",").filter((name) => name !== "");
 const plan = planRuns(suiteOf(built.runner), only);
 if (plan.length === 0) {
-  say(`no test is named ${only.join(" or ")}`);
+  log(`no test is named ${only.join(" or ")}`);
   process.exit(2);
 }
 // Otherwise the cluster builds it while the first tests run.
@@ -96,7 +96,7 @@ for (const variant of variants) {
   const doneNames = new Set(done.map((result) => result.test));
   const runs = plan.filter((run) => !run.names.every((name) => doneNames.has(name)));
   const total = plan.reduce((sum, run) => sum + run.names.length, 0);
-  say(`${target.title}, ${variant}: ${total} tests${done.length > 0 ? `, ${done.length} already done` : ""}`);
+  log(`${target.title}, ${variant}: ${total} tests${done.length > 0 ? `, ${done.length} already done` : ""}`);
   await runSuite({
     runner: built.runner,
     target,
@@ -105,7 +105,7 @@ for (const variant of variants) {
     jobs,
     timeLimitMs: timeLimitSeconds * 1000,
     repeats,
-    say,
+    log,
     outputDir: join(CACHE, `${target.name}-${variant}`),
     onResult(result) {
       const recorded = { ...result, variant, against: target.title, on: new Date().toISOString().slice(0, 10) };
@@ -124,8 +124,8 @@ const behind =
   target.name === "vitrine" ? passedOnlyOnKafka({ vitrine: results, kafka: recordedResults("kafka") }) : [];
 const count = (verdict: string) => results.filter((result) => result.verdict === verdict).length;
 const others = results.length - count("pass") - count("skip");
-say(`${count("pass")} passed, ${others} failed, ${count("skip")} skipped`);
-if (behind.length > 0) say(`passed only against Apache Kafka: ${behind.join(", ")}`);
+log(`${count("pass")} passed, ${others} failed, ${count("skip")} skipped`);
+if (behind.length > 0) log(`passed only against Apache Kafka: ${behind.join(", ")}`);
 process.exit(behind.length > 0 ? 1 : 0);
 
 function lineOf(result: SuiteResult): string {

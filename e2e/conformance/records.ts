@@ -47,11 +47,11 @@ export function recordedResults(target: TargetName): readonly RecordedResult[] {
 }
 
 /** Replaces stored results by test and variant. A full run replaces all results of the variants that it ran. */
-export function record(target: TargetName, results: readonly RecordedResult[], isWhole: boolean): void {
+export function record(target: TargetName, results: readonly RecordedResult[], isFullRun: boolean): void {
   const key = (result: RecordedResult) => `${result.test} ${result.variant}`;
   const variants = new Set(results.map((result) => result.variant));
-  const kept = recordedResults(target).filter((result) => !isWhole || !variants.has(result.variant));
-  const merged = new Map([...kept, ...results].map((result) => [key(result), result]));
+  const retained = recordedResults(target).filter((result) => !isFullRun || !variants.has(result.variant));
+  const merged = new Map([...retained, ...results].map((result) => [key(result), result]));
   const sorted = [...merged.values()].toSorted((a, b) => (key(a) < key(b) ? -1 : 1));
   mkdirSync(RESULTS, { recursive: true });
   writeFileSync(fileOf(target), sorted.map((result) => `${JSON.stringify(result)}\n`).join(""));

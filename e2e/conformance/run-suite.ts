@@ -12,7 +12,7 @@ import { withoutLocalPaths } from "./local-paths.ts";
 import { type Runner, SCHEMA } from "./runner.ts";
 import { type Scenario, SCENARIOS, type SuiteRun, upstreamScenario } from "./suite.ts";
 import type { Target, TargetCluster } from "./targets.ts";
-import { type RunnerEnd, type TestResult, verdicts } from "./verdict.ts";
+import { type RunnerEnd, type TestResult, parseResults } from "./verdict.ts";
 
 /** The suite unchanged, with idempotent producers, and with the consumer protocol (KIP-848). */
 export const VARIANTS = ["plain", "idempotent", "consumer"] as const;
@@ -31,7 +31,7 @@ export interface SuiteOptions {
   readonly repeats: number;
   /** librdkafka's CI mode, in which a step that is slower than expected is a warning. Default: it is a failure. */
   readonly toleratesSlowSteps?: boolean;
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
   readonly onResult: (result: SuiteResult) => void;
   /** Receives the runner's output, one file per test. */
   readonly outputDir: string;
@@ -59,7 +59,7 @@ export async function runSuite(options: SuiteOptions): Promise<void> {
     writeScripts(work);
     mkdirSync(join(work, "src"));
     cpSync(join(options.runner.dir, SCHEMA), join(work, "src", SCHEMA));
-    if (options.runs.some(({ number }) => WITH_JAVA.has(number))) javaPrograms(join(work, "java"), options.say);
+    if (options.runs.some(({ number }) => WITH_JAVA.has(number))) javaPrograms(join(work, "java"), options.log);
     for (const scenario of SCENARIOS) {
       const runs = options.runs.filter((run) => run.scenario === scenario);
       if (runs.length > 0) await runScenario({ ...options, runs }, scenario, work);
@@ -95,7 +95,7 @@ async function runScenario(options: SuiteOptions, scenario: Scenario, work: stri
 }
 
 function startCluster(options: SuiteOptions, scenario: Scenario): Promise<TargetCluster> {
-  options.say(`starting ${options.target.title}, scenario ${scenario}`);
+  options.log(`starting ${options.target.title}, scenario ${scenario}`);
   return options.target.start(scenario);
 }
 
@@ -121,7 +121,7 @@ async function runPool(
       lost.push(run);
       if (jobs > 1) continue;
       const said = outcome.problems.join("; ");
-      options.say(`lost the cluster in ${nameOf(run)}: ${said}`);
+      options.log(`lost the cluster in ${nameOf(run)}: ${said}`);
       for (const result of outcome.results) options.onResult({ ...result, verdict: "broke-cluster", said });
     }
   };
@@ -146,14 +146,14 @@ async function attempt(
       ),
       end.output,
     );
-    for (const result of verdicts(run.names, end)) {
+    for (const result of parseResults(run.names, end)) {
       const before = kept.get(result.test);
       if (before === undefined || isBad(before)) kept.set(result.test, { ...result, attempts });
     }
     const problems = await cluster.problems();
     const results = [...kept.values()];
     if (problems.length > 0 || attempts > options.repeats || !results.some(isBad)) return { results, problems };
-    options.say(`${nameOf(run)} did not pass, once more`);
+    options.log(`${nameOf(run)} did not pass, once more`);
   }
 }
 

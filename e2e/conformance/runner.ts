@@ -40,7 +40,7 @@ export type RunnerOutcome =
   | { readonly ok: false; readonly reason: string };
 
 /** The reason why the runner cannot be built, or null if it can be or already is. */
-export function runnerObstacle(): string | null {
+export function runnerUnavailableReason(): string | null {
   if (existsSync(join(runnerDirectory(), "test-runner"))) return null;
   const tools = TOOLS.filter((tool) => spawnSync(tool, ["--version"]).status !== 0);
   if (tools.length > 0)
@@ -51,23 +51,23 @@ export function runnerObstacle(): string | null {
 }
 
 /** Builds the runner unless it is cached, which takes half a minute on two cores. */
-export async function buildRunner(say: (line: string) => void): Promise<RunnerOutcome> {
-  const obstacle = runnerObstacle();
-  if (obstacle !== null) return { ok: false, reason: obstacle };
+export async function buildRunner(log: (line: string) => void): Promise<RunnerOutcome> {
+  const unavailableReason = runnerUnavailableReason();
+  if (unavailableReason !== null) return { ok: false, reason: unavailableReason };
   const { version, dir: source } = sources();
   const runner = { librdkafkaVersion: version, dir: runnerDirectory() };
   if (existsSync(join(runner.dir, "test-runner"))) return { ok: true, runner };
-  say(`building the test runner of librdkafka ${version} into ${runner.dir}, once; it may take some minutes`);
+  log(`building the test runner of librdkafka ${version} into ${runner.dir}, once; it may take some minutes`);
   const work = mkdtempSync(join(tmpdir(), "librdkafka-"));
   try {
     cpSync(source, work, { recursive: true });
     const script = `cd "${work}" && ./configure ${CONFIGURE_FLAGS} && make -j2 libs && make -j2 -C tests test-runner`;
     const built = await runCommand("bash", ["-c", script]);
     if (built.exitCode !== 0) {
-      const log = join(ROOT, ".cache", "librdkafka-build.log");
-      mkdirSync(dirname(log), { recursive: true });
-      writeFileSync(log, built.output);
-      return { ok: false, reason: `librdkafka ${version} could not be built; ${log} says why` };
+      const logFile = join(ROOT, ".cache", "librdkafka-build.log");
+      mkdirSync(dirname(logFile), { recursive: true });
+      writeFileSync(logFile, built.output);
+      return { ok: false, reason: `librdkafka ${version} could not be built; see ${logFile}` };
     }
     using draft = new CacheDraft(runner.dir);
     const listing = ["test.c", ...Object.values(IN_PARTS)].map((file) => `tests/${file}`);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { partsOf, planRuns, suiteTests } from "./suite.ts";
-import { verdicts } from "./verdict.ts";
+import { parseResults } from "./verdict.ts";
 
 const SOURCE = `
 struct test tests[] = {
@@ -49,10 +49,10 @@ static void do_test_apis(rd_kafka_type_t cltype) {
   ]);
   expect(planRuns(suite, ["0001"]).map((run) => run.part)).toEqual(["CreateTopics", "DeleteTopics"]);
   const passed = "|\u001B[32m 0001_multiobj                            |     PASSED |   1.250s \u001B[0m|";
-  expect(verdicts(["0001_multiobj/DeleteTopics"], end(`[ do_test_DeleteTopics:12: main ]\n${passed}`))).toEqual([
+  expect(parseResults(["0001_multiobj/DeleteTopics"], end(`[ do_test_DeleteTopics:12: main ]\n${passed}`))).toEqual([
     { test: "0001_multiobj/DeleteTopics", verdict: "pass", seconds: 1.25, said: "" },
   ]);
-  expect(verdicts(["0001_multiobj/DeleteTopics"], end(passed))).toMatchObject([{ verdict: "skip" }]);
+  expect(parseResults(["0001_multiobj/DeleteTopics"], end(passed))).toMatchObject([{ verdict: "skip" }]);
 });
 
 test("a source without the test table is rejected instead of treated as an empty suite", () => {
@@ -73,7 +73,7 @@ test("results come from the runner's summary table", () => {
     "|\u001B[31m 0002_unkpart                             |     FAILED |   2.000s \u001B[0m|\u001B[31m do_test():12: no such partition\u001B[0m",
     "|\u001B[36m 0003_msgmaxsize                          |    SKIPPED |   0.000s \u001B[0m|\u001B[36m wants more memory\u001B[0m",
   ].join("\n");
-  expect(verdicts(["0001_multiobj", "0002_unkpart", "0003_msgmaxsize"], end(output, 1))).toEqual([
+  expect(parseResults(["0001_multiobj", "0002_unkpart", "0003_msgmaxsize"], end(output, 1))).toEqual([
     { test: "0001_multiobj", verdict: "pass", seconds: 1.25, said: "" },
     { test: "0002_unkpart", verdict: "fail", seconds: 2, said: "do_test():12: no such partition" },
     { test: "0003_msgmaxsize", verdict: "skip", seconds: 0, said: "wants more memory" },
@@ -83,13 +83,13 @@ test("results come from the runner's summary table", () => {
 test("a runner error or crash fails its test, even after a pass, and a timeout counts as a hang", () => {
   const passed = "|\u001B[32m 0001_multiobj                            |     PASSED |   1.250s \u001B[0m|";
   const leaked = `${passed}\n### Test "<MAIN>" failed at test.c:1:f() at now: ###\nf():1: 3 thread(s) still active in librdkafka`;
-  expect(verdicts(["0001_multiobj"], end(leaked, null))).toMatchObject([
+  expect(parseResults(["0001_multiobj"], end(leaked, null))).toMatchObject([
     { verdict: "fail", said: "f():1: 3 thread(s) still active in librdkafka" },
   ]);
-  expect(verdicts(["0001_multiobj"], end("working ...", null, true))).toMatchObject([
+  expect(parseResults(["0001_multiobj"], end("working ...", null, true))).toMatchObject([
     { verdict: "hang", said: "working ..." },
   ]);
-  expect(verdicts(["0001_multiobj"], end("assertion failed", 134))).toMatchObject([
+  expect(parseResults(["0001_multiobj"], end("assertion failed", 134))).toMatchObject([
     { verdict: "fail", said: "assertion failed" },
   ]);
 });
@@ -99,13 +99,13 @@ test("a test that aborts the runner reports its first failure", () => {
 no such topic
 ### Test "<MAIN>" failed at test.c:1:test_wait_exit() at now: ###
 5 thread(s) still active in librdkafka`;
-  expect(verdicts(["0081_admin"], end(output, null))).toMatchObject([{ verdict: "fail", said: "no such topic" }]);
+  expect(parseResults(["0081_admin"], end(output, null))).toMatchObject([{ verdict: "fail", said: "no such topic" }]);
 });
 
 test("a skipped test reports the reason", () => {
   const output =
     "[<MAIN> /0.1s] ================= Skipping test 0170_share (not applicable for broker version 4.1.0.0) ===";
-  expect(verdicts(["0170_share"], end(output))).toEqual([
+  expect(parseResults(["0170_share"], end(output))).toEqual([
     { test: "0170_share", verdict: "skip", seconds: 0, said: "not applicable for broker version 4.1.0.0" },
   ]);
 });

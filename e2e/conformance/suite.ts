@@ -48,7 +48,11 @@ export const SCENARIOS = ["default", "patient", "noautocreate"] as const;
 export type Scenario = (typeof SCENARIOS)[number];
 
 /** These tests expect members that join within the initial delay to share one rebalance. */
-const PATIENT = new Set(["0089_max_poll_interval", "0113_cooperative_rebalance", "0118_commit_rebalance"]);
+const NEEDS_REBALANCE_DELAY = new Set([
+  "0089_max_poll_interval",
+  "0113_cooperative_rebalance",
+  "0118_commit_rebalance",
+]);
 
 /** Maps a scenario to its name in librdkafka's suite. */
 export function upstreamScenario(scenario: Scenario): string {
@@ -82,7 +86,7 @@ export function planRuns(suite: SuiteSource, only: readonly string[]): readonly 
         !test.isLocal &&
         !test.isManual &&
         test.scenario.split(",").includes(upstreamScenario(scenario)) &&
-        (scenario === "noautocreate" || PATIENT.has(test.name) === (scenario === "patient")),
+        (scenario === "noautocreate" || NEEDS_REBALANCE_DELAY.has(test.name) === (scenario === "patient")),
     );
     return [...new Set(tests.map((test) => test.number))].flatMap((number): SuiteRun[] => {
       const names = tests.filter((test) => test.number === number).map((test) => test.name);

@@ -128,28 +128,28 @@ interface BrokerCheck {
 }
 
 async function problemsOf(brokers: readonly BrokerCheck[]): Promise<string[]> {
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     brokers.map(async (broker) => {
       if (!broker.isAlive()) return `broker ${broker.id} is dead`;
-      let silence: string | null = null;
+      let probeError: string | null = null;
       // Retries distinguish a busy host from a hung broker.
-      for (let asked = 0; asked < 3; asked++) {
-        silence = await silenceOf(broker.address);
-        if (silence === null) return null;
+      for (let attempt = 0; attempt < 3; attempt++) {
+        probeError = await probeBroker(broker.address);
+        if (probeError === null) return null;
       }
-      return `broker ${broker.id} is alive and does not answer (${silence})`;
+      return `broker ${broker.id} is alive and does not answer (${probeError})`;
     }),
   );
-  return answers.filter((answer) => answer !== null);
+  return responses.filter((response) => response !== null);
 }
 
 /** Requests metadata on a new connection. Returns the error, or null on success. */
-async function silenceOf(address: string): Promise<string | null> {
+async function probeBroker(address: string): Promise<string | null> {
   try {
     const socket = await KafkaSocket.open(address);
     try {
       socket.send(KEY.metadata, 1, Buffer.from([0, 0, 0, 0]));
-      await socket.answer("Metadata");
+      await socket.readResponse("Metadata");
       return null;
     } finally {
       socket.destroy();

@@ -23,7 +23,7 @@ const SUMMARY_LINE = /^\| (\d{4}\w*) +\| +(PASSED|FAILED|SKIPPED|RUNNING) \| +([
 const COLOUR = /\u001B\[[0-9;]*m/g;
 
 /** `names` are from the plan. For a test that runs in parts, the runner prints only the text before the slash. */
-export function verdicts(names: readonly string[], end: RunnerEnd): readonly TestResult[] {
+export function parseResults(names: readonly string[], end: RunnerEnd): readonly TestResult[] {
   const lines = end.output.replaceAll(COLOUR, "").split("\n");
   const found = new Map<string, TestResult>();
   for (const line of lines) {
@@ -31,7 +31,7 @@ export function verdicts(names: readonly string[], end: RunnerEnd): readonly Tes
     if (!match) continue;
     const [, test, state, seconds, rest] = match as unknown as [string, string, string, string, string];
     const verdict = state === "PASSED" ? "pass" : state === "SKIPPED" ? "skip" : "fail";
-    found.set(test, { test, verdict, seconds: Number(seconds), said: said(rest) });
+    found.set(test, { test, verdict, seconds: Number(seconds), said: toMessage(rest) });
   }
   const someFailed = [...found.values()].some((result) => result.verdict === "fail");
   return names.map((name) => {
@@ -40,7 +40,11 @@ export function verdicts(names: readonly string[], end: RunnerEnd): readonly Tes
     if (result.verdict !== "pass") return result;
     // The runner can fail after a test has passed, for example on leaked client threads.
     if (end.exitCode !== 0 && !someFailed)
-      return { ...result, verdict: "fail", said: said(lastFailure(lines) || `the runner ended with ${end.exitCode}`) };
+      return {
+        ...result,
+        verdict: "fail",
+        said: toMessage(lastFailure(lines) || `the runner ended with ${end.exitCode}`),
+      };
     const isRun = part === undefined || lines.some((line) => line.includes(`[ do_test_${part}:`));
     return isRun ? result : { ...result, verdict: "skip", said: "the test has no such part, or leaves it out" };
   });
@@ -51,12 +55,12 @@ function missing(test: string, lines: readonly string[], end: RunnerEnd): TestRe
   const seconds = Number(end.seconds.toFixed(3));
   const failed = firstFailure(test, lines);
   const lastLine = lines.filter((line) => line.trim() !== "").at(-1) ?? "";
-  if (end.timedOut) return { test, verdict: "hang", seconds, said: said(failed || lastLine) };
-  if (failed !== "") return { test, verdict: "fail", seconds, said: said(failed) };
+  if (end.timedOut) return { test, verdict: "hang", seconds, said: toMessage(failed || lastLine) };
+  if (failed !== "") return { test, verdict: "fail", seconds, said: toMessage(failed) };
   const skipped = lines.find((line) => line.includes(`Skipping test ${test}`) || line.includes(`Test ${test} SKIPPED`));
   if (skipped !== undefined || end.exitCode === 0)
-    return { test, verdict: "skip", seconds: 0, said: said(/\(([^)]*)\)/.exec(skipped ?? "")?.[1] ?? "") };
-  return { test, verdict: "fail", seconds, said: said(lastFailure(lines) || lastLine) };
+    return { test, verdict: "skip", seconds: 0, said: toMessage(/\(([^)]*)\)/.exec(skipped ?? "")?.[1] ?? "") };
+  return { test, verdict: "fail", seconds, said: toMessage(lastFailure(lines) || lastLine) };
 }
 
 /** The message after the runner's `### Test "..." failed at ...: ###`. */
@@ -70,9 +74,9 @@ function lastFailure(lines: readonly string[]): string {
   return at === -1 ? "" : (lines[at + 1] ?? "");
 }
 
-const SAID_MAX = 300;
+const MESSAGE_CHARS_MAX = 300;
 
-function said(text: string): string {
+function toMessage(text: string): string {
   const plain = text.replaceAll(/\s+/g, " ").trim();
-  return plain.length > SAID_MAX ? `${plain.slice(0, SAID_MAX)}...` : plain;
+  return plain.length > MESSAGE_CHARS_MAX ? `${plain.slice(0, MESSAGE_CHARS_MAX)}...` : plain;
 }

@@ -5,19 +5,19 @@ import type { Target } from "../clients/target.ts";
 import type { Fault } from "./faults.ts";
 import type { Slot } from "./slot.ts";
 
-export class Breaker {
+export class FaultInjector {
   readonly counts = new Map<Fault["kind"], number>();
   readonly #target: Target;
   readonly #slots: readonly Slot[];
-  readonly #say: (line: string) => void;
+  readonly #log: (line: string) => void;
   /** The broker fault in progress. The next one waits for its recovery, so that partitions stay at min ISR. */
   #broker = Promise.resolve();
   readonly #held = new Set<Promise<void>>();
 
-  constructor(target: Target, slots: readonly Slot[], say: (line: string) => void) {
+  constructor(target: Target, slots: readonly Slot[], log: (line: string) => void) {
     this.#target = target;
     this.#slots = slots;
-    this.#say = say;
+    this.#log = log;
   }
 
   /** Resolves once the fault has started. */
@@ -54,7 +54,7 @@ export class Breaker {
 
   #count(kind: Fault["kind"], what: string): void {
     this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
-    this.#say(`${kind}: ${what}`);
+    this.#log(`${kind}: ${what}`);
   }
 
   async #victim({ kind, pick }: Fault, { job }: Slot): Promise<number> {

@@ -40,13 +40,13 @@ if (values.help || !isUnderstood) {
   process.exit(values.help ? 0 : 2);
 }
 
-const say = (line: string) => console.error(line);
+const log = (line: string) => console.error(line);
 const wanted = values.clients?.split(",") ?? null;
 const found = await findClients();
-for (const { name, reason } of found.missing) say(`skipped ${name}: ${reason}`);
+for (const { name, reason } of found.missing) log(`skipped ${name}: ${reason}`);
 const clients = found.clients.filter(canWork).filter(({ name }) => wanted?.includes(name) ?? true);
 if (clients.length === 0) {
-  say("none of the selected clients can run on this machine");
+  log("none of the selected clients can run on this machine");
   process.exit(2);
 }
 // Exit handlers stop the child processes.
@@ -60,7 +60,7 @@ try {
   const endsAtMs = performance.now() + seconds * 1000;
   for (let left = seconds * 1000; left > 0; left = endsAtMs - performance.now()) {
     const seed = firstSeed + rounds;
-    say(`round ${rounds + 1}, seed ${seed}, ${clients.map(({ name }) => name).join(", ")}`);
+    log(`round ${rounds + 1}, seed ${seed}, ${clients.map(({ name }) => name).join(", ")}`);
     const startedAtMs = performance.now();
     const result = await runRound({
       target,
@@ -69,7 +69,7 @@ try {
       groupProtocol: groupProtocol!,
       faults: faultsOf(seededRandom(seed)),
       forMs: Math.min(ROUND_MS, left),
-      say: (line) => say(`  ${((performance.now() - startedAtMs) / 1000).toFixed(1)} s: ${line}`),
+      log: (line) => log(`  ${((performance.now() - startedAtMs) / 1000).toFixed(1)} s: ${line}`),
     });
     rounds++;
     report(seed, result);
@@ -77,8 +77,8 @@ try {
 } finally {
   await target.stop();
 }
-const verdict = problems.length === 0 ? "exactly once" : `NOT exactly once: ${problems.length} problems`;
-say(`${verdict}. ${copied} records in ${rounds} rounds, seeds from ${firstSeed}`);
+const outcome = problems.length === 0 ? "exactly once" : `NOT exactly once: ${problems.length} problems`;
+log(`${outcome}. ${copied} records in ${rounds} rounds, seeds from ${firstSeed}`);
 process.exit(problems.length === 0 ? 0 : 1);
 
 function report(seed: number, result: RoundResult): void {
@@ -86,10 +86,10 @@ function report(seed: number, result: RoundResult): void {
   for (const client of result.clients) {
     copied += client.records;
     problems.push(...client.problems);
-    const trouble =
+    const failureSummary =
       `${client.aborts} aborts, ${client.failures} worker failures, ` +
       `${client.abortedSeen} aborted records visible only to read_uncommitted`;
-    say(`  ${client.client}: ${client.records} records in ${client.transactions} transactions; ${trouble}`);
-    for (const problem of client.problems) say(`  PROBLEM ${client.client}: ${problem}`);
+    log(`  ${client.client}: ${client.records} records in ${client.transactions} transactions; ${failureSummary}`);
+    for (const problem of client.problems) log(`  PROBLEM ${client.client}: ${problem}`);
   }
 }

@@ -7,9 +7,9 @@ import { createAssignedTopic, untilKnown } from "../clients/ask.ts";
 import { committedOffset, endOffset, write } from "../clients/log-questions.ts";
 import type { Target } from "../clients/target.ts";
 import { waitFor } from "../fixtures/cluster.ts";
-import { Breaker } from "./break-things.ts";
+import { FaultInjector } from "./break-things.ts";
 import type { Fault } from "./faults.ts";
-import { judge, problemsIn } from "./judge.ts";
+import { compareOutput, problemsIn } from "./judge.ts";
 import { Slot } from "./slot.ts";
 import { type ReadJob, WorkerProcess } from "./worker.ts";
 
@@ -26,7 +26,7 @@ export interface RoundOptions {
   readonly faults: Iterable<Fault>;
   /** The duration of writes and faults. Null runs until the last fault. */
   readonly forMs: number | null;
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 export interface ClientResult {
@@ -58,7 +58,7 @@ const DONE_TIMEOUT_MS = 90_000;
 const READ_TIMEOUT_MS = 60_000;
 
 export async function runRound(options: RoundOptions): Promise<RoundResult> {
-  const { target, clients, say } = options;
+  const { target, clients, log } = options;
   const brokers = target.brokerIds.map((id) => target.addressOf(id));
   const topicsOf = ({ name }: Client) => ({
     input: `${options.name}-${name}-in`,
@@ -77,20 +77,20 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
     for (const topic of topics) await untilKnown(brokers, topic, replicas.length);
     for (const client of clients) slots.set(client, startWorkers(client, topicsOf(client), options));
     const all = [...slots.values()].flat();
-    const breaker = new Breaker(target, all, say);
+    const injector = new FaultInjector(target, all, log);
     const endsAtMs = options.forMs === null ? Infinity : performance.now() + options.forMs;
     const over = new AbortController();
     await Promise.all([
       ...clients.map((client) => feed(target, topicsOf(client).input, over.signal)),
-      breakThings(breaker, options.faults, endsAtMs).finally(() => over.abort()),
+      injectFaults(injector, options.faults, endsAtMs).finally(() => over.abort()),
     ]);
-    await breaker.settled();
-    say("every broker is in sync; waiting for the workers to copy the rest");
+    await injector.settled();
+    log("every broker is in sync; waiting for the workers to copy the rest");
     const ends = await Promise.all(clients.map((client) => endsOf(target, topicsOf(client).input)));
     const late = await Promise.all(
       clients.map((client, at) => untilCommitted(target, slots.get(client)!, ends[at]!).catch((error: Error) => error)),
     );
-    say("reading the output topics");
+    log("reading the output topics");
     await Promise.all(all.map((slot) => slot.stop()));
     for (const client of clients)
       for (const partition of PARTITIONS) await write(target, topicsOf(client).output, partition, ["end"]);
@@ -106,7 +106,7 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
           });
         const committed = await read("read_committed");
         const uncommitted = await read("read_uncommitted");
-        if (problems.length === 0) problems.push(...problemsIn(judge(ends[at]!, committed)));
+        if (problems.length === 0) problems.push(...problemsIn(compareOutput(ends[at]!, committed)));
         const mine = slots.get(client)!;
         const sum = (of: (slot: Slot) => number) => mine.reduce((total, slot) => total + of(slot), 0);
         return {
@@ -121,7 +121,7 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
         };
       }),
     );
-    return { faults: Object.fromEntries(breaker.counts), clients: results };
+    return { faults: Object.fromEntries(injector.counts), clients: results };
   } finally {
     await Promise.all([...slots.values()].flat().map((slot) => slot.stop()));
   }
@@ -167,11 +167,11 @@ async function feed(target: Target, topic: string, over: AbortSignal): Promise<v
   }
 }
 
-async function breakThings(breaker: Breaker, faults: Iterable<Fault>, endsAtMs: number): Promise<void> {
+async function injectFaults(injector: FaultInjector, faults: Iterable<Fault>, endsAtMs: number): Promise<void> {
   for (const fault of faults) {
     if (performance.now() + fault.afterMs > endsAtMs) return;
     await new Promise((resolve) => setTimeout(resolve, fault.afterMs));
-    await breaker.begin(fault);
+    await injector.begin(fault);
   }
 }
 
@@ -202,10 +202,10 @@ async function readAll(reader: WorkingClient, bootstrapServers: string, job: Rea
     if (event.event === "read") for (const value of event.values) values.push(value);
   });
   const timer = setTimeout(() => process.kill(), READ_TIMEOUT_MS);
-  const said = await process.ended;
+  const output = await process.ended;
   clearTimeout(timer);
-  if (said === null) return values;
+  if (output === null) return values;
   throw new Error(
-    `${reader.name} did not reach the end of ${job.topic} (${job.isolation}) after ${values.length} records; ${said}`,
+    `${reader.name} did not reach the end of ${job.topic} (${job.isolation}) after ${values.length} records; ${output}`,
   );
 }

@@ -42,11 +42,11 @@ export class Slot {
       }
     });
     this.#current = worker;
-    void worker.ended.then(async (said) => {
+    void worker.ended.then(async (output) => {
       if (this.#replaced.delete(worker) || this.#isStopping) return;
-      if (said !== null && !said.startsWith("ended (SIGKILL)")) {
+      if (output !== null && !output.startsWith("ended (SIGKILL)")) {
         this.failures++;
-        this.lastFailure = said;
+        this.lastFailure = output;
         await new Promise((resolve) => setTimeout(resolve, RESTART_AFTER_MS));
       }
       if (!this.#isStopping) this.#start();

@@ -35,11 +35,11 @@ type WorkerEvent =
   | { readonly event: "aborted"; readonly reason: string | null }
   | { readonly event: "read"; readonly values: readonly string[] };
 
-const NOISE_LINES_MAX = 30;
+const DIAGNOSTIC_LINES_MAX = 30;
 
 export class WorkerProcess<Event extends { readonly event: string } = WorkerEvent> {
   readonly #child: ChildProcess;
-  readonly #noise: string[] = [];
+  readonly #diagnostics: string[] = [];
   readonly #ready = Promise.withResolvers<void>();
   /** Resolves with null after a clean exit, and otherwise with the worker's output. */
   readonly ended: Promise<string | null>;
@@ -58,8 +58,8 @@ export class WorkerProcess<Event extends { readonly event: string } = WorkerEven
       onEvent(event);
     });
     createInterface({ input: this.#child.stderr! }).on("line", (line) => {
-      this.#noise.push(line.slice(0, 300));
-      if (this.#noise.length > NOISE_LINES_MAX) this.#noise.shift();
+      this.#diagnostics.push(line.slice(0, 300));
+      if (this.#diagnostics.length > DIAGNOSTIC_LINES_MAX) this.#diagnostics.shift();
     });
     this.#child.stdin!.on("error", () => {});
     // Prevents an orphaned worker if this process exits early.
@@ -69,7 +69,7 @@ export class WorkerProcess<Event extends { readonly event: string } = WorkerEven
       this.#child.once("error", (error) => resolve(error.message));
       this.#child.once("close", (code, signal) => {
         process.off("exit", kill);
-        resolve(code === 0 ? null : `ended (${signal ?? code}): ${this.#noise.join("\n")}`);
+        resolve(code === 0 ? null : `ended (${signal ?? code}): ${this.#diagnostics.join("\n")}`);
       });
     });
   }
@@ -96,8 +96,8 @@ export class WorkerProcess<Event extends { readonly event: string } = WorkerEven
   async finish(timeoutMs: number): Promise<string | null> {
     this.#child.stdin!.end();
     const timer = setTimeout(() => this.kill(), timeoutMs);
-    const said = await this.ended;
+    const output = await this.ended;
     clearTimeout(timer);
-    return said;
+    return output;
   }
 }

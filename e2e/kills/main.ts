@@ -36,23 +36,23 @@ if (values.help || !(minutes > 0 && Number.isFinite(minutes) && Number.isSafeInt
 // The exit handler of startCluster() stops the cluster.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
 
-const say = (line: string) => console.error(line);
+const log = (line: string) => console.error(line);
 const random = seededRandom(seed);
 const dataDir = mkdtempSync(join(tmpdir(), "vitrine-kills-"));
-say(`seed ${seed}, data directory ${dataDir}`);
+log(`seed ${seed}, data directory ${dataDir}`);
 const cluster = await startCluster({ dataDir });
 const rounds: Round[] = [];
 let problems: string[] = [];
 try {
   const endsAtMs = performance.now() + minutes * 60_000;
   while (performance.now() < endsAtMs && problems.length === 0) {
-    say(`round ${rounds.length + 1}`);
+    log(`round ${rounds.length + 1}`);
     const durationMs = Math.min(ROUND_MS, endsAtMs - performance.now());
-    rounds.push(await runRound(cluster, { topic: `kills-${rounds.length + 1}`, durationMs, random, say }));
+    rounds.push(await runRound(cluster, { topic: `kills-${rounds.length + 1}`, durationMs, random, log }));
     problems = await checkRound(cluster, rounds.at(-1)!);
   }
   if (problems.length === 0) {
-    say("killing all brokers, and checking every round again");
+    log("killing all brokers, and checking every round again");
     await killAndRestart(cluster, BROKER_IDS, 0);
     for (const round of rounds) problems = problems.concat(await checkRound(cluster, round));
   }
@@ -70,13 +70,13 @@ const summary = {
   kills: kills.length,
   killsOfAllBrokers: kills.filter((victims) => victims.length === BROKER_IDS.length).length,
   acknowledged: reports.reduce((sum, report) => sum + report.acknowledged.length, 0),
-  unacknowledged: reports.reduce((sum, report) => sum + report.refused.length, 0),
+  unacknowledged: reports.reduce((sum, report) => sum + report.failed.length, 0),
   problemCount: problems.length,
   problems: problems.slice(0, PROBLEMS_SHOWN_MAX),
 };
 if (values.json) console.log(JSON.stringify(summary));
-for (const problem of summary.problems) say(`PROBLEM ${problem}`);
-say(
+for (const problem of summary.problems) log(`PROBLEM ${problem}`);
+log(
   `${problems.length === 0 ? "no loss" : `FAILED; the data remains in ${dataDir}`}: ${summary.acknowledged} acknowledged ` +
     `records, ${summary.kills} kills (${summary.killsOfAllBrokers} of all brokers), seed ${seed}`,
 );

@@ -4,7 +4,7 @@ import { type Random, randomBelow } from "@vitrine/core";
 import { OpenLoop } from "../bench/open-loop.ts";
 import { type RunningCluster, waitFor } from "../fixtures/cluster.ts";
 import { createTopic, describeTopic, produce } from "../fixtures/topics.ts";
-import { judge, type LoadReport, readAll } from "../fixtures/write-load.ts";
+import { findAnomalies, type LoadReport, readAll } from "../fixtures/write-load.ts";
 
 export const BROKER_IDS = [1, 2, 3];
 const PARTITIONS = 3;
@@ -20,7 +20,7 @@ export interface RoundOptions {
   readonly topic: string;
   readonly durationMs: number;
   readonly random: Random;
-  say(line: string): void;
+  log(line: string): void;
 }
 
 export interface Round {
@@ -45,7 +45,7 @@ export async function runRound(cluster: RunningCluster, options: RoundOptions): 
       await delay(randomBelow(random, UPTIME_MAX_MS));
       const victims = pickVictims(random);
       const downtimeMs = randomBelow(random, DOWNTIME_MAX_MS);
-      options.say(`  killing ${victims.map((id) => `broker ${id}`).join(", ")} for ${downtimeMs} ms`);
+      options.log(`  killing ${victims.map((id) => `broker ${id}`).join(", ")} for ${downtimeMs} ms`);
       kills.push(victims);
       await killAndRestart(cluster, victims, downtimeMs);
     } while (performance.now() < endsAtMs);
@@ -71,7 +71,7 @@ export async function checkRound(cluster: RunningCluster, { topic, reports }: Ro
       return (await readAll(cluster, topic, partition)).filter(({ value }) => value !== END_MARKER);
     };
     const records = await waitFor(read, { what: `${topic}-${partition} to be read` });
-    for (const problem of judge(report, partition, records)) problems.push(`${topic}: ${problem}`);
+    for (const problem of findAnomalies(report, partition, records)) problems.push(`${topic}: ${problem}`);
   }
   return problems;
 }

@@ -54,7 +54,7 @@ test.beforeAll(async ({ cluster }) => {
 });
 
 /** Three checks per page. The fourth combination of width and colour scheme would find nothing new. */
-const LOOKS = [
+const AXE_PASSES = [
   { size: WIDE, colorScheme: "light", look: axeViolations },
   { size: WIDE, colorScheme: "dark", look: contrast },
   { size: NARROW, colorScheme: "dark", look: axeViolations },
@@ -87,13 +87,13 @@ for (const [half, pages] of HALVES.entries()) {
       if (path === "/transactions") await expect(page.getByTestId("held-held-0-by")).toHaveText("seen-open");
       if (path === "/topics/seen") await expect(page.getByTestId("topic-compaction")).toBeVisible();
       if (path.endsWith("messages")) await expect(page.getByTestId("tail-row").first()).toBeVisible();
-      for (const { size, colorScheme, look } of LOOKS) {
+      for (const { size, colorScheme, look: check } of AXE_PASSES) {
         await page.setViewportSize(size);
         await page.emulateMedia({ colorScheme });
         await expect(page.locator("html")).toHaveAttribute("data-theme", colorScheme);
         if ((await page.evaluate<number>(transitions)) > 0)
           found.push(`${path || "/"}: colours fade although motion is reduced`);
-        const violations = await look(page);
+        const violations = await check(page);
         for (const { id, help, nodes } of violations)
           found.push(
             `${path || "/"} ${colorScheme} at ${size.width} px: ${id} (${help}) at ${nodes
@@ -136,7 +136,7 @@ test("axe finds nothing in the dialogs, the palette and a degraded cluster's pag
   };
   await page.emulateMedia({ reducedMotion: "reduce" });
   await ui.open("/brokers");
-  await ui.ask("broker-1", "kill");
+  await ui.openProcessDialog("broker-1", "kill");
   await check("process dialog");
   await page.keyboard.press("Escape");
   await page.keyboard.press("Control+k");
@@ -198,24 +198,24 @@ test("a broker can be killed and restarted by keyboard, with polite screen reade
     throw new Error(`Tab does not reach ${testId}`);
   };
   // While the dialog fades in, the backdrop shows through it.
-  const dialogStands = () => expect(page.getByTestId("process-dialog")).toHaveCSS("opacity", "1");
+  const untilDialogOpaque = () => expect(page.getByTestId("process-dialog")).toHaveCSS("opacity", "1");
   await tabTo("broker-2-kill");
   await page.keyboard.press("Enter");
   await expect(page.getByTestId("preflight")).toBeVisible();
-  await dialogStands();
+  await untilDialogOpaque();
   await tabTo("process-confirm");
   await page.keyboard.press("Enter");
   await expect(page.getByTestId("broker-2-state")).toHaveText("down");
   await expect(page.getByTestId("announcer")).toContainText("Node 2 is down");
   // An earlier test killed a node before this page opened, which must not be announced.
-  const said = ((await page.evaluate("said")) as string[]).join(" ");
-  expect(said.match(/node \d is down/gi)).toEqual(["Node 2 is down"]);
+  const announced = ((await page.evaluate("said")) as string[]).join(" ");
+  expect(announced.match(/node \d is down/gi)).toEqual(["Node 2 is down"]);
   await expect(page.getByTestId("announcer")).toHaveAttribute("aria-live", "polite");
   // The backdrop disappears slightly after the dialog.
   await expect(page.getByTestId("scrim")).toHaveCount(0);
   await tabTo("broker-2-restart");
   await page.keyboard.press("Enter");
-  await dialogStands();
+  await untilDialogOpaque();
   await tabTo("process-confirm");
   await page.keyboard.press("Enter");
   await expect(page.getByTestId("broker-2-state")).toHaveText("online");

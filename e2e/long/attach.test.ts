@@ -15,7 +15,7 @@ import { type RunningKafka, startKafka } from "../fixtures/kafka-peer.ts";
 import { LiveClient } from "../fixtures/live-client.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 import { createTopic, describeTopic, json, produce } from "../fixtures/topics.ts";
-import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
+import { findAnomalies, readAll, WriteLoad } from "../fixtures/write-load.ts";
 import { queueContract } from "../queue-contract/jobs.ts";
 import { KAFKA_QUEUE_SETTINGS, kafkaLimits } from "../queue-contract/kafka-limits.ts";
 import { kafkaWorker } from "../queue-contract/kafka-worker.ts";
@@ -52,9 +52,9 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
   });
 
   /** Process control needs Vitrine's supervisor. */
-  const isOfProcesses = (command: string) => command.includes("/brokers/2/");
+  const needsSupervisor = (command: string) => command.includes("/brokers/2/");
   /** These features need Vitrine's brokers. */
-  const isOfOurBrokers = (command: string) => /\/trace|\?at=|"colour"/.test(command);
+  const needsVitrineBrokers = (command: string) => /\/trace|\?at=|"colour"/.test(command);
   /** Kafka returns a duplicate batch's original offset without flagging it, so the status is 201 again. */
   const isRepeated = (command: string, at: number) => tour[at - 1]?.command === command && /Idempotency/.test(command);
 
@@ -64,13 +64,13 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
       timeoutMs: 40_000,
     });
 
-  const tour = readTour().filter(({ command }) => !isOfProcesses(command));
+  const tour = readTour().filter(({ command }) => !needsSupervisor(command));
 
   test.each(tour.map((line, at) => ({ ...line, at })))("$command", async ({ command, status, at }) => {
     // On a slow machine, a broker may have dropped out of the ISR briefly.
     if (command.endsWith("/elections")) await untilAllInSync();
     const result = await runTourLine(command, { url: attached.url, token: "", dir });
-    const expected = isOfOurBrokers(command) ? 501 : isRepeated(command, at) ? 201 : status;
+    const expected = needsVitrineBrokers(command) ? 501 : isRepeated(command, at) ? 201 : status;
     expect(result.status, result.output).toBe(expected);
   });
 
@@ -116,9 +116,9 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
     const stateOf = async () => (await attached.json<{ state: string }>(`/brokers/${leader}`)).state;
     await waitFor(async () => (await stateOf()) === "fenced", { what: "the broker to be shown as gone" });
     const before = load.acknowledgedCount;
-    await waitFor(() => load.acknowledgedCount > before + 50, { what: "writes to go on", timeoutMs: 60_000 });
+    await waitFor(() => load.acknowledgedCount > before + 50, { what: "writes to resume", timeoutMs: 60_000 });
     const report = await load.stop();
-    expect(judge(report, 0, await readAll(attached, "broken", 0))).toEqual([]);
+    expect(findAnomalies(report, 0, await readAll(attached, "broken", 0))).toEqual([]);
     // QK7: the lock is lost with the leader, and the accept is not.
     expect(await queue.settle(held!, "accept")).toMatchObject(problem(409, "lock-lost"));
     const again = await queue.receive({ max: 2, wait: "60s" });
@@ -209,7 +209,7 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
         }),
       );
     expect(await values(attached)).toEqual(await values(own));
-    // Ten values, the first of the three transactions and its marker lie before 12.
+    // Offset 12 follows ten values, the first of the three transactions, and its marker.
     expect(await attached.json("/groups/readers-of-it/offsets")).toMatchObject({
       offsets: { moving: { 0: 11, 1: 3 } },
     });

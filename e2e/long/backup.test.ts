@@ -15,7 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { afterAll, expect, test } from "vitest";
-import { fetchWhole } from "../clients/log-questions.ts";
+import { fetchToEnd } from "../clients/log-questions.ts";
 import { runVitrine } from "../fixtures/attached.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";
@@ -112,7 +112,7 @@ async function readCommitted(cluster: RunningCluster, topics: readonly string[])
     for (const partition of PARTITIONS) {
       await produce(cluster, topic, "end", `partition=${partition}`);
       const readToEnd = async () => {
-        const read = await fetchWhole(brokers, topic, partition, "read_committed");
+        const read = await fetchToEnd(brokers, topic, partition, "read_committed");
         return read.pop() === "end" ? read : null;
       };
       // A hanging transaction would hide the final record.

@@ -4,7 +4,7 @@
  */
 import { afterEach, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
-import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
+import { findAnomalies, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 const PARTITIONS = 3;
 /** A session that outlasts the test: a killed broker can then only be detected by its refused connections. */
@@ -43,7 +43,7 @@ const isFull = async (name: string) =>
 async function expectNothingLost(load: WriteLoad, name: string): Promise<Awaited<ReturnType<WriteLoad["stop"]>>> {
   const report = await load.stop();
   for (let partition = 0; partition < PARTITIONS; partition++)
-    expect(judge(report, partition, await readAll(cluster!, name, partition))).toEqual([]);
+    expect(findAnomalies(report, partition, await readAll(cluster!, name, partition))).toEqual([]);
   expect(report.acknowledged.length).toBeGreaterThan(50);
   return report;
 }
@@ -67,7 +67,7 @@ async function breakLeader(
   );
   expect(after.leader_epoch).toBe(before.leader_epoch + 1);
   const movedAtMs = performance.now();
-  await waitFor(() => load.acknowledgedSince(movedAtMs, 0) > 20, { what: "writes of partition 0 to go on" });
+  await waitFor(() => load.acknowledgedSince(movedAtMs, 0) > 20, { what: "writes of partition 0 to resume" });
   expect((await cluster!.control(`/brokers/${before.leader}/${heal}`)).status).toBe(200);
   await waitFor(() => isFull("orders"), { what: "every ISR to be full again", timeoutMs: 30_000 });
   await expectNothingLost(load, "orders");
@@ -91,10 +91,10 @@ test("a killed leader that is also the active controller is replaced without los
   await waitFor(() => load.acknowledgedCount > 50, { what: "the first acknowledgements" });
   expect((await cluster.control(`/brokers/${controller}/kill`)).status).toBe(200);
   const killedAtMs = performance.now();
-  await waitFor(() => load.acknowledgedSince(killedAtMs + 100, 0) > 20, { what: "writes to go on" });
+  await waitFor(() => load.acknowledgedSince(killedAtMs + 100, 0) > 20, { what: "writes to resume" });
   expect((await cluster.json<{ controller: number }>("/cluster")).controller).not.toBe(controller);
   const report = await load.stop();
-  expect(judge(report, 0, await readAll(cluster, "led", 0))).toEqual([]);
+  expect(findAnomalies(report, 0, await readAll(cluster, "led", 0))).toEqual([]);
 });
 
 test.each([
@@ -116,14 +116,14 @@ test("with min.insync.replicas=3 and a broker down, writes get NOT_ENOUGH_REPLIC
   const victim = before.isr.find((id) => id !== before.leader)!;
   expect((await cluster.control(`/brokers/${victim}/kill`)).status).toBe(200);
   await waitFor(async () => (await topicOf("strict")).partitions[0]!.isr.length === 2, { what: "the ISR to shrink" });
-  const refused = await cluster.fetch("/topics/strict/values?partition=0&timeout=2s", { method: "POST", body: "2" });
-  const problem = (await refused.json()) as {
+  const rejected = await cluster.fetch("/topics/strict/values?partition=0&timeout=2s", { method: "POST", body: "2" });
+  const problem = (await rejected.json()) as {
     kafka_error: string;
     detail: string;
     side_effects: string;
     retriable: boolean;
   };
-  expect(refused.status).toBe(503);
+  expect(rejected.status).toBe(503);
   expect(problem.kafka_error).toBe("NOT_ENOUGH_REPLICAS");
   expect(problem.side_effects).toBe("none");
   expect(problem.retriable).toBe(true);
@@ -157,14 +157,14 @@ test("without a quorum, writes fail clearly and committed records stay readable;
   expect(problem.detail).toMatch(/quorum|are not responding|is not responding/);
   expect(await readAll(cluster, "orders", 0)).toEqual([{ offset: 0, value: 0 }]);
   await waitFor(async () => (await cluster!.json<{ quorum: boolean }>("/cluster")).quorum === false, {
-    what: "the loss of the quorum to be told",
+    what: "the quorum loss to be reported",
   });
   expect((await cluster.control(`/brokers/${others[0]}/restart`)).status).toBe(200);
   await waitFor(
     async () =>
       (await cluster!.fetch("/topics/orders/values?partition=0&timeout=2s", { method: "POST", body: "10" })).status ===
       201,
-    { what: "writes to be taken again", timeoutMs: 30_000 },
+    { what: "writes to be accepted again", timeoutMs: 30_000 },
   );
   const values = (await readAll(cluster, "orders", 0)).map((record) => record.value);
   expect(values[0]).toBe(0);
@@ -194,8 +194,8 @@ test("with --controllers all brokers but one can die and the last in-sync replic
     },
     { what: "the last in-sync replica to take writes" },
   );
-  const kept = (await readAll(cluster, "orders", 0)).map((record) => record.value);
-  expect([kept[0], kept.at(-1)]).toEqual([1, attempt]);
+  const stored = (await readAll(cluster, "orders", 0)).map((record) => record.value);
+  expect([stored[0], stored.at(-1)]).toEqual([1, attempt]);
   // Two of three controllers are still a quorum.
   const { id } = cluster.ready.controllers[0]!;
   expect((await cluster.control(`/controllers/${id}/kill`)).status).toBe(200);

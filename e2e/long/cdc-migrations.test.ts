@@ -40,7 +40,7 @@ withProgram("postgres", (program) => {
 
   /** If the task has failed, applies the fix in its trace. `fixed` has the traces that were handled. */
   async function repair(connector: string, fixed: Set<string>): Promise<void> {
-    const { body } = await connect.ask("GET", `/connectors/${connector}/tasks/0/status`);
+    const { body } = await connect.request("GET", `/connectors/${connector}/tasks/0/status`);
     const { state, trace: stack = "" } = body as { state?: string; trace?: string };
     const trace = stack.split("\n    at ")[0]!;
     if (state !== "FAILED" || fixed.has(trace)) return;
@@ -50,7 +50,7 @@ withProgram("postgres", (program) => {
     if (statement !== undefined) await client.query(statement);
     else if (config === undefined) return;
     else await fetch(cluster.ready.schema_registry.replace(/\/$/, "") + path, json("PUT", JSON.parse(config)));
-    await connect.ask("POST", `/connectors/${connector}/tasks/0/restart`);
+    await connect.request("POST", `/connectors/${connector}/tasks/0/restart`);
   }
 
   test.each(CONVERTERS)(`IO49 IO100 IO103 MG2 MG4 %s: the copy follows migrations (seed ${SEED})`, async (format) => {
@@ -72,8 +72,8 @@ withProgram("postgres", (program) => {
       };
       await waitFor(isEqual, { what: "an equal copy", everyMs: 200, timeoutMs: 120_000 }).catch(
         async (error: Error) => {
-          const tasks = await connect.ask("GET", "/connectors?expand=progress&expand=status");
-          const offsets = await connect.ask("GET", `/connectors/${source}/offsets`);
+          const tasks = await connect.request("GET", "/connectors?expand=progress&expand=status");
+          const offsets = await connect.request("GET", `/connectors/${source}/offsets`);
           expect(actual, `${error.message} ${JSON.stringify([tasks, offsets])}`).toEqual(expected);
         },
       );
@@ -125,10 +125,10 @@ withProgram("postgres", (program) => {
     const fix = /changed [\w, ]*state .*set snapshot\.on\.column\.change=true/;
     await waitFor(async () => fix.test(JSON.stringify(await connect.progress(source))), { what: "the named fix" });
     const rereading = { ...capture, "snapshot.on.column.change": "true" };
-    expect(await connect.ask("PUT", `/connectors/${source}/config`, rereading)).toMatchObject({ status: 200 });
+    expect(await connect.request("PUT", `/connectors/${source}/config`, rereading)).toMatchObject({ status: 200 });
     await untilEqual();
     await run(table.migrate(REWRITING.slice(1)));
     await untilEqual();
-    for (const connector of [source, sink]) await connect.ask("DELETE", `/connectors/${connector}`);
+    for (const connector of [source, sink]) await connect.request("DELETE", `/connectors/${connector}`);
   });
 });

@@ -353,7 +353,7 @@ withProgram("postgres", (program) => {
       ]);
     });
 
-    test("IO53 without a primary key, the replica identity is preferred, and a nullable index is no key", async () => {
+    test("IO53 without a primary key, the replica identity is preferred, and a nullable index is not used", async () => {
       const db = await CdcDatabase.create(
         server,
         "CREATE TABLE a (x int NOT NULL UNIQUE, y int NOT NULL UNIQUE); CREATE TABLE b (x int UNIQUE)",

@@ -25,7 +25,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await proxy?.stop();
   await cluster?.stop();
-  checkSent("client-metrics.test.ts", proxy.answered, clients);
+  checkSent("client-metrics.test.ts", proxy.served, clients);
 });
 
 async function pushedMetrics(): Promise<string[]> {

@@ -7,14 +7,14 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { type ClientAgent, recordsOf, untilShared } from "../clients/agent.ts";
 import { coordinatedBy, createAssignedTopic, untilKnown } from "../clients/ask.ts";
 import type { Client, ClientName } from "../clients/available.ts";
-import { CLIENTS, Party, reportMissingClients } from "../clients/party.ts";
+import { CLIENTS, ClientHarness, reportMissingClients } from "../clients/party.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 
 /** The minimum number of records per client before and after the kill. */
 const BEFORE = 500;
 const AFTER = 1_000;
 
-interface Story {
+interface ScenarioRun {
   readonly topic: string;
   readonly group: string;
   readonly member: ClientAgent;
@@ -24,10 +24,10 @@ interface Story {
 
 reportMissingClients();
 
-let party: Party;
+let harness: ClientHarness;
 /** The broker to kill. It leads every test partition and coordinates every group. */
 let victim: number;
-const stories = new Map<ClientName, Story>();
+const runs = new Map<ClientName, ScenarioRun>();
 
 const sentBy = (agent: ClientAgent) => {
   const last = agent.events.findLast((event) => event.event === "sent");
@@ -35,22 +35,22 @@ const sentBy = (agent: ClientAgent) => {
 };
 
 beforeAll(async () => {
-  party = await Party.start("clients-broker-kill.test.ts");
-  const { brokerIds } = party.target;
+  harness = await ClientHarness.start("clients-broker-kill.test.ts");
+  const { brokerIds } = harness.target;
   const [first, second, third] = brokerIds as [number, number, number];
   victim = second;
-  const address = party.target.addressOf(first);
+  const address = harness.target.addressOf(first);
   const started = await Promise.all(
     CLIENTS.map(async (client) => {
       const topic = `sequence-${client.name}`;
       await createAssignedTopic(address, topic, [[victim, first, third]]);
       await untilKnown(
-        brokerIds.map((id) => party.target.addressOf(id)),
+        brokerIds.map((id) => harness.target.addressOf(id)),
         topic,
         1,
       );
       const group = await coordinatedBy(address, victim, `g-${client.name}`);
-      const [writer, member] = [party.agent(client), party.another(client)];
+      const [writer, member] = [harness.agent(client), harness.another(client)];
       await member.call("join", { group, topic, sessionTimeoutMs: 10_000, autoCommit: true });
       await untilShared([member], [0]);
       return { client, topic, group, writer, member };
@@ -64,56 +64,56 @@ beforeAll(async () => {
     timeoutMs: 60_000,
     everyMs: 5,
   });
-  await party.target.killBroker(victim);
+  await harness.target.killBroker(victim);
   await Promise.all(started.map(({ writer }) => writer.call("finish", {})));
   const outcomes = await Promise.all(sending);
   for (const [at, { client, topic, group, member }] of started.entries())
-    stories.set(client.name, { topic, group, member, outcome: outcomes[at]! });
+    runs.set(client.name, { topic, group, member, outcome: outcomes[at]! });
 });
 afterAll(async () => {
-  await party?.stop();
+  await harness?.stop();
 });
 
-function countOf({ outcome }: Story): number {
+function countOf({ outcome }: ScenarioRun): number {
   if (outcome instanceof Error) throw outcome;
   return outcome.count;
 }
 
 test.each(CLIENTS)("$name's idempotent producer loses, duplicates and reorders nothing", async (client) => {
-  const story = stories.get(client.name)!;
-  const count = countOf(story);
-  const log = await party.admin(client).call("read", { topic: story.topic, count });
+  const run = runs.get(client.name)!;
+  const count = countOf(run);
+  const log = await harness.admin(client).call("read", { topic: run.topic, count });
   const numbers = Array.from({ length: count }, (_, i) => i);
   expect(log.map((record) => Number(record.value))).toEqual(numbers);
   expect(log.map((record) => record.offset)).toEqual(numbers);
-  expect(await party.admin(client).call("offsets", { topic: story.topic })).toEqual([
+  expect(await harness.admin(client).call("offsets", { topic: run.topic })).toEqual([
     { partition: 0, low: 0, high: count },
   ]);
 });
 
 test.each(CLIENTS)("$name's member continues in order with the new coordinator", async (client) => {
-  const story = stories.get(client.name)!;
-  const count = countOf(story);
-  await waitFor(() => recordsOf(story.member).some((record) => record.offset === count - 1), {
-    what: () => `the last record; there are ${recordsOf(story.member).length}`,
+  const run = runs.get(client.name)!;
+  const count = countOf(run);
+  await waitFor(() => recordsOf(run.member).some((record) => record.offset === count - 1), {
+    what: () => `the last record; there are ${recordsOf(run.member).length}`,
     timeoutMs: 40_000,
   });
   // A member that rejoins may reread uncommitted records, but must not skip any.
   let next = 0;
-  for (const record of recordsOf(story.member)) {
+  for (const record of recordsOf(run.member)) {
     expect(record.offset).toBeLessThanOrEqual(next);
     next = record.offset + 1;
   }
 });
 
 async function untilCommitted(client: Client): Promise<void> {
-  const story = stories.get(client.name)!;
-  const { group, topic } = story;
-  const count = countOf(story);
+  const run = runs.get(client.name)!;
+  const { group, topic } = run;
+  const count = countOf(run);
   let last: number | undefined;
   await waitFor(
     async () => {
-      last = (await party.admin(client).call("committed", { group, topic }))[0]?.offset;
+      last = (await harness.admin(client).call("committed", { group, topic }))[0]?.offset;
       return last === count;
     },
     { what: () => `offset ${count} to be committed; ${last ?? "none"} is`, timeoutMs: 40_000 },
@@ -132,6 +132,6 @@ for (const client of CLIENTS.filter(({ name }) => name !== KEEPS_DEAD_COORDINATO
 
 for (const client of CLIENTS.filter(({ name }) => name === KEEPS_DEAD_COORDINATOR))
   test(`${client.name}'s member commits at the new coordinator, at the latest when the dead broker is back`, async () => {
-    await party.target.restartBroker(victim);
+    await harness.target.restartBroker(victim);
     await untilCommitted(client);
   });

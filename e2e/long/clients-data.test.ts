@@ -6,21 +6,21 @@ import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type ClientAgent, type Codec, CODECS, type RecordRead, type RecordToSend } from "../clients/agent.ts";
 import type { Client } from "../clients/available.ts";
-import { ADMIN_CLIENTS, CLIENTS, once, Party, reportMissingClients } from "../clients/party.ts";
+import { ADMIN_CLIENTS, CLIENTS, once, ClientHarness, reportMissingClients } from "../clients/party.ts";
 import { isKafka } from "../clients/target.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 
 reportMissingClients();
 
-let party: Party;
+let harness: ClientHarness;
 beforeAll(async () => {
-  party = await Party.start("clients-data.test.ts");
+  harness = await ClientHarness.start("clients-data.test.ts");
 });
 afterAll(async () => {
-  await party?.stop();
+  await harness?.stop();
 });
 
-const admin = (): ClientAgent => party.agent(CLIENTS[0]!);
+const admin = (): ClientAgent => harness.agent(CLIENTS[0]!);
 
 /** Random data, so that compressed batches stay large enough to be validated in a worker thread. */
 const NOISE = randomBytes(3_000).toString("hex");
@@ -36,7 +36,7 @@ function recordsOf(client: Client, codec: Codec, partition: number): RecordToSen
   return client.name === "kcat" ? records : [...records, { partition, key: "", value: "" }];
 }
 
-const withoutPlace = ({ key, value, headers = {} }: RecordToSend | RecordRead) => ({ key, value, headers });
+const withoutPosition = ({ key, value, headers = {} }: RecordToSend | RecordRead) => ({ key, value, headers });
 
 describe("every client reads what every client wrote", () => {
   /** A topic for each codec, a partition for each client that has it. */
@@ -45,10 +45,12 @@ describe("every client reads what every client wrote", () => {
     Promise.all(
       CODECS.map(async (codec) => {
         const writers = writersOf(codec);
-        await party.createTopic(CLIENTS[0]!, { topic: codec, partitions: writers.length, replication: 3 });
+        await harness.createTopic(CLIENTS[0]!, { topic: codec, partitions: writers.length, replication: 3 });
         await Promise.all(
           writers.map((client, partition) =>
-            party.agent(client).call("produce", { topic: codec, codec, records: recordsOf(client, codec, partition) }),
+            harness
+              .agent(client)
+              .call("produce", { topic: codec, codec, records: recordsOf(client, codec, partition) }),
           ),
         );
       }),
@@ -59,12 +61,12 @@ describe("every client reads what every client wrote", () => {
     await written();
     for (const codec of client.codecs) {
       const expected = writersOf(codec).map((writer, partition) => recordsOf(writer, codec, partition));
-      const read = await party.agent(client).call("read", { topic: codec, count: expected.flat().length });
+      const read = await harness.agent(client).call("read", { topic: codec, count: expected.flat().length });
       for (const [partition, records] of expected.entries()) {
         const found = read.filter((record) => record.partition === partition);
         const what = `${codec} by ${writersOf(codec)[partition]!.name}`;
         expect(found.map((record) => record.offset)).toEqual(records.map((_, offset) => offset));
-        expect(found.map(withoutPlace), what).toEqual(records.map(withoutPlace));
+        expect(found.map(withoutPosition), what).toEqual(records.map(withoutPosition));
       }
     }
   });
@@ -73,7 +75,9 @@ describe("every client reads what every client wrote", () => {
     skip(isKafka, "Apache Kafka has no HTTP API");
     await written();
     for (const codec of CODECS) {
-      const reply = await fetch(new URL(`/topics/${codec}/records?offset=earliest&limit=1000`, party.target.httpUrl!));
+      const reply = await fetch(
+        new URL(`/topics/${codec}/records?offset=earliest&limit=1000`, harness.target.httpUrl!),
+      );
       const { records } = (await reply.json()) as { records: Pick<RecordRead, "partition" | "key" | "value">[] };
       for (const [partition, writer] of writersOf(codec).entries()) {
         const found = records.filter((record) => record.partition === partition);
@@ -98,10 +102,10 @@ describe("a key has the same partition with every client", () => {
 
   test.concurrent.each(CLIENTS)("$name", async (client) => {
     const topic = `keys-${client.name}`;
-    await party.createTopic(CLIENTS[0]!, { topic, partitions: 3, replication: 1 });
+    await harness.createTopic(CLIENTS[0]!, { topic, partitions: 3, replication: 1 });
     const records = VECTORS.map(([key]) => ({ key, value: key }));
-    await party.agent(client).call("produce", { topic, codec: "none", records });
-    const read = await party.agent(client).call("read", { topic, count: records.length });
+    await harness.agent(client).call("produce", { topic, codec: "none", records });
+    const read = await harness.agent(client).call("read", { topic, count: records.length });
     expect(Object.fromEntries(read.map((record) => [record.key, record.partition]))).toEqual(
       Object.fromEntries(VECTORS),
     );
@@ -113,14 +117,14 @@ describe("reading from a point in time", () => {
   const written = once(async () => {
     // With the default retention, the broker's next retention check would delete records this old.
     const configs = { "retention.ms": "-1" };
-    await party.createTopic(CLIENTS[0]!, { topic: "times", partitions: 2, replication: 1, configs });
+    await harness.createTopic(CLIENTS[0]!, { topic: "times", partitions: 2, replication: 1, configs });
     const records = Array.from({ length: 40 }, (_, i) => ({
       partition: i % 2,
       key: null,
       value: String(i),
       timestampMs: START_MS + i * 1_000,
     }));
-    // One record per batch, so that the timestamp lookup must find the right batch.
+    // Single-record batches and then a compressed one, to test the lookup both across and within batches.
     for (let at = 0; at < 20; at++)
       await admin().call("produce", { topic: "times", codec: "none", records: [records[at]!] });
     await admin().call("produce", { topic: "times", codec: "gzip", records: records.slice(20) });
@@ -129,7 +133,7 @@ describe("reading from a point in time", () => {
   test.concurrent.each(CLIENTS)("$name starts at the first record of that time or later", async (client) => {
     await written();
     for (const first of [7, 31]) {
-      const read = await party
+      const read = await harness
         .agent(client)
         .call("read", { topic: "times", count: 40 - first, fromMs: START_MS + (first - 1) * 1_000 + 1 });
       const numbers = read.map((record) => Number(record.value)).toSorted((a, b) => a - b);
@@ -145,20 +149,20 @@ describe("messages of ten megabytes", () => {
   test.concurrent.each(CLIENTS)("$name writes and reads one if the topic allows it", async (client) => {
     const topic = `large-${client.name}`;
     const configs = { "max.message.bytes": String(messageBytesMax) };
-    await party.createTopic(CLIENTS[0]!, { topic, partitions: 1, replication: 3, configs });
+    await harness.createTopic(CLIENTS[0]!, { topic, partitions: 1, replication: 3, configs });
     const value = `${client.name} `.repeat(BYTES).slice(0, BYTES);
     const records = [{ partition: 0, key: "large", value }];
-    await party.agent(client).call("produce", { topic, codec: "none", records, messageBytesMax });
-    const [read] = await party.agent(client).call("read", { topic, count: 1, messageBytesMax });
+    await harness.agent(client).call("produce", { topic, codec: "none", records, messageBytesMax });
+    const [read] = await harness.agent(client).call("read", { topic, count: 1, messageBytesMax });
     expect(read!.value === value).toBe(true);
   });
 
   test.concurrent.each(CLIENTS)("$name gets an error if the topic does not allow it", async (client) => {
     const topic = `small-${client.name}`;
     const configs = { "max.message.bytes": "10000" };
-    await party.createTopic(CLIENTS[0]!, { topic, partitions: 1, replication: 1, configs });
+    await harness.createTopic(CLIENTS[0]!, { topic, partitions: 1, replication: 1, configs });
     const records = [{ partition: 0, key: "large", value: "x".repeat(20_000) }];
-    await expect(party.agent(client).call("produce", { topic, codec: "none", records })).rejects.toThrow(
+    await expect(harness.agent(client).call("produce", { topic, codec: "none", records })).rejects.toThrow(
       /too.?large|larger than/i,
     );
     await admin().call("deleteTopic", { topic });
@@ -169,9 +173,14 @@ describe("administration", () => {
   test.concurrent.each(ADMIN_CLIENTS)(
     "$name creates, configures, purges, expands and deletes a topic",
     async (client) => {
-      const agent = party.agent(client);
+      const agent = harness.agent(client);
       const topic = `admin-${client.name}`;
-      await party.createTopic(client, { topic, partitions: 1, replication: 3, configs: { "retention.ms": "3600000" } });
+      await harness.createTopic(client, {
+        topic,
+        partitions: 1,
+        replication: 3,
+        configs: { "retention.ms": "3600000" },
+      });
       expect(await agent.call("topics", {})).toContain(topic);
       const before = await agent.call("topicConfig", { topic });
       expect(before).toMatchObject({

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { assignedTo, type ClientAgent, recordsOf, untilShared } from "../clients/agent.ts";
 import type { Client } from "../clients/available.ts";
 import { HttpMember } from "../clients/http-member.ts";
-import { CLIENTS, Party, reportMissingClients } from "../clients/party.ts";
+import { CLIENTS, ClientHarness, reportMissingClients } from "../clients/party.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 
 const SESSION_TIMEOUT_MS = 3_000;
@@ -15,12 +15,12 @@ const STATIC_SESSION_TIMEOUT_MS = 30_000;
 
 reportMissingClients();
 
-let party: Party;
+let harness: ClientHarness;
 beforeAll(async () => {
-  party = await Party.start("clients-groups.test.ts");
+  harness = await ClientHarness.start("clients-groups.test.ts");
 });
 afterAll(async () => {
-  await party?.stop();
+  await harness?.stop();
 });
 
 async function produceNumbers(agent: ClientAgent, topic: string, partitions: number, from: number, to: number) {
@@ -42,7 +42,7 @@ async function untilRead(members: readonly ClientAgent[], from: number, to: numb
 }
 
 /** kcat supports only automatic commits. */
-const commitsItself = (client: Client) => client.name === "kcat";
+const autoCommits = (client: Client) => client.name === "kcat";
 /** @platformatic/kafka cannot send commit metadata, and @confluentinc/kafka-javascript 1.10 appends a NUL. */
 const keepsMetadata = ({ name }: Client) => name === "kafkajs" || name === "librdkafka" || name === "java";
 
@@ -52,10 +52,10 @@ describe("a group", () => {
     async (client) => {
       const topic = `group-${client.name}`;
       const group = `g-${client.name}`;
-      const admin = party.admin(client);
-      await party.createTopic(client, { topic, partitions: 4, replication: 3 });
-      const [first, second] = [party.another(client), party.another(client)];
-      const settings = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: commitsItself(client) };
+      const admin = harness.admin(client);
+      await harness.createTopic(client, { topic, partitions: 4, replication: 3 });
+      const [first, second] = [harness.another(client), harness.another(client)];
+      const settings = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: autoCommits(client) };
       await first.call("join", settings);
       await untilShared([first], [0, 1, 2, 3]);
       await second.call("join", settings);
@@ -70,7 +70,7 @@ describe("a group", () => {
       await untilShared([first], [0, 1, 2, 3]);
       await produceNumbers(admin, topic, 4, 40, 80);
       await untilRead([first], 40, 80);
-      if (!commitsItself(client)) {
+      if (!autoCommits(client)) {
         const offsets = [0, 1, 2, 3].map((partition) => ({
           topic,
           partition,
@@ -94,15 +94,15 @@ describe("a group", () => {
 });
 
 /** kafkajs and @platformatic/kafka lack the range assignor. */
-const thatKnowRange = CLIENTS.filter(({ name }) => name !== "kafkajs" && name !== "platformatic");
+const withRangeAssignor = CLIENTS.filter(({ name }) => name !== "kafkajs" && name !== "platformatic");
 
 test("members of different clients, one of them over HTTP, share a topic in one group", async () => {
   const [topic, group, all] = ["mixed", "g-mixed", [0, 1, 2, 3, 4, 5, 6, 7]];
-  const admin = party.agent(CLIENTS[0]!);
-  await party.createTopic(CLIENTS[0]!, { topic, partitions: all.length, replication: 3 });
-  const members: ClientAgent[] = thatKnowRange.map((client) => party.another(client));
+  const admin = harness.agent(CLIENTS[0]!);
+  await harness.createTopic(CLIENTS[0]!, { topic, partitions: all.length, replication: 3 });
+  const members: ClientAgent[] = withRangeAssignor.map((client) => harness.another(client));
   // Apache Kafka has no HTTP API.
-  if (party.target.httpUrl !== null) members.push(new HttpMember(party.target.httpUrl));
+  if (harness.target.httpUrl !== null) members.push(new HttpMember(harness.target.httpUrl));
   const settings = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: true };
   try {
     await Promise.all(members.map((member) => member.call("join", settings)));
@@ -131,10 +131,10 @@ describe("static members", () => {
       const topic = `static-${client.name}`;
       const group = `g-${topic}`;
       // kafkajs, the fallback admin client, does not report instance ids.
-      const admin = party.agent(CLIENTS.find(({ name }) => name === "platformatic")!);
-      await party.createTopic(client, { topic, partitions: 4, replication: 3 });
+      const admin = harness.agent(CLIENTS.find(({ name }) => name === "platformatic")!);
+      await harness.createTopic(client, { topic, partitions: 4, replication: 3 });
       const settings = { group, topic, sessionTimeoutMs: STATIC_SESSION_TIMEOUT_MS, autoCommit: false };
-      const [first, second] = [party.another(client), party.another(client)];
+      const [first, second] = [harness.another(client), harness.another(client)];
       await first.call("join", { ...settings, instanceId: "one" });
       await untilShared([first], [0, 1, 2, 3]);
       await second.call("join", { ...settings, instanceId: "two" });
@@ -143,7 +143,7 @@ describe("static members", () => {
       expect(new Set(ids)).toEqual(new Set(["one", "two"]));
       const before = { events: first.events.length, share: assignedTo(second)! };
       await second.kill();
-      const returned = party.another(client);
+      const returned = harness.another(client);
       await returned.call("join", { ...settings, instanceId: "two" });
       await untilShared([returned], before.share);
       expect(first.events.length).toBe(before.events);
@@ -158,18 +158,18 @@ describe("static members", () => {
 describe("a member that stops polling", () => {
   const MAX_POLL_INTERVAL_MS = 6_000;
   /** @confluentinc/kafka-javascript 1.10 does not report rejected commits, on Apache Kafka either. */
-  const tellsRefusedCommits = ({ name }: Client) => name !== "kafka-javascript";
+  const reportsRejectedCommits = ({ name }: Client) => name !== "kafka-javascript";
   /** kafkajs and @platformatic/kafka have no max.poll.interval.ms, and kcat cannot be stalled. */
-  const thatHaveToPoll = CLIENTS.filter(({ name }) => ["java", "librdkafka", "kafka-javascript"].includes(name));
+  const withPollTimeout = CLIENTS.filter(({ name }) => ["java", "librdkafka", "kafka-javascript"].includes(name));
 
-  test.concurrent.each(thatHaveToPoll)(
+  test.concurrent.each(withPollTimeout)(
     "$name: loses its partitions, cannot commit, and rejoins when it polls again",
     async (client) => {
       const topic = `stalled-${client.name}`;
       const group = `g-${topic}`;
-      const admin = party.admin(client);
-      await party.createTopic(client, { topic, partitions: 4, replication: 3 });
-      const [first, second] = [party.another(client), party.another(client)];
+      const admin = harness.admin(client);
+      await harness.createTopic(client, { topic, partitions: 4, replication: 3 });
+      const [first, second] = [harness.another(client), harness.another(client)];
       const timing = { sessionTimeoutMs: MAX_POLL_INTERVAL_MS, maxPollIntervalMs: MAX_POLL_INTERVAL_MS };
       const settings = { group, topic, ...timing, autoCommit: false };
       await first.call("join", settings);
@@ -186,11 +186,11 @@ describe("a member that stops polling", () => {
       await untilRead([second], 0, 80);
       expect((await admin.call("describeGroup", { group })).members).toHaveLength(1);
       const offsets = lost.map((partition) => ({ topic, partition, offset: 10, metadata: "" }));
-      const refused = await first.call("commit", { offsets }).then(
+      const rejected = await first.call("commit", { offsets }).then(
         () => false,
         () => true,
       );
-      expect(refused).toBe(tellsRefusedCommits(client));
+      expect(rejected).toBe(reportsRejectedCommits(client));
       expect(await admin.call("committed", { group, topic })).toEqual([]);
       await first.call("resume", {});
       await waitFor(() => assignedTo(first)!.length === 2 && assignedTo(second)!.length === 2, {
@@ -211,13 +211,13 @@ describe("a member that stops polling", () => {
 
 describe("a topic that grows", () => {
   /** @platformatic/kafka 2.12 refreshes a topic's partitions only when it joins. */
-  const thatLookAgain = CLIENTS.filter((client) => client.name !== "platformatic");
+  const withMetadataRefresh = CLIENTS.filter((client) => client.name !== "platformatic");
 
-  test.concurrent.each(thatLookAgain)("$name discovers and reads the new partitions", async (client) => {
+  test.concurrent.each(withMetadataRefresh)("$name discovers and reads the new partitions", async (client) => {
     const topic = `growing-${client.name}`;
-    const admin = party.admin(client);
-    await party.createTopic(client, { topic, partitions: 1, replication: 3 });
-    const member = party.another(client);
+    const admin = harness.admin(client);
+    await harness.createTopic(client, { topic, partitions: 1, replication: 3 });
+    const member = harness.another(client);
     const group = `g-${topic}`;
     await member.call("join", { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: false });
     await untilShared([member], [0]);
@@ -225,7 +225,7 @@ describe("a topic that grows", () => {
     await untilRead([member], 0, 5);
     await admin.call("createPartitions", { topic, count: 3 });
     await untilShared([member], [0, 1, 2]);
-    await produceNumbers(party.another(client), topic, 3, 5, 20);
+    await produceNumbers(harness.another(client), topic, 3, 5, 20);
     await untilRead([member], 5, 20);
     await member.call("leave", {});
   });
@@ -233,17 +233,17 @@ describe("a topic that grows", () => {
 
 describe("groups of the consumer protocol", () => {
   /** kafkajs supports only the classic protocol; kcat and kafka-javascript have an older librdkafka. */
-  const thatKnowIt = CLIENTS.filter(({ name }) => ["java", "librdkafka", "platformatic"].includes(name));
+  const withConsumerProtocol = CLIENTS.filter(({ name }) => ["java", "librdkafka", "platformatic"].includes(name));
   /** @platformatic/kafka has no regex subscriptions, and its static members leave permanently. */
-  const thatKnowAll = thatKnowIt.filter(({ name }) => name !== "platformatic");
+  const withFullSupport = withConsumerProtocol.filter(({ name }) => name !== "platformatic");
   const protocol = "consumer" as const;
 
   test("clients share a topic while a classic group is upgraded and downgraded online", async () => {
     const [topic, group, all] = ["changing", "g-changing", [0, 1, 2, 3, 4, 5]];
-    const admin = party.agent(CLIENTS[0]!);
-    await party.createTopic(CLIENTS[0]!, { topic, partitions: all.length, replication: 3 });
-    const classic = party.another(thatKnowRange[0] ?? CLIENTS[0]!);
-    const members = thatKnowIt.map((client) => party.another(client));
+    const admin = harness.agent(CLIENTS[0]!);
+    await harness.createTopic(CLIENTS[0]!, { topic, partitions: all.length, replication: 3 });
+    const classic = harness.another(withRangeAssignor[0] ?? CLIENTS[0]!);
+    const members = withConsumerProtocol.map((client) => harness.another(client));
     const settings = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: true };
     await classic.call("join", settings);
     await untilShared([classic], all);
@@ -258,12 +258,12 @@ describe("groups of the consumer protocol", () => {
     await classic.call("leave", {});
   });
 
-  test.concurrent.each(thatKnowAll)(
+  test.concurrent.each(withFullSupport)(
     "$name: a restarted static member regains its partitions without a rebalance",
     async (client) => {
       const [topic, group] = [`returning-${client.name}`, `g-returning-${client.name}`];
-      await party.createTopic(client, { topic, partitions: 4, replication: 3 });
-      const [first, second] = [party.another(client), party.another(client)];
+      await harness.createTopic(client, { topic, partitions: 4, replication: 3 });
+      const [first, second] = [harness.another(client), harness.another(client)];
       const settings = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: false, protocol };
       await first.call("join", { ...settings, instanceId: "one" });
       await untilShared([first], [0, 1, 2, 3]);
@@ -271,7 +271,7 @@ describe("groups of the consumer protocol", () => {
       await untilShared([first, second], [0, 1, 2, 3]);
       const before = { events: first.events.length, share: assignedTo(second)! };
       await second.call("leave", {});
-      const returned = party.another(client);
+      const returned = harness.another(client);
       await returned.call("join", { ...settings, instanceId: "two" });
       await untilShared([returned], before.share);
       expect(first.events.length).toBe(before.events);
@@ -279,18 +279,26 @@ describe("groups of the consumer protocol", () => {
     },
   );
 
-  test.concurrent.each(thatKnowAll)("$name reads all topics of a regular expression, new ones too", async (client) => {
-    const topicOf = (name: string) => `found-${client.name}-${name}`;
-    await party.createTopic(client, { topic: topicOf("a"), partitions: 2, replication: 3 });
-    const member = party.another(client);
-    const settings = { group: `g-${topicOf("x")}`, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: false, protocol };
-    await member.call("join", { ...settings, topic: `^${topicOf("[a-z]")}` });
-    await untilShared([member], [0, 1]);
-    await party.createTopic(client, { topic: topicOf("b"), partitions: 3, replication: 3 });
-    await untilShared([member], [0, 0, 1, 1, 2]);
-    await produceNumbers(party.agent(client), topicOf("a"), 2, 0, 10);
-    await produceNumbers(party.agent(client), topicOf("b"), 3, 10, 20);
-    await untilRead([member], 0, 20);
-    await member.call("leave", {});
-  });
+  test.concurrent.each(withFullSupport)(
+    "$name reads all topics of a regular expression, new ones too",
+    async (client) => {
+      const topicOf = (name: string) => `found-${client.name}-${name}`;
+      await harness.createTopic(client, { topic: topicOf("a"), partitions: 2, replication: 3 });
+      const member = harness.another(client);
+      const settings = {
+        group: `g-${topicOf("x")}`,
+        sessionTimeoutMs: SESSION_TIMEOUT_MS,
+        autoCommit: false,
+        protocol,
+      };
+      await member.call("join", { ...settings, topic: `^${topicOf("[a-z]")}` });
+      await untilShared([member], [0, 1]);
+      await harness.createTopic(client, { topic: topicOf("b"), partitions: 3, replication: 3 });
+      await untilShared([member], [0, 0, 1, 1, 2]);
+      await produceNumbers(harness.agent(client), topicOf("a"), 2, 0, 10);
+      await produceNumbers(harness.agent(client), topicOf("b"), 3, 10, 20);
+      await untilRead([member], 0, 20);
+      await member.call("leave", {});
+    },
+  );
 });

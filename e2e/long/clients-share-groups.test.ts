@@ -40,23 +40,23 @@ const java = () => clients.find(({ name }) => name === "java")!;
 
 /** Creates a topic with records, and configures the group of the same name. */
 async function createQueue(topic: string, partitions: number, values: readonly string[], codec: Codec = "none") {
-  const { party } = session;
-  using admin = await Client.open(party.target.addressOf(party.target.brokerIds[0]!));
+  const { harness } = session;
+  using admin = await Client.open(harness.target.addressOf(harness.target.brokerIds[0]!));
   // Before the topic, so that every broker that knows the topic has the configs.
   await admin.setConfigs(topic, GROUP_CONFIGS);
-  await party.createTopic(java(), { topic, partitions, replication: 3 });
+  await harness.createTopic(java(), { topic, partitions, replication: 3 });
   const records = Array.from({ length: RECORD_COUNT }, (_, at) => ({
     partition: at % partitions,
     key: `größe-${at}`,
     value: values[at % values.length]!,
   }));
-  await party.agent(java()).call("produce", { topic, records, codec });
+  await harness.agent(java()).call("produce", { topic, records, codec });
   return records;
 }
 
 /** Waits until the group has no members and no lag. */
 async function waitForEmptyGroup(groupId: string): Promise<void> {
-  const { target } = session.party;
+  const { target } = session.harness;
   let seen = "";
   const isEmpty = async () => {
     using client = await Client.open(
@@ -134,7 +134,7 @@ describeWith(javaProgram("KafkaTools.java"), "share groups", ({ classPath }) => 
       const name = `${clientName}-${at}`;
       const records = await createQueue(name, 3, actions, CODECS[at % CODECS.length]);
       const expected = records.flatMap(({ key, value }) => value.split(",").map((_, index) => `${key} ${index + 1}`));
-      const deliveries = await session.party
+      const deliveries = await session.harness
         .agent(client)
         .call("shareConsume", { group: name, topic: name, count: expected.length, ...options });
       expect(deliveries.map(({ key, deliveryCount }) => `${key} ${deliveryCount}`).toSorted()).toEqual(
@@ -147,7 +147,7 @@ describeWith(javaProgram("KafkaTools.java"), "share groups", ({ classPath }) => 
   test.concurrent("kafka-share-groups describes a running member", async () => {
     const name = "running";
     const [record] = await createQueue(name, 2, ["accept"]);
-    const agent = session.party.agent(java());
+    const agent = session.harness.agent(java());
     const inspect = async () => {
       const members = () => shareGroups("--describe", "--group", name, "--members", "--verbose");
       await waitFor(async () => /\sjava\s.*\srunning:0,1/.test(await members()), {

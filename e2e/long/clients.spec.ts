@@ -77,8 +77,8 @@ test("an idempotent kafkajs producer is shown with its connection, rate, produce
 
 test("clients are shown with their software name and version, or a note that they sent none", async ({ ui }) => {
   const { page, cluster } = ui;
-  const told = new Admin({ clientId: "teller", bootstrapBrokers: cluster.bootstrapServers.split(",") });
-  await told.metadata({ topics: [] });
+  const identified = new Admin({ clientId: "teller", bootstrapBrokers: cluster.bootstrapServers.split(",") });
+  await identified.metadata({ topics: [] });
   const silent = kafkaOf(cluster.bootstrapServers, "silent").admin();
   await silent.connect();
   await ui.open("/clients?q=platformatic");
@@ -92,7 +92,7 @@ test("clients are shown with their software name and version, or a note that the
   expect((await cluster.fetch("/groups")).status).toBe(200);
   await page.getByTestId("client-search").fill("vitrine-http");
   await expect(rows.first()).toContainText(/vitrine-http \d+\.\d+\.\d+/);
-  await told.close();
+  await identified.close();
   await silent.disconnect();
 });
 
@@ -101,9 +101,9 @@ test("a request with an unsupported version is shown as rejected, with the clien
   const [host, port] = cluster.ready.brokers[0]!.kafka.split(":");
   const socket = connect(Number(port), host);
   socket.on("error", () => {});
-  const answered = new Promise((resolve) => socket.once("data", resolve));
+  const responded = new Promise((resolve) => socket.once("data", resolve));
   socket.write(request({ apiKey: 18, version: 0, clientId: "time-traveller" }));
-  await answered;
+  await responded;
   // A Metadata version that does not exist yet.
   socket.write(request({ apiKey: 3, version: 99, clientId: "time-traveller" }));
   await ui.open("/clients?refused=1");
@@ -120,10 +120,10 @@ test("a client's pushed metrics are shown beside its connection with readable la
   // The subscription may not have reached this broker yet.
   const { clientInstanceId, subscriptionId } = await waitFor(
     async () => {
-      const told = await client.request(ApiKey.GetTelemetrySubscriptions, 0, newGetTelemetrySubscriptionsRequest());
-      return told.requestedMetrics[0] === "*" ? told : null;
+      const reported = await client.request(ApiKey.GetTelemetrySubscriptions, 0, newGetTelemetrySubscriptionsRequest());
+      return reported.requestedMetrics[0] === "*" ? reported : null;
     },
-    { what: "the broker to ask for metrics" },
+    { what: "the broker to request metrics" },
   );
   await ui.open("/clients?q=measuring");
   const row = page.getByTestId("client-table").locator("[data-row]").first();

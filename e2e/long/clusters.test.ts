@@ -81,19 +81,19 @@ describe("a local cluster and an attached one", () => {
   test("writes to a frozen cluster time out with the reason, do not accumulate, and resume automatically", async () => {
     const write = (timeout: string) =>
       own.fetch(`/clusters/prod/topics/theirs/values?timeout=${timeout}`, { method: "POST", body: "x".repeat(10_000) });
-    await waitFor(async () => (await write("5s")).status === 201, { what: "writes to go on", timeoutMs: 40_000 });
+    await waitFor(async () => (await write("5s")).status === 201, { what: "writes to resume", timeoutMs: 40_000 });
     expect((await prod.control("/brokers/1/freeze")).status).toBe(200);
     onTestFinished(async () => void (await prod.control("/brokers/1/unfreeze")));
     const late = await Promise.all(Array.from({ length: 200 }, () => write("2s")));
-    for (const answer of late) {
-      expect([503, 504]).toContain(answer.status);
-      expect(((await answer.json()) as { detail: string }).detail).toMatch(/within 2000 ms: theirs-0 /);
+    for (const response of late) {
+      expect([503, 504]).toContain(response.status);
+      expect(((await response.json()) as { detail: string }).detail).toMatch(/within 2000 ms: theirs-0 /);
     }
     const metrics = await (await own.fetch("/clusters/prod/metrics")).text();
     expect(metrics).toContain("vitrine_http_produce_queue_bytes 0\n");
     await untilProdIs("down");
     expect((await prod.control("/brokers/1/unfreeze")).status).toBe(200);
     await untilProdIs("up");
-    await waitFor(async () => (await write("5s")).status === 201, { what: "writes to go on", timeoutMs: 40_000 });
+    await waitFor(async () => (await write("5s")).status === 201, { what: "writes to resume", timeoutMs: 40_000 });
   });
 });

@@ -86,7 +86,7 @@ test(
       (await cluster.json<{ compaction: { last_run_ms: number | null } }>(`/topics/${TOPIC}`)).compaction;
     // Compaction statistics propagate with the next tick.
     await waitFor(async () => (await compaction()).last_run_ms !== null, {
-      what: "the topic to tell of its compaction",
+      what: "the topic to report its compaction",
     });
     expect(await compaction()).toMatchObject({ partitions: 1, due_ratio: 0.01 });
     const lastTwo = await cluster.fetch(`/topics/${TOPIC}/partitions/0/records?offset=-2`);

@@ -139,7 +139,7 @@ withProgram("postgres", (program) => {
 
   /** The traces of the failed tasks among these connectors. */
   async function failures(names: readonly string[]): Promise<string[]> {
-    const replies = await Promise.all(names.map((name) => connect.ask("GET", `/connectors/${name}/status`)));
+    const replies = await Promise.all(names.map((name) => connect.request("GET", `/connectors/${name}/status`)));
     const tasks = replies.flatMap(({ body }) => (body as { tasks: { state: string; trace?: string }[] }).tasks);
     return tasks.filter(({ state }) => state === "FAILED").map(({ trace = "" }) => trace.slice(0, 1_000));
   }
@@ -176,11 +176,11 @@ withProgram("postgres", (program) => {
     await untilStreaming(CONVERTERS.size);
     await run([...sampleRows(100), ...changes(random, CHANGES_PER_PHASE)]);
 
-    for (const name of connectors) await connect.ask("PUT", `/connectors/${name}/stop`);
+    for (const name of connectors) await connect.request("PUT", `/connectors/${name}/stop`);
     await untilStreaming(0);
     await run([...DDL_WHILE_BEHIND, ...changes(random, CHANGES_PER_PHASE)]);
     // PostgreSQL crashes while the sources catch up. The sinks are stopped: a repeated commit can violate a unique key.
-    for (const name of CONVERTERS.keys()) await connect.ask("PUT", `/connectors/${name}/resume`);
+    for (const name of CONVERTERS.keys()) await connect.request("PUT", `/connectors/${name}/resume`);
     await untilStreaming(CONVERTERS.size);
     await client.end();
     await server.end("SIGKILL");
@@ -191,7 +191,7 @@ withProgram("postgres", (program) => {
       everyMs: 250,
     });
     await openClient();
-    for (const name of connectors) await connect.ask("PUT", `/connectors/${name}/resume`);
+    for (const name of connectors) await connect.request("PUT", `/connectors/${name}/resume`);
     await untilStreaming(CONVERTERS.size);
     await run(changes(random, CHANGES_PER_PHASE));
   });

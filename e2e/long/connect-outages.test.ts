@@ -22,7 +22,7 @@ const CLUSTER_OUTAGE_MS = 60_000;
 const BACK_MS = 120_000;
 const EVERY_MS = 20;
 /** Bounds the duplicates after a crash. Source and sink offsets are each committed once a second, plus a margin. */
-const UNDER_WAY_MAX = (2 * 2_500) / EVERY_MS;
+const IN_FLIGHT_MAX = (2 * 2_500) / EVERY_MS;
 const CHANGES = "shop.public.numbers";
 const KEYS = { "key.converter": "Json", "key.converter.schemas.enable": "false" };
 
@@ -34,7 +34,7 @@ class Numbers {
   readonly #address: string;
   lines = 0;
   rows = 0;
-  #isOver = false;
+  #isStopped = false;
   readonly #writing: readonly Promise<void>[];
 
   constructor(address: string, { lines, rows }: { readonly lines: number; readonly rows: number }) {
@@ -44,21 +44,21 @@ class Numbers {
   }
 
   async end(): Promise<void> {
-    this.#isOver = true;
+    this.#isStopped = true;
     await Promise.all(this.#writing);
   }
 
   async #writeLines(): Promise<void> {
-    for (; !this.#isOver; await pause(EVERY_MS)) appendFileSync(inFile, `${++this.lines}\n`);
+    for (; !this.#isStopped; await pause(EVERY_MS)) appendFileSync(inFile, `${++this.lines}\n`);
   }
 
   async #writeRows(): Promise<void> {
-    while (!this.#isOver) {
+    while (!this.#isStopped) {
       const client = new pg.Client({ connectionString: this.#address });
       client.on("error", () => undefined);
       try {
         await client.connect();
-        for (; !this.#isOver; await pause(EVERY_MS)) {
+        for (; !this.#isStopped; await pause(EVERY_MS)) {
           // The response to the previous attempt may have been lost.
           await client.query("INSERT INTO numbers VALUES ($1) ON CONFLICT DO NOTHING", [this.rows + 1]);
           this.rows++;
@@ -152,31 +152,31 @@ withProgram("postgres", (program) => {
       timeoutMs: BACK_MS,
       everyMs: 500,
     });
-    const doubled = {
+    const duplicated = {
       linesInTopic: (await countOf("lines")) - written,
       linesInFile: lines().length - written,
       changesInTopic: (await countOf(CHANGES)) - rows,
     };
     numbers = new Numbers(address(), { lines: written, rows });
-    return doubled;
+    return duplicated;
   }
 
   async function duplicatesOfOutage(begin: () => Promise<unknown>, end: () => Promise<unknown>, outageMs = OUTAGE_MS) {
     const before = await settle();
     const { lines: written, rows } = numbers;
     // Records must be in flight when the outage starts.
-    await waitFor(() => numbers.lines > written + 100 && numbers.rows > rows + 100, { what: "numbers on their way" });
+    await waitFor(() => numbers.lines > written + 100 && numbers.rows > rows + 100, { what: "numbers in flight" });
     await begin();
     await pause(outageMs);
     await end();
     const after = await settle();
-    const doubled = {
+    const duplicated = {
       linesInTopic: after.linesInTopic - before.linesInTopic,
       linesInFile: after.linesInFile - before.linesInFile,
       changesInTopic: after.changesInTopic - before.changesInTopic,
     };
-    console.log(`came twice: ${JSON.stringify(doubled)}`);
-    return doubled;
+    console.log(`came twice: ${JSON.stringify(duplicated)}`);
+    return duplicated;
   }
 
   const kill = async (broker: number) => expect((await cluster.control(`/brokers/${broker}/kill`)).status).toBe(200);
@@ -216,31 +216,31 @@ withProgram("postgres", (program) => {
   });
 
   test("a database outage loses and duplicates nothing", { timeout: 300_000 }, async () => {
-    const doubled = await duplicatesOfOutage(
+    const duplicated = await duplicatesOfOutage(
       () => server.end("SIGKILL"),
       () => server.start(),
     );
-    expect(doubled).toEqual({ linesInTopic: 0, linesInFile: 0, changesInTopic: 0 });
+    expect(duplicated).toEqual({ linesInTopic: 0, linesInFile: 0, changesInTopic: 0 });
   });
 
   test(
     "when a worker dies the other takes over, and only in-flight records are duplicated",
     { timeout: 300_000 },
     async () => {
-      const { body } = await workers[0]!.client.ask("GET", "/connectors/lines/status");
+      const { body } = await workers[0]!.client.request("GET", "/connectors/lines/status");
       const { worker_id: owner } = (body as { tasks: { worker_id: string }[] }).tasks[0]!;
-      const victim = workers.find((worker) => worker.isCalled(owner))!;
-      const doubled = await duplicatesOfOutage(
+      const victim = workers.find((worker) => worker.hasId(owner))!;
+      const duplicated = await duplicatesOfOutage(
         () => victim.end("SIGKILL"),
         () => victim.start(),
       );
-      for (const count of Object.values(doubled)) expect(count).toBeLessThanOrEqual(UNDER_WAY_MAX);
+      for (const count of Object.values(duplicated)) expect(count).toBeLessThanOrEqual(IN_FLIGHT_MAX);
     },
   );
 
   test("an outage of each broker in turn duplicates nothing", { timeout: 300_000 }, async () => {
     const ids = cluster.ready.brokers.map(({ id }) => id);
-    const doubled = await duplicatesOfOutage(
+    const duplicated = await duplicatesOfOutage(
       () => kill(ids[0]!),
       async () => {
         await restart(ids[0]!);
@@ -251,7 +251,7 @@ withProgram("postgres", (program) => {
         }
       },
     );
-    expect(doubled).toEqual({ linesInTopic: 0, linesInFile: 0, changesInTopic: 0 });
+    expect(duplicated).toEqual({ linesInTopic: 0, linesInFile: 0, changesInTopic: 0 });
   });
 
   test(
@@ -259,12 +259,12 @@ withProgram("postgres", (program) => {
     { timeout: 300_000 },
     async () => {
       const ids = cluster.ready.brokers.map(({ id }) => id);
-      const doubled = await duplicatesOfOutage(
+      const duplicated = await duplicatesOfOutage(
         () => Promise.all(ids.map((id) => kill(id))),
         () => Promise.all(ids.map((id) => restart(id))),
         CLUSTER_OUTAGE_MS,
       );
-      for (const count of Object.values(doubled)) expect(count).toBeLessThanOrEqual(UNDER_WAY_MAX);
+      for (const count of Object.values(duplicated)) expect(count).toBeLessThanOrEqual(IN_FLIGHT_MAX);
     },
   );
 });

@@ -49,13 +49,16 @@ const linesOf = (name: string): string[] => {
 test("statuses and bodies are those of Kafka Connect", async () => {
   writeFileSync(file("in.txt"), "one\ntwo\n");
   const config = { "connector.class": "FileStreamSource", file: file("in.txt"), topic: "lines" };
-  expect(await connect.ask("GET", "/")).toMatchObject({ status: 200, body: { kafka_cluster_id: expect.any(String) } });
-  expect(await connect.ask("POST", "/connectors", { name: "in", config })).toEqual({
+  expect(await connect.request("GET", "/")).toMatchObject({
+    status: 200,
+    body: { kafka_cluster_id: expect.any(String) },
+  });
+  expect(await connect.request("POST", "/connectors", { name: "in", config })).toEqual({
     status: 201,
     body: { name: "in", config: { ...config, name: "in" }, tasks: [], type: "source" },
   });
   await connect.untilStates("in", "RUNNING RUNNING");
-  expect(await connect.ask("GET", "/connectors/in/status")).toMatchObject({
+  expect(await connect.request("GET", "/connectors/in/status")).toMatchObject({
     status: 200,
     body: {
       name: "in",
@@ -64,14 +67,14 @@ test("statuses and bodies are those of Kafka Connect", async () => {
       tasks: [{ id: 0, state: "RUNNING" }],
     },
   });
-  expect(await connect.ask("GET", "/connectors/in/tasks")).toMatchObject({
+  expect(await connect.request("GET", "/connectors/in/tasks")).toMatchObject({
     body: [{ id: { connector: "in", task: 0 } }],
   });
-  expect(await connect.ask("PATCH", "/connectors/in/config", { "task.max": 2 })).toMatchObject({
+  expect(await connect.request("PATCH", "/connectors/in/config", { "task.max": 2 })).toMatchObject({
     status: 200,
     body: { name: "in", warnings: [expect.stringMatching(/^task\.max has no effect.*did you mean tasks\.max\?$/)] },
   });
-  expect((await connect.ask("PATCH", "/connectors/in/config", { "task.max": null })).body).not.toHaveProperty(
+  expect((await connect.request("PATCH", "/connectors/in/config", { "task.max": null })).body).not.toHaveProperty(
     "warnings",
   );
   const statuses = [
@@ -96,22 +99,22 @@ test("statuses and bodies are those of Kafka Connect", async () => {
     ["GET", "/nothing", undefined, 404],
   ] as const;
   for (const [method, path, body, status] of statuses)
-    expect([method, path, (await connect.ask(method, path, body)).status]).toEqual([method, path, status]);
+    expect([method, path, (await connect.request(method, path, body)).status]).toEqual([method, path, status]);
   await connect.untilStates("in", "RUNNING RUNNING");
-  expect((await connect.ask("POST", "/connectors/in/tasks/0/restart")).status).toBe(204);
-  expect((await connect.ask("PUT", "/connectors/in/stop")).status).toBe(204);
+  expect((await connect.request("POST", "/connectors/in/tasks/0/restart")).status).toBe(204);
+  expect((await connect.request("PUT", "/connectors/in/stop")).status).toBe(204);
   await connect.untilStates("in", "STOPPED ");
-  await waitFor(async () => (await connect.ask("DELETE", "/connectors/in/offsets")).status === 200, {
+  await waitFor(async () => (await connect.request("DELETE", "/connectors/in/offsets")).status === 200, {
     what: "its task to end",
   });
-  expect((await connect.ask("DELETE", "/connectors/in")).status).toBe(204);
-  expect((await connect.ask("GET", "/connectors")).body).toEqual([]);
+  expect((await connect.request("DELETE", "/connectors/in")).status).toBe(204);
+  expect((await connect.request("GET", "/connectors")).body).toEqual([]);
 });
 
 test("no configuration in the manual has an ignored setting", async () => {
   for (const configuration of documentedConfigurations()) {
     const path = `/connector-plugins/${configuration["connector.class"]}/config/validate`;
-    const { status, body } = await connect.ask("PUT", path, { name: "documented", ...configuration });
+    const { status, body } = await connect.request("PUT", path, { name: "documented", ...configuration });
     expect([status, JSON.stringify(body)]).toEqual([200, expect.not.stringContaining("has no effect")]);
   }
 });
@@ -125,7 +128,7 @@ test("the manual's connector runs, and a new worker takes some of its tasks", as
   const args = [entry, "connect", servers, "--config", settings, "--port", "0"];
   const second = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "inherit"] });
   const workers = async () => {
-    const { body } = await connect.ask("GET", "/connectors?expand=status");
+    const { body } = await connect.request("GET", "/connectors?expand=status");
     const all = Object.values(body as Record<string, { status: { tasks: { worker_id: string; state: string }[] } }>);
     const tasks = all.flatMap(({ status }) => status.tasks).filter(({ state }) => state === "RUNNING");
     return tasks.length < names.length ? 0 : new Set(tasks.map((task) => task.worker_id)).size;
@@ -133,7 +136,7 @@ test("the manual's connector runs, and a new worker takes some of its tasks", as
   await waitFor(async () => (await workers()) === 2, { what: "two workers to share the work", timeoutMs: 40_000 });
   second.kill("SIGKILL");
   await waitFor(async () => (await workers()) === 1, { what: "the first to take it over", timeoutMs: 40_000 });
-  for (const name of names) expect((await connect.ask("DELETE", `/connectors/${name}`)).status).toBe(204);
+  for (const name of names) expect((await connect.request("DELETE", `/connectors/${name}`)).status).toBe(204);
 });
 
 test("a file-to-file pipeline survives a worker crash and a cluster restart", async () => {

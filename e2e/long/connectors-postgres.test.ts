@@ -83,7 +83,7 @@ withProgram("postgres", (path) => {
     await task.stop();
   });
 
-  const place = (server: OtherServer, name: string) => ({
+  const settingsFor = (server: OtherServer, name: string) => ({
     "database.port": String(server.port),
     "database.user": "vitrine",
     "database.dbname": "postgres",
@@ -102,7 +102,7 @@ withProgram("postgres", (path) => {
       return {
         settings: async () => {
           await query(server, `CREATE TABLE numbers_${(count += 1)} (number int PRIMARY KEY)`);
-          return documented("PostgresConnector", place(server, `numbers_${count}`));
+          return documented("PostgresConnector", settingsFor(server, `numbers_${count}`));
         },
         // Two transactions, so that a task can stop between them.
         write: async ([first, ...others]) => {
@@ -129,16 +129,16 @@ withProgram("postgres", (path) => {
         server,
         "CREATE TABLE orders (id int PRIMARY KEY, total numeric(8,2)); INSERT INTO orders VALUES (1, 1.5)",
       );
-      const settings = documented("PostgresConnector", place(server, "orders"));
+      const settings = documented("PostgresConnector", settingsFor(server, "orders"));
       const tested = await startSource(source("PostgresConnector"), settings);
-      const told = async (count: number) =>
+      const nextEvents = async (count: number) =>
         (await tested.next(count)).map(({ key, value }) => {
           const change = value.value as { op: string; before: unknown; after: unknown } | null;
           return [key!.value, change && [change.op, change.before, change.after]];
         });
-      expect(await told(1)).toEqual([[{ id: 1 }, ["r", null, { id: 1, total: "1.50" }]]]);
+      expect(await nextEvents(1)).toEqual([[{ id: 1 }, ["r", null, { id: 1, total: "1.50" }]]]);
       await query(server, "UPDATE orders SET total = 2; UPDATE orders SET id = 5; DELETE FROM orders");
-      expect(await told(6)).toEqual([
+      expect(await nextEvents(6)).toEqual([
         [{ id: 1 }, ["u", null, { id: 1, total: "2.00" }]],
         [{ id: 1 }, ["d", { id: 1, total: null }, null]],
         [{ id: 1 }, null],
@@ -151,7 +151,7 @@ withProgram("postgres", (path) => {
 
     test("IO50 the snapshot's transaction closes once its last rows are returned", async () => {
       await query(server, "CREATE TABLE few (id int PRIMARY KEY); INSERT INTO few VALUES (1)");
-      const settings = documented("PostgresConnector", place(server, "few"));
+      const settings = documented("PostgresConnector", settingsFor(server, "few"));
       const tested = await startSource(source("PostgresConnector"), settings);
       await tested.next(1);
       const held = "SELECT 1 AS one FROM pg_stat_activity WHERE backend_type = 'walsender'";
@@ -161,7 +161,7 @@ withProgram("postgres", (path) => {
 
     test("IO50 changes are redelivered in full after a catalog query fails", async () => {
       await query(server, "CREATE TABLE half_a (id int PRIMARY KEY); CREATE TABLE half_b (id int PRIMARY KEY)");
-      const settings = documented("PostgresConnector", place(server, "half_[ab]"));
+      const settings = documented("PostgresConnector", settingsFor(server, "half_[ab]"));
       const named = { ...settings, "topic.prefix": "half", "slot.name": "half", "publication.name": "half" };
       const tested = await startSource(source("PostgresConnector"), { ...named, "snapshot.mode": "no_data" });
       const next = async () => (await tested.next(1)).map(({ key }) => (key!.value as { id: number }).id);
@@ -176,7 +176,7 @@ withProgram("postgres", (path) => {
       );
       await query(server, "INSERT INTO half_a VALUES (2); INSERT INTO half_b VALUES (3)");
       const sent = "SELECT 1 AS one FROM pg_stat_replication WHERE sent_lsn >= pg_current_wal_lsn()";
-      await waitFor(async () => (await query(server, sent)).length > 0, { what: "both changes to be on their way" });
+      await waitFor(async () => (await query(server, sent)).length > 0, { what: "both changes to be sent" });
       await expect(next()).rejects.toMatchObject({ retriable: true });
       expect((await next())[0]).toBe(2);
       await tested.stop();
@@ -184,7 +184,7 @@ withProgram("postgres", (path) => {
 
     test("IO51 a restarted task resumes in the middle of a transaction", async () => {
       await query(server, "CREATE TABLE parts (id int PRIMARY KEY)");
-      const settings = documented("PostgresConnector", { ...place(server, "parts"), "max.batch.size": "10" });
+      const settings = documented("PostgresConnector", { ...settingsFor(server, "parts"), "max.batch.size": "10" });
       const first = await startSource(source("PostgresConnector"), { ...settings, "snapshot.mode": "no_data" });
       const waiting = first.next(1);
       await waitFor(async () => (await slots(server)).includes("parts"), { what: "the slot" });
@@ -203,7 +203,7 @@ withProgram("postgres", (path) => {
       await query(server, "CREATE TABLE watched (id int PRIMARY KEY); CREATE TABLE noise (id int)");
       const tested = await startSource(
         source("PostgresConnector"),
-        documented("PostgresConnector", place(server, "watched")),
+        documented("PostgresConnector", settingsFor(server, "watched")),
       );
       await query(server, "INSERT INTO watched VALUES (1)");
       await tested.next(1);
@@ -216,7 +216,7 @@ withProgram("postgres", (path) => {
         );
         return Number(row!.behind);
       };
-      await waitFor(async () => (await behind()) < 1000, { what: "PostgreSQL to be told" });
+      await waitFor(async () => (await behind()) < 1000, { what: "the slot to advance" });
       await query(server, "INSERT INTO watched VALUES (2)");
       expect((await waiting)[0]!.key!.value).toEqual({ id: 2 });
       await tested.stop();
@@ -230,7 +230,7 @@ withProgram("postgres", (path) => {
       );
       const insert = (second: string) =>
         query(server, `INSERT INTO upgraded VALUES ('2026-01-01 00:00:${second}+00', '1 mon', '101', 5, '{::1}')`);
-      const settings = documented("PostgresConnector", place(server, "upgraded"));
+      const settings = documented("PostgresConnector", settingsFor(server, "upgraded"));
       let offsets = new Map<string, Position>();
       const nextRow = async (second: string, more = {}) => {
         await insert(second);
@@ -264,7 +264,7 @@ withProgram("postgres", (path) => {
         ARRAY['a,"b"', NULL], ARRAY[1, 2], '1 day 2 hours', '10.0.0.1', '${large}')`;
       await query(server, `INSERT INTO kinds VALUES ${row.replace("ID", "9007199254740993")}`);
       const settings = documented("PostgresConnector", {
-        ...place(server, "kinds"),
+        ...settingsFor(server, "kinds"),
         "decimal.handling.mode": "precise",
       });
       const tested = await startSource(source("PostgresConnector"), settings);

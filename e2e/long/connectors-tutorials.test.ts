@@ -37,7 +37,7 @@ const JSON_VALUES = {
 
 /** Tutorials have license and tuning settings, so warnings are allowed. */
 async function create(name: string, config: Record<string, string>): Promise<void> {
-  const reply = await connect.ask("POST", "/connectors", { name, config: { "tasks.max": "1", ...config } });
+  const reply = await connect.request("POST", "/connectors", { name, config: { "tasks.max": "1", ...config } });
   expect(reply.status, JSON.stringify(reply.body)).toBe(201);
 }
 
@@ -138,7 +138,7 @@ test("castorm's HTTP source reads an Elasticsearch index", async () => {
 });
 
 const statusOf = (name: string) =>
-  expect.poll(async () => JSON.stringify((await connect.ask("GET", `/connectors/${name}/status`)).body), POLLING);
+  expect.poll(async () => JSON.stringify((await connect.request("GET", `/connectors/${name}/status`)).body), POLLING);
 
 /** The status names the unreachable server, and stops doing so without a record having to arrive. */
 async function expectOutageInStatus(name: string, server: Awaited<ReturnType<typeof startRedis>>): Promise<void> {

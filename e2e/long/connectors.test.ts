@@ -22,10 +22,10 @@ withProgram("redis-server", (path) => {
     return client;
   }
   type Client = Awaited<ReturnType<typeof opened>>;
-  async function asked<T>(server: OtherServer, question: (client: Client) => Promise<T>): Promise<T> {
+  async function withClient<T>(server: OtherServer, use: (client: Client) => Promise<T>): Promise<T> {
     const client = await opened(server);
     try {
-      return await question(client);
+      return await use(client);
     } finally {
       client.destroy();
     }
@@ -44,7 +44,7 @@ withProgram("redis-server", (path) => {
             "redis.stream.name": `numbers-${(count += 1)}`,
           }),
         write: (numbers) =>
-          asked(server, async (client) => {
+          withClient(server, async (client) => {
             for (const number of numbers) await client.xAdd(`numbers-${count}`, "*", { number: String(number) });
           }),
         read: ({ value }) => Number((value.value as { number: string }).number),
@@ -67,7 +67,7 @@ withProgram("redis-server", (path) => {
           documented("RedisSink", { "redis.uri": urlOf(server), "redis.key": `numbers-${(count += 1)}` }),
         record: (number) => ({ key: { value: number }, value: { value: { number } } }),
         stored: () =>
-          asked(server, async (client) => {
+          withClient(server, async (client) => {
             const values = await client.mGet(await client.keys(`numbers-${count}:*`));
             return values.map((value) => (JSON.parse(value!) as { number: number }).number);
           }),
@@ -82,16 +82,15 @@ withProgram("redis-server", (path) => {
     await using server = await startRedis(path);
     const settings = documented("RedisSink", { "redis.uri": urlOf(server), "redis.command": "HSET", "redis.key": "h" });
     const tested = await startSink(sink("RedisSink"), settings);
-    await asked(server, (client) => client.set("list", "text"));
+    await withClient(server, (client) => client.set("list", "text"));
     const row = (key: string, value: Record<string, string | number> | null) => ({
       key: { value: key },
       value: { value },
     });
     await tested.put([row("a", { x: 1, y: "two\r\n" }), row("b", { x: 1 }), row("a", { z: 3 }), row("b", null)]);
-    expect(await asked(server, async (client) => [await client.hGetAll("h:a"), await client.exists("h:b")])).toEqual([
-      { z: "3" },
-      0,
-    ]);
+    expect(
+      await withClient(server, async (client) => [await client.hGetAll("h:a"), await client.exists("h:b")]),
+    ).toEqual([{ z: "3" }, 0]);
     await tested.stop();
     const list = await startSink(sink("RedisSink"), { ...settings, "redis.command": "RPUSH", "redis.key": "list" });
     await list.put([row("a", { x: 1 })]);
@@ -137,19 +136,19 @@ withProgram("mosquitto", (path) => {
     sink("MqttSink"),
     async () => {
       const server = await startMosquitto(path);
-      let came: number[] = [];
+      let received: number[] = [];
       let count = 0;
       // The client reconnects automatically, and the broker queues the messages that it misses.
       const client = await mqtt.connectAsync(urlOf(server), { clean: false, clientId: "reader", reconnectPeriod: 20 });
       client.on("message", (topic, payload) => {
-        if (topic === `n${count}/7/commands`) came.push(Number(payload.toString()));
+        if (topic === `n${count}/7/commands`) received.push(Number(payload.toString()));
       });
       client.on("error", () => undefined);
       await client.subscribeAsync("#", { qos: 1 });
       return {
         isIdempotent: false,
         async settings() {
-          came = [];
+          received = [];
           return documented("MqttSink", {
             "mqtt.server.uri": urlOf(server),
             "mqtt.topic": `n${(count += 1)}/\${key}/commands`,
@@ -164,7 +163,7 @@ withProgram("mosquitto", (path) => {
           await other.publishAsync("last", "", { qos: 1 });
           await last.promise;
           await other.endAsync();
-          return came;
+          return received;
         },
         // Mosquitto persists its sessions on SIGTERM.
         outage: outageOf(server, "SIGTERM"),

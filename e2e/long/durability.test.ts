@@ -11,7 +11,7 @@ import { Kafka, logLevel } from "kafkajs";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { commandLine } from "../fixtures/command-line.ts";
-import { cutWal, filesOf, flipByte, readStored } from "../fixtures/data-files.ts";
+import { truncateWal, filesOf, flipByte, readStored } from "../fixtures/data-files.ts";
 import { LiveClient } from "../fixtures/live-client.ts";
 import { expectProblem } from "../fixtures/problems.ts";
 import { childrenOf } from "../fixtures/process-memory.ts";
@@ -19,7 +19,7 @@ import { QueueClient } from "../fixtures/queue-client.ts";
 import { repairEvents } from "../fixtures/repair-events.ts";
 import { SseReader } from "../fixtures/sse.ts";
 import { createTopic, describeTopic, produce, valuesOf } from "../fixtures/topics.ts";
-import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
+import { findAnomalies, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 let dataDir: string;
 let cluster: RunningCluster | null = null;
@@ -73,7 +73,7 @@ test("after all processes are killed under load, every acknowledged record is at
   cluster = await startCluster({ dataDir });
   await waitFor(() => isFull("killed"), { what: "every ISR to be full after the restart", timeoutMs: 30_000 });
   for (let partition = 0; partition < 3; partition++)
-    expect(judge(report, partition, await readAll(cluster, "killed", partition))).toEqual([]);
+    expect(findAnomalies(report, partition, await readAll(cluster, "killed", partition))).toEqual([]);
   // Writes continue at the end of the log.
   expect(
     (await cluster.fetch("/topics/killed/values?acks=all&partition=0", { method: "POST", body: "-1" })).status,
@@ -164,8 +164,8 @@ test("a flipped bit is repaired from another replica; without one, readers get i
   await expect.poll(() => changesOf("threefold")).toEqual(["damaged", "repaired"]);
 
   const detail = /single-0 is damaged at offset 5, .* `vitrine topics accept-loss single --partition 0`/;
-  const answer = await cluster.fetch("/topics/single/partitions/0/records?offset=5&limit=1");
-  await expectProblem(answer, { status: 500, kafka: [2, "CORRUPT_MESSAGE"], detail, retriable: false });
+  const response = await cluster.fetch("/topics/single/partitions/0/records?offset=5&limit=1");
+  await expectProblem(response, { status: 500, kafka: [2, "CORRUPT_MESSAGE"], detail, retriable: false });
   for (const offset of [0, 4, 6, 9]) {
     const value = await cluster.fetch(`/topics/single/partitions/0/records/${offset}/value`);
     expect(value.status, `offset ${offset}`).toBe(200);
@@ -214,12 +214,12 @@ test("a killed broker whose WAL is truncated to 70 % rejoins, loses nothing ackn
     what: "the leaders to move",
   });
   const wals = filesOf(dataDir, 1, ".db-wal").filter((file) => !file.includes("metadata"));
-  expect(Math.max(...wals.map((file) => cutWal(file, 0.7))), "frames that were cut off").toBeGreaterThan(0);
+  expect(Math.max(...wals.map((file) => truncateWal(file, 0.7))), "frames that were cut off").toBeGreaterThan(0);
   expect((await cluster.control("/brokers/1/restart")).status).toBe(200);
   await waitFor(() => isFull("shortened"), { what: "broker 1 to be back in every ISR", timeoutMs: 30_000 });
   const report = await load.stop();
   for (let partition = 0; partition < 3; partition++)
-    expect(judge(report, partition, await readAll(cluster, "shortened", partition))).toEqual([]);
+    expect(findAnomalies(report, partition, await readAll(cluster, "shortened", partition))).toEqual([]);
   await cluster.stop();
   cluster = null;
   for (let partition = 0; partition < 3; partition++) {
@@ -241,8 +241,8 @@ test("a broker whose data and metadata WALs were truncated in a full outage does
   await killEverything(cluster);
   const report = await load.stop();
   const wals = filesOf(dataDir, 1, ".db-wal");
-  expect(Math.max(...wals.map((file) => cutWal(file, 0.7))), "frames that were cut off").toBeGreaterThan(0);
+  expect(Math.max(...wals.map((file) => truncateWal(file, 0.7))), "frames that were cut off").toBeGreaterThan(0);
   cluster = await startCluster({ dataDir });
   await waitFor(() => isFull("cut-cold"), { what: "broker 1 to be back in the ISR", timeoutMs: 30_000 });
-  expect(judge(report, 0, await readAll(cluster, "cut-cold", 0))).toEqual([]);
+  expect(findAnomalies(report, 0, await readAll(cluster, "cut-cold", 0))).toEqual([]);
 });

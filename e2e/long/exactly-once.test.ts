@@ -1,18 +1,18 @@
 /** A short round of `pnpm exactly-once`. `CLIENTS_TARGET=kafka` runs it against Apache Kafka. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { CLIENTS, Party, reportMissingClients } from "../clients/party.ts";
+import { CLIENTS, ClientHarness, reportMissingClients } from "../clients/party.ts";
 import type { Target } from "../clients/target.ts";
 import { canWork, runRound } from "../exactly-once/round.ts";
 
 reportMissingClients();
 
-let party: Party;
+let harness: ClientHarness;
 let target: Target;
 beforeAll(async () => {
-  party = await Party.start("exactly-once.test.ts");
-  ({ target } = party);
+  harness = await ClientHarness.start("exactly-once.test.ts");
+  ({ target } = harness);
 });
-afterAll(() => party?.stop());
+afterAll(() => harness?.stop());
 
 test("clients copy records in transactions while workers and brokers die: every record exactly once", async () => {
   const faults = [
@@ -24,7 +24,7 @@ test("clients copy records in transactions while workers and brokers die: every 
   ] as const;
   const clients = CLIENTS.filter(canWork);
   const options = { target, clients, name: "copy", groupProtocol: "classic", faults, forMs: null } as const;
-  const round = await runRound({ ...options, say: () => {} });
+  const round = await runRound({ ...options, log: () => {} });
   for (const { client, problems, records, abortedSeen } of round.clients) {
     expect(problems, client).toEqual([]);
     expect(records, client).toBeGreaterThan(0);

@@ -22,9 +22,9 @@ test("search-table.sh maintains a copy of a PostgreSQL table", async (context) =
   await client.query("CREATE TABLE products (id int PRIMARY KEY, name text)");
   await client.query("INSERT INTO products VALUES (1, 'desk lamp'), (2, 'chair')");
   const file = join(files, "products.db");
-  const place = { PGPORT: String(postgres.port), PGDATABASE: "postgres", PGUSER: "vitrine" };
+  const postgresEnv = { PGPORT: String(postgres.port), PGDATABASE: "postgres", PGUSER: "vitrine" };
   execFileSync("sh", [join(ROOT, "apps/examples/search-table.sh"), "products", file], {
-    env: { ...process.env, ...place, B: cluster.url },
+    env: { ...process.env, ...postgresEnv, B: cluster.url },
     stdio: "ignore",
   });
   const lamps = () =>

@@ -11,7 +11,7 @@ import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.
 import { describeWith } from "../fixtures/prerequisite.ts";
 import { expectProblem } from "../fixtures/problems.ts";
 import { createTopic, valuesOf } from "../fixtures/topics.ts";
-import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
+import { findAnomalies, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 const MEBIBYTE = 1024 * 1024;
 /** Fits three brokers' ballast files, with a few hundred MB above the 512 MB free-space limit. */
@@ -86,24 +86,24 @@ describeWith(mountDisk(), "a disk of its own", ({ dir }) => {
   test("below 512 MB free, writes get 507 with a message and reads continue; writes resume when space is freed", async () => {
     expect((await write("before")).status).toBe(201);
     fill(dir, 300 * MEBIBYTE);
-    const refused = await waitFor(
+    const rejected = await waitFor(
       async () => {
-        const answer = await write("too late");
-        return answer.status === 201 ? null : answer;
+        const response = await write("too late");
+        return response.status === 201 ? null : response;
       },
-      { what: "a write to be refused" },
+      { what: "a write to be rejected" },
     );
-    await expectProblem(refused, {
+    await expectProblem(rejected, {
       status: 507,
       kafka: [56, "KAFKA_STORAGE_ERROR"],
       detail: /nearly full \(\d+ MB free\): writes are rejected until 640 MB are free/,
       sideEffects: "none",
     });
-    const kept = await valuesOf(cluster!, "full");
-    expect(kept[0]).toBe("before");
+    const stored = await valuesOf(cluster!, "full");
+    expect(stored[0]).toBe("before");
     makeRoom(dir);
-    await waitFor(async () => (await write("after")).status === 201, { what: "a write to be taken again" });
-    expect((await valuesOf(cluster!, "full")).slice(0, kept.length)).toEqual(kept);
+    await waitFor(async () => (await write("after")).status === 201, { what: "a write to be accepted again" });
+    expect((await valuesOf(cluster!, "full")).slice(0, stored.length)).toEqual(stored);
   });
 
   test("a disk that fills completely under load ends no process, loses nothing acknowledged, and recovers", async () => {
@@ -111,7 +111,7 @@ describeWith(mountDisk(), "a disk of its own", ({ dir }) => {
     const load = new WriteLoad(cluster!, "loaded", { partitions: 3, timeout: "2s" });
     await waitFor(() => load.acknowledgedCount > 200, { what: "two hundred acknowledgements" });
     fill(dir, 0);
-    await waitFor(() => load.refused.some(({ status }) => status === 507), { what: "a writer to be told 507" });
+    await waitFor(() => load.failed.some(({ status }) => status === 507), { what: "a writer to get 507" });
     expect(cluster!.ready.brokers.filter(({ pid }) => !isAlive(pid))).toEqual([]);
     expect((await cluster!.fetch("/topics/loaded/records?offset=-1")).status).toBe(200);
     makeRoom(dir);
@@ -123,6 +123,6 @@ describeWith(mountDisk(), "a disk of its own", ({ dir }) => {
     const report = await load.stop();
     expect(cluster!.ready.brokers.filter(({ pid }) => !isAlive(pid))).toEqual([]);
     for (const partition of [0, 1, 2])
-      expect(judge(report, partition, await readAll(cluster!, "loaded", partition))).toEqual([]);
+      expect(findAnomalies(report, partition, await readAll(cluster!, "loaded", partition))).toEqual([]);
   });
 });

@@ -34,9 +34,9 @@ test("after a gateway kill the page retains its state and reconnects, and a new 
 
   await page.goto(cluster.output.match(/https?:\/\/\S+\?ticket=[\w-]+/g)!.at(-1)!);
   await ui.open("/brokers");
-  await ui.act("broker-1", "freeze");
+  await ui.runProcessAction("broker-1", "freeze");
   await expect(page.getByTestId("broker-1-state")).toHaveText("frozen");
-  await ui.act("broker-1", "unfreeze");
+  await ui.runProcessAction("broker-1", "unfreeze");
   await expect(page.getByTestId("broker-1-state")).toHaveText("online");
 });
 
@@ -80,6 +80,6 @@ for (const strips of [true, false])
     await page.getByRole("banner").getByRole("link", { name: "API reference" }).click();
     await page.getByRole("link", { name: "Console" }).click();
     await expect(page.getByTestId("data-age")).toHaveAttribute("data-state", "live");
-    expect(proxy.asked.filter((line) => !line.includes(" /ops/kafka/"))).toEqual([]);
+    expect(proxy.requests.filter((line) => !line.includes(" /ops/kafka/"))).toEqual([]);
     await context.close();
   });

@@ -78,10 +78,10 @@ test("a member without partitions waits without blocking the others", async () =
     cluster.fetch(`/groups/narrow/members/${member}/records?wait=60s`, { signal: stop.signal }),
   );
   // Once the group is stable again, one of them has nothing to read.
-  await waitFor(async () => (await call<MemberReply>("GET", "/groups/narrow")).status === 200, { what: "an answer" });
+  await waitFor(async () => (await call<MemberReply>("GET", "/groups/narrow")).status === 200, { what: "a response" });
   const ended = Promise.race(polls).then(() => "a poll");
-  const asked = call("GET", "/topics").then(() => "another request");
-  expect(await Promise.race([ended, asked])).toBe("another request");
+  const request = call("GET", "/topics").then(() => "another request");
+  expect(await Promise.race([ended, request])).toBe("another request");
   stop.abort();
   await Promise.allSettled(polls);
 });
@@ -93,7 +93,7 @@ describe("lag, commits and resets", () => {
     await produce("billed", 2, 0, 10);
     const producedMs = Date.now();
     expect((await call("PUT", "/groups/books/offsets", { billed: { 0: 3, 1: 5 } })).status).toBe(200);
-    const askedMs = Date.now();
+    const requestedMs = Date.now();
     const { body: lag } = await call<GroupLagReply>("GET", "/groups/books/lag");
     expect(lag).toMatchObject({
       group: "books",
@@ -108,7 +108,7 @@ describe("lag, commits and resets", () => {
       [1, 5, 5, 0],
     ]);
     expect(lag.partitions[1]!.lag_seconds).toBe(0);
-    expect(lag.lag_seconds! * 1_000).toBeGreaterThanOrEqual(askedMs - producedMs);
+    expect(lag.lag_seconds! * 1_000).toBeGreaterThanOrEqual(requestedMs - producedMs);
     expect(lag.lag_seconds! * 1_000).toBeLessThanOrEqual(Date.now() - startedMs);
 
     const reset = (body: unknown, dryRun = false) =>
@@ -163,9 +163,9 @@ describe("lag, commits and resets", () => {
     expect([plan.etag, plan.body.etag]).toEqual([seen, seen]);
 
     expect((await put(2, seen)).status).toBe(200);
-    const refused = await call("POST", "/groups/careful/offsets/reset", { to: "latest" }, { "if-match": seen });
+    const rejected = await call("POST", "/groups/careful/offsets/reset", { to: "latest" }, { "if-match": seen });
     const now = (await call("GET", "/groups/careful/offsets")).etag!;
-    expect(refused).toMatchObject({ status: 412, body: { etag: now, side_effects: "none" } });
+    expect(rejected).toMatchObject({ status: 412, body: { etag: now, side_effects: "none" } });
     const forget = (ifMatch: string) => call("DELETE", "/groups/careful/offsets", undefined, { "if-match": ifMatch });
     expect((await forget(seen)).status).toBe(412);
     const reset = await call<ResetOffsetsReply>(
@@ -280,8 +280,8 @@ describe("the live view of a group", () => {
     expect(summary()).toMatchObject({ lag: 2, members: 1, state: "Stable", generation: joined.body.generation });
     const poll = await waitFor(
       async () => {
-        const answer = await call<MemberRecordsReply>("GET", "/groups/seen/members/w/records?wait=1s");
-        return answer.status === 200 && answer.body.state === "stable" ? answer.body : null;
+        const response = await call<MemberRecordsReply>("GET", "/groups/seen/members/w/records?wait=1s");
+        return response.status === 200 && response.body.state === "stable" ? response.body : null;
       },
       { timeoutMs: 30_000, what: "the member to be served as before" },
     );

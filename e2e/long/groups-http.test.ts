@@ -175,12 +175,12 @@ describe("a shared group", () => {
       expect([...loop.seen, ...overKafka].toSorted()).toEqual(values.toSorted());
 
       // A member with an incompatible assignor gets an error that names the group's assignor.
-      const refused = await call<{ detail: string }>("POST", `/groups/${group}/members`, {
+      const rejected = await call<{ detail: string }>("POST", `/groups/${group}/members`, {
         topics: [name],
         assignor: "range",
       });
-      expect(refused).toMatchObject({ status: 409, body: { kafka_error: "INCONSISTENT_GROUP_PROTOCOL" } });
-      expect(refused.body.detail).toContain(
+      expect(rejected).toMatchObject({ status: 409, body: { kafka_error: "INCONSISTENT_GROUP_PROTOCOL" } });
+      expect(rejected.body.detail).toContain(
         'uses the assignor RoundRobinAssigner, but this member offers range; join with "assignor":"roundrobin"',
       );
       await consumer.disconnect();
@@ -252,32 +252,32 @@ test("every process can host a member and commit for it, whichever broker coordi
   await produce("everywhere", 2, 0, 4);
   const bases = [cluster.url, ...cluster.ready.brokers.map((broker) => broker.http)];
   for (const [index, base] of bases.entries()) {
-    const ask = async <T>(method: string, path: string, body?: unknown): Promise<T> => {
+    const request = async <T>(method: string, path: string, body?: unknown): Promise<T> => {
       const headers = { "content-type": "application/json" };
       const text = body === undefined ? {} : { body: JSON.stringify(body), headers };
       return (await (await fetch(new URL(path, base), { method, ...text })).json()) as T;
     };
     const member = `/groups/round/members/at-${index}`;
     const join = { topics: ["everywhere"], member: `at-${index}` };
-    const joined = await ask<MemberReply>("POST", "/groups/round/members", join);
+    const joined = await request<MemberReply>("POST", "/groups/round/members", join);
     expect(joined.assignment).toEqual({ everywhere: [0, 1] });
     const next: MemberRecordsReply["next"] = {};
     await waitFor(
       async () => {
-        Object.assign(next, (await ask<MemberRecordsReply>("GET", `${member}/records?wait=1s`)).next);
+        Object.assign(next, (await request<MemberRecordsReply>("GET", `${member}/records?wait=1s`)).next);
         return next["everywhere"]?.["0"] === 2 && next["everywhere"]["1"] === 2;
       },
       { what: () => `all records at ${base}, not ${JSON.stringify(next)}` },
     );
-    expect(await ask("POST", `${member}/commit`, {})).toEqual({
+    expect(await request("POST", `${member}/commit`, {})).toEqual({
       group: "round",
       committed: { everywhere: { 0: 2, 1: 2 } },
     });
-    expect((await ask<{ offsets: unknown }>("GET", "/groups/round/offsets")).offsets).toEqual({
+    expect((await request<{ offsets: unknown }>("GET", "/groups/round/offsets")).offsets).toEqual({
       everywhere: { 0: 2, 1: 2 },
     });
-    expect((await ask<{ left: boolean }>("DELETE", member)).left).toBe(true);
-    const reset = await ask<ResetOffsetsReply>("POST", "/groups/round/offsets/reset", { to: "earliest" });
+    expect((await request<{ left: boolean }>("DELETE", member)).left).toBe(true);
+    const reset = await request<ResetOffsetsReply>("POST", "/groups/round/offsets/reset", { to: "earliest" });
     expect(reset.partitions.map((row) => [row.before, row.after])).toEqual([
       [2, 0],
       [2, 0],

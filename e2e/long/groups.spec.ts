@@ -125,7 +125,7 @@ test("the group page shows owners and lag through a member kill and a coordinato
     const before = (await page.getByTestId("group-coordinator").textContent())!;
     const victim = Number(/\d+/.exec(before)![0]);
     await page.getByTestId("group-coordinator").click();
-    await ui.act(`broker-${victim}`, "kill");
+    await ui.runProcessAction(`broker-${victim}`, "kill");
     await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText("down");
     await page.getByTestId("nav-groups").click();
     await page.getByTestId("group-pair").click();

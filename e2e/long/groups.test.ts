@@ -172,14 +172,14 @@ test("four members share three partitions, one is killed, two leave, the coordin
 });
 
 async function findCoordinator(groupId: string): Promise<number> {
-  // kafkajs does not expose its cached coordinator, so a new client does the lookup.
-  const asking = new Kafka({
+  // A new client has no cached coordinator, so its offset fetch waits for the current one.
+  const client = new Kafka({
     clientId: "asking",
     brokers: cluster.bootstrapServers.split(","),
     logLevel: logLevel.NOTHING,
     retry: { retries: 30 },
   });
-  const own = asking.admin();
+  const own = client.admin();
   await own.connect();
   try {
     await own.fetchOffsets({ groupId });

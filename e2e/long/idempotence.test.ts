@@ -58,7 +58,7 @@ test("P5 two leader kills under six producers lose and duplicate nothing, and a 
       what: "another leader",
     });
     const before = slowest();
-    await waitFor(() => slowest() > before + 50, { what: "every writer to go on", timeoutMs: 30_000 });
+    await waitFor(() => slowest() > before + 50, { what: "every writer to resume", timeoutMs: 30_000 });
     expect((await cluster.control(`/brokers/${leader}/restart`)).status).toBe(200);
     await waitFor(
       async () => (await describeTopic(cluster!, "orders")).partitions.every(({ isr }) => isr.length === 3),
@@ -75,10 +75,10 @@ test("P5 two leader kills under six producers lose and duplicate nothing, and a 
     for (const batch of writer.written.slice(-5)) {
       const again = await waitFor(
         async () => {
-          const answer = await writer.sendAgain(batch);
-          return answer.error === "NONE" ? answer : null;
+          const response = await writer.sendAgain(batch);
+          return response.error === "NONE" ? response : null;
         },
-        { what: "the new leader to answer" },
+        { what: "the new leader to respond" },
       );
       expect(again.baseOffset).toBe(batch.baseOffset);
     }
@@ -94,13 +94,13 @@ test("P5 a single broker recognizes its acknowledged batches after a kill and re
   expect((await cluster.control(`/brokers/${id}/kill`)).status).toBe(200);
   expect((await cluster.control(`/brokers/${id}/restart`)).status).toBe(200);
   const before = slowest();
-  await waitFor(() => slowest() > before + 20, { what: "both writers to go on", timeoutMs: 30_000 });
+  await waitFor(() => slowest() > before + 20, { what: "both writers to resume", timeoutMs: 30_000 });
   await Promise.all(writers.map((writer) => writer.stop()));
   expect((await cluster.control(`/brokers/${id}/kill`)).status).toBe(200);
   expect((await cluster.control(`/brokers/${id}/restart`)).status).toBe(200);
   for (const writer of writers) {
     const batch = writer.written.at(-3)!;
-    const again = await waitFor(() => writer.sendAgain(batch), { what: "the broker to answer" });
+    const again = await waitFor(() => writer.sendAgain(batch), { what: "the broker to respond" });
     expect(again).toEqual({ error: "NONE", baseOffset: batch.baseOffset });
   }
   await expectExactlyOnce("alone", 1);
@@ -128,9 +128,9 @@ test("P5 idempotent kafkajs writes every message once and in order through a lea
     };
     await sendSome(50);
     const { leader } = (await describeTopic(cluster, "kafkajs")).partitions[0]!;
-    const going = sendSome(200);
+    const sending = sendSome(200);
     expect((await cluster.control(`/brokers/${leader}/kill`)).status).toBe(200);
-    await going;
+    await sending;
     const read = await readAll(cluster, "kafkajs", 0);
     expect(read.map(({ value }) => value)).toEqual(Array.from({ length: sent }, (_, i) => i));
   } finally {

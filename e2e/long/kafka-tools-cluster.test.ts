@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { coordinatorOf } from "../clients/ask.ts";
 import { javaProgram } from "../clients/available.ts";
-import { HandmadeProducer } from "../clients/handmade-producer.ts";
+import { RawProducer } from "../clients/handmade-producer.ts";
 import type { KafkaTools } from "../clients/kafka-tools.ts";
-import { endOffset, fetchAll } from "../clients/log-questions.ts";
+import { endOffset, fetchOnce } from "../clients/log-questions.ts";
 import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-commands.ts";
 import { ToolsSession } from "../clients/tools-session.ts";
 import { waitFor } from "../fixtures/cluster.ts";
@@ -41,7 +41,7 @@ describeWith(program, "configuration", () => {
     expect(everything).toMatch(
       /segment\.bytes=1073741824 sensitive=false synonyms=\{DEFAULT_CONFIG:log\.segment\.bytes=/,
     );
-    expect(await tools.refused("kafka-configs", ["--alter", ...topic, "--add-config", "retention.ms=-2"])).toContain(
+    expect(await tools.runFailing("kafka-configs", ["--alter", ...topic, "--add-config", "retention.ms=-2"])).toContain(
       "InvalidConfigurationException",
     );
     await tools.run("kafka-configs", ["--alter", ...topic, "--delete-config", "retention.ms"]);
@@ -85,7 +85,7 @@ describeWith(program, "configuration", () => {
 
 describeWith(program, "the cluster", () => {
   test("kafka-reassign-partitions plans, throttles and verifies; kafka-leader-election restores the preferred leader", async () => {
-    const [one, two, three] = session.party.target.brokerIds as [number, number, number];
+    const [one, two, three] = session.harness.target.brokerIds as [number, number, number];
     await createTopic(tools, "moving", "--replica-assignment", `${one}:${two}`);
     await produceLines(tools, "moving", LINES);
     const topics = session.file("topics.json", { version: 1, topics: [{ topic: "moving" }] });
@@ -135,7 +135,9 @@ describeWith(program, "the cluster", () => {
         logDirs: { error: string | null; partitions: { partition: string; size: number }[] }[];
       }[];
     };
-    expect(json.brokers.map(({ broker }) => broker).toSorted((a, b) => a - b)).toEqual(session.party.target.brokerIds);
+    expect(json.brokers.map(({ broker }) => broker).toSorted((a, b) => a - b)).toEqual(
+      session.harness.target.brokerIds,
+    );
     for (const { logDirs } of json.brokers) {
       expect(logDirs.map(({ error }) => error)).toEqual([null]);
       const sizes = logDirs.flatMap(({ partitions }) => partitions);
@@ -147,16 +149,16 @@ describeWith(program, "the cluster", () => {
   test("kafka-metadata-quorum, kafka-features and kafka-broker-api-versions report the quorum and versions", async () => {
     const status = await tools.run("kafka-metadata-quorum", ["describe", "--status"]);
     const leader = Number(/LeaderId:\s+(\d+)/.exec(status)?.[1]);
-    expect(session.party.target.brokerIds).toContain(leader);
+    expect(session.harness.target.brokerIds).toContain(leader);
     expect(Number(/HighWatermark:\s+(\d+)/.exec(status)?.[1])).toBeGreaterThan(0);
     const voters = JSON.parse(/CurrentVoters:\s+(.*)/.exec(status)![1]!) as ({ id: number } | number)[];
     const ids = voters.map((voter) => (typeof voter === "number" ? voter : voter.id));
-    expect(ids.toSorted((a, b) => a - b)).toEqual(session.party.target.brokerIds);
+    expect(ids.toSorted((a, b) => a - b)).toEqual(session.harness.target.brokerIds);
     const replication = rowsOf(await tools.run("kafka-metadata-quorum", ["describe", "--replication"]), 7);
     // Vitrine's gateway follows the metadata log too, as an observer.
     const states = replication.map((cells) => [Number(cells[0]), cells[6]] as const).filter(([id]) => ids.includes(id));
     expect(Object.fromEntries(states)).toEqual(
-      Object.fromEntries(session.party.target.brokerIds.map((id) => [id, id === leader ? "Leader" : "Follower"])),
+      Object.fromEntries(session.harness.target.brokerIds.map((id) => [id, id === leader ? "Leader" : "Follower"])),
     );
     const features = await tools.run("kafka-features", ["describe"]);
     expect(features).toMatch(/eligible\.leader\.replicas\.version\s.*FinalizedVersionLevel: 1/);
@@ -164,19 +166,19 @@ describeWith(program, "the cluster", () => {
     expect(features).toMatch(/transaction\.version\s.*FinalizedVersionLevel: 2/);
     expect(features).toMatch(/group\.version\s.*FinalizedVersionLevel: 1/);
     const versions = await tools.run("kafka-broker-api-versions", []);
-    for (const id of session.party.target.brokerIds) expect(versions).toContain(`(id: ${id} rack: null`);
+    for (const id of session.harness.target.brokerIds) expect(versions).toContain(`(id: ${id} rack: null`);
     expect(versions).not.toContain("ERROR");
   });
 
   test("on an unsecured cluster, kafka-acls finds no authorizer and SASL is rejected", async () => {
     const grant = ["--allow-principal", "User:bob", "--operation", "Read", "--topic", "tools", "--force"];
     for (const args of [["--list"], ["--add", ...grant], ["--remove", ...grant]])
-      expect(await tools.refused("kafka-acls", args)).toContain("SecurityDisabledException");
+      expect(await tools.runFailing("kafka-acls", args)).toContain("SecurityDisabledException");
     const login =
       'org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="secret";';
     const security = ["security.protocol=SASL_PLAINTEXT", "sasl.mechanism=PLAIN", `sasl.jaas.config=${login}`];
     const file = session.file("sasl.properties", security.join("\n"));
-    expect(await tools.refused("kafka-topics", ["--list", "--command-config", file])).toContain(
+    expect(await tools.runFailing("kafka-topics", ["--list", "--command-config", file])).toContain(
       "Unexpected handshake request with client mechanism PLAIN, enabled mechanisms are []",
     );
   });
@@ -209,10 +211,12 @@ describeWith(program, "the cluster", () => {
     await tools.run("kafka-configs", ["--describe", "--entity-type", "groups"]);
     const feature = (name: string) => ["upgrade", "--feature", name];
     expect(await tools.run("kafka-features", feature("eligible.leader.replicas.version=1"))).toContain("upgraded to 1");
-    expect(await tools.refused("kafka-features", feature("no.such=1"))).toContain("Could not upgrade no.such to 1");
-    expect(await tools.refused("kafka-features", ["downgrade", "--metadata", "4.2"])).toContain("could lose metadata");
+    expect(await tools.runFailing("kafka-features", feature("no.such=1"))).toContain("Could not upgrade no.such to 1");
+    expect(await tools.runFailing("kafka-features", ["downgrade", "--metadata", "4.2"])).toContain(
+      "could lose metadata",
+    );
     expect(await tools.run("kafka-cluster", ["cluster-id"])).toMatch(/Cluster ID: [A-Za-z0-9_-]{22}/);
-    expect(await tools.refused("kafka-cluster", ["unregister", "--id", "99"])).toContain(
+    expect(await tools.runFailing("kafka-cluster", ["unregister", "--id", "99"])).toContain(
       "BrokerIdNotRegisteredException: Broker ID 99 is not currently registered",
     );
   });
@@ -220,9 +224,9 @@ describeWith(program, "the cluster", () => {
 
 describeWith(program, "transactions", () => {
   test("kafka-transactions lists, describes and aborts an open transaction, and finds none that hangs", async () => {
-    const { target } = session.party;
+    const { target } = session.harness;
     await createTopic(tools, "undecided", "--partitions", "2", "--replication-factor", "3");
-    const producer = new HandmadeProducer(target, "tools-open", 2);
+    const producer = new RawProducer(target, "tools-open", 2);
     expect(await producer.init()).toBe("NONE");
     for (const partition of [0, 1]) expect(await producer.produce("undecided", partition, ["a", "b"])).toBe("NONE");
     const id = String(producer.producerId);
@@ -249,23 +253,23 @@ describeWith(program, "transactions", () => {
     const open = await described();
     expect(open.slice(0, 6)).toEqual([coordinator, "tools-open", id, epoch, "Ongoing", "60000"]);
     expect(open[8]!.split(",").toSorted()).toEqual(["undecided-0", "undecided-1"]);
-    expect(await tools.refused("kafka-transactions", ["describe", "--transactional-id", "no-such"])).toContain(
+    expect(await tools.runFailing("kafka-transactions", ["describe", "--transactional-id", "no-such"])).toContain(
       "the ID could not be found",
     );
 
     // ProducerId ProducerEpoch LatestCoordinatorEpoch LastSequence LastTimestamp CurrentTransactionStartOffset
-    const place = ["--topic", "undecided", "--partition", "0"];
+    const partitionArgs = ["--topic", "undecided", "--partition", "0"];
     const starts = async () =>
-      rowsOf(await tools.run("kafka-transactions", ["describe-producers", ...place]), 6)[1]![5];
+      rowsOf(await tools.run("kafka-transactions", ["describe-producers", ...partitionArgs]), 6)[1]![5];
     expect(await starts()).toBe("0");
     const hanging = ["find-hanging", "--topic", "undecided", "--max-transaction-timeout", "0"];
     expect(rowsOf(await tools.run("kafka-transactions", hanging), 8)).toHaveLength(1);
 
-    await tools.run("kafka-transactions", ["abort", ...place, "--start-offset", "0"]);
+    await tools.run("kafka-transactions", ["abort", ...partitionArgs, "--start-offset", "0"]);
     expect(await starts()).toBe("None");
-    expect((await fetchAll(target, "undecided", 0, "read_committed")).values).toEqual([]);
+    expect((await fetchOnce(target, "undecided", 0, "read_committed")).values).toEqual([]);
     expect(await endOffset(target, "undecided", 1, "read_committed")).toBe(0);
-    expect(await tools.refused("kafka-transactions", ["abort", ...place, "--start-offset", "0"])).toContain(
+    expect(await tools.runFailing("kafka-transactions", ["abort", ...partitionArgs, "--start-offset", "0"])).toContain(
       "Could not find any open transactions starting at offset 0",
     );
 
@@ -291,7 +295,7 @@ describeWith(program, "transactions", () => {
     };
     const load = ["--topic", "levels", "--num-records", "20", "--throughput", "1000", "--payload-monotonic"];
     const write = () => tools.run("kafka-producer-perf-test", [...load, "--transactional-id", "tools-levels"]);
-    expect(await tools.refused("kafka-features", ["upgrade", "--feature", "transaction.version=3"])).toContain(
+    expect(await tools.runFailing("kafka-features", ["upgrade", "--feature", "transaction.version=3"])).toContain(
       "Could not upgrade transaction.version to 3",
     );
     await move("downgrade", 1);

@@ -51,17 +51,19 @@ describeWith(program, "topics and records", () => {
     const described = await tools.run("kafka-topics", ["--describe", "--topic", "tools"]);
     expect(described).toMatch(/PartitionCount: 3\s+ReplicationFactor: 3\s+Configs: .*retention\.ms=3600000/);
     for (const { leader, replicas, isr } of await describeTopic(tools, "tools")) {
-      expect(replicas.toSorted((a, b) => a - b)).toEqual(session.party.target.brokerIds);
-      expect(isr.toSorted((a, b) => a - b)).toEqual(session.party.target.brokerIds);
+      expect(replicas.toSorted((a, b) => a - b)).toEqual(session.harness.target.brokerIds);
+      expect(isr.toSorted((a, b) => a - b)).toEqual(session.harness.target.brokerIds);
       expect(leader).toBe(replicas[0]);
     }
     await tools.run("kafka-topics", ["--alter", "--topic", "tools", "--partitions", "4"]);
     await waitFor(async () => (await describeTopic(tools, "tools")).length === 4, { what: "the fourth partition" });
-    expect(await tools.refused("kafka-topics", ["--alter", "--topic", "tools", "--partitions", "2"])).toContain(
+    expect(await tools.runFailing("kafka-topics", ["--alter", "--topic", "tools", "--partitions", "2"])).toContain(
       "InvalidPartitionsException",
     );
-    expect(await tools.refused("kafka-topics", ["--create", "--topic", "tools"])).toContain("already exists");
-    expect(await tools.refused("kafka-topics", ["--create", "--topic", "no good"])).toContain("InvalidTopicException");
+    expect(await tools.runFailing("kafka-topics", ["--create", "--topic", "tools"])).toContain("already exists");
+    expect(await tools.runFailing("kafka-topics", ["--create", "--topic", "no good"])).toContain(
+      "InvalidTopicException",
+    );
     expect(await tools.run("kafka-topics", ["--describe", "--under-replicated-partitions"])).not.toContain("Topic:");
     await createTopic(tools, "short-lived", "--partitions", "1");
     await tools.run("kafka-topics", ["--delete", "--topic", "short-lived"]);
@@ -100,9 +102,9 @@ describeWith(program, "topics and records", () => {
     await createTopic(tools, "verified", "--partitions", "3", "--replication-factor", "3");
     const produced = await tools.run("kafka-verifiable-producer", ["--topic", "verified", "--max-messages", "500"]);
     const lines = produced.split("\n").filter((line) => line.startsWith("{"));
-    const told = lines.map((line) => JSON.parse(line) as { name: string });
-    expect(told.filter(({ name }) => name === "producer_send_success")).toHaveLength(500);
-    expect(told.filter(({ name }) => name === "producer_send_error")).toEqual([]);
+    const events = lines.map((line) => JSON.parse(line) as { name: string });
+    expect(events.filter(({ name }) => name === "producer_send_success")).toHaveLength(500);
+    expect(events.filter(({ name }) => name === "producer_send_error")).toEqual([]);
     const group = ["--topic", "verified", "--group-id", "verified", "--reset-policy", "earliest"];
     const consumed = await tools.run("kafka-verifiable-consumer", [...group, "--max-messages", "500", "--verbose"]);
     const read = consumed
@@ -159,7 +161,7 @@ describeWith(program, "groups", () => {
     const settings = ["--topic", "both", "--reset-policy", "earliest", "--enable-autocommit"];
     const members = ["classic", "consumer"].map((protocol) => {
       const args = [...settings, "--group-id", `both-${protocol}`, "--group-protocol", protocol];
-      return new VerifiableConsumer(program.classPath, session.party.target.bootstrapServers, args);
+      return new VerifiableConsumer(program.classPath, session.harness.target.bootstrapServers, args);
     });
     const groups = (...args: string[]) => tools.run("kafka-consumer-groups", args);
     const listed = async (type: string) => {
@@ -227,7 +229,7 @@ describeWith(program, "groups", () => {
       const args = [...settings, "--assignment-strategy", assignor, "--session-timeout", "4000"];
       const members = all
         .slice(0, 3)
-        .map(() => new VerifiableConsumer(program.classPath, session.party.target.bootstrapServers, args));
+        .map(() => new VerifiableConsumer(program.classPath, session.harness.target.bootstrapServers, args));
       try {
         const shares = (of: readonly VerifiableConsumer[]) => of.map((member) => member.assigned);
         const untilShared = (of: readonly VerifiableConsumer[], each: number) =>

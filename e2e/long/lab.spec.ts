@@ -11,8 +11,8 @@ test("a lab scenario shows its plan, its progress, its counts and the cluster's 
   await page.getByTestId("nav-topics").click();
   await page.getByTestId("nav-lab").click();
   await expect(page.getByTestId("lab-healthy")).toHaveText("Cluster recovered", { timeout: 30_000 });
-  const doubled = (way: string) => page.getByTestId(`lab-count-Its-replacement-${way}-doubled`);
-  await expect(doubled("without-transactions")).toHaveText("40");
-  await expect(doubled("with-a-transactional-id")).toHaveText("0");
+  const duplicated = (way: string) => page.getByTestId(`lab-count-Its-replacement-${way}-doubled`);
+  await expect(duplicated("without-transactions")).toHaveText("40");
+  await expect(duplicated("with-a-transactional-id")).toHaveText("0");
   await expect(page.getByTestId("lab-play")).toBeVisible();
 });

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { LAB_SCENARIO_NAMES, type LabClient, type LabLine, type LabScenarioName } from "@vitrine/api";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { fetchWhole } from "../clients/log-questions.ts";
+import { fetchToEnd } from "../clients/log-questions.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { repairEvents } from "../fixtures/repair-events.ts";
 import { describeTopic } from "../fixtures/topics.ts";
@@ -27,12 +27,12 @@ afterAll(() => cluster?.stop());
 const vitrine = (...args: readonly string[]) =>
   runCommand("node", [entry, ...args, "--data-dir", cluster.dataDir], { timeoutMs: 55_000 });
 
-interface Story {
+interface ScenarioRun {
   readonly topics: readonly string[];
   readonly clients: ReadonlyMap<string, LabClient["counts"]>;
 }
 
-async function play(scenario: LabScenarioName): Promise<Story> {
+async function play(scenario: LabScenarioName): Promise<ScenarioRun> {
   const { exitCode, output } = await vitrine("lab", scenario, "--json", "--keep");
   const lines = output
     .trim()
@@ -55,7 +55,7 @@ async function inTheLog(topics: readonly string[]): Promise<Map<string, Map<numb
   const found = new Map<string, Map<number, number>>();
   for (const topic of topics)
     for (const { partition } of (await describeTopic(cluster, topic)).partitions)
-      for (const value of await fetchWhole(target, topic, partition, "read_committed")) {
+      for (const value of await fetchToEnd(target, topic, partition, "read_committed")) {
         const { client, n } = JSON.parse(value) as { client: string; n: number };
         const numbers = found.get(client) ?? new Map<number, number>();
         found.set(client, numbers.set(n, (numbers.get(n) ?? 0) + 1));
@@ -68,13 +68,13 @@ async function clear(topics: readonly string[]): Promise<void> {
 }
 
 /** Runs the scenario, and checks its found and duplicate counts against the log. */
-async function playWithProducers(scenario: LabScenarioName): Promise<Story["clients"]> {
+async function playWithProducers(scenario: LabScenarioName): Promise<ScenarioRun["clients"]> {
   const { topics, clients } = await play(scenario);
   const log = await inTheLog(topics);
   for (const [name, counts] of clients) {
     const numbers = [...(log.get(name) ?? new Map<number, number>()).values()];
-    const doubled = numbers.filter((times) => times > 1).length;
-    expect([name, counts.found, counts.doubled]).toEqual([name, numbers.length, doubled]);
+    const duplicated = numbers.filter((times) => times > 1).length;
+    expect([name, counts.found, counts.doubled]).toEqual([name, numbers.length, duplicated]);
     // Unacknowledged records may also be in the log.
     expect(counts.found! + counts.lost!, name).toBeGreaterThanOrEqual(counts.acknowledged ?? counts.sent!);
   }
@@ -126,10 +126,10 @@ test("LB8 damaged-replica: only the lab's topic is damaged, and nothing is lost"
 test("zombie-producer: with a transactional id every order is written once", async () => {
   const { topics, clients } = await play("zombie-producer");
   const log = await inTheLog(topics);
-  const doubledOf = (way: string) => [...log.get(way)!.values()].filter((times) => times > 1).length;
+  const duplicatesOf = (way: string) => [...log.get(way)!.values()].filter((times) => times > 1).length;
   for (const way of ["without transactions", "with a transactional.id"])
-    expect(clients.get(`Its replacement, ${way}`)).toMatchObject({ found: 40, doubled: doubledOf(way) });
-  expect([doubledOf("without transactions"), doubledOf("with a transactional.id")]).toEqual([40, 0]);
+    expect(clients.get(`Its replacement, ${way}`)).toMatchObject({ found: 40, doubled: duplicatesOf(way) });
+  expect([duplicatesOf("without transactions"), duplicatesOf("with a transactional.id")]).toEqual([40, 0]);
   await clear(topics);
 });
 
@@ -178,8 +178,8 @@ test("LB5 if the gateway dies during a run, the supervisor restores the broker",
   };
   await states();
   const gateway = processes.find(({ pid }) => !brokers.has(pid))!;
-  const story = await cluster.control("/lab/split");
-  for await (const text of story.body!.pipeThrough(new TextDecoderStream()))
+  const run = await cluster.control("/lab/split");
+  for await (const text of run.body!.pipeThrough(new TextDecoderStream()))
     if (text.includes("was elected leader")) {
       expect(await states()).toContain("isolated");
       process.kill(gateway.pid, "SIGKILL");
@@ -188,9 +188,11 @@ test("LB5 if the gateway dies during a run, the supervisor restores the broker",
   await waitFor(async () => (await states()).every((state) => state === "running"), { what: "every broker to run" });
   await clear(["lab-split"]);
   // A process that runs again is still fenced until its next heartbeat, and its replicas rejoin the ISR after that.
-  const obstacle = async () =>
+  const unavailableReason = async () =>
     (await cluster.json<{ hindrance: string | null }>("/lab/split?dry_run=1", { method: "POST" })).hindrance;
-  await waitFor(async () => (await obstacle()) === null, { what: "the cluster to be ready for the next scenario" });
+  await waitFor(async () => (await unavailableReason()) === null, {
+    what: "the cluster to be ready for the next scenario",
+  });
 });
 
 test("LB2 LB3 guests learn which access they need, and an unknown scenario's error lists the valid ones", async () => {

@@ -22,10 +22,10 @@ test("the live map shows leader changes after a kill, with their count, duration
   for (const { name } of data)
     moved += (await describeTopic(cluster, name)).partitions.filter(({ leader }) => leader === victim).length;
 
-  await ui.act(`broker-${victim}`, "kill");
+  await ui.runProcessAction(`broker-${victim}`, "kill");
   await expect(page.getByTestId(`map-broker-${victim}-leads`)).toHaveText("0");
-  const said = new RegExp(`: ${moved} leaders? moved (in [\\d,.]+ m?s|immediately), high watermarks held; acks=1`);
-  await expect(page.getByTestId("live-map-departure")).toHaveText(said);
+  const summary = new RegExp(`: ${moved} leaders? moved (in [\\d,.]+ m?s|immediately), high watermarks held; acks=1`);
+  await expect(page.getByTestId("live-map-departure")).toHaveText(summary);
   const after = await leaders();
   for (const broker of [1, 2, 3])
     await expect(page.getByTestId(`map-broker-${broker}-leads`)).toHaveText(ledBy(after, broker));
@@ -35,6 +35,6 @@ test("the live map shows leader changes after a kill, with their count, duration
   // The table matches the diagram.
   await page.getByTestId("live-map-as-table").click();
   await expect(page.getByTestId("partition-mapped-0-leader")).toHaveText(String(after[0]));
-  await ui.act(`broker-${victim}`, "restart");
+  await ui.runProcessAction(`broker-${victim}`, "restart");
   await untilIsr(cluster, "mapped", 3);
 });

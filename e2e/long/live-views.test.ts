@@ -116,23 +116,23 @@ describe("views", () => {
     await second.next("snap", 1);
     await waitFor(
       () => {
-        const made = second
+        const created = second
           .of(1)
           .flatMap((frame) =>
             frame.t === "event" && frame.e.type === "admin" && frame.e.action === "topic-created"
               ? [frame.e.topic]
               : [],
           );
-        return made.join() === "while-away-1,while-away-2";
+        return created.join() === "while-away-1,while-away-2";
       },
       { what: "both topics, once each, in order" },
     );
     second.send({ t: "sub", id: 2, view: "events", from: "e:0@0~elsewhere.0" });
-    const answer = await second.nextWhere(
+    const response = await second.nextWhere(
       (frame) => frame.id === 2 && ["gap", "error", "snap"].includes(frame.t),
       "a gap or a snap",
     );
-    expect(["gap", "snap"]).toContain(answer.t);
+    expect(["gap", "snap"]).toContain(response.t);
     second.terminate();
   });
 

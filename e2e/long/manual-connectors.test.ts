@@ -261,10 +261,10 @@ async function deleteTopics(cluster: RunningCluster): Promise<void> {
 /** The blocks share names such as `orders`, so each test leaves the servers empty. */
 async function reset(): Promise<void> {
   for (const name of running.splice(0)) {
-    await connect.ask("PUT", `/connectors/${name}/stop`);
+    await connect.request("PUT", `/connectors/${name}/stop`);
     // Offsets can be reset only after every task has ended.
-    await eventually(async () => (await connect.ask("DELETE", `/connectors/${name}/offsets`)).status).toBe(200);
-    await connect.ask("DELETE", `/connectors/${name}`);
+    await eventually(async () => (await connect.request("DELETE", `/connectors/${name}/offsets`)).status).toBe(200);
+    await connect.request("DELETE", `/connectors/${name}`);
   }
   await Promise.all([deleteTopics(servers.east), deleteTopics(servers.west)]);
   await waitFor(() => servers.shop.query("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"), {

@@ -10,7 +10,7 @@ test("with min.insync.replicas=3 and a broker down, the page explains rejected w
   const before = (await describeTopic(cluster, "strict")).partitions[0]!;
   const victim = before.isr.find((id) => id !== before.leader)!;
   await ui.open("/brokers");
-  const dialog = await ui.ask(`broker-${victim}`, "kill");
+  const dialog = await ui.openProcessDialog(`broker-${victim}`, "kill");
   await expect(dialog.getByTestId("preflight-below-min-isr")).toHaveText(/^1 partition/);
   await expect(dialog.getByTestId("preflight-verdict")).toContainText("stops writes with acks=all");
   // An action that blocks writes must be confirmed by typing the broker id.
@@ -52,9 +52,9 @@ test("killing two of three brokers shows a warning and then the quorum loss, and
   await createTopic(cluster, "quorumless", { assignments: { "0": [1, 2, 3] } });
   await produce(cluster, "quorumless", "1");
   await ui.open("/brokers");
-  await ui.act("broker-3", "kill");
+  await ui.runProcessAction("broker-3", "kill");
   await expect(page.getByTestId("broker-3-state")).toHaveText("down");
-  const dialog = await ui.ask("broker-2", "kill");
+  const dialog = await ui.openProcessDialog("broker-2", "kill");
   await expect(dialog.getByTestId("preflight")).toHaveAttribute("data-severity", "danger");
   await expect(dialog.getByTestId("preflight-verdict")).toContainText("loses the controller quorum");
   await expect(dialog.getByTestId("preflight-saved-by-controllers")).toContainText("--controllers");
@@ -74,7 +74,7 @@ test("killing two of three brokers shows a warning and then the quorum loss, and
 
   await page.getByTestId("nav-brokers").click();
   for (const id of [2, 3]) {
-    await ui.act(`broker-${id}`, "restart");
+    await ui.runProcessAction(`broker-${id}`, "restart");
     await expect(page.getByTestId(`broker-${id}-state`)).toHaveText("online");
   }
   await untilIsr(cluster, "quorumless", 3);

@@ -68,7 +68,7 @@ test("IO90 IO91 IO92 records are copied to the same partitions, and a group resu
   expect((await west.fetch("/groups/billing/offsets", json("PUT", offsets))).ok).toBe(true);
   const often = { "emit.checkpoints.interval.seconds": "1" };
   await connect.create("groups", { ...documented("MirrorCheckpointConnector"), ...often });
-  const goesOn = await waitFor(
+  const resumeOffsets = await waitFor(
     async () => {
       const { offsets: here } = await east.json<{ offsets: Record<string, Record<number, number>> }>(
         "/groups/billing/offsets",
@@ -79,8 +79,8 @@ test("IO90 IO91 IO92 records are copied to the same partitions, and a group resu
     { what: "the group to have offsets in the copy", timeoutMs: 60_000 },
   );
   for (const [partition, offset] of read.entries()) {
-    expect(goesOn[partition]).toBeGreaterThan(0);
-    expect(goesOn[partition]).toBeLessThanOrEqual(offset);
+    expect(resumeOffsets[partition]).toBeGreaterThan(0);
+    expect(resumeOffsets[partition]).toBeLessThanOrEqual(offset);
   }
 });
 
@@ -99,15 +99,15 @@ test("IO92a a recreated topic is copied from its start, a gap is reported, and a
     await waitFor(isWhole, { what: `the copy to be ${expected}`, timeoutMs: 60_000 });
     expect((await read()).join()).toBe(expected);
   };
-  const whileStopped = async (act: () => Promise<void>) => {
-    await connect.ask("PUT", "/connectors/events/stop");
-    // Offsets can be changed only once no task runs; this change is of an unrelated partition.
+  const whileStopped = async (action: () => Promise<void>) => {
+    await connect.request("PUT", "/connectors/events/stop");
+    // Offsets can be altered only when no task runs, so altering an unused partition tests for that.
     const offsets = [{ partition: { unused: true }, offset: null }];
     const isStopped = async () =>
-      (await connect.ask("PATCH", "/connectors/events/offsets", { offsets })).status === 200;
+      (await connect.request("PATCH", "/connectors/events/offsets", { offsets })).status === 200;
     await waitFor(isStopped, { what: "the mirror to stop" });
-    await act();
-    await connect.ask("PUT", "/connectors/events/resume");
+    await action();
+    await connect.request("PUT", "/connectors/events/resume");
   };
   // Without converters, to show that the defaults copy bytes.
   const plain = Object.entries(documented("MirrorSourceConnector")).filter(([name]) => !name.endsWith("converter"));

@@ -53,8 +53,8 @@ function targetTests(name: string, firstSeed: number, target: () => KafkajsSite)
     async (kind) => {
       for (let at = 0; at < SEEDS; at++) {
         const seed = firstSeed + KINDS.length * at + KINDS.indexOf(kind);
-        const { judged } = await runModel({ source, target: target(), seed, kind, rounds: 5, burst: 55 });
-        expect(judged).toBeGreaterThan(0);
+        const { judged: verified } = await runModel({ source, target: target(), seed, kind, rounds: 5, burst: 55 });
+        expect(verified).toBeGreaterThan(0);
       }
     },
     SLOW_MS,
@@ -193,7 +193,7 @@ describeWith(kafkaJars(), "to Apache Kafka", ({ classPath }) => {
     "and back: the model holds with Apache Kafka as the source of a compacted topic",
     async () => {
       for (let seed = 3_000; seed < 3_000 + SEEDS; seed++) {
-        const { judged } = await runModel({
+        const { judged: verified } = await runModel({
           source: kafka,
           target: source,
           seed,
@@ -201,7 +201,7 @@ describeWith(kafkaJars(), "to Apache Kafka", ({ classPath }) => {
           rounds: 5,
           burst: 5,
         });
-        expect(judged).toBeGreaterThan(0);
+        expect(verified).toBeGreaterThan(0);
       }
     },
     SLOW_MS,

@@ -10,7 +10,7 @@ test("pages show the cluster before and after a broker kill, also when opened by
   await ui.open("/brokers");
   // Other tests may have stopped it before.
   const fromMs = Date.now();
-  await ui.act(`broker-${victim}`, "kill");
+  await ui.runProcessAction(`broker-${victim}`, "kill");
   await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText("down");
   const fencedAt = await waitFor(
     async () => {
@@ -52,6 +52,6 @@ test("pages show the cluster before and after a broker kill, also when opened by
   await page.getByTestId("past-now").click();
   await expect(page.getByTestId("past-band")).toBeHidden();
   await page.getByTestId("nav-brokers").click();
-  await ui.act(`broker-${victim}`, "restart");
+  await ui.runProcessAction(`broker-${victim}`, "restart");
   await untilIsr(cluster, "seen-then", 3);
 });

@@ -1,6 +1,6 @@
 /** Queues with the manual's commands, the command line, `vitrine move`, and recovery by an operator. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { HandmadeProducer } from "../clients/handmade-producer.ts";
+import { RawProducer } from "../clients/handmade-producer.ts";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { codeBlocks, commandLine, startProgram } from "../fixtures/command-line.ts";
 import { installed } from "../fixtures/installed.ts";
@@ -64,12 +64,7 @@ test("a move names the queues of its topics, and one created from the latest off
 
 test("QD2 a dead letter without a copy is redriven although an open transaction precedes its job", async () => {
   const queue = await queueWithJobs("unstable", []);
-  const producer = new HandmadeProducer(
-    { brokerIds: [1], addressOf: () => cluster.bootstrapServers },
-    "open",
-    2,
-    900_000,
-  );
+  const producer = new RawProducer({ brokerIds: [1], addressOf: () => cluster.bootstrapServers }, "open", 2, 900_000);
   expect([await producer.init(), await producer.produce("unstable", 0, ["open"])]).toEqual(["NONE", "NONE"]);
   await callJson(cluster, "POST", "/topics/unstable/records", { value: "job" });
   // With Kafka's defaults, a group reads uncommitted records and its dead letters have only these headers.

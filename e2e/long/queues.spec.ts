@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import type { Page } from "@playwright/test";
 import type { Job, QueueDetail, ReceiveReply } from "@vitrine/api";
 import { ApiKey, newShareGroupHeartbeatRequest } from "@vitrine/protocol";
-import { ask, coordinatorOf } from "../clients/ask.ts";
+import { sendRequest, coordinatorOf } from "../clients/ask.ts";
 import { axeViolations } from "../fixtures/axe.ts";
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { type RunningCluster, waitFor } from "../fixtures/cluster.ts";
@@ -191,7 +191,9 @@ test("a queue is created, changed, paused, purged and deleted; a share consumer 
   const heartbeat = async (memberEpoch: number) => {
     const member = { groupId: "exports", memberId: "member-1", memberEpoch, subscribedTopicNames: ["exports"] };
     const { kafka } = brokers.find(({ id }) => id === coordinator)!;
-    expect((await ask(kafka, ApiKey.ShareGroupHeartbeat, 1, newShareGroupHeartbeatRequest(member))).errorCode).toBe(0);
+    expect(
+      (await sendRequest(kafka, ApiKey.ShareGroupHeartbeat, 1, newShareGroupHeartbeatRequest(member))).errorCode,
+    ).toBe(0);
   };
   await control("tab-workers").click();
   await send(cluster, "POST", "/queues/exports/receive?worker=exporter-1");

@@ -2,7 +2,7 @@ import type { HistoryReply } from "@vitrine/api";
 import { expect, numberIn, test, untilIsr } from "../fixtures/browser-cluster.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { createTopic } from "../fixtures/topics.ts";
-import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
+import { findAnomalies, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 test.use({ clusterArgs: ["--controllers", "3"] });
 
@@ -24,7 +24,7 @@ test("writes continue through a controller failover and a quorum loss, which the
   await expect(page.getByTestId("quorum-voters")).toContainText("3 (majority 2)");
 
   await expect(page.getByTestId(`quorum-${first}-active`)).toBeVisible();
-  await ui.act(`quorum-${first}`, "kill");
+  await ui.runProcessAction(`quorum-${first}`, "kill");
   await expect(page.getByTestId(`quorum-${first}-state`)).toHaveText("down");
   await expect(page.getByTestId("quorum-leader")).not.toHaveText(`node ${first}`);
   await expect(page.getByTestId("quorum-leader")).toHaveText(/node \d+/);
@@ -36,7 +36,7 @@ test("writes continue through a controller failover and a quorum loss, which the
     .toBe(next.metadata.epoch);
   await expect(page.getByTestId(`quorum-${next.controller}-role`)).toHaveText("leader");
 
-  const dialog = await ui.ask(`quorum-${next.controller}`, "kill");
+  const dialog = await ui.openProcessDialog(`quorum-${next.controller}`, "kill");
   await expect(dialog.getByTestId("preflight-verdict")).toContainText("loses the controller quorum");
   await dialog.getByTestId("process-typed").fill(String(next.controller));
   await dialog.getByTestId("process-confirm").click();
@@ -70,9 +70,9 @@ test("writes continue through a controller failover and a quorum loss, which the
   await page.getByTestId("nav-quorum").click();
   await expect(page.getByTestId("quorum-state")).toHaveText("available");
   const report = await load.stop();
-  expect(report.refused).toEqual([]);
+  expect(report.failed).toEqual([]);
   for (let partition = 0; partition < 3; partition++)
-    expect(judge(report, partition, await readAll(cluster, "steady", partition))).toEqual([]);
+    expect(findAnomalies(report, partition, await readAll(cluster, "steady", partition))).toEqual([]);
   await createTopic(cluster, "possible-again");
 
   // The time slider stops at the loss, and shows it.

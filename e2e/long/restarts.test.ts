@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { ApiKey, newMetadataRequest } from "@vitrine/protocol";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { ask, untilKnown } from "../clients/ask.ts";
+import { sendRequest, untilKnown } from "../clients/ask.ts";
 import { JAVA_FLAGS, javaProgram } from "../clients/available.ts";
 import { findPython } from "../clients/python.ts";
 import { DefaultClient } from "../clients/default-client.ts";
@@ -44,8 +44,8 @@ class Run {
     await this.untilProgress();
   }
 
-  async control(verb: "kill" | "restart", ...brokerIds: number[]): Promise<void> {
-    const responses = await Promise.all(brokerIds.map((id) => this.cluster.control(`/brokers/${id}/${verb}`)));
+  async control(action: "kill" | "restart", ...brokerIds: number[]): Promise<void> {
+    const responses = await Promise.all(brokerIds.map((id) => this.cluster.control(`/brokers/${id}/${action}`)));
     for (const response of responses) expect(response.status, await response.text()).toBe(200);
   }
 
@@ -137,7 +137,7 @@ describe("a cluster of three brokers", { timeout: TEST_MS }, () => {
     const firstRestarted = run.control("restart", first.id);
     await waitFor(async () => (await fetch(`${first.http}/livez`)).ok, { what: "broker 1", timeoutMs: PROGRESS_MS });
 
-    await expect(ask(first.kafka, ApiKey.Metadata, 9, newMetadataRequest({ topics: null }))).rejects.toThrow(
+    await expect(sendRequest(first.kafka, ApiKey.Metadata, 9, newMetadataRequest({ topics: null }))).rejects.toThrow(
       /ECONNREFUSED/,
     );
     const responses = await Promise.all([first.http, cluster.url].map((base) => fetch(`${base}/topics/kafkajs`)));

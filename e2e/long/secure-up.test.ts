@@ -212,7 +212,7 @@ describeWith(installed("openssl"), "the user's own certificate", () => {
   const SERVER = "-addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:localhost";
 
   test("is validated, served to clients, reloaded and remembered", async () => {
-    const made = await shell(
+    const result = await shell(
       [
         `openssl req -x509 ${KEY} -keyout root.key -out root.crt -subj /CN=root`,
         issue("middle", "root", ""),
@@ -220,7 +220,7 @@ describeWith(installed("openssl"), "the user's own certificate", () => {
       ].join("\n"),
       dir,
     );
-    expect(made.code, made.stderr).toBe(0);
+    expect(result.code, result.stderr).toBe(0);
     const dataDir = join(dir, "own");
     const [cert, key, ca] = ["first.crt", "first.key", "root.crt"].map((name) => join(dir, name)) as [
       string,

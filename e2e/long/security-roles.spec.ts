@@ -140,7 +140,7 @@ test("an operator creates and deletes a topic; an admin also controls brokers an
   // A new role takes effect without signing in again.
   await cluster.fetch("/users/otto", json("PUT", { role: "admin" }));
   await expect(page.getByTestId("broker-1-kill")).toBeEnabled();
-  const dialog = await ui.ask("broker-1", "kill");
+  const dialog = await ui.openProcessDialog("broker-1", "kill");
   await dialog.getByTestId("process-cancel").click();
   expect(await visitAllPages(page)).toEqual([]);
   await page.getByTestId("nav-connectors").click();

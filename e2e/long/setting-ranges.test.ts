@@ -41,7 +41,7 @@ async function untilRead(cluster: RunningCluster, topic: string, wanted: string)
   await waitFor(isRead, { what: () => `${topic} to hold "${wanted}", not "${read}"`, timeoutMs: 60_000 });
 }
 
-function complaintsIn(dataDir: string): string[] {
+function loggedErrors(dataDir: string): string[] {
   const logs = join(dataDir, "logs");
   const lines = readdirSync(logs).flatMap((name) => readFileSync(join(logs, name), "utf8").split("\n"));
   return lines.filter((line) => /"level":(?:"error"|50)|be compacted|Timeout\w+Warning/.test(line));
@@ -66,7 +66,7 @@ test("topics with a setting at an end of its range are written, compacted and re
       expect((await describeTopic(cluster, setting.topic)).config[setting.name]).toBe(setting.value);
     }
   }
-  expect(complaintsIn(dataDir)).toEqual([]);
+  expect(loggedErrors(dataDir)).toEqual([]);
 });
 
 test("brokers replicate and commit with every limit and timeout at its maximum", async () => {
@@ -87,5 +87,5 @@ test("brokers replicate and commit with every limit and timeout at its maximum",
     timeoutMs: 60_000,
   });
   expect(await cluster.json("/groups/g/offsets?stable=1")).toMatchObject({ offsets: { t: { 0: 1 } } });
-  expect(complaintsIn(cluster.dataDir)).toEqual([]);
+  expect(loggedErrors(cluster.dataDir)).toEqual([]);
 });

@@ -1,7 +1,7 @@
 import { waitFor } from "../fixtures/cluster.ts";
 import { expect, numberIn, test, untilIsr } from "../fixtures/browser-cluster.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
-import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
+import { findAnomalies, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 for (const [verb, undo, state] of [
   ["freeze", "unfreeze", "frozen"],
@@ -19,7 +19,7 @@ for (const [verb, undo, state] of [
     const { controller } = await cluster.json<{ controller: number }>("/cluster");
     const victim = isr.find((id) => id !== leader && id !== controller) ?? isr.find((id) => id !== leader)!;
     await ui.open("/brokers");
-    await ui.act(`broker-${victim}`, verb);
+    await ui.runProcessAction(`broker-${victim}`, verb);
     await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText(state);
 
     await ui.open(`/topics/${topic}`);
@@ -42,7 +42,7 @@ for (const [verb, undo, state] of [
     await expect(page.getByTestId("partition-0-isr")).toHaveText("3 of 3");
     await expect(page.getByTestId(`partition-0-replica-${victim}`)).toHaveAttribute("data-state", "in-sync");
     const report = await load.stop();
-    expect(judge(report, 0, await readAll(cluster, topic, 0))).toEqual([]);
+    expect(findAnomalies(report, 0, await readAll(cluster, topic, 0))).toEqual([]);
     await expect(page.getByTestId(`partition-0-lag-${victim}`)).toHaveAttribute("data-lag", "0");
     await untilIsr(cluster, topic, 3);
   });

@@ -13,7 +13,7 @@ import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
 const dir = mkdtempSync(join(tmpdir(), "vitrine-sql-cli-"));
 const historyFile = join(dir, "history");
 let cluster: RunningCluster;
-const place = () => ({
+const context = () => ({
   cwd: dir,
   env: {
     VITRINE_URL: cluster.url,
@@ -24,7 +24,7 @@ const place = () => ({
     TERM: "xterm",
   },
 });
-const { run, start } = await commandLine(place);
+const { run, start } = await commandLine(context);
 const save = (name: string, content: string | Buffer) => writeFileSync(join(dir, name), content);
 
 async function post(script: string): Promise<string> {
@@ -153,7 +153,7 @@ describeWith(installed("script"), "on a terminal", () => {
     save("history", "SELECT 'from an' + ' earlier session' AS h;\n");
     save("settings.sql", "DEFINE who = 'Ada';");
     const command = `stty cols 60 rows 24; exec "${process.execPath}" "${await vitrineEntry()}" sql`;
-    const { child, stdout, finished } = startProgram("script", ["-qec", command, "/dev/null"], place());
+    const { child, stdout, finished } = startProgram("script", ["-qec", command, "/dev/null"], context());
     onTestFinished(() => void child.kill("SIGKILL"));
     /** Types the keys, and waits until the output since then matches. */
     const type = async (keys: string, expected: RegExp) => {

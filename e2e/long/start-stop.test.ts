@@ -149,7 +149,7 @@ test.each([[[]], [["--detach"]]])("an invalid setting ends the start and leaves 
   expect(left).toEqual([]);
 });
 
-test("an unknown setting is reported in the start-up output, which outlasts the cluster's logs", () => {
+test("an unknown setting is reported in the start-up output", () => {
   const run = vitrineIn({ ...process.env, VITRINE_SET_NUM_PARTITONS: "3", VITRINE_SET_NUM_PARTITIONS: "3" }, [
     "exec",
     "--",
@@ -173,10 +173,10 @@ test.each([
   [["up", "3"], "up takes options only, not '3'"],
   [["start", "--prot", "3"], "Did you mean --port?"],
   [["exec", "sh", "-c", "true"], "put the command to run and its options after --"],
-])("the invalid arguments %j get an error of at most three lines", (args, sentence) => {
+])("the invalid arguments %j get an error of at most three lines", (args, message) => {
   const { status, output } = vitrine(...args);
   expect(status).toBe(1);
-  expect(output).toContain(sentence);
+  expect(output).toContain(message);
   expect(output).toMatch(/vitrine (up |exec )?--help` for usage/);
   expect(output.trimEnd().split("\n").length).toBeLessThanOrEqual(3);
 });

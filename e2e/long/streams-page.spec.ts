@@ -22,14 +22,14 @@ test("two instances: drops appear on their operators, and a killed instance's ta
   await expect(page.getByTestId("drop-row")).toHaveText([/Unreadable/, /No join match/, /Null key/, /Late/]);
   await expect(page.getByTestId("topic-node-orders")).toContainText("lag 0");
 
-  const placeOfCount = () => count.locator("..").getAttribute("style");
-  const place = await placeOfCount();
+  const positionOfCount = () => count.locator("..").getAttribute("style");
+  const position = await positionOfCount();
   const victim = application.startInstance({ sessionTimeoutMs: 6_000 });
   await expect(async () => {
     await application.sendOrders(5);
     expect(await page.getByTestId("subtopology-0").textContent()).toMatch(/[1-9][\d.]*\/s/);
   }).toPass({ intervals: [100], timeout: 60_000 });
-  expect(await placeOfCount()).toBe(place);
+  expect(await positionOfCount()).toBe(position);
 
   const owners = page.getByTestId("task-table").locator("[role=cell][data-column=owner]");
   const ownedBy = ({ child }: typeof victim) => owners.filter({ hasText: `pid ${child.pid} ` });

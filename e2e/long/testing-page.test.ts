@@ -20,9 +20,9 @@ afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 /** A directory with the example in it. */
 function project(file: string): string {
-  const place = mkdtempSync(join(dir, "project-"));
-  writeExample(file, place);
-  return place;
+  const directory = mkdtempSync(join(dir, "project-"));
+  writeExample(file, directory);
+  return directory;
 }
 
 async function withVitrine(cwd: string, command: readonly string[]): Promise<string> {

@@ -104,8 +104,8 @@ test("a member hosted by a broker can commit in a transaction through any proces
   // Several per process, so that each starts while the previous one is still completing.
   for (const http of [...bases, ...bases]) {
     const body = JSON.stringify({ offsets, members: { held: member.member } });
-    const answer = await fetch(new URL("/transactions:run", http), { method: "POST", body });
-    expect(answer.status, await answer.text()).toBe(200);
+    const response = await fetch(new URL("/transactions:run", http), { method: "POST", body });
+    expect(response.status, await response.text()).toBe(200);
   }
 });
 

@@ -5,8 +5,8 @@
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { coordinatedBy, createAssignedTopic, untilKnown } from "../clients/ask.ts";
-import { HandmadeProducer, type TransactionVersion } from "../clients/handmade-producer.ts";
-import { committedOffset, endOffset, fetchAll, untilInSync, write } from "../clients/log-questions.ts";
+import { RawProducer, type TransactionVersion } from "../clients/handmade-producer.ts";
+import { committedOffset, endOffset, fetchOnce, untilInSync, write } from "../clients/log-questions.ts";
 import { startTarget, type Target } from "../clients/target.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 
@@ -44,7 +44,7 @@ test("kafkajs skips an aborted record when its fetch starts inside another abort
   const topic = "interleaved";
   await createTopic(topic);
   await write(target, topic, 0, ["before"]);
-  const [first, second] = [new HandmadeProducer(target, "first", 1), new HandmadeProducer(target, "second", 1)];
+  const [first, second] = [new RawProducer(target, "first", 1), new RawProducer(target, "second", 1)];
   for (const producer of [first, second]) {
     expect(await producer.init()).toBe("NONE");
     expect(await producer.produce(topic, 0, [producer.transactionalId])).toBe("NONE");
@@ -64,7 +64,7 @@ test("kafkajs skips an aborted record when its fetch starts inside another abort
   await waitFor(() => lastOffset === "1", { what: "the consumer to pass the first aborted record" });
   expect(await second.end(false)).toBe("NONE");
   await waitFor(() => values.includes("after"), { what: "the last record" });
-  expect((await fetchAll(target, topic, 0, "read_committed")).values).toEqual(["before", "after"]);
+  expect((await fetchOnce(target, topic, 0, "read_committed")).values).toEqual(["before", "after"]);
   // Kafka lists aborted transactions in marker order, which triggers a kafkajs defect (B49).
   expect(values).toEqual(target.name === "kafka" ? ["before", "second", "after"] : ["before", "after"]);
 });
@@ -73,7 +73,7 @@ const VERSIONS: readonly TransactionVersion[] = [1, 2];
 
 describe.each(VERSIONS)("raw requests, transaction.version %i", (version) => {
   const producer = (name: string, timeoutMs?: number) =>
-    new HandmadeProducer(target, `${name}-${version}`, version, timeoutMs);
+    new RawProducer(target, `${name}-${version}`, version, timeoutMs);
 
   test("an open transaction blocks read_committed consumers, also from other producers' later records", async () => {
     const topic = `open-${version}`;
@@ -85,19 +85,19 @@ describe.each(VERSIONS)("raw requests, transaction.version %i", (version) => {
     await write(target, topic, 0, ["behind"]);
     expect(await endOffset(target, topic, 0, "read_committed")).toBe(1);
     expect(await endOffset(target, topic, 0, "read_uncommitted")).toBe(4);
-    expect(await fetchAll(target, topic, 0, "read_committed")).toEqual({
+    expect(await fetchOnce(target, topic, 0, "read_committed")).toEqual({
       abortedTransactions: [],
       lastStableOffset: 1,
       highWatermark: 4,
       values: ["before"],
     });
-    expect(await fetchAll(target, topic, 0, "read_uncommitted")).toMatchObject({
+    expect(await fetchOnce(target, topic, 0, "read_uncommitted")).toMatchObject({
       abortedTransactions: null,
       values: ["before", "a", "b", "behind"],
     });
     expect(await mine.end(true)).toBe("NONE");
     await untilStable(topic, 0);
-    expect(await fetchAll(target, topic, 0, "read_committed")).toEqual({
+    expect(await fetchOnce(target, topic, 0, "read_committed")).toEqual({
       abortedTransactions: [],
       // The marker has an offset too.
       lastStableOffset: 5,
@@ -122,14 +122,14 @@ describe.each(VERSIONS)("raw requests, transaction.version %i", (version) => {
     }
     for (const partition of PARTITIONS) {
       await untilStable(topic, partition);
-      expect(await fetchAll(target, topic, partition, "read_committed")).toMatchObject({
+      expect(await fetchOnce(target, topic, partition, "read_committed")).toMatchObject({
         abortedTransactions: [
           { producerId: mine.producerId, firstOffset: 2 },
           { producerId: mine.producerId, firstOffset: 6 },
         ],
         values: ["first", "second"],
       });
-      const { values } = await fetchAll(target, topic, partition, "read_uncommitted");
+      const { values } = await fetchOnce(target, topic, partition, "read_uncommitted");
       expect(values).toEqual(["first", "no", "second", "never"]);
     }
   });
@@ -162,7 +162,7 @@ describe.each(VERSIONS)("raw requests, transaction.version %i", (version) => {
     expect(await second.produce(topic, 0, ["of the second"])).toBe("NONE");
     expect(await second.end(true)).toBe("NONE");
     await untilStable(topic, 0);
-    expect((await fetchAll(target, topic, 0, "read_committed")).values).toEqual(["of the second"]);
+    expect((await fetchOnce(target, topic, 0, "read_committed")).values).toEqual(["of the second"]);
     expect(await endOffset(target, topic, 1, "read_uncommitted")).toBe(0);
   });
 
@@ -173,15 +173,15 @@ describe.each(VERSIONS)("raw requests, transaction.version %i", (version) => {
     await mine.init();
     expect(await mine.produce(topic, 0, ["too late"])).toBe("NONE");
     await untilStable(topic, 0);
-    expect((await fetchAll(target, topic, 0, "read_committed")).values).toEqual([]);
+    expect((await fetchOnce(target, topic, 0, "read_committed")).values).toEqual([]);
     expect(await mine.end(true)).toBe(version === 1 ? "PRODUCER_FENCED" : "INVALID_TXN_STATE");
     expect(await mine.produce(topic, 0, ["still too late"], true)).toBe("INVALID_PRODUCER_EPOCH");
-    const patient = producer("slow");
-    expect(await patient.init()).toBe("NONE");
-    expect(await patient.produce(topic, 0, ["in time"])).toBe("NONE");
-    expect(await patient.end(true)).toBe("NONE");
+    const successor = producer("slow");
+    expect(await successor.init()).toBe("NONE");
+    expect(await successor.produce(topic, 0, ["in time"])).toBe("NONE");
+    expect(await successor.end(true)).toBe("NONE");
     await untilStable(topic, 0);
-    expect((await fetchAll(target, topic, 0, "read_committed")).values).toEqual(["in time"]);
+    expect((await fetchOnce(target, topic, 0, "read_committed")).values).toEqual(["in time"]);
   });
 
   test("transactional offsets become visible at the commit, and stable reads must wait until then", async () => {
@@ -212,7 +212,7 @@ test("transactions stay atomic when the coordinator dies before, during and afte
   const open = async (name: string, version: TransactionVersion) => {
     const prefix = `${name}-${version}`;
     const id = await coordinatedBy(target.addressOf(first), victim, prefix, "transaction");
-    const producer = new HandmadeProducer(target, id, version);
+    const producer = new RawProducer(target, id, version);
     await producer.init();
     for (const partition of PARTITIONS) expect(await producer.produce(topic, partition, [prefix])).toBe("NONE");
     expect(await producer.sendOffset(prefix, topic, 0, 5)).toBe("NONE");
@@ -236,7 +236,7 @@ test("transactions stay atomic when the coordinator dies before, during and afte
   const all = [...before, ...meanwhile, ...after].map(({ prefix }) => prefix).toSorted();
   for (const partition of PARTITIONS) {
     await waitFor(() => untilStable(topic, partition).then(() => true), { what: "a leader", timeoutMs: 40_000 });
-    expect((await fetchAll(target, topic, partition, "read_committed")).values.toSorted()).toEqual(all);
+    expect((await fetchOnce(target, topic, partition, "read_committed")).values.toSorted()).toEqual(all);
   }
   for (const group of all)
     await waitFor(async () => (await committedOffset(target, group, topic, 0)) === 5, {

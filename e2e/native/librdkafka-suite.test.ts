@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { CACHE } from "../conformance/records.ts";
 import { runSuite, type SuiteResult } from "../conformance/run-suite.ts";
-import { buildRunner, runnerObstacle, suiteOf } from "../conformance/runner.ts";
+import { buildRunner, runnerUnavailableReason, suiteOf } from "../conformance/runner.ts";
 import { planRuns } from "../conformance/suite.ts";
 import { vitrineTarget } from "../conformance/targets.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
@@ -65,48 +65,52 @@ const SMOKE = [
   "0130_store_offsets",
 ];
 
-const obstacle = runnerObstacle();
+const unavailableReason = runnerUnavailableReason();
 
-describeWith(obstacle === null ? { ok: true } : { ok: false, reason: obstacle }, "librdkafka's test suite", () => {
-  const settled = new Map<string, PromiseWithResolvers<SuiteResult>>(
-    SMOKE.map((name) => [name, Promise.withResolvers()]),
-  );
-  const ending = Promise.withResolvers<void>();
-
-  beforeAll(async () => {
-    const built = await buildRunner(console.log);
-    if (!built.ok) throw new Error(built.reason);
-    const plan = planRuns(suiteOf(built.runner), SMOKE);
-    void runSuite({
-      runner: built.runner,
-      target: vitrineTarget(),
-      variant: "plain",
-      runs: plan,
-      jobs: 4,
-      timeLimitMs: 90_000,
-      repeats: 0,
-      // Other tests share the machine. `pnpm conformance` checks the durations too.
-      toleratesSlowSteps: true,
-      say: () => {},
-      onResult: (result) => settled.get(result.test)?.resolve(result),
-      outputDir: join(CACHE, "smoke"),
-    }).then(
-      () => ending.resolve(),
-      (error: unknown) => {
-        for (const { reject } of settled.values()) reject(error);
-        ending.resolve();
-      },
+describeWith(
+  unavailableReason === null ? { ok: true } : { ok: false, reason: unavailableReason },
+  "librdkafka's test suite",
+  () => {
+    const settled = new Map<string, PromiseWithResolvers<SuiteResult>>(
+      SMOKE.map((name) => [name, Promise.withResolvers()]),
     );
-  }, 300_000);
+    const ending = Promise.withResolvers<void>();
 
-  afterAll(() => ending.promise, 60_000);
+    beforeAll(async () => {
+      const built = await buildRunner(console.log);
+      if (!built.ok) throw new Error(built.reason);
+      const plan = planRuns(suiteOf(built.runner), SMOKE);
+      void runSuite({
+        runner: built.runner,
+        target: vitrineTarget(),
+        variant: "plain",
+        runs: plan,
+        jobs: 4,
+        timeLimitMs: 90_000,
+        repeats: 0,
+        // Other tests share the machine. `pnpm conformance` checks the durations too.
+        toleratesSlowSteps: true,
+        log: () => {},
+        onResult: (result) => settled.get(result.test)?.resolve(result),
+        outputDir: join(CACHE, "smoke"),
+      }).then(
+        () => ending.resolve(),
+        (error: unknown) => {
+          for (const { reject } of settled.values()) reject(error);
+          ending.resolve();
+        },
+      );
+    }, 300_000);
 
-  test.each(SMOKE)(
-    "%s",
-    async (name) => {
-      const { verdict, said } = await settled.get(name)!.promise;
-      expect({ verdict, said }).toEqual({ verdict: "pass", said: "" });
-    },
-    300_000,
-  );
-});
+    afterAll(() => ending.promise, 60_000);
+
+    test.each(SMOKE)(
+      "%s",
+      async (name) => {
+        const { verdict, said } = await settled.get(name)!.promise;
+        expect({ verdict, said }).toEqual({ verdict: "pass", said: "" });
+      },
+      300_000,
+    );
+  },
+);

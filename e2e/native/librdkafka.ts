@@ -33,7 +33,7 @@ const LIBRARY_FILE = "librdkafka.a";
 const LINKER_FLAGS_FILE = "linker-flags";
 
 /** Returns the executable, or the reason why it cannot be built. The first build takes about a minute. */
-export async function linkWithLibrdkafka(program: Program, say: (line: string) => void): Promise<NativeTool> {
+export async function linkWithLibrdkafka(program: Program, log: (line: string) => void): Promise<NativeTool> {
   const { librdkafka: version } = JSON.parse(readFileSync(PACKAGE_FILE, "utf8")) as { librdkafka: string };
   const dir = cachePath(`librdkafka-${version}${program.withTls ? "-tls" : ""}`, DISABLED_FEATURES);
   const path = join(dir, program.name);
@@ -42,7 +42,7 @@ export async function linkWithLibrdkafka(program: Program, say: (line: string) =
     if ((await runCommand("sh", ["-c", `command -v ${tool}`])).exitCode !== 0)
       return { ok: false, reason: `${tool} is not installed, so librdkafka ${version} cannot be built` };
   }
-  say(`  building ${program.name} with librdkafka ${version} into ${dir}, once`);
+  log(`  building ${program.name} with librdkafka ${version} into ${dir}, once`);
   mkdirSync(dir, { recursive: true });
   const failure =
     (existsSync(join(dir, LIBRARY_FILE)) ? null : await buildLibrary(dir, program.withTls)) ??

@@ -43,15 +43,15 @@ export async function nodeBinding(): Promise<NodeBinding> {
   // Inside the cache entry of the libraries that it links to, so that the two are deleted together.
   const compiled = join(runnerDirectory(), `kafka-javascript-${version}`);
   // The subdirectory that the `bindings` package searches.
-  const place = join(compiled, node, platform, arch);
-  const file = join(place, "confluent-kafka-javascript.node");
+  const directory = join(compiled, node, platform, arch);
+  const file = join(directory, "confluent-kafka-javascript.node");
   const env = { NODE_BINDINGS_COMPILED_DIR: relative(packageDir, compiled) };
   if (existsSync(file)) return { ok: true, version, env };
   if (process.env[MAY_COMPILE] === undefined)
     return { ok: false, reason: "it has to be compiled first, which `pnpm test long` does" };
   const librdkafka = await buildRunner((line) => console.log(line));
   if (!librdkafka.ok) return librdkafka;
-  mkdirSync(place, { recursive: true });
+  mkdirSync(directory, { recursive: true });
   const headers = await nodeHeaders(node, platform, arch, compiled);
   if (headers === null) return { ok: false, reason: `the headers of Node ${node} are not available` };
   const work = mkdtempSync(join(compiled, "build-"));
@@ -90,8 +90,8 @@ async function nodeHeaders(node: string, platform: string, arch: string, cache: 
   const name = `node-${platform}-${arch}`;
   const bin = dirname(realpathSync(process.execPath));
   const fetched = join(cache, `node-${node}-include`);
-  const places = [join(bin, "../include/node"), join(bin, "../node_modules", name, "include/node"), fetched];
-  const found = () => places.find((dir) => existsSync(join(dir, "node.h"))) ?? null;
+  const candidates = [join(bin, "../include/node"), join(bin, "../node_modules", name, "include/node"), fetched];
+  const found = () => candidates.find((dir) => existsSync(join(dir, "node.h"))) ?? null;
   if (found() !== null) return found();
   const work = mkdtempSync(join(cache, "headers-"));
   try {

@@ -5,14 +5,14 @@ import { join } from "node:path";
 import { LIBRDKAFKA_SOURCES, linkWithLibrdkafka, type NativeTool } from "./librdkafka.ts";
 
 /** librdkafka's own `rdkafka_performance`. */
-export function performanceTool(say: (line: string) => void, { withTls = false } = {}): Promise<NativeTool> {
+export function performanceTool(log: (line: string) => void, { withTls = false } = {}): Promise<NativeTool> {
   const source = join(LIBRDKAFKA_SOURCES, "examples", "rdkafka_performance.c");
-  return linkWithLibrdkafka({ name: "rdkafka_performance", source, withTls }, say);
+  return linkWithLibrdkafka({ name: "rdkafka_performance", source, withTls }, log);
 }
 
 /** paced-producer.c. The executable's name has a hash of the source, so that an edit rebuilds it. */
-export function pacedProducerTool(say: (line: string) => void): Promise<NativeTool> {
+export function pacedProducerTool(log: (line: string) => void): Promise<NativeTool> {
   const source = join(import.meta.dirname, "paced-producer.c");
   const name = `paced-producer-${hash("sha256", readFileSync(source)).slice(0, 12)}`;
-  return linkWithLibrdkafka({ name, source, withTls: false }, say);
+  return linkWithLibrdkafka({ name, source, withTls: false }, log);
 }

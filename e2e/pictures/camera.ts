@@ -18,8 +18,8 @@ export class Camera {
 
   static async enter(from: Browser, cluster: RunningCluster): Promise<Camera> {
     // A checkout builds the console when its sources have changed.
-    const ask = () => cluster.fetch("/", { headers: { accept: "text/html" } });
-    await waitFor(async () => (await ask()).ok, { what: "the console to be built", timeoutMs: 120_000 });
+    const fetchConsole = () => cluster.fetch("/", { headers: { accept: "text/html" } });
+    await waitFor(async () => (await fetchConsole()).ok, { what: "the console to be built", timeoutMs: 120_000 });
     const printed = /https?:\/\/\S+\?ticket=[\w-]+/.exec(cluster.output)?.[0];
     if (printed === undefined) throw new Error(`the start printed no address with a ticket:\n${cluster.output}`);
     const page = await from.newPage({ locale: "en-US", viewport: SIZE });

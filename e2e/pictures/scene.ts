@@ -61,13 +61,13 @@ export class Scene {
     });
     const note = { name: "note", type: ["null", "string"], default: null };
     for (const schema of [order(), order(note)])
-      await this.#ask("schema_registry/subjects/orders-value/versions", "POST", { schema: JSON.stringify(schema) });
-    await this.#ask("connect/connectors/made-up-ratings/config", "PUT", {
+      await this.#request("schema_registry/subjects/orders-value/versions", "POST", { schema: JSON.stringify(schema) });
+    await this.#request("connect/connectors/made-up-ratings/config", "PUT", {
       "connector.class": "DatagenConnector",
       "kafka.topic": "ratings",
       quickstart: "ratings",
     });
-    await this.#ask("connect/connectors/orders-to-file/config", "PUT", {
+    await this.#request("connect/connectors/orders-to-file/config", "PUT", {
       "connector.class": "FileStreamSink",
       topics: "orders",
       file: "/no/such/directory/orders.ndjson",
@@ -109,9 +109,9 @@ export class Scene {
     await this.#cluster.json("/queues/labels/acknowledge", json("POST", { acknowledgements }));
   }
 
-  async #ask(path: string, method: string, body: object): Promise<void> {
-    const answer = await this.#cluster.fetch(`/services/${path}`, json(method, body));
-    if (!answer.ok) throw new Error(`${path} answered ${answer.status}: ${await answer.text()}`);
+  async #request(path: string, method: string, body: object): Promise<void> {
+    const response = await this.#cluster.fetch(`/services/${path}`, json(method, body));
+    if (!response.ok) throw new Error(`${path} returned ${response.status}: ${await response.text()}`);
   }
 
   /** Adds a kafkajs member that spends `recordMs` on each record. */

@@ -95,7 +95,7 @@ export function testPlatforms({ current, node20 }: Record<"current" | "node20", 
     expect(stderr).toContain("Cannot find package 'missing-package'");
   });
 
-  test("clients are told why a service or the connectors do not load", async () => {
+  test("clients get the reason when a service or the connectors fail to load", async () => {
     const project = copyProject();
     for (const name of ["connectors", "sql-main"]) project.write(`${DIST}/${name}.js`, `import "missing-${name}";`);
     await withCluster(installationOf(project), { args: ONE_BROKER }, async ({ connect, ksql }) => {

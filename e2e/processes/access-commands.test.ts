@@ -186,13 +186,13 @@ test("the responses of the security routes match /openapi.json", async () => {
     const response = await user.fetch(url);
     const { status, headers } = response;
     const text = await response.text();
-    const fault = description.fault({
+    const violation = description.fault({
       method: "GET",
       url,
       status,
       contentType: headers.get("content-type") ?? "",
       text,
     });
-    expect([status, fault, text.includes('"data":[]')], url).toEqual([200, null, false]);
+    expect([status, violation, text.includes('"data":[]')], url).toEqual([200, null, false]);
   }
 });

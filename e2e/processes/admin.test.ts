@@ -11,7 +11,7 @@ import kafkajs, { type Admin, type LogEntry } from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
-import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
+import { findAnomalies, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 const { ConfigResourceTypes, Kafka, logLevel } = kafkajs;
 
@@ -86,7 +86,7 @@ test("a throttled reassignment under load loses nothing, reports progress, and r
     [{ partition: 0, replicas: [3, 2, 1], addingReplicas: [3], removingReplicas: [1] }],
   ]);
   const before = load.acknowledgedCount;
-  await waitFor(() => load.acknowledgedCount > before + 20, { what: "writes to go on while the partition moves" });
+  await waitFor(() => load.acknowledgedCount > before + 20, { what: "writes to continue while the partition moves" });
   expect((await describeTopic(cluster, "moved")).partitions[0]!.replicas).toEqual([3, 2, 1]);
 
   await set(BROKER, "", {
@@ -107,7 +107,7 @@ test("a throttled reassignment under load loses nothing, reports progress, and r
     ballast.map(({ value }) => Number(value)),
   );
   expect(
-    judge(
+    findAnomalies(
       report,
       0,
       read.filter(({ value }) => value < 1_000_000),
@@ -122,7 +122,7 @@ test("a throttled reassignment under load loses nothing, reports progress, and r
     { what: "broker 1 to have nothing of the topic any more" },
   );
   former.close();
-  // An unthrottled reassignment completes before it can be cancelled.
+  // The reassignment has completed, so cancelling it returns NO_REASSIGNMENT_IN_PROGRESS.
   const nothing = await wire.request(
     ApiKey.AlterPartitionReassignments,
     0,
@@ -153,8 +153,8 @@ test("a client over its quota is throttled and reports it, and other clients are
       brokers: cluster.bootstrapServers.split(","),
       logLevel: logLevel.DEBUG,
       logCreator: () => (entry: LogEntry) => {
-        const told = /Client side throttling in effect for (\d+)ms/.exec(entry.log.message);
-        if (told) found.push(Number(told[1]));
+        const reported = /Client side throttling in effect for (\d+)ms/.exec(entry.log.message);
+        if (reported) found.push(Number(reported[1]));
       },
     });
     const producer = kafka.producer();
@@ -191,16 +191,16 @@ test("an HTTP client far over its quota gets 429 from every process, and other c
   const ownHttp = cluster.ready.brokers[0]!.http;
   for (const base of [gateway, ownHttp]) {
     const post = () => fetch(new URL("/topics/posted/values", base), { method: "POST", body: "x".repeat(40_000) });
-    const refused = await waitFor(
+    const rejected = await waitFor(
       async () => {
-        const answer = await post();
-        return answer.status === 429 ? answer : null;
+        const response = await post();
+        return response.status === 429 ? response : null;
       },
       { what: `429 at ${base}` },
     );
-    expect(Number(refused.headers.get("retry-after"))).toBeGreaterThan(1);
-    expect(refused.headers.get("ratelimit-policy")).toBe('"produce";q=1000;qu="content-bytes";w=1');
-    expect(await refused.json()).toMatchObject({
+    expect(Number(rejected.headers.get("retry-after"))).toBeGreaterThan(1);
+    expect(rejected.headers.get("ratelimit-policy")).toBe('"produce";q=1000;qu="content-bytes";w=1');
+    expect(await rejected.json()).toMatchObject({
       kafka_code: 89,
       "violated-policies": ["produce"],
       side_effects: "none",
@@ -219,7 +219,7 @@ test("an HTTP client far over its quota gets 429 from every process, and other c
   expect((await quota(true)).entries[0]!.errorCode).toBe(0);
   await waitFor(
     async () => (await fetch(new URL("/topics/posted/values", gateway), { method: "POST", body: "x" })).status === 201,
-    { what: "writes to be taken again" },
+    { what: "writes to be accepted again" },
   );
 });
 
@@ -237,29 +237,29 @@ test("connections beyond an IP address's rate quota are closed until the quota i
         ],
       }),
     );
-  const ask = newDescribeLogDirsRequest({ topics: [] });
+  const describeRequest = newDescribeLogDirsRequest({ topics: [] });
   /** Returns whether a request on a new connection gets a response. */
-  const knock = async (broker = 1) => {
+  const canConnect = async (broker = 1) => {
     const client = await connect(broker, "knocking");
-    const isIn = await client.request(ApiKey.DescribeLogDirs, 1, ask).then(
+    const isIn = await client.request(ApiKey.DescribeLogDirs, 1, describeRequest).then(
       () => true,
       () => false,
     );
     client.close();
     return isIn;
   };
-  expect(await knock()).toBe(true);
+  expect(await canConnect()).toBe(true);
   expect((await quota(false)).entries[0]!.errorCode).toBe(0);
   // The quota allows an initial burst of ten connections.
-  await waitFor(async () => !(await knock()), { what: "a connection to be closed" });
+  await waitFor(async () => !(await canConnect()), { what: "a connection to be closed" });
   // Existing connections stay open.
   expect((await quota(true)).entries[0]!.errorCode).toBe(0);
-  await waitFor(() => knock(), { what: "connections to be let in again" });
+  await waitFor(() => canConnect(), { what: "connections to be let in again" });
   const bound = await connect(2, "bound");
   await set(BROKER, "3", { "max.connections.per.ip": "1" });
   // The controller has accepted the change, and broker 3 receives it through the metadata log.
-  await waitFor(async () => !(await knock(2)), { what: "one more connection to be closed" });
-  await expect(bound.request(ApiKey.DescribeLogDirs, 1, ask)).resolves.toBeDefined();
+  await waitFor(async () => !(await canConnect(2)), { what: "one more connection to be closed" });
+  await expect(bound.request(ApiKey.DescribeLogDirs, 1, describeRequest)).resolves.toBeDefined();
   bound.close();
   await set(BROKER, "3", { "max.connections.per.ip": "2147483647" });
 });
@@ -267,8 +267,8 @@ test("connections beyond an IP address's rate quota are closed until the quota i
 test("all configs are described, AlterConfigs replaces them, and changes apply immediately", async () => {
   await createTopic(cluster, "settled", { config: { "retention.ms": "1000000" } });
   const resource = { type: ConfigResourceTypes.TOPIC, name: "settled" };
-  const told = await admin.describeConfigs({ resources: [resource], includeSynonyms: true });
-  const entry = (name: string) => told.resources[0]!.configEntries.find((one) => one.configName === name)!;
+  const reported = await admin.describeConfigs({ resources: [resource], includeSynonyms: true });
+  const entry = (name: string) => reported.resources[0]!.configEntries.find((one) => one.configName === name)!;
   expect(entry("retention.ms")).toMatchObject({ configValue: "1000000", isDefault: false });
   expect(entry("cleanup.policy")).toMatchObject({ configValue: "delete", isDefault: true });
   await admin.alterConfigs({

@@ -101,7 +101,7 @@ test("an oversized body is 413 with the limit, and nothing is written", async ({
   expect(await topicNames(cluster)).not.toContain("large");
 });
 
-test("a record over max.message.bytes is 413 with Kafka's code, and rejects the rest of its request", async () => {
+test("a record over max.message.bytes is 413 with Kafka's code, and a smaller one is accepted", async () => {
   const expected: Expected = { status: 413, kafka: [10, "MESSAGE_TOO_LARGE"], detail: /small|1000/ };
   await expectProblem(
     await cluster.fetch("/topics/small/values", { method: "POST", body: "x".repeat(1001) }),
@@ -142,20 +142,20 @@ test("a decompression bomb and corrupt compressed data get clear errors, and gat
 });
 
 test("an unsupported content type on /records is 415 and lists the supported ones", async () => {
-  const answer = await cluster.fetch("/topics/orders/records", {
+  const response = await cluster.fetch("/topics/orders/records", {
     method: "POST",
     headers: { "content-type": "application/xml" },
     body: "<a/>",
   });
-  const problem = await expectProblem(answer, { status: 415, detail: /xml/ });
+  const problem = await expectProblem(response, { status: 415, detail: /xml/ });
   expect(JSON.stringify(problem)).toMatch(/application\/json/);
 });
 
 test("a timestamp two hours ahead is rejected, and one from 1970 is accepted", async () => {
   await createTopic(cluster, "timed", { config: { "retention.ms": "-1" } });
   const ahead = Date.now() + 2 * 3_600_000;
-  const answer = await cluster.fetch("/topics/timed/records", json("POST", { timestamp: ahead, value: 1 }));
-  await expectProblem(answer, { status: 422, kafka: [32, "INVALID_TIMESTAMP"] });
+  const response = await cluster.fetch("/topics/timed/records", json("POST", { timestamp: ahead, value: 1 }));
+  await expectProblem(response, { status: 422, kafka: [32, "INVALID_TIMESTAMP"] });
   expect((await cluster.fetch("/topics/timed/records", json("POST", { timestamp: 0, value: "old" }))).status).toBe(201);
   expect(await valuesOf(cluster, "timed")).toEqual(["old"]);
 });

@@ -3,7 +3,7 @@ import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, type RunningCluster } from "../fixtures/cluster.ts";
 import { expectProblem, expectProblemBody, type ProblemBody } from "../fixtures/problems.ts";
-import { call, RawSocket, splitAnswers } from "../fixtures/raw-http.ts";
+import { call, RawSocket, splitResponses } from "../fixtures/raw-http.ts";
 import { createTopic, valuesOf } from "../fixtures/topics.ts";
 
 let cluster: RunningCluster;
@@ -209,12 +209,12 @@ describe("connections that misbehave", () => {
       requests += `POST /topics/pipelined/values?partition=0 HTTP/1.1\r\nHost: ${host}\r\nContent-Length: ${value.length}\r\n\r\n${value}`;
     }
     socket.write(requests);
-    await socket.until((received) => splitAnswers(received).length === 200, "two hundred answers", 20_000);
-    const answers = splitAnswers(socket.received);
+    await socket.until((received) => splitResponses(received).length === 200, "200 responses", 20_000);
+    const responses = splitResponses(socket.received);
     socket.destroy();
-    expect(new Set(answers.map((answer) => answer.status))).toEqual(new Set([201]));
-    const offsets = answers.map(
-      (answer) => (JSON.parse(answer.body) as { offsets: { first_offset: number }[] }).offsets[0]!.first_offset,
+    expect(new Set(responses.map((response) => response.status))).toEqual(new Set([201]));
+    const offsets = responses.map(
+      (response) => (JSON.parse(response.body) as { offsets: { first_offset: number }[] }).offsets[0]!.first_offset,
     );
     const values = await valuesOf(cluster, "pipelined");
     expect(values).toHaveLength(200);

@@ -27,7 +27,7 @@ const UNKNOWN = [3, "UNKNOWN_TOPIC_OR_PARTITION"] as const;
 
 describe("topic names", () => {
   const illegal: Expected = { status: 422, kafka: [17, "INVALID_TOPIC_EXCEPTION"] };
-  const cases: [name: string, why: string][] = [
+  const cases: [name: string, reason: string][] = [
     ["a".repeat(250), "250 characters"],
     ["white%20space", "a space"],
     ["caf%C3%A9", "an accent"],
@@ -39,8 +39,8 @@ describe("topic names", () => {
     ["..%2f..%2fetc", "a path"],
   ];
   test.each(cases)("%s is rejected as a new topic (%s)", async (name) => {
-    const answer = await call(cluster.url, `/topics/${name}`, { method: "PUT" });
-    await expectProblem(answer, illegal);
+    const response = await call(cluster.url, `/topics/${name}`, { method: "PUT" });
+    await expectProblem(response, illegal);
     expect(await topicNames(cluster)).not.toContain(decodeURIComponent(name));
   });
 
@@ -65,8 +65,8 @@ describe("topic names", () => {
   test.each(["__consumer_offsets", "__transaction_state", "__cluster_metadata"])(
     "a direct write to %s is denied",
     async (name) => {
-      const answer = await cluster.fetch(`/topics/${name}/values`, { method: "POST", body: "1" });
-      await expectProblem(answer, { status: [403, 404, 422] });
+      const response = await cluster.fetch(`/topics/${name}/values`, { method: "POST", body: "1" });
+      await expectProblem(response, { status: [403, 404, 422] });
       expect(await topicNames(cluster)).not.toContain(name);
     },
   );
@@ -109,8 +109,8 @@ describe("unknown topics and partitions", () => {
       { partition: 0, value: "half done?" },
       { partition: 9, value: "lost?" },
     ]);
-    const answer = await cluster.fetch("/topics/orders/records", mixed);
-    await expectProblem(answer, expected);
+    const response = await cluster.fetch("/topics/orders/records", mixed);
+    await expectProblem(response, expected);
     for (const partition of [0, 1, 2]) expect(await valuesOf(cluster, "orders", partition)).toEqual([]);
   });
 
@@ -135,8 +135,8 @@ describe("offsets outside the log", () => {
   });
 
   test("below the start: 410 with the start, and the start can be read", async () => {
-    const answer = await cluster.fetch("/topics/trimmed/partitions/0/records?offset=0");
-    const problem = await expectProblem(answer, {
+    const response = await cluster.fetch("/topics/trimmed/partitions/0/records?offset=0");
+    const problem = await expectProblem(response, {
       status: 410,
       kafka: [1, "OFFSET_OUT_OF_RANGE"],
       detail: /trimmed-0.*3/,
@@ -149,8 +149,8 @@ describe("offsets outside the log", () => {
   });
 
   test("beyond the end: 416 with the end offset; reading at the end is empty; clamp=1 moves there", async () => {
-    const answer = await cluster.fetch("/topics/trimmed/partitions/0/records?offset=11");
-    const problem = await expectProblem(answer, {
+    const response = await cluster.fetch("/topics/trimmed/partitions/0/records?offset=11");
+    const problem = await expectProblem(response, {
       status: 416,
       kafka: [1, "OFFSET_OUT_OF_RANGE"],
       detail: /trimmed-0.*10/,
@@ -195,14 +195,14 @@ describe("offsets outside the log", () => {
 
 describe("invalid topic specifications", () => {
   test("more replicas than brokers", async () => {
-    const answer = await cluster.fetch("/topics/too-many", json("PUT", { partitions: 1, replication: 4 }));
-    await expectProblem(answer, { status: 422, kafka: [38, "INVALID_REPLICATION_FACTOR"], detail: /4.*3|3.*4/ });
+    const response = await cluster.fetch("/topics/too-many", json("PUT", { partitions: 1, replication: 4 }));
+    await expectProblem(response, { status: 422, kafka: [38, "INVALID_REPLICATION_FACTOR"], detail: /4.*3|3.*4/ });
     expect(await topicNames(cluster)).not.toContain("too-many");
   });
 
   test("a reduced partition count", async () => {
-    const answer = await cluster.fetch("/topics/orders", json("PATCH", { partitions: 2 }));
-    await expectProblem(answer, { status: 422, kafka: [37, "INVALID_PARTITIONS"], detail: /3/ });
+    const response = await cluster.fetch("/topics/orders", json("PATCH", { partitions: 2 }));
+    await expectProblem(response, { status: 422, kafka: [37, "INVALID_PARTITIONS"], detail: /3/ });
   });
 
   test.each([
@@ -230,8 +230,8 @@ describe("invalid topic specifications", () => {
   });
 
   test("nothing is coerced: a number in quotes is not a number", async () => {
-    const answer = await cluster.fetch("/topics/quoted", json("PUT", { partitions: "3" }));
-    const problem = await expectProblem(answer, { status: [400, 422] });
+    const response = await cluster.fetch("/topics/quoted", json("PUT", { partitions: "3" }));
+    const problem = await expectProblem(response, { status: [400, 422] });
     expect(problem.errors?.[0]?.pointer).toBe("/partitions");
     expect(await topicNames(cluster)).not.toContain("quoted");
   });
@@ -263,10 +263,10 @@ describe("paths and methods", () => {
     ["GET", "/brokers/1/kill", ["POST"]],
     ["PUT", "/brokers", ["GET"]],
   ])("%s %s is 405 with Allow", async (method, path, allowed) => {
-    const answer = await cluster.fetch(path, { method });
-    await expectProblem(answer, { status: 405 });
-    for (const each of allowed) expect(headerOf(answer, "allow")).toContain(each);
-    expect(headerOf(answer, "allow")).not.toContain(method === "POST" ? "POST" : method);
+    const response = await cluster.fetch(path, { method });
+    await expectProblem(response, { status: 405 });
+    for (const each of allowed) expect(headerOf(response, "allow")).toContain(each);
+    expect(headerOf(response, "allow")).not.toContain(method === "POST" ? "POST" : method);
   });
 
   test("an unknown path is 404 as a problem; /v1 has the same routes", async () => {
@@ -276,39 +276,42 @@ describe("paths and methods", () => {
   });
 });
 
-const ask = <T>(method: string, path: string, body?: unknown) => callJson<T>(cluster, method, path, body);
+const request = <T>(method: string, path: string, body?: unknown) => callJson<T>(cluster, method, path, body);
 
 test("topics, members, headers and clients can be named after Object.prototype properties", async () => {
   const names = ["__proto__", "constructor", "toString", "1"];
   const headers = [...names, "a b", "\u0007", "🙂"].map((name) => [name, name]);
   for (const name of names) {
     await createTopic(cluster, name);
-    const written = await ask("POST", `/topics/${name}/records`, { value: name, headers });
+    const written = await request("POST", `/topics/${name}/records`, { value: name, headers });
     expect(written.status).toBe(201);
-    const read = await ask<{ records: { headers: unknown }[] }>("GET", `/topics/${name}/records`);
+    const read = await request<{ records: { headers: unknown }[] }>("GET", `/topics/${name}/records`);
     expect(read.body.records[0]!.headers).toEqual(headers);
-    expect((await ask("PATCH", `/topics/${name}/config`, { "retention.ms": "1000000" })).status).toBe(200);
+    expect((await request("PATCH", `/topics/${name}/config`, { "retention.ms": "1000000" })).status).toBe(200);
   }
   const each = <T>(value: T) => new Map(names.map((name) => [name, value]));
   const byName = (value: object) => new Map(Object.entries(value));
 
   const group = `/groups/${encodeURIComponent("constructor 🙂\n")}`;
   const member = `${group}/members/__proto__`;
-  const joined = await ask<MemberReply>("POST", `${group}/members?wait=20s`, { topics: names, member: "__proto__" });
+  const joined = await request<MemberReply>("POST", `${group}/members?wait=20s`, {
+    topics: names,
+    member: "__proto__",
+  });
   expect(byName(joined.body.assignment)).toEqual(each([0]));
   let next = {};
   await waitFor(
     async () => {
-      next = (await ask<MemberRecordsReply>("GET", `${member}/records?wait=1s`)).body.next;
+      next = (await request<MemberRecordsReply>("GET", `${member}/records?wait=1s`)).body.next;
       return isDeepStrictEqual(byName(next), each({ "0": 1 }));
     },
     { what: () => `the record of each topic, not ${JSON.stringify(next)}` },
   );
-  expect((await ask("POST", `${member}/commit`, next)).status).toBe(200);
-  const offsets = await ask<{ offsets: object }>("GET", `${group}/offsets`);
+  expect((await request("POST", `${member}/commit`, next)).status).toBe(200);
+  const offsets = await request<{ offsets: object }>("GET", `${group}/offsets`);
   expect(byName(offsets.body.offsets)).toEqual(each({ "0": 1 }));
-  expect((await ask<GroupLagReply>("GET", `${group}/lag`)).body.lag).toBe(0);
-  expect((await ask("DELETE", member)).status).toBe(200);
+  expect((await request<GroupLagReply>("GET", `${group}/lag`)).body.lag).toBe(0);
+  expect((await request("DELETE", member)).status).toBe(200);
 
   const seen = new Set<string>();
   let assigned: Readonly<Record<string, readonly number[]>> = {};

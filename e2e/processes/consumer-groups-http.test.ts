@@ -31,13 +31,18 @@ test("a member with a pending revocation is shown with its current, target and r
   expect(partitions[0]?.partitions).toEqual([0, 1, 2, 3]);
   await beat({ ...joining, memberId: "second" });
   // The member must revoke two partitions, and has not acknowledged that yet.
-  const told = await beat({ memberId: "first", memberEpoch: first.memberEpoch, topicPartitions: partitions });
-  const kept = told.assignment!.topicPartitions[0]!.partitions;
-  const given = [0, 1, 2, 3].filter((partition) => !kept.includes(partition));
+  const response = await beat({ memberId: "first", memberEpoch: first.memberEpoch, topicPartitions: partitions });
+  const retained = response.assignment!.topicPartitions[0]!.partitions;
+  const given = [0, 1, 2, 3].filter((partition) => !retained.includes(partition));
   expect(given).toHaveLength(2);
 
   const expected = [
-    { member_id: "first", assigned: { moving: [0, 1, 2, 3] }, target: { moving: kept }, revoking: { moving: given } },
+    {
+      member_id: "first",
+      assigned: { moving: [0, 1, 2, 3] },
+      target: { moving: retained },
+      revoking: { moving: given },
+    },
     { member_id: "second", assigned: {}, target: { moving: given }, revoking: {} },
   ];
   const group = await cluster.json<GroupDetail>("/groups/movers");

@@ -22,7 +22,9 @@ afterAll(async () => {
   rmSync(workDir, { recursive: true, force: true });
 });
 
-/** Options that the manual's lines may use, and the release of curl that brought them (https://curl.se/docs/optionswhen.html). */
+/**
+ * The options that the manual may use, with the curl release that added each (https://curl.se/docs/optionswhen.html).
+ */
 const INTRODUCED: Readonly<Record<string, string>> = {
   "-d": "4.0",
   "-G": "7.8.1",
@@ -39,12 +41,12 @@ const INTRODUCED: Readonly<Record<string, string>> = {
   "--max-time": "4.0",
 };
 
-test("every curl line that people are shown works with curl 7.68, as Ubuntu 20.04 has it", async () => {
+test("every documented curl command works with Ubuntu 20.04's curl 7.68", async () => {
   const texts = ["README.md", ...PAGE_PATHS, "apps/cluster/src/up/summary.ts"].map((path) =>
     readFileSync(join(ROOT, path), "utf8"),
   );
   texts.push((await cluster.json<{ try: string[] }>("/v1")).try.join("\n"));
-  // Up to the comment, the next command or the end of the line; what stands in quotes is no option.
+  // A command ends at a comment, the next command or the end of the line. Quoted text has no options.
   const lines = texts.flatMap((text) => text.match(/(?<![\w/.-])curl (?:'[^'\n]*'|"[^"\n]*"|[^'"#|;`\n])+/g) ?? []);
   const used = new Set(
     lines.flatMap((line) => line.replaceAll(/'[^']*'|"[^"]*"/g, "").match(/(?<=\s)--?[a-zA-Z][\w-]*/g) ?? []),

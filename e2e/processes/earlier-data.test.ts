@@ -111,7 +111,7 @@ test.concurrent.each(ENDINGS)("transactions, schemas and connector offsets of 20
     const connect = new ConnectClient(cluster.ready.connect);
     expect(await values("app-log", "committed")).toEqual(["first", "zweite Größe", "third"]);
     await connect.untilStates("app-log", "STOPPED ");
-    expect((await connect.ask("GET", "/connectors/app-log/offsets")).body).toMatchObject({
+    expect((await connect.request("GET", "/connectors/app-log/offsets")).body).toMatchObject({
       offsets: [{ offset: { filename: "/tmp/vitrine-fixture/app.log", position: 27 } }],
     });
   }),

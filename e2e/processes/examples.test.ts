@@ -34,7 +34,7 @@ afterAll(async () => {
 
 interface Run {
   readonly ended: Promise<unknown>;
-  said(): string;
+  output(): string;
 }
 
 function run(name: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): Run {
@@ -44,9 +44,9 @@ function run(name: string, args: readonly string[], env: Readonly<Record<string,
     detached: true,
   });
   running.push(script);
-  let said = "";
-  script.stdout.on("data", (chunk: Buffer) => (said += chunk.toString()));
-  return { ended: once(script, "exit"), said: () => said };
+  let output = "";
+  script.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
+  return { ended: once(script, "exit"), output: () => output };
 }
 
 const until = (what: string, holds: () => boolean) => waitFor(holds, { what, timeoutMs: 40_000 });
@@ -58,8 +58,8 @@ test("log-aggregation.sh shows the errors of all programs", async ({ skip }) => 
   writeFileSync(join(logs, "web.log"), "[notice] init() ok\n[error] mod_jk child workerEnv in error state 6\n");
   writeFileSync(join(logs, "sshd.log"), "Accepted publickey for ada\nFailed password for root from 10.0.0.7\n");
   const script = run("log-aggregation.sh", [logs]);
-  await until("both errors", () => script.said().includes("error state 6") && script.said().includes("sshd.log"));
-  expect(script.said()).not.toContain("Accepted");
+  await until("both errors", () => script.output().includes("error state 6") && script.output().includes("sshd.log"));
+  expect(script.output()).not.toContain("Accepted");
 });
 
 test("metrics.sh stores each location's latest reading in a table", async ({ skip }) => {
@@ -77,14 +77,14 @@ test("pub-sub.sh: each service receives every record, shared between its instanc
   const [billing, ...stock] = ["billing", "stock", "stock"].map((service) => run("pub-sub.sh", ["subscribe", service]));
   const orders = Array.from({ length: 6 }, (_, total) => `{"total":${total}}`);
   for (const order of orders) await run("pub-sub.sh", ["publish", order]).ended;
-  const heard = (...services: readonly Run[]) =>
+  const received = (...services: readonly Run[]) =>
     services
-      .flatMap((service) => service.said().match(/\{"total":\d\}/g) ?? [])
+      .flatMap((service) => service.output().match(/\{"total":\d\}/g) ?? [])
       .toSorted()
       .join();
   await until(
-    "both services to hear all",
-    () => heard(billing!) === orders.join() && heard(...stock) === orders.join(),
+    "both services to receive every record",
+    () => received(billing!) === orders.join() && received(...stock) === orders.join(),
   );
 });
 
@@ -101,7 +101,7 @@ test("shipments.sh forwards real orders without their private fields", async ({ 
   );
   expect(written.ok).toBe(true);
   const script = run("shipments.sh", []);
-  await until("the shipment", () => script.said().includes('"id":2'));
-  expect(script.said()).toMatch(/^\{[^\n]*"ordered_at":\d+[^\n]*\}$/m);
-  expect(script.said()).not.toMatch(/card|"id":1/);
+  await until("the shipment", () => script.output().includes('"id":2'));
+  expect(script.output()).toMatch(/^\{[^\n]*"ordered_at":\d+[^\n]*\}$/m);
+  expect(script.output()).not.toMatch(/card|"id":1/);
 });

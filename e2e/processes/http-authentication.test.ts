@@ -100,8 +100,8 @@ test("the gateway reads the brokers' feeds, and lists their https addresses", as
   const brokers = async () =>
     (await alice.json<{ data: { http: string; heard_ms_ago: number | null }[] }>("/brokers")).data;
   expect((await brokers()).map(({ http }) => http)).toEqual(ports.slice(1));
-  const isHeard = async () => (await brokers()).every((broker) => broker.heard_ms_ago !== null);
-  await waitFor(isHeard, { what: "every broker's feed" });
+  const hasContact = async () => (await brokers()).every((broker) => broker.heard_ms_ago !== null);
+  await waitFor(hasContact, { what: "every broker's feed" });
 });
 
 test("the start-up ticket signs in the administrator", async () => {

@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-test("an open transaction shows its first offset and the last stable offset, and another client can abort it", async () => {
+test("an open transaction shows its first offset and the records it blocks, and another client can abort it", async () => {
   await createTopic(cluster, "left-open");
   const kafka = new Kafka({ brokers: cluster.bootstrapServers.split(","), logLevel: logLevel.NOTHING });
   const producer = kafka.producer({ transactionalId: "described", maxInFlightRequests: 1, retry: { retries: 0 } });
@@ -25,8 +25,8 @@ test("an open transaction shows its first offset and the last stable offset, and
   expect(await cluster.json("/transactions?open=1&positions=1")).toMatchObject({
     data: [{ transactional_id: "described", state: "Ongoing", positions: [position] }],
   });
-  for (const question of ["records/0", "records?offset=1"])
-    expect(await callJson(cluster, "GET", `/topics/left-open/partitions/0/${question}`)).toMatchObject({
+  for (const route of ["records/0", "records?offset=1"])
+    expect(await callJson(cluster, "GET", `/topics/left-open/partitions/0/${route}`)).toMatchObject({
       status: 416,
       body: { detail: expect.stringContaining("is blocked by an open transaction") as string },
     });
@@ -65,20 +65,20 @@ test("the response of every GET route matches /openapi.json", async () => {
     ["/v1/topics/{topic}/partitions/{partition}/trace", "?wait=0"],
   ]);
   const names = new Map(Object.entries({ partition: "0", offset: "0", id: "1", member: "nobody", queue: "jobs" }));
-  const faults: string[] = [];
+  const violations: string[] = [];
   const paths = Object.keys(document.paths).filter((path) => document.paths[path]!["get"] !== undefined);
   for (const path of paths) {
-    const place = path.replaceAll(/\{(\w+)\}/g, (_, name: string) => names.get(name) ?? "described");
-    const url = place + (queries.get(path) ?? "");
+    const filledPath = path.replaceAll(/\{(\w+)\}/g, (_, name: string) => names.get(name) ?? "described");
+    const url = filledPath + (queries.get(path) ?? "");
     const response = await cluster.fetch(url);
     const contentType = response.headers.get("content-type") ?? "";
     const text = contentType.startsWith("text/event-stream") ? await firstEventOf(response) : await response.text();
-    const fault = description.fault({ method: "GET", url, status: response.status, contentType, text });
+    const violation = description.fault({ method: "GET", url, status: response.status, contentType, text });
     // access-commands.test.ts checks the successful responses of the routes that need a secured cluster.
     const mayFail = path.includes("{member}") || /^\/v1\/(?:tokens|users\/|acls|denials)/.test(path);
-    if (fault !== null || (!response.ok && !mayFail)) faults.push(`${url} ${response.status}: ${fault}`);
+    if (violation !== null || (!response.ok && !mayFail)) violations.push(`${url} ${response.status}: ${violation}`);
   }
-  expect(faults).toEqual([]);
+  expect(violations).toEqual([]);
   expect(paths.length).toBeGreaterThan(25);
 });
 
@@ -151,8 +151,8 @@ test("a transaction over HTTP: records of two topics and the offset of a group, 
   });
   // The first transaction's marker is at offset 1. The second fails on a record that the leader rejects.
   const future = Date.now() + 7_200_000;
-  const refused = await run({ records: [records[0], { topic: "shipped", value: 1, timestamp: future }], offsets });
-  expect(refused).toMatchObject({ status: 422, body: { side_effects: "none", kafka_error: "INVALID_TIMESTAMP" } });
+  const rejected = await run({ records: [records[0], { topic: "shipped", value: 1, timestamp: future }], offsets });
+  expect(rejected).toMatchObject({ status: 422, body: { side_effects: "none", kafka_error: "INVALID_TIMESTAMP" } });
   expect(await run({ offsets: { billing: { paid: { 9: 1 } } } })).toMatchObject({
     status: 404,
     body: { retriable: false, side_effects: "none", detail: expect.stringContaining("paid-9") as string },
@@ -183,7 +183,7 @@ test("a transaction's offsets are readable through every process as soon as its 
 test("a transaction that its caller abandoned is not committed when an unresponsive leader returns", async () => {
   await createTopic(cluster, "given-up");
   const { partitions } = await cluster.json<{ partitions: { leader: number }[] }>("/topics/given-up");
-  const control = (verb: string) => cluster.control(`/brokers/${partitions[0]!.leader}/${verb}`);
+  const control = (action: string) => cluster.control(`/brokers/${partitions[0]!.leader}/${action}`);
   expect((await control("freeze")).status).toBe(200);
   const body = JSON.stringify({ records: [{ topic: "given-up", value: 1 }] });
   const signal = AbortSignal.timeout(500);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { startCluster } from "../fixtures/cluster.ts";
 import { createTopic, produce } from "../fixtures/topics.ts";
-import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
+import { findAnomalies, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 const PARTITIONS = 3_000;
 
@@ -17,7 +17,7 @@ test("T14 creating 3,000 partitions under load fences no broker, writes continue
   await produce(cluster, "large", "last", `partition=${PARTITIONS - 1}&acks=all&timeout=30s`);
   await expect.poll(() => load.acknowledgedCount, { timeout: 30_000 }).toBeGreaterThan(before);
   const report = await load.stop();
-  expect(judge(report, 0, await readAll(cluster, "busy", 0))).toEqual([]);
+  expect(findAnomalies(report, 0, await readAll(cluster, "busy", 0))).toEqual([]);
   const fenced = cluster.ready.brokers.flatMap(({ id }) =>
     readFileSync(join(cluster.dataDir, "logs", `broker-${id}.log`), "utf8")
       .split("\n")

@@ -71,13 +71,13 @@ test.each([
     env: { ...process.env, TMPDIR },
     stdio: ["ignore", "pipe", "pipe"],
   });
-  let said = "";
-  for (const pipe of [run.stdout, run.stderr]) pipe.on("data", (chunk: Buffer) => (said += chunk.toString()));
+  let output = "";
+  for (const pipe of [run.stdout, run.stderr]) pipe.on("data", (chunk: Buffer) => (output += chunk.toString()));
   const ended = once(run, "close");
   const inUse = () => readdirSync(TMPDIR).some((name) => name.startsWith("vitrine-ephemeral-"));
   await waitFor(inUse, { what: "the cluster to begin" });
   run.kill(signal);
-  expect([...(await ended), said]).toEqual([status, null, ""]);
+  expect([...(await ended), output]).toEqual([status, null, ""]);
   expect(inUse()).toBe(false);
   rmSync(TMPDIR, { recursive: true, force: true });
 });

@@ -47,8 +47,8 @@ test("B39 a consumer reads committed records from the replica in its rack, and f
   const atLeader = await connect(leader);
   const sent = await waitFor(
     async () => {
-      const answer = await fetchFrom(atLeader, rack);
-      return answer.preferredReadReplica === nearest ? answer : null;
+      const response = await fetchFrom(atLeader, rack);
+      return response.preferredReadReplica === nearest ? response : null;
     },
     { what: "the leader to name the replica in the consumer's rack" },
   );

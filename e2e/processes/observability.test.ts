@@ -29,7 +29,7 @@ describe("health", () => {
     for (const check of [/metadata/i, /registered/i, /draining/i]) expect(verbose).toMatch(check);
   });
 
-  test("a broker that is isolated from the quorum is live, and reports why it is not ready", async () => {
+  test("a broker that is isolated from the quorum is live but not ready", async () => {
     const broker = cluster.ready.brokers[2]!;
     expect((await cluster.control(`/brokers/${broker.id}/isolate`)).status).toBe(200);
     try {
@@ -93,10 +93,10 @@ describe("documents", () => {
       expect(paths).toContain(path);
     const wrong: string[] = [];
     // Readiness routes report their failed checks as plain text.
-    const answersText = new Set(["/v1/readyz", "/v1/ready", "/v1/status/ready"]);
+    const plainTextRoutes = new Set(["/v1/readyz", "/v1/ready", "/v1/status/ready"]);
     for (const [path, operations] of Object.entries(document.paths))
       for (const [method, operation] of Object.entries(operations)) {
-        if (answersText.has(path)) continue;
+        if (plainTextRoutes.has(path)) continue;
         if (operation.responses === undefined) continue;
         for (const [status, response] of Object.entries(operation.responses))
           if (

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { callJson } from "../fixtures/json-call.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
-import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
+import { findAnomalies, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 let cluster: RunningCluster;
 beforeAll(async () => {
@@ -18,8 +18,8 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-const ask = <Reply>(method: string, path: string, body?: unknown) => callJson<Reply>(cluster, method, path, body);
-const underWay = () => cluster.json<ReassignmentsUnderWay>("/reassignments");
+const request = <Reply>(method: string, path: string, body?: unknown) => callJson<Reply>(cluster, method, path, body);
+const inProgress = () => cluster.json<ReassignmentsUnderWay>("/reassignments");
 const replicasOf = async (topic: string) =>
   (await describeTopic(cluster, topic)).partitions.map(({ replicas }) => replicas);
 
@@ -34,10 +34,10 @@ test("draining a broker under load is planned, throttled, cancelled and restarte
   await createTopic(cluster, "orders", { assignments: { 0: [1, 2], 1: [2, 3], 2: [3, 1] } });
   await createTopic(cluster, "wide");
   for (let at = 0; at < BALLAST.length; at += 8)
-    expect((await ask("POST", "/topics/orders/records", BALLAST.slice(at, at + 8))).status).toBeLessThan(300);
+    expect((await request("POST", "/topics/orders/records", BALLAST.slice(at, at + 8))).status).toBeLessThan(300);
   const load = new WriteLoad(cluster, "orders", { partitions: 3, writersPerPartition: 1 });
 
-  expect(await ask<Problem>("POST", "/reassignments?dry_run=1", { empty: [2] })).toMatchObject({
+  expect(await request<Problem>("POST", "/reassignments?dry_run=1", { empty: [2] })).toMatchObject({
     status: 422,
     body: {
       kafka_error: "INVALID_REPLICATION_FACTOR",
@@ -46,7 +46,7 @@ test("draining a broker under load is planned, throttled, cancelled and restarte
     },
   });
   const goal = { empty: [2], fewer_replicas: true };
-  const { body: plan } = await ask<ReassignmentPlan>("POST", "/reassignments?dry_run=1", goal);
+  const { body: plan } = await request<ReassignmentPlan>("POST", "/reassignments?dry_run=1", goal);
   expect(plan.partitions.filter(({ topic }) => topic === "orders")).toEqual([
     { topic: "orders", partition: 0, before: [1, 2], replicas: [1, 3], bytes: expect.any(Number) as number },
     {
@@ -69,10 +69,10 @@ test("draining a broker under load is planned, throttled, cancelled and restarte
   ]);
 
   // Submits the plan as returned, as a user would from a file.
-  expect((await ask("POST", "/reassignments", { ...plan, throttle: 300_000 })).status).toBe(202);
+  expect((await request("POST", "/reassignments", { ...plan, throttle: 300_000 })).status).toBe(202);
   const moving = await waitFor(
     async () => {
-      const found = await underWay();
+      const found = await inProgress();
       return (
         found.data.find((row) => row.topic === "orders" && row.partition === 0 && row.bytes_per_second !== null) &&
         found
@@ -88,13 +88,13 @@ test("draining a broker under load is planned, throttled, cancelled and restarte
   });
   expect(moving.bytes_left).toBeGreaterThan(0);
 
-  const cancelled = await ask<CancelledReassignments>("DELETE", "/reassignments?topic=orders&partition=0");
+  const cancelled = await request<CancelledReassignments>("DELETE", "/reassignments?topic=orders&partition=0");
   expect(cancelled.body).toEqual({ cancelled: [{ topic: "orders", partition: 0 }] });
   await waitFor(async () => (await replicasOf("orders"))[0]!.join() === "1,2", { what: "the former replicas" });
 
-  expect((await ask("POST", "/reassignments", { ...goal, throttle: 100_000_000 })).status).toBe(202);
+  expect((await request("POST", "/reassignments", { ...goal, throttle: 100_000_000 })).status).toBe(202);
   const done = async () => {
-    const { partitions, throttled_topics: throttled } = await underWay();
+    const { partitions, throttled_topics: throttled } = await inProgress();
     return partitions === 0 && throttled.length === 0;
   };
   await waitFor(done, { what: "everything to have arrived, and the throttle to be gone", timeoutMs: 30_000 });
@@ -112,20 +112,20 @@ test("draining a broker under load is planned, throttled, cancelled and restarte
     expect(read.filter(({ value }) => value >= 1_000_000)).toHaveLength(partition === 0 ? BALLAST.length : 0);
     const written = read.filter(({ value }) => value < 1_000_000);
     expect(written.length).toBeGreaterThan(0);
-    expect(judge(report, partition, written)).toEqual([]);
+    expect(findAnomalies(report, partition, written)).toEqual([]);
   }
-  expect(await ask("POST", "/reassignments", plan)).toMatchObject({ status: 409, body: { side_effects: "none" } });
+  expect(await request("POST", "/reassignments", plan)).toMatchObject({ status: 409, body: { side_effects: "none" } });
 }, 90_000);
 
 test("a preferred leader election can be previewed, run and repeated without effect", async () => {
   await createTopic(cluster, "home", { assignments: { 0: [1, 3], 1: [3, 1] } });
-  const elect = (query: string) => ask<ElectionReply>("POST", `/elections?topic=home${query}`);
+  const elect = (query: string) => request<ElectionReply>("POST", `/elections?topic=home${query}`);
   expect((await elect("")).body).toEqual({ elected: [], unavailable: [] });
   const move = {
     version: 1,
     partitions: [{ topic: "home", partition: 0, replicas: [3, 1], log_dirs: ["any", "any"] }],
   };
-  expect((await ask("POST", "/reassignments", move)).status).toBe(202);
+  expect((await request("POST", "/reassignments", move)).status).toBe(202);
   const change = { topic: "home", partition: 0, from: 1, to: 3 };
   expect((await elect("&dry_run=1")).body).toEqual({ elected: [change], unavailable: [] });
   expect((await describeTopic(cluster, "home")).partitions[0]!.leader).toBe(1);
@@ -142,5 +142,5 @@ test.each([
   [{ partitions: [{ topic: "home", partition: 0, replicas: [1, 1] }] }, 422, "INVALID_REPLICA_ASSIGNMENT"],
   [{ partitions: [{ topic: "home", partition: 0, replicas: [1] }], spread: true }, 422, "INVALID_REQUEST"],
 ] as const)("%j is %d", async (body, status, error) => {
-  expect(await ask("POST", "/reassignments", body)).toMatchObject({ status, body: { kafka_error: error } });
+  expect(await request("POST", "/reassignments", body)).toMatchObject({ status, body: { kafka_error: error } });
 });

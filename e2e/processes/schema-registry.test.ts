@@ -45,7 +45,7 @@ const order = (...names: readonly string[]) =>
     fields: names.map((name) => ({ name, type: "long", default: 0 })),
   });
 
-async function ask(registry: string, path: string, body?: unknown, method = body === undefined ? "GET" : "POST") {
+async function request(registry: string, path: string, body?: unknown, method = body === undefined ? "GET" : "POST") {
   const init = body === undefined ? { method } : { method, body: JSON.stringify(body) };
   return (await (await fetch(`${registry}${path}`, init)).json()) as Record<string, unknown>;
 }
@@ -53,18 +53,18 @@ async function ask(registry: string, path: string, body?: unknown, method = body
 test("two registries on one cluster serialize their writes and agree", async () => {
   const registries = [cluster.ready.schema_registry, attached.schemaRegistry];
   // Reading does not create the schemas topic.
-  expect(await ask(registries[0]!, "/subjects")).toEqual([]);
+  expect(await request(registries[0]!, "/subjects")).toEqual([]);
   expect((await cluster.fetch("/topics/_schemas")).status).toBe(404);
 
   const names = Array.from({ length: 12 }, (_, at) => `field${at}`);
   const register = (name: string, at: number) =>
-    ask(registries[at % 2]!, "/subjects/orders-value/versions", { schema: order(name) });
+    request(registries[at % 2]!, "/subjects/orders-value/versions", { schema: order(name) });
   const replies = await Promise.all(names.map(register));
   expect(replies.toSorted((a, b) => Number(a["id"]) - Number(b["id"]))).toEqual(names.map((_, at) => ({ id: at + 1 })));
   const topic = await cluster.json("/topics/_schemas");
   expect(topic).toMatchObject({ partitions: [{}], config: { "cleanup.policy": "compact" } });
 
-  const all = await Promise.all(registries.map((registry) => ask(registry, "/schemas")));
+  const all = await Promise.all(registries.map((registry) => request(registry, "/schemas")));
   expect(all[0]).toHaveLength(names.length);
   expect(all[1]).toEqual(all[0]);
 });
@@ -113,7 +113,7 @@ describe("@confluentinc/schemaregistry", () => {
     const bytes = await writer.serialize("times", create(TimestampSchema, { seconds: 7n }));
     const reader = new ProtobufDeserializer(newClient(), SerdeType.VALUE, {});
     expect(((await reader.deserialize("times", bytes)) as Timestamp).seconds).toBe(7n);
-    const latest = await ask(cluster.ready.schema_registry, "/subjects/times-value/versions/latest");
+    const latest = await request(cluster.ready.schema_registry, "/subjects/times-value/versions/latest");
     expect(latest["schema"]).toContain("message Timestamp {");
   });
 });
@@ -124,8 +124,8 @@ test("schema-encoded records are interchangeable between HTTP and the serializer
   const json = { "content-type": "application/json" };
   const write = (path: string, body: string, headers = json) => cluster.fetch(path, { method: "POST", headers, body });
   expect((await write("/topics/bills/values?schema=latest", '{"id":7}')).status).toBe(201);
-  const refused = await write("/topics/bills/values?schema=latest", '{"id":"seven"}');
-  expect([refused.status, await refused.json()]).toMatchObject([422, { detail: '/id: "seven" is not long' }]);
+  const rejected = await write("/topics/bills/values?schema=latest", '{"id":"seven"}');
+  expect([rejected.status, await rejected.json()]).toMatchObject([422, { detail: '/id: "seven" is not long' }]);
   expect((await write("/topics/bills/values?schema=none:1", "{}")).status).toBe(404);
   const lines = await write("/topics/bills/values?schema=latest", '{"id":8}\n{"no":1}\n{"id":9}\n', {
     "content-type": "application/x-ndjson",
@@ -187,7 +187,7 @@ test("@kafkajs/confluent-schema-registry registers, writes and reads all three t
 
 test("@platformatic/kafka writes and reads with the registry's schemas", async () => {
   const url = cluster.ready.schema_registry;
-  const { id } = await ask(url, "/subjects/platformatic-value/versions", { schema: order("id") });
+  const { id } = await request(url, "/subjects/platformatic-value/versions", { schema: order("id") });
   await cluster.fetch("/topics/platformatic", { method: "PUT" });
   const base = { clientId: "platformatic", bootstrapBrokers: cluster.bootstrapServers.split(",") };
   const producer = new Producer<unknown, unknown, unknown, unknown>({

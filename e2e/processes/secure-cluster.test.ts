@@ -151,8 +151,8 @@ test("logs, output, errors, events, the audit log and metrics contain no secret"
 
   // JSON errors quote only the first characters of their input.
   secret("the start of the unquoted password", secrets.get("unquoted")!.slice(0, 10));
-  const leaks = [...texts].flatMap(([place, text]) =>
-    [...secrets].filter(([, value]) => text.includes(value)).map(([name]) => `${name} in ${place}`),
+  const leaks = [...texts].flatMap(([source, text]) =>
+    [...secrets].filter(([, value]) => text.includes(value)).map(([name]) => `${name} in ${source}`),
   );
   expect(leaks).toEqual([]);
 });

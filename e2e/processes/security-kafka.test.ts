@@ -38,7 +38,7 @@ afterEach(async () => {
     expect(data.find((row) => row.id === broker.id)).toMatchObject({ state: "active", process: { pid: broker.pid } });
     const socket = await KafkaSocket.open(broker.kafka);
     socket.send(KEY.apiVersions, 0, Buffer.alloc(0));
-    expect((await socket.answer("ApiVersions")).readInt16BE(0)).toBe(0);
+    expect((await socket.readResponse("ApiVersions")).readInt16BE(0)).toBe(0);
     socket.destroy();
   }
 });
@@ -53,7 +53,7 @@ async function produceCode(records: Uint8Array, topic = "victim", address = lead
 async function responseTo(address: string, ...request: Parameters<KafkaSocket["send"]>): Promise<Buffer> {
   const socket = await KafkaSocket.open(address);
   socket.send(...request);
-  const response = await socket.answer(`API key ${request[0]}`);
+  const response = await socket.readResponse(`API key ${request[0]}`);
   socket.destroy();
   return response;
 }
@@ -62,7 +62,7 @@ async function responseTo(address: string, ...request: Parameters<KafkaSocket["s
 async function expectRejected(address: string, ...request: Parameters<KafkaSocket["send"]>): Promise<void> {
   const socket = await KafkaSocket.open(address);
   socket.send(...request);
-  expect(await socket.answerOrClose(`API key ${request[0]}`)).toBeNull();
+  expect(await socket.readResponseOrClose(`API key ${request[0]}`)).toBeNull();
   expect(socket.raw.received).toHaveLength(0);
 }
 
@@ -94,7 +94,7 @@ describe("frames", () => {
     }
     const probe = await KafkaSocket.open(leader.kafka);
     probe.send(KEY.apiVersions, 0, Buffer.alloc(0));
-    await probe.answer("ApiVersions beside fifty stalled frames");
+    await probe.readResponse("ApiVersions beside fifty stalled frames");
     probe.destroy();
     expect(await growth()).toBeLessThan(64 << 20);
     for (const socket of sockets) socket.destroy();
@@ -107,7 +107,7 @@ describe("frames", () => {
       socket.write(Buffer.from([byte]));
       await new Promise((resolve) => setImmediate(resolve));
     }
-    const received = await socket.until((bytes) => bytes.length >= 10, "the answer");
+    const received = await socket.until((bytes) => bytes.length >= 10, "the response");
     expect(received.readInt32BE(4)).toBe(7);
     socket.destroy();
   });
@@ -117,7 +117,7 @@ describe("requests", () => {
   test("an unknown ApiVersions version gets error 35 and the supported range (KIP-511)", async () => {
     const socket = await KafkaSocket.open(leader.kafka);
     socket.send(KEY.apiVersions, 99, Buffer.alloc(0), true);
-    expect((await socket.answer("ApiVersions v99")).readInt16BE(0)).toBe(35);
+    expect((await socket.readResponse("ApiVersions v99")).readInt16BE(0)).toBe(35);
     socket.destroy();
   });
 
@@ -125,7 +125,7 @@ describe("requests", () => {
     ["an unknown key", 999, 0],
     ["a negative key", -1, 0],
     ["an unknown version", KEY.metadata, 99],
-    ["a version that was taken away", KEY.fetch, 1],
+    ["a removed version", KEY.fetch, 1],
   ])("%s closes the connection without a response", async (_what, key, version) => {
     await expectRejected(leader.kafka, key, version, Buffer.alloc(16));
   });
@@ -146,7 +146,7 @@ describe("requests", () => {
     const name = Buffer.from([0, 3, 0xc3, 0x28, 0xff]);
     socket.send(KEY.metadata, 1, Buffer.concat([int32(1), name]));
     // INVALID_TOPIC_EXCEPTION, followed by the length of the decoded name.
-    expect((await socket.answer("Metadata")).includes(Buffer.concat([int16(17), int16(7)]))).toBe(true);
+    expect((await socket.readResponse("Metadata")).includes(Buffer.concat([int16(17), int16(7)]))).toBe(true);
     socket.destroy();
   });
 
@@ -156,16 +156,16 @@ describe("requests", () => {
     // Tags 0 to 2 exist only in the response.
     const body = Buffer.concat([compact("hostile"), compact("1.0"), Buffer.from([3, 0, 1, 9, 1, 1, 9, 2, 1, 9])]);
     socket.send(KEY.apiVersions, 3, body, true);
-    expect((await socket.answer("ApiVersions v3")).readInt16BE(0)).toBe(0);
+    expect((await socket.readResponse("ApiVersions v3")).readInt16BE(0)).toBe(0);
     socket.destroy();
   });
 
   test("an invalid software name gets INVALID_REQUEST, and the connection stays open", async () => {
     const socket = await KafkaSocket.open(leader.kafka);
     socket.send(KEY.apiVersions, 3, Buffer.from([3, 0x2d, 0x2d, 2, 0x31, 0]), true);
-    expect((await socket.answer("ApiVersions v3")).readInt16BE(0)).toBe(42);
+    expect((await socket.readResponse("ApiVersions v3")).readInt16BE(0)).toBe(42);
     socket.send(KEY.apiVersions, 0, Buffer.alloc(0));
-    expect((await socket.answer("ApiVersions v0")).readInt16BE(0)).toBe(0);
+    expect((await socket.readResponse("ApiVersions v0")).readInt16BE(0)).toBe(0);
     socket.destroy();
   });
 
@@ -223,11 +223,7 @@ describe("record batches", () => {
       buildBatch([{ key: Buffer.alloc(4), value: null, timestampMs: 1 }], { isControl: true }),
       INVALID_RECORD,
     ],
-    [
-      "a codec that nobody knows",
-      corrupt((batch) => batch.writeInt16BE(6, BATCH_AT.attributes)),
-      UNSUPPORTED_COMPRESSION,
-    ],
+    ["an unknown codec", corrupt((batch) => batch.writeInt16BE(6, BATCH_AT.attributes)), UNSUPPORTED_COMPRESSION],
     ["format 0 of before Kafka 0.11", corrupt((batch) => batch.writeInt8(0, BATCH_AT.magic), false), INVALID_RECORD],
     ["format 1 of before Kafka 0.11", corrupt((batch) => batch.writeInt8(1, BATCH_AT.magic), false), INVALID_RECORD],
     ["format 3", corrupt((batch) => batch.writeInt8(3, BATCH_AT.magic), false), CORRUPT_MESSAGE],
@@ -290,7 +286,7 @@ describe("peers", () => {
   async function expectNotServed(address: string, apiKey: number, apiVersion: number, body: object): Promise<void> {
     const socket = await KafkaSocket.open(address);
     socket.raw.write(encodeRequest({ apiKey, apiVersion, correlationId: 0, clientId: "e2e" }, body));
-    expect(await socket.answerOrClose(`API key ${apiKey}`)).toBeNull();
+    expect(await socket.readResponseOrClose(`API key ${apiKey}`)).toBeNull();
     expect(socket.raw.received).toHaveLength(0);
   }
 

@@ -109,9 +109,9 @@ describe("cross-origin requests", () => {
       "access-control-request-method": "POST",
       "access-control-request-headers": "content-type",
     };
-    const answer = await call(cluster.url, "/topics/kept/values", { method: "OPTIONS", headers });
-    expect(headerOf(answer, "access-control-allow-origin")).toBe("");
-    expect(answer.status).toBeGreaterThanOrEqual(400);
+    const response = await call(cluster.url, "/topics/kept/values", { method: "OPTIONS", headers });
+    expect(headerOf(response, "access-control-allow-origin")).toBe("");
+    expect(response.status).toBeGreaterThanOrEqual(400);
     expect(
       headerOf(await call(cluster.url, "/topics", { headers: { origin: cluster.url } }), "access-control-allow-origin"),
     ).not.toBe("*");
@@ -144,18 +144,18 @@ describe("process control", () => {
   ])("%s is 401 with WWW-Authenticate, and does nothing", async (_what, headers) => {
     const before = await pidOf(1);
     for (const path of ["/brokers/1/kill", "/brokers/1/freeze", "/brokers/1/restart"]) {
-      const answer = await call(cluster.url, path, { method: "POST", headers });
-      await expectProblem(answer, { status: 401 });
-      expect(headerOf(answer, "www-authenticate")).toMatch(/^Bearer/);
+      const response = await call(cluster.url, path, { method: "POST", headers });
+      await expectProblem(response, { status: 401 });
+      expect(headerOf(response, "www-authenticate")).toMatch(/^Bearer/);
     }
     expect(await pidOf(1)).toBe(before);
   });
 
   test("a token in the query string is rejected and never logged", async () => {
     for (const query of [`token=${cluster.ready.token}`, `access_token=${cluster.ready.token}`]) {
-      const answer = await call(cluster.url, `/brokers/1/kill?${query}`, { method: "POST" });
-      expect([401, 422]).toContain(answer.status);
-      expect(answer.text()).not.toContain(cluster.ready.token);
+      const response = await call(cluster.url, `/brokers/1/kill?${query}`, { method: "POST" });
+      expect([401, 422]).toContain(response.status);
+      expect(response.text()).not.toContain(cluster.ready.token);
     }
     for (const file of filesBelow(join(cluster.dataDir, "logs")))
       expect(readFileSync(file, "utf8"), file).not.toContain(cluster.ready.token);
@@ -168,8 +168,8 @@ describe("process control", () => {
 
   test("brokers control no processes", async () => {
     const headers = { authorization: `Bearer ${cluster.ready.token}` };
-    const answer = await call(endpoints[1]!, "/brokers/2/kill", { method: "POST", headers });
-    expect([401, 403, 404, 405, 501]).toContain(answer.status);
+    const response = await call(endpoints[1]!, "/brokers/2/kill", { method: "POST", headers });
+    expect([401, 403, 404, 405, 501]).toContain(response.status);
   });
 
   test("an unknown broker, an unknown action and an inapplicable action get different errors", async () => {
@@ -215,14 +215,14 @@ describe("tickets and cookies", () => {
 
   test("a new ticket requires the token, works once, and differs from the token", async () => {
     await expectProblem(await call(cluster.url, "/v1/tickets", { method: "POST" }), { status: 401 });
-    const made = await call(cluster.url, "/v1/tickets", {
+    const created = await call(cluster.url, "/v1/tickets", {
       method: "POST",
       headers: { authorization: `Bearer ${cluster.ready.token}` },
     });
-    expect(made.status).toBe(201);
-    const { ticket } = JSON.parse(made.text()) as { ticket: string };
+    expect(created.status).toBe(201);
+    const { ticket } = JSON.parse(created.text()) as { ticket: string };
     expect(ticket).not.toBe(cluster.ready.token);
-    expect(headerOf(made, "cache-control")).toContain("no-store");
+    expect(headerOf(created, "cache-control")).toContain("no-store");
     expect((await open(ticket)).headers["set-cookie"]).toBeDefined();
     expect((await open(ticket)).headers["set-cookie"]).toBeUndefined();
     expect((await open("made-up")).headers["set-cookie"]).toBeUndefined();
@@ -256,14 +256,14 @@ describe("responses", () => {
   test("every response has the browser security headers", async () => {
     for (const endpoint of endpoints) {
       for (const path of ["/", "/topics", "/nowhere", "/topics/kept/records", "/metrics", "/openapi.json"]) {
-        const answer = await call(endpoint, path, { headers: { accept: path === "/" ? "text/html" : "*/*" } });
-        const csp = headerOf(answer, "content-security-policy");
+        const response = await call(endpoint, path, { headers: { accept: path === "/" ? "text/html" : "*/*" } });
+        const csp = headerOf(response, "content-security-policy");
         for (const part of ["default-src 'self'", "object-src 'none'", "base-uri 'none'", "frame-ancestors 'none'"])
           expect(csp, path).toContain(part);
         expect(/script-src ([^;]*)/.exec(csp)?.[1] ?? "'self'").not.toMatch(/unsafe|\*|http/);
-        expect(headerOf(answer, "x-content-type-options")).toBe("nosniff");
-        expect(headerOf(answer, "cross-origin-resource-policy")).toBe("same-origin");
-        expect(headerOf(answer, "x-powered-by")).toBe("");
+        expect(headerOf(response, "x-content-type-options")).toBe("nosniff");
+        expect(headerOf(response, "cross-origin-resource-policy")).toBe("same-origin");
+        expect(headerOf(response, "x-powered-by")).toBe("");
       }
     }
   });
@@ -279,10 +279,10 @@ describe("responses", () => {
     });
     expect([201, 422]).toContain(sent.status);
     for (const offset of sent.status === 201 ? [0, 1] : [0]) {
-      const answer = await call(cluster.url, `/topics/xss/partitions/0/records/${offset}/value`);
-      expect(answer.status).toBe(200);
-      expect(headerOf(answer, "content-disposition")).toMatch(/^attachment/);
-      expect(answer.headers["set-cookie"]).toBeUndefined();
+      const response = await call(cluster.url, `/topics/xss/partitions/0/records/${offset}/value`);
+      expect(response.status).toBe(200);
+      expect(headerOf(response, "content-disposition")).toMatch(/^attachment/);
+      expect(response.headers["set-cookie"]).toBeUndefined();
     }
   });
 
@@ -295,9 +295,9 @@ describe("responses", () => {
     "//etc/passwd",
     "/assets/%2e%2e/%2e%2e/package.json",
   ])("%s cannot escape the served directory", async (path) => {
-    const answer = await call(cluster.url, path);
-    expect(answer.text()).not.toMatch(/"dependencies"|"packageManager"|root:x:/);
-    expect([200, 301, 302, 400, 403, 404]).toContain(answer.status);
+    const response = await call(cluster.url, path);
+    expect(response.text()).not.toMatch(/"dependencies"|"packageManager"|root:x:/);
+    expect([200, 301, 302, 400, 403, 404]).toContain(response.status);
   });
 
   test("no response contains the cluster secret or the token", async () => {

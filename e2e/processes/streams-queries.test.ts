@@ -18,7 +18,7 @@ import { startCluster } from "../fixtures/cluster.ts";
 import { createTopic, json } from "../fixtures/topics.ts";
 
 const WAIT = { timeout: 60_000, interval: 25 };
-const PATIENT = { timeoutMs: 60_000 };
+const QUERY_OPTIONS = { timeoutMs: 60_000 };
 const HOUR_MS = 3_600_000;
 /** Enough for several pages in each partition. */
 const KEYS = Array.from({ length: 1300 }, (_, index) => `key${String(index).padStart(4, "0")}`);
@@ -102,7 +102,7 @@ describe("two instances with TLS and a secret", () => {
     await produce("names", [{ key: "id", value: { name: "Zoë" }, timestamp: 1 }]);
     [first, second] = [createInstance(), createInstance()];
     await startAll(first, second);
-    const counts = first.store("counts", COUNTS, PATIENT);
+    const counts = first.store("counts", COUNTS, QUERY_OPTIONS);
     await vi.waitFor(async () => {
       for (const one of FIRST_KEYS) expect(await counts.get(one)).toBe(3);
     }, WAIT);
@@ -111,7 +111,7 @@ describe("two instances with TLS and a secret", () => {
   test("either instance reads any key, and ranges in order", async () => {
     const all = KEYS.map((key) => [key, FIRST_KEYS.includes(key) ? 3 : 1]);
     for (const instance of [first, second]) {
-      const counts = instance.store("counts", COUNTS, PATIENT);
+      const counts = instance.store("counts", COUNTS, QUERY_OPTIONS);
       expect(await Promise.all([...FIRST_KEYS, "absent"].map((key) => counts.get(key)))).toEqual([
         ...FIRST_KEYS.map(() => 3),
         null,
@@ -120,7 +120,7 @@ describe("two instances with TLS and a secret", () => {
       expect(await Array.fromAsync(counts.reverseRange("key0005", null))).toEqual(all.slice(5).toReversed());
       expect(await Array.fromAsync(counts.prefixScan("key001"))).toEqual(all.slice(10, 20));
       expect(await counts.approximateNumEntries()).toBe(KEYS.length);
-      const timestamped = instance.store("counts", QueryableStoreTypes.timestampedKeyValueStore(), PATIENT);
+      const timestamped = instance.store("counts", QueryableStoreTypes.timestampedKeyValueStore(), QUERY_OPTIONS);
       expect(await timestamped.get("key0000")).toEqual({ value: 3, timestampMs: 2000 });
     }
   });
@@ -128,14 +128,14 @@ describe("two instances with TLS and a secret", () => {
   test("either instance reads windows and sessions", async () => {
     const key = "key0000";
     for (const instance of [first, second]) {
-      const windows = instance.store("windows", QueryableStoreTypes.windowStore<string, number>(), PATIENT);
+      const windows = instance.store("windows", QueryableStoreTypes.windowStore<string, number>(), QUERY_OPTIONS);
       expect(await windows.get(key, 1000)).toBe(2);
       expect(await Array.fromAsync(windows.backwardFetch(key, 0, Infinity))).toEqual([
         [2000, 1],
         [1000, 2],
       ]);
       expect(await Array.fromAsync(windows.fetchAll(1000, 1000), ([windowed]) => windowed.key)).toEqual(KEYS);
-      const sessions = instance.store("sessions", QueryableStoreTypes.sessionStore<string, number>(), PATIENT);
+      const sessions = instance.store("sessions", QueryableStoreTypes.sessionStore<string, number>(), QUERY_OPTIONS);
       expect(await sessions.fetchSession(key, 1000, 1050)).toBe(2);
       expect(await Array.fromAsync(sessions.findSessions(key, 0, 1999))).toEqual([
         [{ key, window: { startMs: 1000, endMs: 1050 } }, 2],
@@ -147,10 +147,10 @@ describe("two instances with TLS and a secret", () => {
     const partitioner = (_topic: string, key: string) => Number(key.at(-1));
     for (const instance of [first, second]) {
       const prices = instance.store("prices", QueryableStoreTypes.versionedKeyValueStore(), {
-        ...PATIENT,
+        ...QUERY_OPTIONS,
         partitioner,
       });
-      const names = instance.store("names", QueryableStoreTypes.keyValueStore(), PATIENT);
+      const names = instance.store("names", QueryableStoreTypes.keyValueStore(), QUERY_OPTIONS);
       await vi.waitFor(async () => {
         expect(await prices.get("item0", 15)).toEqual({ value: 20, timestampMs: 10, validToMs: 20 });
         expect(await prices.get("item1")).toEqual({ value: 40, timestampMs: 20, validToMs: null });
@@ -180,9 +180,12 @@ describe("two instances with TLS and a secret", () => {
     await expect(first.store("counts", COUNTS, { timeoutMs: 50 }).get(key)).rejects.toMatchObject({
       isRetriable: true,
     });
-    const stale = first.store("counts", COUNTS, { ...PATIENT, staleStores: true });
+    const stale = first.store("counts", COUNTS, { ...QUERY_OPTIONS, staleStores: true });
     await vi.waitFor(async () => expect(await stale.get(key)).toBe(3), WAIT);
-    const [count] = await Promise.all([first.store("counts", COUNTS, PATIENT).get(key), createInstance().start()]);
+    const [count] = await Promise.all([
+      first.store("counts", COUNTS, QUERY_OPTIONS).get(key),
+      createInstance().start(),
+    ]);
     expect(count).toBe(3);
   });
 });
@@ -208,7 +211,7 @@ test("queries see only committed state, and need a server at the owner", async (
   const ownsFirst = (instance: KafkaStreams) => instance.metrics().tasks.some(({ id }) => id === "0_0");
   await vi.waitFor(() => expect(pair.filter(ownsFirst)).toHaveLength(1), WAIT);
   const [owner, other] = (ownsFirst(pair[0]) ? pair : pair.toReversed()).map((instance) =>
-    instance.store("latest", QueryableStoreTypes.keyValueStore(), { ...PATIENT, partition: 0 }),
+    instance.store("latest", QueryableStoreTypes.keyValueStore(), { ...QUERY_OPTIONS, partition: 0 }),
   );
   await produce("commands", [{ key: "a", value: "wait", timestamp: 1, partition: 0 }]);
   await processed.promise;

@@ -12,7 +12,7 @@ export type QueueEvent =
 interface JobHistory {
   lastRequestedAtMs: number;
   firstConfirmedAtMs: number;
-  /** Those that were confirmed, or whose outcome is unknown. */
+  /** Accepts that were confirmed or have an unknown outcome. */
   accepts: number;
 }
 

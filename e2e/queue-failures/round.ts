@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { QueueDetail } from "@vitrine/api";
 import { coordinatorOf } from "../clients/ask.ts";
 import { JAVA_FLAGS } from "../clients/available.ts";
-import { aliveOf, fetchWhole, untilInSync } from "../clients/log-questions.ts";
+import { responsiveAddress, fetchToEnd, untilInSync } from "../clients/log-questions.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { callJson } from "../fixtures/json-call.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
@@ -61,7 +61,7 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
 
 class Round {
   readonly #cluster: RunningCluster;
-  readonly #brokers: Parameters<typeof aliveOf>[0];
+  readonly #brokers: Parameters<typeof responsiveAddress>[0];
   readonly #history = new QueueHistory();
   readonly #httpWorkers: readonly Worker[];
   readonly #consumer: Worker;
@@ -136,7 +136,7 @@ class Round {
       case "share consumer":
         return this.#killWorker(this.#consumer);
       case "coordinator":
-        return this.#killBrokers([await coordinatorOf(() => aliveOf(this.#brokers), QUEUE)]);
+        return this.#killBrokers([await coordinatorOf(() => responsiveAddress(this.#brokers), QUEUE)]);
       case "all brokers":
         return this.#killBrokers(this.#brokers.brokerIds);
       case "partition leader": {
@@ -178,7 +178,7 @@ class Round {
   }
 
   async #check(): Promise<RoundResult> {
-    const read = (topic: string, partition: number) => fetchWhole(this.#brokers, topic, partition, "read_committed");
+    const read = (topic: string, partition: number) => fetchToEnd(this.#brokers, topic, partition, "read_committed");
     const { accepted, failed, lost, jobs } = await this.#until("the queue to become empty", async () => {
       const queue = await this.#cluster.json<QueueDetail>(`/queues/${QUEUE}`);
       if (queue.lag !== 0) throw new Error(JSON.stringify(queue.partitions));

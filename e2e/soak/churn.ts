@@ -7,7 +7,7 @@ import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { startCluster, waitFor } from "../fixtures/cluster.ts";
-import { ownMemoryBytes } from "../fixtures/process-memory.ts";
+import { anonymousMemoryBytes } from "../fixtures/process-memory.ts";
 import { createTopic } from "../fixtures/topics.ts";
 import { CYCLES, TOPIC } from "./churn-cycles.ts";
 import type { Retained } from "./churn-probe.ts";
@@ -88,7 +88,7 @@ async function measure(one: Watched, round: number): Promise<void> {
   rmSync(`${path}.json`);
   if (takesSnapshot) renameSync(`${path}.heapsnapshot`, snapshotPath(one, round));
   const { objectBytes, codeBytes, bufferBytes, heapBytes, timers } = JSON.parse(text) as Retained;
-  const sizes = [objectBytes, codeBytes, bufferBytes, heapBytes, ownMemoryBytes(pid) - heapBytes - bufferBytes];
+  const sizes = [objectBytes, codeBytes, bufferBytes, heapBytes, anonymousMemoryBytes(pid) - heapBytes - bufferBytes];
   // A descriptor may close before its link is read.
   const links = await Promise.allSettled(readdirSync(`/proc/${pid}/fd`).map((fd) => readlink(`/proc/${pid}/fd/${fd}`)));
   const open = links.flatMap((link) => (link.status === "fulfilled" ? link.value : []));

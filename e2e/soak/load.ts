@@ -77,15 +77,15 @@ export class MixedLoad {
     await producer.connect();
     const value = "k".repeat(VALUE_BYTES);
     const messages = Array.from({ length: KAFKA_RECORDS_PER_REQUEST }, () => ({ value }));
-    this.#often(KAFKA_RECORDS_PER_SECOND / KAFKA_RECORDS_PER_REQUEST, async () => {
+    this.#repeat(KAFKA_RECORDS_PER_SECOND / KAFKA_RECORDS_PER_REQUEST, async () => {
       await producer.send({ topic: `${WORDS}-kafka`, messages });
       this.counts.written += messages.length;
     });
-    this.#often(HTTP_PER_SECOND, async () => {
+    this.#repeat(HTTP_PER_SECOND, async () => {
       await this.#call("POST", `/topics/${WORDS}-http/values`, "h".repeat(VALUE_BYTES));
       this.counts.written++;
     });
-    this.#often(HTTP_PER_SECOND, async () => {
+    this.#repeat(HTTP_PER_SECOND, async () => {
       await this.#call("GET", `/topics/${WORDS}-http/records?offset=-3`);
       this.counts.read++;
     });
@@ -94,12 +94,12 @@ export class MixedLoad {
       { atOnce: TAILS_AT_ONCE, lifeMs: TAIL_LIFE_MS, live: (number: number) => this.#tail(number) },
     ];
     for (const { atOnce, lifeMs, live } of lives)
-      for (let place = 0; place < atOnce; place++)
-        this.#running.push(this.#comeAndGo(place, atOnce, lifeMs / this.#pace, live));
+      for (let slot = 0; slot < atOnce; slot++)
+        this.#running.push(this.#churn(slot, atOnce, lifeMs / this.#pace, live));
     this.#running.push(this.#untilStopped().then(() => producer.disconnect()));
   }
 
-  #often(perSecond: number, once: () => Promise<void>): void {
+  #repeat(perSecond: number, once: () => Promise<void>): void {
     const tick = async () => {
       if (this.#outstanding >= OUTSTANDING_MAX) return;
       this.#outstanding++;
@@ -116,14 +116,14 @@ export class MixedLoad {
   }
 
   /** Runs short-lived clients sequentially in one slot. The slots start at staggered times. */
-  async #comeAndGo(
-    place: number,
-    places: number,
+  async #churn(
+    slot: number,
+    slots: number,
     lifeMs: number,
     live: (number: number) => Promise<() => Promise<void>>,
   ): Promise<void> {
-    await this.#rest((lifeMs * place) / places);
-    for (let number = place; !this.#stop.signal.aborted; number += places)
+    await this.#rest((lifeMs * slot) / slots);
+    for (let number = slot; !this.#stop.signal.aborted; number += slots)
       try {
         const end = await live(number);
         await this.#rest(lifeMs);

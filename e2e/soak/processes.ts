@@ -1,8 +1,8 @@
 /** Samples the resource usage of each cluster process: memory from /proc, and the rest from its metrics. */
 import { readdirSync } from "node:fs";
 import type { RunningCluster } from "../fixtures/cluster.ts";
-import { gatewayPid, ownMemoryBytes, residentBytes } from "../fixtures/process-memory.ts";
-import { keptBytes } from "./kept-memory.ts";
+import { gatewayPid, anonymousMemoryBytes, residentBytes } from "../fixtures/process-memory.ts";
+import { retainedBytes } from "./kept-memory.ts";
 
 export interface Watched {
   readonly name: string;
@@ -28,7 +28,7 @@ const FIGURES = [
   { name: "files", unit: "", perHourMax: 1 },
   { name: "timers", unit: "", perHourMax: 1 },
 ] as const;
-export interface FigureFacts {
+export interface FigureSpec {
   readonly name: Figure;
   readonly unit: string;
   readonly perHourMax: number | null;
@@ -42,7 +42,7 @@ export function processesOf(cluster: RunningCluster): Watched[] {
 }
 
 /** With `--kept`, the limit applies to retained memory instead of total memory. */
-export function figuresOf(measuresKept: boolean): readonly FigureFacts[] {
+export function figuresOf(measuresKept: boolean): readonly FigureSpec[] {
   if (!measuresKept) return FIGURES.filter(({ name }) => name !== "kept");
   return FIGURES.map((figure) => (figure.name === "memory" ? { ...figure, perHourMax: null } : figure));
 }
@@ -57,8 +57,8 @@ export async function sample({ pid, metrics }: Watched, measuresKept: boolean): 
     return Number(line.slice(name.length));
   };
   return {
-    kept: measuresKept ? (await keptBytes(pid)) / MIB : Number.NaN,
-    memory: ownMemoryBytes(pid) / MIB,
+    kept: measuresKept ? (await retainedBytes(pid)) / MIB : Number.NaN,
+    memory: anonymousMemoryBytes(pid) / MIB,
     resident: residentBytes(pid) / MIB,
     heap: metric("nodejs_heap_size_used_bytes") / MIB,
     buffers: metric("nodejs_external_memory_bytes") / MIB,

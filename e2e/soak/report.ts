@@ -1,6 +1,6 @@
 /** Summarizes the samples of a soak: memory over time, and each figure's growth in the second half of the run. */
-import type { Figure, FigureFacts, Sample } from "./processes.ts";
-import { mean, type Slope, slopeOf, timeForMs, type Verdict, verdictOn } from "./slope.ts";
+import type { Figure, FigureSpec, Sample } from "./processes.ts";
+import { mean, type Slope, slopeOf, timeForMs, type Verdict, classifyGrowth } from "./slope.ts";
 
 const MINUTE_MS = 60_000;
 const INTERVALS = 12;
@@ -43,7 +43,7 @@ export interface Report {
   readonly figures: readonly Growth[];
 }
 
-export function reportOf(rounds: readonly Round[], figures: readonly FigureFacts[]): Report {
+export function reportOf(rounds: readonly Round[], figures: readonly FigureSpec[]): Report {
   const durationMs = rounds.at(-1)?.atMs ?? 0;
   const names = Object.keys(rounds[0]?.samples ?? {});
   const secondHalf = rounds.filter(({ atMs }) => atMs >= durationMs / 2);
@@ -77,11 +77,11 @@ export function textOf({ minutes, timeline, figures }: Report): string {
   ].join("\n");
 }
 
-function growthOf(rounds: readonly Round[], process: string, { name, unit, perHourMax }: FigureFacts): Growth {
+function growthOf(rounds: readonly Round[], process: string, { name, unit, perHourMax }: FigureSpec): Growth {
   const points = rounds.map(({ atMs, samples }) => ({ atMs, value: samples[process]![name] }));
   const values = points.map(({ value }) => value);
   const slope = slopeOf(points);
-  const verdict = perHourMax === null ? null : verdictOn(slope, perHourMax);
+  const verdict = perHourMax === null ? null : classifyGrowth(slope, perHourMax);
   // The estimate for the whole run, because the measured part is always half of it.
   const neededMinutes =
     verdict === "inconclusive" && slope !== null && perHourMax !== null

@@ -1,6 +1,6 @@
 import { seededRandom } from "@vitrine/core";
 import { expect, test } from "vitest";
-import { type Point, slopeOf, timeForMs, verdictOn } from "./slope.ts";
+import { type Point, slopeOf, timeForMs, classifyGrowth } from "./slope.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -29,10 +29,10 @@ test("the interval contains the true slope in about 19 of 20 runs, despite autoc
 });
 
 test("a result is inconclusive while its interval contains the limit", () => {
-  expect(verdictOn(slopeOf(noisy(0, 180, 1)), 1)).toBe("levels off");
-  expect(verdictOn(slopeOf(noisy(60, 60, 1)), 1)).toBe("grows");
-  expect(verdictOn(slopeOf(noisy(1, 10, 1)), 1)).toBe("inconclusive");
-  expect(verdictOn(null, 1)).toBe("inconclusive");
+  expect(classifyGrowth(slopeOf(noisy(0, 180, 1)), 1)).toBe("levels off");
+  expect(classifyGrowth(slopeOf(noisy(60, 60, 1)), 1)).toBe("grows");
+  expect(classifyGrowth(slopeOf(noisy(1, 10, 1)), 1)).toBe("inconclusive");
+  expect(classifyGrowth(null, 1)).toBe("inconclusive");
 });
 
 test("the estimated duration of a conclusive run is approximately correct", () => {

@@ -37,15 +37,15 @@ export function slopeOf(points: readonly Point[]): Slope | null {
   return { perHour: perMs * HOUR_MS, plusMinus: WIDTH * error * HOUR_MS };
 }
 
-export function verdictOn(slope: Slope | null, perHourMax: number): Verdict {
+export function classifyGrowth(slope: Slope | null, perHourMax: number): Verdict {
   if (slope === null) return "inconclusive";
   if (slope.perHour + slope.plusMinus <= perHourMax) return "levels off";
   return slope.perHour - slope.plusMinus > perHourMax ? "grows" : "inconclusive";
 }
 
 /** The duration that reduces the uncertainty to `plusMinus`. It shrinks with the duration to the power of 1.5. */
-export function timeForMs(lookedMs: number, slope: Slope, plusMinus: number): number {
-  return lookedMs * Math.max(1, (slope.plusMinus / plusMinus) ** (2 / 3));
+export function timeForMs(measuredMs: number, slope: Slope, plusMinus: number): number {
+  return measuredMs * Math.max(1, (slope.plusMinus / plusMinus) ** (2 / 3));
 }
 
 function sum(values: readonly number[]): number {

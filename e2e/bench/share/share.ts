@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { javaProgram } from "../../clients/available.ts";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster.ts";
 import { KAFKA_VERSION } from "../../fixtures/kafka-jars.ts";
-import { shareOfMemoryBytes } from "../../fixtures/process-memory.ts";
+import { proportionalMemoryBytes } from "../../fixtures/process-memory.ts";
 import { cell } from "../comparison-tables.ts";
 import { RECORD_BYTES } from "../kafka-shapes.ts";
 import { createTopic, startTargets } from "../kafka-targets.ts";
@@ -82,7 +82,7 @@ async function measureConsumers(client: JavaShareClient, options: BenchOptions):
   const roundCount = options.repeat ?? ROUNDS;
   const backlog = scaled(WARM_UP_RECORDS + roundCount * ROUND_RECORDS, options) + SPARE_RECORDS;
   for (const target of targets.all) {
-    options.say(`  writing ${cell(backlog)} records to ${target.name}`);
+    options.log(`  writing ${cell(backlog)} records to ${target.name}`);
     await createTopic(target, TOPIC, LAYOUT);
     await client.fill(target.bootstrapServers, TOPIC, backlog);
   }
@@ -127,9 +127,9 @@ async function measureHttp(client: JavaShareClient, options: BenchOptions) {
       await cluster.stop();
       cluster = await start();
       waiting = backlog - (await drainOverHttp(cluster.ready.brokers[0]!.http, TOPIC, MEMORY_LOAD)).records;
-      const figures = { "broker MiB": Math.round(shareOfMemoryBytes(cluster.ready.brokers[0]!.pid) / 2 ** 20) };
+      const figures = { "broker MiB": Math.round(proportionalMemoryBytes(cluster.ready.brokers[0]!.pid) / 2 ** 20) };
       memory.push({ shape: `Backlog of ${cell(backlog)} jobs: Vitrine`, figures });
-      options.say(`  backlog of ${cell(backlog)} jobs: ${figures["broker MiB"]} MiB`);
+      options.log(`  backlog of ${cell(backlog)} jobs: ${figures["broker MiB"]} MiB`);
     }
     const series: Series[] = [];
     for (const load of HTTP_LOADS) series.push(await measureWorkers(cluster, load, roundCount, options));
@@ -155,7 +155,7 @@ async function addRound(series: Series, pids: readonly number[], options: BenchO
   const readCounters = countWrites(pids);
   const round = { ...(await drain()), counters: readCounters() };
   series.rounds.push(round);
-  options.say(`  ${series.title}: ${cell(perSecond(round))} records/s, ${cell(perCpuSecond(round))} per CPU-s`);
+  options.log(`  ${series.title}: ${cell(perSecond(round))} records/s, ${cell(perCpuSecond(round))} per CPU-s`);
 }
 
 function rowOf({ title, rounds }: Series): BenchRow {

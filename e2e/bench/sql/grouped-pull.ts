@@ -14,7 +14,7 @@ export async function groupedPull({ server }: Stage, orders: number, options: Be
     const startedAtMs = performance.now();
     const rows = (await runSql(server, SELECT)) as { ORDERS: number }[];
     rates.push((orders * 1000) / (performance.now() - startedAtMs));
-    options.say(`  pull${round}: ${rounded(rates[round]!)} records/s`);
+    options.log(`  pull${round}: ${rounded(rates[round]!)} records/s`);
     wrong += Number(rows.reduce((sum, row) => sum + row.ORDERS, 0) !== orders);
   }
   return { shape: "grouped pull query", figures: { "records/s": rounded(median(rates.slice(1))), wrong } };

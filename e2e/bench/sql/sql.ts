@@ -34,7 +34,7 @@ async function run(options: BenchOptions): Promise<Measured> {
   const latencies: BenchRow[] = [];
   if (isSelected("lookup")) latencies.push(...(await lookups(stage, customers, scaled(LOOKUPS))));
   if (isSelected("push")) latencies.push(await pushToBrowser(stage, scaled(PUSHED_RECORDS)));
-  for (const { shape, figures } of latencies) options.say(`  ${shape}: ${figures["p50 ms"]} ms at p50`);
+  for (const { shape, figures } of latencies) options.log(`  ${shape}: ${figures["p50 ms"]} ms at p50`);
   if (queries.length > 0 || isSelected("pull")) await loadOrders(stage, orders, customers);
   const rows: BenchRow[] = [];
   const pulls = isSelected("pull") ? [await groupedPull(stage, orders, options)] : [];

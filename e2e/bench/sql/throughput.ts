@@ -71,12 +71,12 @@ export async function compare(stage: Stage, query: Query, inputs: number, option
     for (const result of [sql, written]) {
       const id = `${query.name}-${result.name}${round}`;
       const { rate, cpuUs } = await measure(stage, result.side, id, inputs);
-      options.say(`  ${id}: ${rounded(rate)} records/s, ${rounded(cpuUs)} µs of CPU each`);
+      options.log(`  ${id}: ${rounded(rate)} records/s, ${rounded(cpuUs)} µs of CPU each`);
       result.rates[round] = rate;
       result.cpuUs[round] = cpuUs;
       if (round === 0) result.digest = await stage.cluster.digest(`${id}-out`, query.kind === "TABLE");
     }
-  options.say(`  outputs: ${sql.digest}; hand-written: ${written.digest}`);
+  options.log(`  outputs: ${sql.digest}; hand-written: ${written.digest}`);
   const warm = (values: readonly number[]) => median(values.slice(1));
   const figures = {
     "records/s": rounded(warm(sql.rates)),

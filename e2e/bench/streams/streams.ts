@@ -56,14 +56,14 @@ async function compare(workload: Workload, classPath: string, options: BenchOpti
       const rate = (records * 1000) / ((await cluster.untilCommitted(instance, id, workload.count)) - startMs);
       const cpuUs = ((instance.cpuSeconds - cpuBefore) * 1e6) / records;
       await instance.close(id);
-      options.say(`  ${workload.name}, ${id}: ${rounded(rate)} records/s, ${rounded(cpuUs)} µs of CPU each`);
+      options.log(`  ${workload.name}, ${id}: ${rounded(rate)} records/s, ${rounded(cpuUs)} µs of CPU each`);
       if (round === 0) side.digest = await cluster.digest(`${id}-out`, workload.isTable);
       else {
         side.rates.push(rate);
         side.cpuUs.push(cpuUs);
       }
     }
-  options.say(`  outputs: ${ours.digest}; Java: ${theirs.digest}`);
+  options.log(`  outputs: ${ours.digest}; Java: ${theirs.digest}`);
   const figures = {
     "records/s": rounded(median(ours.rates)),
     "Java records/s": rounded(median(theirs.rates)),
@@ -111,7 +111,7 @@ async function recover(sizeMb: number, options: BenchOptions): Promise<BenchRow>
     resumeMs.push((await instance.printed(`processed ${RECOVERY}`)) - spawnedMs);
     await cluster.untilCommitted(instance, RECOVERY, count);
     resumedMib.push(instance.peakMemoryMib);
-    options.say(`  ${sizeMb} MB: resumed after ${rounded(resumeMs.at(-1)!)} ms`);
+    options.log(`  ${sizeMb} MB: resumed after ${rounded(resumeMs.at(-1)!)} ms`);
   }
   const figures = {
     "build MB/s": rounded((sizeMb * 1000) / buildMs),

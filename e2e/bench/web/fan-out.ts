@@ -31,7 +31,7 @@ export const fanOut: Bench = {
       if (options.only?.includes(name) === false) continue;
       for (const feed of workload.isKeyed ? [vitrine, nats] : [vitrine, nats, relay]) {
         const { row } = await measureFeed(feed, workload, durations);
-        options.say(progressLine(row));
+        options.log(progressLine(row));
         rows.push(row);
       }
     }

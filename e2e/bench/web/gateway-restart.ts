@@ -52,7 +52,7 @@ export async function measureRestart(
     what: () => `${subscribers - served.size} of ${subscribers} subscribers to resume`,
   });
   const resumedSeconds = (performance.now() - killedMs) / 1000;
-  options.say(`  the new gateway has used ${cpuSecondsOf(gatewayPid(cluster))} CPU seconds`);
+  options.log(`  the new gateway has used ${cpuSecondsOf(gatewayPid(cluster))} CPU seconds`);
   clearInterval(timer);
   // A duplicate would arrive before this record.
   publish();

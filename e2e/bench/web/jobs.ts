@@ -47,7 +47,7 @@ export const jobs: Bench = {
         }
       for (const { system, rounds } of sides) {
         rows.push({ shape: `Concurrency ${concurrency}: ${system.name}`, figures: figuresOf(rounds) });
-        options.say(progressLine(rows.at(-1)!));
+        options.log(progressLine(rows.at(-1)!));
       }
     }
     return {

@@ -1,7 +1,7 @@
 /** Runs one fan-out workload against one system. */
 import { execFileSync } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
-import { ownMemoryBytes } from "../../fixtures/process-memory.ts";
+import { anonymousMemoryBytes } from "../../fixtures/process-memory.ts";
 import { CpuMeter, type CpuSeconds } from "../cpu-seconds.ts";
 import { type BenchRow, rounded } from "../result.ts";
 import { settle } from "../settle.ts";
@@ -30,7 +30,7 @@ export async function measureFeed(
   const keyOf = (number: number) => (isKeyed ? `user-${number % subscribers}` : undefined);
   const deliveries = new Deliveries(workload);
   await settle([feed]);
-  const bytesBefore = ownMemoryBytes(feed.edgePid);
+  const bytesBefore = anonymousMemoryBytes(feed.edgePid);
   using _connections = await openAll(subscribers, (subscriber) =>
     feed.subscribe(keyOf(subscriber), (text) => deliveries.receive(subscriber, text, performance.now())),
   );
@@ -60,7 +60,7 @@ export async function measureFeed(
     "p99 ms": rounded(deliveries.latencyMs(99)),
     wrong: deliveries.wrong,
   };
-  const addedBytes = ownMemoryBytes(feed.edgePid) - bytesBefore;
+  const addedBytes = anonymousMemoryBytes(feed.edgePid) - bytesBefore;
   return { row: { shape: rowName(workload, feed.system), figures }, addedBytes };
 }
 

@@ -32,7 +32,7 @@ export const subscribers: Bench = {
     const rows: BenchRow[] = [];
     for (const shape of SHAPES.filter((name) => options.only?.includes(name) !== false)) {
       rows.push(await runs[shape]());
-      options.say(progressLine(rows.at(-1)!));
+      options.log(progressLine(rows.at(-1)!));
     }
     return {
       method:

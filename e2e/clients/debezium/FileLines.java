@@ -9,7 +9,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTaskContext;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
 
-/** Prints "FILE BASE64" for each line that Kafka's FileStreamSourceTask reads from the files of a directory, up to the line END. */
+/** Prints "FILE BASE64" for each line that FileStreamSourceTask reads from a directory's files, up to the line END. */
 public class FileLines {
   public static void main(String[] args) throws Exception {
     ClassLoader loader = FileLines.class.getClassLoader();

@@ -144,7 +144,7 @@ def deserializer(kind):
 
 
 def describe(message):
-    """The bytes tell apart what the text does not, such as unknown fields."""
+    """The bytes reveal differences that the text hides, such as unknown fields."""
     text = text_format.MessageToString(message, as_one_line=True, as_utf8=True, descriptor_pool=NO_TYPES)
     encoded = message.SerializeToString(deterministic=True)
     return {"type": message.DESCRIPTOR.full_name, "text": text, "hex": encoded.hex()}

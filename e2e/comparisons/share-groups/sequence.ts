@@ -1,6 +1,6 @@
 /** Sends one random sequence to both brokers, and compares the responses to every step. */
 import { deepStrictEqual, strictEqual } from "node:assert";
-import { HandmadeProducer } from "../../clients/handmade-producer.ts";
+import { RawProducer } from "../../clients/handmade-producer.ts";
 import { batchOf, Client, type Configs } from "./client.ts";
 import { MEMBER_COUNT, type Profile, RandomSteps, type SessionStep, type Step } from "./random-steps.ts";
 import { Session, type SessionResult, TYPE } from "./session.ts";
@@ -97,7 +97,7 @@ async function createQueue(client: Client, name: string, configs: Configs) {
   const sessions = await Promise.all(Array.from({ length: MEMBER_COUNT }, (_, at) => open(`member-${at}`, 0)));
   // Loads the share partition, for which a fetch with a short MaxWaitMs would not wait.
   await sessions[0]!.fetch();
-  const producer = new HandmadeProducer({ brokerIds: [1], addressOf: () => client.address }, name, 2, 900_000);
+  const producer = new RawProducer({ brokerIds: [1], addressOf: () => client.address }, name, 2, 900_000);
 
   const barrier = await open("barrier", 1);
   await client.produce(name, batchOf(2 * STEP_COUNT), 1);

@@ -1,6 +1,6 @@
 /** ShareFetch and ShareAcknowledge in the cases that the random sequences do not reach. */
 import { randomUuid, seededRandom } from "@vitrine/core";
-import { HandmadeProducer } from "../../clients/handmade-producer.ts";
+import { RawProducer } from "../../clients/handmade-producer.ts";
 import { waitFor } from "../../fixtures/cluster.ts";
 import { batchOf, type Client, type Configs } from "./client.ts";
 import type { Script } from "./script.ts";
@@ -120,7 +120,7 @@ export const SESSION_SCRIPTS: Readonly<Record<string, Script>> = {
 
   async "aborted-records"(client, name, note) {
     const { a } = await setUp(client, name, [], { "share.isolation.level": "read_committed" });
-    const producer = new HandmadeProducer({ brokerIds: [1], addressOf: () => client.address }, name, 2, 900_000);
+    const producer = new RawProducer({ brokerIds: [1], addressOf: () => client.address }, name, 2, 900_000);
     note("aborting", [await producer.init(), await producer.produce(name, 0, ["a", "b"]), await producer.end(false)]);
     await client.waitForStableOffset(name, 3);
     note("a fetch of only aborted records", (await a.fetch({ maxRecords: 1 })).acquired);

@@ -1,4 +1,4 @@
-"""Reads each of our records with an outside implementation, and prints what it saw and what that one writes for it."""
+"""Reads each of our records with an outside implementation, and prints the value and its re-encoding."""
 
 import csv
 import decimal
