@@ -8,7 +8,7 @@ import {
   newOffsetCommitRequestOffsetCommitRequestPartition as newOffsetPartition,
   newOffsetCommitRequestOffsetCommitRequestTopic as newOffsetTopic,
 } from "@vitrine/protocol";
-import { sendRequest, coordinatorOf } from "../clients/ask.ts";
+import { sendRequest, coordinatorOf } from "../clients/kafka-requests.ts";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { createTopic } from "../fixtures/topics.ts";
 import { CURVE_METHOD, measureCurve } from "./curve.ts";

@@ -1,6 +1,6 @@
 /** The cluster under test: Vitrine or Apache Kafka. */
 import { Kafka, logLevel } from "kafkajs";
-import { untilKnown } from "../clients/ask.ts";
+import { untilKnown } from "../clients/kafka-requests.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { KAFKA_VERSION, kafkaJars } from "../fixtures/kafka-jars.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";

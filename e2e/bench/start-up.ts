@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { Kafka, logLevel } from "kafkajs";
-import { untilKnown } from "../clients/ask.ts";
+import { untilKnown } from "../clients/kafka-requests.ts";
 import type { ReadyFile } from "../fixtures/cluster.ts";
 import { KAFKA_VERSION, kafkaJars } from "../fixtures/kafka-jars.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";

@@ -2,7 +2,7 @@
 import { type KafkaEngine, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
 import { ApiKey, newFindCoordinatorRequest } from "@vitrine/protocol/types";
 import { Kafka, logLevel } from "kafkajs";
-import { untilKnown } from "../clients/ask.ts";
+import { untilKnown } from "../clients/kafka-requests.ts";
 import { startCluster, waitFor } from "../fixtures/cluster.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";
 

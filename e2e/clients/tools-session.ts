@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KafkaTools } from "./kafka-tools.ts";
-import { ClientHarness } from "./party.ts";
+import { ClientHarness } from "./client-harness.ts";
 
 /** A cluster, Apache Kafka's tools configured for it, and a directory for their input files. */
 export class ToolsSession {

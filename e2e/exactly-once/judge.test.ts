@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { compareOutput, problemsIn } from "./judge.ts";
+import { compareOutput, problemsIn } from "./compare-output.ts";
 
 test("records may arrive in any order, but lost, duplicated, aborted and unknown ones are reported", () => {
   expect(problemsIn(compareOutput([2, 1], ["1:0", "0:1", "0:0"]))).toEqual([]);

@@ -3,13 +3,13 @@
  * are killed. A new consumer then reads the output, which must contain every input record exactly once.
  */
 import type { Client, ClientName } from "../clients/available.ts";
-import { createAssignedTopic, untilKnown } from "../clients/ask.ts";
-import { committedOffset, endOffset, write } from "../clients/log-questions.ts";
+import { createAssignedTopic, untilKnown } from "../clients/kafka-requests.ts";
+import { committedOffset, endOffset, write } from "../clients/partition-requests.ts";
 import type { Target } from "../clients/target.ts";
 import { waitFor } from "../fixtures/cluster.ts";
-import { FaultInjector } from "./break-things.ts";
+import { FaultInjector } from "./fault-injector.ts";
 import type { Fault } from "./faults.ts";
-import { compareOutput, problemsIn } from "./judge.ts";
+import { compareOutput, problemsIn } from "./compare-output.ts";
 import { Slot } from "./slot.ts";
 import { type ReadJob, WorkerProcess } from "./worker.ts";
 

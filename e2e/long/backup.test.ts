@@ -15,7 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { afterAll, expect, test } from "vitest";
-import { fetchToEnd } from "../clients/log-questions.ts";
+import { fetchToEnd } from "../clients/partition-requests.ts";
 import { runVitrine } from "../fixtures/attached.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";

@@ -1,8 +1,8 @@
 /** Clients push their own metrics to the brokers once a subscription exists (KIP-714). */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { subscribeToClientMetrics } from "../clients/ask.ts";
+import { subscribeToClientMetrics } from "../clients/kafka-requests.ts";
 import type { ClientName } from "../clients/available.ts";
-import { CLIENTS, reportMissingClients } from "../clients/party.ts";
+import { CLIENTS, reportMissingClients } from "../clients/client-harness.ts";
 import { RecordingProxy } from "../clients/recording-proxy.ts";
 import { checkSent } from "../clients/sent-requests.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";

@@ -5,9 +5,9 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type ClientAgent, recordsOf, untilShared } from "../clients/agent.ts";
-import { coordinatedBy, createAssignedTopic, untilKnown } from "../clients/ask.ts";
+import { coordinatedBy, createAssignedTopic, untilKnown } from "../clients/kafka-requests.ts";
 import type { Client, ClientName } from "../clients/available.ts";
-import { CLIENTS, ClientHarness, reportMissingClients } from "../clients/party.ts";
+import { CLIENTS, ClientHarness, reportMissingClients } from "../clients/client-harness.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 
 /** The minimum number of records per client before and after the kill. */

@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type ClientAgent, type Codec, CODECS, type RecordRead, type RecordToSend } from "../clients/agent.ts";
 import type { Client } from "../clients/available.ts";
-import { ADMIN_CLIENTS, CLIENTS, once, ClientHarness, reportMissingClients } from "../clients/party.ts";
+import { ADMIN_CLIENTS, CLIENTS, once, ClientHarness, reportMissingClients } from "../clients/client-harness.ts";
 import { isKafka } from "../clients/target.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 

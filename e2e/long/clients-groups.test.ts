@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { assignedTo, type ClientAgent, recordsOf, untilShared } from "../clients/agent.ts";
 import type { Client } from "../clients/available.ts";
 import { HttpMember } from "../clients/http-member.ts";
-import { CLIENTS, ClientHarness, reportMissingClients } from "../clients/party.ts";
+import { CLIENTS, ClientHarness, reportMissingClients } from "../clients/client-harness.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 
 const SESSION_TIMEOUT_MS = 3_000;

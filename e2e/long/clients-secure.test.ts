@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { javaProgram } from "../clients/available.ts";
 import { KafkaTools } from "../clients/kafka-tools.ts";
-import { CLIENTS, reportMissingClients } from "../clients/party.ts";
+import { CLIENTS, reportMissingClients } from "../clients/client-harness.ts";
 import { runSecureClient, type SecureAttempt } from "../clients/secure-clients.ts";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { type RunningKafka, startKafka } from "../fixtures/kafka-peer.ts";

@@ -1,9 +1,9 @@
 /** Unmodified share consumers and Apache Kafka's share tools. `CLIENTS_TARGET=kafka` runs them against Apache Kafka. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Codec, CODECS } from "../clients/agent.ts";
-import { coordinatorOf } from "../clients/ask.ts";
+import { coordinatorOf } from "../clients/kafka-requests.ts";
 import { franzGo, javaProgram } from "../clients/available.ts";
-import { CLIENTS, reportMissingClients } from "../clients/party.ts";
+import { CLIENTS, reportMissingClients } from "../clients/client-harness.ts";
 import { rowsOf } from "../clients/tool-commands.ts";
 import { ToolsSession } from "../clients/tools-session.ts";
 import { Client } from "../comparisons/share-groups/client.ts";

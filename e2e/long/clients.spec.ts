@@ -3,7 +3,7 @@ import { Admin } from "@platformatic/kafka";
 import { Kafka, logLevel } from "kafkajs";
 import { ClientConnection } from "@vitrine/kafka-connections";
 import { ApiKey, newGetTelemetrySubscriptionsRequest, newPushTelemetryRequest } from "@vitrine/protocol/types";
-import { subscribeToClientMetrics } from "../clients/ask.ts";
+import { subscribeToClientMetrics } from "../clients/kafka-requests.ts";
 import { expect, numberIn, test } from "../fixtures/browser-cluster.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";

@@ -1,6 +1,6 @@
 /** A short round of `pnpm exactly-once`. `CLIENTS_TARGET=kafka` runs it against Apache Kafka. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { CLIENTS, ClientHarness, reportMissingClients } from "../clients/party.ts";
+import { CLIENTS, ClientHarness, reportMissingClients } from "../clients/client-harness.ts";
 import type { Target } from "../clients/target.ts";
 import { canWork, runRound } from "../exactly-once/round.ts";
 

@@ -1,10 +1,10 @@
 /** Apache Kafka's unmodified cluster administration tools. `CLIENTS_TARGET=kafka` runs them against Apache Kafka. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { coordinatorOf } from "../clients/ask.ts";
+import { coordinatorOf } from "../clients/kafka-requests.ts";
 import { javaProgram } from "../clients/available.ts";
-import { RawProducer } from "../clients/handmade-producer.ts";
+import { RawProducer } from "../clients/raw-producer.ts";
 import type { KafkaTools } from "../clients/kafka-tools.ts";
-import { endOffset, fetchOnce } from "../clients/log-questions.ts";
+import { endOffset, fetchOnce } from "../clients/partition-requests.ts";
 import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-commands.ts";
 import { ToolsSession } from "../clients/tools-session.ts";
 import { waitFor } from "../fixtures/cluster.ts";

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { LAB_SCENARIO_NAMES, type LabClient, type LabLine, type LabScenarioName } from "@vitrine/api";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { fetchToEnd } from "../clients/log-questions.ts";
+import { fetchToEnd } from "../clients/partition-requests.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { repairEvents } from "../fixtures/repair-events.ts";
 import { describeTopic } from "../fixtures/topics.ts";

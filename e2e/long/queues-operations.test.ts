@@ -1,6 +1,6 @@
 /** Queues with the manual's commands, the command line, `vitrine move`, and recovery by an operator. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { RawProducer } from "../clients/handmade-producer.ts";
+import { RawProducer } from "../clients/raw-producer.ts";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { codeBlocks, commandLine, startProgram } from "../fixtures/command-line.ts";
 import { installed } from "../fixtures/installed.ts";

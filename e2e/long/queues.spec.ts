@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import type { Page } from "@playwright/test";
 import type { Job, QueueDetail, ReceiveReply } from "@vitrine/api";
 import { ApiKey, newShareGroupHeartbeatRequest } from "@vitrine/protocol";
-import { sendRequest, coordinatorOf } from "../clients/ask.ts";
+import { sendRequest, coordinatorOf } from "../clients/kafka-requests.ts";
 import { axeViolations } from "../fixtures/axe.ts";
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { type RunningCluster, waitFor } from "../fixtures/cluster.ts";

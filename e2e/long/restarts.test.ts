@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { ApiKey, newMetadataRequest } from "@vitrine/protocol";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { sendRequest, untilKnown } from "../clients/ask.ts";
+import { sendRequest, untilKnown } from "../clients/kafka-requests.ts";
 import { JAVA_FLAGS, javaProgram } from "../clients/available.ts";
 import { findPython } from "../clients/python.ts";
 import { DefaultClient } from "../clients/default-client.ts";

@@ -4,9 +4,9 @@
  */
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { coordinatedBy, createAssignedTopic, untilKnown } from "../clients/ask.ts";
-import { RawProducer, type TransactionVersion } from "../clients/handmade-producer.ts";
-import { committedOffset, endOffset, fetchOnce, untilInSync, write } from "../clients/log-questions.ts";
+import { coordinatedBy, createAssignedTopic, untilKnown } from "../clients/kafka-requests.ts";
+import { RawProducer, type TransactionVersion } from "../clients/raw-producer.ts";
+import { committedOffset, endOffset, fetchOnce, untilInSync, write } from "../clients/partition-requests.ts";
 import { startTarget, type Target } from "../clients/target.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 

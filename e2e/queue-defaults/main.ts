@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { DeadJobList, QueueDetail } from "@vitrine/api";
 import { openQueue } from "@vitrine/live-client/queues";
-import { untilInSync } from "../clients/log-questions.ts";
+import { untilInSync } from "../clients/partition-requests.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { callJson } from "../fixtures/json-call.ts";
 import { QUEUE, type Work, type WorkEvent } from "./jobs.ts";

@@ -2,9 +2,9 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { QueueDetail } from "@vitrine/api";
-import { coordinatorOf } from "../clients/ask.ts";
+import { coordinatorOf } from "../clients/kafka-requests.ts";
 import { JAVA_FLAGS } from "../clients/available.ts";
-import { responsiveAddress, fetchToEnd, untilInSync } from "../clients/log-questions.ts";
+import { responsiveAddress, fetchToEnd, untilInSync } from "../clients/partition-requests.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { callJson } from "../fixtures/json-call.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";

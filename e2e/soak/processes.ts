@@ -2,7 +2,7 @@
 import { readdirSync } from "node:fs";
 import type { RunningCluster } from "../fixtures/cluster.ts";
 import { gatewayPid, anonymousMemoryBytes, residentBytes } from "../fixtures/process-memory.ts";
-import { retainedBytes } from "./kept-memory.ts";
+import { retainedBytes } from "./retained-memory.ts";
 
 export interface Watched {
   readonly name: string;

@@ -2,7 +2,7 @@
 import { errorFromCode, type Uuid } from "@vitrine/core";
 import { ClientConnection } from "@vitrine/kafka-connections";
 import * as wire from "@vitrine/protocol";
-import { coordinatorOf } from "../../clients/ask.ts";
+import { coordinatorOf } from "../../clients/kafka-requests.ts";
 import { waitFor } from "../../fixtures/cluster.ts";
 
 type Key<Name extends wire.ApiName> = (typeof wire.ApiKey)[Name];

@@ -1,6 +1,6 @@
 /** Sends one random sequence to both brokers, and compares the responses to every step. */
 import { deepStrictEqual, strictEqual } from "node:assert";
-import { RawProducer } from "../../clients/handmade-producer.ts";
+import { RawProducer } from "../../clients/raw-producer.ts";
 import { batchOf, Client, type Configs } from "./client.ts";
 import { MEMBER_COUNT, type Profile, RandomSteps, type SessionStep, type Step } from "./random-steps.ts";
 import { Session, type SessionResult, TYPE } from "./session.ts";

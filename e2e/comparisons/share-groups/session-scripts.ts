@@ -1,6 +1,6 @@
 /** ShareFetch and ShareAcknowledge in the cases that the random sequences do not reach. */
 import { randomUuid, seededRandom } from "@vitrine/core";
-import { RawProducer } from "../../clients/handmade-producer.ts";
+import { RawProducer } from "../../clients/raw-producer.ts";
 import { waitFor } from "../../fixtures/cluster.ts";
 import { batchOf, type Client, type Configs } from "./client.ts";
 import type { Script } from "./script.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { seededRandom } from "@vitrine/core";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
 import { Admin, sleep } from "@vitrine/kafka-client";
-import { untilInSync } from "../../clients/log-questions.ts";
+import { untilInSync } from "../../clients/partition-requests.ts";
 import type { Target } from "../../clients/target.ts";
 import { waitFor } from "../../fixtures/cluster.ts";
 import { readCommitted } from "../../fixtures/kcat.ts";

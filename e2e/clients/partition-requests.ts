@@ -21,7 +21,7 @@ import {
   splitBatches,
 } from "@vitrine/protocol";
 import { waitFor } from "../fixtures/cluster.ts";
-import { sendRequest, coordinatorOf, partitionsKnownAt } from "./ask.ts";
+import { sendRequest, coordinatorOf, partitionsKnownAt } from "./kafka-requests.ts";
 import type { Target } from "./target.ts";
 
 const LATEST = -1;

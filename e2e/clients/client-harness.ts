@@ -1,7 +1,7 @@
 /** The shared setup of the client tests: a cluster and every client that can run on this machine. */
 import { reportSkipped } from "../fixtures/prerequisite.ts";
 import type { ClientAgent, Operations } from "./agent.ts";
-import { untilKnown } from "./ask.ts";
+import { untilKnown } from "./kafka-requests.ts";
 import { type Client, type ClientName, findClients } from "./available.ts";
 import { checkSent } from "./sent-requests.ts";
 import { startTarget, type Target } from "./target.ts";

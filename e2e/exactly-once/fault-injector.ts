@@ -1,6 +1,6 @@
 /** Injects faults: into workers by pid, and into brokers through the target. */
-import { coordinatorOf, partitionsKnownAt } from "../clients/ask.ts";
-import { untilInSync } from "../clients/log-questions.ts";
+import { coordinatorOf, partitionsKnownAt } from "../clients/kafka-requests.ts";
+import { untilInSync } from "../clients/partition-requests.ts";
 import type { Target } from "../clients/target.ts";
 import type { Fault } from "./faults.ts";
 import type { Slot } from "./slot.ts";

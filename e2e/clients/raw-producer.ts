@@ -22,8 +22,8 @@ import {
   type ResponseOf,
 } from "@vitrine/protocol";
 import { waitFor } from "../fixtures/cluster.ts";
-import { sendRequest, coordinatorOf } from "./ask.ts";
-import { responsiveAddress, type Brokers, leaderOf } from "./log-questions.ts";
+import { sendRequest, coordinatorOf } from "./kafka-requests.ts";
+import { responsiveAddress, type Brokers, leaderOf } from "./partition-requests.ts";
 
 /** The leader or coordinator is changing, or the previous transaction is still completing. */
 const RETRIABLE = new Set([
