@@ -89,7 +89,7 @@ export async function endOffset(target: Target, topic: string, partition: number
 export async function fetchToEnd(target: Brokers, topic: string, partition: number, isolation: Isolation) {
   const values: string[] = [];
   for (let from = 0; ;) {
-    const { answer: response, next } = await fetchFrom(target, topic, partition, isolation, from);
+    const { response, next } = await fetchFrom(target, topic, partition, isolation, from);
     values.push(...response.values);
     if (next === from || next >= response.highWatermark) return values;
     from = next;
@@ -98,7 +98,7 @@ export async function fetchToEnd(target: Brokers, topic: string, partition: numb
 
 /** Sends one Fetch from the start of the log, and filters out aborted batches as a consumer would. */
 export async function fetchOnce(target: Brokers, topic: string, partition: number, isolation: Isolation) {
-  return (await fetchFrom(target, topic, partition, isolation, 0)).answer;
+  return (await fetchFrom(target, topic, partition, isolation, 0)).response;
 }
 
 async function fetchFrom(target: Brokers, topic: string, partition: number, isolation: Isolation, fetchOffset: number) {
@@ -117,7 +117,7 @@ async function fetchFrom(target: Brokers, topic: string, partition: number, isol
   const last = splitBatches(records ?? new Uint8Array()).batches.at(-1)?.facts.lastOffset;
   const values = visible(records, abortedTransactions ?? []);
   return {
-    answer: { abortedTransactions, lastStableOffset, highWatermark, values },
+    response: { abortedTransactions, lastStableOffset, highWatermark, values },
     next: last === undefined ? fetchOffset : last + 1,
   };
 }
