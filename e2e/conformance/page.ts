@@ -1,7 +1,4 @@
-/**
- * Generates apps/docs/reference/conformance.md: the recorded results of both targets side by side, with a reason for each test
- * that does not pass.
- */
+/** Generates the manual's conformance page: the totals of both targets, and each exception with its reason. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { markdownTable, replaceSection } from "../docs/marked-section.ts";
@@ -12,8 +9,6 @@ import { type Variant, VARIANTS } from "./run-suite.ts";
 import type { Verdict } from "./verdict.ts";
 
 export const PAGE_FILE = join(ROOT, "apps/docs/reference/conformance.md");
-/** Column heading suffix for each variant. */
-const HEADS: Readonly<Record<Variant, string>> = { plain: "", idempotent: ", -P", consumer: ", 848" };
 
 export interface Recorded {
   readonly vitrine: readonly RecordedResult[];
@@ -31,7 +26,7 @@ export function writePage(): void {
 /** Returns the page with its generated sections updated. */
 export function conformancePage(page: string, results: Recorded, findings: readonly Finding[]): string {
   const withSummary = replaceSection(page, "summary", summary(results));
-  return replaceSection(withSummary, "tests", table(results, findings));
+  return replaceSection(withSummary, "tests", exceptionsTable(results, findings));
 }
 
 /** Tests that do not pass for some target and variant and have no finding yet. */
@@ -76,16 +71,23 @@ function dates(results: readonly RecordedResult[]): string {
   return days.length === 0 ? "not yet" : days.length === 1 ? days[0]! : `${days[0]} to ${days.at(-1)}`;
 }
 
-function table(results: Recorded, findings: readonly Finding[]): string {
-  const tests = [...new Set([...results.vitrine, ...results.kafka].map((result) => result.test))].toSorted();
-  const rows = tests.map((test) => [
-    test,
-    ...VARIANTS.map((variant) => cell(results.vitrine, test, variant)),
-    ...VARIANTS.map((variant) => cell(results.kafka, test, variant)),
-    reasonOf(test, findings),
-  ]);
-  const heads = ["Vitrine", "Kafka"].flatMap((side) => VARIANTS.map((variant) => side + HEADS[variant]));
-  return markdownTable(["Test", ...heads, "Reason"], rows);
+/** Lists the tests that did not pass at the first attempt. Tests with the same results and reason share a row. */
+function exceptionsTable({ vitrine, kafka }: Recorded, findings: readonly Finding[]): string {
+  const exceptions = [...vitrine, ...kafka].filter(({ verdict, attempts }) => verdict !== "pass" || attempts > 1);
+  const tests = [...new Set(exceptions.map(({ test }) => test))].toSorted();
+  const cellsOf = (test: string) => [variantsCell(vitrine, test), variantsCell(kafka, test), reasonOf(test, findings)];
+  const groups = Map.groupBy(tests, (test) => cellsOf(test).join("|"));
+  const rows = [...groups.values()].map((group) => [group.join(", "), ...cellsOf(group[0]!)]);
+  return markdownTable(["Tests", "Vitrine", "Apache Kafka", "Reason"], rows);
+}
+
+function variantsCell(results: readonly RecordedResult[], test: string): string {
+  const groups = [...Map.groupBy(VARIANTS, (variant) => cell(results, test, variant))];
+  if (groups.length === 1) return groups[0]![0];
+  return groups
+    .filter(([text]) => text !== "pass")
+    .map(([text, variants]) => `${variants.join(", ")}: ${text}`)
+    .join("; ");
 }
 
 function cell(results: readonly RecordedResult[], test: string, variant: Variant): string {
