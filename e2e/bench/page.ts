@@ -1,7 +1,7 @@
-/** Generates the tables and the plot of apps/docs/reference/benchmarks.md, and the table of the README, from results.ndjson. */
+/** Generates the benchmark tables of the manual, the README and components.md, and the plot, from results.ndjson. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { markdownTable, replaceSection } from "../docs/marked-section.ts";
+import { hasSection, markdownTable, replaceSection } from "../docs/marked-section.ts";
 import { ROOT } from "../run-command.ts";
 import { cell, comparedWorkloads, comparisonTable } from "./comparison-tables.ts";
 import { latencyPlot, PLOT_DESCRIPTION } from "./latency-plot.ts";
@@ -12,6 +12,7 @@ import { describeWarmUps } from "./warm-up.ts";
 
 export const RESULTS_FILE = join(ROOT, "e2e/bench/results.ndjson");
 export const PAGE_FILE = join(ROOT, "apps/docs/reference/benchmarks.md");
+export const COMPONENTS_FILE = join(ROOT, "e2e/bench/components.md");
 export const PLOT_FILE = join(ROOT, "apps/docs/images/latency.svg");
 export const README_FILE = join(ROOT, "README.md");
 
@@ -19,13 +20,19 @@ const PLOTTED_BENCH = "latency";
 /** The benchmarks that compare Vitrine with a JVM under sustained load. */
 const WARM_UP_SENSITIVE = /^(?:kafka.*|latency|security|share|streams|write-cost)$/;
 
-/** Replaces each generated section of the page. Throws if the page has no section for a result. */
+/** Replaces each generated section of the page. */
 export function renderPage(page: string, results: readonly BenchResult[]): string {
   const common = replaceSection(replaceSection(page, "summary", summaryTable(results)), "runs", runsTable(results));
-  return results.reduce(
+  return renderResults(common, results);
+}
+
+/** Skips the results that the page has no section for. A test checks that one of the two pages shows each. */
+function renderResults(page: string, results: readonly BenchResult[]): string {
+  const shown = results.filter(({ name }) => hasSection(page, name));
+  return shown.reduce(
     (text, result) =>
       replaceSection(text, result.name, [result.method, ...warmUpNotes(result), figuresOf(result)].join("\n\n")),
-    common,
+    page,
   );
 }
 
@@ -60,14 +67,13 @@ function runsTable(results: readonly BenchResult[]): string {
     if (!`${command} `.startsWith(`pnpm bench ${name} `))
       throw new Error(`the command of ${name}, "${command}", runs another benchmark; record ${name} with --write`);
   }
-  const rows = results.map(({ name, command, startedAt, machine }) => [
-    name,
+  const rows = results.map(({ command, startedAt, machine }) => [
     `\`${command}\``,
     dateOf(startedAt),
     `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGib} GiB, Node ${machine.node}`,
     String(machine.loadBefore),
   ]);
-  return markdownTable(["Benchmark", "Command", "Date", "Machine", "Load average"], rows, 4);
+  return markdownTable(["Command", "Date", "Machine", "Load average"], rows, 3);
 }
 
 function table(measured: readonly BenchRow[]): string {
@@ -87,12 +93,13 @@ export function readResults(): BenchResult[] {
   }
 }
 
-/** Keeps the last result of every benchmark and rewrites the page, the plot and the README. */
+/** Keeps the last result of every benchmark and rewrites the pages, the plot and the README. */
 export function keepResults(fresh: readonly BenchResult[]): void {
-  const kept = readResults().filter((old) => !fresh.some((result) => result.name === old.name));
-  const all = [...kept, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const retained = readResults().filter((old) => !fresh.some((result) => result.name === old.name));
+  const all = [...retained, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1));
   writeFileSync(RESULTS_FILE, all.map((result) => `${JSON.stringify(result)}\n`).join(""));
   writeFileSync(PAGE_FILE, renderPage(readFileSync(PAGE_FILE, "utf8"), all));
+  writeFileSync(COMPONENTS_FILE, renderResults(readFileSync(COMPONENTS_FILE, "utf8"), all));
   writeFileSync(PLOT_FILE, renderPlot(all));
   writeFileSync(README_FILE, renderReadme(readFileSync(README_FILE, "utf8"), all));
 }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import Database from "better-sqlite3";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
+  COMPONENTS_FILE,
   PAGE_FILE as BENCHMARKS,
   PLOT_FILE,
   README_FILE,
@@ -21,7 +22,7 @@ import { PAGE_NAMES, PAGE_PATHS, pageText } from "../fixtures/manual-blocks.ts";
 import { createTopic, produce } from "../fixtures/topics.ts";
 import { ROOT } from "../run-command.ts";
 
-test("the tables of compatibility.md are those of the code (node e2e/docs/compatibility.ts writes them)", () => {
+test("the tables of compatibility.md match the code (node e2e/docs/compatibility.ts writes them)", () => {
   const page = readFileSync(COMPATIBILITY, "utf8");
   expect(page).toBe(compatibilityPage(page));
 });
@@ -31,8 +32,8 @@ test("sql-functions.md lists the functions of the code (node e2e/docs/sql-functi
   expect(page).toBe(sqlFunctionsPage(page));
 });
 
-test("the figures of benchmarks.md are those of e2e/bench/results.ndjson (pnpm bench --write writes both)", () => {
-  const page = readFileSync(BENCHMARKS, "utf8");
+test("the figures of benchmarks.md match e2e/bench/results.ndjson (pnpm bench --write writes both)", () => {
+  const page = readFileSync(BENCHMARKS, "utf8") + readFileSync(COMPONENTS_FILE, "utf8");
   const shown = Array.from(page.matchAll(/^\[begin-([\w-]+)\]: # "generated"\n\n\S/gm), ([, name = ""]) => name);
   expect(shown.length).toBeGreaterThan(5);
   expect(new Set(["summary", "runs", ...readResults().map((result) => result.name)])).toEqual(new Set(shown));
@@ -42,7 +43,7 @@ test("the figures of benchmarks.md are those of e2e/bench/results.ndjson (pnpm b
   expect(readme).toBe(renderReadme(readme, readResults()));
 });
 
-test("conformance.md says what e2e/conformance records (pnpm conformance --page writes it), and why what does not pass does not", () => {
+test("conformance.md matches the recorded results (pnpm conformance --page writes it) and explains each exception", () => {
   const page = readFileSync(CONFORMANCE, "utf8");
   expect(page).toBe(conformancePage(page, recorded(), FINDINGS));
   expect(unexplained(recorded(), FINDINGS)).toEqual([]);
