@@ -8,13 +8,13 @@ export class DerError extends Error {
 export interface DerValue {
   readonly tag: number;
   readonly content: Uint8Array;
-  /** With the tag and the length. */
+  /** The whole encoding, including the tag and the length. */
   readonly encoded: Uint8Array;
 }
 
 const LENGTH_BYTES_MAX = 4;
 
-/** The values that follow each other in `bytes`. They are views, so a declared length allocates nothing. */
+/** Parses the consecutive values in `bytes`. They are views, so a declared length allocates nothing. */
 export function derValues(bytes: Uint8Array): DerValue[] {
   const values: DerValue[] = [];
   for (let start = 0; start < bytes.length;) {
@@ -40,7 +40,7 @@ export function derAt(value: Pick<DerValue, "content">, index: number, ...rest: 
   return next === undefined ? child : derAt(child, next, ...later);
 }
 
-/** `2.5.4.3` */
+/** Formats an object identifier, such as `2.5.4.3`. */
 export function derOid({ content }: DerValue): string {
   if (content.length === 0 || content.length > 128 || content.at(-1)! >= 0x80)
     throw new DerError("invalid object identifier");

@@ -23,7 +23,7 @@ const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as con
 const DAY_MS = 86_400_000;
 const AUTHORITY_DAYS = 3_650;
 const CERTIFICATE_DAYS = 825;
-/** For hosts whose clocks are behind. */
+/** Certificates are valid from this long ago, for hosts whose clocks are behind. */
 const BACKDATE_MS = 3_600_000;
 
 export async function createAuthority(commonName: string): Promise<KeyAndCertificate> {

@@ -65,7 +65,7 @@ function decrypt(encrypted: DerValue, password: string): Uint8Array {
   return Buffer.concat([decipher.update(derAt(encrypted, 2).content), decipher.final()]);
 }
 
-/** What Windows exports by default. Node does not expose its key derivation (RFC 7292, appendix B). */
+/** Triple DES, which Windows exports by default. Node does not expose its key derivation (RFC 7292, appendix B). */
 function decryptTripleDes(encrypted: DerValue, password: string): Uint8Array {
   const salt = derAt(encrypted, 1, 1, 0).content;
   const iterations = unsigned(derAt(encrypted, 1, 1, 1).content);

@@ -66,7 +66,7 @@ export class AuditReports {
     this.#waiting.clear();
   }
 
-  /** Returns why it failed. A lost response is retried too, because a duplicate is better than a gap. */
+  /** Returns the error message, or null. A lost response is retried too, because a duplicate is better than a gap. */
   async #deliver(entry: Entry, deadlineMs: number): Promise<string | null> {
     const { actor, ...note } = entry;
     const request = withActor(newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(ACTION_TAG, note)] }), actor);

@@ -41,9 +41,10 @@ export class BrokerRequests {
       const missing = isLookup ? await missingCoordinators(engine, body as FindCoordinatorRequest) : null;
       if (missing !== null) return { ok: true, body: missing as Body, servedBy: node };
     }
-    const leftMs = Math.max(1, timeoutMs - (performance.now() - startedMs));
-    const lane = laneOf(apiKey, options);
-    const request = (one: unknown) => this.#request<Body>(node, lane, { apiKey, apiVersion, body: one }, leftMs);
+    const remainingMs = Math.max(1, timeoutMs - (performance.now() - startedMs));
+    const connection = connectionFor(apiKey, options);
+    const request = (one: unknown) =>
+      this.#request<Body>(node, connection, { apiKey, apiVersion, body: one }, remainingMs);
     const earlier = earlierForm(apiKey, apiVersion, body);
     if (earlier === null) return request(body);
     const responses: unknown[] = [];
@@ -56,13 +57,13 @@ export class BrokerRequests {
 
   #request<Body>(
     node: NodeId,
-    lane: Lane,
+    connection: Lane,
     request: { readonly apiKey: number; readonly apiVersion: number; readonly body: unknown },
     timeoutMs: number,
   ): Promise<CallResult<Body>> {
     const { promise, resolve } = Promise.withResolvers<CallResult<Body>>();
     const { network, clientId } = this.#parts;
-    network.request(node, lane, { ...request, clientId }, timeoutMs, (result) => {
+    network.request(node, connection, { ...request, clientId }, timeoutMs, (result) => {
       if (result.ok) this.#parts.onResponse(node);
       resolve(result.ok ? { ok: true, body: result.body as Body, servedBy: node } : result);
     });
@@ -74,7 +75,7 @@ export class BrokerRequests {
  * A broker serves one request of a connection at a time. If it passes a request on to a frozen node, Apache Kafka waits
  * 30 s, even after that node was replaced. Heartbeats and metadata must not queue behind such requests (MD13).
  */
-function laneOf(apiKey: number, { to, longPoll = false, connection }: CallOptions): Lane {
+function connectionFor(apiKey: number, { to, longPoll = false, connection }: CallOptions): Lane {
   if (connection !== undefined) return `named:${connection}`;
   if (longPoll) return "poll";
   switch (apiKey) {
@@ -88,7 +89,7 @@ function laneOf(apiKey: number, { to, longPoll = false, connection }: CallOption
     // The group coordinator verifies it with the transaction coordinator (KIP-890).
     case ApiKey.TxnOffsetCommit:
       return "transactions";
-    // The group coordinator passes them on to share coordinators and partition leaders.
+    // The group coordinator forwards these to share coordinators and partition leaders.
     case ApiKey.DescribeShareGroupOffsets:
     case ApiKey.AlterShareGroupOffsets:
       return "poll";

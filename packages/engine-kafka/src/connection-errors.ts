@@ -3,10 +3,10 @@ import type { ChannelAuth, ConnectionError, TlsChoice } from "@vitrine/kafka-con
 
 /** Node's certificate error codes. */
 const UNKNOWN_AUTHORITY = /SELF_SIGNED|UNABLE_TO_(?:VERIFY|GET_ISSUER)/;
-const OTHER_NAME = /ALTNAME/;
+const HOST_NAME_MISMATCH = /ALTNAME/;
 const UNKNOWN_HOST = /ENOTFOUND|EAI_AGAIN/;
 /** Symptoms of another protocol, or of a broker that requires TLS or SASL first. */
-const BROKEN_OFF = /closed by the other side|ECONNRESET|EPIPE|EPROTO|WRONG_VERSION|^a frame of/;
+const PROTOCOL_MISMATCH = /closed by the other side|ECONNRESET|EPIPE|EPROTO|WRONG_VERSION|^a frame of/;
 /** The letters HTTP, read as a frame length. */
 const HTTP_RESPONSE = /^a frame of 1213486160 bytes/;
 
@@ -23,14 +23,14 @@ export function describeConnectionError(
       `the certificate of ${address} is not signed by a trusted CA (${detail}); ` +
       "set ssl.truststore.location to the CA certificate"
     );
-  if (tls !== null && OTHER_NAME.test(detail))
+  if (tls !== null && HOST_NAME_MISMATCH.test(detail))
     return (
       `the certificate of ${address} is for another host name (${detail}); ` +
       "connect with that name, or set ssl.endpoint.identification.algorithm to an empty value"
     );
   if (HTTP_RESPONSE.test(detail))
     return `${address} is an HTTP server, not a Kafka listener; use a broker's client port`;
-  if (!BROKEN_OFF.test(detail)) return `cannot connect to ${address}: ${detail}`;
+  if (!PROTOCOL_MISMATCH.test(detail)) return `cannot connect to ${address}: ${detail}`;
   const maybe = tls === null ? "it may require TLS" : "it may not support TLS, or may require a client certificate";
   const user = auth === null ? " or SASL authentication" : "";
   return `${address} closed the connection (${detail}); ${maybe}${user} (check security.protocol in the client properties)`;

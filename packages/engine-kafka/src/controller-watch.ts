@@ -20,10 +20,10 @@ export class ControllerWatch {
    * Whether DescribeQuorum has ever succeeded. ZooKeeper clusters have no quorum, and some clusters deny the request.
    */
   #hasSeenQuorum = false;
-  #heardMs = Number.NEGATIVE_INFINITY;
+  #lastContactMs = Number.NEGATIVE_INFINITY;
 
   hasQuorum(): boolean {
-    return performance.now() - this.#heardMs < QUORUM_SILENCE_MS;
+    return performance.now() - this.#lastContactMs < QUORUM_SILENCE_MS;
   }
 
   /** `reported` is the controller ID in the Metadata response. Returns true if the controller changed. */
@@ -40,7 +40,7 @@ export class ControllerWatch {
       this.id = quorum.leaderId;
       this.epoch = quorum.leaderEpoch;
     } else if (!this.#hasSeenQuorum) this.id = reported;
-    if (this.id >= 0 && (response !== null || !this.#hasSeenQuorum)) this.#heardMs = performance.now();
+    if (this.id >= 0 && (response !== null || !this.#hasSeenQuorum)) this.#lastContactMs = performance.now();
     return this.id !== before;
   }
 }

@@ -30,7 +30,7 @@ export function earlierForm(apiKey: number, apiVersion: number, body: unknown): 
   // Before Kafka 2.5 a producer cannot state its current epoch (KIP-360).
   if (apiKey === ApiKey.InitProducerId && apiVersion < 3)
     return { bodies: [{ ...(body as object), producerId: -1, producerEpoch: -1 }], merge: ([only]) => only as object };
-  // Kafka 3.0 brought both (KIP-699, KIP-709).
+  // Batched FindCoordinator and OffsetFetch requests need Kafka 3.0 (KIP-699, KIP-709).
   if (apiKey === ApiKey.FindCoordinator && apiVersion < 4) return findCoordinator(body as FindCoordinatorRequest);
   return apiKey === ApiKey.OffsetFetch && apiVersion < 8 ? offsetFetch(body as OffsetFetchRequest) : null;
 }

@@ -33,13 +33,14 @@ export class HiddenTopics {
     request: (body: MetadataRequest) => Promise<MetadataResponse | null>,
   ): Promise<void> {
     const names = new Set(response.topics.filter(isPresent).map(({ name }) => name));
-    const gone = new Map<string | null, Uuid>();
-    for (const { name, topicId } of before) if (!names.has(name) && gone.size < CHECKED_MAX) gone.set(name, topicId);
-    if (gone.size === 0) return;
-    const topics = Array.from(gone.keys(), (name) => newMetadataRequestMetadataRequestTopic({ name }));
+    const missing = new Map<string | null, Uuid>();
+    for (const { name, topicId } of before)
+      if (!names.has(name) && missing.size < CHECKED_MAX) missing.set(name, topicId);
+    if (missing.size === 0) return;
+    const topics = Array.from(missing.keys(), (name) => newMetadataRequestMetadataRequestTopic({ name }));
     const byName = await request(newMetadataRequest({ topics, allowAutoTopicCreation: false }));
     for (const { name, errorCode: error } of byName?.topics ?? []) {
-      const topicId = gone.get(name);
+      const topicId = missing.get(name);
       if (topicId === undefined) continue;
       if (error === FORBIDDEN) this.#ids.add(topicId);
       else this.#ids.delete(topicId);

@@ -76,7 +76,9 @@ export function awaitKafkaEngine(options: KafkaEngineOptions): KafkaEngine {
   return engine;
 }
 
-/** An engine that knows nothing and never connects, for callers without credentials. `reason` is its outage. */
+/**
+ * An engine without metadata that never connects, for callers without credentials. It reports `reason` as its outage.
+ */
 export function closedKafkaEngine(options: KafkaEngineOptions, reason: string): KafkaEngine {
   const engine = new AttachedEngine(options);
   const outage = { sinceMs: Date.now(), reason };
@@ -95,7 +97,7 @@ class AttachedEngine implements KafkaEngine {
   readonly #metadata: MetadataRefresher;
   readonly #audit: AuditReports | null;
   readonly #listeners = new Set<() => void>();
-  readonly #heardMs = new Map<NodeId, number>();
+  readonly #lastContactMs = new Map<NodeId, number>();
   /** The broker that last returned metadata. */
   #lastSourceId: NodeId | null = null;
   #addresses = "";
@@ -131,7 +133,7 @@ class AttachedEngine implements KafkaEngine {
       clientId,
       network: this.#network,
       versions,
-      onResponse: (node) => this.#heardMs.set(node, performance.now()),
+      onResponse: (node) => this.#lastContactMs.set(node, performance.now()),
     });
     this.#metadata = new MetadataRefresher({
       tracksCluster,
@@ -168,8 +170,8 @@ class AttachedEngine implements KafkaEngine {
   outage(): Outage | null {
     if (this.#outageSinceMs === null) return null;
     const servers = this.#options.bootstrap.map(({ host, port }) => `${host}:${port}`).join(", ");
-    const why = this.#lastError === "" ? "" : `: ${this.#lastError}`;
-    return { sinceMs: this.#outageSinceMs, reason: `no broker is reachable at ${servers}${why}` };
+    const reason = this.#lastError === "" ? "" : `: ${this.#lastError}`;
+    return { sinceMs: this.#outageSinceMs, reason: `no broker is reachable at ${servers}${reason}` };
   }
 
   topic(name: string): TopicInfo | undefined {
@@ -247,7 +249,7 @@ class AttachedEngine implements KafkaEngine {
 
   ages(): ReadonlyMap<NodeId, number> {
     const nowMs = performance.now();
-    return new Map([...this.#heardMs].map(([id, heardMs]) => [id, Math.max(0, nowMs - heardMs)]));
+    return new Map([...this.#lastContactMs].map(([id, lastContactMs]) => [id, Math.max(0, nowMs - lastContactMs)]));
   }
 
   async call<Body>(apiKey: number, body: unknown, options: CallOptions, caller?: Caller): Promise<CallResult<Body>> {
@@ -295,7 +297,10 @@ class AttachedEngine implements KafkaEngine {
 
   /** Tries the known brokers, then the bootstrap servers, because all brokers may have moved. */
   async #requestAnyBroker<K extends ApiKeyNumber>(apiKey: K, body: RequestOf<K>): Promise<TimedResponse<K> | null> {
-    const known = inPreferredOrder(this.#liveBrokers(), { lastSourceId: this.#lastSourceId, heardMs: this.#heardMs });
+    const known = inPreferredOrder(this.#liveBrokers(), {
+      lastSourceId: this.#lastSourceId,
+      heardMs: this.#lastContactMs,
+    });
     for (const node of [...known, ...this.#options.bootstrap.map((_, index) => bootstrapId(index))]) {
       const startedMs = performance.now();
       const options = { to: { node }, timeoutMs: METADATA_TIMEOUT_MS };
@@ -334,7 +339,7 @@ class AttachedEngine implements KafkaEngine {
   }
 }
 
-/** Ids that no broker has. */
+/** A node id for a bootstrap server, which cannot collide with a broker's. */
 function bootstrapId(index: number): NodeId {
   return -1_000 - index;
 }

@@ -25,7 +25,7 @@ export class MetadataCache {
   #brokers = new Map<NodeId, BrokerInfo>();
   #configs = new Map<string, TopicConfig>();
   /** Brokers that refuse connections, even if other brokers still list them. */
-  readonly #refused = new Set<NodeId>();
+  readonly #unreachable = new Set<NodeId>();
   /** The number of changes seen. */
   #changes = 0;
   readonly #identities = new TopicIdentities();
@@ -110,7 +110,7 @@ export class MetadataCache {
     if (topic === undefined) return false;
     const { own, ...effective } = config;
     const changed = { ...topic, config: own, ...effective };
-    // In place: a changed default of the cluster is a change of every topic.
+    // Updates the map in place, because a changed cluster default affects every topic.
     this.#topics.set(name, changed);
     this.#byId.set(topic.topicId, changed);
     this.#changes += 1;
@@ -119,9 +119,9 @@ export class MetadataCache {
 
   /** Records whether a broker accepts connections. Returns true if that changed. */
   setReachable(node: NodeId, isReachable: boolean): boolean {
-    if (this.#refused.has(node) !== isReachable) return false;
-    if (isReachable) this.#refused.delete(node);
-    else this.#refused.add(node);
+    if (this.#unreachable.has(node) !== isReachable) return false;
+    if (isReachable) this.#unreachable.delete(node);
+    else this.#unreachable.add(node);
     const broker = this.#brokers.get(node);
     if (broker === undefined || broker.fenced === !isReachable) return false;
     this.#brokers = new Map(this.#brokers).set(node, { ...broker, fenced: !isReachable });
@@ -136,7 +136,7 @@ export class MetadataCache {
   ): void {
     const now = new Map<NodeId, BrokerInfo>();
     for (const { nodeId, host, port, rack } of reported.brokers)
-      now.set(nodeId, this.#broker({ id: nodeId, host, port, rack, fenced: this.#refused.has(nodeId) }));
+      now.set(nodeId, this.#broker({ id: nodeId, host, port, rack, fenced: this.#unreachable.has(nodeId) }));
     for (const { brokerId, host, port, rack, isFenced } of cluster?.brokers ?? [])
       if (isFenced && !now.has(brokerId))
         now.set(brokerId, this.#broker({ id: brokerId, host, port, rack, fenced: true }));

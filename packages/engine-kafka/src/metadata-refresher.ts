@@ -148,7 +148,7 @@ export class MetadataRefresher {
     const cluster = await this.#describeCluster(response, isFull);
     this.#parts.onBrokers(response.brokers);
     const isNewController = isFull && this.#parts.tracksCluster && (await this.#refreshController(response));
-    // Before a topic is published, or every new topic would appear to be reconfigured right after its creation.
+    // Configs are read before a topic is published, or a new topic would appear to be reconfigured after its creation.
     const unknown = new Set(this.cache.unknownConfigs(response));
     const hasNewConfigs = await this.#readConfigs([...unknown]);
     await this.#checkHidden(names, response);

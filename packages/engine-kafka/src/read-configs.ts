@@ -10,16 +10,16 @@ const TOPIC = 2;
 const DYNAMIC_TOPIC_CONFIG = 1;
 const MIN_ISR = "min.insync.replicas";
 /** Topics per request; each has about forty configs. */
-const TOPICS_AT_ONCE = 100;
+const TOPICS_PER_REQUEST = 100;
 
 /** Reads topic configs in batches. Omits topics that are deleted or not authorized. */
 export async function* readConfigs(
   topics: readonly string[],
   describe: (request: DescribeConfigsRequest) => Promise<DescribeConfigsResponse | null>,
 ): AsyncGenerator<readonly [name: string, config: TopicConfig]> {
-  for (let at = 0; at < topics.length; at += TOPICS_AT_ONCE) {
+  for (let at = 0; at < topics.length; at += TOPICS_PER_REQUEST) {
     const resources = topics
-      .slice(at, at + TOPICS_AT_ONCE)
+      .slice(at, at + TOPICS_PER_REQUEST)
       .map((resourceName) => ({ resourceType: TOPIC, resourceName, configurationKeys: null }));
     const reply = await describe(newDescribeConfigsRequest({ resources }));
     for (const { errorCode, resourceName, configs } of reply?.results ?? []) {

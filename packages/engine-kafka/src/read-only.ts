@@ -1,7 +1,4 @@
-/**
- * Decides which requests a read-only engine may send. It is an allow-list: an API that is not listed here is never sent,
- * whichever route, view or service asks for it.
- */
+/** The allow-list of a read-only engine. An API that is not listed here is never sent. */
 import { errorCode } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import {

@@ -14,7 +14,7 @@ export type Served =
   | { readonly ok: true; readonly versions: Advertised }
   | { readonly ok: false; readonly reason: CallFailure };
 
-/** Version 3 is as old as Kafka 2.4, and every later broker supports it. */
+/** Every broker since Kafka 2.4 supports version 3. */
 const API_VERSIONS_VERSION = 3;
 
 /** Later versions of these APIs select transaction version 2 (MD17). */

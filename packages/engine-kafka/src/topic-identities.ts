@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { type Uuid, uuidFromBytes, ZERO_UUID } from "@vitrine/core";
 
-/** Deleted names that are remembered; beyond this the oldest is forgotten. */
+/** The number of deleted names to remember. The oldest is evicted first. */
 const DELETED_MAX = 10_000;
 
 export class TopicIdentities {

@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { inPreferredOrder } from "../src/broker-order.ts";
 
 test("the last source of metadata comes first, even if other brokers responded since", () => {
-  const heardMs = new Map([
+  const lastContactMs = new Map([
     [1, 10],
     [2, 30],
     [3, 20],
   ]);
-  expect(inPreferredOrder([1, 2, 3, 4], { lastSourceId: 1, heardMs })).toEqual([1, 2, 3, 4]);
-  expect(inPreferredOrder([2, 3, 4], { lastSourceId: 1, heardMs })).toEqual([2, 3, 4]);
-  expect(inPreferredOrder([4, 3, 2], { lastSourceId: null, heardMs })).toEqual([2, 3, 4]);
+  expect(inPreferredOrder([1, 2, 3, 4], { lastSourceId: 1, heardMs: lastContactMs })).toEqual([1, 2, 3, 4]);
+  expect(inPreferredOrder([2, 3, 4], { lastSourceId: 1, heardMs: lastContactMs })).toEqual([2, 3, 4]);
+  expect(inPreferredOrder([4, 3, 2], { lastSourceId: null, heardMs: lastContactMs })).toEqual([2, 3, 4]);
 });

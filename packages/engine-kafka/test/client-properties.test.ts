@@ -16,11 +16,11 @@ writeFileSync(JKS, "feedfeed00000002", "hex");
 const JAAS = "org.apache.kafka.common.security.scram.ScramLoginModule required";
 
 describe("client.properties", () => {
-  test("nothing in it is a connection without TLS and user", () => {
+  test("an empty file selects a connection without TLS or SASL", () => {
     expect(readClientProperties("# nothing\n\n! here\n")).toEqual({ ok: true, value: { auth: null, tls: null } });
   });
 
-  test("user and password stand in the login module, as Kafka's tools have it", () => {
+  test("the user and password are read from the login module, as in Kafka's tools", () => {
     const text = [
       "\uFEFFsecurity.protocol = SASL_PLAINTEXT",
       "sasl.mechanism:SCRAM-SHA-512",
@@ -48,7 +48,7 @@ describe("client.properties", () => {
     });
   });
 
-  test("settings that were read already are taken as they are, over several lines too", () => {
+  test("parsed settings are used unchanged, including multi-line values", () => {
     const settings = new Map([
       ["security.protocol", "SASL_PLAINTEXT"],
       ["sasl.mechanism", "PLAIN"],
@@ -59,7 +59,7 @@ describe("client.properties", () => {
     });
   });
 
-  test("a PEM truststore and the end of the check of names", () => {
+  test("a PEM truststore is read, and host name verification can be disabled", () => {
     const file = join(dir, "ca.pem");
     writeFileSync(file, certificate);
     const lines = [
@@ -86,8 +86,8 @@ describe("client.properties", () => {
       "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=/none.pem",
       /none\.pem/,
     ],
-  ])("%s is refused with what to do", (_what, text, sentence) => {
-    expect(readClientProperties(text)).toEqual({ ok: false, sentence: expect.stringMatching(sentence) });
+  ])("%s is rejected with the fix", (_what, text, message) => {
+    expect(readClientProperties(text)).toEqual({ ok: false, sentence: expect.stringMatching(message) });
   });
 });
 

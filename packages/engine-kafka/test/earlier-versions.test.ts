@@ -12,15 +12,15 @@ import { encodeRequest } from "@vitrine/protocol";
 import { expect, test } from "vitest";
 import { earlierForm } from "../src/earlier-versions.ts";
 
-test("coordinators of several groups are asked one by one before version 4, and the answer has its form", () => {
+test("FindCoordinator is split by group before version 4, and the responses are merged", () => {
   const body = newFindCoordinatorRequest({ keyType: 0, coordinatorKeys: ["a", "b"] });
   expect(earlierForm(ApiKey.FindCoordinator, 4, body)).toBeNull();
   const form = earlierForm(ApiKey.FindCoordinator, 3, body)!;
   const header = { apiKey: ApiKey.FindCoordinator, apiVersion: 3, correlationId: 1, clientId: null };
-  // The codec refuses what a version cannot say.
+  // The codec rejects fields that the version lacks.
   expect(() => form.bodies.map((one) => encodeRequest(header, one))).not.toThrow();
-  const answers = [1, 2].map((nodeId) => newFindCoordinatorResponse({ nodeId, host: "h", port: 9092 }));
-  expect(form.merge(answers)).toMatchObject({
+  const responses = [1, 2].map((nodeId) => newFindCoordinatorResponse({ nodeId, host: "h", port: 9092 }));
+  expect(form.merge(responses)).toMatchObject({
     coordinators: [
       { key: "a", nodeId: 1, errorCode: 0 },
       { key: "b", nodeId: 2, errorCode: 0 },
@@ -28,7 +28,7 @@ test("coordinators of several groups are asked one by one before version 4, and 
   });
 });
 
-test("offsets of several groups are asked one by one before version 8", () => {
+test("OffsetFetch is split by group before version 8", () => {
   const group = (groupId: string) => ({ groupId, memberId: null, memberEpoch: -1, topics: null });
   const body = newOffsetFetchRequest({ groups: [group("a"), group("b")], requireStable: true });
   const form = earlierForm(ApiKey.OffsetFetch, 7, body)!;
@@ -37,8 +37,8 @@ test("offsets of several groups are asked one by one before version 8", () => {
     { groupId: "b", topics: null },
   ]);
   const partition = { partitionIndex: 0, committedOffset: 7, committedLeaderEpoch: 1, metadata: "", errorCode: 0 };
-  const answer = newOffsetFetchResponse({ topics: [{ name: "t", partitions: [partition] }] });
-  expect(form.merge([answer, newOffsetFetchResponse({ errorCode: 16 })])).toMatchObject({
+  const response = newOffsetFetchResponse({ topics: [{ name: "t", partitions: [partition] }] });
+  expect(form.merge([response, newOffsetFetchResponse({ errorCode: 16 })])).toMatchObject({
     groups: [
       { groupId: "a", errorCode: 0, topics: [{ name: "t", partitions: [{ committedOffset: 7 }] }] },
       { groupId: "b", errorCode: 16, topics: [] },

@@ -20,23 +20,25 @@ const info = (name: string): TopicInfo => ({
 
 test("one request distinguishes hidden topics from deleted ones", async () => {
   const hidden = new HiddenTopics();
-  const asked: string[] = [];
+  const requested: string[] = [];
   const errors = new Map([["b", errorCode("TOPIC_AUTHORIZATION_FAILED")]]);
-  const ask = ({ topics, allowAutoTopicCreation }: MetadataRequest) => {
-    asked.push(`${topics!.map(({ name }) => name).join(",")} ${allowAutoTopicCreation}`);
-    const gone = errorCode("UNKNOWN_TOPIC_OR_PARTITION");
+  const request = ({ topics, allowAutoTopicCreation }: MetadataRequest) => {
+    requested.push(`${topics!.map(({ name }) => name).join(",")} ${allowAutoTopicCreation}`);
+    const missing = errorCode("UNKNOWN_TOPIC_OR_PARTITION");
     return Promise.resolve(
-      newMetadataResponse({ topics: topics!.map(({ name }) => topic({ name, errorCode: errors.get(name!) ?? gone })) }),
+      newMetadataResponse({
+        topics: topics!.map(({ name }) => topic({ name, errorCode: errors.get(name!) ?? missing })),
+      }),
     );
   };
   const listed = newMetadataResponse({ topics: [topic({ name: "a" })] });
-  await hidden.check([info("a")], listed, ask);
-  expect(asked).toEqual([]);
-  await hidden.check([info("a"), info("b"), info("c")], listed, ask);
-  expect(asked).toEqual(["b,c false"]);
+  await hidden.check([info("a")], listed, request);
+  expect(requested).toEqual([]);
+  await hidden.check([info("a"), info("b"), info("c")], listed, request);
+  expect(requested).toEqual(["b,c false"]);
   expect(["a", "b", "c"].map((name) => hidden.has(idOf(name)))).toEqual([false, true, false]);
-  // It was shown again, and then deleted.
+  // The topic became visible again, and was then deleted.
   errors.clear();
-  await hidden.check([info("b")], listed, ask);
+  await hidden.check([info("b")], listed, request);
   expect(hidden.has(idOf("b"))).toBe(false);
 });

@@ -125,8 +125,8 @@ test("topics without ids get distinct ids, which a restart of the gateway preser
 
 test("a topic without an id gets a new one each time it is recreated, but not after it was hidden", () => {
   const [present, absent] = [withoutIds(["orders"]), withoutIds([])];
-  const lives = [[present], [present, absent, present], [present, absent, present, absent, present]];
-  expect(new Set(lives.map((responses) => idAfter(responses))).size).toBe(3);
+  const incarnations = [[present], [present, absent, present], [present, absent, present, absent, present]];
+  expect(new Set(incarnations.map((responses) => idAfter(responses))).size).toBe(3);
   expect(idAfter([present, absent, present], new MetadataCache(() => true))).toBe(idAfter([present]));
 });
 

@@ -2,7 +2,7 @@ import { ApiKey, newFetchRequest, newFindCoordinatorRequest, newMetadataRequest 
 import { expect, test } from "vitest";
 import { isRead } from "../src/read-only.ts";
 
-test("of all APIs, only those that describe, list or fetch are reads", () => {
+test("only the APIs that describe, list or fetch are reads", () => {
   const conditional = ["Metadata", "Fetch", "FindCoordinator"];
   const reads = Object.entries(ApiKey).filter(([name, key]) => !conditional.includes(name) && isRead(key, 0, {}));
   const others = reads.map(([name]) => name).filter((name) => !/Describe|^List/.test(name));

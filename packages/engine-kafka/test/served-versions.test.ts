@@ -2,26 +2,28 @@ import { ApiKey, newApiVersionsResponse, newApiVersionsResponseApiVersion } from
 import { expect, test } from "vitest";
 import { ServedVersions } from "../src/served-versions.ts";
 
-test("a broker is asked once, and whoever has little time does not wait as long as others", async () => {
-  const answers: (() => void)[] = [];
+test("concurrent callers share one ApiVersions request, each with its own timeout", async () => {
+  const responses: (() => void)[] = [];
   const versions = new ServedVersions({
-    request(_to, _lane, _request, _timeoutMs, onResult) {
+    request(_to, _connection, _request, _timeoutMs, onResult) {
       const apiKeys = [newApiVersionsResponseApiVersion({ apiKey: 3, minVersion: 0, maxVersion: 12 })];
-      answers.push(() => onResult({ ok: true, body: newApiVersionsResponse({ apiKeys }) }));
+      responses.push(() => onResult({ ok: true, body: newApiVersionsResponse({ apiKeys }) }));
     },
   });
-  const patient = versions.of(1, 60_000);
+  const longWait = versions.of(1, 60_000);
   expect(await versions.of(1, 10)).toEqual({ ok: false, reason: "timeout" });
-  for (const answer of answers) answer();
-  expect(await patient).toMatchObject({ ok: true });
-  expect(await versions.of(1, 10)).toBe(await patient);
-  expect(answers).toHaveLength(1);
+  for (const response of responses) response();
+  expect(await longWait).toMatchObject({ ok: true });
+  expect(await versions.of(1, 10)).toBe(await longWait);
+  expect(responses).toHaveLength(1);
 });
 
 test("MD17: transaction version 2 is used only if the newest report has it finalized", async () => {
   const apiKeys = [ApiKey.EndTxn, ApiKey.TxnOffsetCommit].map((apiKey) => ({ apiKey, minVersion: 0, maxVersion: 5 }));
   let body = newApiVersionsResponse({ apiKeys });
-  const versions = new ServedVersions({ request: (_to, _lane, _request, _ms, respond) => respond({ ok: true, body }) });
+  const versions = new ServedVersions({
+    request: (_to, _connection, _request, _ms, respond) => respond({ ok: true, body }),
+  });
   const after = async (finalizedFeaturesEpoch: number, level: number) => {
     const feature = { name: "transaction.version", minVersionLevel: level, maxVersionLevel: level };
     body = { ...body, finalizedFeaturesEpoch, finalizedFeatures: level === 0 ? [] : [feature] };

@@ -57,7 +57,7 @@ export interface Outage {
 }
 
 export interface Engine {
-  /** Id of the broker this process is, or null in the gateway. */
+  /** This process's broker id, or null in the gateway. */
   readonly selfId: NodeId | null;
   /** Empty until an attached cluster has responded for the first time. */
   readonly clusterId: string;
@@ -130,7 +130,7 @@ export interface Engine {
   call<Body>(apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>>;
   /** Closes a connection that `CallOptions.connection` named. Absent if the engine ignores that option. */
   closeConnection?(node: NodeId, name: string): void;
-  /** Milliseconds since this node last heard from each broker, through a response or `heardFrom`. */
+  /** Milliseconds since this node's last contact with each broker. */
   ages(): ReadonlyMap<NodeId, number>;
   /** Records activity from a broker on a connection that the engine does not own. */
   heardFrom?(node: NodeId): void;

@@ -102,7 +102,10 @@ function versionOf(bytes: Uint8Array): number {
   return bytes.length < 2 ? -1 : new Reader(bytes).int16();
 }
 
-/** `sticky` stores its owned partitions and generation there (KIP-54), `cooperative-sticky` only the generation. */
+/**
+ * In its user data, `sticky` stores the owned partitions and generation (KIP-54), `cooperative-sticky` only the
+ * generation.
+ */
 function stickyData({ owned, generation }: Subscription, assignor: string): Uint8Array | null {
   if (assignor !== "sticky" && assignor !== "cooperative-sticky") return null;
   const writer = new Writer();

@@ -33,16 +33,16 @@ describe.each([
   test("GM22 whatever members claim, no partition goes to two of them, or to one that does not subscribe", () => {
     fc.assert(
       fc.property(group, ({ counts, members }) => {
-        const asked = members.map((member, i): AssignorMember => ({ ...member, memberId: `m${i}` }));
-        const assigned = assign(asked, counts);
+        const input = members.map((member, i): AssignorMember => ({ ...member, memberId: `m${i}` }));
+        const assigned = assign(input, counts);
         const given = [...assigned].flatMap(([id, partitions]) => partitions.map((at) => ({ id, at })));
         expect(new Set(given.map(({ at }) => partitionId(at))).size).toBe(given.length);
         for (const { id, at } of given) {
-          expect(asked.find((member) => member.memberId === id)!.topics).toContain(at.topic);
+          expect(input.find((member) => member.memberId === id)!.topics).toContain(at.topic);
           expect(at.partition).toBeLessThan(counts.get(at.topic)!);
         }
-        expect([...assigned.keys()].sort()).toEqual(asked.map((member) => member.memberId).sort());
-        if (name !== "cooperative-sticky") expect(given.length).toBe(wanted(asked, counts));
+        expect([...assigned.keys()].sort()).toEqual(input.map((member) => member.memberId).sort());
+        if (name !== "cooperative-sticky") expect(given.length).toBe(wanted(input, counts));
       }),
     );
   });
@@ -51,10 +51,10 @@ describe.each([
 test("GM23 cooperative: a claimed partition goes to its claimant or stays unassigned", () => {
   fc.assert(
     fc.property(group, ({ counts, members }) => {
-      const asked = members.map((member, i): AssignorMember => ({ ...member, memberId: `m${i}` }));
-      for (const [id, partitions] of assignCooperativeSticky(asked, counts)) {
+      const input = members.map((member, i): AssignorMember => ({ ...member, memberId: `m${i}` }));
+      for (const [id, partitions] of assignCooperativeSticky(input, counts)) {
         for (const at of partitions) {
-          const others = asked.filter(
+          const others = input.filter(
             (member) => member.memberId !== id && member.owned.some((own) => partitionId(own) === partitionId(at)),
           );
           expect(others).toEqual([]);

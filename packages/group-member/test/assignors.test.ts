@@ -71,8 +71,8 @@ describe("GM21 range with racks (KIP-881) matches Apache Kafka", () => {
   });
 
   test("racks affect the result in these cases", () => {
-    const blind = racked.map((row) => run({ ...row, racks: {} }));
-    const differ = racked.filter((row, at) => JSON.stringify(run(row)) !== JSON.stringify(blind[at]));
+    const withoutRacks = racked.map((row) => run({ ...row, racks: {} }));
+    const differ = racked.filter((row, at) => JSON.stringify(run(row)) !== JSON.stringify(withoutRacks[at]));
     expect(differ.length).toBeGreaterThan(racked.length / 4);
   });
 });

@@ -242,7 +242,7 @@ describe("failures", () => {
   });
 });
 
-/** The subscription in the join that is the oldest effect, which stays. */
+/** The subscription of the oldest effect, which must be a join. The effect is not removed. */
 function joinBytes(script: Script): Uint8Array {
   const effect = script.effects[0]!;
   if (effect.type !== "call" || effect.message.kind !== "join") throw new Error(`no join but ${effect.type}`);

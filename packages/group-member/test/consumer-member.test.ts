@@ -261,8 +261,8 @@ describe("failures", () => {
 
   test("GM62 GM14 a stale commit triggers a heartbeat, and can be retried until a partition changes hands", () => {
     const script = stable();
-    const [kept, moved] = script.member.owned.map((at) => [at]);
-    const fences = () => [script.member.commitFence(kept!), script.member.commitFence(moved!)];
+    const [retained, moved] = script.member.owned.map((at) => [at]);
+    const fences = () => [script.member.commitFence(retained!), script.member.commitFence(moved!)];
     const before = fences();
     respond(script);
     script.step({ type: "commitRejected", error: "STALE_MEMBER_EPOCH", generation: 1 });

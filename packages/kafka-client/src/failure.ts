@@ -5,11 +5,11 @@
 import { apiName } from "@vitrine/protocol";
 import { type ErrorName, errorInfo, type NodeId, type SideEffects, sideEffectsOf } from "@vitrine/core";
 
-/** Facts of the case, as far as they are known. */
-export interface FailureFacts {
+/** The resources and cluster state that a failure concerns, where known. */
+export interface FailureContext {
   readonly topic?: string;
   readonly partition?: number;
-  /** How many the topic has. */
+  /** The topic's partition count. */
   readonly partitions?: number;
   readonly offset?: number;
   /** First offset that can be read. */
@@ -20,7 +20,7 @@ export interface FailureFacts {
   readonly leaderEpoch?: number;
   readonly isr?: readonly NodeId[];
   readonly replicas?: readonly NodeId[];
-  /** Whether a majority of the controllers is there. */
+  /** Whether a majority of the controllers is reachable. */
   readonly quorum?: boolean;
   readonly controller?: NodeId;
   readonly minInsyncReplicas?: number;
@@ -29,20 +29,20 @@ export interface FailureFacts {
   readonly member?: string;
   readonly transactionalId?: string;
   readonly coordinator?: NodeId;
-  /** Brokers that did not answer. */
+  /** Brokers that did not respond. */
   readonly unavailable?: readonly NodeId[];
   readonly producerEpoch?: number;
   readonly expectedProducerSeq?: number;
-  /** Committed offsets that are gone: topic to partitions. */
+  /** The partitions whose committed offsets were deleted, by topic. */
   readonly deleted?: Readonly<Record<string, readonly number[]>>;
-  /** Of an election: who leads, and who was to lead. */
+  /** For an election: the current leader and the intended one. */
   readonly from?: NodeId;
   readonly to?: NodeId;
 }
 
-/** What exactly, where Kafka's name says too little to know what to do. */
+/** Distinguishes causes that share a Kafka error but need different handling. */
 export type FailureReason =
-  /** `near`: there is one that is called nearly so. */
+  /** `near`: an existing topic with a similar name. */
   | { readonly kind: "unknown-topic"; readonly near: string | null }
   | { readonly kind: "outside-log" }
   /** The topic is compacted, and the record has no key. */
@@ -52,34 +52,33 @@ export type FailureReason =
   /** The checksum of a stored batch is wrong. */
   | { readonly kind: "damaged-batch" }
   | { readonly kind: "no-good-copy"; readonly resumeOffset: number }
-  /** A stored batch is as it was written, and cannot be unpacked. */
+  /** A stored batch is intact, but cannot be decoded. */
   | { readonly kind: "unreadable-batch" }
-  /** Other records were written under this name before. */
+  /** The idempotency key was already used for different records. */
   | { readonly kind: "identity-reused"; readonly name: string }
-  /** A newer run of the program writes under its producer id. */
+  /** A newer instance of the producer has fenced this one. */
   | { readonly kind: "newer-run" }
   | { readonly kind: "records-missing" }
-  /** A member's commit was refused; what it worked on is given again. */
+  /** A member's commit was rejected, so its records are delivered again. */
   | { readonly kind: "member-not-committed" }
   /** This process holds no such member. */
   | { readonly kind: "member-gone" }
   | { readonly kind: "unknown-producer" }
-  /** The transaction is its coordinator's to end. */
+  /** The transaction is not hanging, so only its coordinator may end it. */
   | { readonly kind: "coordinated-transaction" };
 
-export interface Failure extends FailureFacts {
+export interface Failure extends FailureContext {
   readonly error: ErrorName;
-  /** What happened, and to what. */
   readonly message: string;
-  /** The same may succeed later. */
+  /** Whether the same request may succeed later. */
   readonly retriable: boolean;
-  /** Whether it changed anything. A repeat is safe when it is "none". */
+  /** Whether the request changed anything. A retry is safe if this is "none". */
   readonly sideEffects: SideEffects;
   readonly reason?: FailureReason;
 }
 
-/** Facts, and where the case differs from what Kafka's name says in general. */
-export interface FailureDetails extends FailureFacts {
+/** A failure's context, and overrides of its Kafka error's defaults. */
+export interface FailureDetails extends FailureContext {
   readonly retriable?: boolean;
   readonly sideEffects?: SideEffects;
   readonly reason?: FailureReason;
@@ -89,7 +88,7 @@ export function failureOf(error: ErrorName, message: string, details: FailureDet
   return { error, message, retriable: errorInfo(error).retriable, sideEffects: sideEffectsOf(error), ...details };
 }
 
-/** No broker has ever heard of the request: they are of an earlier release. */
+/** The failure for an API that the brokers do not support. */
 export function unserved(apiKey: number): Failure {
   return failureOf(
     "UNSUPPORTED_VERSION",

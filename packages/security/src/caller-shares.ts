@@ -15,7 +15,7 @@ export class CallerShares {
   readonly #byHolder = new Map<string, number>();
   #open = 0;
 
-  /** Of all callers. */
+  /** The total for all callers. */
   get open(): number {
     return this.#open;
   }

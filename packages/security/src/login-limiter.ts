@@ -26,7 +26,7 @@ type Limits = readonly (readonly [key: string, Limit])[];
 /** `waitMs`: the proof's result must not be revealed. `holdMs`: it may be, after this delay. */
 type ProofDecision = { readonly waitMs: number } | { readonly holdMs: number };
 
-/** Beyond this, the least recently used are forgotten. */
+/** Beyond this, the least recently used keys are evicted. */
 const KEYS_MAX = 20_000;
 const USER_CHARACTERS_MAX = 256;
 
@@ -72,7 +72,7 @@ export class LoginLimiter {
     setLatest(this.#counted, repeatKey(address, passwordId), true);
   }
 
-  /** Decides on a SCRAM proof. Wrong proofs all differ, so an old password cannot be told from a guess (AC23). */
+  /** Decides on a SCRAM proof. Wrong proofs all differ, so an old password is indistinguishable from a guess (AC23). */
   proof(user: string, address: string, isCorrect: boolean, nowMs: number): ProofDecision {
     const rotation = this.#rotations.get(userKey(user));
     const allowance: Limits = [[`rotation ${userKey(user)}`, AFTER_ROTATION]];

@@ -42,7 +42,8 @@ function assignByRacks(shares: readonly TopicShare[]): void {
   const copartitioned = Map.groupBy(shares, (share) => share.partitioning);
   for (const group of copartitioned.values()) {
     if (group.length > 1) assignCopartitioned(group);
-    else if (group[0]!.isRackAware) group[0]!.giveRanges((member, partition) => group[0]!.isNear(member, partition));
+    else if (group[0]!.isRackAware)
+      group[0]!.giveRanges((member, partition) => group[0]!.matchesRack(member, partition));
   }
 }
 
@@ -52,10 +53,12 @@ function assignCopartitioned(shares: readonly TopicShare[]): void {
   for (let partition = 0; partition < rackedCount && remaining.size > 0; partition++) {
     const found = remaining
       .values()
-      .find((member) => shares.every((share) => share.isNear(member, partition) && share.roomOf(member) > 0));
+      .find((member) =>
+        shares.every((share) => share.matchesRack(member, partition) && share.remainingQuota(member) > 0),
+      );
     if (found === undefined) continue;
     for (const share of shares) share.give(found, [partition]);
-    if (shares.every((share) => share.roomOf(found) === 0)) remaining.delete(found);
+    if (shares.every((share) => share.remainingQuota(found) === 0)) remaining.delete(found);
   }
 }
 
@@ -100,12 +103,12 @@ class TopicShare {
       !ofSubscribers.isDisjointFrom(ofReplicas) && !racks.every((each) => new Set(each).size === ofReplicas.size);
   }
 
-  isNear(member: AssignorMember, partition: number): boolean {
+  matchesRack(member: AssignorMember, partition: number): boolean {
     return !hasRack(member) || this.#racks[partition]?.includes(member.rack) === true;
   }
 
   /** The member's remaining quota. */
-  roomOf(member: AssignorMember): number {
+  remainingQuota(member: AssignorMember): number {
     return Math.max(0, this.#each + (this.#withOneMore > 0 ? 1 : 0) - (this.#given.get(member) ?? 0));
   }
 
@@ -113,7 +116,9 @@ class TopicShare {
   giveRanges(mayGive: (member: AssignorMember, partition: number) => boolean): void {
     for (const member of this.subscribers) {
       if (this.#left.size === 0) return;
-      const fit = [...this.#left].filter((partition) => mayGive(member, partition)).slice(0, this.roomOf(member));
+      const fit = [...this.#left]
+        .filter((partition) => mayGive(member, partition))
+        .slice(0, this.remainingQuota(member));
       if (fit.length > 0) this.give(member, fit);
     }
   }

@@ -21,13 +21,13 @@ export function assignMixed(
   counts: PartitionCounts,
   previous: PreviousOwners,
 ): Assignment {
-  const table = new Table(members, counts, previous);
+  const table = new MixedAssignment(members, counts, previous);
   return table.balance();
 }
 
 type Held = Map<string, TopicPartition>;
 
-class Table {
+class MixedAssignment {
   readonly #topicsOf = new Map<string, ReadonlySet<string>>();
   readonly #subscribersOf = new Map<string, readonly string[]>();
   readonly #counts: PartitionCounts;
@@ -68,7 +68,7 @@ class Table {
     const initializing = [...this.#held.values()].every((held) => held.size === 0);
     for (const at of this.#fresh) this.#put(at, this.#leastLoaded(at.topic)!);
     const movable = (at: TopicPartition) => this.#subscribersOf.get(at.topic)!.length > 1;
-    this.#setAside();
+    this.#finalizeMembers();
     const before = { held: copy(this.#held), owner: new Map(this.#owner) };
     // New partitions move first, because they have no owner yet.
     if (!this.#revoked) this.#rearrange(this.#fresh.filter(movable));
@@ -110,7 +110,7 @@ class Table {
   }
 
   /** A member's assignment is final if it has all its eligible partitions and no other member is eligible for them. */
-  #setAside(): void {
+  #finalizeMembers(): void {
     for (const id of this.#open) {
       const held = this.#held.get(id)!;
       const most = this.#mostOf(id);

@@ -58,12 +58,12 @@ class Shares {
 
   /** Returns the owned partitions that the member's quota lets it keep. */
   keep(id: string, owned: readonly TopicPartition[]): readonly TopicPartition[] {
-    const kept = owned.slice(0, this.#keepCount(owned.length));
-    this.assignment.get(id)!.push(...kept);
-    if (kept.length < this.#least) this.#below.push(id);
-    else if (kept.length > this.#least) this.#countLucky();
+    const retained = owned.slice(0, this.#keepCount(owned.length));
+    this.assignment.get(id)!.push(...retained);
+    if (retained.length < this.#least) this.#below.push(id);
+    else if (retained.length > this.#least) this.#countExtraSlot();
     else if (this.#extrasTaken < this.#extraSlots) this.#atLeast.push(id);
-    return kept;
+    return retained;
   }
 
   sortWaiting(): void {
@@ -84,7 +84,7 @@ class Shares {
       return;
     }
     if (fromBelow) this.#turn++;
-    if (list.length === this.#most) this.#countLucky();
+    if (list.length === this.#most) this.#countExtraSlot();
   }
 
   #keepCount(owned: number): number {
@@ -92,7 +92,7 @@ class Shares {
     return owned >= this.#most && this.#extrasTaken < this.#extraSlots ? this.#most : this.#least;
   }
 
-  #countLucky(): void {
+  #countExtraSlot(): void {
     if (++this.#extrasTaken === this.#extraSlots) this.#atLeast = [];
   }
 }

@@ -3,7 +3,7 @@
  * syncs and sends heartbeats.
  *
  * States: finding -> joining -> syncing -> stable -> revoking -> joining ... Eager members revoke all partitions before
- * they rejoin. Cooperative members revoke only what the new assignment removes, and then rejoin once more.
+ * they rejoin. Cooperative members revoke only what the new assignment removes, and then rejoin.
  */
 import { errorFromCode, errorInfo, type ErrorName, unreachable } from "@vitrine/core";
 import type { JoinGroupResponse, SyncGroupResponse } from "@vitrine/protocol/types";

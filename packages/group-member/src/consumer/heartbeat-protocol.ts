@@ -137,7 +137,8 @@ export class HeartbeatProtocol implements MemberProtocol {
     const isNewTarget = body.assignment !== null && this.#target.set(body.assignment.topicPartitions);
     if (member.state !== "revoking") this.#reconcile(context);
     const sent = this.#sent!;
-    // Even if the member's partitions are unchanged: the coordinator may be waiting for one that it never took (GM56).
+    // A new target is acknowledged even if the owned partitions are unchanged: the coordinator may be waiting for one
+    // that the member never took (GM56).
     if (isNewTarget && member.state === "stable") sent.owned = null;
     if (sent.topics !== member.settings.topics || sent.owned !== member.owned.all) this.#sendNext();
   }

@@ -184,7 +184,7 @@ export class Admin {
     return groups.deleteGroup(this.engine, groupId);
   }
 
-  /** Removes members of a classic group. One that has already left is no error; one that is alive joins again. */
+  /** Removes members of a classic group. Members that have already left are ignored, and live ones rejoin. */
   removeGroupMembers(groupId: string, members: readonly MemberDescription[], reason: string) {
     return groups.removeGroupMembers(this.engine, groupId, members, reason);
   }

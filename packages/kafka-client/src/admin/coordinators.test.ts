@@ -8,7 +8,7 @@ const engineWith = (leaders: readonly number[]) => ({
   topic: () => ({ partitions: leaders.map((leader) => ({ leader, replicas: [2, 3] })) }) as unknown as TopicInfo,
 });
 
-test("who is down is missing in a list only while no other coordinates in its place", () => {
+test("a broker that is down is reported as unavailable only until another coordinator replaces it", () => {
   expect(unavailableCoordinators(engineWith([1, 2]), "t", [])).toEqual([]);
   expect(unavailableCoordinators(engineWith([1, 2]), "t", [2])).toEqual([2]);
   expect(unavailableCoordinators(engineWith([1, 3]), "t", [2])).toEqual([2, 3]);

@@ -115,12 +115,12 @@ export class Consumer<Bytes extends RecordBytes = Uint8Array> {
         const nowMs = performance.now();
         const remainingMs = deadlineMs - nowMs;
         // Even a poll without a timeout waits once, so that a loop of them cannot block the event loop.
-        const isOver = remainingMs <= 0 && !isFirst;
+        const isExpired = remainingMs <= 0 && !isFirst;
         const batches = isOnDemand ? this.#pollOnDemand(options, isFirst, remainingMs) : this.pollBuffered(options);
         if (batches !== null) {
           if (batches.length > 0) return batches;
-          this.#checkPartitions(isOver);
-          if (isOver || this.#state.hasProgress) return [];
+          this.#checkPartitions(isExpired);
+          if (isExpired || this.#state.hasProgress) return [];
         }
         const waitMs = batches === null ? KEEP_ALIVE_MS : Math.min(remainingMs, this.#nextWakeMs(nowMs));
         await this.#changed.wait(waitMs, options.signal);
@@ -309,14 +309,14 @@ export class Consumer<Bytes extends RecordBytes = Uint8Array> {
     this.#fetcher.send(isolation, { isolation, maxWaitMs, maxBytes, maxRecords: Infinity });
   }
 
-  /** Throws a partition's failure when waiting for the other partitions is over (CO9). */
-  #checkPartitions(isOver: boolean): void {
+  /** Throws a partition's failure once the poll stops waiting for the other partitions (CO9). */
+  #checkPartitions(isExpired: boolean): void {
     const { active, hasNewFailure } = this.#state;
     const failures = active.flatMap(({ failure }) => failure ?? []);
     const isDue = this.#options.prefetchBytes === 0 ? failures.length === active.length : hasNewFailure;
     this.#state.hasNewFailure = false;
     if (hasNewFailure) this.#prefetch();
-    if (failures.length > 0 && (isOver || isDue)) fail(failures[0]!);
+    if (failures.length > 0 && (isExpired || isDue)) fail(failures[0]!);
   }
 
   /** The time until a waiting poll has work. `nowMs` predates the last send, so a delay that ended since counts. */

@@ -82,7 +82,7 @@ export interface RebalanceListener {
   onRevoked?(partitions: readonly TopicPartition[], timeoutMs: number): Promise<void> | void;
   /** The partitions may already have another owner, so their offsets cannot be committed. */
   onLost?(partitions: readonly TopicPartition[], reason: string): Promise<void> | void;
-  /** The membership is over, with all its partitions. `error` is null after `close` and after a poll timeout. */
+  /** The membership has ended, and all partitions are lost. `error` is null after `close` and after a poll timeout. */
   onEnded?(error: ErrorName | null, reason: string): void;
 }
 

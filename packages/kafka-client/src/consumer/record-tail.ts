@@ -225,7 +225,7 @@ export class RecordTail {
       };
     const { from, reason } = reset;
     if (reason === "topic_recreated") this.#isCaughtUp = false;
-    // Without an epoch, the position never was in the log: the reader asked for an offset that does not exist yet.
+    // Without an epoch, the position was never in the log: the reader requested an offset that does not exist yet.
     if (reason === "beyond_end" && from.epoch < 0)
       return { type: "error", failure: outsideLog(batch, from.offset, log!) };
     const gap = { partition, from: from.offset, to: next.offset, next };
@@ -251,11 +251,11 @@ export class RecordTail {
     this.#awaitsRecreation = true;
     const { engine } = this.#context;
     const { name } = this.#topic;
-    const isOver = () => this.#isClosed || engine.topic(name) !== undefined;
-    const isFound = await untilMetadata(engine, isOver, performance.now() + RECREATION_TIMEOUT_MS, [name]);
+    const isSettled = () => this.#isClosed || engine.topic(name) !== undefined;
+    const isFound = await untilMetadata(engine, isSettled, performance.now() + RECREATION_TIMEOUT_MS, [name]);
     const hidden = isFound ? null : await hiddenTopic(engine, name);
     this.#awaitsRecreation = false;
-    if (!isOver())
+    if (!isSettled())
       this.#fail(hidden ?? failureOf("UNKNOWN_TOPIC_OR_PARTITION", `the topic ${name} was deleted`, { topic: name }));
   }
 

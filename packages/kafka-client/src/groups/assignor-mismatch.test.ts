@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { inconsistency } from "./why-inconsistent.ts";
+import { inconsistency } from "./assignor-mismatch.ts";
 
-describe("the message for a rejected assignor says what to configure on either side", () => {
+describe("the message for a rejected assignor names the settings for either side", () => {
   const nothing = { topics: [], assigned: {}, target: {}, topicRegex: null };
   const member = { memberId: "m", instanceId: null, clientId: "billing-app", host: "/1", ...nothing };
   const group = { protocolType: "consumer", protocol: "RoundRobinAssigner", members: [member, member] };
@@ -15,7 +15,7 @@ describe("the message for a rejected assignor says what to configure on either s
     [{ protocol: "Mine" }, `the group uses the assignor Mine, which this server does not support; ${change}`],
     [{ protocol: null }, `the group's members support none of this member's assignors; ${change}`],
     [{ protocolType: "connect" }, `the group's protocol type is "connect", not "consumer"; use another group id`],
-  ])("%j", (fields, sentence) => {
-    expect(inconsistency({ ...group, ...fields }, ["range"])).toBe(sentence);
+  ])("%j", (fields, message) => {
+    expect(inconsistency({ ...group, ...fields }, ["range"])).toBe(message);
   });
 });

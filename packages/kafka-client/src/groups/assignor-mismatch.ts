@@ -12,7 +12,7 @@ const CLIENTS_SHOWN = 3;
 const CLIENT_ID_CHARS = 100;
 
 /** Throws if the coordinator does not respond. */
-export async function whyInconsistent(
+export async function explainAssignorMismatch(
   engine: Engine,
   groupId: string,
   offered: readonly AssignorName[],

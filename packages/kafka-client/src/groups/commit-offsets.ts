@@ -13,7 +13,7 @@ export interface OffsetToCommit {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
-  /** Of the previous record; -1 if unknown. */
+  /** The leader epoch of the previous record; -1 if unknown. */
   readonly leaderEpoch: number;
   readonly metadata: string;
 }

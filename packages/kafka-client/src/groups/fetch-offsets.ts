@@ -16,7 +16,7 @@ import { pollUntil } from "../retry.ts";
 /** Longer than a transaction usually takes. */
 const STABLE_MS = 5_000;
 
-/** Partitions as an object: topic to numbers, ascending. */
+/** Groups partition numbers by topic, in ascending order. */
 export function byTopic(partitions: Iterable<TopicPartition>): Record<string, number[]> {
   const topics = Map.groupBy(partitions, ({ topic }) => topic);
   return objectOf(

@@ -20,7 +20,7 @@ import { ApiKey, newOffsetCommitRequest } from "@vitrine/protocol/types";
 import { Attempts } from "../requests/attempts.ts";
 import { commitsAny, commitTopics, firstError, type OffsetToCommit, retriableErrorOf } from "./commit-offsets.ts";
 import { coordinatorCall, isRetriableCoordinatorError } from "../requests/coordinator-call.ts";
-import { whyInconsistent } from "./why-inconsistent.ts";
+import { explainAssignorMismatch } from "./assignor-mismatch.ts";
 import { sleep } from "../backoff.ts";
 
 export interface MemberHooks {
@@ -208,8 +208,8 @@ export class MemberDriver {
   /** Ends with a reason that names the group's protocol. Never rejects. */
   async #explain(error: ErrorName, reason: string): Promise<void> {
     const { groupId, assignors } = this.settings;
-    const why = await whyInconsistent(this.#engine, groupId, assignors).catch(() => reason);
-    this.#hooks.ended(error, why);
+    const cause = await explainAssignorMismatch(this.#engine, groupId, assignors).catch(() => reason);
+    this.#hooks.ended(error, cause);
   }
 
   async #call({ call, to, timeoutMs, longPoll, message }: MemberEffect & { type: "call" }): Promise<void> {

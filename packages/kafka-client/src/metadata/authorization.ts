@@ -4,27 +4,30 @@ import type { Engine } from "@vitrine/engine";
 import { ApiKey, newMetadataRequest, newMetadataRequestMetadataRequestTopic } from "@vitrine/protocol/types";
 import { type Failure, failureOf } from "../failure.ts";
 
-const ASK_MS = 2_000;
+const REQUEST_TIMEOUT_MS = 2_000;
 
 /**
- * Why a topic is not among those that there are: null where there is none. Kafka leaves out what a user may not see, and says so only to whoever names it,
- * whether there is such a topic or not.
+ * Returns an authorization failure if ACLs hide the topic, or else null. Kafka omits such topics from listings, and
+ * reports the error only for a request by name, whether or not the topic exists.
  */
 export async function hiddenTopic(engine: Engine, name: string): Promise<Failure | null> {
   if (engine.isAttached !== true) return null;
   const topics = [newMetadataRequestMetadataRequestTopic({ name })];
   const request = newMetadataRequest({ topics, allowAutoTopicCreation: false });
-  const answer = await engine.call(ApiKey.Metadata, request, { to: "controller", timeoutMs: ASK_MS });
-  const error = answer.ok ? errorFromCode(answer.body.topics[0]?.errorCode ?? 0).name : "NONE";
+  const response = await engine.call(ApiKey.Metadata, request, { to: "controller", timeoutMs: REQUEST_TIMEOUT_MS });
+  const error = response.ok ? errorFromCode(response.body.topics[0]?.errorCode ?? 0).name : "NONE";
   if (error !== "TOPIC_AUTHORIZATION_FAILED") return null;
   return failureOf(error, `${userOf(engine)} is not authorized to describe topic ${name}, which may or may not exist`, {
     topic: name,
   });
 }
 
-/** The controller's own words, or null where others say more: about rights they tell no more than the error, or quote objects of its program. */
-export function informativeMessage(error: ErrorName, words: string | null): string | null {
-  return error.endsWith("_AUTHORIZATION_FAILED") ? null : words;
+/**
+ * Returns the controller's message, or null for an authorization error, whose message only repeats the error or prints
+ * the controller's internal objects.
+ */
+export function informativeMessage(error: ErrorName, message: string | null): string | null {
+  return error.endsWith("_AUTHORIZATION_FAILED") ? null : message;
 }
 
 /** The subject of an authorization error's message. */

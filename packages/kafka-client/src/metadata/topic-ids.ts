@@ -3,7 +3,7 @@ import { type NodeId, ZERO_UUID } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { ApiKey, type MetadataResponse, newMetadataRequest } from "@vitrine/protocol/types";
 
-const ASK_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 
 /** The id if it means the same to every process; null where the brokers have no topic ids. */
 export function storableTopicId(topic: TopicInfo | undefined): string | null {
@@ -18,7 +18,7 @@ export async function isAnyRecreated(engine: Engine, node: NodeId, topics: reado
   const ids = new Map(topics.map((topic) => [topic.name, storableTopicId(topic)]));
   const names = topics.map(({ name }) => ({ name, topicId: ZERO_UUID }));
   const request = newMetadataRequest({ topics: names, allowAutoTopicCreation: false });
-  const result = await engine.call(ApiKey.Metadata, request, { to: { node }, timeoutMs: ASK_MS });
-  const told: MetadataResponse["topics"] = result.ok ? result.body.topics : [];
-  return told.some(({ name, topicId }) => topicId !== ZERO_UUID && (ids.get(name ?? "") ?? topicId) !== topicId);
+  const result = await engine.call(ApiKey.Metadata, request, { to: { node }, timeoutMs: REQUEST_TIMEOUT_MS });
+  const reported: MetadataResponse["topics"] = result.ok ? result.body.topics : [];
+  return reported.some(({ name, topicId }) => topicId !== ZERO_UUID && (ids.get(name ?? "") ?? topicId) !== topicId);
 }

@@ -5,13 +5,13 @@ import { fail, type Failure, failureOf } from "../failure.ts";
 import { untilMetadata } from "./metadata-wait.ts";
 import { hiddenTopic } from "./authorization.ts";
 
-/** Another node may have created it a moment ago: metadata gets this long to arrive before the answer is "unknown". */
+/** How long a lookup waits for the metadata of a topic that another node may just have created. */
 export const FRESHNESS_MS = 250;
 
-/** A process that has just started knows no broker and no topic: it gets this long to hear of the cluster. */
+/** How long a process that has just started waits for its first metadata. */
 const FIRST_METADATA_MS = 10_000;
 
-/** Fails for an illegal name, for an unknown one, and while this process knows nothing of the cluster. */
+/** Throws for an illegal or unknown name, or if this process has no metadata yet. */
 export async function findTopic(engine: Engine, name: string): Promise<TopicInfo> {
   checkName(name);
   const known = engine.topic(name);
@@ -20,35 +20,35 @@ export async function findTopic(engine: Engine, name: string): Promise<TopicInfo
     fail(
       failureOf("BROKER_NOT_AVAILABLE", engine.outage?.()?.reason ?? "no broker is responding", { retriable: true }),
     );
-  const hasHeard = () => engine.brokers().length > 0;
-  if (!(await untilMetadata(engine, hasHeard, performance.now() + FIRST_METADATA_MS)))
+  const hasMetadata = () => engine.brokers().length > 0;
+  if (!(await untilMetadata(engine, hasMetadata, performance.now() + FIRST_METADATA_MS)))
     fail(failureOf("BROKER_NOT_AVAILABLE", "this server has not received metadata from any broker yet; retry shortly"));
   await untilMetadata(engine, () => engine.topic(name) !== undefined, performance.now() + FRESHNESS_MS, [name]);
   return engine.topic(name) ?? (await missingTopic(engine, name));
 }
 
-/** The topic that has the name of this one: another where that was created a moment ago and this process hears of it only now. */
+/** Returns the current topic of this name, after waiting briefly for the metadata to show a recreation. */
 export async function refreshTopic(engine: Engine, { name, topicId }: TopicInfo): Promise<TopicInfo> {
   const isOther = () => engine.topic(name)?.topicId !== topicId;
   await untilMetadata(engine, isOther, performance.now() + FRESHNESS_MS, [name]);
   return findTopic(engine, name);
 }
 
-/** Fails when the name breaks Kafka's rule. */
+/** Throws if the name is not a legal topic name. */
 export function checkName(name: string): void {
-  const wrong = checkTopicName(name);
-  if (wrong !== null) fail(failureOf("INVALID_TOPIC_EXCEPTION", wrong, { topic: name.slice(0, 300) }));
+  const problem = checkTopicName(name);
+  if (problem !== null) fail(failureOf("INVALID_TOPIC_EXCEPTION", problem, { topic: name.slice(0, 300) }));
 }
 
 const COMPARED_MAX = 2_000;
 
-/** Fails: there is no such topic, or this user may not see it. */
+/** Throws because the topic does not exist or is hidden by ACLs. */
 async function missingTopic(engine: Engine, name: string): Promise<never> {
   const hidden = await hiddenTopic(engine, name);
   return hidden === null ? unknownTopic(engine, name) : fail(hidden);
 }
 
-/** Fails, and names the nearest topic there is. */
+/** Throws, and suggests the most similar existing topic. */
 export function unknownTopic(engine: Engine, name: string): never {
   const names: string[] = [];
   for (const topic of engine.topics()) if (names.push(topic.name) >= COMPARED_MAX) break;
@@ -59,7 +59,7 @@ export function unknownTopic(engine: Engine, name: string): never {
   );
 }
 
-/** For a partition that the topic does not have. */
+/** The failure for a partition that the topic does not have. */
 export function noPartition(topic: TopicInfo, partition: number): Failure {
   const count = topic.partitions.length;
   return failureOf(

@@ -32,12 +32,12 @@ export interface Failed {
   readonly ok: false;
   readonly failure: Failure;
   /** The invalid records, if the leader identified them. */
-  readonly faults?: readonly RecordFault[];
+  readonly faults?: readonly InvalidRecord[];
 }
 
 export type ProduceOutcome = Written | Failed;
 
-export interface RecordFault {
+export interface InvalidRecord {
   readonly index: number;
   readonly failure: Failure;
 }

@@ -1,4 +1,4 @@
-/** Counts the calls in progress, and waits for those that began before a given moment. */
+/** Counts the calls in progress. A flush waits for those that began before it. */
 export class PendingCalls {
   count = 0;
   flushCount = 0;

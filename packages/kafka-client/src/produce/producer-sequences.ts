@@ -16,7 +16,7 @@ import { type IdentifiedWrite, sequenceErrorOf, type WriteIdentity } from "./wri
 const CACHED_MAX = 10_000;
 /** For a lookup that only adds details to a rejection. */
 const DETAILS_MS = 2_000;
-/** Paid once by a producer whose state has expired. */
+/** A producer whose state has expired waits this long, once. */
 const FIRST_REQUEST_WAIT_MS = 1_000;
 
 type Identity = WriteIdentity & { readonly kind: "producer" };
@@ -41,7 +41,7 @@ export class ProducerSequences {
         const mayHaveExpired = await mayHaveExpiredProducers(engine, delivery);
         if (mayHaveExpired === null) return { ok: false, failure: notSentInTime(engine, delivery) };
         if (!mayHaveExpired) return gap(identity, delivery, state);
-        // A producer that resumes cannot be told from one whose first request is late, so let that request arrive.
+        // A producer that resumes is indistinguishable from one whose first request is late, so wait for that request.
         await sleep(Math.max(0, Math.min(FIRST_REQUEST_WAIT_MS, (deadline - performance.now()) / 2)));
       }
     }
@@ -82,11 +82,11 @@ function gap(
 ): ProduceOutcome {
   const known = state.kind === "known" ? (state.epoch < epoch ? 0 : (state.lastSequence + 1) % SEQUENCES) : null;
   const expected = state.kind === "unknown" ? 0 : known;
-  const why =
+  const cause =
     state.kind === "unknown"
       ? ". The partition has no records of this producer; send its first request, with sequence 0"
       : "";
-  const message = `${topic.name}-${partition} expects ${expected === null ? "another sequence" : `sequence ${expected}`} from producer ${name}, not ${sequence}; nothing was written${why}`;
+  const message = `${topic.name}-${partition} expects ${expected === null ? "another sequence" : `sequence ${expected}`} from producer ${name}, not ${sequence}; nothing was written${cause}`;
   const failure = failureOf("OUT_OF_ORDER_SEQUENCE_NUMBER", message, {
     reason: { kind: "records-missing" },
     ...(expected !== null && { expectedProducerSeq: expected }),

@@ -43,7 +43,7 @@ export interface ProducerOptions {
   readonly transactionTimeoutMs?: number;
   /**
    * Whether to retry a batch after a transient rejection, such as too few in-sync replicas. Without a delivery timeout
-   * it is also asked every 30 seconds. Leader changes and lost responses are always retried. Default: true.
+   * it is also called every 30 seconds. Leader changes and lost responses are always retried. Default: true.
    */
   readonly shouldRetry?: (failure: Failure) => boolean;
   /** Whether a record's failure also fails the later records that are queued for its partition. Default: false. */

@@ -9,7 +9,7 @@ class QuietEngine extends ViewEngine {
   }
 }
 
-test("only the gateway reports an unresponsive broker, because only it hears from all brokers every second", () => {
+test("only the gateway reports an unresponsive broker, because only it has contact with all brokers every second", () => {
   for (const [engine, silent] of [
     [new QuietEngine(), true],
     [new QuietEngine(1), false],

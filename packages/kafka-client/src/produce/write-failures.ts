@@ -1,7 +1,7 @@
 /** Builds the messages for failed writes: the leader, the ISR, unresponsive brokers and the state of the quorum. */
 import type { ErrorName } from "@vitrine/core";
 import type { PartitionInfo } from "@vitrine/engine";
-import { type Failure, type FailureDetails, type FailureFacts, failureOf } from "../failure.ts";
+import { type Failure, type FailureDetails, type FailureContext, failureOf } from "../failure.ts";
 import { userOf } from "../metadata/authorization.ts";
 import type { ClusterMetadata, Delivery } from "./delivery.ts";
 import { maxMessageBytesOf } from "./new-record.ts";
@@ -9,7 +9,7 @@ import { maxMessageBytesOf } from "./new-record.ts";
 /** Brokers contact the gateway every second. One that has not for this long is reported as not responding. */
 const SILENT_MS = 1_500;
 
-/** State of a partition as one or two sentences, for the end of a `detail`. */
+/** Describes a partition's state, for the end of an error message. */
 export function partitionState(cluster: ClusterMetadata, topic: string, partition: number): string {
   const outage = cluster.outage?.() ?? null;
   // During an outage, the cached leaders are stale.
@@ -17,22 +17,22 @@ export function partitionState(cluster: ClusterMetadata, topic: string, partitio
   const info = cluster.topic(topic)?.partitions[partition];
   if (info === undefined) return "the partition's leader is unknown";
   const silent = silentOf(cluster, info);
-  const sentences = [
+  const parts = [
     info.leader === -1
       ? `${topic}-${partition} has no leader; its ISR is [${info.isr.join(",")}]`
       : `${topic}-${partition} is led by broker ${info.leader} at epoch ${info.leaderEpoch}, ISR [${info.isr.join(",")}]`,
   ];
-  if (silent.length > 0) sentences.push(`${brokers(silent)} ${silent.length === 1 ? "is" : "are"} not responding`);
+  if (silent.length > 0) parts.push(`${brokers(silent)} ${silent.length === 1 ? "is" : "are"} not responding`);
   if (!cluster.hasQuorum())
-    sentences.push(
+    parts.push(
       "the controller quorum is lost, so no leader can be elected and no ISR can shrink " +
         "until a majority of the controllers is available",
     );
-  return sentences.join("; ");
+  return parts.join("; ");
 }
 
 function silentOf(cluster: ClusterMetadata, info: PartitionInfo): number[] {
-  // A broker hears from the others only when it sends them requests, so their silence means nothing to it.
+  // A broker has contact with the others only when it sends them requests, so it cannot detect an unresponsive one.
   const ages = cluster.selfId === null ? cluster.ages() : null;
   return info.replicas.filter((id) => {
     const broker = cluster.broker(id);
@@ -44,8 +44,8 @@ function brokers(ids: readonly number[]): string {
   return ids.length === 1 ? `broker ${ids[0]}` : `brokers ${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`;
 }
 
-/** Facts that a failure about one partition carries. */
-export function partitionFacts(cluster: ClusterMetadata, topic: string, partition: number): FailureFacts {
+/** The context of a failure that concerns one partition. */
+export function partitionContext(cluster: ClusterMetadata, topic: string, partition: number): FailureContext {
   const info = cluster.topic(topic)?.partitions[partition];
   return info === undefined
     ? { topic, partition }
@@ -60,7 +60,7 @@ export function partitionFacts(cluster: ClusterMetadata, topic: string, partitio
       };
 }
 
-function about(
+function partitionFailure(
   cluster: ClusterMetadata,
   delivery: Delivery,
   error: ErrorName,
@@ -68,14 +68,14 @@ function about(
   details: FailureDetails = {},
 ): Failure {
   const name = delivery.topic.name;
-  return failureOf(error, detail, { ...partitionFacts(cluster, name, delivery.partition), ...details });
+  return failureOf(error, detail, { ...partitionContext(cluster, name, delivery.partition), ...details });
 }
 
 /** The deadline passed while the records were queued or had no leader, so nothing was written. */
 export function notSentInTime(cluster: ClusterMetadata, delivery: Delivery): Failure {
   const { topic, partition, timeoutMs } = delivery;
   const leaderless = cluster.topic(topic.name)?.partitions[partition]?.leader === -1;
-  return about(
+  return partitionFailure(
     cluster,
     delivery,
     leaderless ? "LEADER_NOT_AVAILABLE" : "REQUEST_TIMED_OUT",
@@ -87,24 +87,24 @@ export function notSentInTime(cluster: ClusterMetadata, delivery: Delivery): Fai
 /** The leader has the records, or may have them, and did not confirm in time. */
 export function notConfirmedInTime(cluster: ClusterMetadata, delivery: Delivery): Failure {
   const { topic, partition, timeoutMs, acks } = delivery;
-  const whom =
+  const awaited =
     acks === "all" ? "too few in-sync replicas acknowledged the write" : "the leader did not acknowledge the write";
   const info = cluster.topic(topic.name);
   const minIsr = info?.minInsyncReplicas ?? 1;
   const isTooSmall = acks === "all" && (info?.partitions[partition]?.isr.length ?? minIsr) < minIsr;
   const wanted = isTooSmall ? `; min.insync.replicas is ${minIsr}` : "";
-  return about(
+  return partitionFailure(
     cluster,
     delivery,
     "REQUEST_TIMED_OUT",
-    `${whom} within ${timeoutMs} ms: ${partitionState(cluster, topic.name, partition)}${wanted}. The records may have been written`,
+    `${awaited} within ${timeoutMs} ms: ${partitionState(cluster, topic.name, partition)}${wanted}. The records may have been written`,
   );
 }
 
 /** The connection to the leader broke, or the leader changed, before the response. */
 export function responseLost(cluster: ClusterMetadata, delivery: Delivery, node: number): Failure {
   const { topic, partition } = delivery;
-  return about(
+  return partitionFailure(
     cluster,
     delivery,
     "NETWORK_EXCEPTION",
@@ -114,7 +114,7 @@ export function responseLost(cluster: ClusterMetadata, delivery: Delivery, node:
   );
 }
 
-/** A retry was rejected, which says nothing about the attempt whose response was lost. */
+/** A retry was rejected, but the earlier attempt, whose response was lost, may have been written. */
 export function rejectedAfterUnknown(
   cluster: ClusterMetadata,
   delivery: Delivery,
@@ -122,14 +122,14 @@ export function rejectedAfterUnknown(
 ): Failure {
   const name = `${delivery.topic.name}-${delivery.partition}`;
   const detail = `a write to ${name} was not confirmed, and its retry was rejected with ${error}. The records may have been written`;
-  return about(cluster, delivery, error, detail, { retriable, sideEffects: "possible" });
+  return partitionFailure(cluster, delivery, error, detail, { retriable, sideEffects: "possible" });
 }
 
 export function batchTooLarge(cluster: ClusterMetadata, delivery: Delivery, error: ErrorName, bytes: number): Failure {
   const { topic, partition } = delivery;
   const detail = `the batch for ${topic.name}-${partition} has about ${bytes} bytes, more than max.message.bytes of the topic allows`;
   const maxMessageBytes = maxMessageBytesOf(cluster.topic(topic.name) ?? topic);
-  return about(cluster, delivery, error, detail, { reason: { kind: "batch-too-large" }, maxMessageBytes });
+  return partitionFailure(cluster, delivery, error, detail, { reason: { kind: "batch-too-large" }, maxMessageBytes });
 }
 
 /** An error in the leader's response, with the leader's message if it sent one. */
@@ -150,21 +150,32 @@ export function rejectedByLeader(
       const minIsr = current?.minInsyncReplicas;
       const required = minIsr === undefined ? "more in-sync replicas are required" : `min.insync.replicas is ${minIsr}`;
       const detail = `${name} has ISR [${current?.partitions[partition]?.isr.join(",") ?? ""}], ${required}; ${written}`;
-      return about(cluster, delivery, error, detail, minIsr === undefined ? {} : { minInsyncReplicas: minIsr });
+      return partitionFailure(
+        cluster,
+        delivery,
+        error,
+        detail,
+        minIsr === undefined ? {} : { minInsyncReplicas: minIsr },
+      );
     }
     case "TOPIC_AUTHORIZATION_FAILED":
-      return about(cluster, delivery, error, `${userOf(cluster)} is not authorized to write to ${topic.name}`);
+      return partitionFailure(
+        cluster,
+        delivery,
+        error,
+        `${userOf(cluster)} is not authorized to write to ${topic.name}`,
+      );
     case "KAFKA_STORAGE_ERROR": {
       // Kafka has one error for a broken disk and a full one. Only the message distinguishes them.
       const isFull = message?.includes("full") === true;
       const details: FailureDetails = isFull
         ? { retriable: false, sideEffects: "none", reason: { kind: "disk-full" } }
         : {};
-      return about(cluster, delivery, error, message ?? `${name}: disk error on the leader`, details);
+      return partitionFailure(cluster, delivery, error, message ?? `${name}: disk error on the leader`, details);
     }
     default: {
       const detail = message ?? `${name}: ${error}; ${partitionState(cluster, topic.name, partition)}`;
-      return about(cluster, delivery, error, detail);
+      return partitionFailure(cluster, delivery, error, detail);
     }
   }
 }

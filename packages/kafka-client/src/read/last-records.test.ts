@@ -2,38 +2,40 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { LastRecords } from "./last-records.ts";
 
-/** Searches a log that holds records at these offsets; a look gives so many at most. Gives the start and the number of looks. */
+/**
+ * Searches a log with records at these offsets, with a limited read size. Returns the start and the number of reads.
+ */
 function search(
   log: { readonly offsets: readonly number[]; readonly logStart: number; readonly end: number },
   count: number,
-  perLook = 100,
+  perRead = 100,
 ) {
   const last = new LastRecords(count, log.logStart, log.end);
-  let looks = 0;
-  for (; last.start === null; looks++) {
+  let reads = 0;
+  for (; last.start === null; reads++) {
     const from = log.offsets.findIndex((offset) => offset >= last.at);
-    const seen = from < 0 ? [] : log.offsets.slice(from, from + perLook);
+    const seen = from < 0 ? [] : log.offsets.slice(from, from + perRead);
     if (seen.length === 0) last.nothing();
     else last.take(seen, seen.at(-1)! + 1);
   }
   const { start } = last;
-  return { start, looks, records: log.offsets.filter((offset) => offset >= start) };
+  return { start, looks: reads, records: log.offsets.filter((offset) => offset >= start) };
 }
 
-/** Stretches of the log: a number of records with so many offsets from one to the next. */
+/** Logs that consist of runs of records, each with its own distance between offsets. */
 const logs = fc
   .array(fc.record({ records: fc.nat({ max: 60 }), step: fc.constantFrom(1, 2, 10, 1_000, 1_000_000) }), {
     maxLength: 6,
   })
-  .chain((stretches) => fc.tuple(fc.constant(stretches), fc.nat({ max: 50 }), fc.nat({ max: 50 })))
-  .map(([stretches, logStart, tail]) => {
+  .chain((runs) => fc.tuple(fc.constant(runs), fc.nat({ max: 50 }), fc.nat({ max: 50 })))
+  .map(([runs, logStart, tail]) => {
     const offsets: number[] = [];
     let at = logStart;
-    for (const { records, step } of stretches) for (let i = 0; i < records; i++) offsets.push((at += step));
+    for (const { records, step } of runs) for (let i = 0; i < records; i++) offsets.push((at += step));
     return { offsets, logStart, end: at + 1 + tail };
   });
 
-test("the last N are N records, or all there are, whatever lies between them", () => {
+test("the search finds the last N records, or all if there are fewer, regardless of gaps", () => {
   fc.assert(
     fc.property(logs, fc.nat({ max: 100 }), (log, count) => {
       expect(search(log, count).records).toEqual(count === 0 ? [] : log.offsets.slice(-count));
@@ -41,15 +43,15 @@ test("the last N are N records, or all there are, whatever lies between them", (
   );
 });
 
-test("a log without holes costs one look", () => {
+test("a log without gaps takes one read", () => {
   const offsets = Array.from({ length: 1_000 }, (_, i) => i);
   expect(search({ offsets, logStart: 0, end: 1_000 }, 10)).toMatchObject({ start: 990, looks: 1 });
 });
 
-test("where the looks are used up, the rest is counted in offsets: never more records than asked for", () => {
-  // One record in a thousand offsets, and looks that see a single one.
+test("at the read limit, the rest is estimated in offsets, and never exceeds the requested count", () => {
+  // One record per thousand offsets, and one record per read.
   const offsets = Array.from({ length: 10_000 }, (_, i) => i * 1_000);
-  const { looks, records } = search({ offsets, logStart: 0, end: 10_000_000 }, 500, 1);
-  expect(looks).toBe(32);
+  const { looks: reads, records } = search({ offsets, logStart: 0, end: 10_000_000 }, 500, 1);
+  expect(reads).toBe(32);
   expect(records.length).toBeLessThan(500);
 });

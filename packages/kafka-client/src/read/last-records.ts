@@ -27,7 +27,7 @@ export class LastRecords {
   #reads = 0;
   #start: number | null = null;
 
-  /** `end`: exclusive; what is appended later is not counted. */
+  /** `end` is exclusive, so records that are appended later are not counted. */
   constructor(count: number, logStart: number, end: number) {
     this.#count = count;
     this.#logStart = logStart;

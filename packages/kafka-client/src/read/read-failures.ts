@@ -4,7 +4,7 @@ import type { CallFailure, Engine } from "@vitrine/engine";
 import { MAX_DECOMPRESSED_BYTES } from "@vitrine/protocol";
 import { type Failure, failureOf } from "../failure.ts";
 import { userOf } from "../metadata/authorization.ts";
-import { partitionFacts, partitionState } from "../produce/write-failures.ts";
+import { partitionContext, partitionState } from "../produce/write-failures.ts";
 
 /** Offsets of which the leader has found no good copy. The end is exclusive. */
 export interface DamagedRange {
@@ -12,7 +12,7 @@ export interface DamagedRange {
   readonly upTo: number;
 }
 
-/** Why an undamaged batch cannot be decoded. Each text completes a sentence about the batch. */
+/** Why an undamaged batch cannot be decoded. Each text follows the batch's name in a message. */
 export const DECODE_ERRORS: ReadonlyMap<string, string> = new Map<ErrorName, string>([
   [
     "MESSAGE_TOO_LARGE",
@@ -57,13 +57,13 @@ export function unreadable(
   const name = isStarting ? "LEADER_NOT_AVAILABLE" : kafkaName(error);
   if (name === "TOPIC_AUTHORIZATION_FAILED")
     return failureOf(name, `${userOf(engine)} is not authorized to read ${topic}`, { topic, partition });
-  const facts = partitionFacts(engine, topic, partition);
+  const context = partitionContext(engine, topic, partition);
   if (!isBatchError(name)) {
     const message = `${topic}-${partition} cannot be read now: ${partitionState(engine, topic, partition)}`;
-    return failureOf(name, message, { ...facts, sideEffects: "none", retriable: errorInfo(name).retriable });
+    return failureOf(name, message, { ...context, sideEffects: "none", retriable: errorInfo(name).retriable });
   }
   const batch = `${offset < 0 ? "a batch" : `the batch at offset ${offset}`} of ${topic}-${partition}`;
-  const details = { ...facts, ...(offset >= 0 && { offset }) };
+  const details = { ...context, ...(offset >= 0 && { offset }) };
   if (name !== "CORRUPT_MESSAGE") {
     const reason = { kind: "unreadable-batch" } as const;
     return failureOf(name, `${batch} ${DECODE_ERRORS.get(name)}`, { ...details, retriable: false, reason });

@@ -66,14 +66,14 @@ function isUnsent(reason: CallFailure): boolean {
 }
 
 function noController(engine: Engine, isResponseLost: boolean): Failure {
-  const why =
+  const cause =
     engine.outage?.()?.reason ??
     (!engine.hasQuorum()
       ? "the controller quorum is lost; metadata cannot be changed until a majority of the controllers is available"
       : engine.controllerId() === -1
         ? "no active controller has responded; check that a majority of the controllers is available"
         : `the active controller ${engine.controllerId()} is not responding`);
-  return failureOf(isResponseLost ? "REQUEST_TIMED_OUT" : "NOT_CONTROLLER", why, {
+  return failureOf(isResponseLost ? "REQUEST_TIMED_OUT" : "NOT_CONTROLLER", cause, {
     controller: engine.controllerId(),
     quorum: engine.hasQuorum(),
     sideEffects: "none",

@@ -7,8 +7,8 @@ import type { CallFailure } from "@vitrine/engine";
 import { fail, type Failure, failureOf } from "../failure.ts";
 
 /**
- * Results after which a change may still take effect. Controllers, coordinators and leaders return the same "not me"
- * error before they append a change and when they lose their role while it is being replicated.
+ * Results after which a change may still take effect. Controllers, coordinators and leaders return the same error if
+ * they lack their role before appending a change, and if they lose it while the change is being replicated.
  */
 const UNKNOWN_OUTCOME: ReadonlySet<ErrorName | CallFailure> = new Set<ErrorName | CallFailure>([
   "disconnected",
@@ -40,14 +40,14 @@ export class Attempts {
   /** The failure of the whole operation, given that of its last attempt. */
   failure(last: Failure): Failure {
     if (!this.#mayBeApplied || last.sideEffects !== "none") return last;
-    const doubt = "an unconfirmed attempt may have been applied, so check before retrying";
-    return { ...last, message: `${last.message.replace(/\.$/, "")}; ${doubt}`, sideEffects: "possible" };
+    const caveat = "an unconfirmed attempt may have been applied, so check before retrying";
+    return { ...last, message: `${last.message.replace(/\.$/, "")}; ${caveat}`, sideEffects: "possible" };
   }
 
   /** Fails if the response reports any error although an earlier attempt may have been applied. */
-  checkResponse(response: unknown, about: string): void {
+  checkResponse(response: unknown, errorPrefix: string): void {
     const found = this.#mayBeApplied ? firstErrorIn(response) : null;
-    if (found !== null) fail(this.failure(failureOf(found.error, `${about}: ${found.message}`)));
+    if (found !== null) fail(this.failure(failureOf(found.error, `${errorPrefix}: ${found.message}`)));
   }
 }
 

@@ -4,7 +4,10 @@ import type { Engine } from "@vitrine/engine";
 
 const ENTRIES_MAX = 1_000;
 
-/** By engine, and so by caller: a lookup is authorized. The least recently used entry comes first. */
+/**
+ * One cache per engine, and so per caller, because lookups need authorization. The least recently used entry comes
+ * first.
+ */
 const caches = new WeakMap<Engine, Map<string, NodeId>>();
 
 /** Null if there is no entry, or if its broker is down: a request to a frozen broker would only time out. */

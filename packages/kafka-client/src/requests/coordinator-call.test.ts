@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { committedOffsets, stableOffsets } from "../groups/fetch-offsets.ts";
 
 function start(partitionErrors: readonly ErrorName[] = []) {
-  const cluster = { coordinator: 1, fenced: -1, refusing: -1 };
+  const cluster = { coordinator: 1, fenced: -1, unreachable: -1 };
   const sent: string[] = [];
   const partitions = partitionErrors.map((error, partitionIndex) => {
     return { partitionIndex, errorCode: errorCode(error), committedOffset: -1 };
@@ -19,7 +19,7 @@ function start(partitionErrors: readonly ErrorName[] = []) {
       const isLookup = apiKey === ApiKey.FindCoordinator;
       sent.push(isLookup ? "find" : `broker ${node}`);
       if (isLookup) return { ok: true, body: { coordinators: [{ errorCode: 0, nodeId: cluster.coordinator }] } };
-      if (node === cluster.refusing) return { ok: false, reason: "refused" };
+      if (node === cluster.unreachable) return { ok: false, reason: "refused" };
       const error = node === cluster.coordinator ? "NONE" : "NOT_COORDINATOR";
       return { ok: true, body: { groups: [{ errorCode: errorCode(error), topics: [{ name: "t", partitions }] }] } };
     },
@@ -29,7 +29,7 @@ function start(partitionErrors: readonly ErrorName[] = []) {
 
 test.each([
   ["has moved", {}, ["broker 1"]],
-  ["refuses connections", { refusing: 1 }, ["broker 1"]],
+  ["refuses connections", { unreachable: 1 }, ["broker 1"]],
   ["is fenced", { fenced: 1 }, []],
 ])("a coordinator is cached until it %s", async (_, change, failed) => {
   const { cluster, engine, sent } = start();

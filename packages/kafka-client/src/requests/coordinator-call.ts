@@ -11,7 +11,7 @@ import {
 import { ADMIN_MS } from "./admin-call.ts";
 import { Attempts } from "./attempts.ts";
 import { cacheCoordinator, cachedCoordinator } from "./coordinator-cache.ts";
-import { fail, type Failure, type FailureDetails, type FailureFacts, failureOf, unserved } from "../failure.ts";
+import { fail, type Failure, type FailureDetails, type FailureContext, failureOf, unserved } from "../failure.ts";
 import { Backoff } from "../backoff.ts";
 
 const REQUEST_MS = 5_000;
@@ -49,15 +49,15 @@ export interface CoordinatorResponse<Body> {
   readonly coordinator: NodeId;
 }
 
-/** What is coordinated: a group, or a transactional id. */
+/** A group or a transactional id. */
 interface Subject {
-  /** Of FindCoordinator. */
+  /** The key type in FindCoordinator. */
   readonly keyType: number;
   readonly key: string;
   /** For messages: `group billing`. */
   readonly label: string;
   /** Details for failures. */
-  readonly facts: FailureFacts;
+  readonly context: FailureContext;
   failureOf(error: ErrorName): Failure;
 }
 
@@ -89,7 +89,7 @@ export function coordinatorCall<K extends ApiKeyNumber>(
     keyType: 0,
     key: groupId,
     label: `group ${groupId}`,
-    facts: { group: groupId },
+    context: { group: groupId },
     failureOf: (error: ErrorName) => groupFailure(error, groupId),
   };
   return call(engine, subject, request);
@@ -105,7 +105,7 @@ export function transactionCall<K extends ApiKeyNumber>(
     keyType: 1,
     key: transactionalId,
     label: `transaction ${transactionalId}`,
-    facts: { transactionalId },
+    context: { transactionalId },
     failureOf: (error: ErrorName) => failureOf(error, `transaction ${transactionalId}: ${errorInfo(error).message}`),
   };
   return call(engine, subject, request);
@@ -149,7 +149,7 @@ type Lookup =
   /** An error that is not retriable. */
   | { readonly isFinal: true; readonly error: ErrorName };
 
-/** Asks the unfenced brokers in turn, until one responds. */
+/** Queries the unfenced brokers in turn, until one responds. */
 async function findCoordinator(engine: Engine, subject: Subject, backoff: Backoff): Promise<Lookup> {
   const body = newFindCoordinatorRequest({ keyType: subject.keyType, coordinatorKeys: [subject.key] });
   let failure: ErrorName | CallFailure = "COORDINATOR_NOT_AVAILABLE";
@@ -172,13 +172,13 @@ async function findCoordinator(engine: Engine, subject: Subject, backoff: Backof
   return { error: failure, coordinator: -1 };
 }
 
-function noCoordinator({ label, facts }: Subject, coordinator: NodeId, failure: ErrorName | CallFailure) {
-  const who =
+function noCoordinator({ label, context }: Subject, coordinator: NodeId, failure: ErrorName | CallFailure) {
+  const coordinatorName =
     coordinator < 0
       ? `cannot find the coordinator of ${label} (${failure})`
       : `broker ${coordinator}, the coordinator of ${label}, did not serve the request (${failure})`;
-  return failureOf("COORDINATOR_NOT_AVAILABLE", who, {
-    ...facts,
+  return failureOf("COORDINATOR_NOT_AVAILABLE", coordinatorName, {
+    ...context,
     coordinator,
   });
 }

@@ -27,7 +27,7 @@ export function aclMistake(acl: Acl): string | null {
   return null;
 }
 
-/** AC11. */
+/** Whether a filter of DescribeAcls or DeleteAcls selects the ACL (AC11). */
 export function matchesFilter(acl: Acl, filter: AclFilter): boolean {
   const { resourceType, resourceName, patternType, principal, host, operation, permission } = filter;
   if (resourceType === undefined ? acl.resourceType === "SUBJECT" : resourceType !== acl.resourceType) return false;

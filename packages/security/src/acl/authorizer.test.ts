@@ -16,13 +16,13 @@ function acl(resourceName: string, fields: Partial<Acl> = {}): Acl {
 
 const authorizer = (acls: readonly Acl[], allowIfNoAcl = false) =>
   new Authorizer(acls, { superUsers: new Set(["User:root"]), allowIfNoAcl });
-const may = (acls: readonly Acl[], operation: AclOperation, name: string, who = alice) =>
-  authorizer(acls).allows(who, operation, "TOPIC", name);
+const may = (acls: readonly Acl[], operation: AclOperation, name: string, principal = alice) =>
+  authorizer(acls).allows(principal, operation, "TOPIC", name);
 
 test("AC1 super users and nodes are allowed against a DENY, but not a user who is only named like a node", () => {
   const acls = [acl("*", { principal: "User:*", operation: "ALL", permission: "DENY" })];
   const callers = [{ type: "User", name: "root" }, NODE_PRINCIPAL, { ...NODE_PRINCIPAL, type: "User" }];
-  expect(callers.map((who) => may(acls, "READ", "t", who))).toEqual([true, true, false]);
+  expect(callers.map((principal) => may(acls, "READ", "t", principal))).toEqual([true, true, false]);
 });
 
 test("AC2 every prefix counts, and a prefixed star is an ordinary character", () => {
@@ -144,15 +144,15 @@ test("AC12 exported rules decide alike, and allowsAll never claims too much", ()
   const anyScope = fc.option(fc.array(fc.record<Grant>(grantFields), { maxLength: 3 }));
   fc.assert(
     fc.property(fc.array(anyAcl, { maxLength: 8 }), fc.boolean(), anyScope, (acls, allowIfNoAcl, scope) => {
-      const who = scope === null ? alice : { ...alice, scope };
+      const principal = scope === null ? alice : { ...alice, scope };
       const reserved = [{ resourceType: "TOPIC", resourceName: "ab" }] as const;
       const whole = new Authorizer(acls, { superUsers: new Set(), allowIfNoAcl, reserved });
-      const exported = authorizerOfRules(who, whole.rulesFor(who));
+      const exported = authorizerOfRules(principal, whole.rulesFor(principal));
       for (const type of TYPES)
         for (const operation of OPERATIONS) {
-          const allowed = NAMES.map((name) => whole.allows(who, operation, type, name));
-          expect(NAMES.map((name) => exported.allows(who, operation, type, name))).toEqual(allowed);
-          expect(whole.allowsAll(who, operation, type) && allowed.includes(false)).toBe(false);
+          const allowed = NAMES.map((name) => whole.allows(principal, operation, type, name));
+          expect(NAMES.map((name) => exported.allows(principal, operation, type, name))).toEqual(allowed);
+          expect(whole.allowsAll(principal, operation, type) && allowed.includes(false)).toBe(false);
         }
     }),
     { numRuns: 500 },
@@ -199,10 +199,10 @@ test("AC16 a reserved resource needs an administrator or its literal name, in AC
   const prefix: Grant = { ...topic("configs"), patternType: "PREFIXED" };
   const cluster: Grant = { ...topic("kafka-cluster", "ALTER"), resourceType: "CLUSTER" };
   const reserved = [{ resourceType: "TOPIC", resourceName: "configs" }] as const;
-  const reason = (grants: Grant[], who = alice, name = "configs") => {
+  const reason = (grants: Grant[], principal = alice, name = "configs") => {
     const acls = grants.map((one): Acl => ({ ...one, principal: "User:alice", host: "*", permission: "ALLOW" }));
     const settings = { superUsers: new Set(["User:root"]), allowIfNoAcl: true, reserved };
-    return new Authorizer(acls, settings).decide(who, "WRITE", "TOPIC", name).reason;
+    return new Authorizer(acls, settings).decide(principal, "WRITE", "TOPIC", name).reason;
   };
   const administrator = [topic("*"), cluster];
   for (const grants of [[topic("*")], [prefix], [topic("*"), topic("configs", "READ")]])

@@ -83,7 +83,7 @@ export class Authorizer {
 
   /** AC1. A token's scope still limits a super user. */
   isSuperUser(principal: Principal): boolean {
-    return isNode(principal) || textsOf(principal).some((text) => this.#settings.superUsers.has(text));
+    return isNode(principal) || principalStringsOf(principal).some((text) => this.#settings.superUsers.has(text));
   }
 
   decide(principal: Principal, operation: AclOperation, type: AclResourceType, name: string): Decision {
@@ -182,7 +182,7 @@ export class Authorizer {
     const patterns = this.#index.covering(type, name);
     const role = this.#groupRoleOf(principal);
     if (role !== undefined) patterns.push(...role.covering(type, name));
-    const texts = [...textsOf(principal), ALL_USERS];
+    const texts = [...principalStringsOf(principal), ALL_USERS];
     let allowing: Acl | null = null;
     for (const pattern of patterns)
       for (const text of texts)
@@ -199,11 +199,13 @@ export class Authorizer {
     return this.#settings.allowIfNoAcl && patterns.length === 0 ? ALLOWED_BY_DEFAULT : DENIED_BY_DEFAULT;
   }
 
-  /** Those of a group or a former name become the principal's own, so that a reader of the rules needs no settings. */
+  /**
+   * The ACLs of a group or a former name become the principal's own, so that evaluating the rules needs no settings.
+   */
   #aclsOf(principal: Principal): Acl[] {
     const applying = (index: AclIndex | undefined, text: string) =>
       (index?.ofPrincipal(text) ?? []).filter((entry) => isForHost(entry, principal)).map(({ acl }) => acl);
-    const [own = [], former = []] = textsOf(principal).map((text) => applying(this.#index, text));
+    const [own = [], former = []] = principalStringsOf(principal).map((text) => applying(this.#index, text));
     const inherited = [...former, ...applying(this.#groupRoleOf(principal), ALL_USERS)];
     return [...own, ...inherited.map((acl) => assignedTo(principal, acl)), ...applying(this.#index, ALL_USERS)];
   }
@@ -211,7 +213,8 @@ export class Authorizer {
   /** AC17. The DENYs of a lower role must not restrict a user who was assigned the admin role. */
   #groupRoleOf(principal: Principal): AclIndex | undefined {
     const groups = principal.sso?.groups;
-    if (groups === undefined || textsOf(principal).some((text) => this.#isAssignedAdmin(text))) return undefined;
+    if (groups === undefined || principalStringsOf(principal).some((text) => this.#isAssignedAdmin(text)))
+      return undefined;
     return this.#roles.find(({ role }) => groups.some((group) => this.#settings.groupRoles?.get(group) === role))
       ?.index;
   }
@@ -226,8 +229,8 @@ export class Authorizer {
   }
 }
 
-/** AC18. */
-function textsOf({ type, name, sso }: Principal): string[] {
+/** The principal strings that ACLs can match, including an SSO user's former name (AC18). */
+function principalStringsOf({ type, name, sso }: Principal): string[] {
   return userNames(name, sso).map((one) => principalText({ type, name: one }));
 }
 

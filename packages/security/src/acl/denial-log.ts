@@ -33,7 +33,7 @@ const DENIALS_MAX = 500;
 /** Longer than any topic name; group names and subjects are chosen freely. */
 const NAME_CHARACTERS_MAX = 500;
 
-/** AC13. */
+/** A bounded log that counts repeated denials (AC13). */
 export class DenialLog {
   /** Least recent first. */
   readonly #denials = new Map<string, Denial>();

@@ -22,10 +22,10 @@ const anyAcl: fc.Arbitrary<Acl> = fc.record({
 test("AC12, AC17, AC18 groups and a former name decide like the same ACLs of the user, also in exported rules", () => {
   const inputs = fc.tuple(fc.array(anyAcl), fc.subarray([...ROLES]), fc.boolean(), anyAcl);
   const property = fc.property(inputs, ([acls, roles, allowIfNoAcl, { operation, resourceType, resourceName }]) => {
-    const decisions = (authorizer: Authorizer, who: Principal) => [
-      authorizer.allows(who, operation, resourceType, resourceName),
-      authorizer.allowsAny(who, operation, resourceType),
-      authorizer.allowsAll(who, operation, resourceType),
+    const decisions = (authorizer: Authorizer, principal: Principal) => [
+      authorizer.allows(principal, operation, resourceType, resourceName),
+      authorizer.allowsAny(principal, operation, resourceType),
+      authorizer.allowsAll(principal, operation, resourceType),
     ];
     const assigned = [
       ...acls.map((acl) => ({ ...acl, principal: acl.principal.replace("7f3a", "dana") })),

@@ -14,7 +14,7 @@ export const OPERATIONS_OF: Readonly<Record<AclResourceType, readonly AclOperati
 
 export type Pattern = Pick<Grant, "resourceName" | "patternType">;
 
-/** AC2. */
+/** Whether a literal, prefixed or wildcard pattern matches the name (AC2). */
 export function covers(pattern: Pattern, name: string): boolean {
   if (pattern.patternType === "PREFIXED") return name.startsWith(pattern.resourceName);
   return pattern.resourceName === name || pattern.resourceName === "*";
@@ -24,7 +24,7 @@ export function coversAll({ patternType, resourceName }: Pattern): boolean {
   return patternType === "LITERAL" && resourceName === "*";
 }
 
-/** AC4. */
+/** Whether allowing one operation implies the requested one (AC4). */
 export function includesOperation(allowed: AclOperation, requested: AclOperation): boolean {
   if (allowed === requested || allowed === "ALL") return true;
   if (requested === "DESCRIBE_CONFIGS") return allowed === "ALTER_CONFIGS";
@@ -37,7 +37,7 @@ export function topicOfSubject(subject: string): string | null {
   return /^(.+)-(?:key|value)$/.exec(subject)?.[1] ?? null;
 }
 
-/** AC9. */
+/** Whether a token's scope includes the operation (AC9). */
 export function isInScope(
   scope: readonly Grant[],
   operation: AclOperation,

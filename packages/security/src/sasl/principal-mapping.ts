@@ -40,11 +40,11 @@ function compileRule(javaPattern: string, replacement: string, letterCase: strin
   if (foreign !== undefined)
     throw new SyntaxError(`the pattern ${javaPattern} uses ${foreign}, which is not supported`);
   const anywhere = new RegExp(pattern, `${flags}g`);
-  const whole = new RegExp(`^(?:${pattern})$`, flags);
+  const anchored = new RegExp(`^(?:${pattern})$`, flags);
   if ([...replacement.matchAll(REPLACEMENT_PART)].some(([part]) => part === "$"))
     throw new SyntaxError(`the replacement ${replacement} has a $ without a group; write \\$ for the character`);
   return (name) => {
-    if (!whole.test(name)) return null;
+    if (!anchored.test(name)) return null;
     let user = "";
     let at = 0;
     // As in Kafka, every match is replaced, which differs from one replacement for a pattern without anchors.

@@ -194,7 +194,7 @@ describe("the session", () => {
     [2_000, 3_000, 2_000],
     [4_000, 3_000, 3_000],
     [0, -10, 0],
-  ])("SA10 limit %i and token %i last %i; never for ever (KAFKA-13848)", (sessionMaxMs, validForMs, lifetimeMs) => {
+  ])("SA10 limit %i and token %i last %i, never indefinitely (KAFKA-13848)", (sessionMaxMs, validForMs, lifetimeMs) => {
     const session = newSession(sessionMaxMs);
     expect(logIn(session, 0, accepted("user", { validForMs }))).toMatchObject({ type: "authenticated", lifetimeMs });
     expect(session.route("other", lifetimeMs)).toBe("expired");

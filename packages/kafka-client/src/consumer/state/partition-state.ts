@@ -13,7 +13,7 @@ export type Step =
 
 export type Fetched = Pick<ConsumerBatch, "records" | "next" | "leader" | "compression"> & { readonly log: LogOffsets };
 
-/** What is left of a poll's limits. */
+/** The remainder of a poll's limits. */
 export interface Budget {
   records: number;
   bytes: number;
@@ -65,7 +65,7 @@ export class PartitionState implements TopicPartition {
     this.#clearErrors();
   }
 
-  /** Forgets what was fetched and not returned, so that it is fetched again. */
+  /** Discards the records that were fetched but not returned, so that they are fetched again. */
   discardBuffer(): void {
     if (this.#buffer.length === 0) return;
     this.#clearBuffer();

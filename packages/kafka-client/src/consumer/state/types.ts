@@ -55,7 +55,7 @@ export interface PartitionStatus extends TopicPartition {
 
 export interface TakeLimits {
   readonly maxRecords?: number;
-  /** Of keys and values. The first record is returned even if it is larger. */
+  /** Counts keys and values. The first record is returned even if it is larger. */
   readonly maxBytes?: number;
   readonly maxBatches?: number;
 }

@@ -55,7 +55,7 @@ function canJoin({ node, first, sizeBytes }: BrokerRequest, batch: ReadyBatch, s
   return isr.length === batch.sentTo.isr.length && isr.every((replica) => batch.sentTo.isr.includes(replica));
 }
 
-/** acks=0 is sent as 1: its caller does not wait, but the lane needs the response to send its next batch. */
+/** acks=0 is sent as 1: its caller does not wait, but the queue needs the response to send its next batch. */
 function acksOf({ delivery }: ReadyBatch): number {
   return delivery.acks === "all" ? -1 : 1;
 }

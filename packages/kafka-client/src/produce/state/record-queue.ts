@@ -8,7 +8,7 @@ import {
   isRecordFailure,
   type OutcomeListener,
   type ProduceOutcome,
-  type RecordFault,
+  type InvalidRecord,
 } from "../delivery.ts";
 import { type AnyNewRecord, sizeOf, splitBySize } from "../new-record.ts";
 
@@ -106,14 +106,14 @@ export class RecordQueue {
     return [];
   }
 
-  #requeueValid(batch: readonly Job[], faults: readonly RecordFault[]): CompletedJob[] {
+  #requeueValid(batch: readonly Job[], faults: readonly InvalidRecord[]): CompletedJob[] {
     const failed: CompletedJob[] = [];
     const again: Job[] = [];
     let start = 0;
     let next = 0;
     for (const job of batch) {
       const end = start + job.records.length;
-      const own: RecordFault[] = [];
+      const own: InvalidRecord[] = [];
       for (; next < faults.length && faults[next]!.index < end; next++)
         own.push({ ...faults[next]!, index: faults[next]!.index - start });
       if (own.length === 0) again.push(job);

@@ -180,8 +180,8 @@ test("PR4 PR8 without a leader, records fail at their deadline with nothing writ
 });
 
 test("PR6 PR8 without a deadline, a batch is retried unchanged for as long as shouldRetry agrees", () => {
-  const asked: ErrorName[] = [];
-  const harness = new Harness(1, { shouldRetry: ({ error }) => asked.push(error) < 3 });
+  const retryChecks: ErrorName[] = [];
+  const harness = new Harness(1, { shouldRetry: ({ error }) => retryChecks.push(error) < 3 });
   harness.submit(0, 1, { timeoutMs: Infinity });
   const [first] = harness.poll();
   harness.respond(first!, () => "NOT_ENOUGH_REPLICAS");
@@ -191,7 +191,7 @@ test("PR6 PR8 without a deadline, a batch is retried unchanged for as long as sh
   harness.poll(30_000);
   expect(harness.results()).toEqual(["pending"]);
   harness.poll(30_000);
-  expect(asked).toEqual(["NOT_ENOUGH_REPLICAS", "REQUEST_TIMED_OUT", "REQUEST_TIMED_OUT"]);
+  expect(retryChecks).toEqual(["NOT_ENOUGH_REPLICAS", "REQUEST_TIMED_OUT", "REQUEST_TIMED_OUT"]);
   expect(harness.results()).toEqual(["REQUEST_TIMED_OUT possible"]);
 });
 
@@ -280,8 +280,8 @@ function simulate(seed: number, timeoutMs: number) {
     events.set(atMs, [...(events.get(atMs) ?? []), event]);
   };
   const send = (request: SenderRequest) => {
-    const batches = Array.from(request.batches.values(), ({ delivery, bytes, lane }) => {
-      const values = lane.batch!.records.map(({ value }) => (value as Buffer).readUInt32BE());
+    const batches = Array.from(request.batches.values(), ({ delivery, bytes, queue }) => {
+      const values = queue.batch!.records.map(({ value }) => (value as Buffer).readUInt32BE());
       return { index: delivery.partition, bytes, values };
     });
     const arrive = () =>
@@ -328,13 +328,13 @@ test.each([
       const { results, outcomes, logs } = simulate(seed, timeoutMs);
       const offsets = new Map(logs.flatMap((log) => log.map((value, offset) => [value, offset] as const)));
       expect(offsets.size, `duplicates with seed ${seed}`).toBe(logs.flat().length);
-      const wrong = results.filter((result, value) => {
+      const problem = results.filter((result, value) => {
         const outcome = outcomes.get(value);
         if (outcome?.ok === true) return offsets.get(value) !== outcome.firstOffset;
         if (result === "INVALID_RECORD none") return !isInvalid(value);
         return outcome === undefined || (outcome.failure.sideEffects === "none" && offsets.has(value));
       });
-      expect(wrong, `wrong outcomes with seed ${seed}`).toEqual([]);
+      expect(problem, `wrong outcomes with seed ${seed}`).toEqual([]);
       for (const log of logs) {
         const acknowledged = log.filter((value) => results[value] === "ok");
         expect(acknowledged, `order with seed ${seed}`).toEqual(acknowledged.toSorted((a, b) => a - b));

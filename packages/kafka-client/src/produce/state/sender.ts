@@ -1,6 +1,6 @@
 /**
- * The producer's state machine (SPEC.md). Records queue in lanes, each with one batch in flight, and records that
- * arrive meanwhile form the next batch. It has no clock and does no I/O: `poll` returns the requests to send.
+ * The producer's state machine (SPEC.md). Each partition queue has one batch in flight, and records that arrive
+ * meanwhile form the next batch. It has no clock and does no I/O: `poll` returns the requests to send.
  */
 import type { Random } from "@vitrine/core";
 import type { CallResult, TopicInfo } from "@vitrine/engine";
@@ -35,7 +35,7 @@ export interface SenderOptions extends BatchContext {
     acquire(partitionKey: string): Sequencer;
     release?(partitionKey: string, sequencer: Sequencer): void;
   };
-  /** A transaction has one sequence per partition, and therefore one lane. */
+  /** A transaction has one sequence per partition, and therefore one queue. */
   readonly isTransactional: boolean;
   readonly stopsPartition: (failure: Failure) => boolean;
 }
@@ -45,25 +45,25 @@ export interface Submission extends Pick<Job, "records" | "deadlineMs" | "isAtom
   readonly identity?: BatchIdentity | undefined;
 }
 
-interface Lane {
+interface PartitionQueue {
   readonly key: string;
   readonly partitionKey: string;
   readonly delivery: Delivery;
   readonly sequencer: Sequencer;
   readonly hasCallerIdentity: boolean;
-  readonly queue: RecordQueue;
+  readonly pending: RecordQueue;
   batch: Batch | null;
 }
 
-interface LaneKeys {
+interface QueueKeys {
   readonly delivery: Delivery;
   readonly partitionKey: string;
-  /** The key of the lane for writes without a caller's identity. */
+  /** The key of the queue for writes without a caller's identity. */
   readonly shared: string;
 }
 
 interface SentBatch extends ReadyBatch {
-  readonly lane: Lane;
+  readonly queue: PartitionQueue;
 }
 
 export type SenderRequest = BrokerRequest<SentBatch>;
@@ -79,16 +79,16 @@ interface PollResult {
 export class Sender {
   readonly #options: SenderOptions;
   readonly #sticky: StickyPartitioner;
-  readonly #lanes = new Map<string, Lane>();
-  /** The lanes that have no batch in flight. */
-  readonly #waiting = new Set<Lane>();
+  readonly #queues = new Map<string, PartitionQueue>();
+  /** The queues that have no batch in flight. */
+  readonly #waiting = new Set<PartitionQueue>();
   readonly #inFlight = new Set<SenderRequest>();
   /** By partition key: the bytes that are queued or in flight, and when the current batch was formed. */
   readonly #pendingBytes = new Map<string, number>();
   readonly #batchStartMs = new Map<string, number>();
   #completed: CompletedJob[] = [];
   #jobCount = 0;
-  #lastKeys: LaneKeys | null = null;
+  #lastKeys: QueueKeys | null = null;
   #totalPendingBytes = 0;
   /** The recent maximum of `#totalPendingBytes`. */
   #peakBytes = 0;
@@ -102,7 +102,7 @@ export class Sender {
   }
 
   get isIdle(): boolean {
-    return this.#lanes.size === 0;
+    return this.#queues.size === 0;
   }
 
   /** The partition for records without a key. */
@@ -120,16 +120,16 @@ export class Sender {
     const id = this.#jobCount++;
     const { partitionKey, shared } = this.#keysOf(delivery);
     const key = identity === undefined ? shared : String(id);
-    let lane = this.#lanes.get(key);
-    if (lane === undefined) {
+    let queue = this.#queues.get(key);
+    if (queue === undefined) {
       const hasCallerIdentity = identity !== undefined;
       const sequencer: Sequencer = identity ? { identity, settle: () => "done" } : sequencers.acquire(partitionKey);
-      lane = { key, partitionKey, delivery, sequencer, hasCallerIdentity, queue: new RecordQueue(), batch: null };
-      this.#lanes.set(key, lane);
-      this.#waiting.add(lane);
+      queue = { key, partitionKey, delivery, sequencer, hasCallerIdentity, pending: new RecordQueue(), batch: null };
+      this.#queues.set(key, queue);
+      this.#waiting.add(queue);
     }
     const bytes = sizeOf(records);
-    lane.queue.add({ id, records, bytes, from: 0, deadlineMs, isAtomic, onOutcome });
+    queue.pending.add({ id, records, bytes, from: 0, deadlineMs, isAtomic, onOutcome });
     this.#addPending(partitionKey, bytes);
     return bytes;
   }
@@ -140,12 +140,12 @@ export class Sender {
     const ready: SentBatch[] = [];
     const leaderless: string[] = [];
     let wakeAtMs = Infinity;
-    for (const lane of this.#waiting) {
-      const lingers = lingerUntilMs !== null && lane.batch === null && !lane.hasCallerIdentity;
-      const sent = lingers ? null : this.#advance(lane, nowMs);
+    for (const queue of this.#waiting) {
+      const lingers = lingerUntilMs !== null && queue.batch === null && !queue.hasCallerIdentity;
+      const sent = lingers ? null : this.#advance(queue, nowMs);
       if (sent !== null) ready.push(sent);
-      else wakeAtMs = Math.min(wakeAtMs, lingers ? lingerUntilMs : (lane.batch?.retryAtMs ?? Infinity));
-      if (lane.batch?.isLeaderless === true) leaderless.push(lane.delivery.topic.name);
+      else wakeAtMs = Math.min(wakeAtMs, lingers ? lingerUntilMs : (queue.batch?.retryAtMs ?? Infinity));
+      if (queue.batch?.isLeaderless === true) leaderless.push(queue.delivery.topic.name);
     }
     const requests = groupIntoRequests(ready, this.#options.cluster.selfId);
     for (const request of requests) this.#inFlight.add(request);
@@ -159,15 +159,15 @@ export class Sender {
       const attempt = result.ok
         ? resultOfResponse(cluster, sent, result.body)
         : resultOfCallFailure(cluster, sent, result.reason);
-      this.#endAttempt(sent.lane, attempt, nowMs);
+      this.#endAttempt(sent.queue, attempt, nowMs);
     }
   }
 
   /** The request was not sent, because its partitions could not be added to the transaction. */
   onRequestRejected(request: SenderRequest, failure: Failure, nowMs: number): void {
-    for (const { lane } of request.batches.values()) {
-      this.#waiting.add(lane);
-      this.#finishBatch(lane, { ok: false, failure }, nowMs);
+    for (const { queue } of request.batches.values()) {
+      this.#waiting.add(queue);
+      this.#finishBatch(queue, { ok: false, failure }, nowMs);
     }
     this.#inFlight.delete(request);
   }
@@ -185,7 +185,7 @@ export class Sender {
         const current = cluster.topicById(sent.delivery.topic.topicId)?.partitions[partition] ?? sent.sentTo;
         if (current.leader === -1 || current.leader === leader || current.leaderEpoch <= leaderEpoch) continue;
         request.batches.delete(key);
-        this.#endAttempt(sent.lane, resultOfCallFailure(cluster, sent, "disconnected"), nowMs);
+        this.#endAttempt(sent.queue, resultOfCallFailure(cluster, sent, "disconnected"), nowMs);
       }
       if (request.batches.size === 0 && this.#inFlight.delete(request)) abandoned.push(request);
     }
@@ -200,8 +200,8 @@ export class Sender {
     return completed;
   }
 
-  /** Consecutive writes usually share a lane, and every new string has to be flattened and hashed for its lookups. */
-  #keysOf(delivery: Delivery): LaneKeys {
+  /** Consecutive writes usually share a queue, and every new string has to be flattened and hashed for its lookups. */
+  #keysOf(delivery: Delivery): QueueKeys {
     const { topic, partition, acks, timeoutMs, compression } = delivery;
     const last = this.#lastKeys?.delivery;
     const isSamePartition = last?.topic === topic && last.partition === partition;
@@ -212,11 +212,11 @@ export class Sender {
     return (this.#lastKeys = { delivery, partitionKey, shared: partitionKey + settings });
   }
 
-  /** Returns the time until which new batches wait, or null. Lanes linger together so that they share requests. */
+  /** Returns the time until which new batches wait, or null. Queues linger together so that they share requests. */
   #linger(nowMs: number, concurrentCalls: number | null): number | null {
     if (concurrentCalls !== null && concurrentCalls >= BUSY_CALLS) this.#busyUntilMs = nowMs + BUSY_MS;
     if (this.#totalPendingBytes >= this.#peakBytes || nowMs >= this.#peakUntilMs) {
-      // Halving keeps a quiet moment between two batches from resetting it.
+      // The peak is halved, not reset, so that it outlasts a short pause between two batches.
       this.#peakBytes = Math.max(this.#totalPendingBytes, Math.min(this.#peakBytes / 2, FULL_BATCH_BYTES));
       this.#peakUntilMs = nowMs + PEAK_MS;
     }
@@ -224,8 +224,8 @@ export class Sender {
     this.#lingerUntilMs = null;
     if (concurrentCalls === null || nowMs >= this.#busyUntilMs || nowMs >= untilMs) return null;
     let readyBytes = 0;
-    for (const { batch, queue, hasCallerIdentity, partitionKey } of this.#waiting) {
-      if (batch !== null || queue.isEmpty || hasCallerIdentity) continue;
+    for (const { batch, pending, hasCallerIdentity, partitionKey } of this.#waiting) {
+      if (batch !== null || pending.isEmpty || hasCallerIdentity) continue;
       const bytes = this.#pendingBytes.get(partitionKey)!;
       if (bytes >= FULL_BATCH_BYTES) return null;
       readyBytes += bytes;
@@ -234,91 +234,98 @@ export class Sender {
     return readyBytes === 0 || readyBytes > this.#peakBytes * READY_SHARE ? null : (this.#lingerUntilMs = untilMs);
   }
 
-  /** Returns the lane's next attempt, or null if it must wait or has no records left. */
-  #advance(lane: Lane, nowMs: number): SentBatch | null {
-    const { partitionKey, delivery } = lane;
+  /** Returns the queue's next attempt, or null if it must wait or has no records left. */
+  #advance(queue: PartitionQueue, nowMs: number): SentBatch | null {
+    const { partitionKey, delivery } = queue;
     for (;;) {
-      const batch = (lane.batch ??= this.#formBatch(lane, nowMs));
+      const batch = (queue.batch ??= this.#formBatch(queue, nowMs));
       if (batch === null) break;
       const next = batch.next(nowMs);
       if (next === null) return null;
       if ("ok" in next) {
-        this.#finishBatch(lane, next, nowMs);
+        this.#finishBatch(queue, next, nowMs);
         continue;
       }
-      this.#waiting.delete(lane);
-      return { lane, partitionKey, delivery, sentTo: next, bytes: batch.bytes, remainingMs: batch.expiresAtMs - nowMs };
+      this.#waiting.delete(queue);
+      return {
+        queue,
+        partitionKey,
+        delivery,
+        sentTo: next,
+        bytes: batch.bytes,
+        remainingMs: batch.expiresAtMs - nowMs,
+      };
     }
-    this.#removeIfEmpty(lane);
+    this.#removeIfEmpty(queue);
     return null;
   }
 
-  #formBatch(lane: Lane, nowMs: number): Batch | null {
+  #formBatch(queue: PartitionQueue, nowMs: number): Batch | null {
     const { cluster } = this.#options;
-    const { delivery, queue, sequencer } = lane;
+    const { delivery, pending, sequencer } = queue;
     const { topicId } = delivery.topic;
-    const { batch: jobs, expired } = queue.take(nowMs, batchCapacity(cluster.topicById(topicId) ?? delivery.topic));
+    const { batch: jobs, expired } = pending.take(nowMs, batchCapacity(cluster.topicById(topicId) ?? delivery.topic));
     const failure = expired.length > 0 ? notSentInTime(cluster, delivery) : null;
     if (failure !== null) {
       const failed = this.#options.stopsPartition(failure) ? [...expired, ...jobs.splice(0)] : expired;
       this.#fail(
-        lane,
+        queue,
         failed.map((job) => ({ job, outcome: { ok: false, failure } })),
       );
     }
     if (jobs.length === 0) return null;
     const batch = new Batch(this.#options, { delivery, jobs, identity: sequencer.identity }, nowMs);
-    if (lane.hasCallerIdentity) return batch;
+    if (queue.hasCallerIdentity) return batch;
     const bytes = jobs.reduce((sum, job) => sum + job.bytes, 0);
     this.#sticky.onBatchSent(topicId, delivery.partition, { records: batch.records.length, bytes });
-    this.#batchStartMs.set(lane.partitionKey, nowMs);
+    this.#batchStartMs.set(queue.partitionKey, nowMs);
     return batch;
   }
 
-  #endAttempt(lane: Lane, result: AttemptResult, nowMs: number): void {
-    this.#waiting.add(lane);
-    const outcome = lane.batch!.onAttempt(result, nowMs);
-    if (outcome !== null) this.#finishBatch(lane, outcome, nowMs);
+  #endAttempt(queue: PartitionQueue, result: AttemptResult, nowMs: number): void {
+    this.#waiting.add(queue);
+    const outcome = queue.batch!.onAttempt(result, nowMs);
+    if (outcome !== null) this.#finishBatch(queue, outcome, nowMs);
   }
 
-  #finishBatch(lane: Lane, outcome: ProduceOutcome, nowMs: number): void {
-    const { delivery, sequencer, queue, hasCallerIdentity } = lane;
-    const { jobs, records } = lane.batch!;
+  #finishBatch(queue: PartitionQueue, outcome: ProduceOutcome, nowMs: number): void {
+    const { delivery, sequencer, pending, hasCallerIdentity } = queue;
+    const { jobs, records } = queue.batch!;
     if (sequencer.settle(outcome, records.length) === "resend") {
-      lane.batch = new Batch(this.#options, { delivery, jobs, identity: sequencer.identity }, nowMs);
+      queue.batch = new Batch(this.#options, { delivery, jobs, identity: sequencer.identity }, nowMs);
       return;
     }
-    lane.batch = null;
-    if (!hasCallerIdentity) this.#batchStartMs.delete(lane.partitionKey);
+    queue.batch = null;
+    if (!hasCallerIdentity) this.#batchStartMs.delete(queue.partitionKey);
     if (outcome.ok) {
-      // A duplicate of the producer's own retry is no duplicate to the caller, which sent the records once.
+      // The caller sent the records once, so a duplicate from an internal retry is not reported.
       const { duplicate: _, ...written } = outcome;
       let { firstOffset } = outcome;
       for (const job of jobs) {
-        this.#complete(lane, job, hasCallerIdentity ? outcome : { ...written, firstOffset });
+        this.#complete(queue, job, hasCallerIdentity ? outcome : { ...written, firstOffset });
         firstOffset += job.records.length;
       }
-    } else this.#fail(lane, queue.onBatchFailed(jobs, outcome));
-    this.#removeIfEmpty(lane);
+    } else this.#fail(queue, pending.onBatchFailed(jobs, outcome));
+    this.#removeIfEmpty(queue);
   }
 
-  #fail(lane: Lane, failed: readonly CompletedJob[]): void {
-    for (const { job, outcome } of failed) this.#complete(lane, job, outcome);
+  #fail(queue: PartitionQueue, failed: readonly CompletedJob[]): void {
+    for (const { job, outcome } of failed) this.#complete(queue, job, outcome);
     const stop = failed.find(({ outcome }) => !outcome.ok && this.#options.stopsPartition(outcome.failure));
     if (stop === undefined || stop.outcome.ok) return;
     const failure: Failure = { ...stop.outcome.failure, sideEffects: "none" };
-    for (const job of lane.queue.takeAfter(stop.job)) this.#complete(lane, job, { ok: false, failure });
+    for (const job of queue.pending.takeAfter(stop.job)) this.#complete(queue, job, { ok: false, failure });
   }
 
-  #complete({ partitionKey }: Lane, job: Job, outcome: ProduceOutcome): void {
+  #complete({ partitionKey }: PartitionQueue, job: Job, outcome: ProduceOutcome): void {
     this.#addPending(partitionKey, -job.bytes);
     this.#completed.push({ job, outcome });
   }
 
-  #removeIfEmpty(lane: Lane): void {
-    if (!lane.queue.isEmpty || !this.#waiting.delete(lane)) return;
-    this.#lanes.delete(lane.key);
-    if (!lane.hasCallerIdentity) this.#options.sequencers.release?.(lane.partitionKey, lane.sequencer);
+  #removeIfEmpty(queue: PartitionQueue): void {
+    if (!queue.pending.isEmpty || !this.#waiting.delete(queue)) return;
+    this.#queues.delete(queue.key);
+    if (!queue.hasCallerIdentity) this.#options.sequencers.release?.(queue.partitionKey, queue.sequencer);
   }
 
   #addPending(partitionKey: string, bytes: number): void {

@@ -42,7 +42,7 @@ test.each(["UNKNOWN_PRODUCER_ID", "INVALID_PRODUCER_EPOCH", "CLUSTER_AUTHORIZATI
   (error) => expect(newPool().acquire("orders/0").settle(rejected(error, "possible"), 1)).toBe("done"),
 );
 
-test("a partition's sequencer is reused, by one lane at a time", () => {
+test("a partition's sequencer is reused, by one queue at a time", () => {
   const pool = newPool();
   const [one, two] = [pool.acquire("orders/0"), pool.acquire("orders/0")];
   expect(two.identity!.producerId).not.toBe(one.identity!.producerId);

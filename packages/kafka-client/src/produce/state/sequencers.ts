@@ -1,7 +1,7 @@
 /**
  * Producer ids and sequences (KIP-98), which let a batch be resent without duplicates after a lost response. A leader
- * accepts a producer's batches only in sequence, so a lane holds its sequencer exclusively while it has records. The
- * partition's next lane reuses that sequencer, which keeps the leader's producer state small.
+ * accepts a producer's batches only in sequence, so a queue holds its sequencer exclusively while it has records. The
+ * partition's next queue reuses that sequencer, which keeps the leader's producer state small.
  */
 import type { BatchIdentity, ProduceOutcome } from "../delivery.ts";
 

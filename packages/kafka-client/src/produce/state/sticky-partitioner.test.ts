@@ -32,7 +32,7 @@ test("one partition is kept until its batch leaves", () => {
   expect(seen).toEqual(new Set([0, 1, 2, 3]));
 });
 
-test("partitions without a leader are left out while others have one, and a choice is dropped when its leader goes", () => {
+test("leaderless partitions are skipped while others have a leader, and a choice ends when it loses its leader", () => {
   const sticky = new StickyPartitioner(seededRandom(2));
   for (let i = 0; i < 50; i++) {
     const next = sticky.choose("t", partitions([-1, 1, -1]), () => 0);
@@ -43,7 +43,7 @@ test("partitions without a leader are left out while others have one, and a choi
   expect([0, 1]).toContain(sticky.choose("u", partitions([-1, -1]), () => 0));
 });
 
-test("a long queue is drawn less often, as its share of the room says", () => {
+test("a partition with a long queue is chosen less often", () => {
   const sticky = new StickyPartitioner(seededRandom(3));
   const queued = [9, 0];
   const counts = [0, 0];
@@ -57,7 +57,7 @@ test("a long queue is drawn less often, as its share of the room says", () => {
   expect(counts[0]! / 2_000).toBeLessThan(0.13);
 });
 
-test("a crowd with small records keeps its partition for a full batch, unless it is slow", () => {
+test("concurrent small writes stick to a partition for a full batch, unless it is slow", () => {
   const sticky = new StickyPartitioner(seededRandom(4));
   const rows = partitions([1, 1, 1, 1]);
   const keptFor = (count: number, each: { records: number; bytes: number }) => {

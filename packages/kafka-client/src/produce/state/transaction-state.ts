@@ -20,7 +20,7 @@ export class TransactionState {
   /** The first failure of the transaction, which must then abort, or the fatal error. */
   failure: Failure | null = null;
   epoch: ProducerEpoch = { producerId: -1, producerEpoch: -1 };
-  /** Whether the coordinator may know of the transaction. An empty transaction ends without a request. */
+  /** Whether the coordinator may have registered the transaction. An empty transaction ends without a request. */
   isStarted = false;
   /** A request with an unknown outcome could still arrive, and would then affect the next transaction. */
   needsNewEpoch = false;
@@ -34,7 +34,7 @@ export class TransactionState {
 
   acquire(partitionKey: string): Sequencer {
     const sequences = this.#sequences;
-    // The epoch changes only between transactions, when no lane exists.
+    // The epoch changes only between transactions, when no queue exists.
     const { epoch } = this;
     return {
       get identity() {
