@@ -8,8 +8,8 @@ export function inPreferredOrder(
   live: readonly NodeId[],
   {
     lastSourceId,
-    heardMs: lastContactMs,
-  }: { readonly lastSourceId: NodeId | null; readonly heardMs: ReadonlyMap<NodeId, number> },
+    lastContactMs,
+  }: { readonly lastSourceId: NodeId | null; readonly lastContactMs: ReadonlyMap<NodeId, number> },
 ): readonly NodeId[] {
   const rank = (id: NodeId) => (id === lastSourceId ? Number.POSITIVE_INFINITY : (lastContactMs.get(id) ?? 0));
   return live.toSorted((a, b) => (rank(a) === rank(b) ? 0 : rank(b) - rank(a)));

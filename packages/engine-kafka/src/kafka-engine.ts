@@ -299,7 +299,7 @@ class AttachedEngine implements KafkaEngine {
   async #requestAnyBroker<K extends ApiKeyNumber>(apiKey: K, body: RequestOf<K>): Promise<TimedResponse<K> | null> {
     const known = inPreferredOrder(this.#liveBrokers(), {
       lastSourceId: this.#lastSourceId,
-      heardMs: this.#lastContactMs,
+      lastContactMs: this.#lastContactMs,
     });
     for (const node of [...known, ...this.#options.bootstrap.map((_, index) => bootstrapId(index))]) {
       const startedMs = performance.now();

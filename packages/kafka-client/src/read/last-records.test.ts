@@ -19,7 +19,7 @@ function search(
     else last.take(seen, seen.at(-1)! + 1);
   }
   const { start } = last;
-  return { start, looks: reads, records: log.offsets.filter((offset) => offset >= start) };
+  return { start, reads, records: log.offsets.filter((offset) => offset >= start) };
 }
 
 /** Logs that consist of runs of records, each with its own distance between offsets. */
@@ -45,13 +45,13 @@ test("the search finds the last N records, or all if there are fewer, regardless
 
 test("a log without gaps takes one read", () => {
   const offsets = Array.from({ length: 1_000 }, (_, i) => i);
-  expect(search({ offsets, logStart: 0, end: 1_000 }, 10)).toMatchObject({ start: 990, looks: 1 });
+  expect(search({ offsets, logStart: 0, end: 1_000 }, 10)).toMatchObject({ start: 990, reads: 1 });
 });
 
 test("at the read limit, the rest is estimated in offsets, and never exceeds the requested count", () => {
   // One record per thousand offsets, and one record per read.
   const offsets = Array.from({ length: 10_000 }, (_, i) => i * 1_000);
-  const { looks: reads, records } = search({ offsets, logStart: 0, end: 10_000_000 }, 500, 1);
+  const { reads, records } = search({ offsets, logStart: 0, end: 10_000_000 }, 500, 1);
   expect(reads).toBe(32);
   expect(records.length).toBeLessThan(500);
 });
