@@ -24,7 +24,7 @@ import type { BrokerPart } from "./runtime/broker-part.ts";
 import { brokerRuntime } from "./runtime/broker-runtime.ts";
 import { ColdReads } from "./log/cold-reads.ts";
 import type { BrokerConfig } from "./config/config.ts";
-import { type Asker, ControllerChannel, type ChannelResult } from "./controller/controller-channel.ts";
+import { type Requester, ControllerChannel, type ChannelResult } from "./controller/controller-channel.ts";
 import { DeadBrokers } from "./controller/dead-brokers.ts";
 import { DiskHealth } from "./disk-health/disk-health.ts";
 import { isEncodable } from "./requests/encodable.ts";
@@ -160,7 +160,7 @@ export class Broker {
     this.#channel = new ControllerChannel(runtime, this.#active, () => this.controllerId, security);
     const brokerEpoch = () => this.brokerEpoch;
     this.#partitions = new Partitions(runtime, brokerEpoch, options.changesPerTurn);
-    const metadata = { image, isCurrent: () => this.#isCurrent(), takenUpTo: () => this.#partitions.takenUpTo };
+    const metadata = { image, isCurrent: () => this.#isCurrent(), appliedOffset: () => this.#partitions.appliedOffset };
     this.#lifecycle = roles.broker
       ? new Lifecycle(runtime, this.#channel, metadata, this.disk, () => this.#onDrained())
       : null;
@@ -292,7 +292,7 @@ export class Broker {
   get isReady(): boolean {
     if (!this.hasCaughtUp) return false;
     if (this.#lifecycle)
-      return this.#lifecycle.state === "running" && this.#lifecycle.isHeard(this.#options.clock.nowMs());
+      return this.#lifecycle.state === "running" && this.#lifecycle.isSessionAlive(this.#options.clock.nowMs());
     return this.controllerId >= 0;
   }
 
@@ -385,7 +385,7 @@ export class Broker {
     body: unknown,
     timeoutMs: number,
     onResult: (result: ChannelResult) => void,
-    { principal = this.access.ownPrincipal, actor = null }: Partial<Pick<Asker, "principal" | "actor">> = {},
+    { principal = this.access.ownPrincipal, actor = null }: Partial<Pick<Requester, "principal" | "actor">> = {},
   ): void {
     const request = { apiKey, apiVersion: -1, clientId: null, body };
     this.#runtime.enqueue(() => {
@@ -425,11 +425,11 @@ export class Broker {
 
   #run(isDataOnly: boolean): void {
     if (this.#started) this.#ticker.tick(this.#loop.nowMs, isDataOnly);
-    this.#effects.follow();
+    this.#effects.drain();
   }
 
   #tickMetadata(): void {
-    this.history.noteQuorum(this.hasQuorum(), () => this.#quorum.raft.view().epoch, this.#options.clock);
+    this.history.recordQuorum(this.hasQuorum(), () => this.#quorum.raft.view().epoch, this.#options.clock);
     const snapshot = this.#metadata.takeSnapshot();
     if (snapshot) {
       this.#options.store.saveSnapshot(snapshot);

@@ -1,4 +1,4 @@
-export { actionNote, type ActionNote } from "./controller/audit-entries.ts";
+export { auditEntryRequest, type AuditEntry } from "./controller/audit-entries.ts";
 export { checksInThisThread } from "./log/arriving-batches.ts";
 export * from "./broker.ts";
 export type * from "./broker-options.ts";

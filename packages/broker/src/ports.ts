@@ -69,7 +69,7 @@ export interface RequestContext {
   /** The client's software as reported in ApiVersions (KIP-511), if any. */
   readonly software?: () => { readonly name: string | null; readonly version: string | null };
   /** Records why a request was rejected because of the client or its data. The message is shown with the connection. */
-  readonly noteRefusal?: (reason: string) => void;
+  readonly recordRejection?: (reason: string) => void;
   /** Calls the listener once the connection is closed; at once if it already is. Absent if there is no connection. */
   readonly onClosed?: (listener: () => void) => void;
   /** The response is written to a connection, so record batches may be returned in pieces (`recordsInPieces`). */

@@ -28,7 +28,7 @@ const actions = () => cluster.broker(1).image.actions;
 function setRetention(to: number, value: string, listener: "client" | "peer" = "client"): void {
   const configs = [{ name: "retention.ms", configOperation: 0, value }];
   const resources = [{ resourceType: TOPIC, resourceName: "t", configs }];
-  client.ask(to, ApiKey.IncrementalAlterConfigs, 1, newIncrementalAlterConfigsRequest({ resources }), listener);
+  client.call(to, ApiKey.IncrementalAlterConfigs, 1, newIncrementalAlterConfigsRequest({ resources }), listener);
 }
 
 test("B92 clients' changes are audited whichever broker receives them, and nodes' own requests are not", () => {
@@ -60,7 +60,7 @@ test("B92 DeleteRecords is audited, except on repartition topics", () => {
   for (const name of ["t", "count-repartition"]) {
     client.produce(name, [{ key: null, value: new Uint8Array(1), timestampMs: BORN_MS }]);
     const topics = [{ name, partitions: [{ partitionIndex: 0, offset: -1 }] }];
-    client.ask(client.leaderOf(name), ApiKey.DeleteRecords, 2, newDeleteRecordsRequest({ topics, timeoutMs: 2_000 }));
+    client.call(client.leaderOf(name), ApiKey.DeleteRecords, 2, newDeleteRecordsRequest({ topics, timeoutMs: 2_000 }));
   }
   cluster.pass(1_000);
   expect(actions().slice(before + 1)).toMatchObject([
@@ -74,7 +74,7 @@ test("B92 an in-process caller can write an audit entry, and a client cannot", (
   const note = actionNote({ action: "delete-groups", changes });
   const actor: Actor = { principal: "User:ANONYMOUS", via: "console", address: "10.0.0.7", software: "Ünicode/1" };
   for (const id of [1, 2, 3]) {
-    client.ask(id, ApiKey.IncrementalAlterConfigs, 1, note);
+    client.call(id, ApiKey.IncrementalAlterConfigs, 1, note);
     cluster.broker(id).callController(ApiKey.IncrementalAlterConfigs, note, 1_000, () => {}, { actor });
   }
   cluster.pass(1_000);
@@ -82,13 +82,13 @@ test("B92 an in-process caller can write an audit entry, and a client cannot", (
 });
 
 test("B92 the audit log survives a controller failure and a restart", () => {
-  const told = actions();
+  const entries = actions();
   const { controllerId } = cluster;
   cluster.kill(controllerId);
   cluster.until(() => cluster.controllerId !== controllerId && cluster.controllerId >= 0, "the next controller");
   cluster.restart(controllerId);
   cluster.until(() => cluster.broker(controllerId).isReady, "the old one to be back");
-  expect(cluster.broker(controllerId).image.actions).toEqual(told);
+  expect(cluster.broker(controllerId).image.actions).toEqual(entries);
 });
 
 test("B93 a retention preview is exact to the batch and deletes nothing", () => {
@@ -96,23 +96,23 @@ test("B93 a retention preview is exact to the batch and deletes nothing", () => 
   for (const ageMs of [90_000, 80_000, 10_000])
     client.produce("old", [{ key: null, value: new Uint8Array(100), timestampMs: BORN_MS - ageMs }]);
   const sizeBytes = client.logOf("old").sizeBytes;
-  const ask = (changes: readonly (readonly [string, string | null])[]) => {
+  const send = (changes: readonly (readonly [string, string | null])[]) => {
     const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: -2 }];
     const request = newListOffsetsRequest({
       replicaId: -1,
       topics: [{ name: "old", partitions }],
       unknownTags: [jsonTag(RETENTION_TAG, changes)],
     });
-    const row = client.ask(client.leaderOf("old"), ApiKey.ListOffsets, 11, request).topics[0]!.partitions[0]!;
+    const row = client.call(client.leaderOf("old"), ApiKey.ListOffsets, 11, request).topics[0]!.partitions[0]!;
     return [row.offset, tagJson(row, RETENTION_TAG)];
   };
   const third = sizeBytes / 3;
-  expect(ask([["retention.ms", "60000"]])).toEqual([2, { log_start: 0, bytes: 2 * third }]);
-  expect(ask([["retention.ms", "85000"]])).toEqual([1, { log_start: 0, bytes: third }]);
-  expect(ask([["retention.bytes", String(third)]])).toEqual([2, { log_start: 0, bytes: 2 * third }]);
-  expect(ask([["retention.ms", null]])).toEqual([0, { log_start: 0, bytes: 0 }]);
+  expect(send([["retention.ms", "60000"]])).toEqual([2, { log_start: 0, bytes: 2 * third }]);
+  expect(send([["retention.ms", "85000"]])).toEqual([1, { log_start: 0, bytes: third }]);
+  expect(send([["retention.bytes", String(third)]])).toEqual([2, { log_start: 0, bytes: 2 * third }]);
+  expect(send([["retention.ms", null]])).toEqual([0, { log_start: 0, bytes: 0 }]);
   expect(
-    ask([
+    send([
       ["retention.ms", "1"],
       ["cleanup.policy", "compact"],
     ]),

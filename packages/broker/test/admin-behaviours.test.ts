@@ -11,7 +11,7 @@ import {
   type CreatePartitionsRequestCreatePartitionsTopic,
 } from "@vitrine/protocol/types";
 import { beforeEach, expect, test } from "vitest";
-import { AdminClient, ask } from "./admin-client.ts";
+import { AdminClient, call } from "./admin-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 
 let cluster: SmallCluster;
@@ -35,7 +35,7 @@ function create(
     timeoutMs: 5_000,
     validateOnly: options.validateOnly ?? false,
   });
-  return ask(cluster, 2, ApiKey.CreateTopics, request, options.version ?? 7).topics[0]!;
+  return call(cluster, 2, ApiKey.CreateTopics, request, options.version ?? 7).topics[0]!;
 }
 
 function describe(resourceType: number, resourceName: string, to: NodeId = 1) {
@@ -45,7 +45,7 @@ function describe(resourceType: number, resourceName: string, to: NodeId = 1) {
     includeSynonyms: true,
     includeDocumentation: true,
   });
-  return ask(cluster, to, ApiKey.DescribeConfigs, request, 4).results[0]!;
+  return call(cluster, to, ApiKey.DescribeConfigs, request, 4).results[0]!;
 }
 
 function valueOf(resourceType: number, resourceName: string, name: string, to: NodeId = 1) {
@@ -127,14 +127,14 @@ test("M52 the only valid cleanup policies are delete, compact and both", () => {
 
 test("a broker describes its own settings by Kafka's names, but not those of another broker", () => {
   const { configs } = describe(BROKER, "1");
-  const told = new Map(configs.map((config) => [config.name, config.value]));
+  const described = new Map(configs.map((config) => [config.name, config.value]));
   for (const [name, value] of [
     ["listeners", "PLAINTEXT://:9092"],
     ["num.network.threads", "3"],
     ["num.io.threads", "8"],
     ["broker.session.timeout.ms", "3000"],
   ])
-    expect(told.get(name!), name).toBe(value);
+    expect(described.get(name!), name).toBe(value);
   expect(configs.every(({ documentation }) => documentation !== null && documentation.length > 10)).toBe(true);
   expect(nameOf(describe(BROKER, "2", 1).errorCode)).toBe("INVALID_REQUEST");
 });
@@ -182,7 +182,7 @@ test("T2 T8 names that collide in metrics are rejected; a recreated topic has a 
   expect(admin.produce("a.b", "old")).toBe(0);
   const away = [1, 2, 3].find((id) => id !== cluster.controllerId)!;
   cluster.kill(away);
-  const deleted = ask(
+  const deleted = call(
     cluster,
     cluster.controllerId,
     ApiKey.DeleteTopics,
@@ -212,7 +212,7 @@ test("T5 partitions can be added with manual or automatic assignment, and never 
       timeoutMs: 5_000,
       validateOnly,
     });
-    return nameOf(ask(cluster, 3, ApiKey.CreatePartitions, request, 3).results[0]!.errorCode);
+    return nameOf(call(cluster, 3, ApiKey.CreatePartitions, request, 3).results[0]!.errorCode);
   };
   const replicas = () =>
     [...cluster.broker(1).image.topicsByName.get("t")!.partitions.values()].map((one) => one.replicas);
@@ -233,13 +233,13 @@ test("T5 partitions can be added with manual or automatic assignment, and never 
 });
 
 test("CreateTopics v5+ returns the partition count, replication factor and configs, also when it only validates", () => {
-  const asked = {
+  const requested = {
     name: "t",
     numPartitions: -1,
     replicationFactor: -1,
     configs: [{ name: "retention.ms", value: "5" }],
   };
-  const planned = create(asked, { validateOnly: true });
+  const planned = create(requested, { validateOnly: true });
   expect(planned).toMatchObject({
     errorCode: 0,
     numPartitions: 1,
@@ -247,11 +247,11 @@ test("CreateTopics v5+ returns the partition count, replication factor and confi
     topicId: "AAAAAAAAAAAAAAAAAAAAAA",
   });
   expect(cluster.broker(1).image.topicsByName.has("t")).toBe(false);
-  const made = create(asked);
+  const made = create(requested);
   expect(made).toMatchObject({ errorCode: 0, numPartitions: 1, replicationFactor: 3 });
   expect(made.topicId).toBe(cluster.broker(cluster.controllerId).image.topicsByName.get("t")!.id);
-  const told = made.configs!.find(({ name }) => name === "retention.ms");
-  expect(told).toMatchObject({ value: "5", configSource: 1, readOnly: false });
+  const described = made.configs!.find(({ name }) => name === "retention.ms");
+  expect(described).toMatchObject({ value: "5", configSource: 1, readOnly: false });
   expect(made.configs!.length).toBe(describe(TOPIC, "t").configs.length);
 });
 
@@ -259,7 +259,7 @@ test("delete.topic.enable=false prevents topic deletion", () => {
   cluster = new SmallCluster({ "delete.topic.enable": "false" });
   admin = new AdminClient(cluster);
   admin.createTopic("t", [[1]]);
-  const deleted = ask(
+  const deleted = call(
     cluster,
     1,
     ApiKey.DeleteTopics,
@@ -273,7 +273,7 @@ test("delete.topic.enable=false prevents topic deletion", () => {
 test("a group whose settings were set is listed as a resource, so that tools find it", () => {
   const GROUP = 32;
   const listed = () =>
-    ask(cluster, 1, ApiKey.ListConfigResources, newListConfigResourcesRequest({ resourceTypes: [GROUP] }), 1)
+    call(cluster, 1, ApiKey.ListConfigResources, newListConfigResourcesRequest({ resourceTypes: [GROUP] }), 1)
       .configResources;
   expect(listed()).toEqual([]);
   expect(admin.set(GROUP, "g", { "consumer.session.timeout.ms": "50000" })).toBe("NONE");

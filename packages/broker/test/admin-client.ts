@@ -24,7 +24,7 @@ const TOPIC = 2;
 const BROKER = 4;
 
 /** Returns the response; throws if the connection closes or there is none. */
-export function ask<K extends keyof RequestMap>(
+export function call<K extends keyof RequestMap>(
   cluster: SmallCluster,
   to: NodeId,
   key: K,
@@ -58,7 +58,7 @@ export class AdminClient {
       assignments: replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds: [...brokerIds] })),
       configs: Object.entries(configs).map(([key, value]) => ({ name: key, value })),
     });
-    const reply = ask(
+    const reply = call(
       this.#cluster,
       this.#broker,
       ApiKey.CreateTopics,
@@ -93,7 +93,7 @@ export class AdminClient {
         },
       ],
     });
-    const reply = ask(this.#cluster, this.#broker, ApiKey.IncrementalAlterConfigs, request, 1);
+    const reply = call(this.#cluster, this.#broker, ApiKey.IncrementalAlterConfigs, request, 1);
     return errorFromCode(reply.responses[0]!.errorCode).name;
   }
 
@@ -104,13 +104,13 @@ export class AdminClient {
       replicas: replicas === null ? null : [...replicas],
     });
     const request = newAlterPartitionReassignmentsRequest({ topics: [{ name, partitions: [partition] }] });
-    const reply = ask(this.#cluster, to, ApiKey.AlterPartitionReassignments, request, 1);
+    const reply = call(this.#cluster, to, ApiKey.AlterPartitionReassignments, request, 1);
     return errorFromCode(reply.responses[0]!.partitions[0]!.errorCode).name;
   }
 
   /** The topics with a reassignment in progress. */
   moving(to: NodeId = this.#broker) {
-    return ask(this.#cluster, to, ApiKey.ListPartitionReassignments, newListPartitionReassignmentsRequest(), 0).topics;
+    return call(this.#cluster, to, ApiKey.ListPartitionReassignments, newListPartitionReassignmentsRequest(), 0).topics;
   }
 
   partition(name: string, index = 0) {
@@ -120,30 +120,30 @@ export class AdminClient {
 
   /** Writes one record with acks=all to partition 0; the offset, or the error's name. */
   produce(name: string, value: string): number | string {
-    const { error, offset } = this.produceAnswer(name, value);
+    const { error, offset } = this.produceResult(name, value);
     return error === "NONE" ? offset : error;
   }
 
   /** Like `produce`, but also returns the throttle and mute times. */
-  produceAnswer(name: string, value: string, acks = -1) {
+  produceResult(name: string, value: string, acks = -1) {
     const records = buildBatch([{ key: null, value: new TextEncoder().encode(value), timestampMs: 1_700_000_000_000 }]);
     const request = newProduceRequest({
       acks,
       timeoutMs: 2_000,
       topicData: [{ name, topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }],
     });
-    const answer = this.#cluster.send<ResponseOf<typeof ApiKey.Produce>>(
+    const response = this.#cluster.send<ResponseOf<typeof ApiKey.Produce>>(
       this.partition(name).leader,
       ApiKey.Produce,
       request,
       9,
     );
-    this.#cluster.until(() => answer.done, "the answer to a write");
-    const { muteMs } = answer;
-    if (answer.body === "close") throw new Error("a write was answered by closing the connection");
-    if (answer.body === null) return { error: "NONE", offset: -1, throttleTimeMs: 0, muteMs };
-    const data = answer.body.responses[0]!.partitionResponses[0]!;
-    const { throttleTimeMs } = answer.body;
+    this.#cluster.until(() => response.done, "the answer to a write");
+    const { muteMs } = response;
+    if (response.body === "close") throw new Error("a write was answered by closing the connection");
+    if (response.body === null) return { error: "NONE", offset: -1, throttleTimeMs: 0, muteMs };
+    const data = response.body.responses[0]!.partitionResponses[0]!;
+    const { throttleTimeMs } = response.body;
     return { error: errorFromCode(data.errorCode).name, offset: Number(data.baseOffset), throttleTimeMs, muteMs };
   }
 
@@ -155,7 +155,7 @@ export class AdminClient {
       maxBytes: 1 << 24,
       topics: [{ topic: name, topicId: ZERO_UUID, partitions: [partition] }],
     });
-    const reply = ask(this.#cluster, this.partition(name).leader, ApiKey.Fetch, request, 12);
+    const reply = call(this.#cluster, this.partition(name).leader, ApiKey.Fetch, request, 12);
     return splitBatches(reply.responses[0]!.partitions[0]!.records!)
       .batches.flatMap((batch) => readRecords(batch.bytes))
       .map((record) => new TextDecoder().decode(record.value!));

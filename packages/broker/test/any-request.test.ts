@@ -21,7 +21,7 @@ interface Known {
 }
 
 /** Replaces many random names and ids with existing ones, so that requests pass the initial validation. */
-function familiar(message: MessageTable, version: number, known: Known, random: Random): object {
+function withKnownNames(message: MessageTable, version: number, known: Known, random: Random): object {
   const value = (field: FieldTable, drawn: unknown): unknown => {
     if (Array.isArray(drawn)) return drawn.map((item) => value(field, item));
     if (!isPrimitive(field.type) && drawn !== null)
@@ -55,12 +55,12 @@ test("B55 B56 B58 every client request gets an encodable response, and no broker
       // Older Produce versions are advertised for old clients, but the listener rejects them.
       const apiVersion = Math.max(apiKey === 0 ? 3 : 0, min + below(random, max - min + 1));
       const { request } = APIS.find((api) => api.key === apiKey)!;
-      const asked = familiar(request, apiVersion, known, random);
+      const requested = withKnownNames(request, apiVersion, known, random);
       const header = { apiKey, apiVersion, correlationId: 1, clientId: "__proto__" };
-      const { body } = decodeRequest(encodeRequest(header, asked).subarray(4));
-      const answer = cluster.send<object>(1 + below(random, 3), apiKey, body, apiVersion);
+      const { body } = decodeRequest(encodeRequest(header, requested).subarray(4));
+      const response = cluster.send<object>(1 + below(random, 3), apiKey, body, apiVersion);
       cluster.pass(5);
-      if (answer.body !== null && answer.body !== "close") encodeResponse(apiKey, apiVersion, 1, answer.body);
+      if (response.body !== null && response.body !== "close") encodeResponse(apiKey, apiVersion, 1, response.body);
     }
   for (const { broker } of cluster.nodes.values()) expect([...broker.errors.counts]).toEqual([]);
 });

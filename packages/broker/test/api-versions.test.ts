@@ -8,12 +8,12 @@ import { TestClient } from "./test-client.ts";
 const cluster = new SmallCluster();
 const client = new TestClient(cluster);
 
-function ask(apiVersion: number, names: { name?: string; version?: string } = {}) {
+function send(apiVersion: number, names: { name?: string; version?: string } = {}) {
   const request = newApiVersionsRequest({
     clientSoftwareName: names.name ?? "test-client",
     clientSoftwareVersion: names.version ?? "1.0",
   });
-  const body = client.ask(1, ApiKey.ApiVersions, apiVersion, request);
+  const body = client.call(1, ApiKey.ApiVersions, apiVersion, request);
   const frame = encodeResponse(ApiKey.ApiVersions, apiVersion, 1, body);
   return decodeResponse(ApiKey.ApiVersions, apiVersion, frame.subarray(4)).body;
 }
@@ -21,7 +21,7 @@ function ask(apiVersion: number, names: { name?: string; version?: string } = {}
 test("B30 every version lists the same API keys, each once and in ascending order", () => {
   const expected = [...CLIENT_ADVERTISED].map(([apiKey]) => apiKey).toSorted((a, b) => a - b);
   for (const version of [0, 1, 2, 3, 4]) {
-    const { errorCode, apiKeys } = ask(version);
+    const { errorCode, apiKeys } = send(version);
     expect(errorCode).toBe(0);
     expect(apiKeys.map(({ apiKey }) => apiKey)).toEqual(expected);
   }
@@ -37,8 +37,8 @@ test.each([
   ["é", "1.0"],
 ])("B30 client software %j %j is rejected from version 3 on, and accepted before", (name, version) => {
   for (const apiVersion of [3, 4])
-    expect(errorFromCode(ask(apiVersion, { name, version }).errorCode).name).toBe("INVALID_REQUEST");
-  for (const apiVersion of [0, 1, 2]) expect(ask(apiVersion, { name, version }).errorCode).toBe(0);
+    expect(errorFromCode(send(apiVersion, { name, version }).errorCode).name).toBe("INVALID_REQUEST");
+  for (const apiVersion of [0, 1, 2]) expect(send(apiVersion, { name, version }).errorCode).toBe(0);
 });
 
 test("B30 the software names of real clients are accepted", () => {
@@ -48,12 +48,12 @@ test("B30 the software names of real clients are accepted", () => {
     ["kafka-python", "3.1.dev0"],
     ["a", "1"],
   ] as const)
-    expect(ask(4, { name, version }).errorCode).toBe(0);
+    expect(send(4, { name, version }).errorCode).toBe(0);
 });
 
 test("B31 features with minimum version 0 are returned in version 4 and omitted in version 3 (KAFKA-17011)", () => {
-  expect(ask(3).supportedFeatures).toEqual([{ name: "metadata.version", minVersion: 7, maxVersion: 30 }]);
-  expect(ask(4).supportedFeatures).toContainEqual({
+  expect(send(3).supportedFeatures).toEqual([{ name: "metadata.version", minVersion: 7, maxVersion: 30 }]);
+  expect(send(4).supportedFeatures).toContainEqual({
     name: "eligible.leader.replicas.version",
     minVersion: 0,
     maxVersion: 1,
@@ -62,7 +62,7 @@ test("B31 features with minimum version 0 are returned in version 4 and omitted 
 
 test("B31 finalized features come from the metadata", () => {
   for (const version of [3, 4]) {
-    const { finalizedFeatures, finalizedFeaturesEpoch, zkMigrationReady } = ask(version);
+    const { finalizedFeatures, finalizedFeaturesEpoch, zkMigrationReady } = send(version);
     expect(finalizedFeatures).toEqual([
       { name: "metadata.version", minVersionLevel: 30, maxVersionLevel: 30 },
       { name: "eligible.leader.replicas.version", minVersionLevel: 1, maxVersionLevel: 1 },

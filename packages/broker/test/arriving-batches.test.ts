@@ -49,8 +49,8 @@ function outcome({ body }: { readonly body: Produced | "close" | null }, at = 0)
   return { error: errorFromCode(errorCode).name, offset: baseOffset };
 }
 
-const untilAll = (answers: readonly { readonly done: boolean }[]) =>
-  cluster.until(() => answers.every(({ done }) => done), "every answer");
+const untilAll = (responses: readonly { readonly done: boolean }[]) =>
+  cluster.until(() => responses.every(({ done }) => done), "every answer");
 
 function alter(name: string, value: string): void {
   const resource = newIncrementalAlterConfigsRequestAlterConfigsResource({
@@ -58,26 +58,26 @@ function alter(name: string, value: string): void {
     resourceName: "t",
     configs: [{ name, configOperation: 0, value }],
   });
-  client.ask(1, ApiKey.IncrementalAlterConfigs, 1, newIncrementalAlterConfigsRequest({ resources: [resource] }));
+  client.call(1, ApiKey.IncrementalAlterConfigs, 1, newIncrementalAlterConfigsRequest({ resources: [resource] }));
 }
 
 describe("B64 order", () => {
   test("B64 a batch under validation is not overtaken in its partition, whatever the codec, acks or connection", () => {
-    const answers = [
+    const responses = [
       send([[0, batch("a", "gzip")]]),
       send([[0, batch("b", "none")]], 0),
       send([[0, batch("c", "zstd")]], -1),
       send([[0, batch("d", "none")]]),
     ];
-    untilAll(answers);
+    untilAll(responses);
     expect(client.values("t")).toEqual(["a", "b", "c", "d"]);
-    expect(answers.map((answer) => outcome(answer))).toEqual([
+    expect(responses.map((response) => outcome(response))).toEqual([
       { error: "NONE", offset: 0 },
       null,
       { error: "NONE", offset: 2 },
       { error: "NONE", offset: 3 },
     ]);
-    expect(answers.map(({ count }) => count)).toEqual([1, 1, 1, 1]);
+    expect(responses.map(({ count }) => count)).toEqual([1, 1, 1, 1]);
   });
 
   test("B64 other partitions do not wait, and a request completes when all its batches have", () => {
@@ -98,21 +98,23 @@ describe("B64 order", () => {
 
   test("B64 an idempotent batch that is retried during its validation is written once", () => {
     const options = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
-    const answers = [
+    const responses = [
       send([[0, batch("once", "lz4", options)]], -1),
       send([[0, batch("once", "lz4", options)]], -1),
       send([[0, batch("next", "none", { ...options, baseSequence: 1 })]], -1),
     ];
-    untilAll(answers);
-    expect(answers.map((answer) => outcome(answer))).toEqual([0, 0, 1].map((offset) => ({ error: "NONE", offset })));
+    untilAll(responses);
+    expect(responses.map((response) => outcome(response))).toEqual(
+      [0, 0, 1].map((offset) => ({ error: "NONE", offset })),
+    );
     expect(client.values("t")).toEqual(["once", "next"]);
   });
 
   test("B64 a rejected batch does not block the next one", () => {
     const broken = batch("x", "gzip");
-    const answers = [send([[0, broken.subarray(0, broken.length - 1)]]), send([[0, batch("next", "none")]])];
-    untilAll(answers);
-    expect(answers.map((answer) => outcome(answer))).toEqual([
+    const responses = [send([[0, broken.subarray(0, broken.length - 1)]]), send([[0, batch("next", "none")]])];
+    untilAll(responses);
+    expect(responses.map((response) => outcome(response))).toEqual([
       { error: "INVALID_RECORD", offset: -1 },
       { error: "NONE", offset: 0 },
     ]);
@@ -134,21 +136,21 @@ describe("B65 changes during validation", () => {
 
   test("B65 a leader change returns NOT_LEADER_OR_FOLLOWER and appends nothing", () => {
     const before = client.leaderOf("t");
-    const answer = meanwhile(() => {
+    const response = meanwhile(() => {
       cluster.broker(before).stop(1_000, () => {});
       cluster.until(() => client.leaderOf("t") !== before, "another leader");
     });
-    expect(answer).toEqual({ error: "NOT_LEADER_OR_FOLLOWER", offset: -1 });
+    expect(response).toEqual({ error: "NOT_LEADER_OR_FOLLOWER", offset: -1 });
     expect(client.produce("t", batch("next", "none")).offset).toBe(0);
   });
 
   test("B65 a recreated topic does not receive the batch", () => {
-    const answer = meanwhile(() => {
-      client.ask(1, ApiKey.DeleteTopics, 5, newDeleteTopicsRequest({ topicNames: ["t"], timeoutMs: 1_000 }));
+    const response = meanwhile(() => {
+      client.call(1, ApiKey.DeleteTopics, 5, newDeleteTopicsRequest({ topicNames: ["t"], timeoutMs: 1_000 }));
       cluster.until(() => client.leaderOf("t") < 0, "the topic to be gone");
       client.createTopic("t");
     });
-    expect(answer).toEqual({ error: "UNKNOWN_TOPIC_OR_PARTITION", offset: -1 });
+    expect(response).toEqual({ error: "UNKNOWN_TOPIC_OR_PARTITION", offset: -1 });
     expect(client.values("t")).toEqual([]);
   });
 
@@ -174,12 +176,12 @@ describe("B65 changes during validation", () => {
 
 test("B66 LogAppendTime timestamps follow log order, however long validation takes", () => {
   alter("message.timestamp.type", "LogAppendTime");
-  const answers = (["gzip", "none", "zstd", "none"] as const).map((codec) => {
+  const responses = (["gzip", "none", "zstd", "none"] as const).map((codec) => {
     cluster.pass(1);
     cluster.checkMs = codec === "gzip" ? 50 : 1;
     return send([[0, batch(codec, codec)]], -1);
   });
-  untilAll(answers);
+  untilAll(responses);
   const times = splitBatches(client.fetch("t").records!).batches.map(({ facts }) => facts.maxTimestampMs);
   expect(times).toHaveLength(4);
   expect(times).toEqual(times.toSorted((a, b) => a - b));
@@ -190,10 +192,12 @@ test("B67 the broker reports overload at 64 MiB of waiting batches, until they a
   cluster.checkMs = 100;
   const first = send([[0, batch("first", "gzip")]]);
   const large = buildBatch([{ key: null, value: new Uint8Array(1_048_500), timestampMs: NOW_MS }]);
-  const answers = Array.from({ length: 65 }, () => send([[0, new Uint8Array(large)]]));
+  const responses = Array.from({ length: 65 }, () => send([[0, new Uint8Array(large)]]));
   cluster.pass(50);
   expect([first.done, broker.isOverloaded]).toEqual([false, true]);
-  untilAll([first, ...answers]);
-  expect(answers.map((answer) => outcome(answer))).toEqual(answers.map((_, at) => ({ error: "NONE", offset: at + 1 })));
+  untilAll([first, ...responses]);
+  expect(responses.map((response) => outcome(response))).toEqual(
+    responses.map((_, at) => ({ error: "NONE", offset: at + 1 })),
+  );
   expect(broker.isOverloaded).toBe(false);
 });

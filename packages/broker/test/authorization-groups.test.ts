@@ -14,7 +14,7 @@ function groupWithTopics() {
   const beat = (fields: Partial<ConsumerGroupHeartbeatRequest>, principal = ALICE) => {
     const request = newConsumerGroupHeartbeatRequest({ groupId: "g", memberId: principal.name, ...fields });
     const coordinator = group.coordinator();
-    return cluster.as(principal, () => cluster.client.ask(coordinator, ApiKey.ConsumerGroupHeartbeat, 1, request));
+    return cluster.as(principal, () => cluster.client.call(coordinator, ApiKey.ConsumerGroupHeartbeat, 1, request));
   };
   let memberEpoch = 0;
   /** Alice's topics once the group has settled. */

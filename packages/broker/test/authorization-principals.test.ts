@@ -1,4 +1,4 @@
-/** Whose permissions count when a request passes between nodes, and who may change the security state. */
+/** The principal of forwarded requests, and the permissions for changing the security state. */
 import { actionNote, apiTokenRequest, type ChannelResult, onBehalf, parseStaticProperties } from "@vitrine/broker";
 import { ANONYMOUS, errorFromCode, NODE_PRINCIPAL, type Principal } from "@vitrine/core";
 import {
@@ -87,7 +87,7 @@ test("BA11 a caller whom a peer does not name is anonymous, and only a node is a
 
 test("BA7 only the cluster's own code writes audit log entries and API tokens", () => {
   const cluster = new SecuredCluster();
-  cluster.client.ask(1, ApiKey.AlterUserScramCredentials, 0, password("alice"));
+  cluster.client.call(1, ApiKey.AlterUserScramCredentials, 0, password("alice"));
   const token = { id: "1", owner: "alice", name: "ci", secretHash: "h", createdMs: 0, expiresMs: 1, scope: null };
   const changes = [{ of: "group", name: "g", field: "group", before: "empty", after: null }];
   const requests = [apiTokenRequest({ id: "1", token }), actionNote({ action: "delete-groups", changes })];
@@ -97,7 +97,7 @@ test("BA7 only the cluster's own code writes audit log entries and API tokens", 
   };
   for (const request of requests)
     for (const to of [cluster.controllerId, cluster.follower])
-      cluster.client.ask(to, ApiKey.IncrementalAlterConfigs, 1, request);
+      cluster.client.call(to, ApiKey.IncrementalAlterConfigs, 1, request);
   expect(written()).toEqual([0, 0]);
   for (const request of requests)
     callController(cluster, cluster.follower, ApiKey.IncrementalAlterConfigs, request, ALICE);
@@ -106,7 +106,7 @@ test("BA7 only the cluster's own code writes audit log entries and API tokens", 
 
 test("HS7 a reported entry needs CLUSTER_ACTION, names a reporting user and changes nothing else", () => {
   const cluster = new SecuredCluster();
-  cluster.client.ask(1, ApiKey.AlterUserScramCredentials, 0, password("alice"));
+  cluster.client.call(1, ApiKey.AlterUserScramCredentials, 0, password("alice"));
   const token = { id: "1", owner: "alice", name: "ci", secretHash: "h", createdMs: 0, expiresMs: 1, scope: null };
   const actor = { principal: "User:dana", via: "http", address: null, software: null };
   const report = (principal: Principal, note: unknown) => {
@@ -116,7 +116,7 @@ test("HS7 a reported entry needs CLUSTER_ACTION, names a reporting user and chan
       jsonTag(ACTOR_TAG, actor),
     ];
     const request = newIncrementalAlterConfigsRequest({ unknownTags });
-    const send = () => cluster.client.ask(cluster.follower, ApiKey.IncrementalAlterConfigs, 1, request);
+    const send = () => cluster.client.call(cluster.follower, ApiKey.IncrementalAlterConfigs, 1, request);
     return cluster.as(principal, send).responses.map(errorOf);
   };
   const change = { of: "subject", name: "s", field: "mode", before: null, after: "x".repeat(5_000) };
@@ -136,15 +136,15 @@ test("HS7 a reported entry needs CLUSTER_ACTION, names a reporting user and chan
 test("BA7 a user's request is never taken for an administrator file", () => {
   const cluster = new SecuredCluster();
   const request = { ...password("bob"), unknownTags: [jsonTag(FIRST_ADMIN_TAG, "0".repeat(32))] };
-  expect(cluster.client.ask(1, ApiKey.AlterUserScramCredentials, 0, request).results).toMatchObject([{ user: "bob" }]);
+  expect(cluster.client.call(1, ApiKey.AlterUserScramCredentials, 0, request).results).toMatchObject([{ user: "bob" }]);
 });
 
 test("BA7 the list of denials needs DESCRIBE on the cluster", () => {
   const cluster = new SecuredCluster();
   const request = newDescribeAclsRequest({ unknownTags: [jsonTag(DENIALS_TAG, true)] });
-  const denied = cluster.as(ALICE, () => cluster.client.ask(1, ApiKey.DescribeAcls, 3, request));
+  const denied = cluster.as(ALICE, () => cluster.client.call(1, ApiKey.DescribeAcls, 3, request));
   expect([errorOf(denied), denied.unknownTags]).toEqual(["CLUSTER_AUTHORIZATION_FAILED", undefined]);
-  expect(cluster.client.ask(1, ApiKey.DescribeAcls, 3, request).unknownTags).toHaveLength(1);
+  expect(cluster.client.call(1, ApiKey.DescribeAcls, 3, request).unknownTags).toHaveLength(1);
 });
 
 test("BA8 a restarted node serves no user before it has the ACLs", () => {
@@ -166,7 +166,7 @@ test("BA9 ALTER on the cluster does not allow setting or deleting a super user's
   cluster.setAcls("ALTER CLUSTER");
   const alter = (principal: Principal, request: ReturnType<typeof password>) =>
     errorOf(
-      cluster.as(principal, () => cluster.client.ask(cluster.follower, ApiKey.AlterUserScramCredentials, 0, request))
+      cluster.as(principal, () => cluster.client.call(cluster.follower, ApiKey.AlterUserScramCredentials, 0, request))
         .results[0]!,
     );
   const deletion = newAlterUserScramCredentialsRequest({ deletions: [{ name: "admin", mechanism: 1 }] });
@@ -180,7 +180,7 @@ test("BA10 the authorizer's settings cannot be altered, and invalid ones stop th
   const cluster = new SecuredCluster();
   for (const name of ["super.users", "authorizer.class.name", "allow.everyone.if.no.acl.found"]) {
     const resources = [{ resourceType: 4, resourceName: "", configs: [{ name, configOperation: 0, value: "true" }] }];
-    const response = cluster.client.ask(
+    const response = cluster.client.call(
       1,
       ApiKey.IncrementalAlterConfigs,
       1,

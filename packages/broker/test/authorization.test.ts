@@ -36,7 +36,7 @@ const errorOf = ({ errorCode }: { readonly errorCode: number }) => errorFromCode
 function clusterWith(topics: readonly string[], properties: Record<string, string> = {}) {
   const cluster = new SecuredCluster(properties);
   for (const name of topics) cluster.client.createTopic(name, { replicas: [1, 2, 3] });
-  const asAlice: typeof cluster.client.ask = (...request) => cluster.as(ALICE, () => cluster.client.ask(...request));
+  const asAlice: typeof cluster.client.call = (...request) => cluster.as(ALICE, () => cluster.client.call(...request));
   const produce = (topic: string) => cluster.as(ALICE, () => cluster.client.produce(topic, RECORDS, { to: 1 }).error);
   return { cluster, asAlice, produce };
 }
@@ -159,13 +159,13 @@ test.each(["in a session", "without a session"])("BA5 a waiting fetch %s ends wh
 
 test("BA5 another user can neither continue nor close a fetch session", () => {
   const { cluster, asAlice } = clusterWith(["t"]);
-  const { sessionId } = cluster.client.ask(1, ApiKey.Fetch, 12, { ...fetchOf(["t"]), sessionEpoch: 0 });
+  const { sessionId } = cluster.client.call(1, ApiKey.Fetch, 12, { ...fetchOf(["t"]), sessionEpoch: 0 });
   cluster.client.produce("t", RECORDS);
   const next = { ...fetchOf([]), sessionId, sessionEpoch: 1 };
   const foreign = asAlice(1, ApiKey.Fetch, 12, next);
   expect([errorOf(foreign), fetched(foreign)]).toEqual(["FETCH_SESSION_ID_NOT_FOUND", []]);
   asAlice(1, ApiKey.Fetch, 12, { ...next, sessionEpoch: -1 });
-  expect(fetched(cluster.client.ask(1, ApiKey.Fetch, 12, next))).toEqual(["t records"]);
+  expect(fetched(cluster.client.call(1, ApiKey.Fetch, 12, next))).toEqual(["t records"]);
 });
 
 test("BA4 a permitted OffsetForLeaderEpoch and filtered lists leave no denial; a rejection does", () => {

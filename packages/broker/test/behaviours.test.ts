@@ -31,13 +31,13 @@ const records = (...values: string[]) =>
 function create(name: string, more: { numPartitions?: number; replicationFactor?: number } = {}): string {
   const topic = { name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: [], ...more };
   const request = newCreateTopicsRequest({ topics: [topic], timeoutMs: 5_000 });
-  return nameOf(client.ask(1, ApiKey.CreateTopics, 7, request).topics[0]!.errorCode);
+  return nameOf(client.call(1, ApiKey.CreateTopics, 7, request).topics[0]!.errorCode);
 }
 
 function metadataOf(name: string, { mayCreate = false } = {}) {
   const topics = [newMetadataRequestMetadataRequestTopic({ name })];
   const request = newMetadataRequest({ topics, allowAutoTopicCreation: mayCreate });
-  const topic = client.ask(1, ApiKey.Metadata, 12, request).topics[0]!;
+  const topic = client.call(1, ApiKey.Metadata, 12, request).topics[0]!;
   return { ...topic, error: nameOf(topic.errorCode) };
 }
 
@@ -58,12 +58,12 @@ test("M41 names that differ only in . and _ collide in metrics, so the second is
 test("internal topics are marked, and clients cannot write to them", () => {
   const find = newFindCoordinatorRequest({ keyType: 0, coordinatorKeys: ["g"] });
   cluster.until(
-    () => client.ask(1, ApiKey.FindCoordinator, 4, find).coordinators[0]!.errorCode === 0,
+    () => client.call(1, ApiKey.FindCoordinator, 4, find).coordinators[0]!.errorCode === 0,
     "a coordinator, and with it the topic",
   );
   expect(metadataOf("__consumer_offsets")).toMatchObject({ error: "NONE", isInternal: true });
-  const everybodyKnows = () => [1, 2, 3].every((id) => cluster.broker(id).image.topicsByName.has("__consumer_offsets"));
-  cluster.until(everybodyKnows, "every broker to know the topic");
+  const allBrokersKnow = () => [1, 2, 3].every((id) => cluster.broker(id).image.topicsByName.has("__consumer_offsets"));
+  cluster.until(allBrokersKnow, "every broker to know the topic");
   expect(client.produce("__consumer_offsets", records("x")).error).toBe("INVALID_TOPIC_EXCEPTION");
   expect(create("mine")).toBe("NONE");
   expect(metadataOf("mine").isInternal).toBe(false);
@@ -87,7 +87,7 @@ test("M44 the partition count can only increase", () => {
   client.createTopic("t", { partitions: 3 });
   const grow = (count: number) => {
     const request = newCreatePartitionsRequest({ topics: [{ name: "t", count, assignments: null }], timeoutMs: 5_000 });
-    return nameOf(client.ask(1, ApiKey.CreatePartitions, 3, request).results[0]!.errorCode);
+    return nameOf(client.call(1, ApiKey.CreatePartitions, 3, request).results[0]!.errorCode);
   };
   expect(grow(6)).toBe("NONE");
   expect([grow(3), grow(6), grow(0)]).toEqual(["INVALID_PARTITIONS", "INVALID_PARTITIONS", "INVALID_PARTITIONS"]);
@@ -118,7 +118,7 @@ test("M43 a recreated topic has a new id and starts at offset 0, and a fetch wit
   client.produce("t", records("old"));
   const before = metadataOf("t").topicId;
   const topics = [{ name: "t", topicId: ZERO_UUID }];
-  client.ask(1, ApiKey.DeleteTopics, 6, newDeleteTopicsRequest({ topics, timeoutMs: 5_000 }));
+  client.call(1, ApiKey.DeleteTopics, 6, newDeleteTopicsRequest({ topics, timeoutMs: 5_000 }));
   cluster.until(() => [1, 2, 3].every((id) => !cluster.broker(id).image.topicsByName.has("t")), "the topic to be gone");
   client.createTopic("t");
   expect(metadataOf("t").topicId).not.toBe(before);
@@ -131,7 +131,7 @@ test("M53 with eligible leader replicas, min.insync.replicas can be set for the 
   const alter = (resourceName: string) => {
     const configs = [{ name: "min.insync.replicas", configOperation: 0, value: "2" }];
     const request = newIncrementalAlterConfigsRequest({ resources: [{ resourceType: 4, resourceName, configs }] });
-    return nameOf(client.ask(1, ApiKey.IncrementalAlterConfigs, 1, request).responses[0]!.errorCode);
+    return nameOf(client.call(1, ApiKey.IncrementalAlterConfigs, 1, request).responses[0]!.errorCode);
   };
   expect(alter("1")).toBe("INVALID_CONFIG");
   expect(alter("")).toBe("NONE");

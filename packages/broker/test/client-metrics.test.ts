@@ -9,7 +9,7 @@ import {
   newPushTelemetryRequest,
 } from "@vitrine/protocol/types";
 import { beforeEach, expect, test } from "vitest";
-import { ask } from "./admin-client.ts";
+import { call } from "./admin-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 
 const CLIENT_METRICS = 16;
@@ -23,20 +23,20 @@ function set(name: string, settings: Readonly<Record<string, string>>): string {
   const configs = Object.entries(settings).map(([key, value]) => ({ name: key, configOperation: 0, value }));
   const resources = [{ resourceType: CLIENT_METRICS, resourceName: name, configs }];
   const request = newIncrementalAlterConfigsRequest({ resources });
-  const { errorCode } = ask(cluster, 1, ApiKey.IncrementalAlterConfigs, request, 1).responses[0]!;
+  const { errorCode } = call(cluster, 1, ApiKey.IncrementalAlterConfigs, request, 1).responses[0]!;
   cluster.pass(100);
   return errorFromCode(errorCode).name;
 }
 
 function subscribe(clientInstanceId: Uuid = ZERO_UUID) {
   const request = newGetTelemetrySubscriptionsRequest({ clientInstanceId });
-  const answer = ask(cluster, 1, ApiKey.GetTelemetrySubscriptions, request, 0);
-  return { ...answer, error: errorFromCode(answer.errorCode).name };
+  const response = call(cluster, 1, ApiKey.GetTelemetrySubscriptions, request, 0);
+  return { ...response, error: errorFromCode(response.errorCode).name };
 }
 
 function push(of: { clientInstanceId: Uuid; subscriptionId: number }, more: object = {}): string {
   const request = newPushTelemetryRequest({ ...of, ...more });
-  return errorFromCode(ask(cluster, 1, ApiKey.PushTelemetry, request, 0).errorCode).name;
+  return errorFromCode(call(cluster, 1, ApiKey.PushTelemetry, request, 0).errorCode).name;
 }
 
 /** A length-delimited Protobuf field. */
@@ -69,14 +69,14 @@ test("B95 metrics are requested only from clients that a subscription matches", 
   expect(set("bad", { match: "planet=earth" })).toBe("INVALID_CONFIG");
   expect(set("bad", { "interval.ms": "99" })).toBe("INVALID_REQUEST");
   expect(set("bad", { color: "red" })).toBe("INVALID_REQUEST");
-  const listed = ask(cluster, 2, ApiKey.ListConfigResources, newListConfigResourcesRequest(), 0);
+  const listed = call(cluster, 2, ApiKey.ListConfigResources, newListConfigResourcesRequest(), 0);
   expect(listed.configResources.map(({ resourceName }) => resourceName).toSorted()).toEqual(["all", "mine", "others"]);
   const resource = newDescribeConfigsRequestDescribeConfigsResource({
     resourceType: CLIENT_METRICS,
     resourceName: "all",
   });
-  const told = ask(cluster, 3, ApiKey.DescribeConfigs, newDescribeConfigsRequest({ resources: [resource] }), 4);
-  expect(told.results[0]!.configs.map(({ name, value, configSource }) => [name, value, configSource])).toEqual([
+  const described = call(cluster, 3, ApiKey.DescribeConfigs, newDescribeConfigsRequest({ resources: [resource] }), 4);
+  expect(described.results[0]!.configs.map(({ name, value, configSource }) => [name, value, configSource])).toEqual([
     ["interval.ms", "60000", 7],
     ["match", "", 5],
     ["metrics", "*", 7],

@@ -58,8 +58,8 @@ function clusterWith(configs: Record<string, string>, properties: Record<string,
       const partition = newFetchRequestFetchPartition({ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 });
       const topics = [newFetchRequestFetchTopic({ topic: "t", partitions: [partition] })];
       const body = newFetchRequest({ maxWaitMs: 100, minBytes: 0, maxBytes: 1 << 20, topics });
-      const answer = cluster.call<FetchResponse>(leader(), ApiKey.Fetch, body, 12) as FetchResponse;
-      const { batches } = splitBatches(answer.responses[0]!.partitions[0]!.records ?? new Uint8Array(0));
+      const response = cluster.call<FetchResponse>(leader(), ApiKey.Fetch, body, 12) as FetchResponse;
+      const { batches } = splitBatches(response.responses[0]!.partitions[0]!.records ?? new Uint8Array(0));
       if (batches.length === 0) break;
       for (const { bytes } of batches)
         for (const { key, value, offset } of readRecords(bytes))
@@ -108,7 +108,7 @@ test("B18 a disk that is nearly full is compacted while it has room for that", (
 
 test("B97 a leader reports the compaction backlog and reclaimed bytes, for compacted topics only", () => {
   const { cluster, leader, write, alter } = clusterWith({ ...EAGER, "min.cleanable.dirty.ratio": "0.9" });
-  const told = () =>
+  const reports = () =>
     NODES.map(
       (id) =>
         cluster
@@ -116,11 +116,11 @@ test("B97 a leader reports the compaction backlog and reclaimed bytes, for compa
           .compactions()
           .find(({ topic }) => topic === "t") ?? null,
     );
-  const ofLeader = () => told()[leader() - 1]!;
+  const ofLeader = () => reports()[leader() - 1]!;
   write("a", "1");
   cluster.until(() => ofLeader()?.partitions === 1, "the first look");
   expect(ofLeader()).toMatchObject({ cleanBytes: 0, dirtyBytes: 0, dueRatio: 0.9, wonBytes: 0, lastRunMs: null });
-  expect(told().filter((one) => one !== null)).toHaveLength(1);
+  expect(reports().filter((one) => one !== null)).toHaveLength(1);
   for (let i = 0; i < 9; i++) write("a", "1");
   write("b", "1", 2_000);
   // All closed segments are dirty, so compaction is due immediately.
@@ -131,7 +131,7 @@ test("B97 a leader reports the compaction backlog and reclaimed bytes, for compa
   cluster.until(() => ofLeader().dirtyBytes > 0, "what waits now");
   expect(ofLeader()).toMatchObject({ cleanBytes, dirtyBytes: cleanBytes, wonBytes, uncleanable: 0 });
   alter(2, "t", "cleanup.policy", "delete");
-  cluster.until(() => told().every((one) => one === null), "silence");
+  cluster.until(() => reports().every((one) => one === null), "silence");
 });
 
 test("L53 a tombstone is read until delete.retention.ms after it was first compacted", () => {
@@ -224,10 +224,10 @@ test("B18 a search by time does not stop at a batch that compaction emptied", ()
   write("k", "newer", 400);
   write("x", "rolls", 3_000);
   cluster.until(() => cleanedTo().every((end) => end === 2), "the compaction");
-  const asked = newListOffsetsRequestListOffsetsPartition({ partitionIndex: 0, timestamp: BORN_MS + 450 });
-  const body = newListOffsetsRequest({ replicaId: -1, topics: [{ name: "t", partitions: [asked] }] });
-  const answer = cluster.call<ListOffsetsResponse>(leader(), ApiKey.ListOffsets, body, 7) as ListOffsetsResponse;
-  expect(answer.topics[0]!.partitions[0]).toMatchObject({ offset: 2, timestamp: BORN_MS + 3_000 });
+  const requested = newListOffsetsRequestListOffsetsPartition({ partitionIndex: 0, timestamp: BORN_MS + 450 });
+  const body = newListOffsetsRequest({ replicaId: -1, topics: [{ name: "t", partitions: [requested] }] });
+  const response = cluster.call<ListOffsetsResponse>(leader(), ApiKey.ListOffsets, body, 7) as ListOffsetsResponse;
+  expect(response.topics[0]!.partitions[0]).toMatchObject({ offset: 2, timestamp: BORN_MS + 3_000 });
 });
 
 test("DG20 compaction continues after a clock jump, but keeps its tombstones", () => {

@@ -22,8 +22,8 @@ import { SmallCluster } from "./small-cluster.ts";
 
 const GROUP_RESOURCE = 32;
 
-function beat(cluster: SmallCluster, group: GroupClient, said: Partial<ConsumerGroupHeartbeatRequest>) {
-  const request = newConsumerGroupHeartbeatRequest({ groupId: group.groupId, memberId: "m", ...said });
+function beat(cluster: SmallCluster, group: GroupClient, fields: Partial<ConsumerGroupHeartbeatRequest>) {
+  const request = newConsumerGroupHeartbeatRequest({ groupId: group.groupId, memberId: "m", ...fields });
   const sent = cluster.send<ConsumerGroupHeartbeatResponse>(
     group.coordinator(),
     ApiKey.ConsumerGroupHeartbeat,

@@ -25,13 +25,13 @@ function expectServing() {
 test("B54 a listener that throws affects neither the other listeners nor the turn", () => {
   const controller = cluster.controllerId;
   const broker = cluster.broker(controller === 1 ? 2 : 1);
-  const heard: string[] = [];
+  const received: string[] = [];
   broker.onDelta(fail);
-  broker.onDelta((delta) => void heard.push(...delta.topicsCreated.map(({ name }) => name)));
+  broker.onDelta((delta) => void received.push(...delta.topicsCreated.map(({ name }) => name)));
   broker.onQuorumChange(fail);
   broker.connections.onChange(fail);
   client.createTopic("t");
-  cluster.until(() => heard.includes("t"), "news of the topic");
+  cluster.until(() => received.includes("t"), "news of the topic");
   const before = broker.errors.counts.get("news")!;
   cluster.kill(controller);
   cluster.until(() => ![controller, -1].includes(cluster.controllerId), "another controller");
@@ -55,14 +55,14 @@ test.each([
 ])("B55 a response that cannot be written %s closes its connection", (_when, apiKey, apiVersion, body) => {
   client.createTopic("t");
   const to = client.leaderOf("t");
-  const answers: unknown[] = [];
+  const responses: unknown[] = [];
   const from = { listener: "client", connectionId: "1", remote: "test", principal: ANONYMOUS } as const;
-  cluster.broker(to).submit({ apiKey, apiVersion, clientId: "test", body: body() }, from, (answer) => {
-    answers.push(answer);
-    if (answer !== "close") fail();
+  cluster.broker(to).submit({ apiKey, apiVersion, clientId: "test", body: body() }, from, (response) => {
+    responses.push(response);
+    if (response !== "close") fail();
   });
-  cluster.until(() => answers.length === 2, "the end of the connection");
-  expect(answers[1]).toBe("close");
+  cluster.until(() => responses.length === 2, "the end of the connection");
+  expect(responses[1]).toBe("close");
   expect(cluster.broker(to).errors.counts.get("answer")).toBe(1);
   expectServing();
 });

@@ -79,10 +79,10 @@ describe("the controller", () => {
       return newCreateTopicsRequest({ topics: [topic], timeoutMs: 20_000 });
     };
     const local = cluster.send(survivors[0]!, ApiKey.CreateTopics, request("local"), 7, "local");
-    const answers = survivors.map((id) => cluster.send(id, ApiKey.CreateTopics, request(`t${id}`), 7));
-    cluster.until(() => local.done && answers.every((answer) => answer.done), "the answers");
+    const responses = survivors.map((id) => cluster.send(id, ApiKey.CreateTopics, request(`t${id}`), 7));
+    cluster.until(() => local.done && responses.every((response) => response.done), "the answers");
     expect(local.body).toMatchObject({ topics: [{ errorCode: 41 }] });
-    for (const answer of answers) expect(answer.body).toMatchObject({ topics: [{ errorCode: 0 }] });
+    for (const response of responses) expect(response.body).toMatchObject({ topics: [{ errorCode: 0 }] });
   });
 
   test("B7 a client gets NOT_CONTROLLER when its request times out", () => {
@@ -90,11 +90,11 @@ describe("the controller", () => {
     const topic = { name: "t", numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
     const request = newCreateTopicsRequest({ topics: [topic], timeoutMs: 3_000 });
     cluster.pass(10_000);
-    const answer = cluster.send(1, ApiKey.CreateTopics, request, 7);
+    const response = cluster.send(1, ApiKey.CreateTopics, request, 7);
     cluster.pass(2_500);
-    expect(answer.done).toBe(false);
+    expect(response.done).toBe(false);
     cluster.pass(1_000);
-    expect(answer.body).toMatchObject({ topics: [{ errorCode: 41 }] });
+    expect(response.body).toMatchObject({ topics: [{ errorCode: 41 }] });
   });
 
   test("B9 B10 when the active controller dies, its successor fences that broker immediately", () => {

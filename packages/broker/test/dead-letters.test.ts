@@ -45,7 +45,7 @@ class Queue {
     this.configure({ [DEAD_LETTER_TOPIC]: this.dead, [DEAD_LETTER_COPY]: "true" });
     const topics = [{ topicName: name, partitions: [{ partitionIndex: 0, startOffset: 0 }] }];
     const request = newAlterShareGroupOffsetsRequest({ groupId: name, topics });
-    this.until(() => this.client.ask(this.#coordinator(), ApiKey.AlterShareGroupOffsets, 0, request).errorCode === 0);
+    this.until(() => this.client.call(this.#coordinator(), ApiKey.AlterShareGroupOffsets, 0, request).errorCode === 0);
   }
 
   configure(values: Record<string, string>): void {
@@ -66,7 +66,7 @@ class Queue {
     const topics = [{ topicId, partitions: [newShareFetchRequestFetchPartition({ partitionIndex: 0 })] }];
     this.until(() => {
       const fetch = newShareFetchRequest({ ...session(), maxWaitMs: 100, maxRecords: 2_000, batchSize: 2_000, topics });
-      const [acquired] = client.ask(leader, ApiKey.ShareFetch, 2, fetch).responses[0]?.partitions ?? [];
+      const [acquired] = client.call(leader, ApiKey.ShareFetch, 2, fetch).responses[0]?.partitions ?? [];
       const acknowledgementBatches = (acquired?.acquiredRecords ?? []).map(({ firstOffset, lastOffset: last }) => ({
         firstOffset,
         lastOffset: last,
@@ -75,7 +75,7 @@ class Queue {
       if (acknowledgementBatches.length === 0) return false;
       const partitions = [{ partitionIndex: 0, acknowledgementBatches }];
       const request = newShareAcknowledgeRequest({ ...session(), topics: [{ topicId, partitions }] });
-      const { responses } = client.ask(leader, ApiKey.ShareAcknowledge, 2, request);
+      const { responses } = client.call(leader, ApiKey.ShareAcknowledge, 2, request);
       expect(errorFromCode(responses[0]!.partitions[0]!.errorCode).name).toBe("NONE");
       return acknowledgementBatches.at(-1)!.lastOffset >= lastOffset;
     });
@@ -88,7 +88,7 @@ class Queue {
   startOffset(): number | undefined {
     const groups = [{ groupId: this.name, topics: [{ topicName: this.name, partitions: [0] }] }];
     const request = newDescribeShareGroupOffsetsRequest({ groups });
-    const response = this.client.ask(this.#coordinator(), ApiKey.DescribeShareGroupOffsets, 0, request);
+    const response = this.client.call(this.#coordinator(), ApiKey.DescribeShareGroupOffsets, 0, request);
     return response.groups[0]!.topics[0]?.partitions[0]!.startOffset;
   }
 
@@ -126,7 +126,7 @@ class Queue {
   #coordinator(): NodeId {
     const request = newFindCoordinatorRequest({ coordinatorKeys: [this.name] });
     let nodeId = -1;
-    this.until(() => (nodeId = this.client.ask(3, ApiKey.FindCoordinator, 4, request).coordinators[0]!.nodeId) >= 0);
+    this.until(() => (nodeId = this.client.call(3, ApiKey.FindCoordinator, 4, request).coordinators[0]!.nodeId) >= 0);
     return nodeId;
   }
 }
@@ -215,7 +215,7 @@ test("DL3 DL5 failed records wait for a missing topic, even if they are removed 
   expect(queue.warnings()).toEqual([expect.stringContaining("the topic does not exist; create it")]);
   expect(queue.startOffset()).toBe(0);
   const topics = [{ name: queue.name, partitions: [{ partitionIndex: 0, offset: 1 }] }];
-  queue.client.ask(1, ApiKey.DeleteRecords, 2, newDeleteRecordsRequest({ topics, timeoutMs: 5_000 }));
+  queue.client.call(1, ApiKey.DeleteRecords, 2, newDeleteRecordsRequest({ topics, timeoutMs: 5_000 }));
   queue.createDeadLetterTopic();
   expect(queue.deadLettersAt(2)).toMatchObject([
     { offset: 0, value: null, omitted: "removed" },

@@ -38,28 +38,28 @@ const records = (...values: string[]) =>
 /**
  * Sends the request in every version and checks that each response can be encoded. Returns them, oldest version first.
  */
-function askEvery<K extends ApiKeyNumber>(
+function callEveryVersion<K extends ApiKeyNumber>(
   to: number,
   apiKey: K,
   [min, max]: readonly [number, number],
   body: RequestOf<K>,
 ): ResponseOf<K>[] {
-  const answers: ResponseOf<K>[] = [];
+  const responses: ResponseOf<K>[] = [];
   for (let version = min; version <= max; version++) {
-    const answer = client.ask(to, apiKey, version, body);
-    expect(() => encodeResponse(apiKey, version, 1, answer)).not.toThrow();
-    answers.push(answer);
+    const response = client.call(to, apiKey, version, body);
+    expect(() => encodeResponse(apiKey, version, 1, response)).not.toThrow();
+    responses.push(response);
   }
-  return answers;
+  return responses;
 }
 
 describe("B33 OffsetForLeaderEpoch", () => {
-  const ask = (to: number, leaderEpoch: number, { currentLeaderEpoch = -1, topic = "t", partition = 0 } = {}) => {
+  const send = (to: number, leaderEpoch: number, { currentLeaderEpoch = -1, topic = "t", partition = 0 } = {}) => {
     const partitions = [{ partition, currentLeaderEpoch, leaderEpoch }];
     const body = newOffsetForLeaderEpochRequest({ topics: [{ topic, partitions }] });
-    const answers = askEvery(to, ApiKey.OffsetForLeaderEpoch, [2, 4], body);
-    const { errorCode, ...answer } = answers.at(-1)!.topics[0]!.partitions[0]!;
-    return { ...answer, error: nameOf(errorCode) };
+    const responses = callEveryVersion(to, ApiKey.OffsetForLeaderEpoch, [2, 4], body);
+    const { errorCode, ...response } = responses.at(-1)!.topics[0]!.partitions[0]!;
+    return { ...response, error: nameOf(errorCode) };
   };
 
   test("B33 an epoch ends where the next one starts, the current one at the log end, and newer ones are unknown", () => {
@@ -70,9 +70,9 @@ describe("B33 OffsetForLeaderEpoch", () => {
     cluster.until(() => ![first, -1].includes(client.leaderOf("t")), "another leader");
     cluster.until(() => client.produce("t", records("c")).error === "NONE", "a write");
     const leader = client.leaderOf("t");
-    expect(ask(leader, 0)).toMatchObject({ error: "NONE", leaderEpoch: 0, endOffset: 2 });
-    expect(ask(leader, 1)).toMatchObject({ error: "NONE", leaderEpoch: 1, endOffset: client.logOf("t").logEndOffset });
-    expect(ask(leader, 9)).toMatchObject({ error: "NONE", leaderEpoch: -1, endOffset: -1 });
+    expect(send(leader, 0)).toMatchObject({ error: "NONE", leaderEpoch: 0, endOffset: 2 });
+    expect(send(leader, 1)).toMatchObject({ error: "NONE", leaderEpoch: 1, endOffset: client.logOf("t").logEndOffset });
+    expect(send(leader, 9)).toMatchObject({ error: "NONE", leaderEpoch: -1, endOffset: -1 });
   });
 
   test("B33 a stale or future leader epoch, a follower and an unknown partition each return their own error", () => {
@@ -82,12 +82,12 @@ describe("B33 OffsetForLeaderEpoch", () => {
     cluster.until(() => ![leader, -1].includes(client.leaderOf("t")), "another leader");
     const now = client.leaderOf("t");
     const follower = [1, 2, 3].find((id) => id !== now && id !== leader)!;
-    cluster.until(() => ask(now, 1, { currentLeaderEpoch: 1 }).error === "NONE", "the leader");
-    expect(ask(now, 0, { currentLeaderEpoch: 0 }).error).toBe("FENCED_LEADER_EPOCH");
-    expect(ask(now, 0, { currentLeaderEpoch: 2 }).error).toBe("UNKNOWN_LEADER_EPOCH");
-    expect(ask(follower, 0).error).toBe("NOT_LEADER_OR_FOLLOWER");
-    expect(ask(now, 0, { partition: 5 }).error).toBe("UNKNOWN_TOPIC_OR_PARTITION");
-    expect(ask(now, 0, { topic: "nobody" }).error).toBe("UNKNOWN_TOPIC_OR_PARTITION");
+    cluster.until(() => send(now, 1, { currentLeaderEpoch: 1 }).error === "NONE", "the leader");
+    expect(send(now, 0, { currentLeaderEpoch: 0 }).error).toBe("FENCED_LEADER_EPOCH");
+    expect(send(now, 0, { currentLeaderEpoch: 2 }).error).toBe("UNKNOWN_LEADER_EPOCH");
+    expect(send(follower, 0).error).toBe("NOT_LEADER_OR_FOLLOWER");
+    expect(send(now, 0, { partition: 5 }).error).toBe("UNKNOWN_TOPIC_OR_PARTITION");
+    expect(send(now, 0, { topic: "nobody" }).error).toBe("UNKNOWN_TOPIC_OR_PARTITION");
   });
 });
 
@@ -96,7 +96,7 @@ test("B34 DescribeProducers returns a replica's idempotent producers, on leaders
   client.produce("t", records("a", "b"), { producerId: 7, producerEpoch: 2, baseSequence: 0 });
   client.produce("t", records("c"), { producerId: 7, producerEpoch: 2, baseSequence: 2 });
   const body = newDescribeProducersRequest({ topics: [{ name: "t", partitionIndexes: [0, 3] }] });
-  const ask = (to: number) => askEvery(to, ApiKey.DescribeProducers, [0, 0], body)[0]!.topics[0]!.partitions;
+  const send = (to: number) => callEveryVersion(to, ApiKey.DescribeProducers, [0, 0], body)[0]!.topics[0]!.partitions;
   const remembered = {
     errorCode: 0,
     activeProducers: [
@@ -110,8 +110,8 @@ test("B34 DescribeProducers returns a replica's idempotent producers, on leaders
       },
     ],
   };
-  expect([ask(1)[0], ask(2)[0]]).toMatchObject([remembered, remembered]);
-  expect([ask(1)[1], ask(3)[0]].map((refused) => nameOf(refused!.errorCode))).toEqual([
+  expect([send(1)[0], send(2)[0]]).toMatchObject([remembered, remembered]);
+  expect([send(1)[1], send(3)[0]].map((rejected) => nameOf(rejected!.errorCode))).toEqual([
     "UNKNOWN_TOPIC_OR_PARTITION",
     "NOT_LEADER_OR_FOLLOWER",
   ]);
@@ -123,7 +123,12 @@ describe("B35 DescribeLogDirs", () => {
     client.createTopic("other");
     client.produce("t", records("a"));
     const leader = client.leaderOf("t");
-    const all = askEvery(leader, ApiKey.DescribeLogDirs, [1, 5], newDescribeLogDirsRequest({ topics: null })).at(-1)!;
+    const all = callEveryVersion(
+      leader,
+      ApiKey.DescribeLogDirs,
+      [1, 5],
+      newDescribeLogDirsRequest({ topics: null }),
+    ).at(-1)!;
     expect(all.results).toHaveLength(1);
     const [directory] = all.results;
     expect(directory!.totalBytes).toBeGreaterThan(0);
@@ -139,14 +144,14 @@ describe("B35 DescribeLogDirs", () => {
     });
     expect(partitions.find(({ partitionIndex }) => partitionIndex === 1)!.partitionSize).toBe(0);
     const some = newDescribeLogDirsRequest({ topics: [{ topic: "t", partitions: [1, 9] }] });
-    const { results } = client.ask(leader, ApiKey.DescribeLogDirs, 4, some);
+    const { results } = client.call(leader, ApiKey.DescribeLogDirs, 4, some);
     expect(results[0]!.topics).toMatchObject([{ name: "t", partitions: [{ partitionIndex: 1 }] }]);
   });
 });
 
 describe("B36 DescribeTopicPartitions", () => {
   const page = (more: Partial<RequestOf<typeof ApiKey.DescribeTopicPartitions>> = {}) =>
-    askEvery(1, ApiKey.DescribeTopicPartitions, [0, 0], newDescribeTopicPartitionsRequest(more))[0]!;
+    callEveryVersion(1, ApiKey.DescribeTopicPartitions, [0, 0], newDescribeTopicPartitionsRequest(more))[0]!;
   const shape = ({ topics, nextCursor }: ReturnType<typeof page>) => ({
     topics: topics.map(({ name, partitions }) => [name, partitions.map(({ partitionIndex }) => partitionIndex)]),
     next: nextCursor && [nextCursor.topicName, nextCursor.partitionIndex],
@@ -201,7 +206,7 @@ describe("B36 DescribeTopicPartitions", () => {
     cluster.kill(gone);
     const here = client.leaderOf("t");
     const partition = () =>
-      client.ask(here, ApiKey.DescribeTopicPartitions, 0, newDescribeTopicPartitionsRequest()).topics[0]!
+      client.call(here, ApiKey.DescribeTopicPartitions, 0, newDescribeTopicPartitionsRequest()).topics[0]!
         .partitions[0]!;
     cluster.until(() => partition().isrNodes.length === 2, "the ISR to shrink");
     expect(partition()).toMatchObject({ eligibleLeaderReplicas: [gone], lastKnownElr: [], offlineReplicas: [gone] });
@@ -211,45 +216,45 @@ describe("B36 DescribeTopicPartitions", () => {
 
 test("B37 ListConfigResources v0 lists only client metrics, v1 also topics and brokers; unknown types fail", () => {
   client.createTopic("t");
-  const ask = (version: number, resourceTypes: number[] = []) => {
+  const send = (version: number, resourceTypes: number[] = []) => {
     const body = newListConfigResourcesRequest({ resourceTypes });
-    const answer = client.ask(1, ApiKey.ListConfigResources, version, body);
-    expect(() => encodeResponse(ApiKey.ListConfigResources, version, 1, answer)).not.toThrow();
-    return answer;
+    const response = client.call(1, ApiKey.ListConfigResources, version, body);
+    expect(() => encodeResponse(ApiKey.ListConfigResources, version, 1, response)).not.toThrow();
+    return response;
   };
-  expect(ask(0)).toMatchObject({ errorCode: 0, configResources: [] });
-  expect(ask(1, [2]).configResources).toEqual([{ resourceName: "t", resourceType: 2 }]);
-  expect(ask(1, [4]).configResources.map(({ resourceName }) => resourceName)).toEqual(["1", "2", "3"]);
-  expect(ask(1).configResources.map(({ resourceType }) => resourceType)).toEqual([2, 4, 4, 4, 8, 8, 8]);
-  expect(nameOf(ask(1, [2, 77]).errorCode)).toBe("UNSUPPORTED_VERSION");
+  expect(send(0)).toMatchObject({ errorCode: 0, configResources: [] });
+  expect(send(1, [2]).configResources).toEqual([{ resourceName: "t", resourceType: 2 }]);
+  expect(send(1, [4]).configResources.map(({ resourceName }) => resourceName)).toEqual(["1", "2", "3"]);
+  expect(send(1).configResources.map(({ resourceType }) => resourceType)).toEqual([2, 4, 4, 4, 8, 8, 8]);
+  expect(nameOf(send(1, [2, 77]).errorCode)).toBe("UNSUPPORTED_VERSION");
 });
 
 test("B38 ACL requests get the responses of Kafka without an authorizer", () => {
-  for (const answer of askEvery(1, ApiKey.DescribeAcls, [1, 3], newDescribeAclsRequest({ operation: 1 })))
-    expect(nameOf(answer.errorCode)).toBe("SECURITY_DISABLED");
+  for (const response of callEveryVersion(1, ApiKey.DescribeAcls, [1, 3], newDescribeAclsRequest({ operation: 1 })))
+    expect(nameOf(response.errorCode)).toBe("SECURITY_DISABLED");
   const creations = [newCreateAclsRequestAclCreation(), newCreateAclsRequestAclCreation()];
-  for (const { results } of askEvery(1, ApiKey.CreateAcls, [1, 3], newCreateAclsRequest({ creations })))
+  for (const { results } of callEveryVersion(1, ApiKey.CreateAcls, [1, 3], newCreateAclsRequest({ creations })))
     expect(results.map(({ errorCode }) => nameOf(errorCode))).toEqual(["SECURITY_DISABLED", "SECURITY_DISABLED"]);
   const filters = [newDeleteAclsRequestDeleteAclsFilter()];
-  for (const { filterResults } of askEvery(1, ApiKey.DeleteAcls, [1, 3], newDeleteAclsRequest({ filters })))
+  for (const { filterResults } of callEveryVersion(1, ApiKey.DeleteAcls, [1, 3], newDeleteAclsRequest({ filters })))
     expect(filterResults.map(({ errorCode }) => nameOf(errorCode))).toEqual(["SECURITY_DISABLED"]);
 });
 
 test("B38 SASL requests on a listener without SASL get ILLEGAL_SASL_STATE", () => {
   const handshake = newSaslHandshakeRequest({ mechanism: "PLAIN" });
-  for (const answer of askEvery(1, ApiKey.SaslHandshake, [0, 1], handshake))
-    expect(nameOf(answer.errorCode)).toBe("ILLEGAL_SASL_STATE");
+  for (const response of callEveryVersion(1, ApiKey.SaslHandshake, [0, 1], handshake))
+    expect(nameOf(response.errorCode)).toBe("ILLEGAL_SASL_STATE");
   const authenticate = newSaslAuthenticateRequest({ authBytes: new Uint8Array([0]) });
-  for (const answer of askEvery(1, ApiKey.SaslAuthenticate, [0, 2], authenticate))
-    expect(nameOf(answer.errorCode)).toBe("ILLEGAL_SASL_STATE");
+  for (const response of callEveryVersion(1, ApiKey.SaslAuthenticate, [0, 2], authenticate))
+    expect(nameOf(response.errorCode)).toBe("ILLEGAL_SASL_STATE");
 });
 
 test("B38 authorized operations include every operation of the resource type", () => {
   client.createTopic("t");
-  const asked = newMetadataRequest({ topics: null, includeTopicAuthorizedOperations: true });
-  expect(client.ask(1, ApiKey.Metadata, 12, asked).topics[0]!.topicAuthorizedOperations).toBe(0b1101_1111_1000);
+  const requested = newMetadataRequest({ topics: null, includeTopicAuthorizedOperations: true });
+  expect(client.call(1, ApiKey.Metadata, 12, requested).topics[0]!.topicAuthorizedOperations).toBe(0b1101_1111_1000);
   const quiet = newMetadataRequest({ topics: null });
-  expect(client.ask(1, ApiKey.Metadata, 12, quiet).topics[0]!.topicAuthorizedOperations).toBe(-(2 ** 31));
+  expect(client.call(1, ApiKey.Metadata, 12, quiet).topics[0]!.topicAuthorizedOperations).toBe(-(2 ** 31));
   const cluster = newDescribeClusterRequest({ includeClusterAuthorizedOperations: true });
-  expect(client.ask(1, ApiKey.DescribeCluster, 1, cluster).clusterAuthorizedOperations).toBe(0b1_1111_1010_0000);
+  expect(client.call(1, ApiKey.DescribeCluster, 1, cluster).clusterAuthorizedOperations).toBe(0b1_1111_1010_0000);
 });

@@ -51,7 +51,7 @@ function start({ isController = false, tailBytesMax = 1 << 20, properties = {} }
     },
     electPreferred: () => {
       const request = newElectLeadersRequest({ electionType: 0, topicPartitions: null, timeoutMs: 1_000 });
-      client.ask(cluster.controllerId, ApiKey.ElectLeaders, 2, request);
+      client.call(cluster.controllerId, ApiKey.ElectLeaders, 2, request);
       cluster.pass(100);
     },
   };

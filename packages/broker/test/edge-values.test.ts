@@ -98,7 +98,7 @@ test("B58 no value in a client's request stops a broker", { timeout: 120_000 }, 
     [2, 1_000],
     [9, -1],
   ] as const)
-    client.ask(new GroupClient(cluster, "h").coordinator(), ApiKey.OffsetCommit, version, commit("h", retentionMs));
+    client.call(new GroupClient(cluster, "h").coordinator(), ApiKey.OffsetCommit, version, commit("h", retentionMs));
   const joins = newConsumerGroupHeartbeatRequest({
     groupId: "k",
     memberId: "AAAAAAAAAAAAAAAAAAAAAQ",
@@ -106,7 +106,7 @@ test("B58 no value in a client's request stops a broker", { timeout: 120_000 }, 
     subscribedTopicNames: ["t"],
     topicPartitions: [],
   });
-  client.ask(new GroupClient(cluster, "k").coordinator(), ApiKey.ConsumerGroupHeartbeat, 1, joins);
+  client.call(new GroupClient(cluster, "k").coordinator(), ApiKey.ConsumerGroupHeartbeat, 1, joins);
   for (const version of [1, 2] as const) {
     const writer = new TransactionalClient(cluster, `x${version}`, version);
     writer.init();
@@ -115,14 +115,14 @@ test("B58 no value in a client's request stops a broker", { timeout: 120_000 }, 
     writer.end(true);
     const { transactionalId, producerId, producerEpoch } = writer;
     const again = newInitProducerIdRequest({ transactionalId, transactionTimeoutMs: 5_000, producerId, producerEpoch });
-    client.ask(writer.coordinator(), ApiKey.InitProducerId, 4, again);
+    client.call(writer.coordinator(), ApiKey.InitProducerId, 4, again);
   }
   const partitions = [{ partitionIndex: 0, offset: 1 }];
   const deletes = newDeleteRecordsRequest({ topics: [{ name: "t", partitions }], timeoutMs: 1_000 });
-  client.ask(leader(), ApiKey.DeleteRecords, 2, deletes);
+  client.call(leader(), ApiKey.DeleteRecords, 2, deletes);
   const moves = [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [1, 2] }] }];
   const reassigns = newAlterPartitionReassignmentsRequest({ timeoutMs: 2_000, topics: moves });
-  client.ask(1, ApiKey.AlterPartitionReassignments, 1, reassigns);
+  client.call(1, ApiKey.AlterPartitionReassignments, 1, reassigns);
   // Let delayed writes happen. SmallCluster throws if a broker stops.
   cluster.pass(10_000);
   expect(cluster.sent.size).toBeGreaterThan(200);

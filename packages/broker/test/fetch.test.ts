@@ -41,7 +41,7 @@ describe("B50 sizes and waiting", () => {
       },
     ];
     const beforeMs = cluster.nowMs;
-    const answer = cluster.send<ResponseOf<typeof ApiKey.Fetch>>(
+    const response = cluster.send<ResponseOf<typeof ApiKey.Fetch>>(
       here,
       ApiKey.Fetch,
       newFetchRequest({ maxWaitMs: 500, minBytes: MIB, topics }),
@@ -50,8 +50,8 @@ describe("B50 sizes and waiting", () => {
     cluster.pass(400);
     // Some bytes are not enough.
     client.produce("t", batchOf(1_000));
-    expect(answer.done).toBe(false);
-    cluster.until(() => answer.done, "the answer");
+    expect(response.done).toBe(false);
+    cluster.until(() => response.done, "the answer");
     expect(cluster.nowMs - beforeMs).toBeGreaterThanOrEqual(500);
     expect(cluster.nowMs - beforeMs).toBeLessThan(520);
   });
@@ -72,21 +72,21 @@ describe("B50 sizes and waiting", () => {
       client.createTopic(name, { replicas: [1] });
       for (let i = 0; i < 4; i++) client.produce(name, batchOf(10_000));
     }
-    const ask = (partitionMaxBytes: number, more: Partial<FetchRequest>) => {
+    const send = (partitionMaxBytes: number, more: Partial<FetchRequest>) => {
       const topics = ["a", "b"].map((topic) => ({
         topic,
         topicId: ZERO_UUID,
         partitions: [newFetchRequestFetchPartition({ partition: 0, partitionMaxBytes })],
       }));
-      const { responses } = client.ask(1, ApiKey.Fetch, 12, newFetchRequest({ maxWaitMs: 0, topics, ...more }));
+      const { responses } = client.call(1, ApiKey.Fetch, 12, newFetchRequest({ maxWaitMs: 0, topics, ...more }));
       return Object.fromEntries(responses.map(({ topic, partitions }) => [topic, baseOffsets(partitions[0]!.records)]));
     };
-    expect(ask(MIB, {})).toEqual({ a: [0, 1, 2, 3], b: [0, 1, 2, 3] });
-    expect(ask(25_000, {})).toEqual({ a: [0, 1], b: [0, 1] });
-    expect(ask(5_000, {})).toEqual({ a: [0], b: [] });
-    expect(ask(MIB, { maxBytes: 35_000 })).toEqual({ a: [0, 1, 2], b: [] });
-    expect(ask(MIB, { maxBytes: 55_000 })).toEqual({ a: [0, 1, 2, 3], b: [0] });
-    expect(ask(MIB, { maxBytes: 1 })).toEqual({ a: [0], b: [] });
+    expect(send(MIB, {})).toEqual({ a: [0, 1, 2, 3], b: [0, 1, 2, 3] });
+    expect(send(25_000, {})).toEqual({ a: [0, 1], b: [0, 1] });
+    expect(send(5_000, {})).toEqual({ a: [0], b: [] });
+    expect(send(MIB, { maxBytes: 35_000 })).toEqual({ a: [0, 1, 2], b: [] });
+    expect(send(MIB, { maxBytes: 55_000 })).toEqual({ a: [0, 1, 2, 3], b: [0] });
+    expect(send(MIB, { maxBytes: 1 })).toEqual({ a: [0], b: [] });
   });
 
   test("B50 the broker's fetch.max.bytes caps the client's limit", () => {
@@ -129,24 +129,24 @@ describe("consumer fetch sessions (KIP-227)", () => {
     const partition = (fetchOffset: number) =>
       newFetchRequestFetchPartition({ partition: 0, fetchOffset, partitionMaxBytes: MIB });
     const topic = (name: string, at: number) => ({ topic: name, topicId: ZERO_UUID, partitions: [partition(at)] });
-    const ask = (more: Partial<FetchRequest>) =>
-      client.ask(1, ApiKey.Fetch, 12, newFetchRequest({ maxWaitMs: 0, ...more }));
-    const opened = ask({ sessionEpoch: 0, topics: [topic("a", 0), topic("b", 0)] });
+    const send = (more: Partial<FetchRequest>) =>
+      client.call(1, ApiKey.Fetch, 12, newFetchRequest({ maxWaitMs: 0, ...more }));
+    const opened = send({ sessionEpoch: 0, topics: [topic("a", 0), topic("b", 0)] });
     expect(opened.sessionId).toBeGreaterThan(0);
     expect(opened.responses).toHaveLength(2);
     const { sessionId } = opened;
-    expect(ask({ sessionId, sessionEpoch: 1 }).responses).toEqual([]);
+    expect(send({ sessionId, sessionEpoch: 1 }).responses).toEqual([]);
     client.produce("b", batchOf(10));
-    const news = ask({ sessionId, sessionEpoch: 2 });
+    const news = send({ sessionId, sessionEpoch: 2 });
     expect(news.responses.map(({ topic: name }) => name)).toEqual(["b"]);
-    const moved = ask({ sessionId, sessionEpoch: 3, topics: [topic("b", 1)] });
+    const moved = send({ sessionId, sessionEpoch: 3, topics: [topic("b", 1)] });
     expect(moved.responses).toEqual([]);
     client.produce("a", batchOf(10));
     const forgottenTopicsData = [{ topic: "a", topicId: ZERO_UUID, partitions: [0] }];
-    expect(ask({ sessionId, sessionEpoch: 4, forgottenTopicsData }).responses).toEqual([]);
-    expect(errorFromCode(ask({ sessionId, sessionEpoch: 9 }).errorCode).name).toBe("INVALID_FETCH_SESSION_EPOCH");
+    expect(send({ sessionId, sessionEpoch: 4, forgottenTopicsData }).responses).toEqual([]);
+    expect(errorFromCode(send({ sessionId, sessionEpoch: 9 }).errorCode).name).toBe("INVALID_FETCH_SESSION_EPOCH");
     const strange = sessionId === 5 ? 6 : 5;
-    expect(errorFromCode(ask({ sessionId: strange, sessionEpoch: 1 }).errorCode).name).toBe(
+    expect(errorFromCode(send({ sessionId: strange, sessionEpoch: 1 }).errorCode).name).toBe(
       "FETCH_SESSION_ID_NOT_FOUND",
     );
   });
@@ -188,9 +188,9 @@ describe("B39 reading from the nearest replica (KIP-392)", () => {
     ["the client is too old to be told", "b", RACK_AWARE, 10],
   ] as const)("B39 the leader serves the fetch if %s", (_why, rackId, properties, apiVersion) => {
     const { client } = racked({ ...properties });
-    const answer = client.fetch("t", {}, { rackId, apiVersion });
-    expect(answer.preferredReadReplica).toBe(-1);
-    expect(baseOffsets(answer.records)).toEqual([0]);
+    const response = client.fetch("t", {}, { rackId, apiVersion });
+    expect(response.preferredReadReplica).toBe(-1);
+    expect(baseOffsets(response.records)).toEqual([0]);
   });
 
   test("B39 a replica outside the ISR is never preferred, and the leader serves if the rack has no other", () => {
@@ -233,8 +233,8 @@ describe("B39 reading from the nearest replica (KIP-392)", () => {
     expect(waiting.done).toBe(false);
     client.produce("t", batchOf(10));
     cluster.until(() => waiting.done, "the record");
-    const answer = waiting.body as ResponseOf<typeof ApiKey.Fetch>;
-    expect(baseOffsets(answer.responses[0]!.partitions[0]!.records)).toEqual([1]);
+    const response = waiting.body as ResponseOf<typeof ApiKey.Fetch>;
+    expect(baseOffsets(response.responses[0]!.partitions[0]!.records)).toEqual([1]);
   });
 
   test("B39 the response can be encoded in every version", () => {
@@ -245,8 +245,8 @@ describe("B39 reading from the nearest replica (KIP-392)", () => {
       const topics = [
         version >= 13 ? { topic: "", topicId: id, partitions } : { topic: "t", topicId: ZERO_UUID, partitions },
       ];
-      const answer = client.ask(1, ApiKey.Fetch, version, newFetchRequest({ maxWaitMs: 0, rackId: "b", topics }));
-      expect(() => encodeResponse(ApiKey.Fetch, version, 1, answer)).not.toThrow();
+      const response = client.call(1, ApiKey.Fetch, version, newFetchRequest({ maxWaitMs: 0, rackId: "b", topics }));
+      expect(() => encodeResponse(ApiKey.Fetch, version, 1, response)).not.toThrow();
     }
   });
 });
@@ -262,10 +262,10 @@ describe("P11 leader epochs", () => {
     const listWith = (currentLeaderEpoch: number) => {
       const partitions = [{ partitionIndex: 0, currentLeaderEpoch, timestamp: -1 }];
       const request = newListOffsetsRequest({ replicaId: -1, topics: [{ name: "t", partitions }] });
-      const { topics } = client.ask(client.leaderOf("t"), ApiKey.ListOffsets, 7, request);
+      const { topics } = client.call(client.leaderOf("t"), ApiKey.ListOffsets, 7, request);
       return errorFromCode(topics[0]!.partitions[0]!.errorCode).name;
     };
-    for (const ask of [fetchWith, listWith])
-      expect([-1, 0, 1, 2].map(ask)).toEqual(["NONE", "FENCED_LEADER_EPOCH", "NONE", "UNKNOWN_LEADER_EPOCH"]);
+    for (const send of [fetchWith, listWith])
+      expect([-1, 0, 1, 2].map(send)).toEqual(["NONE", "FENCED_LEADER_EPOCH", "NONE", "UNKNOWN_LEADER_EPOCH"]);
   });
 });

@@ -13,7 +13,7 @@ import {
   newOffsetCommitRequest,
   newOffsetCommitRequestOffsetCommitRequestPartition as newCommit,
   newOffsetFetchRequest,
-  newOffsetFetchRequestOffsetFetchRequestGroup as newAskedGroup,
+  newOffsetFetchRequestOffsetFetchRequestGroup as newRequestGroup,
   newSyncGroupRequest,
   type FindCoordinatorResponse,
   type JoinGroupRequest,
@@ -50,7 +50,7 @@ export class GroupClient {
     return nodeId;
   }
 
-  join(memberId: string, said: Partial<JoinGroupRequest> = {}, to = this.coordinator(), version = 9) {
+  join(memberId: string, fields: Partial<JoinGroupRequest> = {}, to = this.coordinator(), version = 9) {
     const request = newJoinGroupRequest({
       groupId: this.groupId,
       memberId,
@@ -58,7 +58,7 @@ export class GroupClient {
       rebalanceTimeoutMs: 20_000,
       protocolType: "consumer",
       protocols: [{ name: "range", metadata: bytes(`member ${memberId}`) }],
-      ...said,
+      ...fields,
     });
     return this.#cluster.send<JoinGroupResponse>(to, ApiKey.JoinGroup, request, version);
   }
@@ -83,9 +83,9 @@ export class GroupClient {
     return { memberId: first.memberId, generation: joined.generationId };
   }
 
-  await<Body>(answer: { done: boolean; body: Body | "close" | null }): Body {
-    this.#cluster.until(() => answer.done, "an answer");
-    return answer.body as Body;
+  await<Body>(response: { done: boolean; body: Body | "close" | null }): Body {
+    this.#cluster.until(() => response.done, "an answer");
+    return response.body as Body;
   }
 
   heartbeat(memberId: string, generationId: number, to = this.coordinator()): string {
@@ -141,7 +141,7 @@ export class GroupClient {
     requireStable = false,
     to = this.coordinator(),
   ): { offset: number; error: string; metadata: string | null } {
-    const group = newAskedGroup({
+    const group = newRequestGroup({
       groupId: this.groupId,
       topics: [{ name: topic, topicId: ZERO_UUID, partitionIndexes: [0] }],
     });
@@ -151,9 +151,9 @@ export class GroupClient {
       newOffsetFetchRequest({ groups: [group], requireStable }),
       9,
     ) as OffsetFetchResponse;
-    const [answered] = reply.groups;
-    const partition = answered!.topics[0]?.partitions[0];
-    const error = errorName(answered!.errorCode || (partition?.errorCode ?? 0));
+    const [response] = reply.groups;
+    const partition = response!.topics[0]?.partitions[0];
+    const error = errorName(response!.errorCode || (partition?.errorCode ?? 0));
     return { offset: partition?.committedOffset ?? -1, error, metadata: partition?.metadata ?? null };
   }
 }

@@ -104,10 +104,10 @@ describe("B41 B42 coordinator failover", () => {
     group.commit("t", 1);
     const at = group.coordinator();
     for (const id of NODES) if (id !== at) cluster.kill(id);
-    const answer = group.sendCommit("t", 2, undefined, at);
+    const response = group.sendCommit("t", 2, undefined, at);
     expect(group.fetch("t", false, at).offset).toBe(1);
-    cluster.until(() => answer.done, "the answer");
-    expect(commitError(answer.body as OffsetCommitResponse)).toBe("COORDINATOR_NOT_AVAILABLE");
+    cluster.until(() => response.done, "the answer");
+    expect(commitError(response.body as OffsetCommitResponse)).toBe("COORDINATOR_NOT_AVAILABLE");
     expect(group.fetch("t", false, at).offset).toBe(1);
   });
 });

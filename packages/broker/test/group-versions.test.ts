@@ -74,8 +74,8 @@ describe("request versions", () => {
     const topics = ["?", "t"].map((name) => ({ name, topicId: ZERO_UUID, partitions }));
     const request = newOffsetCommitRequest({ groupId: "my-group", topics });
     const reply = cluster.call<OffsetCommitResponse>(at, ApiKey.OffsetCommit, request, 8) as OffsetCommitResponse;
-    const codes = (answered: { topics: readonly { name: string; partitions: readonly { errorCode: number }[] }[] }) =>
-      answered.topics.map(({ name, partitions: all }) => [name, ...all.map(({ errorCode }) => errorCode)]);
+    const codes = (response: { topics: readonly { name: string; partitions: readonly { errorCode: number }[] }[] }) =>
+      response.topics.map(({ name, partitions: all }) => [name, ...all.map(({ errorCode }) => errorCode)]);
     expect(codes(reply)).toEqual([
       ["?", 3, 3],
       ["t", 0, 3],
@@ -87,14 +87,14 @@ describe("request versions", () => {
       partitions,
     }));
     const newer = newOffsetCommitRequest({ groupId: "my-group", topics: byId });
-    const answer = cluster.call<OffsetCommitResponse>(at, ApiKey.OffsetCommit, newer, 10) as OffsetCommitResponse;
-    expect(answer.topics.map((topic) => topic.partitions.map(({ errorCode }) => errorName(errorCode)))).toEqual([
+    const response = cluster.call<OffsetCommitResponse>(at, ApiKey.OffsetCommit, newer, 10) as OffsetCommitResponse;
+    expect(response.topics.map((topic) => topic.partitions.map(({ errorCode }) => errorName(errorCode)))).toEqual([
       ["UNKNOWN_TOPIC_ID", "UNKNOWN_TOPIC_ID"],
       ["NONE", "UNKNOWN_TOPIC_OR_PARTITION"],
       ["UNKNOWN_TOPIC_ID", "UNKNOWN_TOPIC_ID"],
     ]);
-    const asked = ["?", "t"].map((name) => ({ name, partitions: [{ partitionIndex: 0 }, { partitionIndex: 7 }] }));
-    const remove = newOffsetDeleteRequest({ groupId: "my-group", topics: asked });
+    const requested = ["?", "t"].map((name) => ({ name, partitions: [{ partitionIndex: 0 }, { partitionIndex: 7 }] }));
+    const remove = newOffsetDeleteRequest({ groupId: "my-group", topics: requested });
     const removed = cluster.call<OffsetDeleteResponse>(at, ApiKey.OffsetDelete, remove, 0) as OffsetDeleteResponse;
     expect(codes(removed)).toEqual([
       ["?", 3, 3],
@@ -106,7 +106,7 @@ describe("request versions", () => {
     createTopic(cluster, "t");
     group.commit("t", 5);
     const at = group.coordinator();
-    const ask = (
+    const send = (
       body: Parameters<typeof newOffsetFetchRequest>[0],
       version: number,
       listener: "client" | "peer" = "client",
@@ -120,16 +120,16 @@ describe("request versions", () => {
       ) as OffsetFetchResponse;
     const five = { partitionIndex: 0, committedOffset: 5, committedLeaderEpoch: -1, metadata: "", errorCode: 0 };
     const groupId = "my-group";
-    expect(ask({ groupId, topics: [{ name: "t", partitionIndexes: [0] }] }, 5).topics).toEqual([
+    expect(send({ groupId, topics: [{ name: "t", partitionIndexes: [0] }] }, 5).topics).toEqual([
       { name: "t", partitions: [five] },
     ]);
-    expect(ask({ groupId, topics: null }, 2).topics).toEqual([{ name: "t", partitions: [five] }]);
+    expect(send({ groupId, topics: null }, 2).topics).toEqual([{ name: "t", partitions: [five] }]);
     const everything = { groupId, memberId: null, memberEpoch: -1, topics: null };
     const other = NODES.find((id) => id !== at)!;
     const foreign = Array.from({ length: 50 }, (_, i) => `g${i}`).find(
       (id) => cluster.broker(other).groups && new GroupClient(cluster, id).coordinator() === other,
     )!;
-    const both = ask({ groups: [everything, { ...everything, groupId: foreign }] }, 9).groups;
+    const both = send({ groups: [everything, { ...everything, groupId: foreign }] }, 9).groups;
     expect(both.map(({ errorCode }) => errorName(errorCode))).toEqual(["NONE", "NOT_COORDINATOR"]);
     expect(both[0]!.topics).toEqual([{ name: "t", topicId: ZERO_UUID, partitions: [five] }]);
     const topicId = cluster.broker(at).image.topicsByName.get("t")!.id;
@@ -138,14 +138,14 @@ describe("request versions", () => {
       ...everything,
       topics: [topicId, unknown].map((id) => ({ name: "", topicId: id, partitionIndexes: [0] })),
     };
-    const named = ask({ groups: [everything, byId] }, 10, "peer").groups;
+    const named = send({ groups: [everything, byId] }, 10, "peer").groups;
     expect(named[0]!.topics).toMatchObject([{ topicId, partitions: [five] }]);
     expect(named[1]!.topics.map(({ partitions }) => errorName(partitions[0]!.errorCode))).toEqual([
       "NONE",
       "UNKNOWN_TOPIC_ID",
     ]);
     expect(
-      ask({ groupId: foreign, topics: [{ name: "t", partitionIndexes: [0] }] }, 1).topics[0]!.partitions[0],
+      send({ groupId: foreign, topics: [{ name: "t", partitionIndexes: [0] }] }, 1).topics[0]!.partitions[0],
     ).toMatchObject({ errorCode: 16, committedOffset: -1 });
   });
 });

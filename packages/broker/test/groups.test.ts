@@ -46,7 +46,7 @@ describe("B40 the coordinator", () => {
   });
 
   test("FindCoordinator takes one key before v4, and rejects unsupported key types", () => {
-    const ask = (key: string, keyType: number, version: number) =>
+    const send = (key: string, keyType: number, version: number) =>
       cluster.call<FindCoordinatorResponse>(
         1,
         ApiKey.FindCoordinator,
@@ -54,14 +54,14 @@ describe("B40 the coordinator", () => {
         version,
       );
     group.coordinator();
-    expect(ask("my-group", 0, 2)).toMatchObject({
+    expect(send("my-group", 0, 2)).toMatchObject({
       errorCode: 0,
       errorMessage: null,
       nodeId: group.coordinator(),
       host: "node",
     });
-    expect(ask("tx", 1, 2)).toMatchObject({ errorCode: 0, host: "node" });
-    expect(errorName((ask("g:t:0", 2, 3) as FindCoordinatorResponse).errorCode)).toBe("INVALID_REQUEST");
+    expect(send("tx", 1, 2)).toMatchObject({ errorCode: 0, host: "node" });
+    expect(errorName((send("g:t:0", 2, 3) as FindCoordinatorResponse).errorCode)).toBe("INVALID_REQUEST");
   });
 
   test("a starting cluster waits for enough brokers, so that the topic does not get too few replicas", () => {

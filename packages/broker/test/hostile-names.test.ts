@@ -51,8 +51,13 @@ test.each(NAMES)("a group, its client and its member called %s", (_what, name) =
   group.await(group.sync(by.memberId, by.generation, { [by.memberId]: "everything" }));
   expect(group.commit("__proto__", 7, by)).toBe("NONE");
   expect(group.fetch("__proto__").offset).toBe(7);
-  const asked = newDescribeGroupsRequest({ groups: [name] });
-  const described = cluster.call<DescribeGroupsResponse>(to, ApiKey.DescribeGroups, asked, 5) as DescribeGroupsResponse;
+  const requested = newDescribeGroupsRequest({ groups: [name] });
+  const described = cluster.call<DescribeGroupsResponse>(
+    to,
+    ApiKey.DescribeGroups,
+    requested,
+    5,
+  ) as DescribeGroupsResponse;
   expect(described.groups[0]!.members[0]).toMatchObject({ clientId: name, groupInstanceId: name });
   encodeResponse(ApiKey.DescribeGroups, 5, 1, described);
 });
@@ -73,9 +78,9 @@ test("an error message that quotes a very long name can be encoded", () => {
   const resources = [{ resourceType: 2, resourceName: "__proto__", configs }];
   const request = newIncrementalAlterConfigsRequest({ resources });
   const reply = cluster.call<IncrementalAlterConfigsResponse>(1, ApiKey.IncrementalAlterConfigs, request, 1);
-  const answer = reply as IncrementalAlterConfigsResponse;
-  expect(answer.responses[0]!.errorMessage).toMatch(/^Unknown topic config name: x+\.\.\.x+$/);
-  encodeResponse(ApiKey.IncrementalAlterConfigs, 1, 1, answer);
+  const response = reply as IncrementalAlterConfigsResponse;
+  expect(response.responses[0]!.errorMessage).toMatch(/^Unknown topic config name: x+\.\.\.x+$/);
+  encodeResponse(ApiKey.IncrementalAlterConfigs, 1, 1, response);
 });
 
 test("a name that is not valid UTF-8 is rejected if it could not be encoded again", () => {

@@ -14,7 +14,7 @@ beforeEach(() => {
 
 function init(to: NodeId, more: Parameters<typeof newInitProducerIdRequest>[0] = {}, apiVersion = 5) {
   const request = newInitProducerIdRequest({ transactionalId: null, transactionTimeoutMs: 60_000, ...more });
-  const { errorCode, producerId, producerEpoch } = client.ask(to, ApiKey.InitProducerId, apiVersion, request);
+  const { errorCode, producerId, producerEpoch } = client.call(to, ApiKey.InitProducerId, apiVersion, request);
   return { error: errorFromCode(errorCode).name, producerId, producerEpoch };
 }
 
@@ -33,7 +33,7 @@ describe("producer ids", () => {
   test("B32 ids are unique across brokers and blocks", () => {
     const ids = new Set<number>();
     const count = 2_500;
-    const answers = Array.from({ length: count }, (_, i) =>
+    const responses = Array.from({ length: count }, (_, i) =>
       cluster.send<{ producerId: number; producerEpoch: number; errorCode: number }>(
         1 + (i % 3),
         ApiKey.InitProducerId,
@@ -41,8 +41,8 @@ describe("producer ids", () => {
         4,
       ),
     );
-    cluster.until(() => answers.every(({ done }) => done), "every answer");
-    for (const { body } of answers) {
+    cluster.until(() => responses.every(({ done }) => done), "every answer");
+    for (const { body } of responses) {
       expect(body).toMatchObject({ errorCode: 0, producerEpoch: 0 });
       ids.add((body as { producerId: number }).producerId);
     }

@@ -38,10 +38,10 @@ test("B76 group states, types and their filters", () => {
   const at = group.coordinator();
   const listed = (filter: { statesFilter?: string[]; typesFilter?: string[] } = {}) =>
     client
-      .ask(at, ApiKey.ListGroups, 5, newListGroupsRequest(filter))
+      .call(at, ApiKey.ListGroups, 5, newListGroupsRequest(filter))
       .groups.map(({ groupState, groupType, protocolType }) => [groupState, groupType, protocolType]);
   const described = () =>
-    client.ask(at, ApiKey.DescribeGroups, 5, newDescribeGroupsRequest({ groups: ["g"] })).groups[0]!.groupState;
+    client.call(at, ApiKey.DescribeGroups, 5, newDescribeGroupsRequest({ groups: ["g"] })).groups[0]!.groupState;
   const seen: unknown[] = [[described(), listed()]];
   const see = () => seen.push([described(), listed()]);
   group.commit("t", 1);
@@ -80,8 +80,8 @@ test("B76 quotas, credentials and features", () => {
     { entityType: "client-id", entityName: null },
   ];
   const ops = [{ key: "producer_byte_rate", value: 1_000, remove: false }];
-  client.ask(1, ApiKey.AlterClientQuotas, 1, newAlterClientQuotasRequest({ entries: [{ entity, ops }] }));
-  const quotas = client.ask(1, ApiKey.DescribeClientQuotas, 1, newDescribeClientQuotasRequest());
+  client.call(1, ApiKey.AlterClientQuotas, 1, newAlterClientQuotasRequest({ entries: [{ entity, ops }] }));
+  const quotas = client.call(1, ApiKey.DescribeClientQuotas, 1, newDescribeClientQuotasRequest());
   expect(quotas).toMatchObject({
     errorCode: 0,
     errorMessage: "",
@@ -95,16 +95,16 @@ test("B76 quotas, credentials and features", () => {
   const salt = Buffer.from("salt");
   const upsertion = { name: "al", mechanism: 2, iterations: 8_192, salt, saltedPassword: new Uint8Array(64) };
   const alter = newAlterUserScramCredentialsRequest({ upsertions: [upsertion] });
-  client.ask(1, ApiKey.AlterUserScramCredentials, 0, alter);
-  expect(client.ask(1, ApiKey.DescribeUserScramCredentials, 0, newDescribeUserScramCredentialsRequest())).toMatchObject(
-    {
-      errorMessage: "",
-      results: [{ user: "al", errorMessage: "", credentialInfos: [{ mechanism: 2, iterations: 8_192 }] }],
-    },
-  );
+  client.call(1, ApiKey.AlterUserScramCredentials, 0, alter);
+  expect(
+    client.call(1, ApiKey.DescribeUserScramCredentials, 0, newDescribeUserScramCredentialsRequest()),
+  ).toMatchObject({
+    errorMessage: "",
+    results: [{ user: "al", errorMessage: "", credentialInfos: [{ mechanism: 2, iterations: 8_192 }] }],
+  });
 
   const versions = newApiVersionsRequest({ clientSoftwareName: "a", clientSoftwareVersion: "1" });
-  expect(client.ask(1, ApiKey.ApiVersions, 4, versions).finalizedFeatures).toContainEqual({
+  expect(client.call(1, ApiKey.ApiVersions, 4, versions).finalizedFeatures).toContainEqual({
     name: "eligible.leader.replicas.version",
     maxVersionLevel: 1,
     minVersionLevel: 1,
@@ -121,7 +121,7 @@ test("B77 DeleteRecords errors and low watermarks", () => {
   const remove = (to: number, name: string, partitionIndex: number, offset: number): [ErrorName, number] => {
     const topics = [{ name, partitions: [{ partitionIndex, offset }] }];
     const request = newDeleteRecordsRequest({ topics, timeoutMs: 2_000 });
-    const { errorCode, lowWatermark } = client.ask(to, ApiKey.DeleteRecords, 2, request).topics[0]!.partitions[0]!;
+    const { errorCode, lowWatermark } = client.call(to, ApiKey.DeleteRecords, 2, request).topics[0]!.partitions[0]!;
     return [nameOf(errorCode), lowWatermark];
   };
   const leader = client.leaderOf("t");
@@ -141,14 +141,14 @@ test("B77 DeleteRecords errors and low watermarks", () => {
     [leader, "__consumer_offsets", 99, 0, "UNKNOWN_TOPIC_OR_PARTITION", -1],
     [leader, "__transaction_state", 0, 0, "UNKNOWN_TOPIC_OR_PARTITION", -1],
   ];
-  for (const [to, name, partition, offset, ...answer] of rows)
-    expect(remove(to, name, partition, offset), `${name}-${partition} before ${offset}`).toEqual(answer);
+  for (const [to, name, partition, offset, ...response] of rows)
+    expect(remove(to, name, partition, offset), `${name}-${partition} before ${offset}`).toEqual(response);
 });
 
 test("B78 requests that a broker cannot serve get Kafka's errors", () => {
   const endpoints = (endpointType: number) => {
-    const answer = client.ask(1, ApiKey.DescribeCluster, 2, newDescribeClusterRequest({ endpointType }));
-    return [nameOf(answer.errorCode), answer.endpointType, answer.brokers.length];
+    const response = client.call(1, ApiKey.DescribeCluster, 2, newDescribeClusterRequest({ endpointType }));
+    return [nameOf(response.errorCode), response.endpointType, response.brokers.length];
   };
   expect([endpoints(1), endpoints(2), endpoints(7)]).toEqual([
     ["NONE", 1, 3],
@@ -156,7 +156,7 @@ test("B78 requests that a broker cannot serve get Kafka's errors", () => {
     ["UNSUPPORTED_ENDPOINT_TYPE", 1, 0],
   ]);
   const topics = ["a/b", "nobody"].map((name) => ({ name, partitionIndexes: [0] }));
-  const producers = client.ask(1, ApiKey.DescribeProducers, 0, newDescribeProducersRequest({ topics }));
+  const producers = client.call(1, ApiKey.DescribeProducers, 0, newDescribeProducersRequest({ topics }));
   expect(producers.topics.map(({ partitions }) => nameOf(partitions[0]!.errorCode))).toEqual([
     "INVALID_TOPIC_EXCEPTION",
     "UNKNOWN_TOPIC_OR_PARTITION",

@@ -13,11 +13,11 @@ const EARLIEST = -2;
 const MAX_TIMESTAMP = -3;
 
 /** The offset, or the error's name. */
-function ask(client: TestClient, timestamp: number, { apiVersion = 7, replicaId = -1 } = {}): number | string {
+function send(client: TestClient, timestamp: number, { apiVersion = 7, replicaId = -1 } = {}): number | string {
   const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp }];
   const request = newListOffsetsRequest({ replicaId, topics: [{ name: "t", partitions }] });
-  const answer = client.ask(client.leaderOf("t"), ApiKey.ListOffsets, apiVersion, request).topics[0]!.partitions[0]!;
-  return answer.errorCode === 0 ? answer.offset : errorFromCode(answer.errorCode).name;
+  const response = client.call(client.leaderOf("t"), ApiKey.ListOffsets, apiVersion, request).topics[0]!.partitions[0]!;
+  return response.errorCode === 0 ? response.offset : errorFromCode(response.errorCode).name;
 }
 
 test("B74 while the high watermark lags after an election, a timestamp search returns a match below it", () => {
@@ -32,12 +32,12 @@ test("B74 while the high watermark lags after an election, a timestamp search re
   cluster.kill(1);
   cluster.until(() => client.leaderOf("t") === 2, "the follower to lead");
   expect(client.logOf("t").highWatermark).toBe(1);
-  expect([ask(client, EARLIEST), ask(client, 0), ask(client, T0)]).toEqual([0, 0, 0]);
+  expect([send(client, EARLIEST), send(client, 0), send(client, T0)]).toEqual([0, 0, 0]);
   for (const timestamp of [LATEST, MAX_TIMESTAMP, T0 + 1, T0 + 11]) {
-    expect(ask(client, timestamp)).toBe("OFFSET_NOT_AVAILABLE");
-    if (timestamp !== MAX_TIMESTAMP) expect(ask(client, timestamp, { apiVersion: 4 })).toBe("LEADER_NOT_AVAILABLE");
+    expect(send(client, timestamp)).toBe("OFFSET_NOT_AVAILABLE");
+    if (timestamp !== MAX_TIMESTAMP) expect(send(client, timestamp, { apiVersion: 4 })).toBe("LEADER_NOT_AVAILABLE");
   }
-  expect([LATEST, T0 + 1, T0 + 11].map((timestamp) => ask(client, timestamp, { replicaId: 3 }))).toEqual([2, 1, -1]);
+  expect([LATEST, T0 + 1, T0 + 11].map((timestamp) => send(client, timestamp, { replicaId: 3 }))).toEqual([2, 1, -1]);
 });
 
 test("each special timestamp is supported from the version that introduced it", () => {
@@ -47,7 +47,7 @@ test("each special timestamp is supported from the version that introduced it", 
   const versions = [1, 6, 7, 8, 9, 10, 11];
   const table = [-1, -2, -3, -4, -5, -6, -7].map((timestamp) =>
     versions
-      .map((apiVersion) => ask(client, timestamp, { apiVersion }))
+      .map((apiVersion) => send(client, timestamp, { apiVersion }))
       .map((it) => (typeof it === "string" ? "" : it)),
   );
   expect(table).toEqual([
@@ -65,7 +65,7 @@ test("B53 every accepted batch can be searched: a 40 MB record in a 40 KB batch"
   const client = new TestClient(new SmallCluster());
   client.createTopic("t");
   expect(client.produce("t", at(T0, new Uint8Array(40 << 20)), { compression: "gzip" }).error).toBe("NONE");
-  expect([ask(client, T0), ask(client, T0 + 1), ask(client, MAX_TIMESTAMP)]).toEqual([0, -1, 0]);
+  expect([send(client, T0), send(client, T0 + 1), send(client, MAX_TIMESTAMP)]).toEqual([0, -1, 0]);
 });
 
 test.each([
@@ -74,7 +74,7 @@ test.each([
     "MESSAGE_TOO_LARGE",
     buildBatch(at(T0, new Uint8Array(129 << 20)), { compression: "gzip" }),
   ],
-  ["no records, though its checksum is right", "INVALID_RECORD", saidToBeGzip(buildBatch(at(T0)))],
+  ["no records, though its checksum is right", "INVALID_RECORD", mislabelledGzip(buildBatch(at(T0)))],
 ])("B53 a batch from an earlier release that holds %s returns %s, not a corruption error", (_what, error, bytes) => {
   const client = new TestClient(new SmallCluster());
   client.createTopic("t", { replicas: [1] });
@@ -84,10 +84,10 @@ test.each([
   if (isBatchError(facts)) throw new Error(facts.message);
   client.logOf("t").append({ bytes, facts });
   client.produce("t", at(T0 + 5));
-  expect([ask(client, T0), ask(client, T0 + 5)]).toEqual([error, 1]);
+  expect([send(client, T0), send(client, T0 + 5)]).toEqual([error, 1]);
 });
 
-function saidToBeGzip(batch: Uint8Array): Uint8Array {
+function mislabelledGzip(batch: Uint8Array): Uint8Array {
   new DataView(batch.buffer, batch.byteOffset).setInt16(BATCH_AT.attributes, 1);
   sealBatch(batch);
   return batch;

@@ -5,7 +5,7 @@ import { snapshotRecords } from "@vitrine/metadata";
 import { ApiKey, newDeleteTopicsRequest } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { buildSnapshot } from "../src/quorum/metadata-batches.ts";
-import { AdminClient, ask } from "./admin-client.ts";
+import { AdminClient, call } from "./admin-client.ts";
 import { GroupClient } from "./group-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 
@@ -98,7 +98,7 @@ test.each(["this", "an earlier"])(
     create("moved");
     settle();
     cluster.kill(3);
-    ask(cluster, 1, ApiKey.DeleteTopics, newDeleteTopicsRequest({ topicNames: ["deleted"], timeoutMs: 5_000 }), 5);
+    call(cluster, 1, ApiKey.DeleteTopics, newDeleteTopicsRequest({ topicNames: ["deleted"], timeoutMs: 5_000 }), 5);
     admin.reassign("moved", [1, 2]);
     cluster.pass(2_000);
     const { image } = cluster.broker(cluster.controllerId);

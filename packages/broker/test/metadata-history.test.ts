@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { readMetadataBatch } from "../src/quorum/metadata-batches.ts";
 import { MetadataHistory } from "../src/quorum/metadata-history.ts";
 import { QuorumGaps } from "../src/quorum/quorum-gaps.ts";
-import { AdminClient, ask } from "./admin-client.ts";
+import { AdminClient, call } from "./admin-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 
 /**
@@ -22,20 +22,20 @@ function eventfulCluster(seed: number) {
   cluster.broker(witness).onDelta(({ after }) => void live.set(after.offset, after));
   const names = ["a", "b", "c", "constructor"];
   const image = () => cluster.broker(witness).image;
-  for (let act = 0; act < 12; act++) {
+  for (let action = 0; action < 12; action++) {
     const name = names[randomBelow(random, names.length)]!;
     if (!image().topicsByName.has(name))
       admin.createTopic(name, [
         [1, 2, 3],
         [3, 1, 2],
       ]);
-    else if (randomBelow(random, 2) === 0) admin.setOnTopic(name, { "retention.ms": String(1_000 + act) });
+    else if (randomBelow(random, 2) === 0) admin.setOnTopic(name, { "retention.ms": String(1_000 + action) });
     else {
       const request = newDeleteTopicsRequest({ topicNames: [name], timeoutMs: 5_000 });
-      ask(cluster, witness, ApiKey.DeleteTopics, request, 5);
+      call(cluster, witness, ApiKey.DeleteTopics, request, 5);
     }
-    if (act === 4) cluster.kill(mortal);
-    if (act === 8) cluster.restart(mortal);
+    if (action === 4) cluster.kill(mortal);
+    if (action === 8) cluster.restart(mortal);
     cluster.pass(300);
   }
   return { cluster, witness, live };

@@ -125,9 +125,9 @@ describe("sizes", () => {
   test("a batch of 1,048,588 bytes is accepted, and one more byte gets MESSAGE_TOO_LARGE", () => {
     client.createTopic("t");
     expect(client.produce("t", batchOf(1_048_588)).error).toBe("NONE");
-    const refused = client.produce("t", batchOf(1_048_589));
-    expect(refused.error).toBe("MESSAGE_TOO_LARGE");
-    expect(refused.errorMessage).toMatch(/1048589 bytes; max\.message\.bytes allows 1048588/);
+    const rejected = client.produce("t", batchOf(1_048_589));
+    expect(rejected.error).toBe("MESSAGE_TOO_LARGE");
+    expect(rejected.errorMessage).toMatch(/1048589 bytes; max\.message\.bytes allows 1048588/);
     expect(client.logOf("t").logEndOffset).toBe(1);
   });
 
@@ -142,11 +142,11 @@ describe("B63 B66 invalid records", () => {
   test("B63 a record without a key in a compacted topic gets INVALID_RECORD, and Produce v8 identifies it", () => {
     client.createTopic("t", { configs: { "cleanup.policy": "compact" } });
     const mixed = records("a", "b", "c", "d").map((record, i) => (i % 2 === 1 ? { ...record, key: null } : record));
-    const answer = client.produce("t", mixed, { apiVersion: 8 });
-    expect(answer).toMatchObject({ error: "INVALID_RECORD", offset: -1 });
-    expect(answer.recordErrors.map(({ batchIndex }) => batchIndex)).toEqual([1, 3]);
-    expect(answer.recordErrors[0]!.batchIndexErrorMessage).toMatch(/without a key/);
-    expect(answer.errorMessage).toMatch(/2 of the batch's records are invalid/);
+    const response = client.produce("t", mixed, { apiVersion: 8 });
+    expect(response).toMatchObject({ error: "INVALID_RECORD", offset: -1 });
+    expect(response.recordErrors.map(({ batchIndex }) => batchIndex)).toEqual([1, 3]);
+    expect(response.recordErrors[0]!.batchIndexErrorMessage).toMatch(/without a key/);
+    expect(response.errorMessage).toMatch(/2 of the batch's records are invalid/);
     expect(client.logOf("t").logEndOffset).toBe(0);
     expect(client.produce("t", records("a"), { compression: "gzip" })).toMatchObject({ error: "NONE", offset: 0 });
     // Tombstones have a key and no value.
@@ -164,10 +164,10 @@ describe("B63 B66 invalid records", () => {
 
   test("B66 LogAppendTime sets the broker's time in the records and the response, and ignores the client's", () => {
     client.createTopic("t", { configs: { "message.timestamp.type": "LogAppendTime" } });
-    const answer = client.produce("t", [{ key: null, value: text("x"), timestampMs: NOW_MS + 10 * 86_400_000 }]);
-    expect(answer.error).toBe("NONE");
+    const response = client.produce("t", [{ key: null, value: text("x"), timestampMs: NOW_MS + 10 * 86_400_000 }]);
+    expect(response.error).toBe("NONE");
     const [record] = readRecords(stored("t")[0]!);
-    expect(record!.timestampMs).toBe(answer.logAppendTimeMs);
+    expect(record!.timestampMs).toBe(response.logAppendTimeMs);
     expect(record!.timestampMs).toBeGreaterThanOrEqual(NOW_MS);
     expect(record!.timestampMs).toBeLessThan(NOW_MS + 60_000);
     client.createTopic("create-time");
@@ -201,8 +201,8 @@ describe("B3 P7 min.insync.replicas", () => {
     cluster.kill(gone);
     const isr = () => cluster.broker(client.leaderOf("t")).image.topicsByName.get("t")!.partitions.get(0)!.isr;
     cluster.until(() => isr().length === 2, "the ISR to shrink");
-    const refused = client.produce("t", records("a"));
-    expect(refused.error).toBe("NOT_ENOUGH_REPLICAS");
+    const rejected = client.produce("t", records("a"));
+    expect(rejected.error).toBe("NOT_ENOUGH_REPLICAS");
     expect(ends("t")).toEqual([1, 1]);
     expect(client.produce("t", records("hidden"), { acks: 1 })).toMatchObject({ error: "NONE", offset: 1 });
     cluster.pass(2_000);
@@ -223,18 +223,20 @@ describe("B3 P7 min.insync.replicas", () => {
       const body = newProduceRequest({ acks: -1, timeoutMs, topicData });
       return cluster.send<ResponseOf<typeof ApiKey.Produce>>(leader, ApiKey.Produce, body, 9);
     };
-    const patient = write("a", 60_000);
-    const hasty = write("b", 8_000);
+    const longTimeout = write("a", 60_000);
+    const shortTimeout = write("b", 8_000);
     cluster.kill(gone);
-    cluster.until(() => hasty.done, "the answer");
-    const answerOf = (reply: typeof hasty) =>
+    cluster.until(() => shortTimeout.done, "the answer");
+    const responseOf = (reply: typeof shortTimeout) =>
       (reply.body as ResponseOf<typeof ApiKey.Produce>).responses[0]!.partitionResponses[0]!;
-    expect(errorFromCode(answerOf(hasty).errorCode).name).toBe("REQUEST_TIMED_OUT");
-    expect(answerOf(hasty).errorMessage).toMatch(/the ISR shrank to \[\d, \d\], and min\.insync\.replicas is 3/);
-    expect(patient.done).toBe(false);
+    expect(errorFromCode(responseOf(shortTimeout).errorCode).name).toBe("REQUEST_TIMED_OUT");
+    expect(responseOf(shortTimeout).errorMessage).toMatch(
+      /the ISR shrank to \[\d, \d\], and min\.insync\.replicas is 3/,
+    );
+    expect(longTimeout.done).toBe(false);
     cluster.restart(gone);
-    cluster.until(() => patient.done, "the answer");
-    expect(answerOf(patient)).toMatchObject({ errorCode: 0, baseOffset: 0 });
+    cluster.until(() => longTimeout.done, "the answer");
+    expect(responseOf(longTimeout)).toMatchObject({ errorCode: 0, baseOffset: 0 });
     expect(client.values("t")).toEqual(["a", "b"]);
   });
 });

@@ -17,7 +17,7 @@ import {
   type FetchResponse,
 } from "@vitrine/protocol/types";
 import { beforeEach, expect, test } from "vitest";
-import { AdminClient, ask } from "./admin-client.ts";
+import { AdminClient, call } from "./admin-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 
 let cluster: SmallCluster;
@@ -35,7 +35,7 @@ function limit(
   entity: Entity = [{ entityType: "client-id", entityName: null }],
 ): void {
   const ops = Object.entries(quotas).map(([key, value]) => ({ key, value, remove: false }));
-  const reply = ask(
+  const reply = call(
     cluster,
     1,
     ApiKey.AlterClientQuotas,
@@ -52,21 +52,21 @@ function limit(
 function fetchAll(topic: string) {
   const partition = newFetchRequestFetchPartition({ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 });
   const request = newFetchRequest({ maxWaitMs: 0, topics: [{ topic, topicId: ZERO_UUID, partitions: [partition] }] });
-  return ask(cluster, admin.partition(topic).leader, ApiKey.Fetch, request, 12);
+  return call(cluster, admin.partition(topic).leader, ApiKey.Fetch, request, 12);
 }
 
 test("Q7 a producer over its quota gets an immediate response with a throttle time, and is muted for that time", () => {
   admin.createTopic("t", [[1, 2, 3]]);
   limit({ producer_byte_rate: 100 });
-  expect(admin.produceAnswer("t", "x".repeat(200))).toMatchObject({ throttleTimeMs: 0, muteMs: 0 });
-  const over = admin.produceAnswer("t", "x".repeat(2_000));
+  expect(admin.produceResult("t", "x".repeat(200))).toMatchObject({ throttleTimeMs: 0, muteMs: 0 });
+  const over = admin.produceResult("t", "x".repeat(2_000));
   expect(over.throttleTimeMs).toBeGreaterThan(5_000);
   expect(over.muteMs).toBe(over.throttleTimeMs);
   expect(over.error).toBe("NONE");
-  const unacknowledged = admin.produceAnswer("t", "x", 0);
+  const unacknowledged = admin.produceResult("t", "x", 0);
   expect(unacknowledged.muteMs).toBeGreaterThan(5_000);
   cluster.pass(60_000);
-  expect(admin.produceAnswer("t", "x")).toMatchObject({ throttleTimeMs: 0, muteMs: 0 });
+  expect(admin.produceResult("t", "x")).toMatchObject({ throttleTimeMs: 0, muteMs: 0 });
 });
 
 test("Q8 a consumer over its quota gets only a throttle time, and all records afterwards", () => {
@@ -95,9 +95,9 @@ test("Q18 HTTP traffic counts as one client on the receiving broker, and never m
       timeoutMs: 2_000,
       topicData: [{ name: "t", topicId: ZERO_UUID, partitionData: [{ index: 0, records: batch(2_000) }] }],
     });
-    const answer = cluster.send<{ throttleTimeMs: number }>(leader, ApiKey.Produce, request, 9, listener, clientId);
-    cluster.until(() => answer.done, "the answer to a write");
-    return { throttleTimeMs: (answer.body as { throttleTimeMs: number }).throttleTimeMs, muteMs: answer.muteMs };
+    const response = cluster.send<{ throttleTimeMs: number }>(leader, ApiKey.Produce, request, 9, listener, clientId);
+    cluster.until(() => response.done, "the answer to a write");
+    return { throttleTimeMs: (response.body as { throttleTimeMs: number }).throttleTimeMs, muteMs: response.muteMs };
   };
   expect(produce("peer", "node-2")).toEqual({ throttleTimeMs: 0, muteMs: 0 });
   expect(produce("peer", "node-2").throttleTimeMs).toBe(0);
@@ -114,9 +114,9 @@ test("Q18 HTTP traffic counts as one client on the receiving broker, and never m
       maxWaitMs: 0,
       topics: [{ topic: "t", topicId: ZERO_UUID, partitions: [partition] }],
     });
-    const answer = cluster.send<FetchResponse>(leader, ApiKey.Fetch, request, 12, "local", HTTP_CLIENT_ID);
-    cluster.until(() => answer.done, "the answer to a fetch");
-    return answer.body as FetchResponse;
+    const response = cluster.send<FetchResponse>(leader, ApiKey.Fetch, request, 12, "local", HTTP_CLIENT_ID);
+    cluster.until(() => response.done, "the answer to a fetch");
+    return response.body as FetchResponse;
   };
   expect(fetch()).toMatchObject({ throttleTimeMs: 0 });
   const throttled = fetch();
@@ -128,7 +128,7 @@ test("Q18 HTTP traffic counts as one client on the receiving broker, and never m
 test("Q9 topic mutations are charged at the controller, and the topics beyond the quota are rejected", () => {
   limit({ controller_mutation_rate: 1 });
   const create = (to: number, version: number, ...names: string[]) =>
-    ask(
+    call(
       cluster,
       to,
       ApiKey.CreateTopics,
@@ -160,7 +160,7 @@ test("Q9 topic mutations are charged at the controller, and the topics beyond th
 test("Q10 quotas are listed by filter, from any broker", () => {
   limit({ producer_byte_rate: 1_024, request_percentage: 12.5 });
   const describe = (components: { entityType: string; matchType: number; match: string | null }[], strict = false) =>
-    ask(cluster, 2, ApiKey.DescribeClientQuotas, newDescribeClientQuotasRequest({ components, strict }), 1);
+    call(cluster, 2, ApiKey.DescribeClientQuotas, newDescribeClientQuotasRequest({ components, strict }), 1);
   const all = [
     {
       entity: [{ entityType: "client-id", entityName: null }],
@@ -189,7 +189,7 @@ test("B23 SCRAM credentials are forwarded, described without secrets, and reject
     saltedPassword: new Uint8Array(32).fill(2),
   };
   const alter = (request: Parameters<typeof newAlterUserScramCredentialsRequest>[0]) =>
-    ask(cluster, 2, ApiKey.AlterUserScramCredentials, newAlterUserScramCredentialsRequest(request), 0).results.map(
+    call(cluster, 2, ApiKey.AlterUserScramCredentials, newAlterUserScramCredentialsRequest(request), 0).results.map(
       ({ user, errorCode }) => `${user} ${errorFromCode(errorCode).name}`,
     );
   expect(alter({ upsertions: [upsertion] })).toEqual(["alice UNSUPPORTED_VERSION"]);
@@ -205,14 +205,14 @@ test("B23 SCRAM credentials are forwarded, described without secrets, and reject
   expect(alter({ upsertions: [upsertion] })).toEqual(["alice NONE"]);
   cluster.until(() => cluster.broker(3).image.scramCredentials.size === 1, "everybody to know the credential");
   expect([...cluster.broker(3).image.scramCredentials.values()][0]!.storedKey).toEqual(Uint8Array.of(1, 32));
-  const told = ask(
+  const described = call(
     cluster,
     3,
     ApiKey.DescribeUserScramCredentials,
     newDescribeUserScramCredentialsRequest({ users: null }),
     0,
   );
-  expect(told.results).toEqual([
+  expect(described.results).toEqual([
     { user: "alice", errorCode: 0, errorMessage: "", credentialInfos: [{ mechanism: 1, iterations: 4_096 }] },
   ]);
   expect(alter({ deletions: [{ name: "alice", mechanism: 1 }] })).toEqual(["alice NONE"]);
@@ -228,9 +228,9 @@ test("B79 a user's quota applies on every node, and only peers can name a reques
     const topicData = [{ name: "t", topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }];
     const body = newProduceRequest({ acks: -1, timeoutMs: 2_000, topicData });
     const { clientId } = onBehalf({ apiKey: ApiKey.Produce, apiVersion: 9, clientId: HTTP_CLIENT_ID, body }, principal);
-    const answer = cluster.send<{ throttleTimeMs: number }>(leader, ApiKey.Produce, body, 9, listener, clientId!);
-    cluster.until(() => answer.done, "the answer to a write");
-    return (answer.body as { throttleTimeMs: number }).throttleTimeMs;
+    const response = cluster.send<{ throttleTimeMs: number }>(leader, ApiKey.Produce, body, 9, listener, clientId!);
+    cluster.until(() => response.done, "the answer to a write");
+    return (response.body as { throttleTimeMs: number }).throttleTimeMs;
   };
   write("peer", alice);
   expect(write("peer", ANONYMOUS)).toBe(0);
@@ -239,18 +239,18 @@ test("B79 a user's quota applies on every node, and only peers can name a reques
   const bystander = [1, 2, 3].find((id) => id !== cluster.controllerId)!;
   const create = (name: string, principal: Principal) => {
     const topics = [newCreateTopicsRequestCreatableTopic({ name, numPartitions: 12, replicationFactor: 1 })];
-    let answer: CreateTopicsResponse | null = null;
+    let response: CreateTopicsResponse | null = null;
     cluster
       .broker(bystander)
       .submit(
         { apiKey: ApiKey.CreateTopics, apiVersion: 7, clientId: "c", body: newCreateTopicsRequest({ topics }) },
         { listener: "client", connectionId: "1", remote: "test", principal },
         (reply) => {
-          answer = reply as CreateTopicsResponse;
+          response = reply as CreateTopicsResponse;
         },
       );
-    cluster.until(() => answer !== null, "the answer of the controller");
-    return answer!.topics[0]!.errorCode;
+    cluster.until(() => response !== null, "the answer of the controller");
+    return response!.topics[0]!.errorCode;
   };
   expect([create("a", alice), create("b", ANONYMOUS), create("c", ANONYMOUS)]).toEqual([0, 0, 0]);
   expect(errorFromCode(create("d", alice)).name).toBe("THROTTLING_QUOTA_EXCEEDED");

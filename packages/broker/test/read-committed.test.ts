@@ -44,21 +44,21 @@ function begin(tailBytesMax: number) {
       12,
     );
   };
-  const told = (answer: ReturnType<typeof fetch>) => {
-    cluster.until(() => answer.done, "an answer");
-    const { errorCode, records, highWatermark, lastStableOffset, abortedTransactions } = (answer.body as Fetched)
+  const summaryOf = (response: ReturnType<typeof fetch>) => {
+    cluster.until(() => response.done, "an answer");
+    const { errorCode, records, highWatermark, lastStableOffset, abortedTransactions } = (response.body as Fetched)
       .responses[0]!.partitions[0]!;
     expect(errorCode).toBe(0);
     const offsets = splitBatches(records ?? new Uint8Array()).batches.map(({ facts }) => facts.baseOffset as number);
     return { offsets, highWatermark, lastStableOffset, aborted: abortedTransactions };
   };
-  return { cluster, client, leader, log, write, fetch, told };
+  return { cluster, client, leader, log, write, fetch, summaryOf };
 }
 
 test.each([0, 1 << 20])(
   "B49 aborted transactions are ordered by their first batch in the response (%i bytes in memory)",
   (tailBytesMax) => {
-    const { client, leader, write, fetch, told } = begin(tailBytesMax);
+    const { client, leader, write, fetch, summaryOf } = begin(tailBytesMax);
     const records = [{ key: null, value: Buffer.from("x"), timestampMs: TIME_MS }];
     const send = (producerId: number, baseSequence: number) =>
       write(buildBatch(records, { ...PRODUCER, producerId, baseSequence }));
@@ -75,7 +75,7 @@ test.each([0, 1 << 20])(
     abort(7);
     client.produce("t", plain());
     const listedFrom = (offset: number) =>
-      told(fetch(leader, offset, 1)).aborted!.map(({ producerId, firstOffset }) => `${producerId}@${firstOffset}`);
+      summaryOf(fetch(leader, offset, 1)).aborted!.map(({ producerId, firstOffset }) => `${producerId}@${firstOffset}`);
     expect(listedFrom(0)).toEqual(["7@0", "8@1", "9@2", "7@6"]);
     expect(listedFrom(1)).toEqual(["8@1", "9@2", "7@0", "7@6"]);
     expect(listedFrom(2)).toEqual(["9@2", "8@1", "7@0", "7@6"]);
@@ -86,24 +86,24 @@ test.each([0, 1 << 20])(
 test.each([0, 1 << 20])(
   "B49 read_committed stops at the oldest open transaction, and lists aborted ones (%i bytes in memory)",
   (tailBytesMax) => {
-    const { cluster, client, leader, log, write, fetch, told } = begin(tailBytesMax);
+    const { cluster, client, leader, log, write, fetch, summaryOf } = begin(tailBytesMax);
     client.produce("t", plain());
     write(buildBatch([{ key: null, value: Buffer.from("x"), timestampMs: TIME_MS }], { ...PRODUCER, baseSequence: 0 }));
     client.produce("t", plain());
     const open = { highWatermark: 3, lastStableOffset: 1, aborted: [] };
-    expect(told(fetch(leader, 0, 1))).toEqual({ offsets: [0], ...open });
-    expect(told(fetch(leader, 0, 0))).toEqual({ offsets: [0, 1, 2], ...open, aborted: null });
+    expect(summaryOf(fetch(leader, 0, 1))).toEqual({ offsets: [0], ...open });
+    expect(summaryOf(fetch(leader, 0, 0))).toEqual({ offsets: [0, 1, 2], ...open, aborted: null });
     const shown = [...cluster.broker(leader).observer.partitions()].find(({ topic }) => topic === "t");
     expect(shown).toMatchObject({ highWatermark: 3, lastStableOffset: 1 });
 
     const latest = (isolationLevel: number, timestamp = -1) => {
       const partitions = [newListOffsetsRequestListOffsetsPartition({ partitionIndex: 0, timestamp })];
       const body = newListOffsetsRequest({ replicaId: -1, isolationLevel, topics: [{ name: "t", partitions }] });
-      return client.ask(leader, ApiKey.ListOffsets, 7, body).topics[0]!.partitions[0]!.offset;
+      return client.call(leader, ApiKey.ListOffsets, 7, body).topics[0]!.partitions[0]!.offset;
     };
     expect([latest(0), latest(1), latest(0, TIME_MS), latest(1, TIME_MS + 1)]).toEqual([3, 1, 0, -1]);
     const topics = [{ name: "t", partitionIndexes: [0] }];
-    const [described] = client.ask(leader, ApiKey.DescribeProducers, 0, { topics }).topics[0]!.partitions;
+    const [described] = client.call(leader, ApiKey.DescribeProducers, 0, { topics }).topics[0]!.partitions;
     expect(described!.activeProducers).toMatchObject([
       { producerId: 7, currentTxnStartOffset: 1, coordinatorEpoch: -1 },
     ]);
@@ -115,12 +115,12 @@ test.each([0, 1 << 20])(
     client.produce("t", plain());
     const aborted = [{ producerId: 7, firstOffset: Offset(1) }];
     const decided = { highWatermark: 5, lastStableOffset: 5, aborted };
-    expect(told(sleeping)).toEqual({ offsets: [1, 2, 3, 4], ...decided });
-    expect(told(fetch(leader, 4, 1))).toEqual({ offsets: [4], ...decided, aborted: [] });
+    expect(summaryOf(sleeping)).toEqual({ offsets: [1, 2, 3, 4], ...decided });
+    expect(summaryOf(fetch(leader, 4, 1))).toEqual({ offsets: [4], ...decided, aborted: [] });
 
     const follower = leader === 1 ? 2 : 1;
     const copy = cluster.nodes.get(follower)!.store.logs.get(log.descriptor.key)!;
     cluster.until(() => copy.highWatermark === 5, "the follower to hear of it");
-    expect(told(fetch(follower, 0, 1))).toEqual({ offsets: [0, 1, 2, 3, 4], ...decided });
+    expect(summaryOf(fetch(follower, 0, 1))).toEqual({ offsets: [0, 1, 2, 3, 4], ...decided });
   },
 );

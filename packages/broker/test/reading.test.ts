@@ -54,29 +54,29 @@ describe("reads and queries", () => {
     client.createTopic("t");
     client.produce("t", text("a"));
     client.produce("t", text("b"));
-    const ask = (timestamp: number) => {
+    const send = (timestamp: number) => {
       const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp }];
       const request = newListOffsetsRequest({ replicaId: -1, topics: [{ name: "t", partitions }] });
-      return client.ask(client.leaderOf("t"), ApiKey.ListOffsets, 7, request).topics[0]!.partitions[0]!.offset;
+      return client.call(client.leaderOf("t"), ApiKey.ListOffsets, 7, request).topics[0]!.partitions[0]!.offset;
     };
-    expect([ask(-2), ask(-1), ask(0), ask(1_700_000_000_000), ask(1_700_000_000_001)]).toEqual([0, 2, 0, 0, -1]);
+    expect([send(-2), send(-1), send(0), send(1_700_000_000_000), send(1_700_000_000_001)]).toEqual([0, 2, 0, 0, -1]);
   });
 
   test("B13 Metadata creates an unknown topic if the client allows it", () => {
-    const ask = (name: string, allow: boolean) => {
+    const send = (name: string, allow: boolean) => {
       const request = newMetadataRequest({ topics: [{ topicId: ZERO_UUID, name }], allowAutoTopicCreation: allow });
-      return errorFromCode(client.ask(2, ApiKey.Metadata, 12, request).topics[0]!.errorCode).name;
+      return errorFromCode(client.call(2, ApiKey.Metadata, 12, request).topics[0]!.errorCode).name;
     };
-    expect(ask("new", false)).toBe("UNKNOWN_TOPIC_OR_PARTITION");
-    expect(ask("new", true)).toBe("NONE");
-    expect(ask("bad name", true)).toBe("INVALID_TOPIC_EXCEPTION");
+    expect(send("new", false)).toBe("UNKNOWN_TOPIC_OR_PARTITION");
+    expect(send("new", true)).toBe("NONE");
+    expect(send("bad name", true)).toBe("INVALID_TOPIC_EXCEPTION");
   });
 
   test("B13 a topic that is listed twice is created and returned once", () => {
     const topics = ["twice", "other", "twice"].map((name) => ({ topicId: ZERO_UUID, name }));
     const request = newMetadataRequest({ topics, allowAutoTopicCreation: true });
-    const told = client.ask(2, ApiKey.Metadata, 12, request).topics;
-    expect(told.map(({ name, errorCode }) => [name, errorFromCode(errorCode).name])).toEqual([
+    const described = client.call(2, ApiKey.Metadata, 12, request).topics;
+    expect(described.map(({ name, errorCode }) => [name, errorFromCode(errorCode).name])).toEqual([
       ["twice", "NONE"],
       ["other", "NONE"],
     ]);
@@ -86,7 +86,7 @@ describe("reads and queries", () => {
     expect(cluster.call(1, ApiKey.Vote, newVoteRequest(), 2)).toBe("close");
     expect(cluster.call(1, ApiKey.BrokerHeartbeat, {}, 1)).toBe("close");
     const asReplica = newFetchRequest({ replicaId: 2 });
-    expect(client.ask(1, ApiKey.Fetch, 12, asReplica)).toMatchObject({ errorCode: 31 });
+    expect(client.call(1, ApiKey.Fetch, 12, asReplica)).toMatchObject({ errorCode: 31 });
   });
 
   test("B5 a busy partition does not starve a lagging one in the same fetch", () => {
@@ -103,7 +103,7 @@ describe("reads and queries", () => {
     let coldAt = 0;
     for (let round = 0; round < 40 && coldAt < 20; round++) {
       client.produce("hot", text("x"));
-      const ask = (name: string, fetchOffset: number) => ({
+      const send = (name: string, fetchOffset: number) => ({
         topic: name,
         topicId: ZERO_UUID,
         partitions: [newFetchRequestFetchPartition({ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 })],
@@ -111,11 +111,12 @@ describe("reads and queries", () => {
       const request = newFetchRequest({
         maxWaitMs: 500,
         minBytes: 1,
-        topics: [ask("hot", hotAt), ask("cold", coldAt)],
+        topics: [send("hot", hotAt), send("cold", coldAt)],
       });
-      const reply = client.ask(home, ApiKey.Fetch, 11, request);
+      const reply = client.call(home, ApiKey.Fetch, 11, request);
       const count = (name: string) =>
-        splitBatches(reply.responses.find((answer) => answer.topic === name)!.partitions[0]!.records!).batches.length;
+        splitBatches(reply.responses.find((response) => response.topic === name)!.partitions[0]!.records!).batches
+          .length;
       hotAt += count("hot");
       coldAt += count("cold");
     }
@@ -124,8 +125,8 @@ describe("reads and queries", () => {
 });
 
 describe("every version", () => {
-  const ask = <K extends ApiKeyNumber>(apiKey: K, version: number, body: RequestOf<K>, to: NodeId) => {
-    const reply = client.ask(to, apiKey, version, body);
+  const send = <K extends ApiKeyNumber>(apiKey: K, version: number, body: RequestOf<K>, to: NodeId) => {
+    const reply = client.call(to, apiKey, version, body);
     expect(() => encodeResponse(apiKey, version, 1, reply as object)).not.toThrow();
   };
 
@@ -136,7 +137,7 @@ describe("every version", () => {
     const follower = [1, 2, 3].find((id) => id !== leader)!;
     for (const to of [leader, follower]) {
       for (let version = 3; version <= 11; version++)
-        ask(
+        send(
           ApiKey.Produce,
           version,
           newProduceRequest({
@@ -157,7 +158,7 @@ describe("every version", () => {
         });
         const { id } = cluster.broker(1).image.topicsByName.get("t")!;
         const topic = version >= 13 ? { topic: "", topicId: id } : { topic: "t", topicId: ZERO_UUID };
-        ask(
+        send(
           ApiKey.Fetch,
           version,
           newFetchRequest({ maxWaitMs: 0, topics: [{ ...topic, partitions: [partition] }] }),
@@ -170,7 +171,7 @@ describe("every version", () => {
           currentLeaderEpoch: -1,
           timestamp,
         }));
-        ask(
+        send(
           ApiKey.ListOffsets,
           version,
           newListOffsetsRequest({ replicaId: -1, topics: [{ name: "t", partitions }] }),
@@ -178,7 +179,7 @@ describe("every version", () => {
         );
       }
       for (let version = 0; version <= 12; version++)
-        ask(ApiKey.Metadata, version, newMetadataRequest({ topics: [{ topicId: ZERO_UUID, name: "t" }] }), to);
+        send(ApiKey.Metadata, version, newMetadataRequest({ topics: [{ topicId: ZERO_UUID, name: "t" }] }), to);
     }
   });
 });

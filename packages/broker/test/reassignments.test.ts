@@ -6,7 +6,7 @@ import {
   newUnregisterBrokerRequest,
 } from "@vitrine/protocol/types";
 import { beforeEach, expect, test } from "vitest";
-import { AdminClient, ask } from "./admin-client.ts";
+import { AdminClient, call } from "./admin-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 
 let cluster: SmallCluster;
@@ -72,7 +72,7 @@ test("B21 a restarted preferred leader leads again after an election on request,
   cluster.restart(preferred);
   cluster.until(() => admin.partition("t").isr.length === 3, "the replica to be in the ISR again");
   const { leaderEpoch } = admin.partition("t");
-  const reply = ask(
+  const reply = call(
     cluster,
     preferred,
     ApiKey.ElectLeaders,
@@ -92,7 +92,7 @@ test("B7 DescribeQuorum returns the quorum leader's view from any broker", () =>
     topics: [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0 }] }],
   });
   for (const id of [1, 2, 3]) {
-    const reply = ask(cluster, id, ApiKey.DescribeQuorum, request, 2);
+    const reply = call(cluster, id, ApiKey.DescribeQuorum, request, 2);
     expect(reply.topics[0]!.partitions[0]).toMatchObject({ errorCode: 0, leaderId: cluster.controllerId });
     expect(reply.topics[0]!.partitions[0]!.currentVoters.map((voter) => voter.replicaId)).toEqual([1, 2, 3]);
     expect(reply.nodes.map(({ nodeId, listeners }) => [nodeId, listeners[0]!.port])).toEqual([
@@ -102,22 +102,22 @@ test("B7 DescribeQuorum returns the quorum leader's view from any broker", () =>
     ]);
   }
   const wrong = newDescribeQuorumRequest({ topics: [{ topicName: "t", partitions: [{ partitionIndex: 0 }] }] });
-  expect(ask(cluster, 1, ApiKey.DescribeQuorum, wrong, 2).topics[0]!.partitions[0]!.errorCode).toBe(3);
+  expect(call(cluster, 1, ApiKey.DescribeQuorum, wrong, 2).topics[0]!.partitions[0]!.errorCode).toBe(3);
 });
 
 test("B22 an unregistered broker registers again if it is running, and is removed otherwise", () => {
   const gone = bystander();
   cluster.kill(gone);
-  const asked = ask(
+  const requested = call(
     cluster,
     cluster.controllerId,
     ApiKey.UnregisterBroker,
     newUnregisterBrokerRequest({ brokerId: gone }),
     0,
   );
-  expect(asked.errorCode).toBe(0);
+  expect(requested.errorCode).toBe(0);
   cluster.until(() => !cluster.broker(cluster.controllerId).image.brokers.has(gone), "the broker to be forgotten");
-  const again = ask(
+  const again = call(
     cluster,
     cluster.controllerId,
     ApiKey.UnregisterBroker,
@@ -127,7 +127,7 @@ test("B22 an unregistered broker registers again if it is running, and is remove
   expect(again).toMatchObject({ errorCode: 102, errorMessage: expect.stringContaining(String(gone)) });
   const running = [1, 2, 3].find((id) => id !== gone && id !== cluster.controllerId)!;
   const epoch = cluster.broker(running).brokerEpoch;
-  ask(cluster, running, ApiKey.UnregisterBroker, newUnregisterBrokerRequest({ brokerId: running }), 0);
+  call(cluster, running, ApiKey.UnregisterBroker, newUnregisterBrokerRequest({ brokerId: running }), 0);
   cluster.until(
     () => cluster.broker(running).isReady && cluster.broker(running).brokerEpoch > epoch,
     "a new registration",
@@ -139,7 +139,7 @@ test("B22 a running broker that registers again rejoins the ISR of idle partitio
   admin.createTopic("t", [[leader, follower]]);
   expect(admin.produce("t", "a")).toBe(0);
   cluster.pass(2_000);
-  ask(cluster, leader, ApiKey.UnregisterBroker, newUnregisterBrokerRequest({ brokerId: follower }), 0);
+  call(cluster, leader, ApiKey.UnregisterBroker, newUnregisterBrokerRequest({ brokerId: follower }), 0);
   cluster.until(() => admin.partition("t").isr.length === 1, "the replica to leave the ISR");
   cluster.until(() => admin.partition("t").isr.length === 2, "the replica to be in the ISR again");
   expect(admin.produce("t", "b")).toBe(1);
@@ -148,11 +148,11 @@ test("B22 a running broker that registers again rejoins the ISR of idle partitio
 test("B31 ApiVersions returns the cluster's features, and older versions omit ranges that start at 0", () => {
   const request = newApiVersionsRequest({ clientSoftwareName: "test", clientSoftwareVersion: "1" });
   const feature = "eligible.leader.replicas.version";
-  const now = ask(cluster, 1, ApiKey.ApiVersions, request, 4);
+  const now = call(cluster, 1, ApiKey.ApiVersions, request, 4);
   expect(now.supportedFeatures).toContainEqual({ name: feature, minVersion: 0, maxVersion: 1 });
   expect(now.finalizedFeatures).toContainEqual({ name: feature, minVersionLevel: 1, maxVersionLevel: 1 });
   expect(Number(now.finalizedFeaturesEpoch)).toBeGreaterThan(0);
-  expect(ask(cluster, 1, ApiKey.ApiVersions, request, 3)).toMatchObject({
+  expect(call(cluster, 1, ApiKey.ApiVersions, request, 3)).toMatchObject({
     supportedFeatures: [{ name: "metadata.version", minVersion: 7, maxVersion: 30 }],
     finalizedFeatures: now.finalizedFeatures,
   });

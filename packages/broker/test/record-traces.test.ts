@@ -38,26 +38,26 @@ test("W4 the next record is traced in time order, from its request through every
     expect(way).toEqual(way.toSorted((a, b) => a - b));
   }
   expect(at("stored", leader)).toHaveLength(1);
-  const [readable, answered] = [at("readable")[0]!.atMs, at("answered")[0]!.atMs];
-  expect(readable).toBeLessThanOrEqual(answered);
+  const [readable, response] = [at("readable")[0]!.atMs, at("answered")[0]!.atMs];
+  expect(readable).toBeLessThanOrEqual(response);
   expect(at("stored").map(({ atMs }) => atMs <= readable)).toEqual([true, true, true]);
   expect(at("delivered")[0]).toMatchObject({ clientId: "test", remote: "test" });
 });
 
 test("W5 a group's commit past an offset is reported once, and only by its coordinator", () => {
-  const told = new Map<number, RecordMark[]>();
+  const reports = new Map<number, RecordMark[]>();
   for (const id of [1, 2, 3]) {
     const marks: RecordMark[] = [];
-    told.set(id, marks);
+    reports.set(id, marks);
     cluster.broker(id).observer.commitsBehind({ topic: "t", partition: 0, offset: 5 }, (mark) => marks.push(mark));
   }
   const group = new GroupClient(cluster, "g");
   group.commit("t", 5);
-  expect([...told.values()].flat()).toEqual([]);
+  expect([...reports.values()].flat()).toEqual([]);
   group.commit("t", 6);
   group.commit("t", 9);
-  expect(told.get(group.coordinator())).toMatchObject([{ stage: "committed", group: "g", clientId: "test" }]);
-  expect([...told.values()].flat()).toHaveLength(1);
+  expect(reports.get(group.coordinator())).toMatchObject([{ stage: "committed", group: "g", clientId: "test" }]);
+  expect([...reports.values()].flat()).toHaveLength(1);
 });
 
 test("W6 traces are bounded, need leadership, and report its loss", () => {

@@ -12,7 +12,7 @@ let topicCount = 0;
 
 function recreate(name: string): void {
   const request = newDeleteTopicsRequest({ topics: [{ name, topicId: ZERO_UUID }], timeoutMs: 5_000 });
-  expect(client.ask(1, ApiKey.DeleteTopics, 6, request).responses[0]!.errorCode).toBe(0);
+  expect(client.call(1, ApiKey.DeleteTopics, 6, request).responses[0]!.errorCode).toBe(0);
   cluster.pass(500);
   client.createTopic(name);
 }

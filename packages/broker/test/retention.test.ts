@@ -129,13 +129,13 @@ test("B16 concurrent lookups are bounded, and every log is eventually checked", 
       ({ descriptor: { topicName, partition } }) => topicName === "t" && partition === index,
     )!;
   cluster.until(() => led.every((index) => logOf(index)), "the logs");
-  const asked = new Set<number>();
+  const requested = new Set<number>();
   const held: (() => void)[] = [];
   for (const index of led) {
     const log = logOf(index);
     const find = log.findYoung.bind(log);
     log.findYoung = (id, sinceMs) => {
-      asked.add(index);
+      requested.add(index);
       held.push(() => find(id, sinceMs));
     };
   }
@@ -149,8 +149,8 @@ test("B16 concurrent lookups are bounded, and every log is eventually checked", 
   cluster.call(1, ApiKey.Produce, body, 9);
   cluster.pass(2_000);
   expect(held).toHaveLength(20);
-  while (asked.size < led.length) {
-    for (const answer of held.splice(0)) answer();
+  while (requested.size < led.length) {
+    for (const response of held.splice(0)) response();
     cluster.until(() => held.length > 0, "the next questions");
     expect(held.length).toBeLessThanOrEqual(20);
   }

@@ -67,8 +67,8 @@ export class SecuredCluster extends SmallCluster {
       return { ...codes, resourcePatternType: patternType };
     });
     this.as(ADMIN, () => {
-      this.client.ask(this.follower, ApiKey.DeleteAcls, 3, newDeleteAclsRequest({ filters }));
-      this.client.ask(this.follower, ApiKey.CreateAcls, 3, newCreateAclsRequest({ creations }));
+      this.client.call(this.follower, ApiKey.DeleteAcls, 3, newDeleteAclsRequest({ filters }));
+      this.client.call(this.follower, ApiKey.CreateAcls, 3, newCreateAclsRequest({ creations }));
     });
     const { offset } = this.broker(this.controllerId).image;
     this.until(() => this.nodes.values().every(({ broker }) => broker.image.offset >= offset), "the ACLs to arrive");

@@ -17,7 +17,7 @@ import {
   newDescribeConfigsRequest,
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import { AdminClient, ask } from "./admin-client.ts";
+import { AdminClient, call } from "./admin-client.ts";
 import { EncodingCluster, expected, rangeEnds, type Results, runWorkload, USUAL } from "./setting-ranges.ts";
 import type { SmallCluster } from "./small-cluster.ts";
 
@@ -33,7 +33,7 @@ const NEVER_READY = new Set([
 
 function described(cluster: SmallCluster, resourceType: number, resourceName: string, name: string) {
   const resources = [{ resourceType, resourceName, configurationKeys: [name] }];
-  const { results } = ask(cluster, 1, ApiKey.DescribeConfigs, newDescribeConfigsRequest({ resources }), 4);
+  const { results } = call(cluster, 1, ApiKey.DescribeConfigs, newDescribeConfigsRequest({ resources }), 4);
   return results[0]!.configs[0]?.value;
 }
 
@@ -129,10 +129,10 @@ test.each(
   const cluster = new EncodingCluster();
   const entity = [{ entityType: IP_QUOTAS.has(key) ? "ip" : "client-id", entityName: null }];
   const entries = [{ entity, ops: [{ key, value, remove: false }] }];
-  const altered = ask(cluster, 1, ApiKey.AlterClientQuotas, newAlterClientQuotasRequest({ entries }), 1);
+  const altered = call(cluster, 1, ApiKey.AlterClientQuotas, newAlterClientQuotasRequest({ entries }), 1);
   expect(errorFromCode(altered.entries[0]!.errorCode).name).toBe("NONE");
   cluster.pass(20);
-  const stored = ask(cluster, 1, ApiKey.DescribeClientQuotas, newDescribeClientQuotasRequest({}), 1);
+  const stored = call(cluster, 1, ApiKey.DescribeClientQuotas, newDescribeClientQuotasRequest({}), 1);
   expect(stored.entries).toEqual([{ entity, values: [{ key, value }] }]);
   expect(runWorkload(cluster)).toEqual({ ...USUAL, ...QUOTA_EFFECTS.get(`${key} ${value}`) });
 });

@@ -199,7 +199,7 @@ function joinConsumerGroup(client: TestClient): string {
     topicPartitions: [],
   });
   const to = new GroupClient(client.cluster, "k").coordinator();
-  return errorFromCode(client.ask(to, ApiKey.ConsumerGroupHeartbeat, 1, request).errorCode).name;
+  return errorFromCode(client.call(to, ApiKey.ConsumerGroupHeartbeat, 1, request).errorCode).name;
 }
 
 function readAll(client: TestClient): string {
@@ -208,7 +208,7 @@ function readAll(client: TestClient): string {
   for (let fetchOffset: number = client.logOf("t").logStartOffset; ;) {
     const partitions = [newFetchRequestFetchPartition({ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 })];
     const request = newFetchRequest({ maxWaitMs: 0, topics: [{ topic: "t", topicId: ZERO_UUID, partitions }] });
-    const { responses } = client.ask(client.leaderOf("t"), ApiKey.Fetch, 12, request);
+    const { responses } = client.call(client.leaderOf("t"), ApiKey.Fetch, 12, request);
     const { batches } = splitBatches(responses[0]?.partitions[0]?.records ?? new Uint8Array());
     if (batches.length === 0) return found.join(" ");
     for (const batch of batches)

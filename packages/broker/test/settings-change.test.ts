@@ -14,14 +14,14 @@ test("T13 a topic config change visits only that topic's partitions, and a broke
   cluster.call(1, ApiKey.CreateTopics, newCreateTopicsRequest({ topics, timeoutMs: 5_000 }), 7);
   cluster.until(() => cluster.broker(2).image.topicsByName.has("many"), "the topics");
   const { store } = cluster.nodes.get(2)!;
-  const looksAt = vi.spyOn(store, "indexKeys");
-  const partitionsOf = () => looksAt.mock.calls.map(([key]) => store.logs.get(key)!.descriptor.topicName).toSorted();
+  const visitsTo = vi.spyOn(store, "indexKeys");
+  const partitionsOf = () => visitsTo.mock.calls.map(([key]) => store.logs.get(key)!.descriptor.topicName).toSorted();
   const set = (resourceType: number, resourceName: string, name: string, value: string) => {
-    looksAt.mockClear();
+    visitsTo.mockClear();
     const configs = [{ name, configOperation: 0, value }];
     const resources = [{ resourceType, resourceName, configs }];
     cluster.call(1, ApiKey.IncrementalAlterConfigs, newIncrementalAlterConfigsRequest({ resources }), 1);
-    cluster.until(() => looksAt.mock.calls.length > 0, "broker 2 to hear of it");
+    cluster.until(() => visitsTo.mock.calls.length > 0, "broker 2 to hear of it");
   };
   set(2, "few", "retention.ms", "60000");
   expect(partitionsOf()).toEqual(["few", "few"]);

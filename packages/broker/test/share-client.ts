@@ -72,13 +72,13 @@ export class TestQueue {
       assignments: this.partitions.map((partitionIndex) => ({ partitionIndex, brokerIds })),
       configs: Object.entries(topicConfigs).map(([name, value]) => ({ name, value })),
     };
-    this.client.ask(1, ApiKey.CreateTopics, 7, { topics: [topic], timeoutMs: 5_000, validateOnly: false });
+    this.client.call(1, ApiKey.CreateTopics, 7, { topics: [topic], timeoutMs: 5_000, validateOnly: false });
     this.configure(configs ?? {});
     this.topicId = cluster.broker(1).image.topicsByName.get("jobs")!.id;
     if (!isSubscribed) this.reset(0);
     else {
       const join = newShareGroupHeartbeatRequest({ groupId: GROUP_ID, memberId: "m", subscribedTopicNames: ["jobs"] });
-      expect(this.client.ask(coordinator, ApiKey.ShareGroupHeartbeat, 1, join).errorCode).toBe(0);
+      expect(this.client.call(coordinator, ApiKey.ShareGroupHeartbeat, 1, join).errorCode).toBe(0);
     }
   }
 
@@ -94,13 +94,13 @@ export class TestQueue {
   reset(startOffset: number): void {
     const partitions = this.partitions.map((partitionIndex) => ({ partitionIndex, startOffset }));
     const request = { groupId: GROUP_ID, topics: [{ topicName: "jobs", partitions }] };
-    expect(this.client.ask(this.group.coordinator(), ApiKey.AlterShareGroupOffsets, 0, request).errorCode).toBe(0);
+    expect(this.client.call(this.group.coordinator(), ApiKey.AlterShareGroupOffsets, 0, request).errorCode).toBe(0);
   }
 
   /** The start offset of partition 0 at the coordinator. */
   storedStartOffset(): number {
     const request = { groups: [{ groupId: GROUP_ID, topics: null }] };
-    const { groups } = this.client.ask(this.group.coordinator(), ApiKey.DescribeShareGroupOffsets, 0, request);
+    const { groups } = this.client.call(this.group.coordinator(), ApiKey.DescribeShareGroupOffsets, 0, request);
     return groups[0]!.topics[0]!.partitions[0]!.startOffset;
   }
 
@@ -112,7 +112,7 @@ export class TestQueue {
       const partitionData = [{ index: partition, records: buildBatch(Array.from({ length: count }, () => record)) }];
       const topicData = [{ name: "jobs", topicId: ZERO_UUID, partitionData }];
       const request = newProduceRequest({ acks: -1, timeoutMs: 2_000, topicData });
-      const { responses } = this.client.ask(this.leader, ApiKey.Produce, 9, request);
+      const { responses } = this.client.call(this.leader, ApiKey.Produce, 9, request);
       expect(responses[0]!.partitionResponses[0]!.errorCode).toBe(0);
     }
   }
@@ -161,7 +161,7 @@ export class TestQueue {
     const topics = [{ topicId: this.topicId, partitions: [row] }];
     const request = newShareAcknowledgeRequest({ groupId: GROUP_ID, memberId: "lease", topics });
     request.unknownTags = [jsonTag(QUEUE_TAG, tag)];
-    const { errorCode, responses } = this.client.ask(this.leader, ApiKey.ShareAcknowledge, 2, request);
+    const { errorCode, responses } = this.client.call(this.leader, ApiKey.ShareAcknowledge, 2, request);
     const result = responses[0]?.partitions[0];
     if (result?.errorCode !== 0) return [errorName(result?.errorCode ?? errorCode)];
     return (tagJson(result, QUEUE_TAG) as { status: string }[]).map(({ status }) => status);
@@ -175,7 +175,7 @@ export class TestQueue {
   describe(tag: object = {}, groupId = GROUP_ID): SharePartitionStatus | string {
     const unknownTags = [jsonTag(QUEUE_TAG, { type: "describe", list: null, listMax: 0, ...tag })];
     const request = { groups: [{ groupId, topics: [{ topicName: "jobs", partitions: [0] }] }], unknownTags };
-    const group = this.client.ask(this.leader, ApiKey.DescribeShareGroupOffsets, 1, request).groups[0]!;
+    const group = this.client.call(this.leader, ApiKey.DescribeShareGroupOffsets, 1, request).groups[0]!;
     const row = group.topics[0]?.partitions[0];
     return row?.errorCode === 0
       ? (tagJson(row, QUEUE_TAG) as SharePartitionStatus)

@@ -16,7 +16,7 @@ function start() {
 function reassign({ cluster, client }: TestQueue, name: string, replicas: number[]): void {
   const topics = [{ name, partitions: [{ partitionIndex: 0, replicas }] }];
   const request = newAlterPartitionReassignmentsRequest({ topics, timeoutMs: 1_000 });
-  client.ask(cluster.controllerId, ApiKey.AlterPartitionReassignments, 0, request);
+  client.call(cluster.controllerId, ApiKey.AlterPartitionReassignments, 0, request);
   const leaderAt = (id: number) => cluster.broker(id).image.topicsByName.get(name)!.partitions.get(0)!.leader;
   cluster.until(() => replicas.every((id) => replicas.includes(leaderAt(id))), "the reassignment");
 }

@@ -164,7 +164,7 @@ test("SH21 records below a new log start offset are skipped and counted", () => 
   expect(a.fetch({ maxRecords: 3 })).toEqual(["0-2 x1"]);
   a.ack([[0, 2, RELEASE]]);
   const topics = [{ name: "jobs", partitions: [{ partitionIndex: 0, offset: 4 }] }];
-  queue.client.ask(queue.leader, ApiKey.DeleteRecords, 2, newDeleteRecordsRequest({ topics, timeoutMs: 1_000 }));
+  queue.client.call(queue.leader, ApiKey.DeleteRecords, 2, newDeleteRecordsRequest({ topics, timeoutMs: 1_000 }));
   expect(queue.describe()).toMatchObject({ startOffset: 4, totals: { lost: 4 } });
   expect(a.fetch()).toEqual(["4-8 x1"]);
 });
@@ -173,7 +173,7 @@ test("SH27 a throttled fetch acquires nothing, and delivered records count as tr
   const { cluster, queue, a } = start();
   const entity = [{ entityType: "client-id", entityName: null }];
   const entries = [{ entity, ops: [{ key: "consumer_byte_rate", value: 100, remove: false }] }];
-  queue.client.ask(1, ApiKey.AlterClientQuotas, 1, newAlterClientQuotasRequest({ entries }));
+  queue.client.call(1, ApiKey.AlterClientQuotas, 1, newAlterClientQuotasRequest({ entries }));
   queue.write([1, 1], { valueBytes: 5_000 });
   const responses = [queue.result(a.send()), queue.result(a.send())];
   expect(responses.map(summaryOf)).toEqual([["0-0 x1"], []]);
@@ -193,7 +193,7 @@ test("SH28 a session and its long poll lose a topic or a group with the READ per
   const waiting = asAlice(() => [a.poll({ topics: [] }), queue.send({ type: "wait" }, { maxWaitMs: 60_000 })]);
   // `setAcls` would briefly remove the permission on the group too.
   const { patternType, ...codes } = aclCodes(acl("DENY READ TOPIC jobs"));
-  queue.client.ask(1, ApiKey.CreateAcls, 3, { creations: [{ ...codes, resourcePatternType: patternType }] });
+  queue.client.call(1, ApiKey.CreateAcls, 3, { creations: [{ ...codes, resourcePatternType: patternType }] });
   const denied = ["TOPIC_AUTHORIZATION_FAILED"];
   expect(waiting.map((pending) => summaryOf(queue.result(pending)))).toEqual([denied, denied]);
   expect(asAlice(() => [a.fetch({ topics: [] }), [a.ack([[0, 0, ACCEPT]])], queue.settleAll([])])).toEqual([

@@ -31,7 +31,7 @@ function add(queue: TestQueue, delays: readonly (number | string)[], name = "job
   const headers = delays.map((delay) => ({ key: DELAY_HEADER, value: Buffer.from(String(delay)) }));
   const records = buildBatch(headers.map((header) => ({ key: null, value: null, timestampMs, headers: [header] })));
   const topicData = [{ name, topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }];
-  queue.client.ask(queue.leader, ApiKey.Produce, 9, newProduceRequest({ acks: -1, timeoutMs: 2_000, topicData }));
+  queue.client.call(queue.leader, ApiKey.Produce, 9, newProduceRequest({ acks: -1, timeoutMs: 2_000, topicData }));
 }
 
 function runNow(queue: TestQueue, offset: number): string {
@@ -125,7 +125,7 @@ test("SH53 an unavailable coordinator does not stop the retention of a topic wit
   const assignments = [{ partitionIndex: 0, brokerIds: [leader, queue.group.coordinator()] }];
   const configs = [{ name: "retention.ms", value: "500" }];
   const topics = [{ name: "plain", numPartitions: -1, replicationFactor: -1, assignments, configs }];
-  client.ask(leader, ApiKey.CreateTopics, 7, { topics, timeoutMs: 5_000, validateOnly: false });
+  client.call(leader, ApiKey.CreateTopics, 7, { topics, timeoutMs: 5_000, validateOnly: false });
   queue.write([1]);
   cluster.pass(3_000);
   holdBack(queue, ({ apiKey }) => apiKey === ApiKey.DescribeShareGroupOffsets);
@@ -136,7 +136,7 @@ test("SH53 an unavailable coordinator does not stop the retention of a topic wit
     replicaId: -1,
     topics: ["jobs", "plain"].map((name) => ({ name, partitions })),
   });
-  const starts = client.ask(leader, ApiKey.ListOffsets, 7, request).topics.map((topic) => topic.partitions[0]!.offset);
+  const starts = client.call(leader, ApiKey.ListOffsets, 7, request).topics.map((topic) => topic.partitions[0]!.offset);
   expect(starts).toEqual([1, 1]);
 });
 
@@ -147,7 +147,7 @@ test("SH50 one batch cannot add unlimited delays, and the rest of it keeps its d
   expect(queue.receive()).toEqual([]);
   expect(queue.describe()).toMatchObject({ delayed: count, waiting: 1 });
   const topics = [{ name: "jobs", partitions: [{ partitionIndex: 0, offset: count }] }];
-  queue.client.ask(queue.leader, ApiKey.DeleteRecords, 2, { topics, timeoutMs: 2_000 });
+  queue.client.call(queue.leader, ApiKey.DeleteRecords, 2, { topics, timeoutMs: 2_000 });
   expect(queue.receive()).toEqual([]);
   expect(queue.describe()).toMatchObject({ delayed: 1, waiting: 0 });
 });

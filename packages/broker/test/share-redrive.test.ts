@@ -30,7 +30,7 @@ test("QD6 a share consumer skips a copy for another queue of this topic, and not
     const topicData = [
       { name: "jobs", topicId: ZERO_UUID, partitionData: [{ index: 0, records: buildBatch(records) }] },
     ];
-    queue.client.ask(queue.leader, ApiKey.Produce, 9, newProduceRequest({ acks: -1, timeoutMs: 2_000, topicData }));
+    queue.client.call(queue.leader, ApiKey.Produce, 9, newProduceRequest({ acks: -1, timeoutMs: 2_000, topicData }));
   }
   expect(new TestConsumer(queue, "a").fetch()).toEqual(["1-4 x1"]);
 });

@@ -15,7 +15,7 @@ test("GC111 the longest group id and the highest start offset that can be decode
   const { queue } = start();
   const [groupId, startOffset] = ["g".repeat(32_767), Number.MAX_SAFE_INTEGER];
   const topics = [{ topicName: "jobs", partitions: [{ partitionIndex: 0, startOffset }] }];
-  queue.client.ask(queue.group.coordinator(), ApiKey.AlterShareGroupOffsets, 0, { groupId, topics });
+  queue.client.call(queue.group.coordinator(), ApiKey.AlterShareGroupOffsets, 0, { groupId, topics });
   expect(queue.describe({}, groupId)).toMatchObject({ startOffset, waiting: 0 });
 });
 

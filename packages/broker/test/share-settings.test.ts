@@ -29,7 +29,7 @@ function describedNames(resourceName: string): string[] {
   const request = newDescribeConfigsRequest({
     resources: [{ resourceType: GROUP, resourceName, configurationKeys: null }],
   });
-  return cluster.client.ask(1, ApiKey.DescribeConfigs, 4, request).results[0]!.configs.map(({ name }) => name);
+  return cluster.client.call(1, ApiKey.DescribeConfigs, 4, request).results[0]!.configs.map(({ name }) => name);
 }
 
 test("M50 a share group has its own settings, then the broker's, then Kafka's defaults", () => {
@@ -125,7 +125,7 @@ test("BA14 configuring dead letters needs WRITE on their topic, and stores the r
     const request = newAlterConfigsRequest({
       resources: [{ ...resource, configs: [{ name: DEAD_LETTER_TOPIC, value }] }],
     });
-    return errorOf(cluster.as(token, () => cluster.client.ask(cluster.follower, ApiKey.AlterConfigs, 2, request)));
+    return errorOf(cluster.as(token, () => cluster.client.call(cluster.follower, ApiKey.AlterConfigs, 2, request)));
   };
   expect(replace("theirs")).toBe("TOPIC_AUTHORIZATION_FAILED");
   expect(replace("mine")).toBe("NONE");
@@ -134,7 +134,7 @@ test("BA14 configuring dead letters needs WRITE on their topic, and stores the r
   const remove = (name: string) => {
     const resources = [{ ...resource, configs: [{ name, configOperation: 1, value: null }] }];
     const request = newIncrementalAlterConfigsRequest({ resources });
-    return errorOf(cluster.as(token, () => cluster.client.ask(1, ApiKey.IncrementalAlterConfigs, 1, request)));
+    return errorOf(cluster.as(token, () => cluster.client.call(1, ApiKey.IncrementalAlterConfigs, 1, request)));
   };
   expect(remove(DEAD_LETTER_PRINCIPAL)).toBe("INVALID_CONFIG");
   expect(remove(DEAD_LETTER_TOPIC)).toBe("NONE");
@@ -159,8 +159,8 @@ test("M82 a disabled share.version is not reported as finalized", () => {
     maxVersionLevel: 0,
     upgradeType: 2,
   });
-  cluster.client.ask(1, ApiKey.UpdateFeatures, 1, newUpdateFeaturesRequest({ featureUpdates: [off] }));
+  cluster.client.call(1, ApiKey.UpdateFeatures, 1, newUpdateFeaturesRequest({ featureUpdates: [off] }));
   expect(servesShareGroups(image())).toBe(false);
-  const { finalizedFeatures } = cluster.client.ask(1, ApiKey.ApiVersions, 0, newApiVersionsRequest());
+  const { finalizedFeatures } = cluster.client.call(1, ApiKey.ApiVersions, 0, newApiVersionsRequest());
   expect(finalizedFeatures.map(({ name }) => name)).not.toContain("share.version");
 });

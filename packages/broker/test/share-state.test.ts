@@ -137,7 +137,7 @@ test("SH16 a write from before a discard does not replace a later one", () => {
   const first = a.sendAcks([[0, 0, ACCEPT]]);
   cluster.pass(5);
   const topics = [{ topicId: queue.topicId, partitions: [{ partition: 0 }] }];
-  queue.client.ask(queue.leader, ApiKey.DeleteShareGroupState, 0, { groupId: GROUP_ID, topics }, "peer");
+  queue.client.call(queue.leader, ApiKey.DeleteShareGroupState, 0, { groupId: GROUP_ID, topics }, "peer");
   restore();
   expect(errorName(queue.result(first).responses[0]!.partitions[0]!.errorCode)).toBe("NOT_LEADER_OR_FOLLOWER");
   expect(a.fetch()).toEqual(["1-3 x1"]);
@@ -151,7 +151,7 @@ test("SH10 deleting the topic ends a long poll and the retries of a write", () =
   a.fetch();
   disconnect(cluster, queue.group.coordinator(), ApiKey.WriteShareGroupState, "after");
   const pending = a.send({ maxWaitMs: 60_000 }, [[0, 0, ACCEPT]]);
-  queue.client.ask(1, ApiKey.DeleteTopics, 5, newDeleteTopicsRequest({ topicNames: ["jobs"], timeoutMs: 1_000 }));
+  queue.client.call(1, ApiKey.DeleteTopics, 5, newDeleteTopicsRequest({ topicNames: ["jobs"], timeoutMs: 1_000 }));
   expect(summaryOf(queue.result(pending))).toEqual(["ack NOT_LEADER_OR_FOLLOWER", "UNKNOWN_TOPIC_ID"]);
   cluster.pass(10);
   const writes = queue.requestCount(ApiKey.WriteShareGroupState);

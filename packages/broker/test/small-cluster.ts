@@ -121,9 +121,9 @@ export class SmallCluster {
     apiVersion: number,
     listener: RequestContext["listener"] = "client",
   ): Body | "close" | null {
-    const answer = this.send<Body>(to, apiKey, body, apiVersion, listener);
-    this.until(() => answer.done, `an answer to request ${apiKey}`);
-    return answer.body;
+    const response = this.send<Body>(to, apiKey, body, apiVersion, listener);
+    this.until(() => response.done, `an answer to request ${apiKey}`);
+    return response.body;
   }
 
   /** Like `call`, but does not wait. */
@@ -135,7 +135,7 @@ export class SmallCluster {
     listener: RequestContext["listener"] = "client",
     clientId = "test",
   ) {
-    const answer: { done: boolean; body: Body | "close" | null; count: number; muteMs: number } = {
+    const response: { done: boolean; body: Body | "close" | null; count: number; muteMs: number } = {
       done: false,
       body: null,
       count: 0,
@@ -145,13 +145,13 @@ export class SmallCluster {
       { apiKey, apiVersion, clientId, body },
       { listener, connectionId: "1", remote: "test", principal: this.principal },
       (reply, muteMs = 0) => {
-        answer.muteMs = muteMs;
-        answer.done = true;
-        answer.count += 1;
-        answer.body = reply as Body | "close" | null;
+        response.muteMs = muteMs;
+        response.done = true;
+        response.count += 1;
+        response.body = reply as Body | "close" | null;
       },
     );
-    return answer;
+    return response;
   }
 
   /** The process is gone: connections break, new ones are refused. */

@@ -111,8 +111,8 @@ test("B101 an observer has caught up only after the last of several fetches", ()
 test("B103 clients never get an empty broker list, even while the last broker stops", () => {
   const cluster = new SmallCluster({ "controlled.shutdown.enable": "true" });
   for (const id of ALL) cluster.broker(id).stop(5_000, () => {});
-  const isEverybodyFenced = () => [...cluster.broker(1).image.brokers.values()].every(({ fenced }) => fenced);
-  cluster.until(isEverybodyFenced, "all brokers to be fenced");
+  const areAllFenced = () => [...cluster.broker(1).image.brokers.values()].every(({ fenced }) => fenced);
+  cluster.until(areAllFenced, "all brokers to be fenced");
   expect(cluster.call(1, ApiKey.Metadata, ALL_TOPICS, 12)).toBe("close");
 });
 

@@ -33,7 +33,7 @@ export class TestClient {
   }
 
   /** Returns the response; throws if the connection closes or there is none. */
-  ask<K extends ApiKeyNumber>(
+  call<K extends ApiKeyNumber>(
     to: NodeId,
     apiKey: K,
     apiVersion: number,
@@ -55,7 +55,7 @@ export class TestClient {
       configs: Object.entries(configs).map(([key, value]) => ({ name: key, value })),
     };
     const request = newCreateTopicsRequest({ topics: [topic], timeoutMs: 5_000 });
-    const { topics } = this.ask(this.#anyone(), ApiKey.CreateTopics, 7, request);
+    const { topics } = this.call(this.#anyone(), ApiKey.CreateTopics, 7, request);
     if (topics[0]!.errorCode !== 0)
       throw new Error(`${errorFromCode(topics[0]!.errorCode).name}: ${topics[0]!.errorMessage}`);
     this.cluster.until(
@@ -89,7 +89,7 @@ export class TestClient {
       topicData: [{ name, topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }],
     });
     const to = options.to ?? this.leaderOf(name);
-    const { responses } = this.ask(to, ApiKey.Produce, options.apiVersion ?? 9, request);
+    const { responses } = this.call(to, ApiKey.Produce, options.apiVersion ?? 9, request);
     const data = responses[0]!.partitionResponses[0]!;
     return { ...data, error: errorFromCode(data.errorCode).name, offset: data.baseOffset };
   }
@@ -101,7 +101,7 @@ export class TestClient {
     more: Partial<FetchRequest> & { readonly to?: NodeId; readonly apiVersion?: number } = {},
   ): { error: string } & FetchResponsePartitionData {
     const { to = this.leaderOf(name), apiVersion = 12, ...rest } = more;
-    const asked = newFetchRequestFetchPartition({
+    const requested = newFetchRequestFetchPartition({
       partition: 0,
       fetchOffset: 0,
       partitionMaxBytes: 1 << 20,
@@ -109,10 +109,10 @@ export class TestClient {
     });
     const request = newFetchRequest({
       maxWaitMs: 0,
-      topics: [{ topic: name, topicId: ZERO_UUID, partitions: [asked] }],
+      topics: [{ topic: name, topicId: ZERO_UUID, partitions: [requested] }],
       ...rest,
     });
-    const { responses } = this.ask(to, ApiKey.Fetch, apiVersion, request);
+    const { responses } = this.call(to, ApiKey.Fetch, apiVersion, request);
     const data = responses[0]!.partitions[0]!;
     return { ...data, error: errorFromCode(data.errorCode).name };
   }

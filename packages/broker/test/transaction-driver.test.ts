@@ -24,11 +24,11 @@ function sendFirst(cluster: SmallCluster, producer: Producer, topic: string, to:
   const records = buildBatch([record], { producerId, producerEpoch, baseSequence: 0, isTransactional: true, ...more });
   const topicData = [{ name: topic, topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }];
   const request = newProduceRequest({ transactionalId, acks: 1, timeoutMs: 5_000, topicData });
-  const answer = cluster.send<ProduceResponse>(to, ApiKey.Produce, request, 12);
+  const response = cluster.send<ProduceResponse>(to, ApiKey.Produce, request, 12);
   return {
     get error(): string | null {
-      if (!answer.done) return null;
-      return errorFromCode((answer.body as ProduceResponse).responses[0]!.partitionResponses[0]!.errorCode).name;
+      if (!response.done) return null;
+      return errorFromCode((response.body as ProduceResponse).responses[0]!.partitionResponses[0]!.errorCode).name;
     },
   };
 }
@@ -87,7 +87,7 @@ test("B84 a partition with a later producer epoch needs no marker, and the other
     v3AndBelowProducerEpoch: producerEpoch,
     v3AndBelowTopics: [{ name: "b", partitions: [0] }],
   });
-  client.ask(producer.coordinator(), ApiKey.AddPartitionsToTxn, 3, request);
+  client.call(producer.coordinator(), ApiKey.AddPartitionsToTxn, 3, request);
   producer.write("a", "counts");
   const record = { key: null, value: new Uint8Array(1), timestampMs: 1 };
   const made = { producerId, producerEpoch: producerEpoch + 5, baseSequence: 0 };
@@ -129,8 +129,8 @@ test("ListTransactions filters this broker's transactions by state, and by a pat
   };
   const cluster = new SmallCluster({ "transaction.state.log.num.partitions": "1" }, { compileTopicRegex });
   const client = new TestClient(cluster);
-  const list = (to: NodeId, said: Partial<ListTransactionsRequest>) => {
-    const reply = client.ask(to, ApiKey.ListTransactions, 2, newListTransactionsRequest(said));
+  const list = (to: NodeId, fields: Partial<ListTransactionsRequest>) => {
+    const reply = client.call(to, ApiKey.ListTransactions, 2, newListTransactionsRequest(fields));
     const ids = reply.transactionStates.map(({ transactionalId }) => transactionalId);
     return [errorFromCode(reply.errorCode).name, ...ids, ...reply.unknownStateFilters];
   };

@@ -65,10 +65,15 @@ export class TransactionalClient {
     return nodeId;
   }
 
-  init(said: { readonly timeoutMs?: number } = {}): ErrorName {
+  init(fields: { readonly timeoutMs?: number } = {}): ErrorName {
     const { transactionalId, producerId, producerEpoch } = this;
-    const request = newInitProducerIdRequest({ transactionalId, transactionTimeoutMs: said.timeoutMs ?? 60_000 });
-    const { reply, error } = this.#ask(ApiKey.InitProducerId, this.#is.init, request, (answer) => answer.errorCode);
+    const request = newInitProducerIdRequest({ transactionalId, transactionTimeoutMs: fields.timeoutMs ?? 60_000 });
+    const { reply, error } = this.#call(
+      ApiKey.InitProducerId,
+      this.#is.init,
+      request,
+      (response) => response.errorCode,
+    );
     this.#added.clear();
     if (error === "NONE") this.#become(reply.producerId, reply.producerEpoch);
     else this.#become(producerId, producerEpoch);
@@ -92,7 +97,7 @@ export class TransactionalClient {
       if (to < 0 || !this.#cluster.nodes.get(to)!.alive) return false;
       const topicData = [{ name: topic, topicId: ZERO_UUID, partitionData: [{ index: 0, records: batch() }] }];
       const request = newProduceRequest({ transactionalId, acks: -1, timeoutMs: 2_000, topicData });
-      const { responses } = this.#client.ask(to, ApiKey.Produce, this.#is.produce, request);
+      const { responses } = this.#client.call(to, ApiKey.Produce, this.#is.produce, request);
       error = errorFromCode(responses[0]!.partitionResponses[0]!.errorCode).name;
       return !REPEATED.has(error);
     }, `a write to ${topic}`);
@@ -105,20 +110,21 @@ export class TransactionalClient {
     const producer = { transactionalId, producerId, producerEpoch };
     if (this.#is === OLD) {
       const request = newAddOffsetsToTxnRequest({ ...producer, groupId });
-      const { error } = this.#ask(ApiKey.AddOffsetsToTxn, 3, request, (answer) => answer.errorCode);
+      const { error } = this.#call(ApiKey.AddOffsetsToTxn, 3, request, (response) => response.errorCode);
       if (error !== "NONE") return error;
     }
     const partitions = [{ partitionIndex: 0, committedOffset, committedLeaderEpoch: -1, committedMetadata: "" }];
     const request = newTxnOffsetCommitRequest({ ...producer, groupId, topics: [{ name: topic, partitions }] });
-    const errorOf = (answer: ResponseOf<typeof ApiKey.TxnOffsetCommit>) => answer.topics[0]!.partitions[0]!.errorCode;
+    const errorOf = (response: ResponseOf<typeof ApiKey.TxnOffsetCommit>) =>
+      response.topics[0]!.partitions[0]!.errorCode;
     const find = () => this.#groupCoordinator(groupId);
-    return this.#ask(ApiKey.TxnOffsetCommit, this.#is.offsets, request, errorOf, find).error;
+    return this.#call(ApiKey.TxnOffsetCommit, this.#is.offsets, request, errorOf, find).error;
   }
 
   end(committed: boolean): ErrorName {
     const { transactionalId, producerId, producerEpoch } = this;
     const request = newEndTxnRequest({ transactionalId, producerId, producerEpoch, committed });
-    const { reply, error } = this.#ask(ApiKey.EndTxn, this.#is.end, request, (answer) => answer.errorCode);
+    const { reply, error } = this.#call(ApiKey.EndTxn, this.#is.end, request, (response) => response.errorCode);
     this.#added.clear();
     if (error === "NONE" && this.#is === NEW) this.#become(reply.producerId, reply.producerEpoch);
     return error;
@@ -127,7 +133,7 @@ export class TransactionalClient {
   /** State of the transaction at its coordinator. */
   state(): string {
     const request = newDescribeTransactionsRequest({ transactionalIds: [this.transactionalId] });
-    const { reply } = this.#ask(ApiKey.DescribeTransactions, 0, request, (all) => all.transactionStates[0]!.errorCode);
+    const { reply } = this.#call(ApiKey.DescribeTransactions, 0, request, (all) => all.transactionStates[0]!.errorCode);
     return reply.transactionStates[0]!.transactionState;
   }
 
@@ -145,36 +151,36 @@ export class TransactionalClient {
       v3AndBelowProducerEpoch: this.producerEpoch,
       v3AndBelowTopics: [{ name, partitions: [0] }],
     });
-    return this.#ask(
+    return this.#call(
       ApiKey.AddPartitionsToTxn,
       3,
       request,
-      (answer) => answer.resultsByTopicV3AndBelow[0]!.resultsByPartition[0]!.partitionErrorCode,
+      (response) => response.resultsByTopicV3AndBelow[0]!.resultsByPartition[0]!.partitionErrorCode,
     ).error;
   }
 
   #groupCoordinator(groupId: string): NodeId {
     const request = newFindCoordinatorRequest({ keyType: 0, coordinatorKeys: [groupId] });
     const alive = [...this.#cluster.nodes].find(([, node]) => node.alive)![0];
-    return this.#client.ask(alive, ApiKey.FindCoordinator, 4, request).coordinators[0]!.nodeId;
+    return this.#client.call(alive, ApiKey.FindCoordinator, 4, request).coordinators[0]!.nodeId;
   }
 
   /** Retries retriable errors, as clients do. */
-  #ask<K extends ApiKeyNumber>(
+  #call<K extends ApiKeyNumber>(
     apiKey: K,
     apiVersion: number,
     body: RequestOf<K>,
     codeOf: (reply: ResponseOf<K>) => number,
     find = () => this.coordinator(),
   ): { readonly reply: ResponseOf<K>; readonly error: ErrorName } {
-    let answered: { reply: ResponseOf<K>; error: ErrorName } | null = null;
+    let response: { reply: ResponseOf<K>; error: ErrorName } | null = null;
     this.#cluster.until(() => {
       const to = find();
       if (to < 0 || !this.#cluster.nodes.get(to)!.alive) return false;
-      const reply = this.#client.ask(to, apiKey, apiVersion, body);
-      answered = { reply, error: errorFromCode(codeOf(reply)).name };
-      return !REPEATED.has(answered.error);
+      const reply = this.#client.call(to, apiKey, apiVersion, body);
+      response = { reply, error: errorFromCode(codeOf(reply)).name };
+      return !REPEATED.has(response.error);
     }, `a final answer to request ${apiKey}`);
-    return answered!;
+    return response!;
   }
 }

@@ -116,7 +116,7 @@ describe("partition verification", () => {
     });
     const topicData = [{ name: topic, topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }];
     const request = newProduceRequest({ transactionalId, acks: -1, timeoutMs: 1_000, topicData });
-    const { responses } = client.ask(client.leaderOf(topic), ApiKey.Produce, apiVersion, request);
+    const { responses } = client.call(client.leaderOf(topic), ApiKey.Produce, apiVersion, request);
     return errorFromCode(responses[0]!.partitionResponses[0]!.errorCode).name;
   };
 
@@ -162,7 +162,7 @@ describe("partition verification", () => {
     producer.init();
     const { transactionalId, producerId, producerEpoch } = producer;
     const request = newAddOffsetsToTxnRequest({ transactionalId, producerId, producerEpoch, groupId: "g" });
-    const reply = new TestClient(fresh).ask(producer.coordinator(), ApiKey.AddOffsetsToTxn, 3, request);
+    const reply = new TestClient(fresh).call(producer.coordinator(), ApiKey.AddOffsetsToTxn, 3, request);
     expect(errorFromCode(reply.errorCode).name).toBe("NONE");
     expect(producer.state()).toBe("Ongoing");
   });
@@ -182,7 +182,7 @@ describe("partition verification", () => {
       topics: [{ name: topic, partitionIndexes: [0, 5] }],
     };
     const request = newWriteTxnMarkersRequest({ markers: [marker] });
-    const { markers } = client.ask(client.leaderOf(topic), ApiKey.WriteTxnMarkers, 1, request);
+    const { markers } = client.call(client.leaderOf(topic), ApiKey.WriteTxnMarkers, 1, request);
     const codes = markers[0]!.topics[0]!.partitions.map(({ errorCode }) => errorFromCode(errorCode).name);
     expect(codes).toEqual(["NONE", "UNKNOWN_TOPIC_OR_PARTITION"]);
     expect(committed(topic)).toEqual([]);

@@ -55,20 +55,20 @@ describe("writing", () => {
   test("B4 a write that is not committed in time fails with the cause", () => {
     client.createTopic("t");
     const leader = client.leaderOf("t");
-    const answer = cluster.send<ResponseOf<typeof ApiKey.Produce>>(
+    const response = cluster.send<ResponseOf<typeof ApiKey.Produce>>(
       leader,
       ApiKey.Produce,
       produceBody("a", -1, 500),
       9,
     );
     for (const id of [1, 2, 3]) if (id !== leader) cluster.kill(id);
-    cluster.until(() => answer.done, "the answer");
-    const reply = answer.body as ResponseOf<typeof ApiKey.Produce>;
+    cluster.until(() => response.done, "the answer");
+    const reply = response.body as ResponseOf<typeof ApiKey.Produce>;
     const data = reply.responses[0]!.partitionResponses[0]!;
     expect(errorFromCode(data.errorCode).name).toBe("REQUEST_TIMED_OUT");
     expect(data.errorMessage).toContain("not committed");
     cluster.pass(5_000);
-    expect(answer.count).toBe(1);
+    expect(response.count).toBe(1);
   });
 
   test("acks must be 0, 1 or -1", () => {
@@ -90,7 +90,7 @@ describe("writing", () => {
     expect(client.produce("t", text("next")).offset).toBe(1);
     const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: 5 }];
     const request = newListOffsetsRequest({ replicaId: -1, topics: [{ name: "t", partitions }] });
-    const reply = client.ask(client.leaderOf("t"), ApiKey.ListOffsets, 7, request);
+    const reply = client.call(client.leaderOf("t"), ApiKey.ListOffsets, 7, request);
     expect(errorFromCode(reply.topics[0]!.partitions[0]!.errorCode).name).toBe("INVALID_RECORD");
     expect(client.produce("t", text("after")).error).toBe("NONE");
   });

@@ -58,8 +58,8 @@ function pastEngine({ image, controllerId, hasQuorum }: PastState, properties: R
 
 function stepOf(step: MetadataStep, properties: ReadonlyMap<string, string>): ClusterStep {
   const { offset, timestampMs, image, delta, controllerBefore, controllerId } = step;
-  const moment = { offset, timestampMs, epoch: image.epoch, controllerBefore, controllerId };
-  if (delta === null) return { ...moment, brokers: [], topics: [], settings: [] };
+  const point = { offset, timestampMs, epoch: image.epoch, controllerBefore, controllerId };
+  if (delta === null) return { ...point, brokers: [], topics: [], settings: [] };
   const before = new ImageReader(() => delta.before, properties);
   const after = new ImageReader(() => delta.after, properties);
   const topics = new Set(delta.partitions.map(({ topicId }) => topicId));
@@ -68,7 +68,7 @@ function stepOf(step: MetadataStep, properties: ReadonlyMap<string, string>): Cl
     if (id !== undefined) topics.add(id);
   }
   return {
-    ...moment,
+    ...point,
     brokers: delta.brokers.map(({ id }) => ({ before: before.broker(id), after: after.broker(id) })),
     topics: [...topics].map((id) => ({ before: before.topicById(id), after: after.topicById(id) })),
     settings: delta.configs.flatMap(({ resourceType, resourceName, ...setting }): ChangedSetting[] =>

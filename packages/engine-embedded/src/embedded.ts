@@ -41,7 +41,7 @@ import type {
   ClusterHistory,
 } from "@vitrine/engine";
 import { ImageReader } from "./image-reader.ts";
-import { NotedActions } from "./noted-actions.ts";
+import { AuditReporter } from "./noted-actions.ts";
 import { type QuotaKind, QuotaWaits } from "./quota-waits.ts";
 
 export interface EmbeddedEngineOptions {
@@ -79,9 +79,9 @@ class EmbeddedEngine implements SharedEngine {
   readonly #options: EmbeddedEngineOptions;
   readonly #listeners = new Set<() => void>();
   readonly #reader: ImageReader;
-  readonly #heardMs = new Map<NodeId, number>();
+  readonly #lastContactMs = new Map<NodeId, number>();
   readonly #waits = new QuotaWaits();
-  readonly #noted: NotedActions;
+  readonly #audit: AuditReporter;
   /** The caller of the server's own background work. */
   readonly #internal: Caller;
   #isNotifyScheduled = false;
@@ -90,7 +90,7 @@ class EmbeddedEngine implements SharedEngine {
     this.#options = options;
     this.#broker = options.broker;
     this.#internal = { principal: options.broker.access.ownPrincipal };
-    this.#noted = new NotedActions(options.broker, options.logger);
+    this.#audit = new AuditReporter(options.broker, options.logger);
     this.selfId = options.broker.config.roles.broker ? options.broker.config.nodeId : null;
     this.clusterId = options.broker.config.clusterId;
     this.history = embeddedHistory(options.broker);
@@ -146,13 +146,13 @@ class EmbeddedEngine implements SharedEngine {
   ages(): ReadonlyMap<NodeId, number> {
     const nowMs = this.#options.nowMs();
     const ages = new Map<NodeId, number>();
-    for (const [id, heardMs] of this.#heardMs) ages.set(id, Math.max(0, nowMs - heardMs));
+    for (const [id, lastContactMs] of this.#lastContactMs) ages.set(id, Math.max(0, nowMs - lastContactMs));
     if (this.selfId !== null) ages.set(this.selfId, 0);
     return ages;
   }
 
   heardFrom(node: NodeId): void {
-    this.#heardMs.set(node, this.#options.nowMs());
+    this.#lastContactMs.set(node, this.#options.nowMs());
   }
 
   call<Body>(apiKey: number, body: unknown, options: CallOptions, caller = this.#internal): Promise<CallResult<Body>> {
@@ -183,7 +183,7 @@ class EmbeddedEngine implements SharedEngine {
   }
 
   noteAction(action: ActionType, changes: readonly ActionChange[], caller = this.#internal): void {
-    this.#noted.add(caller, { action, changes });
+    this.#audit.add(caller, { action, changes });
   }
 
   clusterSetting(name: string): string | null {
@@ -202,11 +202,11 @@ class EmbeddedEngine implements SharedEngine {
 
   #onResponse(apiKey: number, node: NodeId, body: unknown, { principal }: Caller): void {
     const nowMs = this.#options.nowMs();
-    this.#heardMs.set(node, nowMs);
+    this.#lastContactMs.set(node, nowMs);
     const kind = QUOTA_KINDS.get(apiKey);
     const { throttleTimeMs = 0 } = (body ?? {}) as { throttleTimeMs?: number };
     if (kind !== undefined && throttleTimeMs > 0)
-      this.#waits.note(kind, principalText(principal), node, nowMs + throttleTimeMs, nowMs);
+      this.#waits.record(kind, principalText(principal), node, nowMs + throttleTimeMs, nowMs);
   }
 
   #waitMs(apiKey: number, { to }: CallOptions, caller: Caller): number {

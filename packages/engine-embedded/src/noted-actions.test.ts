@@ -1,19 +1,19 @@
 import type { ChannelResult } from "@vitrine/broker";
 import { ANONYMOUS, errorCode } from "@vitrine/core";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { NotedActions } from "./noted-actions.ts";
+import { AuditReporter } from "./noted-actions.ts";
 
 test("an entry is retried after NOT_CONTROLLER, and each unconfirmed one is counted and logged", () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const calls: ((result: ChannelResult) => void)[] = [];
   const warnings: string[] = [];
-  const noted = new NotedActions(
+  const reporter = new AuditReporter(
     { callController: (_apiKey, _body, _timeoutMs, onResult) => void calls.push(onResult) },
     (_level, message) => void warnings.push(message),
   );
   const actor = { principal: "User:dana", via: "http", address: null, software: null } as const;
-  const add = () => noted.add({ principal: ANONYMOUS, actor }, { action: "http-request", changes: [] });
+  const add = () => reporter.add({ principal: ANONYMOUS, actor }, { action: "http-request", changes: [] });
   add();
   calls.pop()!({ ok: true, body: { responses: [{ errorCode: errorCode("NOT_CONTROLLER") }] } });
   vi.runAllTimers();

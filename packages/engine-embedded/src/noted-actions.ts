@@ -1,5 +1,5 @@
 /** Sends audit log entries to the controller for actions that it did not perform itself. */
-import { actionNote, type ActionNote, type Broker, type ChannelResult, type Logger } from "@vitrine/broker";
+import { auditEntryRequest, type AuditEntry, type Broker, type ChannelResult, type Logger } from "@vitrine/broker";
 import type { Caller } from "@vitrine/engine";
 
 const INCREMENTAL_ALTER_CONFIGS = 44;
@@ -12,7 +12,7 @@ const WAITING_MAX = 1_000;
 /** As many as the controller stores. */
 const LOGGED_CHANGES_MAX = 100;
 
-export class NotedActions {
+export class AuditReporter {
   readonly #broker: Pick<Broker, "callController">;
   readonly #logger: Logger | undefined;
   #waiting = 0;
@@ -23,26 +23,26 @@ export class NotedActions {
     this.#logger = logger;
   }
 
-  add(caller: Caller, note: ActionNote): void {
+  add(caller: Caller, entry: AuditEntry): void {
     if (caller.actor === undefined) return;
-    if (this.#waiting >= WAITING_MAX) return this.#drop(caller, note, `${WAITING_MAX} entries are already waiting`);
+    if (this.#waiting >= WAITING_MAX) return this.#drop(caller, entry, `${WAITING_MAX} entries are already waiting`);
     this.#waiting++;
-    this.#send(caller, note, ATTEMPTS);
+    this.#send(caller, entry, ATTEMPTS);
   }
 
-  #send(caller: Caller, note: ActionNote, attempts: number): void {
+  #send(caller: Caller, entry: AuditEntry, attempts: number): void {
     const onResult = (result: ChannelResult) => {
       const failure = failureOf(result);
       // After any other failure it may have been written.
       if ((failure === "no-controller" || failure === "refused") && attempts > 1)
-        return void setTimeout(() => this.#send(caller, note, attempts - 1), PAUSE_MS).unref();
+        return void setTimeout(() => this.#send(caller, entry, attempts - 1), PAUSE_MS).unref();
       this.#waiting--;
-      if (failure !== null) this.#drop(caller, note, failure);
+      if (failure !== null) this.#drop(caller, entry, failure);
     };
-    this.#broker.callController(INCREMENTAL_ALTER_CONFIGS, actionNote(note), TIMEOUT_MS, onResult, caller);
+    this.#broker.callController(INCREMENTAL_ALTER_CONFIGS, auditEntryRequest(entry), TIMEOUT_MS, onResult, caller);
   }
 
-  #drop({ actor }: Caller, { action, changes }: ActionNote, reason: string): void {
+  #drop({ actor }: Caller, { action, changes }: AuditEntry, reason: string): void {
     const entry = JSON.stringify({ actor, action, changes: changes.slice(0, LOGGED_CHANGES_MAX) });
     this.#logger?.("warn", `an audit log entry was not confirmed (${++this.#dropped} so far): ${reason}: ${entry}`);
   }

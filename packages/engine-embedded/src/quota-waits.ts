@@ -7,7 +7,7 @@ export class QuotaWaits {
   /** The end of the throttle time, by quota kind and user, then by broker. Holds only users that were just throttled. */
   readonly #untilMs = new Map<string, Map<NodeId, number>>();
 
-  note(kind: QuotaKind, user: string, node: NodeId, untilMs: number, nowMs: number): void {
+  record(kind: QuotaKind, user: string, node: NodeId, untilMs: number, nowMs: number): void {
     const key = `${kind}/${user}`;
     const known = this.#untilMs.get(key);
     if (known) return void known.set(node, untilMs);

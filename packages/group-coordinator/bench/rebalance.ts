@@ -20,24 +20,26 @@ const coordinator = new GroupCoordinator({
 let written = 0;
 let token = 0;
 
-function beat(said: Parameters<typeof newConsumerGroupHeartbeatRequest>[0]): ConsumerGroupHeartbeatResponse {
-  const at = () => ({ nowMs: 0, wallMs: 1, nextOffset: Offset(written), writeError: null, leaderEpoch: 0 });
-  const request = newConsumerGroupHeartbeatRequest({ groupId: "g", ...said });
+function beat(fields: Parameters<typeof newConsumerGroupHeartbeatRequest>[0]): ConsumerGroupHeartbeatResponse {
+  const context = () => ({ nowMs: 0, wallMs: 1, nextOffset: Offset(written), writeError: null, leaderEpoch: 0 });
+  const request = newConsumerGroupHeartbeatRequest({ groupId: "g", ...fields });
   const client = { clientId: "c", clientHost: "/h", apiVersion: 1 };
-  const decided = coordinator.decide({ type: "consumerGroupHeartbeat", token: ++token, request, client }, at());
+  const decided = coordinator.decide({ type: "consumerGroupHeartbeat", token: ++token, request, client }, context());
   written += decided.records.length;
-  const answers = [...decided.answers, ...coordinator.advance(Offset(written), at()).answers];
-  const reply = answers.find((answer) => answer.token === token)?.body as ConsumerGroupHeartbeatResponse | undefined;
+  const responses = [...decided.responses, ...coordinator.advance(Offset(written), context()).responses];
+  const reply = responses.find((response) => response.token === token)?.body as
+    | ConsumerGroupHeartbeatResponse
+    | undefined;
   invariant(reply?.errorCode === 0, "a heartbeat was rejected");
   return reply;
 }
 
-type Told = NonNullable<ConsumerGroupHeartbeatResponse["assignment"]>["topicPartitions"];
+type OwnedPartitions = NonNullable<ConsumerGroupHeartbeatResponse["assignment"]>["topicPartitions"];
 
-const members = Array.from({ length: memberCount }, (_, at) => ({
-  memberId: `m${at}`,
+const members = Array.from({ length: memberCount }, (_, context) => ({
+  memberId: `m${context}`,
   memberEpoch: 0,
-  topicPartitions: null as Told | null,
+  topicPartitions: null as OwnedPartitions | null,
 }));
 
 /** Sends heartbeats for all members until the group is stable, and returns their number. */

@@ -1,7 +1,7 @@
 /** The states of a classic group, with Kafka's names, and the valid transitions (`ClassicGroupState.java`). */
 export type ClassicGroupState = "Empty" | "PreparingRebalance" | "CompletingRebalance" | "Stable" | "Dead";
 
-const MAY_FOLLOW: Readonly<Record<ClassicGroupState, readonly ClassicGroupState[]>> = {
+const VALID_PREVIOUS_STATES: Readonly<Record<ClassicGroupState, readonly ClassicGroupState[]>> = {
   Empty: ["PreparingRebalance"],
   PreparingRebalance: ["Stable", "CompletingRebalance", "Empty"],
   CompletingRebalance: ["PreparingRebalance"],
@@ -9,6 +9,6 @@ const MAY_FOLLOW: Readonly<Record<ClassicGroupState, readonly ClassicGroupState[
   Dead: ["Stable", "PreparingRebalance", "CompletingRebalance", "Empty", "Dead"],
 };
 
-export function mayFollow(from: ClassicGroupState, to: ClassicGroupState): boolean {
-  return MAY_FOLLOW[to].includes(from);
+export function isValidTransition(from: ClassicGroupState, to: ClassicGroupState): boolean {
+  return VALID_PREVIOUS_STATES[to].includes(from);
 }

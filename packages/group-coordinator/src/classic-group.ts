@@ -6,7 +6,7 @@
  */
 import { invariant, type ErrorName } from "@vitrine/core";
 import type { GroupMetadataValue } from "@vitrine/protocol/types";
-import { mayFollow, type ClassicGroupState } from "./classic-group-state.ts";
+import { isValidTransition, type ClassicGroupState } from "./classic-group-state.ts";
 import { metadataFor, voteOf, type ClassicMember, type MemberProtocol } from "./classic-member.ts";
 import { subscribedTopicsOf } from "./subscription.ts";
 
@@ -86,11 +86,14 @@ export class ClassicGroup {
   }
 
   get canRebalance(): boolean {
-    return mayFollow(this.#state, "PreparingRebalance");
+    return isValidTransition(this.#state, "PreparingRebalance");
   }
 
   transitionTo(state: ClassicGroupState, wallMs: number): void {
-    invariant(mayFollow(this.#state, state), `group ${this.groupId} cannot transition from ${this.#state} to ${state}`);
+    invariant(
+      isValidTransition(this.#state, state),
+      `group ${this.groupId} cannot transition from ${this.#state} to ${state}`,
+    );
     this.#previous = this.#state;
     this.#state = state;
     this.stateSinceMs = wallMs;

@@ -43,7 +43,7 @@ export function voteOf(member: ClassicMember, candidates: ReadonlySet<string>): 
 }
 
 /** Compares the protocols' names, metadata and order. */
-export function saysTheSame(member: ClassicMember, protocols: readonly MemberProtocol[]): boolean {
+export function hasSameProtocols(member: ClassicMember, protocols: readonly MemberProtocol[]): boolean {
   return (
     member.protocols.length === protocols.length &&
     member.protocols.every(({ name, metadata }, at) => {

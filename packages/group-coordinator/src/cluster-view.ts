@@ -1,7 +1,7 @@
 /** The cluster metadata that a coordinator can query. Every call returns the current state. */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 
-export interface TopicFacts {
+export interface TopicSummary {
   readonly id: Uuid;
   readonly name: string;
   /** Partitions run from 0 without gaps. */
@@ -37,8 +37,8 @@ export interface ClusterView {
   readonly topicsVersion: number;
   /** With an authorizer, a regular expression is resolved only in a heartbeat of one of its subscribers. */
   readonly hasAuthorizer?: boolean;
-  topic(name: string): TopicFacts | undefined;
-  topicById(id: Uuid): TopicFacts | undefined;
+  topic(name: string): TopicSummary | undefined;
+  topicById(id: Uuid): TopicSummary | undefined;
   /** Whether the deletion is on record. A topic can also be unknown because metadata was lost. */
   isDeleted(topicId: Uuid): boolean;
   topicNames(): Iterable<string>;

@@ -9,7 +9,7 @@ import type { GroupLogEntry, TransactionEnd } from "./log-entry.ts";
 export type Token = number;
 
 /** The time and log state that the driver passes with every call. */
-export interface At {
+export interface DecisionContext {
   /** Monotonic time, for deadlines. */
   readonly nowMs: number;
   /** Wall-clock time, for timestamps in records. */
@@ -22,7 +22,7 @@ export interface At {
   readonly writeError: ErrorName | null;
 }
 
-export interface Answer {
+export interface CommandResponse {
   readonly token: Token;
   /** The command's `reply` type: a response, or this coordinator's part of one. */
   readonly body: unknown;
@@ -62,7 +62,7 @@ export type GroupEvent =
 export interface Decision {
   /** Already applied in memory. The driver must append them in order, starting at `nextOffset`. */
   readonly records: readonly GroupLogEntry[];
-  readonly answers: readonly Answer[];
+  readonly responses: readonly CommandResponse[];
   readonly events: readonly GroupEvent[];
   /** Log messages about share groups, which have no events because the live views show only consumer groups. */
   readonly messages: readonly string[];
@@ -81,65 +81,65 @@ export interface Client {
 
 /** The input and reply types of each command. */
 export interface CommandTable {
-  joinGroup: { ask: { request: wire.JoinGroupRequest; client: Client }; reply: wire.JoinGroupResponse };
-  syncGroup: { ask: { request: wire.SyncGroupRequest }; reply: wire.SyncGroupResponse };
-  heartbeat: { ask: { request: wire.HeartbeatRequest }; reply: wire.HeartbeatResponse };
+  joinGroup: { input: { request: wire.JoinGroupRequest; client: Client }; reply: wire.JoinGroupResponse };
+  syncGroup: { input: { request: wire.SyncGroupRequest }; reply: wire.SyncGroupResponse };
+  heartbeat: { input: { request: wire.HeartbeatRequest }; reply: wire.HeartbeatResponse };
   leaveGroup: {
-    ask: { groupId: string; members: readonly wire.LeaveGroupRequestMemberIdentity[] };
+    input: { groupId: string; members: readonly wire.LeaveGroupRequestMemberIdentity[] };
     reply: wire.LeaveGroupResponse;
   };
   commitOffsets: {
-    ask: { request: wire.OffsetCommitRequest; client: Client };
+    input: { request: wire.OffsetCommitRequest; client: Client };
     reply: wire.OffsetCommitResponse;
   };
   commitTransactionOffsets: {
-    ask: { request: wire.TxnOffsetCommitRequest; topicIds: ReadonlyMap<string, Uuid> };
+    input: { request: wire.TxnOffsetCommitRequest; topicIds: ReadonlyMap<string, Uuid> };
     reply: wire.TxnOffsetCommitResponse;
   };
-  endTransaction: { ask: { marker: Omit<TransactionEnd, "type"> }; reply: ErrorName };
+  endTransaction: { input: { marker: Omit<TransactionEnd, "type"> }; reply: ErrorName };
   fetchOffsets: {
-    ask: { group: wire.OffsetFetchRequestOffsetFetchRequestGroup; requireStable: boolean };
+    input: { group: wire.OffsetFetchRequestOffsetFetchRequestGroup; requireStable: boolean };
     reply: wire.OffsetFetchResponseOffsetFetchResponseGroup;
   };
-  deleteOffsets: { ask: { request: wire.OffsetDeleteRequest }; reply: wire.OffsetDeleteResponse };
+  deleteOffsets: { input: { request: wire.OffsetDeleteRequest }; reply: wire.OffsetDeleteResponse };
   describeGroups: {
-    ask: { groupIds: readonly string[]; client: Client };
+    input: { groupIds: readonly string[]; client: Client };
     reply: readonly wire.DescribeGroupsResponseDescribedGroup[];
   };
   listGroups: {
-    ask: { statesFilter: readonly string[]; typesFilter: readonly string[] };
+    input: { statesFilter: readonly string[]; typesFilter: readonly string[] };
     reply: readonly wire.ListGroupsResponseListedGroup[];
   };
   consumerGroupHeartbeat: {
-    ask: { request: wire.ConsumerGroupHeartbeatRequest; client: Client };
+    input: { request: wire.ConsumerGroupHeartbeatRequest; client: Client };
     reply: wire.ConsumerGroupHeartbeatResponse;
   };
   describeConsumerGroups: {
-    ask: { groupIds: readonly string[] };
+    input: { groupIds: readonly string[] };
     reply: readonly wire.ConsumerGroupDescribeResponseDescribedGroup[];
   };
   deleteGroups: {
-    ask: { groupIds: readonly string[] };
+    input: { groupIds: readonly string[] };
     reply: readonly wire.DeleteGroupsResponseDeletableGroupResult[];
   };
   shareGroupHeartbeat: {
-    ask: { request: wire.ShareGroupHeartbeatRequest; client: Client };
+    input: { request: wire.ShareGroupHeartbeatRequest; client: Client };
     reply: wire.ShareGroupHeartbeatResponse;
   };
-  describeShareGroup: { ask: { groupId: string }; reply: wire.ShareGroupDescribeResponseDescribedGroup };
-  readShareState: { ask: { request: wire.ReadShareGroupStateRequest }; reply: wire.ReadShareGroupStateResponse };
-  writeShareState: { ask: { request: wire.WriteShareGroupStateRequest }; reply: wire.WriteShareGroupStateResponse };
+  describeShareGroup: { input: { groupId: string }; reply: wire.ShareGroupDescribeResponseDescribedGroup };
+  readShareState: { input: { request: wire.ReadShareGroupStateRequest }; reply: wire.ReadShareGroupStateResponse };
+  writeShareState: { input: { request: wire.WriteShareGroupStateRequest }; reply: wire.WriteShareGroupStateResponse };
   describeShareOffsets: {
-    ask: { group: wire.DescribeShareGroupOffsetsRequest["groups"][number] };
+    input: { group: wire.DescribeShareGroupOffsetsRequest["groups"][number] };
     reply: readonly ShareTopicOffsets[] | ErrorName;
   };
   alterShareOffsets: {
     /** `onlyIfAbsent`: see `QueueCreate`. */
-    ask: { request: wire.AlterShareGroupOffsetsRequest; onlyIfAbsent?: boolean };
+    input: { request: wire.AlterShareGroupOffsetsRequest; onlyIfAbsent?: boolean };
     reply: wire.AlterShareGroupOffsetsResponse;
   };
   deleteShareOffsets: {
-    ask: { request: wire.DeleteShareGroupOffsetsRequest };
+    input: { request: wire.DeleteShareGroupOffsetsRequest };
     reply: wire.DeleteShareGroupOffsetsResponse;
   };
 }
@@ -159,7 +159,7 @@ export interface ShareTopicOffsets {
 export type CommandType = keyof CommandTable;
 /** A command: `{ type: "heartbeat", token, request }`. */
 export type Command<Type extends CommandType = CommandType> = {
-  [T in CommandType]: { readonly type: T; readonly token: Token } & Readonly<CommandTable[T]["ask"]>;
+  [T in CommandType]: { readonly type: T; readonly token: Token } & Readonly<CommandTable[T]["input"]>;
 }[Type];
 export type ReplyOf<Type extends CommandType> = CommandTable[Type]["reply"];
 

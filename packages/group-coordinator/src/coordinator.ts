@@ -20,7 +20,7 @@ import {
 import { commitOffsets } from "./commands/commit-offsets.ts";
 import { commitTransactionOffsets } from "./commands/commit-transaction-offsets.ts";
 import { consumerGroupHeartbeat } from "./commands/consumer-group-heartbeat.ts";
-import { deleteGroups, expireOffsets, forgetTopics } from "./commands/delete-groups.ts";
+import { deleteGroups, expireOffsets, deleteOffsetsOfTopics } from "./commands/delete-groups.ts";
 import { deleteOffsets } from "./commands/delete-offsets.ts";
 import { describeConsumerGroups } from "./commands/describe-consumer-groups.ts";
 import { describeGroups, listGroups } from "./commands/describe-groups.ts";
@@ -36,21 +36,21 @@ import { readShareState, writeShareState } from "./commands/share-state.ts";
 import { syncGroup } from "./commands/sync-group.ts";
 import type { ConsumerGroup } from "./consumer-group/consumer-group.ts";
 import { deleteConsumers } from "./consumer-group/migration.ts";
-import { memberLimitOver, startConsumers } from "./consumer-group/life.ts";
+import { onMemberTimeout, startConsumers } from "./consumer-group/life.ts";
 import { TopicRegexes, type CompileTopicRegex } from "./consumer-group/topic-regexes.ts";
-import type { At, Command, CommandType, Decision, DeletedTopic } from "./coordinator-types.ts";
+import type { DecisionContext, Command, CommandType, Decision, DeletedTopic } from "./coordinator-types.ts";
 import { consumerGroupView } from "./consumer-group/view.ts";
 import { coordinatedGroup, type CoordinatedGroup } from "./group-view.ts";
 import type { GroupLogEntry } from "./log-entry.ts";
 import {
-  answerJoin,
-  answerSync,
+  respondToJoin,
+  failSync,
   completeJoin,
-  initialDelayOver,
-  pendingSyncOver,
+  onInitialDelayExpired,
+  onSyncTimeout,
   prepareRebalance,
-  refuseJoin,
-  sessionOver,
+  joinError,
+  onSessionTimeout,
 } from "./rebalance.ts";
 import type { GroupCoordinatorSettings } from "./settings.ts";
 import { Draft, Shard, type TimerEvent } from "./shard.ts";
@@ -124,8 +124,8 @@ export class GroupCoordinator {
   }
 
   /** Activates the groups after loading. Every member gets a full session timeout. */
-  start(at: At): Decision {
-    return this.#decide(at, (draft) => {
+  start(context: DecisionContext): Decision {
+    return this.#decide(context, (draft) => {
       const { durable, groups, settings } = this.#shard;
       startConsumers(draft);
       startShareGroups(draft);
@@ -133,7 +133,7 @@ export class GroupCoordinator {
         // The offsets belong to a consumer group, so no classic group is created for them.
         if (durable.consumers.get(groupId)) continue;
         const value = durable.metadataOf(groupId);
-        const group = value ? ClassicGroup.load(groupId, value) : new ClassicGroup(groupId, at.wallMs);
+        const group = value ? ClassicGroup.load(groupId, value) : new ClassicGroup(groupId, context.wallMs);
         group.isVisible = true;
         groups.set(groupId, group);
         this.#shard.touch(groupId);
@@ -146,8 +146,8 @@ export class GroupCoordinator {
     });
   }
 
-  decide<T extends CommandType>(command: { readonly type: T } & Command<T>, at: At): Decision {
-    return this.#decide(at, (draft) => {
+  decide<T extends CommandType>(command: { readonly type: T } & Command<T>, context: DecisionContext): Decision {
+    return this.#decide(context, (draft) => {
       const group = this.#consumersFor(draft, command as unknown as Command);
       if (group) IN_CONSUMER_GROUPS[command.type as MemberCommand](draft, group, command as never);
       else HANDLERS[command.type](draft, command);
@@ -155,13 +155,13 @@ export class GroupCoordinator {
   }
 
   /** Deletes the offsets of deleted topics. */
-  forgetTopics(topics: readonly DeletedTopic[], at: At): Decision {
-    return this.#decide(at, (draft) => forgetTopics(draft, topics));
+  deleteOffsetsOfTopics(topics: readonly DeletedTopic[], context: DecisionContext): Decision {
+    return this.#decide(context, (draft) => deleteOffsetsOfTopics(draft, topics));
   }
 
   /** Call it when topics are deleted or gain partitions. */
-  syncShareTopics(at: At): Decision {
-    return this.#decide(at, syncShareTopics);
+  syncShareTopics(context: DecisionContext): Decision {
+    return this.#decide(context, syncShareTopics);
   }
 
   /** The topics for which a share group has state. */
@@ -180,8 +180,8 @@ export class GroupCoordinator {
   }
 
   /** Completes the writes below the high watermark, which are committed. */
-  advance(highWatermark: Offset, at: At): Decision {
-    return this.#decide(at, (draft) => {
+  advance(highWatermark: Offset, context: DecisionContext): Decision {
+    return this.#decide(context, (draft) => {
       for (const groupId of this.#shard.durable.advance(highWatermark)) {
         const group = this.#shard.groups.get(groupId);
         // This also covers commits whose request has already timed out.
@@ -192,10 +192,10 @@ export class GroupCoordinator {
     });
   }
 
-  tick(at: At): Decision {
-    return this.#decide(at, (draft) => {
+  tick(context: DecisionContext): Decision {
+    return this.#decide(context, (draft) => {
       this.#shard.settleOverdue(draft);
-      for (let due = this.#shard.timers.takeDue(at.nowMs); due; due = this.#shard.timers.takeDue(at.nowMs))
+      for (let due = this.#shard.timers.takeDue(context.nowMs); due; due = this.#shard.timers.takeDue(context.nowMs))
         this.#onTimer(draft, due);
     });
   }
@@ -208,19 +208,19 @@ export class GroupCoordinator {
   }
 
   /** Fails all pending requests with the error. The coordinator must not receive commands afterwards. */
-  stop(error: ErrorName, at: At): Decision {
-    return this.#decide({ ...at, writeError: error }, (draft) => {
+  stop(error: ErrorName, context: DecisionContext): Decision {
+    return this.#decide({ ...context, writeError: error }, (draft) => {
       for (const group of this.#shard.groups.values()) {
-        group.transitionTo("Dead", at.wallMs);
+        group.transitionTo("Dead", context.wallMs);
         for (const member of group.members.values()) {
-          answerJoin(draft, member, refuseJoin(error, member.memberId));
-          answerSync(draft, member, error);
+          respondToJoin(draft, member, joinError(error, member.memberId));
+          failSync(draft, member, error);
         }
         this.#shard.touch(group.groupId);
       }
       this.#shard.settleAll(draft, error);
       this.#shard.groups.clear();
-      this.#shard.leaving.clear();
+      this.#shard.deleting.clear();
     });
   }
 
@@ -255,8 +255,8 @@ export class GroupCoordinator {
   }
 
   *ids(): Iterable<string> {
-    const { groups, leaving } = this.#shard;
-    for (const groupId of new Set([...groups.keys(), ...leaving.keys()]))
+    const { groups, deleting } = this.#shard;
+    for (const groupId of new Set([...groups.keys(), ...deleting.keys()]))
       if (this.#shard.visibleGroup(groupId)) yield groupId;
     for (const { groupId, isVisible } of this.#shard.durable.consumers.values()) if (isVisible) yield groupId;
   }
@@ -278,35 +278,35 @@ export class GroupCoordinator {
     const groupId = "groupId" in command ? command.groupId : (command as Command<"joinGroup">).request.groupId;
     const group = this.#shard.durable.consumers.get(groupId);
     if (!group || group.members.size > 0 || command.type !== "joinGroup") return group ?? null;
-    if (draft.at.writeError === null) deleteConsumers(draft, group);
-    return draft.at.writeError === null ? null : group;
+    if (draft.context.writeError === null) deleteConsumers(draft, group);
+    return draft.context.writeError === null ? null : group;
   }
 
-  #decide(at: At, body: (draft: Draft) => void): Decision {
-    const draft = new Draft(this.#shard, at);
+  #decide(context: DecisionContext, body: (draft: Draft) => void): Decision {
+    const draft = new Draft(this.#shard, context);
     body(draft);
-    const { records, answers, events, messages } = draft;
-    return { records, answers, events, messages };
+    const { records, responses, events, messages } = draft;
+    return { records, responses, events, messages };
   }
 
   #onTimer(draft: Draft, event: TimerEvent): void {
     if (event.type === "retention") return expireOffsets(draft);
-    if (event.type === "consumerMember") return memberLimitOver(draft, event);
+    if (event.type === "consumerMember") return onMemberTimeout(draft, event);
     if (event.type === "shareSession") return expireSession(draft, event);
     if (event.type === "shareTopics") return syncShareTopics(draft);
     const group = this.#shard.groups.get(event.groupId);
     if (!group) return;
     switch (event.type) {
       case "initialRebalance":
-        if (group.state === "PreparingRebalance") initialDelayOver(draft, group, event.delayMs, event.remainingMs);
+        if (group.state === "PreparingRebalance") onInitialDelayExpired(draft, group, event.delayMs, event.remainingMs);
         return;
       case "rebalance":
         if (group.state === "PreparingRebalance") completeJoin(draft, group);
         return;
       case "pendingSync":
-        return pendingSyncOver(draft, group, event.generation);
+        return onSyncTimeout(draft, group, event.generation);
       case "session":
-        return sessionOver(draft, group, event.memberId);
+        return onSessionTimeout(draft, group, event.memberId);
       default:
         return unreachable(event);
     }

@@ -37,7 +37,7 @@ export class DurableState {
   applyCommitted(entry: GroupLogEntry): void {
     for (const offset of this.#apply(entry)) {
       offset.committed = offset.latest;
-      this.#settle(offset);
+      this.#removeIfEmpty(offset);
     }
   }
 
@@ -93,7 +93,7 @@ export class DurableState {
     const changed: OffsetEntry[] = [];
     for (const [offset, { value, order }] of this.#open.take(producerId)) {
       if (!commits || order < offset.latestOrder) {
-        this.#settle(offset);
+        this.#removeIfEmpty(offset);
         continue;
       }
       offset.latest = value;
@@ -112,7 +112,7 @@ export class DurableState {
       count += 1;
       entry.committed = value;
       entry.pending -= 1;
-      this.#settle(entry);
+      this.#removeIfEmpty(entry);
       changed.add(entry.groupId);
     }
     if (count > 0) this.#pending.splice(0, count);
@@ -137,7 +137,7 @@ export class DurableState {
   }
 
   hasOffsets(groupId: string): boolean {
-    for (const entry of this.offsetsOf(groupId)) if (isThere(entry)) return true;
+    for (const entry of this.offsetsOf(groupId)) if (hasOffset(entry)) return true;
     return false;
   }
 
@@ -162,7 +162,7 @@ export class DurableState {
     yield* this.shares.records();
     for (const topics of this.#offsets.values())
       for (const partitions of topics.values())
-        for (const entry of partitions.values()) if (isThere(entry)) yield recordOf(entry);
+        for (const entry of partitions.values()) if (hasOffset(entry)) yield recordOf(entry);
   }
 
   /**
@@ -206,7 +206,7 @@ export class DurableState {
   }
 
   /** Removes an entry that has no value and no pending change. */
-  #settle(entry: OffsetEntry): void {
+  #removeIfEmpty(entry: OffsetEntry): void {
     if (entry.latest || entry.committed || entry.pending > 0 || entry.openTransactions > 0) return;
     const topics = this.#offsets.get(entry.groupId);
     const partitions = topics?.get(entry.topic);
@@ -218,7 +218,7 @@ export class DurableState {
 }
 
 /** Whether the entry has an offset, or an open transaction may give it one. */
-export function isThere({ latest, openTransactions }: OffsetEntry): boolean {
+export function hasOffset({ latest, openTransactions }: OffsetEntry): boolean {
   return latest !== null || openTransactions > 0;
 }
 

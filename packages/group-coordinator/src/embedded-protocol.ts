@@ -35,7 +35,7 @@ export function readEmbeddedSubscription(bytes: Uint8Array): EmbeddedSubscriptio
     if (version >= 2) reader.int32();
     return { topics, owned, rack: version >= 3 ? reader.textOrNull() : null };
   } catch (error) {
-    return unlessOther(error);
+    return nullIfMalformed(error);
   }
 }
 
@@ -50,7 +50,7 @@ export function readEmbeddedAssignment(
     const assigned = reader.partitions();
     return { assigned, hasUserData: reader.bytes() > 0 };
   } catch (error) {
-    return unlessOther(error);
+    return nullIfMalformed(error);
   }
 }
 
@@ -82,10 +82,10 @@ function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-class NotReadable extends Error {}
+class MalformedError extends Error {}
 
-function unlessOther(error: unknown): null {
-  if (error instanceof NotReadable || error instanceof RangeError || error instanceof URIError) return null;
+function nullIfMalformed(error: unknown): null {
+  if (error instanceof MalformedError || error instanceof RangeError || error instanceof URIError) return null;
   throw error;
 }
 
@@ -117,7 +117,7 @@ class EmbeddedReader {
 
   text(): string {
     const text = this.textOrNull();
-    if (text === null) throw new NotReadable();
+    if (text === null) throw new MalformedError();
     return text;
   }
 
@@ -138,7 +138,7 @@ class EmbeddedReader {
   list<T>(item: () => T): T[] {
     const count = this.int32();
     // Every item takes two bytes at least.
-    if (count < 0 || count * 2 > this.#bytes.length - this.#at) throw new NotReadable();
+    if (count < 0 || count * 2 > this.#bytes.length - this.#at) throw new MalformedError();
     return Array.from({ length: count }, item);
   }
 
@@ -147,7 +147,7 @@ class EmbeddedReader {
   }
 
   #skip(length: number): number {
-    if (this.#at + length > this.#bytes.length) throw new NotReadable();
+    if (this.#at + length > this.#bytes.length) throw new MalformedError();
     this.#at += length;
     return this.#at - length;
   }

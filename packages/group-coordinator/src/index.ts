@@ -1,10 +1,10 @@
 /** Consumer and share groups: membership, assignments, committed offsets and share partition state. Free of I/O. */
 export type { ClassicGroupState } from "./classic-group-state.ts";
-export { commitRefusal } from "./commands/commit-offsets.ts";
+export { offsetCommitError } from "./commands/commit-offsets.ts";
 export { shareReadError, shareWriteError } from "./commands/share-state.ts";
-export { transactionCommitRefusal } from "./commands/commit-transaction-offsets.ts";
+export { txnOffsetCommitError } from "./commands/commit-transaction-offsets.ts";
 export * from "./coordinator-types.ts";
-export type { ClusterView, ConsumerGroupConfig, ShareGroupConfig, TopicFacts } from "./cluster-view.ts";
+export type { ClusterView, ConsumerGroupConfig, ShareGroupConfig, TopicSummary } from "./cluster-view.ts";
 export type { CompileTopicRegex, TopicRegex } from "./consumer-group/topic-regexes.ts";
 export { GroupCoordinator } from "./coordinator.ts";
 export type { CoordinatedGroup, CoordinatedMember, CoordinatedOffset } from "./group-view.ts";

@@ -58,7 +58,7 @@ export function prepareRebalance(draft: Draft, group: ClassicGroup, reason: stri
 /**
  * Extends the initial delay if another member has joined, up to the rebalance timeout. Otherwise completes the join.
  */
-export function initialDelayOver(draft: Draft, group: ClassicGroup, delayMs: number, remainingMs: number): void {
+export function onInitialDelayExpired(draft: Draft, group: ClassicGroup, delayMs: number, remainingMs: number): void {
   if (!group.newMemberAdded || remainingMs === 0) return completeJoin(draft, group);
   group.newMemberAdded = false;
   const nextDelayMs = Math.min(draft.shard.settings.initialRebalanceDelayMs, remainingMs);
@@ -87,15 +87,15 @@ export function completeJoin(draft: Draft, group: ClassicGroup): void {
     return;
   }
   const from = group.state;
-  group.beginGeneration(draft.at.wallMs);
-  draft.noteState(group, from, `generation ${group.generation}`);
+  group.beginGeneration(draft.context.wallMs);
+  draft.emitStateChange(group, from, `generation ${group.generation}`);
   if (group.state === "Empty") {
     // If this write fails, the next coordinator loads the previous generation, whose members then time out.
     draft.write([generationRecord(group, new Map())], () => {});
     return;
   }
   for (const member of group.members.values()) {
-    answerJoin(draft, member, generationFor(group, member));
+    respondToJoin(draft, member, joinResponse(group, member));
     draft.scheduleSession(group, member.memberId, member.sessionTimeoutMs);
     member.isNew = false;
     group.pendingSyncs.add(member.memberId);
@@ -104,9 +104,9 @@ export function completeJoin(draft: Draft, group: ClassicGroup): void {
 }
 
 /** Removes the members of this generation that did not send SyncGroup in time (KAFKA-12890). */
-export function pendingSyncOver(draft: Draft, group: ClassicGroup, generation: number): void {
-  const isOfThis = group.state === "CompletingRebalance" || group.state === "Stable";
-  if (generation !== group.generation || !isOfThis || group.pendingSyncs.size === 0) return;
+export function onSyncTimeout(draft: Draft, group: ClassicGroup, generation: number): void {
+  const isSyncExpected = group.state === "CompletingRebalance" || group.state === "Stable";
+  if (generation !== group.generation || !isSyncExpected || group.pendingSyncs.size === 0) return;
   for (const memberId of group.pendingSyncs) {
     const member = group.members.get(memberId)!;
     group.remove(memberId);
@@ -116,7 +116,7 @@ export function pendingSyncOver(draft: Draft, group: ClassicGroup, generation: n
 }
 
 /** Removes a member whose session has expired, or a pending member that did not join with its id (KIP-394). */
-export function sessionOver(draft: Draft, group: ClassicGroup, memberId: string): void {
+export function onSessionTimeout(draft: Draft, group: ClassicGroup, memberId: string): void {
   if (group.pendingJoins.has(memberId)) {
     group.remove(memberId);
     if (group.state === "PreparingRebalance" && group.hasAllMembersJoined) completeJoin(draft, group);
@@ -138,18 +138,22 @@ export function sessionOver(draft: Draft, group: ClassicGroup, memberId: string)
 
 /** Fails the member's parked requests first, so that it rejoins if it is still alive. */
 export function removeMember(draft: Draft, group: ClassicGroup, member: ClassicMember, reason: string): void {
-  answerJoin(draft, member, refuseJoin("UNKNOWN_MEMBER_ID", ""));
-  answerSync(draft, member, "UNKNOWN_MEMBER_ID");
+  respondToJoin(draft, member, joinError("UNKNOWN_MEMBER_ID", ""));
+  failSync(draft, member, "UNKNOWN_MEMBER_ID");
   group.remove(member.memberId);
   draft.memberLeft(group, member, reason);
 }
 
 /** Applies the leader's committed assignment and sends the parked SyncGroup responses. */
-export function spreadAssignment(draft: Draft, group: ClassicGroup, assignment: ReadonlyMap<string, Uint8Array>): void {
+export function propagateAssignment(
+  draft: Draft,
+  group: ClassicGroup,
+  assignment: ReadonlyMap<string, Uint8Array>,
+): void {
   for (const member of group.members.values()) member.assignment = assignment.get(member.memberId) ?? NO_ASSIGNMENT;
   for (const member of group.members.values()) {
     if (member.awaitingSync === null) continue;
-    draft.answer(member.awaitingSync, assignmentFor(group, member));
+    draft.respond(member.awaitingSync, syncResponse(group, member));
     member.awaitingSync = null;
     // The session could not expire while the request was parked.
     draft.scheduleSession(group, member.memberId, member.sessionTimeoutMs);
@@ -161,18 +165,18 @@ export function dropAssignments(draft: Draft, group: ClassicGroup, error: ErrorN
   for (const member of group.members.values()) {
     member.assignment = NO_ASSIGNMENT;
     if (member.awaitingSync === null) continue;
-    answerSync(draft, member, error);
+    failSync(draft, member, error);
     draft.scheduleSession(group, member.memberId, member.sessionTimeoutMs);
   }
 }
 
-export function assignmentFor(group: ClassicGroup, member: ClassicMember) {
+export function syncResponse(group: ClassicGroup, member: ClassicMember) {
   const { protocolType, protocolName } = group;
   return newSyncGroupResponse({ protocolType, protocolName, assignment: member.assignment });
 }
 
 /** The JoinGroup response for the current generation. Only the leader's lists the members. */
-export function generationFor(group: ClassicGroup, member: ClassicMember): JoinGroupResponse {
+export function joinResponse(group: ClassicGroup, member: ClassicMember): JoinGroupResponse {
   const { generation: generationId, protocolType, protocolName, leaderId } = group;
   const { memberId } = member;
   const members = leaderId === memberId ? membersOf(group) : [];
@@ -189,21 +193,21 @@ export function membersOf(group: ClassicGroup): JoinGroupResponseJoinGroupRespon
 }
 
 /** `memberId` is the id that the client must use for its next attempt, or "". */
-export function refuseJoin(error: ErrorName, memberId: string): JoinGroupResponse {
+export function joinError(error: ErrorName, memberId: string): JoinGroupResponse {
   return newJoinGroupResponse({ errorCode: errorCode(error), memberId, protocolName: null });
 }
 
 /** Responds to the member's parked JoinGroup request, if there is one. */
-export function answerJoin(draft: Draft, member: ClassicMember, response: JoinGroupResponse): void {
+export function respondToJoin(draft: Draft, member: ClassicMember, response: JoinGroupResponse): void {
   if (member.awaitingJoin === null) return;
-  draft.answer(member.awaitingJoin, response);
+  draft.respond(member.awaitingJoin, response);
   member.awaitingJoin = null;
 }
 
 /** Fails the member's parked SyncGroup request, if there is one. */
-export function answerSync(draft: Draft, member: ClassicMember, error: ErrorName): void {
+export function failSync(draft: Draft, member: ClassicMember, error: ErrorName): void {
   if (member.awaitingSync === null) return;
-  draft.answer(member.awaitingSync, newSyncGroupResponse({ errorCode: errorCode(error) }));
+  draft.respond(member.awaitingSync, newSyncGroupResponse({ errorCode: errorCode(error) }));
   member.awaitingSync = null;
 }
 

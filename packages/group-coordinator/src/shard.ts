@@ -5,7 +5,7 @@ import type { ClassicGroupState } from "./classic-group-state.ts";
 import type { ClassicMember } from "./classic-member.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import type { TopicRegexes } from "./consumer-group/topic-regexes.ts";
-import type { Answer, At, GroupEvent, Token } from "./coordinator-types.ts";
+import type { CommandResponse, DecisionContext, GroupEvent, Token } from "./coordinator-types.ts";
 import { DurableState } from "./durable-state.ts";
 import type { GroupLogEntry } from "./log-entry.ts";
 import type { GroupCoordinatorSettings } from "./settings.ts";
@@ -25,7 +25,7 @@ export type TimerEvent =
       readonly type: "consumerMember";
       readonly groupId: string;
       readonly memberId: string;
-      readonly limit: MemberLimit;
+      readonly timeout: MemberTimeout;
       /** The member's epoch when the timeout was scheduled. */
       readonly epoch: number;
     }
@@ -57,7 +57,7 @@ export class Shard {
   readonly durable = new DurableState();
   readonly groups = new Map<string, ClassicGroup>();
   /** Groups whose deletion is not committed yet. They are still listed and described. */
-  readonly leaving = new Map<string, ClassicGroup>();
+  readonly deleting = new Map<string, ClassicGroup>();
   readonly timers = new Timers<TimerEvent>();
   /** The ids of the groups that changed since the live views last read this set. */
   readonly changed = new Set<string>();
@@ -86,7 +86,7 @@ export class Shard {
   /** The classic group as ListGroups and DescribeGroups report it. */
   visibleGroup(groupId: string): ClassicGroup | undefined {
     const group = this.groups.get(groupId);
-    return group?.isVisible ? group : this.leaving.get(groupId);
+    return group?.isVisible ? group : this.deleting.get(groupId);
   }
 
   /** Generates an unused member id. A long name is truncated, so that the id fits in a Kafka string. */
@@ -100,10 +100,10 @@ export class Shard {
 
   await(write: Write): void {
     this.#writes.push(write);
-    this.noteAppended(write.endOffset);
+    this.recordAppend(write.endOffset);
   }
 
-  noteAppended(endOffset: Offset): void {
+  recordAppend(endOffset: Offset): void {
     this.#lastWriteEnd = endOffset;
   }
 
@@ -119,7 +119,7 @@ export class Shard {
   /** Fails the writes whose deadline has passed. Their records may still be committed. */
   settleOverdue(draft: Draft): void {
     for (const write of this.#writes) {
-      if (write.deadlineMs > draft.at.nowMs) return;
+      if (write.deadlineMs > draft.context.nowMs) return;
       const { settle } = write;
       write.settle = null;
       settle?.(draft, "REQUEST_TIMED_OUT");
@@ -143,22 +143,22 @@ export class Shard {
 /** Collects the records and responses of one decision. */
 export class Draft {
   readonly shard: Shard;
-  readonly at: At;
+  readonly context: DecisionContext;
   readonly records: GroupLogEntry[] = [];
-  readonly answers: Answer[] = [];
+  readonly responses: CommandResponse[] = [];
   readonly events: GroupEvent[] = [];
   readonly messages: string[] = [];
 
-  constructor(shard: Shard, at: At) {
+  constructor(shard: Shard, context: DecisionContext) {
     this.shard = shard;
-    this.at = at;
+    this.context = context;
   }
 
-  answer(token: Token, body: unknown): void {
-    this.answers.push({ token, body });
+  respond(token: Token, body: unknown): void {
+    this.responses.push({ token, body });
   }
 
-  note(event: GroupEvent): void {
+  emit(event: GroupEvent): void {
     this.events.push(event);
     this.shard.touch(event.groupId);
   }
@@ -167,7 +167,7 @@ export class Draft {
    * Appends all records or none, and calls `settle` when they are committed. Without records it is called immediately.
    */
   write(records: readonly GroupLogEntry[], settle: Settle): void {
-    const { writeError, nowMs } = this.at;
+    const { writeError, nowMs } = this.context;
     if (records.length === 0 || writeError !== null) return settle(this, records.length === 0 ? null : writeError);
     for (const record of records) {
       this.records.push(record);
@@ -178,11 +178,11 @@ export class Draft {
 
   /** Appends to a writable partition, applying each record before taking the next. `afterWrites` waits for them. */
   append(records: Iterable<GroupLogEntry>): void {
-    invariant(this.at.writeError === null, "records were appended to a partition that is not writable");
+    invariant(this.context.writeError === null, "records were appended to a partition that is not writable");
     for (const record of records) {
       this.records.push(record);
       this.shard.durable.applyAppended(record, this.endOffset);
-      this.shard.noteAppended(this.endOffset);
+      this.shard.recordAppend(this.endOffset);
     }
   }
 
@@ -190,26 +190,26 @@ export class Draft {
   afterWrites(settle: Settle): void {
     const endOffset = this.shard.lastWriteEnd;
     if (endOffset === null) return settle(this, null);
-    this.shard.await({ endOffset, deadlineMs: this.at.nowMs + this.shard.settings.commitTimeoutMs, settle });
+    this.shard.await({ endOffset, deadlineMs: this.context.nowMs + this.shard.settings.commitTimeoutMs, settle });
   }
 
   get endOffset(): Offset {
-    return (this.at.nextOffset + this.records.length) as Offset;
+    return (this.context.nextOffset + this.records.length) as Offset;
   }
 
   transition(group: ClassicGroup, to: ClassicGroupState, reason: string): void {
     const from = group.state;
-    group.transitionTo(to, this.at.wallMs);
-    this.noteState(group, from, reason);
+    group.transitionTo(to, this.context.wallMs);
+    this.emitStateChange(group, from, reason);
   }
 
-  noteState(group: ClassicGroup, from: ClassicGroupState, reason: string): void {
+  emitStateChange(group: ClassicGroup, from: ClassicGroupState, reason: string): void {
     const { groupId, state: to, generation } = group;
-    this.note({ type: "stateChanged", groupId, from, to, generation, memberCount: group.members.size, reason });
+    this.emit({ type: "stateChanged", groupId, from, to, generation, memberCount: group.members.size, reason });
   }
 
   newGroup(groupId: string): ClassicGroup {
-    const group = new ClassicGroup(groupId, this.at.wallMs);
+    const group = new ClassicGroup(groupId, this.context.wallMs);
     invariant(!this.shard.groups.has(groupId), `group ${groupId} already exists`);
     this.shard.groups.set(groupId, group);
     return group;
@@ -234,7 +234,7 @@ export class Draft {
   memberLeft(group: ClassicGroup, member: ClassicMember, reason: string): void {
     const { memberId, groupInstanceId } = member;
     this.cancelSession(group, memberId);
-    this.note({ type: "memberLeft", groupId: group.groupId, memberId, groupInstanceId, reason });
+    this.emit({ type: "memberLeft", groupId: group.groupId, memberId, groupInstanceId, reason });
   }
 
   scheduleSession(group: ClassicGroup, memberId: string, timeoutMs: number): void {
@@ -271,7 +271,7 @@ export class Draft {
   }
 
   #schedule(key: string, inMs: number, event: TimerEvent): void {
-    this.shard.timers.schedule(key, this.at.nowMs + inMs, event);
+    this.shard.timers.schedule(key, this.context.nowMs + inMs, event);
   }
 }
 
@@ -294,4 +294,4 @@ function sessionKey(groupId: string, memberId: string): string {
  * ("rebalance"). A classic-protocol member must send JoinGroup after REBALANCE_IN_PROGRESS ("join"), and then SyncGroup
  * ("sync").
  */
-export type MemberLimit = "session" | "rebalance" | "join" | "sync";
+export type MemberTimeout = "session" | "rebalance" | "join" | "sync";

@@ -50,7 +50,7 @@ export class Timers<Event> {
 
   /** Removes and returns the earliest event that is due; null if none is. */
   takeDue(nowMs: number): Event | null {
-    for (let first = this.#settle(); first && first.deadlineMs <= nowMs; first = this.#settle()) {
+    for (let first = this.#peek(); first && first.deadlineMs <= nowMs; first = this.#peek()) {
       const { event } = this.#live.get(first.key)!;
       this.#live.delete(first.key);
       return event;
@@ -59,11 +59,11 @@ export class Timers<Event> {
   }
 
   nextDeadlineMs(): number | null {
-    return this.#settle()?.deadlineMs ?? null;
+    return this.#peek()?.deadlineMs ?? null;
   }
 
   /** Returns the entry with the earliest deadline, after dropping cancelled entries and requeuing postponed ones. */
-  #settle(): Entry | null {
+  #peek(): Entry | null {
     for (;;) {
       const first = this.#heap[0];
       if (!first) return null;

@@ -115,14 +115,14 @@ describe("the assignment", () => {
 
   test("GC17 GC21 a static member that restarts before SyncGroup inherits the sync deadline", () => {
     const group = new TestGroup();
-    const said = { rebalanceTimeoutMs: 20_000, sessionTimeoutMs: 100_000 };
-    const joins = ["i", "j"].map((groupInstanceId) => group.join("", { ...said, groupInstanceId }));
+    const fields = { rebalanceTimeoutMs: 20_000, sessionTimeoutMs: 100_000 };
+    const joins = ["i", "j"].map((groupInstanceId) => group.join("", { ...fields, groupInstanceId }));
     group.pass(group.settings.initialRebalanceDelayMs * 2);
     const ids = joins.map((token) => group.joined(token)!.memberId);
     const leader = group.group.leaderId!;
     group.sync(leader, 1, {});
     const instance = leader === ids[0] ? "j" : "i";
-    const again = group.joined(group.join("", { ...said, groupInstanceId: instance }))!;
+    const again = group.joined(group.join("", { ...fields, groupInstanceId: instance }))!;
     expect([again.errorCode, again.generationId]).toEqual([0, 1]);
     group.pass(20_000);
     expect(group.line).toBe("PreparingRebalance 1 (1)");
@@ -152,9 +152,9 @@ describe("the assignment", () => {
     ["no group", { groupId: "" }, "INVALID_GROUP_ID"],
     ["a group that does not exist", { groupId: "other" }, "UNKNOWN_MEMBER_ID"],
     ["no word about the protocol (before version 5)", { protocolName: null, protocolType: null }, "NONE"],
-  ])("GC22 SyncGroup with %s", (_what, said, error) => {
+  ])("GC22 SyncGroup with %s", (_what, fields, error) => {
     const { test: group, ids } = TestGroup.stable(1);
-    const reply = group.synced(group.sync(ids[0]!, 1, {}, said))!;
+    const reply = group.synced(group.sync(ids[0]!, 1, {}, fields))!;
     expect(errorOf(reply)).toBe(error);
     if (error === "NONE") expect(text(reply.assignment)).toBe("part 0");
   });

@@ -36,7 +36,7 @@ export class ClassicConsumer {
   }
 
   /** Sends the next JoinGroup, SyncGroup or Heartbeat, unless a request is pending. */
-  act(): void {
+  sendNext(): void {
     this.take();
     if (this.#join !== null || this.#sync !== null) return;
     if (this.#mustJoin) {

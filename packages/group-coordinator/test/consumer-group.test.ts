@@ -26,15 +26,15 @@ describe("joining", () => {
     ["nothing to read", { ...joining, subscribedTopicNames: null }, "Either SubscribedTopicNames"],
     ["an epoch that is none", { memberId: "m", memberEpoch: -3 }, "MemberEpoch is invalid"],
     ["a leave of nobody", { memberId: "m", memberEpoch: -2 }, "InstanceId can't be null"],
-  ])("GC70 a request with %s gets INVALID_REQUEST with a message", (_what, said, why) => {
-    const reply = new ConsumerTest().beat(said);
+  ])("GC70 a request with %s gets INVALID_REQUEST with a message", (_what, fields, why) => {
+    const reply = new ConsumerTest().beat(fields);
     expect(errorOf(reply)).toBe("INVALID_REQUEST");
     expect(reply.errorMessage).toContain(why);
   });
 
   test("GC70 other invalid requests have their own errors, and version 0 is given a member id", () => {
     const group = new ConsumerTest({ t: 6 }, { consumerMaxSize: 1 });
-    const error = (said: Partial<ConsumerGroupHeartbeatRequest>) => errorOf(group.beat(said));
+    const error = (fields: Partial<ConsumerGroupHeartbeatRequest>) => errorOf(group.beat(fields));
     expect(error({ memberId: "m", memberEpoch: 3 })).toBe("GROUP_ID_NOT_FOUND");
     expect(error({ ...joining, serverAssignor: "mine" })).toBe("UNSUPPORTED_ASSIGNOR");
     const { memberId, memberEpoch } = group.beat({ ...joining, memberId: "" }, { apiVersion: 0 });
@@ -68,8 +68,8 @@ describe("balancing", () => {
     expect(b.beat().heartbeatIntervalMs).toBe(500);
     expect([b.epoch, b.has]).toEqual([3, []]);
     expect(group.describeConsumers()).toMatchObject({ groupState: "Reconciling", groupEpoch: 3, assignmentEpoch: 3 });
-    const told = a.beat();
-    expect([a.epoch, told.assignment!.topicPartitions[0]!.partitions.length]).toEqual([2, 3]);
+    const response = a.beat();
+    expect([a.epoch, response.assignment!.topicPartitions[0]!.partitions.length]).toEqual([2, 3]);
     b.beat();
     expect(b.has).toEqual([]);
     a.beat();
@@ -223,7 +223,7 @@ describe("offsets", () => {
     const a = group.consumer("a");
     a.beat();
     const list = (typesFilter: string[]) =>
-      group.ask<"listGroups">({ type: "listGroups", statesFilter: ["stable"], typesFilter });
+      group.call<"listGroups">({ type: "listGroups", statesFilter: ["stable"], typesFilter });
     const listed = [{ groupId: "g", protocolType: "consumer", groupState: "Stable", groupType: "consumer" }];
     expect([list(["Consumer"]), list(["classic"])]).toEqual([listed, []]);
     expect(group.describeClassic()).toMatchObject({
@@ -231,7 +231,7 @@ describe("offsets", () => {
       errorMessage: "Group g is not a classic group.",
     });
     expect(group.deleteOffsets("t")).toBe("GROUP_SUBSCRIBED_TO_TOPIC");
-    const errorOfDelete = () => errorOf(group.answer<{ errorCode: number }[]>(group.deleteGroup())![0]!);
+    const errorOfDelete = () => errorOf(group.responseTo<{ errorCode: number }[]>(group.deleteGroup())![0]!);
     expect(errorOfDelete()).toBe("NON_EMPTY_GROUP");
     a.leave();
     expect([errorOfDelete(), group.line, errorOfDelete()]).toEqual(["NONE", "none", "GROUP_ID_NOT_FOUND"]);
@@ -263,10 +263,17 @@ describe("while writes are blocked", () => {
     const group = new ConsumerTest();
     group.commitsAtOnce = false;
     const joined = group.sendBeat({ ...joining, memberEpoch: 0 });
-    const asked = group.sendBeat({ memberId: "m", memberEpoch: 2 });
-    expect([group.answer(joined), group.answer(asked), group.coordinator.describe("g")]).toEqual([null, null, null]);
+    const requested = group.sendBeat({ memberId: "m", memberEpoch: 2 });
+    expect([group.responseTo(joined), group.responseTo(requested), group.coordinator.describe("g")]).toEqual([
+      null,
+      null,
+      null,
+    ]);
     group.commitAll();
-    expect([group.answer(joined), group.answer(asked)]).toMatchObject([{ memberEpoch: 2 }, { memberEpoch: 2 }]);
+    expect([group.responseTo(joined), group.responseTo(requested)]).toMatchObject([
+      { memberEpoch: 2 },
+      { memberEpoch: 2 },
+    ]);
   });
 });
 
@@ -279,7 +286,7 @@ describe("protocol migration", () => {
       const settle = (consumers: readonly { beat(): unknown }[]) => {
         for (let round = 0; round < 10; round++) {
           for (const consumer of consumers) consumer.beat();
-          classic.act();
+          classic.sendNext();
           group.pass(100);
         }
       };
@@ -289,7 +296,7 @@ describe("protocol migration", () => {
       settle([a]);
       expect([group.group.type, a.has.length, classic.has.length]).toEqual(["consumer", 3, 3]);
       a.leave();
-      classic.act();
+      classic.sendNext();
       // After any other error it would treat its partitions as lost, and commit nothing.
       expect(classic.error).toBe("REBALANCE_IN_PROGRESS");
       settle([]);
@@ -301,7 +308,7 @@ describe("protocol migration", () => {
     const group = new ConsumerTest({ t: 6 }, { initialRebalanceDelayMs: 0 });
     const classic = new ClassicConsumer(group, ["t"], false, "i");
     for (let round = 0; round < 4; round++) {
-      classic.act();
+      classic.sendNext();
       group.pass(100);
     }
     expect(classic.has).toEqual(all("t", 6));
@@ -318,7 +325,7 @@ describe("protocol migration", () => {
     const settle = (consumers: readonly { beat(): unknown }[]) => {
       for (let round = 0; round < 12; round++) {
         for (const consumer of consumers) consumer.beat();
-        for (const classic of classics) classic.act();
+        for (const classic of classics) classic.sendNext();
         group.pass(100);
       }
     };
@@ -337,7 +344,7 @@ describe("protocol migration", () => {
     const settled = () => {
       const classic = new ClassicConsumer(group, ["t"], false, "i");
       for (let round = 0; round < 6; round++) {
-        classic.act();
+        classic.sendNext();
         group.pass(100);
       }
       return classic.has;
@@ -350,16 +357,16 @@ describe("protocol migration", () => {
   test("GC82 the policy controls migration, and an empty group takes the protocol of its first member", () => {
     const group = new ConsumerTest({ t: 6 }, { initialRebalanceDelayMs: 0, migrationPolicy: "disabled" });
     const classic = new ClassicConsumer(group, ["t"], false);
-    for (let round = 0; round < 4; round++) classic.act();
+    for (let round = 0; round < 4; round++) classic.sendNext();
     const a = group.consumer("a");
     expect(a.beat().errorMessage).toContain("online upgrade is disabled");
     classic.leave();
     expect(errorOf(a.beat())).toBe("NONE");
-    classic.act();
+    classic.sendNext();
     expect(classic.error).toBe("INCONSISTENT_GROUP_PROTOCOL");
     a.leave();
     for (let round = 0; round < 4; round++) {
-      classic.act();
+      classic.sendNext();
       group.pass(100);
     }
     expect([group.group.type, classic.has.length]).toEqual(["classic", 6]);

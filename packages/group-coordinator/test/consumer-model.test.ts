@@ -10,16 +10,16 @@ import { ConsumerTest, type Consumer } from "./consumers.ts";
  * yields the live state.
  */
 type Step =
-  | { readonly do: "act" | "leave" | "goAway"; readonly who: number }
+  | { readonly do: "sendNext" | "leave" | "goAway"; readonly who: number }
   | { readonly do: "read"; readonly who: number; readonly topics: readonly string[] }
   | { readonly do: "size"; readonly topic: string; readonly partitions: number }
   | { readonly do: "pass"; readonly ms: number }
-  | { readonly do: "refuse"; readonly refuses: boolean }
+  | { readonly do: "refuse"; readonly rejects: boolean }
   | { readonly do: "failOver" | "settle" };
 
 const topic = fc.constantFrom("t", "u", "v");
 const step: fc.Arbitrary<Step> = fc.oneof(
-  { weight: 12, arbitrary: fc.record({ do: fc.constant("act" as const), who: fc.nat(6) }) },
+  { weight: 12, arbitrary: fc.record({ do: fc.constant("sendNext" as const), who: fc.nat(6) }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constantFrom("leave" as const, "goAway" as const), who: fc.nat(6) }) },
   {
     weight: 1,
@@ -27,7 +27,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ do: fc.constant("size" as const), topic, partitions: fc.nat(7) }) },
   { weight: 2, arbitrary: fc.record({ do: fc.constant("pass" as const), ms: fc.constantFrom(10, 3_000, 20_000) }) },
-  { weight: 1, arbitrary: fc.record({ do: fc.constant("refuse" as const), refuses: fc.boolean() }) },
+  { weight: 1, arbitrary: fc.record({ do: fc.constant("refuse" as const), rejects: fc.boolean() }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constantFrom("failOver" as const, "settle" as const) }) },
 );
 
@@ -72,7 +72,7 @@ class Run {
   step(each: Step): void {
     const { group } = this;
     switch (each.do) {
-      case "act":
+      case "sendNext":
         this.#actor(each.who)?.();
         break;
       case "leave":
@@ -86,7 +86,7 @@ class Run {
             group.beat({
               memberId: consumer.memberId,
               memberEpoch: consumer.epoch,
-              instanceId: consumer.said.instanceId ?? null,
+              instanceId: consumer.fields.instanceId ?? null,
               subscribedTopicNames: [...each.topics],
             }),
           );
@@ -99,7 +99,7 @@ class Run {
         group.pass(each.ms);
         break;
       case "refuse":
-        group.writeError = each.refuses ? "NOT_ENOUGH_REPLICAS" : null;
+        group.writeError = each.rejects ? "NOT_ENOUGH_REPLICAS" : null;
         break;
       case "failOver":
         group.failOver();
@@ -116,13 +116,13 @@ class Run {
     const consumer = this.consumers[who];
     if (consumer) return () => void consumer.beat();
     const classic = this.classics[who - this.consumers.length];
-    return classic && (() => classic.act());
+    return classic && (() => classic.sendNext());
   }
 
-  #leave(who: number, forAWhile: boolean): void {
+  #leave(who: number, isTemporary: boolean): void {
     const consumer = this.consumers[who];
     if (!consumer) this.classics[who - this.consumers.length]?.leave();
-    else if (consumer.epoch > 0) consumer.leave(forAWhile && consumer.said.instanceId ? -2 : -1);
+    else if (consumer.epoch > 0) consumer.leave(isTemporary && consumer.fields.instanceId ? -2 : -1);
   }
 
   /** Removes all faults, and runs the members until they are reconciled and nothing more is written. */
@@ -132,7 +132,7 @@ class Run {
     for (let round = 0; ; round++) {
       const written = group.log.length;
       for (const consumer of this.consumers) consumer.beat();
-      for (const classic of this.classics) classic.act();
+      for (const classic of this.classics) classic.sendNext();
       this.#check();
       const all = [...this.consumers, ...this.classics].flatMap((member) => member.has).toSorted();
       if (round < 30 && (written < group.log.length || all.join() !== this.#expected().join())) group.pass(1_000);

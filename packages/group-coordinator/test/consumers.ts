@@ -13,7 +13,7 @@ import {
   DEFAULT_CONSUMER_GROUP_CONFIG,
   DEFAULT_SHARE_GROUP_CONFIG,
   type ClusterView,
-  type TopicFacts,
+  type TopicSummary,
 } from "../src/cluster-view.ts";
 import type { CompileTopicRegex } from "../src/consumer-group/topic-regexes.ts";
 import type { Client, Token } from "../src/coordinator-types.ts";
@@ -24,7 +24,7 @@ export class TestTopics implements ClusterView {
   topicsVersion = 1;
   config = { ...DEFAULT_CONSUMER_GROUP_CONFIG, assignmentIntervalMs: 0 };
   shareConfig = { ...DEFAULT_SHARE_GROUP_CONFIG, assignmentIntervalMs: 0 };
-  readonly #byName = new Map<string, TopicFacts>();
+  readonly #byName = new Map<string, TopicSummary>();
 
   /** Creates a topic or changes its partition count; 0 deletes it. */
   set(name: string, partitionCount: number): void {
@@ -34,11 +34,11 @@ export class TestTopics implements ClusterView {
     else this.#byName.set(name, { id, name, partitionCount });
   }
 
-  topic(name: string): TopicFacts | undefined {
+  topic(name: string): TopicSummary | undefined {
     return this.#byName.get(name);
   }
 
-  topicById(id: Uuid): TopicFacts | undefined {
+  topicById(id: Uuid): TopicSummary | undefined {
     return [...this.#byName.values()].find((topic) => topic.id === id);
   }
 
@@ -91,8 +91,8 @@ export class ConsumerTest extends TestGroup {
     this.topics = cluster;
   }
 
-  sendBeat(said: Partial<ConsumerGroupHeartbeatRequest>, client: Partial<Client> = {}): Token {
-    const request = newConsumerGroupHeartbeatRequest({ groupId: this.groupId, ...said });
+  sendBeat(fields: Partial<ConsumerGroupHeartbeatRequest>, client: Partial<Client> = {}): Token {
+    const request = newConsumerGroupHeartbeatRequest({ groupId: this.groupId, ...fields });
     return this.send<"consumerGroupHeartbeat">({
       type: "consumerGroupHeartbeat",
       request,
@@ -100,14 +100,14 @@ export class ConsumerTest extends TestGroup {
     });
   }
 
-  beat(said: Partial<ConsumerGroupHeartbeatRequest>, client: Partial<Client> = {}): ConsumerGroupHeartbeatResponse {
-    const reply = this.answer<ConsumerGroupHeartbeatResponse>(this.sendBeat(said, client));
+  beat(fields: Partial<ConsumerGroupHeartbeatRequest>, client: Partial<Client> = {}): ConsumerGroupHeartbeatResponse {
+    const reply = this.responseTo<ConsumerGroupHeartbeatResponse>(this.sendBeat(fields, client));
     invariant(reply, "the heartbeat is parked");
     return reply;
   }
 
-  consumer(memberId: string, said: Partial<ConsumerGroupHeartbeatRequest> = {}): Consumer {
-    return new Consumer(this, memberId, said);
+  consumer(memberId: string, fields: Partial<ConsumerGroupHeartbeatRequest> = {}): Consumer {
+    return new Consumer(this, memberId, fields);
   }
 
   /** Sends heartbeats for all members until the group is stable, and returns the number of rounds. */
@@ -122,40 +122,41 @@ export class ConsumerTest extends TestGroup {
 
   describeClassic(): DescribeGroupsResponseDescribedGroup {
     const client = { clientId: "c", clientHost: "/h", apiVersion: 6 };
-    return this.ask<"describeGroups">({ type: "describeGroups", groupIds: [this.groupId], client })[0]!;
+    return this.call<"describeGroups">({ type: "describeGroups", groupIds: [this.groupId], client })[0]!;
   }
 
   describeConsumers() {
-    return this.ask<"describeConsumerGroups">({ type: "describeConsumerGroups", groupIds: [this.groupId] })[0]!;
+    return this.call<"describeConsumerGroups">({ type: "describeConsumerGroups", groupIds: [this.groupId] })[0]!;
   }
 }
 
 /** Accepts assignments and revocations, and acknowledges them in its next heartbeat. */
 export class Consumer {
   readonly memberId: string;
-  readonly said: Partial<ConsumerGroupHeartbeatRequest>;
+  readonly fields: Partial<ConsumerGroupHeartbeatRequest>;
   epoch = 0;
   /** By topic id. */
   owned = new Map<Uuid, readonly number[]>();
   error = "NONE";
-  #hasNews = false;
+  #hasChanges = false;
   readonly #test: ConsumerTest;
 
-  constructor(test: ConsumerTest, memberId: string, said: Partial<ConsumerGroupHeartbeatRequest>) {
+  constructor(test: ConsumerTest, memberId: string, fields: Partial<ConsumerGroupHeartbeatRequest>) {
     this.#test = test;
     this.memberId = memberId;
-    this.said = {
+    this.fields = {
       rebalanceTimeoutMs: 60_000,
-      ...(said.subscribedTopicRegex === undefined ? { subscribedTopicNames: ["t"] } : {}),
-      ...said,
+      ...(fields.subscribedTopicRegex === undefined ? { subscribedTopicNames: ["t"] } : {}),
+      ...fields,
     };
   }
 
   beat(): ConsumerGroupHeartbeatResponse {
     const { memberId, epoch: memberEpoch } = this;
-    const { instanceId = null } = this.said;
-    const told = this.#hasNews ? this.listOwned() : null;
-    const request = memberEpoch === 0 ? { ...this.said, topicPartitions: [] } : { instanceId, topicPartitions: told };
+    const { instanceId = null } = this.fields;
+    const owned = this.#hasChanges ? this.listOwned() : null;
+    const request =
+      memberEpoch === 0 ? { ...this.fields, topicPartitions: [] } : { instanceId, topicPartitions: owned };
     const reply = this.#test.beat({ memberId, memberEpoch, ...request });
     this.take(reply);
     return reply;
@@ -164,13 +165,13 @@ export class Consumer {
   take(reply: ConsumerGroupHeartbeatResponse): void {
     this.error = errorOf(reply);
     // A rejected request is sent again in full.
-    this.#hasNews = this.error !== "NONE";
+    this.#hasChanges = this.error !== "NONE";
     if (this.error === "FENCED_MEMBER_EPOCH" || this.error === "UNKNOWN_MEMBER_ID") this.forget();
     if (this.error !== "NONE") return;
     this.epoch = reply.memberEpoch;
     if (!reply.assignment) return;
     this.owned = new Map(reply.assignment.topicPartitions.map(({ topicId, partitions }) => [topicId, partitions]));
-    this.#hasNews = true;
+    this.#hasChanges = true;
   }
 
   forget(): void {
@@ -179,7 +180,7 @@ export class Consumer {
   }
 
   leave(memberEpoch = -1): ConsumerGroupHeartbeatResponse {
-    const { instanceId = null } = this.said;
+    const { instanceId = null } = this.fields;
     const reply = this.#test.beat({ memberId: this.memberId, memberEpoch, instanceId });
     this.forget();
     return reply;

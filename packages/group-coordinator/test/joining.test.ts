@@ -6,7 +6,7 @@ const DELAY_MS = 3_000;
 describe("admission", () => {
   test("GC10 an empty group id, an invalid session timeout and a member of an unknown group are rejected", () => {
     const group = new TestGroup();
-    const joining = (memberId: string, said: object) => errorOf(group.joined(group.join(memberId, said))!);
+    const joining = (memberId: string, fields: object) => errorOf(group.joined(group.join(memberId, fields))!);
     expect(joining("", { groupId: "" })).toBe("INVALID_GROUP_ID");
     expect(joining("", { sessionTimeoutMs: 5_999 })).toBe("INVALID_SESSION_TIMEOUT");
     expect(joining("", { sessionTimeoutMs: 1_800_001 })).toBe("INVALID_SESSION_TIMEOUT");
@@ -17,12 +17,12 @@ describe("admission", () => {
 
   test("GC3 missing or incompatible protocols and protocol types are rejected", () => {
     const group = new TestGroup();
-    const refused = (said: object) => errorOf(group.joined(group.join("", said))!);
-    expect(refused({ protocolType: "" })).toBe("INCONSISTENT_GROUP_PROTOCOL");
-    expect(refused({ protocols: [] })).toBe("INCONSISTENT_GROUP_PROTOCOL");
+    const rejected = (fields: object) => errorOf(group.joined(group.join("", fields))!);
+    expect(rejected({ protocolType: "" })).toBe("INCONSISTENT_GROUP_PROTOCOL");
+    expect(rejected({ protocols: [] })).toBe("INCONSISTENT_GROUP_PROTOCOL");
     group.newMember();
-    expect(refused({ protocolType: "connect" })).toBe("INCONSISTENT_GROUP_PROTOCOL");
-    expect(refused({ protocols: [{ name: "sticky", metadata: bytes("") }] })).toBe("INCONSISTENT_GROUP_PROTOCOL");
+    expect(rejected({ protocolType: "connect" })).toBe("INCONSISTENT_GROUP_PROTOCOL");
+    expect(rejected({ protocols: [{ name: "sticky", metadata: bytes("") }] })).toBe("INCONSISTENT_GROUP_PROTOCOL");
   });
 
   test("GC11 from version 4 on, a member must rejoin with its assigned id in time; older versions join immediately", () => {

@@ -17,14 +17,14 @@ interface Member {
 }
 
 type Step =
-  | { readonly do: "act" | "commit" | "leave"; readonly who: number }
+  | { readonly do: "sendNext" | "commit" | "leave"; readonly who: number }
   | { readonly do: "pass"; readonly ms: number }
   | { readonly do: "hold"; readonly holds: boolean }
   | { readonly do: "failOver" | "settle" }
-  | { readonly do: "refuse"; readonly refuses: boolean };
+  | { readonly do: "refuse"; readonly rejects: boolean };
 
 const step: fc.Arbitrary<Step> = fc.oneof(
-  { weight: 6, arbitrary: fc.record({ do: fc.constant("act" as const), who: fc.nat(4) }) },
+  { weight: 6, arbitrary: fc.record({ do: fc.constant("sendNext" as const), who: fc.nat(4) }) },
   { weight: 5, arbitrary: fc.record({ do: fc.constant("commit" as const), who: fc.nat(4) }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constant("leave" as const), who: fc.nat(4) }) },
   {
@@ -33,7 +33,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ do: fc.constant("hold" as const), holds: fc.boolean() }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constantFrom("failOver" as const, "settle" as const) }) },
-  { weight: 1, arbitrary: fc.record({ do: fc.constant("refuse" as const), refuses: fc.boolean() }) },
+  { weight: 1, arbitrary: fc.record({ do: fc.constant("refuse" as const), rejects: fc.boolean() }) },
 );
 
 /** GC1: the valid previous states of each state. */
@@ -84,7 +84,7 @@ class Run {
 
   step(each: Step): void {
     switch (each.do) {
-      case "act":
+      case "sendNext":
         this.#act(this.members[each.who]!);
         break;
       case "commit":
@@ -112,7 +112,7 @@ class Run {
         this.#settle();
         break;
       case "refuse":
-        this.group.writeError = each.refuses ? "NOT_ENOUGH_REPLICAS" : null;
+        this.group.writeError = each.rejects ? "NOT_ENOUGH_REPLICAS" : null;
         break;
     }
     this.#take();

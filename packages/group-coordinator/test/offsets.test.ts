@@ -1,5 +1,5 @@
 import { ZERO_UUID, type Uuid } from "@vitrine/core";
-import { newOffsetFetchRequestOffsetFetchRequestGroup as newAskedGroup } from "@vitrine/protocol/types";
+import { newOffsetFetchRequestOffsetFetchRequestGroup as newRequestGroup } from "@vitrine/protocol/types";
 import { describe, expect, test } from "vitest";
 import type { ReplyOf } from "../src/coordinator-types.ts";
 import { errorOf, subscription, TestGroup, WALL_MS } from "./test-group.ts";
@@ -97,7 +97,7 @@ describe("committing", () => {
     const stable = group.sendFetch("t", true);
     group.pass(5_000);
     expect(group.committed(token)).toBe("COORDINATOR_NOT_AVAILABLE");
-    expect(group.answer<ReplyOf<"fetchOffsets">>(stable)).toMatchObject({ errorCode: 16 });
+    expect(group.responseTo<ReplyOf<"fetchOffsets">>(stable)).toMatchObject({ errorCode: 16 });
     expect(group.line).toBe("none");
     group.commitAll();
     expect(group.fetch()).toBe(2);
@@ -124,9 +124,9 @@ describe("committing", () => {
 
 describe("reading", () => {
   const all = (group: TestGroup) =>
-    group.ask<"fetchOffsets">({
+    group.call<"fetchOffsets">({
       type: "fetchOffsets",
-      group: newAskedGroup({ groupId: "g", topics: null }),
+      group: newRequestGroup({ groupId: "g", topics: null }),
       requireStable: false,
     });
 
@@ -170,10 +170,10 @@ describe("deleting", () => {
   });
 
   test("GC45 offsets cannot be deleted while members with unknown subscriptions exist", () => {
-    const said = { protocolType: "connect", protocols: [{ name: "range", metadata: subscription("t") }] };
+    const fields = { protocolType: "connect", protocols: [{ name: "range", metadata: subscription("t") }] };
     const { test: group } = (() => {
       const made = new TestGroup();
-      made.newMember(said);
+      made.newMember(fields);
       made.pass(6_000);
       return { test: made };
     })();
@@ -182,17 +182,17 @@ describe("deleting", () => {
 
   test("GC48 empty groups are deleted with their offsets, and stay visible until that is committed", () => {
     const { test: busy } = TestGroup.stable(1);
-    expect(errorOf(busy.answer<ReplyOf<"deleteGroups">>(busy.deleteGroup())![0]!)).toBe("NON_EMPTY_GROUP");
+    expect(errorOf(busy.responseTo<ReplyOf<"deleteGroups">>(busy.deleteGroup())![0]!)).toBe("NON_EMPTY_GROUP");
     const group = new TestGroup();
-    expect(errorOf(group.answer<ReplyOf<"deleteGroups">>(group.deleteGroup())![0]!)).toBe("GROUP_ID_NOT_FOUND");
+    expect(errorOf(group.responseTo<ReplyOf<"deleteGroups">>(group.deleteGroup())![0]!)).toBe("GROUP_ID_NOT_FOUND");
     group.commit(5);
     group.commitsAtOnce = false;
     const token = group.deleteGroup();
-    expect(group.answer(token)).toBeNull();
+    expect(group.responseTo(token)).toBeNull();
     expect(group.line).toBe("Empty 0 (0)");
     expect(group.fetch()).toBe(5);
     group.commitAll();
-    expect(errorOf(group.answer<ReplyOf<"deleteGroups">>(token)![0]!)).toBe("NONE");
+    expect(errorOf(group.responseTo<ReplyOf<"deleteGroups">>(token)![0]!)).toBe("NONE");
     expect(group.line).toBe("none");
     expect(group.fetch()).toBe(-1);
     expect([...group.coordinator.records()]).toEqual([]);
@@ -258,10 +258,10 @@ describe("expiry", () => {
   });
 
   test("GC46 never while the group rebalances (KAFKA-13636)", () => {
-    const said = { sessionTimeoutMs: 1_800_000, rebalanceTimeoutMs: 1_800_000 };
-    const { test: group, ids } = TestGroup.stable(2, { offsetsRetentionMs: 60_000 }, said);
+    const fields = { sessionTimeoutMs: 1_800_000, rebalanceTimeoutMs: 1_800_000 };
+    const { test: group, ids } = TestGroup.stable(2, { offsetsRetentionMs: 60_000 }, fields);
     group.commit(6, { memberId: ids[0]!, generation: 1 }, { topic: "old" });
-    group.join(ids[0]!, said);
+    group.join(ids[0]!, fields);
     group.pass(1_300_000);
     expect(group.line).toBe("PreparingRebalance 1 (2)");
     expect(group.fetch("old")).toBe(6);
@@ -355,7 +355,7 @@ describe("describing and listing", () => {
   test("GC50 a stable group is described fully, a rebalancing one partly, and a missing one as Dead", () => {
     const { test: group, ids } = TestGroup.stable(1);
     const describe_ = (groupId: string, version = 6) =>
-      group.ask<"describeGroups">({ type: "describeGroups", groupIds: [groupId], client: client(version) })[0];
+      group.call<"describeGroups">({ type: "describeGroups", groupIds: [groupId], client: client(version) })[0];
     expect(describe_("g")).toEqual({
       errorCode: 0,
       errorMessage: null,
@@ -389,7 +389,7 @@ describe("describing and listing", () => {
   test("GC51 state and type filters are case-insensitive", () => {
     const { test: group } = TestGroup.stable(1);
     const list = (statesFilter: string[], typesFilter: string[]) =>
-      group.ask<"listGroups">({ type: "listGroups", statesFilter, typesFilter });
+      group.call<"listGroups">({ type: "listGroups", statesFilter, typesFilter });
     const listed = [{ groupId: "g", protocolType: "consumer", groupState: "Stable", groupType: "classic" }];
     expect(list([], [])).toEqual(listed);
     expect(list(["STABLE", "empty"], ["classic"])).toEqual(listed);

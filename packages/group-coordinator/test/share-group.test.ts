@@ -17,7 +17,7 @@ function joinConsumerGroup() {
     subscribedTopicNames: ["t"],
     topicPartitions: [],
   });
-  return errorOf(t.ask<"consumerGroupHeartbeat">({ type: "consumerGroupHeartbeat", request, client: CLIENT }));
+  return errorOf(t.call<"consumerGroupHeartbeat">({ type: "consumerGroupHeartbeat", request, client: CLIENT }));
 }
 
 describe("membership", () => {
@@ -69,11 +69,11 @@ describe("membership", () => {
   test("GC102 a target waits for the assignment interval, but an unsubscribed topic is removed at once", () => {
     t.topics.shareConfig.assignmentIntervalMs = 1_000;
     expect([t.beat("a", 0), t.beat("b", 0)]).toEqual(["2: t0 t1", "2:"]);
-    expect(t.answer(t.sendBeat("b", 2))).toMatchObject({ heartbeatIntervalMs: 500 });
+    expect(t.responseTo(t.sendBeat("b", 2))).toMatchObject({ heartbeatIntervalMs: 500 });
     expect(t.beat("a", 2, { subscribedTopicNames: ["u"] })).toBe("2:");
     t.pass(1_000);
     expect(t.beat("b", 2)).toBe("4: t0 t1");
-    expect(t.answer(t.sendBeat("b", 4))).toMatchObject({ heartbeatIntervalMs: 5_000 });
+    expect(t.responseTo(t.sendBeat("b", 4))).toMatchObject({ heartbeatIntervalMs: 5_000 });
     expect([t.beat("a", -1), t.beat("b", -1), t.beat("c", 0)]).toEqual(["-1", "-1", "7: t0 t1"]);
   });
 
@@ -103,9 +103,9 @@ describe("membership", () => {
   test("GC104 a join is acknowledged, and the group is visible, only when committed", () => {
     t.commitsAtOnce = false;
     const token = t.sendBeat("a", 0);
-    expect([t.answer(token), errorOf(t.describe())]).toEqual([null, "GROUP_ID_NOT_FOUND"]);
+    expect([t.responseTo(token), errorOf(t.describe())]).toEqual([null, "GROUP_ID_NOT_FOUND"]);
     t.commitAll();
-    expect([t.answer(token), t.describe()]).toMatchObject([{ memberEpoch: 2 }, { groupState: "Stable" }]);
+    expect([t.responseTo(token), t.describe()]).toMatchObject([{ memberEpoch: 2 }, { groupState: "Stable" }]);
   });
 
   test("GC105 the requests of other group types cannot use a share group's id, even if it is empty", () => {
@@ -113,7 +113,7 @@ describe("membership", () => {
     const { length } = t.log;
     const topics = [{ name: "t", partitions: [{ partitionIndex: 0, committedOffset: 1 }] }];
     const request = newTxnOffsetCommitRequest({ groupId: "g", topics: topics as never });
-    const transactional = t.ask<"commitTransactionOffsets">({
+    const transactional = t.call<"commitTransactionOffsets">({
       type: "commitTransactionOffsets",
       request,
       topicIds: new Map(),
@@ -123,8 +123,8 @@ describe("membership", () => {
       errorOf(transactional.topics[0]!.partitions[0]!),
       t.deleteOffsets("t"),
       joinConsumerGroup(),
-      errorOf(t.ask<"describeGroups">({ type: "describeGroups", groupIds: ["g"], client: CLIENT })[0]!),
-      errorOf(t.ask<"describeConsumerGroups">({ type: "describeConsumerGroups", groupIds: ["g"] })[0]!),
+      errorOf(t.call<"describeGroups">({ type: "describeGroups", groupIds: ["g"], client: CLIENT })[0]!),
+      errorOf(t.call<"describeConsumerGroups">({ type: "describeConsumerGroups", groupIds: ["g"] })[0]!),
     ]).toEqual(Array(6).fill("GROUP_ID_NOT_FOUND"));
     expect(errorOf(t.joined(t.join(""))!)).toBe("INCONSISTENT_GROUP_PROTOCOL");
     expect([t.heartbeat("m", 1), t.fetch(), t.log.length]).toEqual(["UNKNOWN_MEMBER_ID", -1, length]);
@@ -141,7 +141,7 @@ describe("membership", () => {
 
   test("GC106 a share group is listed by type and state, never expires, and can be deleted when empty", () => {
     const listed = (typesFilter: string[], statesFilter: string[] = []) =>
-      t.ask<"listGroups">({ type: "listGroups", typesFilter, statesFilter }).length;
+      t.call<"listGroups">({ type: "listGroups", typesFilter, statesFilter }).length;
     t.beat("a", 0);
     expect([listed([]), listed(["SHARE"], ["stable"]), listed(["consumer"]), listed([], ["Empty"])]).toEqual([
       1, 1, 0, 0,
@@ -153,10 +153,10 @@ describe("membership", () => {
     expect([listed([], ["Empty"]), t.startOffsets()]).toEqual([1, [-1, -1]]);
     t.commitsAtOnce = false;
     const token = t.deleteGroup();
-    expect(t.answer(token)).toBeNull();
+    expect(t.responseTo(token)).toBeNull();
     t.commitAll();
     t.commitsAtOnce = true;
-    expect(errorOf(t.answer<ReplyOf<"deleteGroups">>(token)![0]!)).toBe("NONE");
+    expect(errorOf(t.responseTo<ReplyOf<"deleteGroups">>(token)![0]!)).toBe("NONE");
     expect([listed([]), t.coordinator.liveRecordCount, t.commit(1)]).toEqual([0, 1, "NONE"]);
   });
 });

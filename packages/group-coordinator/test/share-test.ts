@@ -47,7 +47,7 @@ export class ShareTest extends TestGroup {
 
   /** `3: t0 t1` is epoch 3 with two partitions. `3` has no assignment. Otherwise the error's name. */
   beat(...args: Parameters<ShareTest["sendBeat"]>): string {
-    const response = this.answer<ReplyOf<"shareGroupHeartbeat">>(this.sendBeat(...args))!;
+    const response = this.responseTo<ReplyOf<"shareGroupHeartbeat">>(this.sendBeat(...args))!;
     if (response.errorCode !== 0) return errorOf(response);
     const assigned = response.assignment?.topicPartitions.flatMap(({ topicId, partitions }) =>
       partitions.map((partition) => ` ${this.topics.topicById(topicId)?.name}${partition}`),
@@ -56,30 +56,30 @@ export class ShareTest extends TestGroup {
   }
 
   describe() {
-    return this.ask<"describeShareGroup">({ type: "describeShareGroup", groupId: this.groupId });
+    return this.call<"describeShareGroup">({ type: "describeShareGroup", groupId: this.groupId });
   }
 
   /** The start offsets of partitions 0, 1, and so on. Returns the first error. */
   alter(startOffsets: readonly number[], topicName = "t"): ErrorName {
     const partitions = startOffsets.map((startOffset, partitionIndex) => ({ partitionIndex, startOffset }));
     const request = { groupId: this.groupId, topics: [{ topicName, partitions }] };
-    const response = this.ask<"alterShareOffsets">({ type: "alterShareOffsets", request });
+    const response = this.call<"alterShareOffsets">({ type: "alterShareOffsets", request });
     return errorOf(response.responses[0]?.partitions.find(({ errorCode }) => errorCode !== 0) ?? response);
   }
 
   deleteTopicOffsets(topicName = "t"): ErrorName {
     const request = { groupId: this.groupId, topics: [{ topicName }] };
-    const response = this.ask<"deleteShareOffsets">({ type: "deleteShareOffsets", request });
+    const response = this.call<"deleteShareOffsets">({ type: "deleteShareOffsets", request });
     return errorOf(response.responses[0] ?? response);
   }
 
   deleteShareGroup(): ErrorName {
-    return errorOf(this.answer<ReplyOf<"deleteGroups">>(this.deleteGroup())![0]!);
+    return errorOf(this.responseTo<ReplyOf<"deleteGroups">>(this.deleteGroup())![0]!);
   }
 
   startOffsets(): number[] {
     const group = { groupId: this.groupId, topics: null };
-    const topics = this.ask<"describeShareOffsets">({ type: "describeShareOffsets", group });
+    const topics = this.call<"describeShareOffsets">({ type: "describeShareOffsets", group });
     if (typeof topics === "string") throw new Error(topics);
     return topics.flatMap(({ partitions }) => partitions.map(({ startOffset }) => startOffset));
   }
@@ -90,7 +90,7 @@ export class ShareTest extends TestGroup {
   }
 
   read(leaderEpoch = 0): ShareState {
-    const { results } = this.answer<ReplyOf<"readShareState">>(this.sendRead(leaderEpoch))!;
+    const { results } = this.responseTo<ReplyOf<"readShareState">>(this.sendRead(leaderEpoch))!;
     return shareStateOf(results[0]!.partitions[0]!)!;
   }
 
@@ -103,9 +103,9 @@ export class ShareTest extends TestGroup {
     return this.outcome(this.sendWrite(update, leaderEpoch));
   }
 
-  /** Of a read or write; null while it waits. */
+  /** The result of a read or write; null while it is pending. */
   outcome(token: Token): ErrorName | null {
-    const response = this.answer<ReplyOf<"writeShareState">>(token);
+    const response = this.responseTo<ReplyOf<"writeShareState">>(token);
     return response && errorOf(response.results[0]!.partitions[0]!);
   }
 }

@@ -8,7 +8,7 @@ import {
   newOffsetCommitRequest,
   newOffsetCommitRequestOffsetCommitRequestPartition as newCommit,
   newOffsetDeleteRequest,
-  newOffsetFetchRequestOffsetFetchRequestGroup as newAskedGroup,
+  newOffsetFetchRequestOffsetFetchRequestGroup as newRequestGroup,
   newSyncGroupRequest,
   type HeartbeatResponse,
   type JoinGroupRequest,
@@ -21,8 +21,8 @@ import {
   type SyncGroupResponse,
 } from "@vitrine/protocol/types";
 import type {
-  Answer,
-  At,
+  CommandResponse,
+  DecisionContext,
   Client,
   Command,
   CommandType,
@@ -54,7 +54,7 @@ export class TestGroup {
   settings: GroupCoordinatorSettings;
   readonly groupId = "g";
   readonly log: GroupLogEntry[] = [];
-  readonly answers: Answer[] = [];
+  readonly responses: CommandResponse[] = [];
   readonly events: GroupEvent[] = [];
   coordinator: GroupCoordinator;
   nowMs = 0;
@@ -69,16 +69,16 @@ export class TestGroup {
   /** The tokens of pending requests. */
   readonly open = new Set<Token>();
 
-  readonly #surroundings: Pick<GroupCoordinatorOptions, "cluster" | "compileTopicRegex">;
+  readonly #dependencies: Pick<GroupCoordinatorOptions, "cluster" | "compileTopicRegex">;
 
   constructor(
     settings: Partial<GroupCoordinatorSettings> = {},
-    surroundings: Pick<GroupCoordinatorOptions, "cluster" | "compileTopicRegex"> = {},
+    dependencies: Pick<GroupCoordinatorOptions, "cluster" | "compileTopicRegex"> = {},
   ) {
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
     this.settings = { ...DEFAULT_GROUP_SETTINGS, ...settings };
     this.coordinator = this.#newCoordinator();
-    this.#take(this.coordinator.start(this.#at()));
+    this.#take(this.coordinator.start(this.#context()));
   }
 
   /** Lets time pass, deadline by deadline. */
@@ -90,7 +90,7 @@ export class TestGroup {
       next = this.coordinator.nextDeadlineMs()
     ) {
       this.nowMs = Math.max(this.nowMs, next);
-      this.#take(this.coordinator.tick(this.#at()));
+      this.#take(this.coordinator.tick(this.#context()));
     }
     this.nowMs = endMs;
   }
@@ -99,21 +99,21 @@ export class TestGroup {
   commitAll(): void {
     while (this.#highWatermark < this.log.length) {
       this.#highWatermark = this.log.length;
-      this.#take(this.coordinator.advance(Offset(this.#highWatermark), this.#at()), false);
+      this.#take(this.coordinator.advance(Offset(this.#highWatermark), this.#context()), false);
     }
   }
 
   /** Replaces the coordinator with one that replays the committed records. */
   failOver(): void {
-    this.#take(this.coordinator.stop("NOT_COORDINATOR", this.#at()));
+    this.#take(this.coordinator.stop("NOT_COORDINATOR", this.#context()));
     this.log.length = this.#highWatermark;
     this.coordinator = this.#newCoordinator();
     for (const record of this.log) this.coordinator.replay(record);
-    this.#take(this.coordinator.start(this.#at()));
+    this.#take(this.coordinator.start(this.#context()));
   }
 
   forget(...topics: DeletedTopic[]): void {
-    this.#take(this.coordinator.forgetTopics(topics, this.#at()));
+    this.#take(this.coordinator.deleteOffsetsOfTopics(topics, this.#context()));
   }
 
   /** Changes the settings of future coordinators. */
@@ -124,24 +124,26 @@ export class TestGroup {
   send<T extends CommandType>(command: Omit<Extract<Command, { type: T }>, "token"> & { readonly type: T }): Token {
     const token = ++this.#lastToken;
     this.open.add(token);
-    this.#take(this.coordinator.decide({ ...command, token } as never, this.#at()));
+    this.#take(this.coordinator.decide({ ...command, token } as never, this.#context()));
     return token;
   }
 
   /** The response, or null while the request is pending. */
-  answer<Body>(token: Token): Body | null {
-    const found = this.answers.filter((answer) => answer.token === token);
+  responseTo<Body>(token: Token): Body | null {
+    const found = this.responses.filter((response) => response.token === token);
     invariant(found.length <= 1, `request ${token} was answered ${found.length} times`);
     return (found[0]?.body as Body | undefined) ?? null;
   }
 
-  ask<T extends CommandType>(command: Omit<Extract<Command, { type: T }>, "token"> & { readonly type: T }): ReplyOf<T> {
-    const reply = this.answer<ReplyOf<T>>(this.send<T>(command));
+  call<T extends CommandType>(
+    command: Omit<Extract<Command, { type: T }>, "token"> & { readonly type: T },
+  ): ReplyOf<T> {
+    const reply = this.responseTo<ReplyOf<T>>(this.send<T>(command));
     invariant(reply, `${command.type} is parked`);
     return reply;
   }
 
-  join(memberId: string, said: Partial<JoinGroupRequest> = {}, client: Partial<Client> = {}): Token {
+  join(memberId: string, fields: Partial<JoinGroupRequest> = {}, client: Partial<Client> = {}): Token {
     const request = newJoinGroupRequest({
       groupId: this.groupId,
       memberId,
@@ -149,7 +151,7 @@ export class TestGroup {
       rebalanceTimeoutMs: 60_000,
       protocolType: "consumer",
       protocols: [{ name: "range", metadata: subscription("t") }],
-      ...said,
+      ...fields,
     });
     return this.send<"joinGroup">({
       type: "joinGroup",
@@ -159,20 +161,20 @@ export class TestGroup {
   }
 
   joined(token: Token): JoinGroupResponse | null {
-    return this.answer<JoinGroupResponse>(token);
+    return this.responseTo<JoinGroupResponse>(token);
   }
 
   /** Obtains a member id and joins with it. */
-  newMember(said: Partial<JoinGroupRequest> = {}): { memberId: string; token: Token } {
-    const { memberId } = this.joined(this.join("", said))!;
-    return { memberId, token: this.join(memberId, said) };
+  newMember(fields: Partial<JoinGroupRequest> = {}): { memberId: string; token: Token } {
+    const { memberId } = this.joined(this.join("", fields))!;
+    return { memberId, token: this.join(memberId, fields) };
   }
 
   sync(
     memberId: string,
     generationId: number,
     assignments: Record<string, string> = {},
-    said: Partial<SyncGroupRequest> = {},
+    fields: Partial<SyncGroupRequest> = {},
   ): Token {
     const request = newSyncGroupRequest({
       groupId: this.groupId,
@@ -184,18 +186,18 @@ export class TestGroup {
         memberId: id,
         assignment: bytes(assignment),
       })),
-      ...said,
+      ...fields,
     });
     return this.send<"syncGroup">({ type: "syncGroup", request });
   }
 
   synced(token: Token): SyncGroupResponse | null {
-    return this.answer<SyncGroupResponse>(token);
+    return this.responseTo<SyncGroupResponse>(token);
   }
 
   heartbeat(memberId: string, generationId: number, groupInstanceId: string | null = null): ErrorName {
     const request = newHeartbeatRequest({ groupId: this.groupId, memberId, generationId, groupInstanceId });
-    return errorOf(this.ask<"heartbeat">({ type: "heartbeat", request }) as HeartbeatResponse);
+    return errorOf(this.call<"heartbeat">({ type: "heartbeat", request }) as HeartbeatResponse);
   }
 
   leave(...members: Partial<LeaveGroupRequestMemberIdentity>[]): Token {
@@ -204,20 +206,26 @@ export class TestGroup {
   }
 
   left(token: Token): LeaveGroupResponse | null {
-    return this.answer<LeaveGroupResponse>(token);
+    return this.responseTo<LeaveGroupResponse>(token);
   }
 
   sendCommit(
     offset: number,
     by: { memberId?: string; generation?: number; groupInstanceId?: string | null } = {},
-    said: { topic?: string; metadata?: string | null; retentionMs?: number; apiVersion?: number; topicId?: Uuid } = {},
+    fields: {
+      topic?: string;
+      metadata?: string | null;
+      retentionMs?: number;
+      apiVersion?: number;
+      topicId?: Uuid;
+    } = {},
   ): Token {
     const partitions = [
       newCommit({
         partitionIndex: 0,
         committedOffset: offset,
         committedLeaderEpoch: 3,
-        committedMetadata: said.metadata ?? "",
+        committedMetadata: fields.metadata ?? "",
       }),
     ];
     const request = newOffsetCommitRequest({
@@ -225,15 +233,15 @@ export class TestGroup {
       memberId: by.memberId ?? "",
       generationIdOrMemberEpoch: by.generation ?? -1,
       groupInstanceId: by.groupInstanceId ?? null,
-      retentionTimeMs: said.retentionMs ?? -1,
-      topics: [{ name: said.topic ?? "t", topicId: said.topicId ?? ZERO_UUID, partitions }],
+      retentionTimeMs: fields.retentionMs ?? -1,
+      topics: [{ name: fields.topic ?? "t", topicId: fields.topicId ?? ZERO_UUID, partitions }],
     });
-    const client = { clientId: "c", clientHost: "/h", apiVersion: said.apiVersion ?? 9 };
+    const client = { clientId: "c", clientHost: "/h", apiVersion: fields.apiVersion ?? 9 };
     return this.send<"commitOffsets">({ type: "commitOffsets", request, client });
   }
 
   committed(token: Token): ErrorName | null {
-    const reply = this.answer<OffsetCommitResponse>(token);
+    const reply = this.responseTo<OffsetCommitResponse>(token);
     return reply && errorOf(reply.topics[0]!.partitions[0]!);
   }
 
@@ -244,7 +252,7 @@ export class TestGroup {
   }
 
   sendFetch(topic = "t", requireStable = false): Token {
-    const group = newAskedGroup({
+    const group = newRequestGroup({
       groupId: this.groupId,
       topics: [{ name: topic, topicId: ZERO_UUID, partitionIndexes: [0] }],
     });
@@ -252,7 +260,7 @@ export class TestGroup {
   }
 
   fetched(token: Token): number | null {
-    const reply = this.answer<ReplyOf<"fetchOffsets">>(token);
+    const reply = this.responseTo<ReplyOf<"fetchOffsets">>(token);
     return reply && reply.topics[0]!.partitions[0]!.committedOffset;
   }
 
@@ -265,7 +273,7 @@ export class TestGroup {
       groupId: this.groupId,
       topics: [{ name: topic, partitions: [{ partitionIndex: 0 }] }],
     });
-    const reply = this.ask<"deleteOffsets">({ type: "deleteOffsets", request }) as OffsetDeleteResponse;
+    const reply = this.call<"deleteOffsets">({ type: "deleteOffsets", request }) as OffsetDeleteResponse;
     return reply.errorCode !== 0 ? errorOf(reply) : errorOf(reply.topics[0]!.partitions[0]!);
   }
 
@@ -289,11 +297,11 @@ export class TestGroup {
   static stable(
     count: number,
     settings: Partial<GroupCoordinatorSettings> = {},
-    said: Partial<JoinGroupRequest> = {},
+    fields: Partial<JoinGroupRequest> = {},
   ): { test: TestGroup; ids: string[] } {
     const test = new TestGroup(settings);
     const ids: string[] = [];
-    for (let i = 0; i < count; i++) ids.push(test.newMember(said).memberId);
+    for (let i = 0; i < count; i++) ids.push(test.newMember(fields).memberId);
     test.pass(test.settings.initialRebalanceDelayMs * 2);
     test.syncAll(ids);
     invariant(test.line === `Stable 1 (${count})`, `not stable but ${test.line}`);
@@ -309,10 +317,10 @@ export class TestGroup {
   }
 
   #newCoordinator(): GroupCoordinator {
-    return new GroupCoordinator({ settings: this.settings, random: seededRandom(7), ...this.#surroundings });
+    return new GroupCoordinator({ settings: this.settings, random: seededRandom(7), ...this.#dependencies });
   }
 
-  #at(): At {
+  #context(): DecisionContext {
     return {
       nowMs: this.nowMs,
       wallMs: WALL_MS + this.nowMs - this.clockBehindMs,
@@ -321,13 +329,13 @@ export class TestGroup {
     };
   }
 
-  #take({ records, answers, events }: Decision, mayCommit = true): void {
+  #take({ records, responses, events }: Decision, mayCommit = true): void {
     invariant(this.writeError === null || records.length === 0, "a partition that takes no writes was written to");
     this.log.push(...records);
     this.events.push(...events);
-    for (const answer of answers) {
-      invariant(this.open.delete(answer.token), `request ${answer.token} was answered twice, or never asked`);
-      this.answers.push(answer);
+    for (const response of responses) {
+      invariant(this.open.delete(response.token), `request ${response.token} was answered twice, or never asked`);
+      this.responses.push(response);
     }
     if (mayCommit && this.commitsAtOnce) this.commitAll();
     invariant(this.#replay.matches(this.log, this.coordinator), "replay gives another state than living through it");

@@ -15,18 +15,18 @@ function commitInTransaction(
   const topics = [{ name: "t", partitions }];
   const request = newTxnOffsetCommitRequest({ groupId: "g", producerId, producerEpoch: 0, topics, ...by });
   const token = group.send({ type: "commitTransactionOffsets", request, topicIds: new Map() });
-  const reply = group.answer<ReplyOf<"commitTransactionOffsets">>(token);
+  const reply = group.responseTo<ReplyOf<"commitTransactionOffsets">>(token);
   return reply && errorOf(reply.topics[0]!.partitions[0]!);
 }
 
 function end(group: TestGroup, producerId: number, commits: boolean): ErrorName | null {
   const marker = { producerId, producerEpoch: 0, coordinatorEpoch: 1, commits, transactionVersion: 2 };
-  return group.answer(group.send({ type: "endTransaction", marker }));
+  return group.responseTo(group.send({ type: "endTransaction", marker }));
 }
 
 /** The result of OffsetFetch with `requireStable`. */
 function stable(group: TestGroup): number | ErrorName {
-  const reply = group.answer<ReplyOf<"fetchOffsets">>(group.sendFetch("t", true))!;
+  const reply = group.responseTo<ReplyOf<"fetchOffsets">>(group.sendFetch("t", true))!;
   const { errorCode, committedOffset } = reply.topics[0]!.partitions[0]!;
   return errorCode === 0 ? committedOffset : errorFromCode(errorCode).name;
 }

@@ -60,9 +60,9 @@ export class ClientConnection {
     if (this.ended !== null) return Promise.reject(new Error(this.ended));
     const frame = encodeRequest({ apiKey, apiVersion, correlationId: 0, clientId: this.#clientId }, body);
     return new Promise((resolve, reject) => {
-      const onResponse = (answer: object | null) => {
-        if (answer === null) reject(new Error("the connection closed before the response arrived"));
-        else resolve(answer as ResponseOf<K>);
+      const onResponse = (response: object | null) => {
+        if (response === null) reject(new Error("the connection closed before the response arrived"));
+        else resolve(response as ResponseOf<K>);
       };
       const expectsResponse = !(apiKey === 0 && (body as RequestOf<0>).acks === 0);
       this.#channel.send({ apiKey, apiVersion, frame, expectsResponse, onResponse });

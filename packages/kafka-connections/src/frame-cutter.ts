@@ -19,7 +19,7 @@ export class FrameTooLarge extends FrameError {
 /** Frames up to this size are allocated immediately. Their pages stay untouched until bytes arrive. */
 const FIRST_CAPACITY = 1024 * 1024;
 /** This much of an incomplete frame is buffered before the frame needs admission. */
-const UNASKED_BYTES = 64 * 1024;
+const UNADMITTED_BYTES_MAX = 64 * 1024;
 /** The bytes after the length that are read before allocation: a request's API key and version, or a correlation id. */
 const HEAD_BYTES = 4;
 const EMPTY = new Uint8Array(0);
@@ -52,7 +52,7 @@ export class FrameCutter {
   #chunk: Uint8Array = EMPTY;
   #at = 0;
   /** The frame that is being assembled. */
-  #open: Uint8Array | null = null;
+  #frame: Uint8Array | null = null;
   #filled = 0;
   #needed = 0;
   #key = -1;
@@ -80,7 +80,7 @@ export class FrameCutter {
   }
 
   /** Copies the unconsumed bytes, so that the last chunk can be reused. */
-  keep(): void {
+  copyRemainder(): void {
     if (this.#at < this.#chunk.length) this.#chunk = Buffer.from(this.#chunk.subarray(this.#at));
     else this.#chunk = EMPTY;
     this.#at = 0;
@@ -96,7 +96,7 @@ export class FrameCutter {
    * length is negative or above `maxBytes`.
    */
   next(maxBytes: number): Uint8Array | null {
-    if (this.#open === null && !this.#begin(maxBytes)) return null;
+    if (this.#frame === null && !this.#begin(maxBytes)) return null;
     return this.#fill();
   }
 
@@ -105,32 +105,32 @@ export class FrameCutter {
     const left = this.#chunk.length - this.#at;
     if (this.#headFilled === 0 && left >= 4 + HEAD_BYTES) {
       const { length, key } = readHead(this.#chunk, this.#at);
-      this.#take(checkLength(length, maxBytes), key);
+      this.#startFrame(checkLength(length, maxBytes), key);
       this.#at += 4;
       return true;
     }
     // Rare: the chunk ends within the header, which is collected byte by byte. The frame may be shorter than
     // `HEAD_BYTES`.
-    while (this.#at < this.#chunk.length && !this.#isHeadWhole(maxBytes))
+    while (this.#at < this.#chunk.length && !this.#isHeadComplete(maxBytes))
       this.#head[this.#headFilled++] = this.#chunk[this.#at++]!;
-    if (!this.#isHeadWhole(maxBytes)) return false;
+    if (!this.#isHeadComplete(maxBytes)) return false;
     const { length, key } = readHead(this.#head, 0);
-    this.#take(length, length < 2 ? -1 : key);
+    this.#startFrame(length, length < 2 ? -1 : key);
     this.#reserve(this.#headFilled - 4);
-    this.#open!.set(this.#head.subarray(4, this.#headFilled));
+    this.#frame!.set(this.#head.subarray(4, this.#headFilled));
     this.#filled = this.#headFilled - 4;
     this.#headFilled = 0;
     return true;
   }
 
-  #isHeadWhole(maxBytes: number): boolean {
+  #isHeadComplete(maxBytes: number): boolean {
     if (this.#headFilled < 4) return false;
     return this.#headFilled - 4 >= Math.min(HEAD_BYTES, checkLength(this.#head.readInt32BE(0), maxBytes));
   }
 
-  #take(length: number, key: number): void {
+  #startFrame(length: number, key: number): void {
     const isTakenAtOnce = length > 0 && length <= Math.max(FIRST_CAPACITY, this.#chunk.length);
-    this.#open = isTakenAtOnce ? this.#memory(length, key) : EMPTY;
+    this.#frame = isTakenAtOnce ? this.#memory(length, key) : EMPTY;
     this.#isAdmitted = false;
     this.#filled = 0;
     this.#needed = length;
@@ -143,7 +143,7 @@ export class FrameCutter {
     const end = Math.min(this.#chunk.length, from + this.#needed - this.#filled);
     const count = end - from;
     const filled = this.#filled + count;
-    if (filled < this.#needed && filled > UNASKED_BYTES && !this.#isAdmitted) {
+    if (filled < this.#needed && filled > UNADMITTED_BYTES_MAX && !this.#isAdmitted) {
       this.#isAdmitted = this.#admission(this.#needed, this.#key);
       this.isWaiting = !this.#isAdmitted;
       if (this.isWaiting) return null;
@@ -151,7 +151,7 @@ export class FrameCutter {
     if (count > 0) {
       this.#reserve(this.#filled + count);
       const isWhole = from === 0 && end === this.#chunk.length;
-      copyInto(this.#open!, isWhole ? this.#chunk : this.#chunk.subarray(from, end), this.#filled);
+      copyInto(this.#frame!, isWhole ? this.#chunk : this.#chunk.subarray(from, end), this.#filled);
       this.#filled += count;
       this.#at = end;
     }
@@ -160,8 +160,8 @@ export class FrameCutter {
       this.#at = 0;
       return null;
     }
-    const frame = this.#open!;
-    this.#open = null;
+    const frame = this.#frame!;
+    this.#frame = null;
     this.#filled = 0;
     // The rest of the frame may have arrived while it waited for admission.
     this.isWaiting = false;
@@ -169,11 +169,12 @@ export class FrameCutter {
   }
 
   #reserve(size: number): void {
-    const open = this.#open!;
+    const open = this.#frame!;
     if (size <= open.length) return;
-    const larger = size > UNASKED_BYTES ? this.#memory(this.#needed, this.#key) : ordinaryMemory(UNASKED_BYTES, -1);
+    const larger =
+      size > UNADMITTED_BYTES_MAX ? this.#memory(this.#needed, this.#key) : ordinaryMemory(UNADMITTED_BYTES_MAX, -1);
     copyInto(larger, open.subarray(0, this.#filled));
-    this.#open = larger;
+    this.#frame = larger;
   }
 }
 

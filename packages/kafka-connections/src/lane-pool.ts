@@ -1,5 +1,5 @@
 import type { CallTimeouts } from "./call-timeouts.ts";
-import { failCall, type PeerCall, type PeerLane, startTimeout } from "./peer-lane.ts";
+import { failCall, type PeerCall, type PeerConnection, startTimeout } from "./peer-lane.ts";
 
 export interface PoolLimits {
   readonly connectionsMax: number;
@@ -16,24 +16,24 @@ const CONNECTIONS_MIN = 2;
  * A connection pool for requests that wait on the peer. Responses on one connection arrive in order, so each such
  * request gets its own connection until its response arrives.
  */
-export class LanePool {
+export class ConnectionPool {
   readonly #limits: PoolLimits;
   readonly #timeouts: CallTimeouts;
-  readonly #newLane: (onAnswered: () => void) => PeerLane;
-  #lanes: PeerLane[] = [];
+  readonly #newConnection: (onResponse: () => void) => PeerConnection;
+  #connections: PeerConnection[] = [];
   #queue: PeerCall[] = [];
   /** The connections used since the last trim. Requests take the first idle one, so surplus connections stay unused. */
-  readonly #used = new Set<PeerLane>();
+  readonly #used = new Set<PeerConnection>();
   #trimTimer: NodeJS.Timeout | undefined;
 
-  constructor(limits: PoolLimits, timeouts: CallTimeouts, newLane: (onAnswered: () => void) => PeerLane) {
+  constructor(limits: PoolLimits, timeouts: CallTimeouts, newConnection: (onResponse: () => void) => PeerConnection) {
     this.#limits = limits;
     this.#timeouts = timeouts;
-    this.#newLane = newLane;
+    this.#newConnection = newConnection;
   }
 
-  get lanes(): readonly PeerLane[] {
-    return this.#lanes;
+  get connections(): readonly PeerConnection[] {
+    return this.#connections;
   }
 
   submit(call: PeerCall): void {
@@ -53,15 +53,15 @@ export class LanePool {
   /** Assigns a connection to each queued request, while connections are available. */
   serve(): void {
     while (this.#queue.length > 0) {
-      let lane = this.#lanes.find((entry) => entry.isIdle);
-      if (!lane) {
-        if (this.#lanes.length >= this.#limits.connectionsMax) return;
-        lane = this.#newLane(() => this.serve());
-        this.#lanes.push(lane);
+      let connection = this.#connections.find((entry) => entry.isIdle);
+      if (!connection) {
+        if (this.#connections.length >= this.#limits.connectionsMax) return;
+        connection = this.#newConnection(() => this.serve());
+        this.#connections.push(connection);
         this.#scheduleTrim();
       }
-      this.#used.add(lane);
-      const owner = lane;
+      this.#used.add(connection);
+      const owner = connection;
       const call = this.#queue.shift()!;
       startTimeout(call, this.#timeouts, () => owner.onTimeout(call));
       owner.submit(call);
@@ -70,26 +70,27 @@ export class LanePool {
 
   close(): void {
     for (const call of this.#queue.splice(0)) failCall(call, "not-sent");
-    for (const lane of this.#lanes) lane.close();
-    this.#lanes = [];
+    for (const connection of this.#connections) connection.close();
+    this.#connections = [];
     this.#used.clear();
     clearTimeout(this.#trimTimer);
     this.#trimTimer = undefined;
   }
 
   #scheduleTrim(): void {
-    if (this.#lanes.length > CONNECTIONS_MIN)
+    if (this.#connections.length > CONNECTIONS_MIN)
       this.#trimTimer ??= setTimeout(() => this.#trim(), TRIM_INTERVAL_MS).unref();
   }
 
   #trim(): void {
     // While this node is isolated, the peer must not see a connection close.
-    const isSurplus = (lane: PeerLane) => lane.isIdle && !this.#used.has(lane) && lane.channel?.isSilent !== true;
-    const surplus = new Set(this.#lanes.slice(CONNECTIONS_MIN).filter(isSurplus));
-    this.#lanes = this.#lanes.filter((lane) => !surplus.has(lane));
+    const isSurplus = (connection: PeerConnection) =>
+      connection.isIdle && !this.#used.has(connection) && connection.channel?.isSilent !== true;
+    const surplus = new Set(this.#connections.slice(CONNECTIONS_MIN).filter(isSurplus));
+    this.#connections = this.#connections.filter((connection) => !surplus.has(connection));
     this.#used.clear();
     this.#trimTimer = undefined;
-    for (const lane of surplus) lane.close();
+    for (const connection of surplus) connection.close();
     this.#scheduleTrim();
   }
 }

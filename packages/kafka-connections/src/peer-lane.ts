@@ -34,7 +34,7 @@ export function failCall(call: PeerCall, reason: PeerFailure): void {
 }
 
 /** The limits of one connection; a request that exceeds them fails with "not-sent". */
-export interface LaneLimits {
+export interface ConnectionLimits {
   /** Requests queued for the connection, and their bytes. One request of any size is always allowed. */
   readonly queuedMax: number;
   readonly queuedBytesMax: number;
@@ -52,23 +52,27 @@ const SILENCE_MS = 10_000;
  * A logical connection to a peer. It connects on the first request, and replaces its channel when that closes or
  * expires.
  */
-export class PeerLane {
+export class PeerConnection {
   channel: RequestChannel | null = null;
   /** The previous channel, whose SASL session is expiring. It may still have requests in flight. */
-  #worn: RequestChannel | null = null;
-  readonly #limits: LaneLimits;
-  readonly #open: (lane: PeerLane) => RequestChannel;
-  readonly #onAnswered: () => void;
+  #expiring: RequestChannel | null = null;
+  readonly #limits: ConnectionLimits;
+  readonly #open: (connection: PeerConnection) => RequestChannel;
+  readonly #onResponse: () => void;
   #queue: PeerCall[] = [];
   /** Consecutive connections that failed before they were usable. */
   failures = 0;
   /** Leaves an expiring channel open until its successor expires too, so that its state can be moved. */
-  retainsWorn = false;
+  retainsExpiring = false;
 
-  constructor(limits: LaneLimits, open: (lane: PeerLane) => RequestChannel, onAnswered: () => void = () => {}) {
+  constructor(
+    limits: ConnectionLimits,
+    open: (connection: PeerConnection) => RequestChannel,
+    onResponse: () => void = () => {},
+  ) {
     this.#limits = limits;
     this.#open = open;
-    this.#onAnswered = onAnswered;
+    this.#onResponse = onResponse;
   }
 
   get hasQueued(): boolean {
@@ -82,7 +86,7 @@ export class PeerLane {
 
   submit(call: PeerCall): void {
     const { channel } = this;
-    if (channel?.isOpen && !channel.isWorn) {
+    if (channel?.isOpen && !channel.isExpiring) {
       this.#pass(channel, call);
       return;
     }
@@ -98,13 +102,13 @@ export class PeerLane {
 
   connect(): void {
     const before = this.channel;
-    const isWorn = before?.isOpen === true && before.isWorn;
-    if (before !== null && !before.hasEnded && !isWorn) return;
+    const isExpiring = before?.isOpen === true && before.isExpiring;
+    if (before !== null && !before.hasEnded && !isExpiring) return;
     this.channel = this.#open(this);
-    if (!isWorn) return;
-    this.#worn?.end("no response for the duration of another session");
-    this.#worn = before;
-    if (!this.retainsWorn) before.retire();
+    if (!isExpiring) return;
+    this.#expiring?.end("no response for the duration of another session");
+    this.#expiring = before;
+    if (!this.retainsExpiring) before.retire();
   }
 
   /** The connection is ready; sends the queued requests. */
@@ -130,19 +134,19 @@ export class PeerLane {
     const { channel } = this;
     // While this node is isolated, the peer must not see a connection close.
     if (!wasSent || channel === null || channel.isSilent) return;
-    const silentMs = performance.now() - channel.lastHeardMs;
+    const silentMs = performance.now() - channel.lastActivityMs;
     if (silentMs >= Math.max(SILENCE_MS, call.timeoutMs)) channel.end("timed out waiting for a response");
   }
 
   silence(): void {
     this.channel?.silence();
-    this.#worn?.silence();
+    this.#expiring?.silence();
   }
 
   close(): void {
     this.failQueued("not-sent");
     this.channel?.end();
-    this.#worn?.end();
+    this.#expiring?.end();
   }
 
   #pass(channel: RequestChannel, call: PeerCall): void {
@@ -161,7 +165,7 @@ export class PeerLane {
       onResponse: (body) => {
         if (body === null) failCall(call, "disconnected");
         else settle(call, { ok: true, body });
-        this.#onAnswered();
+        this.#onResponse();
       },
     });
   }

@@ -12,7 +12,7 @@ import {
   type ProduceRequest,
 } from "@vitrine/protocol";
 import type { FrameMemory } from "./frame-cutter.ts";
-import { failCall, type LaneLimits, type PeerCall } from "./peer-lane.ts";
+import { failCall, type ConnectionLimits, type PeerCall } from "./peer-lane.ts";
 import { type ConnectionError, PeerNode, type PeerNodeSettings } from "./peer-node.ts";
 import type { ChannelAuth, Software, TlsChoice } from "./request-channel.ts";
 import type { Logger } from "./logger.ts";
@@ -32,7 +32,7 @@ export interface PeerNetworkOptions {
   /** Called on every failed connection attempt. The logger reports each peer only once. */
   readonly onConnectionError?: (error: ConnectionError) => void;
   readonly connectTimeoutMs?: number;
-  readonly limits?: Partial<LaneLimits>;
+  readonly limits?: Partial<ConnectionLimits>;
   readonly pollConnectionsMax?: number;
   readonly pollQueuedMax?: number;
   /**
@@ -42,7 +42,7 @@ export interface PeerNetworkOptions {
 }
 
 const MIB = 1024 * 1024;
-const DEFAULT_LANE_LIMITS: LaneLimits = {
+const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   queuedMax: 4_096,
   queuedBytesMax: 64 * MIB,
   inFlightMax: 4_096,
@@ -72,7 +72,7 @@ export class TcpPeerNetwork implements PeerNetwork {
       tls: options.tls ?? null,
       connectTimeoutMs: options.connectTimeoutMs ?? 2_000,
       frameBytesMax: FRAME_BYTES_MAX,
-      limits: { ...DEFAULT_LANE_LIMITS, ...options.limits },
+      limits: { ...DEFAULT_CONNECTION_LIMITS, ...options.limits },
       pollConnectionsMax: options.pollConnectionsMax ?? 1_024,
       pollQueuedMax: options.pollQueuedMax ?? 4_096,
       ...(options.allocate ? { frameMemory: memoryForResponses(options.allocate) } : {}),

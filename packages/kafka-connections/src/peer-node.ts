@@ -1,8 +1,8 @@
 import type { Lane, PeerEndpoint, PeerEvent } from "@vitrine/protocol/types";
 import { CallTimeouts } from "./call-timeouts.ts";
 import type { FrameMemory } from "./frame-cutter.ts";
-import { LanePool } from "./lane-pool.ts";
-import { failCall, PeerLane, type LaneLimits, type PeerCall, startTimeout } from "./peer-lane.ts";
+import { ConnectionPool } from "./lane-pool.ts";
+import { failCall, PeerConnection, type ConnectionLimits, type PeerCall, startTimeout } from "./peer-lane.ts";
 import { RequestChannel, type ChannelAuth, type ChannelEnd, type Software, type TlsChoice } from "./request-channel.ts";
 import type { Logger } from "./logger.ts";
 
@@ -15,7 +15,7 @@ export interface PeerNodeSettings {
   readonly connectTimeoutMs: number;
   readonly frameBytesMax: number;
   readonly frameMemory?: FrameMemory;
-  readonly limits: LaneLimits;
+  readonly limits: ConnectionLimits;
   /** The size of the "poll" connection pool. */
   readonly pollConnectionsMax: number;
   readonly pollQueuedMax: number;
@@ -44,9 +44,9 @@ export class PeerNode {
   readonly endpoint: PeerEndpoint;
   readonly #settings: PeerNodeSettings;
   readonly #timeouts = new CallTimeouts();
-  readonly #lanes = new Map<Lane, PeerLane>();
+  readonly #connections = new Map<Lane, PeerConnection>();
   /** Separate pools, so that long-polling consumers never delay replication. */
-  readonly #pools: Readonly<Record<"poll" | "follow", LanePool>>;
+  readonly #pools: Readonly<Record<"poll" | "follow", ConnectionPool>>;
   /**
    * The probe's connection stays open, so that a node that sends no requests, such as a dedicated controller, still
    * notices when the peer's process exits.
@@ -62,15 +62,19 @@ export class PeerNode {
     this.endpoint = endpoint;
     this.#settings = settings;
     this.#isolated = isolated;
-    const newLane = (onAnswered: () => void) =>
-      new PeerLane(settings.limits, (owner) => this.#openFor(owner), onAnswered);
+    const newConnection = (onResponse: () => void) =>
+      new PeerConnection(settings.limits, (owner) => this.#openFor(owner), onResponse);
     const { pollConnectionsMax, pollQueuedMax } = settings;
     this.#pools = {
-      poll: new LanePool({ connectionsMax: pollConnectionsMax, queuedMax: pollQueuedMax }, this.#timeouts, newLane),
-      follow: new LanePool(
+      poll: new ConnectionPool(
+        { connectionsMax: pollConnectionsMax, queuedMax: pollQueuedMax },
+        this.#timeouts,
+        newConnection,
+      ),
+      follow: new ConnectionPool(
         { connectionsMax: FOLLOW_CONNECTIONS_MAX, queuedMax: pollQueuedMax },
         this.#timeouts,
-        newLane,
+        newConnection,
       ),
     };
   }
@@ -86,11 +90,11 @@ export class PeerNode {
       this.#pools[lane].submit(call);
       return;
     }
-    let shared = this.#lanes.get(lane);
+    let shared = this.#connections.get(lane);
     if (!shared) {
-      shared = new PeerLane(this.#settings.limits, (owner) => this.#openFor(owner));
-      shared.retainsWorn = lane.startsWith("named:");
-      this.#lanes.set(lane, shared);
+      shared = new PeerConnection(this.#settings.limits, (owner) => this.#openFor(owner));
+      shared.retainsExpiring = lane.startsWith("named:");
+      this.#connections.set(lane, shared);
     }
     const owner = shared;
     startTimeout(call, this.#timeouts, () => owner.onTimeout(call));
@@ -98,8 +102,8 @@ export class PeerNode {
   }
 
   closeLane(lane: Lane): void {
-    this.#lanes.get(lane)?.close();
-    this.#lanes.delete(lane);
+    this.#connections.get(lane)?.close();
+    this.#connections.delete(lane);
   }
 
   /** Checks whether the peer's process is reachable, and reports the result as an event. */
@@ -116,14 +120,14 @@ export class PeerNode {
   isolate(on: boolean): void {
     this.#isolated = on;
     if (on) {
-      for (const lane of this.#allLanes()) lane.silence();
+      for (const connection of this.#allConnections()) connection.silence();
       this.#probe?.silence();
       return;
     }
-    const knew = this.#state === "connected";
+    const wasConnected = this.#state === "connected";
     this.#dropChannels();
     this.#state = "unknown";
-    if (knew) this.#onLost("this node was isolated");
+    if (wasConnected) this.#onLost("this node was isolated");
   }
 
   close(): void {
@@ -133,39 +137,39 @@ export class PeerNode {
 
   #dropChannels(): void {
     for (const pool of Object.values(this.#pools)) pool.close();
-    for (const lane of this.#lanes.values()) lane.close();
-    this.#lanes.clear();
+    for (const connection of this.#connections.values()) connection.close();
+    this.#connections.clear();
     this.#probe?.end();
     this.#probe = null;
   }
 
-  #openFor(lane: PeerLane): RequestChannel {
+  #openFor(connection: PeerConnection): RequestChannel {
     const channel = this.#connect(
       () => {
         this.#onConnected();
-        lane.onOpen();
+        connection.onOpen();
         this.#servePools();
       },
       (end, detail) => {
-        if (lane.channel === channel) this.#onLaneEnd(lane, end, detail);
-        else this.#judge(end, detail);
+        if (connection.channel === channel) this.#onConnectionEnd(connection, end, detail);
+        else this.#onChannelEnd(end, detail);
       },
     );
     return channel;
   }
 
-  #onLaneEnd(lane: PeerLane, end: ChannelEnd, detail: string): void {
-    lane.channel = null;
-    if (end === "unopened" && lane.hasQueued && lane.failures < UNOPENED_RETRIES) {
-      lane.failures += 1;
+  #onConnectionEnd(connection: PeerConnection, end: ChannelEnd, detail: string): void {
+    connection.channel = null;
+    if (end === "unopened" && connection.hasQueued && connection.failures < UNOPENED_RETRIES) {
+      connection.failures += 1;
       setTimeout(() => {
-        if (!this.#closed && !this.#isolated && lane.hasQueued) lane.connect();
+        if (!this.#closed && !this.#isolated && connection.hasQueued) connection.connect();
       }, UNOPENED_DELAY_MS);
       return;
     }
-    lane.failures = 0;
-    lane.failQueued(end === "refused" ? "refused" : "not-sent");
-    this.#judge(end, detail);
+    connection.failures = 0;
+    connection.failQueued(end === "refused" ? "refused" : "not-sent");
+    this.#onChannelEnd(end, detail);
     this.#servePools();
   }
 
@@ -182,7 +186,7 @@ export class PeerNode {
           setTimeout(() => {
             if (this.#probe === null && !this.#closed && !this.#isolated) this.#startProbe(tries + 1);
           }, UNOPENED_DELAY_MS);
-        else this.#judge(end, detail);
+        else this.#onChannelEnd(end, detail);
       },
     );
     this.#probe = channel;
@@ -228,7 +232,7 @@ export class PeerNode {
     if (this.#probe === null) this.#startProbe(0);
   }
 
-  #judge(end: ChannelEnd, detail: string): void {
+  #onChannelEnd(end: ChannelEnd, detail: string): void {
     if (this.#closed || this.#isolated) return;
     const { host, port } = this.endpoint;
     if (end !== "ended") this.#settings.onConnectionError({ host, port, end, detail });
@@ -266,11 +270,11 @@ export class PeerNode {
   }
 
   #hasOpenChannel(): boolean {
-    return this.#allLanes().some((lane) => lane.channel?.isOpen);
+    return this.#allConnections().some((connection) => connection.channel?.isOpen);
   }
 
-  #allLanes(): PeerLane[] {
-    return [...this.#lanes.values(), ...Object.values(this.#pools).flatMap(({ lanes }) => lanes)];
+  #allConnections(): PeerConnection[] {
+    return [...this.#connections.values(), ...Object.values(this.#pools).flatMap(({ connections }) => connections)];
   }
 
   #name(): string {

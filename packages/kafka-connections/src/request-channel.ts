@@ -71,7 +71,7 @@ export const UNSUPPORTED_MECHANISM = "the broker does not support SASL mechanism
 
 const CORRELATION_AT = 8;
 /** The first ApiVersions version with the client's software name (KIP-511). */
-const INTRODUCTION = 3;
+const API_VERSIONS_VERSION = 3;
 /** The fraction of a SASL session's lifetime that is used, so that the last request arrives before it expires. */
 const SESSION_SHARE = 0.85;
 const READ_BUFFER = Buffer.allocUnsafeSlow(256 * 1024);
@@ -80,24 +80,24 @@ const READ_BUFFER = Buffer.allocUnsafeSlow(256 * 1024);
 export class RequestChannel {
   readonly #options: ChannelOptions;
   readonly #socket: Socket;
-  readonly #cutter: FrameCutter;
+  readonly #decoder: FrameCutter;
   readonly #inFlight = new Map<number, ChannelRequest>();
   readonly #openTimer: NodeJS.Timeout;
   #correlationId = 0;
   #state: "connecting" | "authenticating" | "open" | "ended" = "connecting";
   #silent = false;
   /** The ApiVersions response from the start of the connection. */
-  #served: object | null = null;
+  #apiVersions: object | null = null;
   #cause: { end: ChannelEnd; detail: string } | null = null;
   /** The monotonic time after which no request may be sent, because brokers disconnect expired sessions (KIP-368). */
-  #worksUntilMs = Number.POSITIVE_INFINITY;
+  #usableUntilMs = Number.POSITIVE_INFINITY;
   #isRetired = false;
   /** Monotonic time at which bytes last arrived. */
-  lastHeardMs = performance.now();
+  lastActivityMs = performance.now();
 
   constructor(options: ChannelOptions) {
     this.#options = options;
-    this.#cutter = new FrameCutter(options.frameMemory);
+    this.#decoder = new FrameCutter(options.frameMemory);
     const { tls = null } = options;
     const to = {
       host: options.host,
@@ -135,8 +135,8 @@ export class RequestChannel {
   }
 
   /** The SASL session is about to expire; further requests need a new connection. */
-  get isWorn(): boolean {
-    return performance.now() >= this.#worksUntilMs;
+  get isExpiring(): boolean {
+    return performance.now() >= this.#usableUntilMs;
   }
 
   get isSilent(): boolean {
@@ -154,9 +154,10 @@ export class RequestChannel {
 
   /** Sends on an open channel. */
   send(request: ChannelRequest): void {
-    const served = request.apiKey === ApiKey.ApiVersions && request.apiVersion === INTRODUCTION ? this.#served : null;
-    if (served !== null) {
-      request.onResponse(served);
+    const apiVersions =
+      request.apiKey === ApiKey.ApiVersions && request.apiVersion === API_VERSIONS_VERSION ? this.#apiVersions : null;
+    if (apiVersions !== null) {
+      request.onResponse(apiVersions);
       return;
     }
     this.#correlationId = (this.#correlationId + 1) & 0x7fff_ffff;
@@ -190,18 +191,18 @@ export class RequestChannel {
   }
 
   #onConnect(): void {
-    this.lastHeardMs = performance.now();
+    this.lastActivityMs = performance.now();
     const { software = null } = this.#options;
     this.#state = "authenticating";
     if (software === null) this.#authenticate();
-    else this.#introduce(software);
+    else this.#sendApiVersions(software);
   }
 
   /** Sends the client's software name. The response is cached for later ApiVersions requests. */
-  #introduce({ name, version }: Software): void {
+  #sendApiVersions({ name, version }: Software): void {
     const body = newApiVersionsRequest({ clientSoftwareName: name, clientSoftwareVersion: version });
-    this.#call(ApiKey.ApiVersions, INTRODUCTION, body, (served) => {
-      this.#served = served;
+    this.#call(ApiKey.ApiVersions, API_VERSIONS_VERSION, body, (apiVersions) => {
+      this.#apiVersions = apiVersions;
       this.#authenticate();
     });
   }
@@ -235,15 +236,15 @@ export class RequestChannel {
     this.#call(ApiKey.SaslAuthenticate, 2, newSaslAuthenticateRequest({ authBytes }), (body) => {
       const { errorCode, errorMessage, authBytes: challenge, sessionLifetimeMs } = body as SaslAuthenticateResponse;
       if (errorCode !== 0) return this.#fail("auth", errorMessage ?? "invalid username or password");
-      if (sessionLifetimeMs > 0) this.#worksUntilMs = sentMs + sessionLifetimeMs * SESSION_SHARE;
+      if (sessionLifetimeMs > 0) this.#usableUntilMs = sentMs + sessionLifetimeMs * SESSION_SHARE;
       this.#continueSasl(client, client.next(challenge));
     });
   }
 
   #call(apiKey: number, apiVersion: number, body: object, then: (body: object) => void): void {
     const frame = encodeRequest({ apiKey, apiVersion, correlationId: 0, clientId: this.#options.clientId }, body);
-    const onResponse = (answer: object | null) => {
-      if (answer !== null) then(answer);
+    const onResponse = (response: object | null) => {
+      if (response !== null) then(response);
     };
     this.send({ apiKey, apiVersion, frame, expectsResponse: true, onResponse });
   }
@@ -256,11 +257,11 @@ export class RequestChannel {
 
   #onData(chunk: Uint8Array): void {
     if (this.#silent) return;
-    this.lastHeardMs = performance.now();
-    this.#cutter.push(chunk);
+    this.lastActivityMs = performance.now();
+    this.#decoder.push(chunk);
     try {
       for (;;) {
-        const frame = this.#state === "ended" ? null : this.#cutter.next(this.#options.frameBytesMax);
+        const frame = this.#state === "ended" ? null : this.#decoder.next(this.#options.frameBytesMax);
         if (frame === null) return;
         this.#onFrame(frame);
       }

@@ -21,26 +21,26 @@ describe("decoding frames", () => {
     fc.assert(
       fc.property(frames, cuts, fc.boolean(), (bodies, sizes, readLate) => {
         const stream = Buffer.concat(bodies.map(framed));
-        const cutter = new FrameCutter();
+        const decoder = new FrameCutter();
         const out: number[][] = [];
         const drain = () => {
-          for (let frame = cutter.next(1000); frame !== null; frame = cutter.next(1000)) out.push([...frame]);
+          for (let frame = decoder.next(1000); frame !== null; frame = decoder.next(1000)) out.push([...frame]);
         };
         let at = 0;
         const push = (size: number) => {
           // The buffer is reused as soon as the decoder has copied its remainder.
           const borrowed = Buffer.from(stream.subarray(at, at + size));
-          cutter.push(borrowed);
+          decoder.push(borrowed);
           at += borrowed.length;
           if (!readLate) drain();
-          cutter.keep();
+          decoder.copyRemainder();
           borrowed.fill(0xff);
         };
         for (const size of sizes) push(size);
         push(stream.length);
         drain();
         expect(out).toEqual(bodies.map((body) => [...body]));
-        expect(cutter.bufferedBytes).toBe(0);
+        expect(decoder.bufferedBytes).toBe(0);
       }),
       { numRuns: 200 },
     );
@@ -49,12 +49,12 @@ describe("decoding frames", () => {
   test("a frame of several megabytes in small chunks arrives intact", () => {
     const body = Buffer.alloc(5_000_001, "vitrine");
     const stream = framed(body);
-    const cutter = new FrameCutter();
+    const decoder = new FrameCutter();
     let frame: Uint8Array | null = null;
     for (let at = 0; at < stream.length; at += 65_536) {
       expect(frame).toBeNull();
-      cutter.push(stream.subarray(at, at + 65_536));
-      frame = cutter.next(6_000_000);
+      decoder.push(stream.subarray(at, at + 65_536));
+      frame = decoder.next(6_000_000);
     }
     expect(Buffer.compare(frame!, body)).toBe(0);
   });
@@ -66,16 +66,16 @@ describe("decoding frames", () => {
       framed(Buffer.of(7)),
     ]);
     for (let cut = 0; cut <= stream.length; cut++) {
-      const asked: [number, number][] = [];
-      const cutter = new FrameCutter((sizeBytes, key) => {
-        asked.push([sizeBytes, key]);
+      const requested: [number, number][] = [];
+      const decoder = new FrameCutter((sizeBytes, key) => {
+        requested.push([sizeBytes, key]);
         return new Uint8Array(sizeBytes);
       });
       for (const part of [stream.subarray(0, cut), stream.subarray(cut)]) {
-        cutter.push(part);
-        while (cutter.next(1000) !== null);
+        decoder.push(part);
+        while (decoder.next(1000) !== null);
       }
-      expect(asked).toEqual([
+      expect(requested).toEqual([
         [8, 1],
         [4, 0x0102],
         [1, -1],
@@ -100,23 +100,23 @@ describe("decoding frames", () => {
   );
 
   test("a frame that completes while it waits for admission is returned", () => {
-    const cutter = new FrameCutter(undefined, () => false);
+    const decoder = new FrameCutter(undefined, () => false);
     const frame = framed(Buffer.alloc(200_000, 7));
-    cutter.push(frame.subarray(0, 100_000));
-    expect(cutter.next(1_000_000)).toBeNull();
-    expect(cutter.isWaiting).toBe(true);
-    cutter.keep();
-    cutter.push(frame.subarray(100_000));
-    expect(cutter.next(1_000_000)).toHaveLength(200_000);
-    expect(cutter.next(1_000_000)).toBeNull();
-    expect(cutter.isWaiting).toBe(false);
+    decoder.push(frame.subarray(0, 100_000));
+    expect(decoder.next(1_000_000)).toBeNull();
+    expect(decoder.isWaiting).toBe(true);
+    decoder.copyRemainder();
+    decoder.push(frame.subarray(100_000));
+    expect(decoder.next(1_000_000)).toHaveLength(200_000);
+    expect(decoder.next(1_000_000)).toBeNull();
+    expect(decoder.isWaiting).toBe(false);
   });
 
   test("a declared length of 100 MB allocates at most 1 MiB until bytes arrive", () => {
     const before = process.memoryUsage().arrayBuffers;
-    const cutter = new FrameCutter();
-    cutter.push(Buffer.concat([length(100_000_000), Buffer.of(1)]));
-    expect(cutter.next(200_000_000)).toBeNull();
+    const decoder = new FrameCutter();
+    decoder.push(Buffer.concat([length(100_000_000), Buffer.of(1)]));
+    expect(decoder.next(200_000_000)).toBeNull();
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(2 * 1024 * 1024);
   });
 });

@@ -14,41 +14,41 @@ import { TcpPeerNetwork } from "../src/index.ts";
 const LIFETIME_MS = 20;
 
 test("an expiring session gets no new requests, and completes those in flight (KIP-368)", async () => {
-  const asked: { readonly socket: Socket; readonly answer: () => void }[] = [];
+  const requested: { readonly socket: Socket; readonly answer: () => void }[] = [];
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
     sockets.push(socket);
     // On loopback, each small request arrives in one chunk.
     socket.on("data", (frame: Buffer) => {
       const [apiKey, version, id] = [frame.readInt16BE(4), frame.readInt16BE(6), frame.readInt32BE(8)];
-      const answer = (body: object) => socket.write(encodeResponse(apiKey, version, id, body));
-      if (apiKey === ApiKey.SaslHandshake) answer(newSaslHandshakeResponse({ mechanisms: ["PLAIN"] }));
+      const response = (body: object) => socket.write(encodeResponse(apiKey, version, id, body));
+      if (apiKey === ApiKey.SaslHandshake) response(newSaslHandshakeResponse({ mechanisms: ["PLAIN"] }));
       else if (apiKey === ApiKey.SaslAuthenticate)
-        answer(newSaslAuthenticateResponse({ sessionLifetimeMs: LIFETIME_MS }));
+        response(newSaslAuthenticateResponse({ sessionLifetimeMs: LIFETIME_MS }));
       // Like a broker with `connections.max.reauth.ms`, disconnect a request in an expired session.
-      else if (asked.some((one) => one.socket === socket)) socket.destroy();
-      else asked.push({ socket, answer: () => answer(newListGroupsResponse()) });
+      else if (requested.some((one) => one.socket === socket)) socket.destroy();
+      else requested.push({ socket, answer: () => response(newListGroupsResponse()) });
     });
   });
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   const network = new TcpPeerNetwork({ clientId: "test", auth: { user: "alice", secret: "s" } });
-  const ask = () => {
+  const send = () => {
     const request = { apiKey: ApiKey.ListGroups, apiVersion: 4, clientId: null, body: newListGroupsRequest() };
     return new Promise((resolve) => network.request(1, "control", request, 30_000, resolve));
   };
   const clock = vi.spyOn(performance, "now").mockReturnValue(0);
   try {
     network.setEndpoints([{ nodeId: 1, host: "127.0.0.1", port: (server.address() as AddressInfo).port }]);
-    const first = ask();
-    await expect.poll(() => asked.length).toBe(1);
+    const first = send();
+    await expect.poll(() => requested.length).toBe(1);
     clock.mockReturnValue(LIFETIME_MS);
-    const second = ask();
-    await expect.poll(() => asked.length).toBe(2);
-    asked[1]!.answer();
+    const second = send();
+    await expect.poll(() => requested.length).toBe(2);
+    requested[1]!.answer();
     expect(await second).toMatchObject({ ok: true });
     const closed = once(sockets[0]!, "close");
-    asked[0]!.answer();
+    requested[0]!.answer();
     expect(await first).toMatchObject({ ok: true });
     await closed;
     expect(sockets).toHaveLength(2);

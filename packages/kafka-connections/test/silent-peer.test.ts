@@ -29,28 +29,28 @@ test("an unresponsive peer is logged once, however often it is retried, and once
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  const told: string[] = [];
+  const messages: string[] = [];
   const network = new TcpPeerNetwork({
     clientId: "test",
     auth: { user: "alice", secret: "s" },
     connectTimeoutMs: 200,
-    logger: (_level, message) => told.push(message),
+    logger: (_level, message) => messages.push(message),
   });
-  const ask = () => {
+  const send = () => {
     const request = { apiKey: ApiKey.ListGroups, apiVersion: 4, clientId: null, body: newListGroupsRequest() };
     return new Promise((resolve) => network.request(1, "control", request, 5_000, resolve));
   };
   try {
     network.setEndpoints([{ nodeId: 1, host: "127.0.0.1", port }]);
-    for (let tries = 0; tries < 3; tries++) expect(await ask()).toMatchObject({ ok: false });
+    for (let tries = 0; tries < 3; tries++) expect(await send()).toMatchObject({ ok: false });
     await expect.poll(() => sockets.length).toBe(3);
-    expect(told).toEqual([expect.stringMatching(/^cannot connect to node 1 at /)]);
+    expect(messages).toEqual([expect.stringMatching(/^cannot connect to node 1 at /)]);
     isFrozen = false;
     // On a busy machine the handshake may miss the short connect timeout, so retry until it succeeds.
     await expect
       .poll(() => {
-        void ask();
-        return told.slice(1);
+        void send();
+        return messages.slice(1);
       })
       .toEqual([`node 1 at 127.0.0.1:${port} is reachable again`]);
   } finally {

@@ -8,25 +8,25 @@ import type { Admission } from "./types.ts";
 interface Waiting {
   readonly socket: Socket;
   /** When the rate limit admits the connection; null until it is first in the queue. */
-  turnMs: number | null;
+  admitAtMs: number | null;
 }
 
-export interface ArrivalsHost {
+export interface AcceptQueueHost {
   /** The host takes ownership of the socket, and must call `onClosed` when it closes. */
   admitted(socket: Socket): void;
-  refused(socket: Socket, reason: string): void;
+  rejected(socket: Socket, reason: string): void;
 }
 
-export class Arrivals {
+export class AcceptQueue {
   readonly #admission: Admission;
-  readonly #host: ArrivalsHost;
+  readonly #host: AcceptQueueHost;
   readonly #waiting: Waiting[] = [];
   /** Rejected connections that are closed after their throttle time. */
   readonly #delayed = new Map<Socket, NodeJS.Timeout>();
   readonly #stop: () => void;
   #timer: NodeJS.Timeout | null = null;
 
-  constructor(admission: Admission, host: ArrivalsHost) {
+  constructor(admission: Admission, host: AcceptQueueHost) {
     this.#admission = admission;
     this.#host = host;
     this.#stop = admission.onChange(() => this.run());
@@ -35,13 +35,13 @@ export class Arrivals {
   add(socket: Socket): void {
     // The socket has no other error listener yet. If it fails, it is dropped when it reaches the head of the queue.
     socket.on("error", ignore);
-    this.#waiting.push({ socket, turnMs: null });
+    this.#waiting.push({ socket, admitAtMs: null });
     this.run();
   }
 
   /** An admitted connection has closed, which frees a slot. */
-  gone(remoteAddress: string): void {
-    this.#admission.gone(remoteAddress);
+  onClosed(remoteAddress: string): void {
+    this.#admission.onClosed(remoteAddress);
     this.run();
   }
 
@@ -58,25 +58,25 @@ export class Arrivals {
         continue;
       }
       const nowMs = performance.now();
-      first.turnMs ??= nowMs + this.#admission.paceMs(nowMs);
-      if (nowMs < first.turnMs) {
-        this.#timer = setTimeout(() => this.run(), Math.ceil(first.turnMs - nowMs));
+      first.admitAtMs ??= nowMs + this.#admission.paceMs(nowMs);
+      if (nowMs < first.admitAtMs) {
+        this.#timer = setTimeout(() => this.run(), Math.ceil(first.admitAtMs - nowMs));
         return;
       }
       if (!this.#admission.hasRoom) return;
       this.#waiting.shift();
-      this.#letIn(socket, address, nowMs);
+      this.#admit(socket, address, nowMs);
     }
   }
 
-  #letIn(socket: Socket, address: string, nowMs: number): void {
+  #admit(socket: Socket, address: string, nowMs: number): void {
     const arrival = this.#admission.admit(address, nowMs);
     if (arrival.outcome === "admitted") {
       socket.off("error", ignore);
       this.#host.admitted(socket);
       return;
     }
-    this.#host.refused(socket, arrival.reason);
+    this.#host.rejected(socket, arrival.reason);
     if (arrival.closeAfterMs === 0) {
       socket.destroy();
       return;

@@ -10,13 +10,13 @@ import { TLSSocket } from "node:tls";
 /** Larger than Node's default, for fewer system calls per large request, but small enough for the CPU cache. */
 const BUFFER_BYTES = 256 * 1024;
 
-interface Inside {
+interface SocketInternals {
   _handle?: { useUserBuffer?: (buffer: Uint8Array) => void } | null;
   _server?: unknown;
   server?: unknown;
 }
 
-export class BorrowedReads {
+export class SharedReadBuffer {
   readonly #buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
 
   /**
@@ -25,11 +25,11 @@ export class BorrowedReads {
    */
   attach(accepted: Socket, take: (chunk: Uint8Array) => void): Socket {
     if (accepted instanceof TLSSocket) return this.#attachTls(accepted, take);
-    const inside = accepted as unknown as Inside;
-    const handle = inside._handle;
-    if (!handle || typeof handle.useUserBuffer !== "function" || !("_server" in inside))
+    const internals = accepted as unknown as SocketInternals;
+    const handle = internals._handle;
+    if (!handle || typeof handle.useUserBuffer !== "function" || !("_server" in internals))
       return accepted.on("data", take).pause();
-    inside._handle = null;
+    internals._handle = null;
     const buffer = this.#buffer;
     const options: Record<string, unknown> = {
       handle,
@@ -45,11 +45,11 @@ export class BorrowedReads {
     };
     const socket = new Socket(options as SocketConstructorOpts);
     // The server counts its connections through these fields, and `server.close` depends on that count.
-    const ours = socket as unknown as Inside;
-    ours._server = inside._server;
-    ours.server = inside.server;
-    inside._server = null;
-    inside.server = null;
+    const ours = socket as unknown as SocketInternals;
+    ours._server = internals._server;
+    ours.server = internals.server;
+    internals._server = null;
+    internals.server = null;
     return socket;
   }
 
@@ -62,7 +62,7 @@ export class BorrowedReads {
     const [bufferKey, callbackKey] = ["kBuffer", "kBufferCb"].map((name) =>
       symbols.find((key) => key.description === name),
     );
-    const handle = (socket as unknown as Inside)._handle;
+    const handle = (socket as unknown as SocketInternals)._handle;
     if (!bufferKey || !callbackKey || typeof handle?.useUserBuffer !== "function" || socket.readableLength > 0)
       return socket.on("data", take).pause();
     const buffer = this.#buffer;

@@ -12,17 +12,17 @@ export class ClientRecord {
   #clientId: string | null = null;
   #softwareName: string | null = null;
   #softwareVersion: string | null = null;
-  #refusal: string | null = null;
-  #refusals = 0;
+  #rejection: string | null = null;
+  #rejectionCount = 0;
 
   /** Wall-clock time of the last request, or of connecting. */
-  get lastHeardMs(): number {
+  get lastActivityMs(): number {
     return this.#lastRequestMs ?? this.#connectedSinceMs;
   }
 
   /** Whether any of its requests was rejected. */
-  get wasRefused(): boolean {
-    return this.#refusal !== null;
+  get wasRejected(): boolean {
+    return this.#rejection !== null;
   }
 
   /** As sent in ApiVersions. */
@@ -30,20 +30,20 @@ export class ClientRecord {
     return { name: this.#softwareName, version: this.#softwareVersion };
   }
 
-  noteRequest({ apiKey, apiVersion }: RequestNumbers): void {
+  recordRequest({ apiKey, apiVersion }: RequestNumbers): void {
     this.#requests += 1;
     this.#lastApiKey = apiKey;
     this.#lastApiVersion = apiVersion;
     this.#lastRequestMs = Date.now();
   }
 
-  noteRefusal(reason: string): void {
-    this.#refusal = shortText(reason);
-    this.#refusals += 1;
+  recordRejection(reason: string): void {
+    this.#rejection = shortText(reason);
+    this.#rejectionCount += 1;
   }
 
   /** Records the client ID and software that the client reports. */
-  introduce(clientId: string | null, apiKey: number, apiVersion: number, body: unknown): void {
+  identify(clientId: string | null, apiKey: number, apiVersion: number, body: unknown): void {
     if (clientId !== null && clientId !== this.#clientId) this.#clientId = shortText(clientId);
     if (apiKey !== ApiKey.ApiVersions || apiVersion < 3) return;
     const { clientSoftwareName, clientSoftwareVersion } = body as ApiVersionsRequest;
@@ -54,7 +54,7 @@ export class ClientRecord {
   describe(
     connection: Pick<ConnectedClient, "connectionId" | "remote" | "principal" | "bytesIn" | "bytesOut" | "closedMs">,
   ): ConnectedClient {
-    const hasAsked = this.#requests > 0;
+    const hasRequests = this.#requests > 0;
     return {
       ...connection,
       clientId: this.#clientId,
@@ -63,10 +63,10 @@ export class ClientRecord {
       connectedSinceMs: this.#connectedSinceMs,
       lastRequestMs: this.#lastRequestMs,
       requests: this.#requests,
-      lastApi: hasAsked ? apiName(this.#lastApiKey) : null,
-      lastApiVersion: hasAsked ? this.#lastApiVersion : null,
-      refusal: this.#refusal,
-      refusals: this.#refusals,
+      lastApi: hasRequests ? apiName(this.#lastApiKey) : null,
+      lastApiVersion: hasRequests ? this.#lastApiVersion : null,
+      refusal: this.#rejection,
+      refusals: this.#rejectionCount,
     };
   }
 }

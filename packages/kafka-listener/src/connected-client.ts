@@ -6,7 +6,7 @@ import { ANONYMOUS, principalText, type ConnectedClient } from "@vitrine/core";
 
 const TEXT_MAX = 256;
 /** Maximum number of rejected clients that stay listed after they disconnect. The oldest is evicted. */
-const REFUSED_MAX = 100;
+const REJECTED_MAX = 100;
 
 /** Truncates client-supplied text, to bound memory per connection. For display only. */
 export function shortText(text: string): string {
@@ -14,7 +14,7 @@ export function shortText(text: string): string {
 }
 
 /** Recently rejected clients. Repeated rejections of one client share a row with a count. */
-export class RefusedClients {
+export class RejectedClients {
   /** Least recently rejected first. */
   readonly #byReason = new Map<string, ConnectedClient>();
 
@@ -23,7 +23,7 @@ export class RefusedClients {
     const before = this.#byReason.get(key);
     this.#byReason.delete(key);
     this.#byReason.set(key, { ...client, refusals: client.refusals + (before?.refusals ?? 0) });
-    if (this.#byReason.size > REFUSED_MAX) this.#byReason.delete(this.#byReason.keys().next().value!);
+    if (this.#byReason.size > REJECTED_MAX) this.#byReason.delete(this.#byReason.keys().next().value!);
   }
 
   list(): readonly ConnectedClient[] {
@@ -32,7 +32,7 @@ export class RefusedClients {
 }
 
 /** The record of a connection that was not admitted. */
-export function refusedArrival(connectionId: string, remote: string, reason: string): ConnectedClient {
+export function rejectedConnection(connectionId: string, remote: string, reason: string): ConnectedClient {
   const nowMs = Date.now();
   return {
     connectionId,

@@ -3,7 +3,7 @@ import { principalText, type ConnectedClient } from "@vitrine/core";
 import { FrameCutter, FrameError, type FrameMemory, FrameTooLarge, type Logger } from "@vitrine/kafka-connections";
 import { ApiKey, peekRequest, ProtocolError } from "@vitrine/protocol";
 import { ClientRecord } from "./client-record.ts";
-import type { BorrowedReads } from "./borrowed-reads.ts";
+import type { SharedReadBuffer } from "./borrowed-reads.ts";
 import { startIdleTimer } from "./idle-timer.ts";
 import type { IncomingRequests } from "./incoming-requests.ts";
 import type { Receiver } from "./receiving-memory.ts";
@@ -17,7 +17,7 @@ import type { Accepted, DispatchSettings, ListenerLimits } from "./types.ts";
 export interface ConnectionSettings extends DispatchSettings {
   readonly logger: Logger;
   readonly limits: ListenerLimits;
-  readonly reads: BorrowedReads;
+  readonly reads: SharedReadBuffer;
   readonly frameMemory: FrameMemory;
   readonly incoming: IncomingRequests;
   /** Whether produce requests must wait, because the disk is behind (T12). */
@@ -27,7 +27,7 @@ export interface ConnectionSettings extends DispatchSettings {
   readonly onClosed: (connection: Connection) => void;
 }
 
-const LEAVE_TIMEOUT_MS = 1_000;
+const CLOSE_TIMEOUT_MS = 1_000;
 /** Not below a socket's high-water mark, or no `drain` event would resume reading. */
 const PRE_AUTH_OUTPUT_BYTES_MAX = 64 * 1024;
 
@@ -37,7 +37,7 @@ export class Connection implements Receiver {
   readonly remote: string;
   readonly #socket: Socket;
   readonly #settings: ConnectionSettings;
-  readonly #cutter: FrameCutter;
+  readonly #decoder: FrameCutter;
   readonly #outgoing: Outgoing;
   readonly #security: ListenerSecurity;
   readonly #caller: Accepted["caller"];
@@ -50,7 +50,7 @@ export class Connection implements Receiver {
   /** A complete frame that cannot be dispatched yet. */
   #held: Uint8Array | null = null;
   /** Whether the incoming request has or awaits a reservation of the listener's memory. */
-  #hasAsked = false;
+  #hasReservation = false;
   #isReading = false;
   /** Set while the connection is muted because a quota is exceeded. */
   #muteTimer: NodeJS.Timeout | null = null;
@@ -66,14 +66,14 @@ export class Connection implements Receiver {
     this.#security = accepted.security;
     this.#caller = accepted.caller;
     this.#isAuthenticated = sasl === null;
-    this.#cutter = new FrameCutter(
+    this.#decoder = new FrameCutter(
       (sizeBytes, apiKey) => settings.frameMemory(sizeBytes, this.#isAuthenticated ? apiKey : -1),
       (sizeBytes, apiKey) => this.#mayReceive(sizeBytes, apiKey),
     );
     const socket = settings.reads.attach(accepted.socket, (chunk) => {
-      this.#cutter.push(chunk);
+      this.#decoder.push(chunk);
       this.run();
-      this.#cutter.keep();
+      this.#decoder.copyRemainder();
     });
     this.#socket = socket;
     this.#outgoing = new Outgoing(socket, {
@@ -94,7 +94,7 @@ export class Connection implements Receiver {
         if (this.#authTimer) clearTimeout(this.#authTimer);
       },
       mute: (forMs) => this.#mute(forMs),
-      reject: (reason, delayMs, respond) => this.#reject(reason, delayMs, respond),
+      reject: (reason, delayMs, respond) => this.#rejectAfterDelay(reason, delayMs, respond),
       log: (level, what) => this.#logger(level, what),
     });
     this.#idleTimer = startIdleTimer(socket, settings.limits.idleTimeoutMs, () => this.#onIdle());
@@ -117,10 +117,10 @@ export class Connection implements Receiver {
     try {
       while (!this.#closed && !this.#silent && !this.#ending) {
         if (this.#isFull() || this.#muteTimer !== null || sasl?.session.isBlocked) break;
-        const frame = this.#held ?? this.#cutter.next(this.#frameBytesMax());
+        const frame = this.#held ?? this.#decoder.next(this.#frameBytesMax());
         this.#held = null;
         if (frame === null) {
-          if (this.#cutter.isWaiting) break;
+          if (this.#decoder.isWaiting) break;
           if (!this.#isReading) this.#socket.resume();
           this.#isReading = true;
           return;
@@ -134,17 +134,17 @@ export class Connection implements Receiver {
           }
           this.#dispatcher.dispatch(frame, numbers);
         }
-        if (this.#hasAsked) this.#leaveMemory();
+        if (this.#hasReservation) this.#releaseMemory();
       }
       this.#isReading = false;
       this.#socket.pause();
     } catch (error) {
-      if (error instanceof FrameTooLarge) this.#refuse(this.#explain(error));
+      if (error instanceof FrameTooLarge) this.#reject(this.#explain(error));
       else if (error instanceof FrameError || error instanceof ProtocolError)
-        this.#refuse(`sent an invalid request: ${error.message}`, "info");
+        this.#reject(`sent an invalid request: ${error.message}`, "info");
       else {
         // The position in the stream is now unknown.
-        this.#refuse("sent a request that caused an internal error");
+        this.#reject("sent a request that caused an internal error");
         throw error;
       }
     }
@@ -166,18 +166,18 @@ export class Connection implements Receiver {
   end(): void {
     this.#ending = true;
     this.#outgoing.flush();
-    this.#leave();
+    this.#closeSocket();
   }
 
   /** Closes the connection to free resources; the console shows the reason. */
-  refuseToKeep(reason: string): void {
-    this.#refuse(`was disconnected: ${reason}`, "info");
+  evict(reason: string): void {
+    this.#reject(`was disconnected: ${reason}`, "info");
   }
 
   /** Closes the connection if its user was disabled or deleted, or the password has changed. */
   endIfRevoked(): void {
     if (!this.#ending && (this.#dispatcher.sasl?.isRevoked || this.#caller.isCurrent?.() === false))
-      this.#refuse("was disconnected: its password was changed, or its user was disabled or deleted", "info");
+      this.#reject("was disconnected: its password was changed, or its user was disabled or deleted", "info");
   }
 
   get client(): ClientRecord {
@@ -202,30 +202,30 @@ export class Connection implements Receiver {
   }
 
   get receivedBytes(): number | null {
-    const isTheirs = this.#isReading || this.#socket.writableLength > this.#settings.limits.outputBytesMax;
-    return isTheirs ? this.#socket.bytesRead : null;
+    const isWaitingForSender = this.#isReading || this.#socket.writableLength > this.#settings.limits.outputBytesMax;
+    return isWaitingForSender ? this.#socket.bytesRead : null;
   }
 
   /** Deferred, because another connection is running now. */
-  goOn(): void {
+  resume(): void {
     setImmediate(() => this.run());
   }
 
-  giveUp(): void {
-    this.#refuse("stalled during a large request while other connections were waiting for memory");
+  abort(): void {
+    this.#reject("stalled during a large request while other connections were waiting for memory");
   }
 
   #mayReceive(sizeBytes: number, apiKey: number): boolean {
     const { advertised, incoming } = this.#settings;
     if (this.#isAuthenticated && !advertised.has(apiKey))
       throw new FrameError(`${sizeBytes} bytes that start with an unknown API key`);
-    this.#hasAsked = true;
+    this.#hasReservation = true;
     return incoming.take(this, sizeBytes, this.#isAuthenticated);
   }
 
-  #leaveMemory(): void {
-    this.#hasAsked = false;
-    this.#settings.incoming.leave(this);
+  #releaseMemory(): void {
+    this.#hasReservation = false;
+    this.#settings.incoming.release(this);
   }
 
   #explain(error: FrameTooLarge): string {
@@ -268,17 +268,17 @@ export class Connection implements Receiver {
   }
 
   /** Closes the connection and records the reason for the console. */
-  #refuse(reason: string, level: "info" | "warn" = "warn"): void {
-    this.#client.noteRefusal(reason);
+  #reject(reason: string, level: "info" | "warn" = "warn"): void {
+    this.#client.recordRejection(reason);
     this.#end(reason, level);
   }
 
   /** Stops reading at once, but responds and closes only after the delay, which slows down guessing (SA8). */
-  #reject(reason: string, delayMs = 0, respond?: () => void): void {
+  #rejectAfterDelay(reason: string, delayMs = 0, respond?: () => void): void {
     if (this.#closed || this.#silent || this.#ending) return;
-    if (delayMs === 0 && respond === undefined) return this.#refuse(reason);
+    if (delayMs === 0 && respond === undefined) return this.#reject(reason);
     this.#ending = true;
-    this.#client.noteRefusal(reason);
+    this.#client.recordRejection(reason);
     this.#logger("warn", `was disconnected: it ${reason}`);
     setTimeout(() => {
       respond?.();
@@ -291,25 +291,25 @@ export class Connection implements Receiver {
     if (this.#closed || this.#silent || this.#ending) return;
     this.#ending = true;
     this.#logger(level, `was disconnected: it ${reason}`);
-    this.#leave();
+    this.#closeSocket();
   }
 
   /** Flushes buffered output first, but waits only briefly for a remote side that does not read. */
-  #leave(): void {
+  #closeSocket(): void {
     this.#socket.destroySoon();
-    setTimeout(() => this.#socket.destroy(), LEAVE_TIMEOUT_MS).unref();
+    setTimeout(() => this.#socket.destroy(), CLOSE_TIMEOUT_MS).unref();
   }
 
   #onIdle(): void {
     // A connection that the listener has paused, or that waits for a response, is not idle.
-    if (this.#muteTimer !== null || this.#cutter.isWaiting || this.#outgoing.count > 0) return;
+    if (this.#muteTimer !== null || this.#decoder.isWaiting || this.#outgoing.count > 0) return;
     this.#end(`was idle for ${this.#settings.limits.idleTimeoutMs} ms`);
   }
 
   #onClosed(): void {
     this.#closed = true;
     this.#held = null;
-    this.#leaveMemory();
+    this.#releaseMemory();
     clearInterval(this.#idleTimer);
     if (this.#muteTimer) clearTimeout(this.#muteTimer);
     if (this.#authTimer) clearTimeout(this.#authTimer);

@@ -31,10 +31,10 @@ export class IncomingRequests {
   }
 
   /** Releases the receiver's reservation, after its request is dispatched or its connection has closed. */
-  leave(receiver: Receiver): void {
-    this.#ordinary.leave(receiver);
-    this.#large.leave(receiver);
-    this.#unauthenticated.leave(receiver);
+  release(receiver: Receiver): void {
+    this.#ordinary.release(receiver);
+    this.#large.release(receiver);
+    this.#unauthenticated.release(receiver);
   }
 
   #tick(): void {

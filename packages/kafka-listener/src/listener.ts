@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import type { FrameMemory, Logger } from "@vitrine/kafka-connections";
 import { ApiKey, CLIENT_ADVERTISED, PEER_ADVERTISED, type Advertised } from "@vitrine/protocol/types";
-import { Arrivals } from "./arrivals.ts";
-import { hostOf, RefusedClients, refusedArrival, remoteOf } from "./connected-client.ts";
+import { AcceptQueue } from "./arrivals.ts";
+import { hostOf, RejectedClients, rejectedConnection, remoteOf } from "./connected-client.ts";
 import { Connection, type ConnectionSettings } from "./connection.ts";
-import { BorrowedReads } from "./borrowed-reads.ts";
+import { SharedReadBuffer } from "./borrowed-reads.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
 import { clientSecurity } from "./security/client-security.ts";
 import { clusterSecurity } from "./security/cluster-security.ts";
@@ -84,7 +84,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
   const connections = new Set<Connection>();
   const waiting = new Set<Connection>();
   const endpointOf = new WeakMap<Socket, Endpoint>();
-  const refused = new RefusedClients();
+  const rejected = new RejectedClients();
   let retryTimer: NodeJS.Timeout | null = null;
   let lastId = 0;
   let isolated = false;
@@ -114,7 +114,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     handler: options.handler,
     logger,
     limits,
-    reads: new BorrowedReads(),
+    reads: new SharedReadBuffer(),
     frameMemory: memoryForRequests(options.allocate),
     incoming: new IncomingRequests(limits),
     shouldPauseProduce: options.shouldPauseProduce ?? (() => false),
@@ -132,13 +132,13 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     onClosed: (connection) => {
       connections.delete(connection);
       waiting.delete(connection);
-      if (connection.client.wasRefused) refused.add(connection.describe());
-      arrivals?.gone(hostOf(connection.remote));
+      if (connection.client.wasRejected) rejected.add(connection.describe());
+      acceptQueue?.onClosed(hostOf(connection.remote));
     },
   };
   const nextId = () => `${listener}-${(lastId += 1)}`;
-  const noteRejected = (remote: string, reason: string) => {
-    refused.add(refusedArrival(nextId(), remote, reason));
+  const recordRejected = (remote: string, reason: string) => {
+    rejected.add(rejectedConnection(nextId(), remote, reason));
     logger("info", `the ${listener} at ${remote} was disconnected: it ${reason}`);
   };
   const accept = (transport: Socket) => {
@@ -147,9 +147,9 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     const host = canonicalAddress(hostOf(remote).split("%")[0]!) ?? undefined;
     const reject = (reason: string | null) => {
       transport.destroy();
-      if (reason !== null) noteRejected(remote, reason);
+      if (reason !== null) recordRejected(remote, reason);
       // Deferred, because the accept queue may be calling.
-      queueMicrotask(() => arrivals?.gone(hostOf(remote)));
+      queueMicrotask(() => acceptQueue?.onClosed(hostOf(remote)));
     };
     // The client has reset the connection. Without its address, its requests would escape the ACLs that deny a host.
     if (host === undefined) return reject(null);
@@ -165,12 +165,12 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     else tls.accept(transport, (done) => (done.ok ? open(done.socket, done.subject) : reject(done.reason)));
   };
   const { admission } = options;
-  const arrivals =
+  const acceptQueue =
     admission === undefined
       ? null
-      : new Arrivals(admission, {
+      : new AcceptQueue(admission, {
           admitted: accept,
-          refused: (socket, reason) => noteRejected(remoteOf(socket), reason),
+          rejected: (socket, reason) => recordRejected(remoteOf(socket), reason),
         });
   const endRevoked = () => {
     for (const connection of connections) connection.endIfRevoked();
@@ -182,9 +182,8 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
   const endExcess = () => {
     const excess = admission?.excess ?? 0;
     if (excess === 0) return;
-    const quietFirst = [...connections].toSorted((a, b) => a.client.lastHeardMs - b.client.lastHeardMs);
-    for (const connection of quietFirst.slice(0, excess))
-      connection.refuseToKeep("too many connections (max.connections)");
+    const idleFirst = [...connections].toSorted((a, b) => a.client.lastActivityMs - b.client.lastActivityMs);
+    for (const connection of idleFirst.slice(0, excess)) connection.evict("too many connections (max.connections)");
   };
   const stopWatching = admission?.onChange(endExcess);
   const servers = endpoints.map((endpoint) => {
@@ -192,8 +191,8 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
       { pauseOnConnect: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 },
       (socket) => {
         endpointOf.set(socket, endpoint);
-        if (arrivals === null) accept(socket);
-        else arrivals.add(socket);
+        if (acceptQueue === null) accept(socket);
+        else acceptQueue.add(socket);
       },
     );
     server.maxConnections = limits.connectionsMax;
@@ -205,7 +204,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     if (retryTimer) clearTimeout(retryTimer);
     stopWatching?.();
     clearInterval(revocationTimer);
-    arrivals?.close();
+    acceptQueue?.close();
     for (const { tls } of endpoints) tls?.close();
     const closed = servers.map((server) => new Promise((done) => server.close(done)));
     for (const connection of connections) {
@@ -233,7 +232,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     get connectionCount() {
       return connections.size;
     },
-    clients: () => [...[...connections].map((connection) => connection.describe()), ...refused.list()],
+    clients: () => [...[...connections].map((connection) => connection.describe()), ...rejected.list()],
     outputBytes,
     isolate(on) {
       isolated = on;

@@ -9,9 +9,9 @@ export interface Receiver {
   /** Bytes received so far; null while the broker itself is not reading. */
   readonly receivedBytes: number | null;
   /** Called when its memory is available. */
-  goOn(): void;
+  resume(): void;
   /** Called when it has blocked others for too long; it must close its connection. */
-  giveUp(): void;
+  abort(): void;
 }
 
 interface Holder {
@@ -57,11 +57,11 @@ export class ReceivingMemory {
   }
 
   /** Releases the receiver's reservation, or removes it from the queue. */
-  leave(receiver: Receiver): void {
+  release(receiver: Receiver): void {
     this.#takenBytes -= this.#holders.get(receiver)?.sizeBytes ?? 0;
     this.#holders.delete(receiver);
     this.#waiting.delete(receiver);
-    for (const next of this.#serve()) next.goOn();
+    for (const next of this.#serve()) next.resume();
   }
 
   /** Call every second while any receiver is waiting. */
@@ -72,7 +72,7 @@ export class ReceivingMemory {
         receivedBytes !== null && holder.seenBytes !== null && receivedBytes - holder.seenBytes < PROGRESS_BYTES;
       holder.seenBytes = receivedBytes;
       holder.quietTicks = isQuiet ? holder.quietTicks + 1 : 0;
-      if (holder.quietTicks >= QUIET_TICKS_MAX) receiver.giveUp();
+      if (holder.quietTicks >= QUIET_TICKS_MAX) receiver.abort();
     }
   }
 

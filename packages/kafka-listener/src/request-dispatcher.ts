@@ -46,7 +46,7 @@ export class RequestDispatcher {
       remote: accepted.remote,
       principal: accepted.caller.principal,
       software: () => host.client.software,
-      noteRefusal: (reason) => host.client.noteRefusal(reason),
+      recordRejection: (reason) => host.client.recordRejection(reason),
       onClosed: (listener) => (this.#closeListeners ? this.#closeListeners.push(listener) : listener()),
       takesPieces: true,
     };
@@ -68,12 +68,12 @@ export class RequestDispatcher {
     const { apiKey, apiVersion } = numbers;
     const { advertised, handler } = this.#settings;
     const host = this.#host;
-    host.client.noteRequest(numbers);
+    host.client.recordRequest(numbers);
     if (!isServed(advertised, apiKey, apiVersion)) return this.#unsupported(frame, numbers);
     if (this.sasl?.admits(frame, numbers) === false) return;
     const { header, body } = decodeRequest(frame);
     if (apiKey === ApiKey.Produce) attachFrame(body as object, frame);
-    host.client.introduce(header.clientId, apiKey, apiVersion, body);
+    host.client.identify(header.clientId, apiKey, apiVersion, body);
     const rejection = this.#accepted.caller.checkRequest?.(apiKey, body);
     if (rejection) return host.reject(rejection);
     if (apiKey === ApiKey.SaslHandshake)
@@ -133,7 +133,7 @@ export class RequestDispatcher {
       protocol: protocolName(this.#accepted.security),
       isClosed: () => host.isClosed(),
       reserve: () => this.#reserve(0),
-      identified: (clientId) => host.client.introduce(clientId, ApiKey.SaslHandshake, 0, null),
+      identified: (clientId) => host.client.identify(clientId, ApiKey.SaslHandshake, 0, null),
       authenticated: (principal) => {
         this.#context = { ...this.#context, principal };
         host.authenticated();

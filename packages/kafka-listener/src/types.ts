@@ -45,7 +45,7 @@ export interface Admission {
   readonly excess: number;
   admit(remoteAddress: string, nowMs: number): Arrival;
   /** An admitted connection has closed. */
-  gone(remoteAddress: string): void;
+  onClosed(remoteAddress: string): void;
   /** Subscribes to changes of the limits. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
 }

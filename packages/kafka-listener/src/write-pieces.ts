@@ -6,7 +6,7 @@ import { copyInto } from "@vitrine/protocol/copy-into";
 const ONE_PIECE_BYTES = 32 * 1024;
 
 /** Shared by all sockets, because most writes complete synchronously. */
-let together = Buffer.allocUnsafeSlow(ONE_PIECE_BYTES);
+let joined = Buffer.allocUnsafeSlow(ONE_PIECE_BYTES);
 
 /** Writes buffers with as few system calls as possible. */
 export function writePieces(socket: Socket, pieces: readonly Uint8Array[]): void {
@@ -20,12 +20,12 @@ export function writePieces(socket: Socket, pieces: readonly Uint8Array[]): void
   if (sizeBytes <= ONE_PIECE_BYTES && !(socket instanceof TLSSocket)) {
     let at = 0;
     for (const piece of pieces) {
-      copyInto(together, piece, at);
+      copyInto(joined, piece, at);
       at += piece.length;
     }
-    socket.write(together.subarray(0, sizeBytes));
+    socket.write(joined.subarray(0, sizeBytes));
     // The socket still references the buffer, so it cannot be reused.
-    if (socket.writableLength > 0) together = Buffer.allocUnsafeSlow(ONE_PIECE_BYTES);
+    if (socket.writableLength > 0) joined = Buffer.allocUnsafeSlow(ONE_PIECE_BYTES);
     return;
   }
   socket.cork();

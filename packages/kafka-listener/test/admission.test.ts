@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
 import { ConnectionQuotas } from "../../broker/src/quotas/connection-quotas.ts";
 import { type ClientQuota, quotaKey } from "../../metadata/src/image/image.ts";
-import { askFrame, cluster, Inbox, Opened } from "./support.ts";
+import { requestFrame, cluster, Inbox, Opened } from "./support.ts";
 
 let opened = new Opened();
 afterEach(async () => {
@@ -35,26 +35,26 @@ function stopClock(): (ms: number) => void {
 }
 
 /** Sends a request, and resolves when it gets a response or the connection closes. */
-function askOn(socket: Socket): Promise<"answered" | "closed"> {
+function requestOn(socket: Socket): Promise<"answered" | "closed"> {
   return new Promise((resolve) => {
     socket.once("data", () => resolve("answered")).once("close", () => resolve("closed"));
-    socket.write(askFrame(1));
+    socket.write(requestFrame(1));
   });
 }
 
 test("a connection beyond max.connections waits unread until another one ends", async () => {
   const { listener } = await limited({ "max.connections": "1" });
   const first = await opened.raw(listener.port);
-  expect(await askOn(first)).toBe("answered");
+  expect(await requestOn(first)).toBe("answered");
   const second = await opened.raw(listener.port);
-  let isAnswered = false;
-  const outcome = askOn(second).then((said) => {
-    isAnswered = true;
-    return said;
+  let hasResponse = false;
+  const outcome = requestOn(second).then((result) => {
+    hasResponse = true;
+    return result;
   });
-  first.write(askFrame(2));
+  first.write(requestFrame(2));
   await once(first, "data");
-  expect([isAnswered, listener.connectionCount]).toEqual([false, 1]);
+  expect([hasResponse, listener.connectionCount]).toEqual([false, 1]);
   first.destroy();
   expect(await outcome).toBe("answered");
 });
@@ -62,15 +62,15 @@ test("a connection beyond max.connections waits unread until another one ends", 
 test("a connection beyond max.connections.per.ip is closed, and the reason is recorded", async () => {
   const { listener } = await limited({ "max.connections.per.ip": "1" });
   const first = await opened.raw(listener.port);
-  expect(await askOn(first)).toBe("answered");
-  expect(await askOn(await opened.raw(listener.port))).toBe("closed");
+  expect(await requestOn(first)).toBe("answered");
+  expect(await requestOn(await opened.raw(listener.port))).toBe("closed");
   expect(listener.clients().find(({ closedMs }) => closedMs !== null)).toMatchObject({
     refusal: "reached its limit of 1 connections (max.connections.per.ip)",
     refusals: 1,
   });
   first.destroy();
   await once(first, "close");
-  for (;;) if ((await askOn(await opened.raw(listener.port))) === "answered") break;
+  for (;;) if ((await requestOn(await opened.raw(listener.port))) === "answered") break;
 });
 
 test("connections above max.connection.creation.rate are delayed, and all are served", async () => {
@@ -80,10 +80,10 @@ test("connections above max.connection.creation.rate are delayed, and all are se
   // 20 per second are 4 per window of 200 ms.
   const early = [];
   for (let i = 0; i < 4; i++) early.push(await opened.raw(listener.port));
-  for (const socket of early) expect(await askOn(socket)).toBe("answered");
-  const late = askOn(await opened.raw(listener.port));
+  for (const socket of early) expect(await requestOn(socket)).toBe("answered");
+  const late = requestOn(await opened.raw(listener.port));
   await expect.poll(() => pace.mock.calls.length).toBe(5);
-  expect(await askOn(early[0]!)).toBe("answered");
+  expect(await requestOn(early[0]!)).toBe("answered");
   expect(listener.connectionCount).toBe(4);
   advance(200);
   expect(await late).toBe("answered");
@@ -92,25 +92,25 @@ test("connections above max.connection.creation.rate are delayed, and all are se
 test("an address above its connection_creation_rate is rejected, and admitted again later", async () => {
   const advance = stopClock();
   const { listener } = await limited({}, 10);
-  const outcomes = await Promise.all(Array.from({ length: 8 }, async () => askOn(await opened.raw(listener.port))));
+  const outcomes = await Promise.all(Array.from({ length: 8 }, async () => requestOn(await opened.raw(listener.port))));
   expect(new Set(outcomes)).toEqual(new Set(["answered", "closed"]));
   expect(listener.clients().find(({ closedMs }) => closedMs !== null)!.refusal).toContain("connection_creation_rate");
   advance(1_000);
-  expect(await askOn(await opened.raw(listener.port))).toBe("answered");
+  expect(await requestOn(await opened.raw(listener.port))).toBe("answered");
 });
 
 test("lowering max.connections closes the longest idle connections", async () => {
   const { listener, settings, update } = await limited({ "max.connections": "3" });
   const sockets = [await opened.raw(listener.port), await opened.raw(listener.port), await opened.raw(listener.port)];
-  for (const socket of sockets) expect(await askOn(socket)).toBe("answered");
+  for (const socket of sockets) expect(await requestOn(socket)).toBe("answered");
   // Requests within the same millisecond would have equal idle times.
   for (const start = Date.now(); Date.now() === start;) await new Promise(setImmediate);
-  expect(await askOn(sockets[0]!)).toBe("answered");
+  expect(await requestOn(sockets[0]!)).toBe("answered");
   settings["max.connections"] = "1";
   const ended = Promise.all(sockets.slice(1).map((socket) => once(socket, "close")));
   update();
   await ended;
-  expect(await askOn(sockets[0]!)).toBe("answered");
+  expect(await requestOn(sockets[0]!)).toBe("answered");
 });
 
 test("closing a listener closes its queued connections", async () => {

@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { connect, createServer, Socket, type AddressInfo } from "node:net";
 import { expect, test } from "vitest";
-import { BorrowedReads } from "../src/borrowed-reads.ts";
+import { SharedReadBuffer } from "../src/borrowed-reads.ts";
 
 test("many sockets read through one buffer, and the server still counts its connections", async () => {
-  const reads = new BorrowedReads();
+  const reads = new SharedReadBuffer();
   const buffers = new Set<ArrayBufferLike>();
   const received = new Map<Socket, string>();
   const server = createServer({ pauseOnConnect: true }, (accepted) => {
@@ -30,7 +30,7 @@ test("many sockets read through one buffer, and the server still counts its conn
 test("a socket without the expected private fields falls back to data events", () => {
   const taken: string[] = [];
   const strange = new Socket();
-  const socket = new BorrowedReads().attach(strange, (chunk) => taken.push(Buffer.from(chunk).toString()));
+  const socket = new SharedReadBuffer().attach(strange, (chunk) => taken.push(Buffer.from(chunk).toString()));
   expect(socket).toBe(strange);
   socket.emit("data", Buffer.from("vitrine"));
   expect(taken).toEqual(["vitrine"]);

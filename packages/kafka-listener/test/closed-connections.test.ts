@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
-import { askFrame, Inbox, Opened } from "./support.ts";
+import { requestFrame, Inbox, Opened } from "./support.ts";
 
 const opened = new Opened();
 afterEach(() => opened.close());
@@ -12,7 +12,7 @@ test("SH6 a close is reported while a request waits, and at once to a later list
   const { port } = await opened.listen({ handler });
   const socket = connect(port, "127.0.0.1");
   await once(socket, "connect");
-  socket.write(askFrame(1));
+  socket.write(requestFrame(1));
   const { from } = (await handler.count(1))[0]!;
   const closed = new Promise<void>((resolve) => from.onClosed!(resolve));
   socket.destroy();

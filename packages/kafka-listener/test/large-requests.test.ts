@@ -26,29 +26,29 @@ async function listening() {
 test("B70 a request of 90 MiB arrives intact, with one allocation", async () => {
   const handler = new Inbox();
   handler.auto = ({ reply }) => reply(newProduceResponse());
-  const asked: number[] = [];
+  const requested: number[] = [];
   const allocate = (sizeBytes: number) => {
-    asked.push(sizeBytes);
+    requested.push(sizeBytes);
     return new Uint8Array(new SharedArrayBuffer(sizeBytes));
   };
   const { port } = await opened.listen({ handler, allocate });
   const client = await opened.client(port);
   await client.request(ApiKey.Produce, 9, produce(1, 90 * MIB));
   expect(handler.seen.map(({ request }) => recordBytes(request.body))).toEqual([90 * MIB]);
-  expect(asked).toEqual([expect.any(Number)]);
+  expect(requested).toEqual([expect.any(Number)]);
 });
 
 test("B70 a request beyond the memory limit waits unread until the previous one is handled", async () => {
   const { handler, port } = await listening();
   const [first, second] = [await opened.raw(port), await opened.raw(port)];
   const small = await opened.client(port);
-  const askSmall = () => small.request(ApiKey.Produce, 9, produce(1, 512 * 1024));
+  const sendSmall = () => small.request(ApiKey.Produce, 9, produce(1, 512 * 1024));
   const frame = produceFrame(3 * MIB);
   first.write(frame.subarray(0, 2 * MIB));
   // Once this has its response, the listener has read from both connections.
-  await askSmall();
+  await sendSmall();
   second.write(frame);
-  await askSmall();
+  await sendSmall();
   expect(handler.seen).toHaveLength(2);
   first.write(frame.subarray(2 * MIB));
   const seen = await handler.count(4);

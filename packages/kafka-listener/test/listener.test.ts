@@ -14,7 +14,7 @@ import {
   newSaslHandshakeResponse,
   newVoteRequest,
 } from "@vitrine/protocol";
-import { ask, askFrame, cluster, Inbox, Opened, produce } from "./support.ts";
+import { clusterRequest, requestFrame, cluster, Inbox, Opened, produce } from "./support.ts";
 
 let opened = new Opened();
 afterEach(async () => {
@@ -28,12 +28,12 @@ describe("requests and responses", () => {
     const { port } = await opened.listen({ handler });
     const client = await opened.client(port);
     const order: string[] = [];
-    const answers = ["a", "b", "c", "d"].map(() =>
-      client.request(ApiKey.DescribeCluster, 2, ask).then((body) => order.push(body.clusterId)),
+    const responses = ["a", "b", "c", "d"].map(() =>
+      client.request(ApiKey.DescribeCluster, 2, clusterRequest).then((body) => order.push(body.clusterId)),
     );
     const seen = await handler.count(4);
     for (const index of [3, 1, 0, 2]) seen[index]!.reply(cluster("abcd"[index]!));
-    await Promise.all(answers);
+    await Promise.all(responses);
     expect(order).toEqual(["a", "b", "c", "d"]);
   });
 
@@ -43,7 +43,7 @@ describe("requests and responses", () => {
     const { port } = await opened.listen({ handler });
     const client = await opened.client(port);
     const bodies = await Promise.all(
-      Array.from({ length: 1000 }, () => client.request(ApiKey.DescribeCluster, 1, ask)),
+      Array.from({ length: 1000 }, () => client.request(ApiKey.DescribeCluster, 1, clusterRequest)),
     );
     expect(bodies.every((body) => body.clusterId === "vitrine")).toBe(true);
   });
@@ -55,13 +55,14 @@ describe("requests and responses", () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     onTestFinished(() => void vi.useRealTimers());
     const muteMs = 150;
-    const first = throttled.request(ApiKey.DescribeCluster, 2, ask);
+    const first = throttled.request(ApiKey.DescribeCluster, 2, clusterRequest);
     (await handler.count(1))[0]!.reply(cluster("first"), muteMs);
     expect((await first).clusterId).toBe("first");
     handler.auto = ({ request, reply }) => reply(cluster(request.apiVersion === 2 ? "second" : "other"));
-    const second = throttled.request(ApiKey.DescribeCluster, 2, ask);
+    const second = throttled.request(ApiKey.DescribeCluster, 2, clusterRequest);
     vi.advanceTimersByTime(muteMs - 1);
-    for (let i = 0; i < 2; i++) expect((await other.request(ApiKey.DescribeCluster, 1, ask)).clusterId).toBe("other");
+    for (let i = 0; i < 2; i++)
+      expect((await other.request(ApiKey.DescribeCluster, 1, clusterRequest)).clusterId).toBe("other");
     expect(handler.seen.map(({ request }) => request.apiVersion)).toEqual([2, 1, 1]);
     vi.advanceTimersByTime(1);
     expect((await second).clusterId).toBe("second");
@@ -73,7 +74,7 @@ describe("requests and responses", () => {
     const { port } = await opened.listen({ handler });
     const socket = await opened.raw(port);
     socket.setNoDelay(true);
-    for (const byte of askFrame(77)) {
+    for (const byte of requestFrame(77)) {
       socket.write(Buffer.of(byte));
       await new Promise(setImmediate);
     }
@@ -90,7 +91,7 @@ describe("requests and responses", () => {
     const { port } = await opened.listen({ handler });
     const client = await opened.client(port);
     void client.request(ApiKey.Produce, 9, produce(0));
-    expect(await client.request(ApiKey.DescribeCluster, 0, ask)).toMatchObject({ clusterId: "after" });
+    expect(await client.request(ApiKey.DescribeCluster, 0, clusterRequest)).toMatchObject({ clusterId: "after" });
     expect(handler.seen[0]!.request).toMatchObject({ apiKey: 0, apiVersion: 9, body: { acks: 0 } });
   });
 
@@ -98,21 +99,21 @@ describe("requests and responses", () => {
     const handler = new Inbox();
     const { port } = await opened.listen({ handler });
     const client = await opened.client(port);
-    const first = client.request(ApiKey.DescribeCluster, 0, ask);
-    const second = client.request(ApiKey.DescribeCluster, 0, ask);
-    const refused = second.catch((error: Error) => error.message);
+    const first = client.request(ApiKey.DescribeCluster, 0, clusterRequest);
+    const second = client.request(ApiKey.DescribeCluster, 0, clusterRequest);
+    const rejected = second.catch((error: Error) => error.message);
     const seen = await handler.count(2);
     seen[1]!.reply("close");
     seen[0]!.reply(cluster("first"));
     expect(await first).toMatchObject({ clusterId: "first" });
-    expect(await refused).toContain("closed");
+    expect(await rejected).toContain("closed");
   });
 
   test("the handler learns where a request comes from", async () => {
     const handler = new Inbox();
     handler.auto = ({ reply }) => reply(cluster("x"));
     const { port } = await opened.listen({ handler });
-    await (await opened.client(port)).request(ApiKey.DescribeCluster, 0, ask);
+    await (await opened.client(port)).request(ApiKey.DescribeCluster, 0, clusterRequest);
     expect(handler.seen[0]!.from).toMatchObject({
       listener: "client",
       remote: expect.stringMatching(/^127\.0\.0\.1:\d+$/),
@@ -144,7 +145,7 @@ describe("versions", () => {
     const { port } = await opened.listen({ handler });
     const socket = await opened.raw(port);
     const frame = Buffer.from(
-      body === null ? askFrame(1) : encodeRequest({ apiKey, apiVersion, correlationId: 1, clientId: null }, body),
+      body === null ? requestFrame(1) : encodeRequest({ apiKey, apiVersion, correlationId: 1, clientId: null }, body),
     );
     frame.writeInt16BE(apiKey, 4);
     frame.writeInt16BE(apiVersion, 6);
@@ -172,7 +173,7 @@ test("a SASL request on a listener without SASL reaches the handler, and the con
   const client = await opened.client(port);
   const handshake = newSaslHandshakeRequest({ mechanism: "PLAIN" });
   expect(await client.request(ApiKey.SaslHandshake, 1, handshake)).toMatchObject({ errorCode: 34 });
-  expect(await client.request(ApiKey.DescribeCluster, 0, ask)).toMatchObject({ clusterId: "x" });
+  expect(await client.request(ApiKey.DescribeCluster, 0, clusterRequest)).toMatchObject({ clusterId: "x" });
 });
 
 describe("malformed input and slow clients", () => {
@@ -181,23 +182,23 @@ describe("malformed input and slow clients", () => {
     ["a negative length", Buffer.from("ffffffff00", "hex"), /length of -1/],
     ["a frame without a header", Buffer.from("0000000200ff", "hex"), /must have at least 8 bytes/],
     ["a body that is none", Buffer.from("0000000a" + "00030009" + "00000001" + "ffff", "hex"), /Metadata request v9/],
-  ])("%s closes only its own connection and is logged", async (_what, bytes, says) => {
+  ])("%s closes only its own connection and is logged", async (_what, bytes, message) => {
     const handler = new Inbox();
     handler.auto = ({ reply }) => reply(cluster("alive"));
     const { port } = await opened.listen({ handler });
     const socket = await opened.raw(port);
     socket.write(bytes);
     await once(socket, "close");
-    await opened.expectLogged(says);
+    await opened.expectLogged(message);
     const client = await opened.client(port);
-    expect(await client.request(ApiKey.DescribeCluster, 0, ask)).toMatchObject({ clusterId: "alive" });
+    expect(await client.request(ApiKey.DescribeCluster, 0, clusterRequest)).toMatchObject({ clusterId: "alive" });
   });
 
   test("half a frame and a closed socket leave nothing behind", async () => {
     const handler = new Inbox();
     const listener = await opened.listen({ handler });
     const socket = await opened.raw(listener.port);
-    socket.end(Buffer.from(askFrame(1)).subarray(0, 9));
+    socket.end(Buffer.from(requestFrame(1)).subarray(0, 9));
     await once(socket, "close");
     expect(listener.connectionCount).toBe(0);
     expect(handler.seen).toHaveLength(0);
@@ -259,10 +260,10 @@ describe("malformed input and slow clients", () => {
       abortedTransactions: null,
       preferredReadReplica: -1,
     };
-    const asked: number[] = [];
+    const requested: number[] = [];
     handler.auto = ({ request, reply }) => {
       const { maxBytes } = request.body as ReturnType<typeof newFetchRequest>;
-      asked.push(maxBytes);
+      requested.push(maxBytes);
       const partitions = [{ ...partition, records: new Uint8Array(maxBytes) }];
       reply(newFetchResponse({ responses: [{ ...topic, partitions }] }));
     };
@@ -274,22 +275,22 @@ describe("malformed input and slow clients", () => {
       { apiKey: ApiKey.Fetch, apiVersion: 4, correlationId: 0, clientId: null },
       newFetchRequest({ maxBytes: much }),
     );
-    const ask = async () => {
+    const send = async () => {
       const socket = await opened.raw(listener.port);
       socket.pause();
       socket.write(frame);
-      await handler.count(asked.length + 1);
+      await handler.count(requested.length + 1);
       return socket;
     };
-    const deaf = [await ask()];
-    expect(asked).toEqual([much]);
+    const stalled = [await send()];
+    expect(requested).toEqual([much]);
     // The total is cached for a few milliseconds, so a few more fetches may be uncapped.
-    while (asked.at(-1) === much) deaf.push(await ask());
-    expect(asked.at(-1)).toBe(little);
+    while (requested.at(-1) === much) stalled.push(await send());
+    expect(requested.at(-1)).toBe(little);
     expect(listener.outputBytes()).toBeGreaterThan(24 << 20);
-    for (const socket of deaf) socket.destroy();
-    while (asked.at(-1) === little) (await ask()).destroy();
-    expect(asked.at(-1)).toBe(much);
+    for (const socket of stalled) socket.destroy();
+    while (requested.at(-1) === little) (await send()).destroy();
+    expect(requested.at(-1)).toBe(much);
   });
 
   test("produce requests wait while the disk is behind, and other connections continue", async () => {
@@ -297,17 +298,17 @@ describe("malformed input and slow clients", () => {
     handler.auto = ({ request, reply }) =>
       reply(request.apiKey === ApiKey.Produce ? newProduceResponse() : cluster("x"));
     let behind = true;
-    let asked = 0;
+    let requested = 0;
     const shouldPauseProduce = () => {
-      asked += 1;
+      requested += 1;
       return behind;
     };
     const { port } = await opened.listen({ handler, shouldPauseProduce });
     const producer = await opened.client(port);
     const produced = producer.request(ApiKey.Produce, 9, produce(-1));
-    const behindIt = producer.request(ApiKey.DescribeCluster, 0, ask);
+    const behindIt = producer.request(ApiKey.DescribeCluster, 0, clusterRequest);
     const other = await opened.client(port);
-    while (asked < 3) await other.request(ApiKey.DescribeCluster, 0, ask);
+    while (requested < 3) await other.request(ApiKey.DescribeCluster, 0, clusterRequest);
     expect(handler.seen.some(({ request }) => request.apiKey === ApiKey.Produce)).toBe(false);
     behind = false;
     await produced;
@@ -318,17 +319,17 @@ describe("malformed input and slow clients", () => {
     const handler = new Inbox();
     const { port } = await opened.listen({ handler, limits: { inFlightFetchesMax: 2 } });
     const client = await opened.client(port);
-    const answers = Array.from({ length: 5 }, () => client.request(ApiKey.Fetch, 4, newFetchRequest()));
+    const responses = Array.from({ length: 5 }, () => client.request(ApiKey.Fetch, 4, newFetchRequest()));
     await handler.count(2);
     const other = await opened.client(port);
-    const probe = other.request(ApiKey.DescribeCluster, 0, ask);
+    const probe = other.request(ApiKey.DescribeCluster, 0, clusterRequest);
     (await handler.count(3)).at(-1)!.reply(cluster("x"));
     await probe;
     expect(handler.seen.filter(({ request }) => request.apiKey === ApiKey.Fetch)).toHaveLength(2);
     handler.auto = ({ reply }) => reply(newFetchResponse());
     for (const { request, reply } of handler.seen.slice())
       if (request.apiKey === ApiKey.Fetch) reply(newFetchResponse());
-    await Promise.all(answers);
+    await Promise.all(responses);
   });
 
   test("connections beyond the limit are dropped until one closes", async () => {
@@ -336,15 +337,15 @@ describe("malformed input and slow clients", () => {
     handler.auto = ({ reply }) => reply(cluster("x"));
     const { port } = await opened.listen({ handler, limits: { connectionsMax: 1 } });
     const first = await opened.client(port);
-    await first.request(ApiKey.DescribeCluster, 0, ask);
+    await first.request(ApiKey.DescribeCluster, 0, clusterRequest);
     const socket = await opened.raw(port);
     await once(socket, "close");
     await opened.expectLogged(/refused/);
     first.close();
     for (;;) {
       const again = await opened.client(port);
-      const answer = await again.request(ApiKey.DescribeCluster, 0, ask).catch(() => null);
-      if (answer !== null) break;
+      const response = await again.request(ApiKey.DescribeCluster, 0, clusterRequest).catch(() => null);
+      if (response !== null) break;
     }
   });
 

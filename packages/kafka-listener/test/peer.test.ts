@@ -5,7 +5,7 @@ import { createServer, type AddressInfo } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { ApiKey, CLIENT_ADVERTISED, newFetchRequest, newProduceRequest } from "@vitrine/protocol";
 import { ClientConnection, TcpPeerNetwork } from "@vitrine/kafka-connections";
-import { ask, askFrame, askPeer, cluster, Events, Inbox, Opened } from "./support.ts";
+import { clusterRequest, requestFrame, callPeer, cluster, Events, Inbox, Opened } from "./support.ts";
 
 const secret = "open sesame";
 let opened = new Opened();
@@ -32,7 +32,7 @@ describe("the cluster secret", () => {
     const { handler, port } = await peer();
     handler.auto = ({ reply }) => reply(cluster("c"));
     const { network: net, events } = network(port);
-    expect(await askPeer(net, 2)).toMatchObject({ ok: true, body: { clusterId: "c" } });
+    expect(await callPeer(net, 2)).toMatchObject({ ok: true, body: { clusterId: "c" } });
     expect(handler.seen[0]!.from.listener).toBe("peer");
     expect(events.all).toEqual(["connected 2"]);
   });
@@ -44,7 +44,7 @@ describe("the cluster secret", () => {
       auth: { user: "1", secret: "wrong" },
       logger: (_level, message) => logger.push(message),
     });
-    expect(await askPeer(net, 2)).toEqual({ ok: false, reason: "not-sent" });
+    expect(await callPeer(net, 2)).toEqual({ ok: false, reason: "not-sent" });
     await opened.expectLogged(/wrong cluster secret/);
     expect(logger.join()).toContain("Both nodes need the same cluster secret");
     expect(handler.seen).toHaveLength(0);
@@ -53,7 +53,7 @@ describe("the cluster secret", () => {
   test("no request is served before authentication", async () => {
     const { handler, port } = await peer();
     const socket = await opened.raw(port);
-    socket.write(askFrame(1));
+    socket.write(requestFrame(1));
     await once(socket, "close");
     await opened.expectLogged(/before the cluster secret/);
     expect(handler.seen).toHaveLength(0);
@@ -70,8 +70,8 @@ describe("the cluster secret", () => {
   test("a mechanism other than PLAIN gets error 33 with the list", async () => {
     const { port } = await peer();
     const client = await opened.client(port);
-    const answer = await client.request(ApiKey.SaslHandshake, 1, { mechanism: "SCRAM-SHA-512" });
-    expect(answer).toEqual({ errorCode: 33, mechanisms: ["PLAIN"] });
+    const response = await client.request(ApiKey.SaslHandshake, 1, { mechanism: "SCRAM-SHA-512" });
+    expect(response).toEqual({ errorCode: 33, mechanisms: ["PLAIN"] });
     await client.whenEnded();
   });
 });
@@ -80,28 +80,28 @@ describe("requests to peers", () => {
   test("connections do not block each other, and each preserves its order", async () => {
     const { handler, port } = await peer();
     const { network: net } = network(port);
-    const parked = askPeer(net, 2, "replication");
+    const parked = callPeer(net, 2, "replication");
     const [first] = await handler.count(1);
-    const quick = askPeer(net, 2, "control");
+    const quick = callPeer(net, 2, "control");
     (await handler.count(2))[1]!.reply(cluster("quick"));
     expect(await quick).toMatchObject({ ok: true });
     const order: string[] = [];
-    const noted = [
+    const recorded = [
       parked.then(() => order.push("parked")),
-      askPeer(net, 2, "replication").then(() => order.push("behind")),
+      callPeer(net, 2, "replication").then(() => order.push("behind")),
     ];
     (await handler.count(3))[2]!.reply(cluster("behind"));
     first!.reply(cluster("late"));
     expect(await parked).toMatchObject({ ok: true, body: { clusterId: "late" } });
-    await Promise.all(noted);
+    await Promise.all(recorded);
     expect(order).toEqual(["parked", "behind"]);
   });
 
   test("long polls get their own connections up to a limit, and further ones queue", async () => {
     const { handler, listener, port } = await peer();
     const { network: net } = network(port, { pollConnectionsMax: 3, pollQueuedMax: 2 });
-    const results = Array.from({ length: 5 }, () => askPeer(net, 2, "poll"));
-    expect(await askPeer(net, 2, "poll")).toEqual({ ok: false, reason: "not-sent" });
+    const results = Array.from({ length: 5 }, () => callPeer(net, 2, "poll"));
+    expect(await callPeer(net, 2, "poll")).toEqual({ ok: false, reason: "not-sent" });
     const seen = await handler.count(3);
     expect(new Set(seen.map(({ from }) => from.connectionId)).size).toBe(3);
     expect(listener.connectionCount).toBe(3);
@@ -114,9 +114,9 @@ describe("requests to peers", () => {
   test("a follower is not blocked when consumers exhaust their pool", async () => {
     const { handler, port } = await peer();
     const { network: net } = network(port, { pollConnectionsMax: 1 });
-    const readers = [askPeer(net, 2, "poll"), askPeer(net, 2, "poll")];
+    const readers = [callPeer(net, 2, "poll"), callPeer(net, 2, "poll")];
     await handler.count(1);
-    const follower = askPeer(net, 2, "follow");
+    const follower = callPeer(net, 2, "follow");
     (await handler.count(2))[1]!.reply(cluster("copied"));
     expect(await follower).toMatchObject({ ok: true, body: { clusterId: "copied" } });
     handler.auto = ({ reply }) => reply(cluster("read"));
@@ -128,11 +128,11 @@ describe("requests to peers", () => {
     const { handler, port } = await peer();
     const { network: net } = network(port);
     // Connect first: a request that times out while connecting is "not-sent".
-    const first = askPeer(net, 2);
+    const first = callPeer(net, 2);
     (await handler.count(1))[0]!.reply(cluster("first"));
     await first;
-    expect(await askPeer(net, 2, "control", 30)).toEqual({ ok: false, reason: "timeout" });
-    const next = askPeer(net, 2);
+    expect(await callPeer(net, 2, "control", 30)).toEqual({ ok: false, reason: "timeout" });
+    const next = callPeer(net, 2);
     const seen = await handler.count(3);
     seen[1]!.reply(cluster("late"));
     seen[2]!.reply(cluster("next"));
@@ -142,7 +142,7 @@ describe("requests to peers", () => {
   test("requests to an unknown node or in an unsupported version are not sent", async () => {
     const { port } = await peer();
     const { network: net } = network(port, { advertised: CLIENT_ADVERTISED });
-    expect(await askPeer(net, 9)).toEqual({ ok: false, reason: "not-sent" });
+    expect(await callPeer(net, 9)).toEqual({ ok: false, reason: "not-sent" });
     const request = { apiKey: ApiKey.Fetch, apiVersion: 19, clientId: null, body: newFetchRequest() };
     const result = await new Promise((resolve) => net.request(2, "data", request, 100, resolve));
     expect(result).toEqual({ ok: false, reason: "not-sent" });
@@ -161,7 +161,7 @@ describe("requests to peers", () => {
     handler.auto = ({ reply, from }) => reply(cluster(from.listener));
     const { port } = await opened.listen({ handler });
     const { network: net } = network(port, { auth: null, advertised: CLIENT_ADVERTISED });
-    expect(await askPeer(net, 2)).toMatchObject({ ok: true, body: { clusterId: "client" } });
+    expect(await callPeer(net, 2)).toMatchObject({ ok: true, body: { clusterId: "client" } });
   });
 });
 
@@ -170,7 +170,7 @@ describe("dead, broken and silent peers", () => {
     const { listener, port } = await peer();
     await listener.close();
     const { network: net, events } = network(port);
-    expect(await askPeer(net, 2)).toEqual({ ok: false, reason: "refused" });
+    expect(await callPeer(net, 2)).toEqual({ ok: false, reason: "refused" });
     await events.until("refused 2");
     expect(events.all).not.toContain("connected 2");
   });
@@ -178,8 +178,8 @@ describe("dead, broken and silent peers", () => {
   test("a dead peer is reported as lost and then refuses connections, and requests in flight fail", async () => {
     const { handler, listener, port } = await peer();
     const { network: net, events } = network(port);
-    const inFlight = askPeer(net, 2);
-    const parked = askPeer(net, 2, "replication");
+    const inFlight = callPeer(net, 2);
+    const parked = callPeer(net, 2, "replication");
     await handler.count(2);
     await listener.close();
     expect(await inFlight).toEqual({ ok: false, reason: "disconnected" });
@@ -192,12 +192,12 @@ describe("dead, broken and silent peers", () => {
     const { handler, port } = await peer();
     handler.auto = ({ reply }) => reply("close");
     const { network: net, events } = network(port);
-    expect(await askPeer(net, 2)).toEqual({ ok: false, reason: "disconnected" });
+    expect(await callPeer(net, 2)).toEqual({ ok: false, reason: "disconnected" });
     await events.until("lost 2");
     while (events.all.length < 3) await events.until("connected 2", "lost 2").then(() => new Promise(setImmediate));
     expect(events.all).toEqual(["connected 2", "lost 2", "connected 2"]);
     handler.auto = ({ reply }) => reply(cluster("again"));
-    expect(await askPeer(net, 2)).toMatchObject({ ok: true });
+    expect(await callPeer(net, 2)).toMatchObject({ ok: true });
   });
 
   test("a probe distinguishes a live peer from a dead one", async () => {
@@ -215,7 +215,7 @@ describe("dead, broken and silent peers", () => {
     const silent = createServer(() => {});
     await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
     const { network: net, events } = network((silent.address() as AddressInfo).port, { connectTimeoutMs: 30 });
-    expect(await askPeer(net, 2)).toEqual({ ok: false, reason: "not-sent" });
+    expect(await callPeer(net, 2)).toEqual({ ok: false, reason: "not-sent" });
     expect(events.all).toEqual([]);
     net.close();
     silent.close();
@@ -227,9 +227,9 @@ describe("dead, broken and silent peers", () => {
     const two = await peer();
     two.handler.auto = ({ reply }) => reply(cluster("two"));
     const { network: net } = network(one.port);
-    expect(await askPeer(net, 2)).toMatchObject({ body: { clusterId: "one" } });
+    expect(await callPeer(net, 2)).toMatchObject({ body: { clusterId: "one" } });
     net.setEndpoints([{ nodeId: 2, host: "127.0.0.1", port: two.port }]);
-    expect(await askPeer(net, 2)).toMatchObject({ body: { clusterId: "two" } });
+    expect(await callPeer(net, 2)).toMatchObject({ body: { clusterId: "two" } });
   });
 });
 
@@ -241,13 +241,13 @@ test("a frozen peer process is silent, and a killed one is lost and refuses conn
   try {
     const [line] = (await once(child.stdout, "data")) as [Buffer];
     const { network: net, events } = network(Number(line.toString()));
-    expect(await askPeer(net, 2)).toMatchObject({ ok: true, body: { clusterId: "child" } });
+    expect(await callPeer(net, 2)).toMatchObject({ ok: true, body: { clusterId: "child" } });
     child.kill("SIGSTOP");
-    expect(await askPeer(net, 2, "control", 50)).toEqual({ ok: false, reason: "timeout" });
+    expect(await callPeer(net, 2, "control", 50)).toEqual({ ok: false, reason: "timeout" });
     expect(events.all).toEqual(["connected 2"]);
     child.kill("SIGCONT");
-    expect(await askPeer(net, 2)).toMatchObject({ ok: true });
-    const inFlight = askPeer(net, 2, "replication");
+    expect(await callPeer(net, 2)).toMatchObject({ ok: true });
+    const inFlight = callPeer(net, 2, "replication");
     child.kill("SIGSTOP");
     child.kill("SIGKILL");
     expect(await inFlight).toMatchObject({ ok: false });
@@ -264,14 +264,14 @@ describe("isolation", () => {
     const { handler, port } = await peer();
     handler.auto = ({ reply }) => reply(cluster("c"));
     const { network: net, events } = network(port);
-    await askPeer(net, 2);
+    await callPeer(net, 2);
     net.isolate(true);
-    expect(await askPeer(net, 2, "control", 30)).toEqual({ ok: false, reason: "timeout" });
+    expect(await callPeer(net, 2, "control", 30)).toEqual({ ok: false, reason: "timeout" });
     net.probe(2);
-    expect(await askPeer(net, 2, "raft", 30)).toEqual({ ok: false, reason: "timeout" });
+    expect(await callPeer(net, 2, "raft", 30)).toEqual({ ok: false, reason: "timeout" });
     expect(events.all).toEqual(["connected 2"]);
     net.isolate(false);
-    expect(await askPeer(net, 2)).toMatchObject({ ok: true });
+    expect(await callPeer(net, 2)).toMatchObject({ ok: true });
     expect(events.all).not.toContain("refused 2");
   });
 
@@ -279,23 +279,23 @@ describe("isolation", () => {
     const { handler, listener, port } = await peer();
     handler.auto = ({ reply }) => reply(cluster("c"));
     const old = network(port);
-    await askPeer(old.network, 2);
+    await callPeer(old.network, 2);
     listener.isolate(true);
-    expect(await askPeer(old.network, 2, "control", 30)).toEqual({ ok: false, reason: "timeout" });
+    expect(await callPeer(old.network, 2, "control", 30)).toEqual({ ok: false, reason: "timeout" });
     const fresh = network(port, { connectTimeoutMs: 40 });
-    expect(await askPeer(fresh.network, 2)).toEqual({ ok: false, reason: "not-sent" });
+    expect(await callPeer(fresh.network, 2)).toEqual({ ok: false, reason: "not-sent" });
     expect(old.events.all).toEqual(["connected 2"]);
     expect(fresh.events.all).toEqual([]);
     listener.isolate(false);
     await old.events.until("lost 2");
-    expect(await askPeer(old.network, 2)).toMatchObject({ ok: true });
+    expect(await callPeer(old.network, 2)).toMatchObject({ ok: true });
     expect(old.events.all).not.toContain("refused 2");
   });
 
   test("a response that was pending when the node was isolated is never sent", async () => {
     const { handler, listener, port } = await peer();
     const { network: net } = network(port);
-    const parked = askPeer(net, 2, "replication");
+    const parked = callPeer(net, 2, "replication");
     const [seen] = await handler.count(1);
     listener.isolate(true);
     seen!.reply(cluster("too late"));
@@ -308,5 +308,5 @@ test("connecting to a closed port fails with a message", async () => {
   const { listener, port } = await peer();
   await listener.close();
   await expect(ClientConnection.open({ host: "127.0.0.1", port })).rejects.toThrow("refused");
-  void ask;
+  void clusterRequest;
 });

@@ -1,7 +1,7 @@
 import { ApiKey } from "@vitrine/protocol";
 import { Authorizer } from "@vitrine/security";
 import { expect, onTestFinished, test } from "vitest";
-import { ask, cluster, Inbox, Opened } from "./support.ts";
+import { clusterRequest, cluster, Inbox, Opened } from "./support.ts";
 
 test("AC3 an IPv4 ACL host matches a client of a dual-stack socket (KAFKA-13698)", async () => {
   const opened = new Opened();
@@ -10,7 +10,7 @@ test("AC3 an IPv4 ACL host matches a client of a dual-stack socket (KAFKA-13698)
   handler.auto = ({ reply }) => reply(cluster("id"));
   // An IPv6 socket that accepts IPv4 clients, as `::` does, but only on loopback.
   const { port } = await opened.listen({ handler, host: "::ffff:127.0.0.1" });
-  await (await opened.client(port)).request(ApiKey.DescribeCluster, 0, ask);
+  await (await opened.client(port)).request(ApiKey.DescribeCluster, 0, clusterRequest);
   const isAllowedFrom = (host: string) => {
     const grant = { resourceType: "TOPIC", resourceName: "t", patternType: "LITERAL", operation: "READ" } as const;
     const acl = { ...grant, principal: "User:*", host, permission: "ALLOW" } as const;

@@ -16,17 +16,17 @@ class Sender implements Receiver {
     this.hasMemory = memory.take(this, sizeBytes);
   }
 
-  goOn(): void {
+  resume(): void {
     this.hasMemory = true;
   }
 
-  giveUp(): void {
+  abort(): void {
     this.end();
   }
 
   end(): void {
     this.isGone = true;
-    this.#memory.leave(this);
+    this.#memory.release(this);
   }
 }
 

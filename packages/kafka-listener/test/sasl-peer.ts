@@ -11,7 +11,7 @@ export const CLIENT_NONCE = "clientnonce";
 export class SaslPeer {
   readonly socket: Socket;
   readonly closed: Promise<void>;
-  readonly #cutter = new FrameCutter();
+  readonly #decoder = new FrameCutter();
   #wake = () => {};
 
   constructor(port: number, tls?: ConnectionOptions) {
@@ -19,7 +19,7 @@ export class SaslPeer {
     this.socket = tls ? connectTls({ ...address, ...tls }) : connect(address);
     this.socket.on("error", () => {});
     this.socket.on("data", (chunk: Buffer) => {
-      this.#cutter.push(chunk);
+      this.#decoder.push(chunk);
       this.#wake();
     });
     this.closed = new Promise((resolve) => this.socket.on("close", () => resolve()));
@@ -65,7 +65,7 @@ export class SaslPeer {
 
   async #next(): Promise<Uint8Array | null> {
     for (;;) {
-      const frame = this.#cutter.next(1 << 25);
+      const frame = this.#decoder.next(1 << 25);
       if (frame !== null || this.socket.closed) return frame;
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }

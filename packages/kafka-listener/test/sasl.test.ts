@@ -6,7 +6,7 @@ import { afterEach, expect, test } from "vitest";
 import { clientSecurity, type ListenerOptions, userAuthenticator } from "../src/index.ts";
 import { VerificationQueue } from "../src/security/verification-queue.ts";
 import { bearer, SaslPeer, scramFinal, scramFirst } from "./sasl-peer.ts";
-import { ask, cluster, Inbox, Opened } from "./support.ts";
+import { clusterRequest, cluster, Inbox, Opened } from "./support.ts";
 
 const PASSWORD = "correct horse";
 const opened = new Opened();
@@ -50,7 +50,7 @@ async function start({
   return { limiter, listener, handler, users, superUsers, peer: () => new SaslPeer(listener.port) };
 }
 
-const isServed = async (peer: SaslPeer) => (await peer.request(ApiKey.DescribeCluster, 0, ask)) !== null;
+const isServed = async (peer: SaslPeer) => (await peer.request(ApiKey.DescribeCluster, 0, clusterRequest)) !== null;
 
 test.each([
   ["PLAIN", "alice", PASSWORD],
@@ -85,7 +85,7 @@ test("SA7 a request that is sent behind a wrong password is never served", async
   client.socket.cork();
   const response = client.authenticate("\0alice\0wrong");
   client.socket.write(
-    encodeRequest({ apiKey: ApiKey.DescribeCluster, apiVersion: 0, correlationId: 2, clientId: "" }, ask),
+    encodeRequest({ apiKey: ApiKey.DescribeCluster, apiVersion: 0, correlationId: 2, clientId: "" }, clusterRequest),
   );
   client.socket.uncork();
   expect(await response).toMatchObject({ errorCode: 58 });
@@ -232,7 +232,7 @@ test("damaged frames before authentication reach neither the handler nor the log
     frame(ApiKey.ApiVersions, 3, newApiVersionsRequest({ clientSoftwareName: "a", clientSoftwareVersion: "1" })),
     frame(ApiKey.SaslHandshake, 1, { mechanism }),
     frame(ApiKey.SaslAuthenticate, 2, { authBytes: Buffer.from(message) }),
-    frame(ApiKey.DescribeCluster, 0, ask),
+    frame(ApiKey.DescribeCluster, 0, clusterRequest),
   ];
   const streams = [
     exchange("PLAIN", "\0alice\0"),

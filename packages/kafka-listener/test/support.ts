@@ -40,11 +40,11 @@ export class Inbox {
 }
 
 export const cluster = (clusterId: string) => newDescribeClusterResponse({ clusterId });
-export const ask = newDescribeClusterRequest();
+export const clusterRequest = newDescribeClusterRequest();
 
 /** A framed DescribeCluster request. */
-export function askFrame(correlationId: number, apiVersion = 0): Uint8Array {
-  return encodeRequest({ apiKey: ApiKey.DescribeCluster, apiVersion, correlationId, clientId: "raw" }, ask);
+export function requestFrame(correlationId: number, apiVersion = 0): Uint8Array {
+  return encodeRequest({ apiKey: ApiKey.DescribeCluster, apiVersion, correlationId, clientId: "raw" }, clusterRequest);
 }
 
 export function produce(acks: number, bytes = 10) {
@@ -126,12 +126,12 @@ export class Events {
 }
 
 /** A DescribeCluster request to a peer. */
-export function askPeer(
+export function callPeer(
   network: PeerNetwork,
   to: number,
   lane: Lane = "control",
   timeoutMs = 30_000,
 ): Promise<PeerResult> {
-  const request = { apiKey: ApiKey.DescribeCluster, apiVersion: 0, clientId: null, body: ask };
+  const request = { apiKey: ApiKey.DescribeCluster, apiVersion: 0, clientId: null, body: clusterRequest };
   return new Promise((resolve) => network.request(to, lane, request, timeoutMs, resolve));
 }

@@ -6,10 +6,10 @@ import { createAuthority, issueCertificate, type KeyAndCertificate } from "@vitr
 import { GATEWAY_NODE_ID, NODE_PRINCIPAL, type UserState } from "@vitrine/core";
 import * as protocol from "@vitrine/protocol";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { BorrowedReads } from "../src/borrowed-reads.ts";
+import { SharedReadBuffer } from "../src/borrowed-reads.ts";
 import { clientSecurity, clusterSecurity, type ListenerOptions, type ListenerTls } from "../src/index.ts";
 import { SaslPeer } from "./sasl-peer.ts";
-import { ask, cluster, Inbox, Opened, produce } from "./support.ts";
+import { clusterRequest, cluster, Inbox, Opened, produce } from "./support.ts";
 
 const { ApiKey } = protocol;
 const opened = new Opened();
@@ -53,7 +53,7 @@ async function start(clientAuth: ListenerTls["clientAuth"], options: Partial<Lis
     ...options,
   });
   const userOf = async (tls?: ConnectionOptions) =>
-    (await new SaslPeer(listener.port, tls).request(ApiKey.DescribeCluster, 0, ask)) &&
+    (await new SaslPeer(listener.port, tls).request(ApiKey.DescribeCluster, 0, clusterRequest)) &&
     handler.seen.at(-1)!.from.principal.name;
   return { source, handler, listener, userOf };
 }
@@ -84,7 +84,7 @@ test("US1 disabling a certificate's user closes its connection and rejects new o
   const { listener, userOf } = await start("required");
   const leaver = as(await issue("leaver"));
   const open = new SaslPeer(listener.port, leaver);
-  expect(await open.request(ApiKey.DescribeCluster, 0, ask)).not.toBeNull();
+  expect(await open.request(ApiKey.DescribeCluster, 0, clusterRequest)).not.toBeNull();
   userStates.set("leaver", { status: "disabled", revokedMs: 1 });
   await new Promise((resolve) => open.socket.once("close", resolve));
   expect(await userOf(leaver)).toBeNull();
@@ -96,23 +96,23 @@ test("a reload applies to new connections, whose IP address must be in the SANs 
   const { source, listener, userOf } = await start("required");
   const alice = as(await issue("alice"));
   const before = new SaslPeer(listener.port, alice);
-  expect(await before.request(ApiKey.DescribeCluster, 0, ask)).not.toBeNull();
+  expect(await before.request(ApiKey.DescribeCluster, 0, clusterRequest)).not.toBeNull();
   expect((before.socket as TLSSocket).getCipher().standardName).toBe("TLS_AES_128_GCM_SHA256");
   source.reconfigure(settingsOf(await issue("node-1", ["kafka.example.org"])));
   expect(await userOf(alice)).toBeNull();
   expect(await userOf({ ...alice, servername: "kafka.example.org" })).toBe("alice");
   expect(await userOf({ ...as(), servername: "kafka.example.org" })).toBeNull();
-  expect(await before.request(ApiKey.DescribeCluster, 0, ask)).not.toBeNull();
+  expect(await before.request(ApiKey.DescribeCluster, 0, clusterRequest)).not.toBeNull();
 });
 
 test("plaintext and HTTP are rejected with the fix, and every failed handshake frees its slot", async () => {
-  const gone = vi.fn<() => void>();
+  const onClosed = vi.fn<() => void>();
   const admission = {
     paceMs: () => 0,
     hasRoom: true,
     excess: 0,
     admit: () => ({ outcome: "admitted" }) as const,
-    gone,
+    onClosed,
     onChange: () => () => {},
   };
   const { listener, userOf } = await start("none", { admission });
@@ -120,8 +120,8 @@ test("plaintext and HTTP are rejected with the fix, and every failed handshake f
   const http = await opened.raw(listener.port);
   await once(http.resume().end("GET / HTTP/1.1\r\n\r\n"), "close");
   (await opened.raw(listener.port)).destroy();
-  await vi.waitFor(() => expect(gone).toHaveBeenCalledTimes(3), { timeout: 20_000, interval: 5 });
-  expect(listener.clients().map(({ refusal }) => refusal)).toEqual([
+  await vi.waitFor(() => expect(onClosed).toHaveBeenCalledTimes(3), { timeout: 20_000, interval: 5 });
+  expect(listener.clients().map(({ refusal: rejection }) => rejection)).toEqual([
     "sent plaintext to a TLS listener: set security.protocol=SSL",
     expect.stringContaining("sent an HTTP request"),
   ]);
@@ -134,7 +134,7 @@ test("a handshake that does not finish is ended", async () => {
 });
 
 test("large requests arrive intact through the shared buffer while reading pauses and resumes", async () => {
-  const attach = vi.spyOn(BorrowedReads.prototype, "attach");
+  const attach = vi.spyOn(SharedReadBuffer.prototype, "attach");
   onTestFinished(() => attach.mockRestore());
   const { handler, listener } = await start("none", { limits: { inFlightMax: 1 } });
   const sent = [10, 700_000, 3_000_000, 20_000].map((sizeBytes) => randomBytes(sizeBytes));

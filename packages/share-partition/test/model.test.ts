@@ -129,7 +129,7 @@ class Comparison {
     for (const offset of this.#model.heldBy(memberId)) this.#model.retry(offset, false, null);
   }
 
-  /** SP51: what is written is the model without the locks of sessions. */
+  /** SP51: the stored state equals the model without the locks of sessions. */
   #write(): void {
     const [h, model] = [this.#h, this.#model];
     h.write();

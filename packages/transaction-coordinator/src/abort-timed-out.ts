@@ -10,28 +10,29 @@ const NO_TIMEOUT = 2_147_483_647;
  * from the stored wall-clock start time.
  */
 export function abortTimedOut(draft: Draft): void {
-  const { shard, at } = draft;
-  for (const entry of shard.ongoing) if (isOver(entry, at.wallMs) && !entry.isFencing) abort(draft, entry, null);
-  shard.nextAbortCheckMs = shard.ongoing.size > 0 ? at.nowMs + shard.settings.abortTimedOutIntervalMs : null;
+  const { shard, context } = draft;
+  for (const entry of shard.ongoing)
+    if (isTimedOut(entry, context.wallMs) && !entry.isFencing) abort(draft, entry, null);
+  shard.nextAbortCheckMs = shard.ongoing.size > 0 ? context.nowMs + shard.settings.abortTimedOutIntervalMs : null;
 }
 
-function isOver({ committed, pending }: Entry, wallMs: number): boolean {
+function isTimedOut({ committed, pending }: Entry, wallMs: number): boolean {
   if (pending || committed?.state !== "Ongoing" || committed.timeoutMs === NO_TIMEOUT) return false;
   return committed.startedMs !== NONE && committed.startedMs + committed.timeoutMs < wallMs;
 }
 
 function abort(draft: Draft, entry: Entry, newProducerId: number | null): void {
-  const { shard, at } = draft;
-  const known = entry.committed!;
-  const end = endOf(known, { commits: false, transactionVersion: shard.transactionVersion() }, newProducerId);
-  if (end) return draft.change(entry, fenced(known, end, at.wallMs), "the transaction timed out", null);
+  const { shard, context } = draft;
+  const current = entry.committed!;
+  const end = endOf(current, { commits: false, transactionVersion: shard.transactionVersion() }, newProducerId);
+  if (end) return draft.change(entry, fenced(current, end, context.wallMs), "the transaction timed out", null);
   entry.isFencing = true;
-  draft.wantProducerId(
+  draft.requestProducerId(
     --shard.lastOwnToken,
     (later, producerId) => {
       entry.isFencing = false;
       // If no id is available, the next check retries.
-      if (producerId !== null && isOver(entry, later.at.wallMs)) abort(later, entry, producerId);
+      if (producerId !== null && isTimedOut(entry, later.context.wallMs)) abort(later, entry, producerId);
     },
     () => {},
   );

@@ -11,7 +11,7 @@ import type { TransactionState } from "./transaction-state.ts";
 export type Token = number;
 
 /** The time and log state that the driver passes with every call. */
-export interface At {
+export interface DecisionContext {
   /** Monotonic time, for deadlines. */
   readonly nowMs: number;
   /** Wall-clock time, for timestamps in records and for transaction timeouts. */
@@ -26,7 +26,7 @@ export interface At {
   readonly leaderEpoch: number;
 }
 
-export interface Answer {
+export interface CommandResponse {
   readonly token: Token;
   /** The command's `reply` type: a response, or this coordinator's part of one. */
   readonly body: unknown;
@@ -73,7 +73,7 @@ export type TransactionEvent =
 export interface Decision {
   /** The driver must append them in order, starting at `nextOffset`. */
   readonly records: readonly TransactionRecord[];
-  readonly answers: readonly Answer[];
+  readonly responses: readonly CommandResponse[];
   readonly events: readonly TransactionEvent[];
   readonly effects: readonly TransactionEffect[];
 }
@@ -85,32 +85,32 @@ export interface Decision {
 export interface CommandTable {
   /** Only for producers with a transactional id. Others need no coordinator. */
   initProducerId: {
-    ask: { request: wire.InitProducerIdRequest; apiVersion: number };
+    input: { request: wire.InitProducerIdRequest; apiVersion: number };
     reply: wire.InitProducerIdResponse;
   };
   /** One transaction of the request. Up to version 3, the driver builds it from the `v3AndBelow` fields. */
   addPartitions: {
-    ask: { transaction: wire.AddPartitionsToTxnRequestAddPartitionsToTxnTransaction; apiVersion: number };
+    input: { transaction: wire.AddPartitionsToTxnRequestAddPartitionsToTxnTransaction; apiVersion: number };
     reply: wire.AddPartitionsToTxnResponseAddPartitionsToTxnResult;
   };
   /** `partition` is the group's partition of `__consumer_offsets`. */
   addOffsets: {
-    ask: { request: wire.AddOffsetsToTxnRequest; apiVersion: number; partition: TopicPartition };
+    input: { request: wire.AddOffsetsToTxnRequest; apiVersion: number; partition: TopicPartition };
     reply: wire.AddOffsetsToTxnResponse;
   };
-  endTxn: { ask: { request: wire.EndTxnRequest; apiVersion: number }; reply: wire.EndTxnResponse };
+  endTxn: { input: { request: wire.EndTxnRequest; apiVersion: number }; reply: wire.EndTxnResponse };
   describeTransactions: {
-    ask: { transactionalIds: readonly string[] };
+    input: { transactionalIds: readonly string[] };
     reply: readonly wire.DescribeTransactionsResponseTransactionState[];
   };
   /** `matchesPattern` is the compiled `transactionalIdPattern`; null matches every id. */
   listTransactions: {
-    ask: { request: wire.ListTransactionsRequest; matchesPattern: ((transactionalId: string) => boolean) | null };
+    input: { request: wire.ListTransactionsRequest; matchesPattern: ((transactionalId: string) => boolean) | null };
     reply: wire.ListTransactionsResponse;
   };
   /** Reports some or all partitions of a `writeMarkers` effect as done. It is idempotent. */
   markersWritten: {
-    ask: {
+    input: {
       deliveryId: number;
       transactionalId: string;
       producerId: number;
@@ -124,6 +124,6 @@ export interface CommandTable {
 export type CommandType = keyof CommandTable;
 /** A command: `{ type: "endTxn", token, request, apiVersion }`. */
 export type Command<Type extends CommandType = CommandType> = {
-  [T in CommandType]: { readonly type: T; readonly token: Token } & Readonly<CommandTable[T]["ask"]>;
+  [T in CommandType]: { readonly type: T; readonly token: Token } & Readonly<CommandTable[T]["input"]>;
 }[Type];
 export type ReplyOf<Type extends CommandType> = CommandTable[Type]["reply"];

@@ -11,12 +11,12 @@
 import type { ErrorName, Offset } from "@vitrine/core";
 import type { TransactionRecord } from "@vitrine/protocol/types";
 import { abortTimedOut } from "./abort-timed-out.ts";
-import { addOffsets, addPartitions, refuseOverdueAdditions, resumeAdditions } from "./commands/add-partitions.ts";
+import { addOffsets, addPartitions, expireAdditions, resumeAdditions } from "./commands/add-partitions.ts";
 import { describeTransactions, listTransactions } from "./commands/describe-transactions.ts";
 import { endTxn } from "./commands/end-txn.ts";
 import { initProducerId } from "./commands/init-producer-id.ts";
 import { markersWritten } from "./commands/markers-written.ts";
-import type { At, Command, CommandType, Decision, Token } from "./coordinator-types.ts";
+import type { DecisionContext, Command, CommandType, Decision, Token } from "./coordinator-types.ts";
 import { expireIds } from "./expire-ids.ts";
 import { metadataOf, transactionRecord } from "./records.ts";
 import type { TransactionCoordinatorSettings } from "./settings.ts";
@@ -63,47 +63,47 @@ export class TransactionCoordinator {
   }
 
   /** Call it after loading. Prepared transactions get their markers again, with the new coordinator epoch. */
-  start(at: At): Decision {
-    return this.#decide(at, (draft) => {
+  start(context: DecisionContext): Decision {
+    return this.#decide(context, (draft) => {
       const { entries, settings } = this.#shard;
       for (const entry of entries.values()) {
         this.#shard.touch(entry.transactionalId);
-        draft.entered(entry);
+        draft.onStateEntered(entry);
       }
-      this.#shard.nextExpiryCheckMs = at.nowMs + settings.removeExpiredIntervalMs;
+      this.#shard.nextExpiryCheckMs = context.nowMs + settings.removeExpiredIntervalMs;
     });
   }
 
-  decide<T extends CommandType>(command: { readonly type: T } & Command<T>, at: At): Decision {
-    return this.#decide(at, (draft) => HANDLERS[command.type](draft, command));
+  decide<T extends CommandType>(command: { readonly type: T } & Command<T>, context: DecisionContext): Decision {
+    return this.#decide(context, (draft) => HANDLERS[command.type](draft, command));
   }
 
   /** Delivers the result of `producerIdWanted`. With null, the client gets a retriable error. */
-  provideProducerId(token: Token, producerId: number | null, at: At): Decision {
-    return this.#decide(at, (draft) => {
-      const wanted = this.#shard.wanted.get(token);
-      this.#shard.wanted.delete(token);
-      wanted?.use(draft, producerId);
+  provideProducerId(token: Token, producerId: number | null, context: DecisionContext): Decision {
+    return this.#decide(context, (draft) => {
+      const request = this.#shard.producerIdRequests.get(token);
+      this.#shard.producerIdRequests.delete(token);
+      request?.use(draft, producerId);
     });
   }
 
   /** Applies the changes below the high watermark, which are committed. */
-  advance(highWatermark: Offset, at: At): Decision {
-    return this.#decide(at, (draft) => {
+  advance(highWatermark: Offset, context: DecisionContext): Decision {
+    return this.#decide(context, (draft) => {
       draft.commitUpTo(highWatermark);
       resumeAdditions(draft);
-      this.#completeMore(draft);
+      this.#retryCompletions(draft);
     });
   }
 
-  tick(at: At): Decision {
-    return this.#decide(at, (draft) => {
+  tick(context: DecisionContext): Decision {
+    return this.#decide(context, (draft) => {
       const { nextAbortCheckMs, nextExpiryCheckMs } = this.#shard;
       draft.settleOverdue();
-      refuseOverdueAdditions(draft);
-      this.#completeMore(draft);
-      if (nextAbortCheckMs !== null && nextAbortCheckMs <= at.nowMs) abortTimedOut(draft);
-      if (nextExpiryCheckMs !== null && nextExpiryCheckMs <= at.nowMs) expireIds(draft);
+      expireAdditions(draft);
+      this.#retryCompletions(draft);
+      if (nextAbortCheckMs !== null && nextAbortCheckMs <= context.nowMs) abortTimedOut(draft);
+      if (nextExpiryCheckMs !== null && nextExpiryCheckMs <= context.nowMs) expireIds(draft);
     });
   }
 
@@ -113,12 +113,12 @@ export class TransactionCoordinator {
   }
 
   /** Fails all pending requests with the error. The coordinator must not receive commands afterwards. */
-  stop(error: ErrorName, at: At): Decision {
-    return this.#decide({ ...at, writeError: error }, (draft) => {
+  stop(error: ErrorName, context: DecisionContext): Decision {
+    return this.#decide({ ...context, writeError: error }, (draft) => {
       const shard = this.#shard;
       for (const { settle } of shard.writes.splice(0)) settle?.(draft, error);
-      for (const { refuse } of shard.wanted.values()) refuse(draft, error);
-      shard.wanted.clear();
+      for (const { reject } of shard.producerIdRequests.values()) reject(draft, error);
+      shard.producerIdRequests.clear();
       for (const waiting of shard.additions.values()) for (const { reply } of waiting) reply(draft, error);
       shard.additions.clear();
       for (const transactionalId of shard.entries.keys()) shard.touch(transactionalId);
@@ -159,15 +159,15 @@ export class TransactionCoordinator {
     return entry ? coordinatedTransaction(entry) : null;
   }
 
-  #decide(at: At, body: (draft: Draft) => void): Decision {
-    const draft = new Draft(this.#shard, at);
+  #decide(context: DecisionContext, body: (draft: Draft) => void): Decision {
+    const draft = new Draft(this.#shard, context);
     body(draft);
-    const { records, answers, events, effects } = draft;
-    return { records, answers, events, effects };
+    const { records, responses, events, effects } = draft;
+    return { records, responses, events, effects };
   }
 
   /** Retries the completion records that could not be written. `complete` schedules another retry if necessary. */
-  #completeMore(draft: Draft): void {
+  #retryCompletions(draft: Draft): void {
     if (this.#shard.uncompleted.size === 0) return;
     this.#shard.nextCompletionMs = null;
     for (const entry of this.#shard.uncompleted) draft.complete(entry);

@@ -6,14 +6,14 @@ import type { Draft } from "./shard.ts";
  * never expire.
  */
 export function expireIds(draft: Draft): void {
-  const { shard, at } = draft;
+  const { shard, context } = draft;
   const { idExpirationMs, removeExpiredIntervalMs } = shard.settings;
-  const expiryMs = at.wallMs - (at.clockJumpMs ?? 0);
+  const expiryMs = context.wallMs - (context.clockJumpMs ?? 0);
   for (const entry of shard.entries.values()) {
     const { committed, pending } = entry;
     if (pending || !committed || committed.updatedMs > expiryMs - idExpirationMs) continue;
     if (committed.state === "Empty" || committed.state === "CompleteCommit" || committed.state === "CompleteAbort")
       draft.change(entry, null, "not used for transactional.id.expiration.ms", null);
   }
-  shard.nextExpiryCheckMs = at.nowMs + removeExpiredIntervalMs;
+  shard.nextExpiryCheckMs = context.nowMs + removeExpiredIntervalMs;
 }

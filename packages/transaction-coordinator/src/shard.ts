@@ -1,7 +1,13 @@
 /** A coordinator's state for its partition: transactional ids, pending writes and work that waits for the driver. */
 import { invariant, type ErrorName, type Offset } from "@vitrine/core";
 import type { TransactionRecord } from "@vitrine/protocol/types";
-import type { Answer, At, Token, TransactionEffect, TransactionEvent } from "./coordinator-types.ts";
+import type {
+  CommandResponse,
+  DecisionContext,
+  Token,
+  TransactionEffect,
+  TransactionEvent,
+} from "./coordinator-types.ts";
 import { listPartitions, NO_PARTITIONS, type PartitionSet } from "./partition-set.ts";
 import { transactionRecord } from "./records.ts";
 import type { TransactionCoordinatorSettings } from "./settings.ts";
@@ -40,10 +46,10 @@ interface Write {
   settle: Settle | null;
 }
 
-interface Wanted {
+interface ProducerIdRequest {
   readonly use: WithProducerId;
   /** Called instead if the coordinator stops first. */
-  readonly refuse: Settle;
+  readonly reject: Settle;
 }
 
 /** A request to add partitions that waits until its transactional id is no longer busy. */
@@ -67,7 +73,7 @@ export class Shard {
   /** The ids that changed since the last `takeChanged`. */
   readonly changed = new Set<string>();
   /** The operations that wait for a producer id. Bounded by the requests in flight, plus one per open transaction. */
-  readonly wanted = new Map<Token, Wanted>();
+  readonly producerIdRequests = new Map<Token, ProducerIdRequest>();
   /**
    * The waiting requests of each id, in arrival order. No list is empty, and the requests in flight bound their size.
    */
@@ -119,19 +125,19 @@ export function partitionsOf({ committed, unmarked }: Entry): PartitionSet {
 /** Collects the records, responses and effects of one decision. */
 export class Draft {
   readonly shard: Shard;
-  readonly at: At;
+  readonly context: DecisionContext;
   readonly records: TransactionRecord[] = [];
-  readonly answers: Answer[] = [];
+  readonly responses: CommandResponse[] = [];
   readonly events: TransactionEvent[] = [];
   readonly effects: TransactionEffect[] = [];
 
-  constructor(shard: Shard, at: At) {
+  constructor(shard: Shard, context: DecisionContext) {
     this.shard = shard;
-    this.at = at;
+    this.context = context;
   }
 
-  answer(token: Token, body: unknown): void {
-    this.answers.push({ token, body });
+  respond(token: Token, body: unknown): void {
+    this.responses.push({ token, body });
   }
 
   /**
@@ -139,7 +145,7 @@ export class Draft {
    * writable.
    */
   change(entry: Entry, to: TransactionMetadata | null, reason: string, settle: Settle | null): void {
-    const { writeError, nextOffset, nowMs } = this.at;
+    const { writeError, nextOffset, nowMs } = this.context;
     if (writeError !== null) return settle?.(this, writeError);
     invariant(!entry.pending, `transactional id ${entry.transactionalId} already has a pending change`);
     this.records.push(transactionRecord(entry.transactionalId, to, this.shard.transactionVersion()));
@@ -158,17 +164,17 @@ export class Draft {
     for (const { entry, to, reason, settle } of writes.splice(0, count)) {
       const from = entry.committed;
       entry.pending = null;
-      this.#note(entry, from, to, reason);
+      this.#emitChange(entry, from, to, reason);
       entry.committed = to;
       settle?.(this, null);
-      this.entered(entry);
+      this.onStateEntered(entry);
     }
   }
 
   /** Fails the writes whose deadline has passed. Their records may still be committed. */
   settleOverdue(): void {
     for (const write of this.shard.writes) {
-      if (write.deadlineMs > this.at.nowMs) return;
+      if (write.deadlineMs > this.context.nowMs) return;
       const { settle } = write;
       write.settle = null;
       settle?.(this, "REQUEST_TIMED_OUT");
@@ -176,7 +182,7 @@ export class Draft {
   }
 
   /** Starts the work that an id's state requires, once that state is committed or loaded. */
-  entered(entry: Entry): void {
+  onStateEntered(entry: Entry): void {
     const { shard } = this;
     const { committed } = entry;
     if (!committed) {
@@ -185,7 +191,7 @@ export class Draft {
     }
     if (committed.state === "Ongoing") {
       shard.ongoing.add(entry);
-      shard.nextAbortCheckMs ??= this.at.nowMs + shard.settings.abortTimedOutIntervalMs;
+      shard.nextAbortCheckMs ??= this.context.nowMs + shard.settings.abortTimedOutIntervalMs;
     } else shard.ongoing.delete(entry);
     if (isPrepared(committed.state)) this.#deliverMarkers(entry, committed);
   }
@@ -200,7 +206,7 @@ export class Draft {
       transactionalId: entry.transactionalId,
       producerId: metadata.producerId,
       producerEpoch: metadata.producerEpoch,
-      coordinatorEpoch: this.at.leaderEpoch,
+      coordinatorEpoch: this.context.leaderEpoch,
       commits: metadata.state === "PrepareCommit",
       transactionVersion: metadata.transactionVersion,
       partitions: [...listPartitions(metadata.partitions)],
@@ -209,27 +215,27 @@ export class Draft {
 
   /** Writes the completion record after the last marker. It is retried until the partition is writable. */
   complete(entry: Entry): void {
-    const { shard, at } = this;
-    if (at.writeError !== null) {
+    const { shard, context } = this;
+    if (context.writeError !== null) {
       shard.uncompleted.add(entry);
-      shard.nextCompletionMs = at.nowMs + COMPLETION_RETRY_MS;
+      shard.nextCompletionMs = context.nowMs + COMPLETION_RETRY_MS;
       return;
     }
     shard.uncompleted.delete(entry);
     invariant(entry.committed, "cannot complete an unknown transaction");
-    this.change(entry, completed(entry.committed, at.wallMs), "all markers were written", null);
+    this.change(entry, completed(entry.committed, context.wallMs), "all markers were written", null);
   }
 
   /**
    * Requests a producer id from the driver and passes it to `use`. Calls `reject` instead if the coordinator stops
    * first.
    */
-  wantProducerId(token: Token, use: WithProducerId, refuse: Settle): void {
-    this.shard.wanted.set(token, { use, refuse });
+  requestProducerId(token: Token, use: WithProducerId, reject: Settle): void {
+    this.shard.producerIdRequests.set(token, { use, reject });
     this.effects.push({ type: "producerIdWanted", token });
   }
 
-  #note(entry: Entry, from: TransactionMetadata | null, to: TransactionMetadata | null, reason: string): void {
+  #emitChange(entry: Entry, from: TransactionMetadata | null, to: TransactionMetadata | null, reason: string): void {
     const { transactionalId } = entry;
     this.shard.touch(transactionalId);
     if (!to) {

@@ -1,7 +1,7 @@
 /** The immutable metadata of one transactional id, and all its transitions. */
 import { invariant } from "@vitrine/core";
 import { NO_PARTITIONS, withPartitions, type PartitionSet } from "./partition-set.ts";
-import { mayFollow, type TransactionState } from "./transaction-state.ts";
+import { isValidTransition, type TransactionState } from "./transaction-state.ts";
 
 /** Kafka's "no producer id" and "no producer epoch". */
 export const NONE = -1;
@@ -150,6 +150,9 @@ function changed(
   wallMs: number,
   to: Partial<TransactionMetadata> & Pick<TransactionMetadata, "state">,
 ): TransactionMetadata {
-  invariant(mayFollow(from.state, to.state), `a transaction cannot transition from ${from.state} to ${to.state}`);
+  invariant(
+    isValidTransition(from.state, to.state),
+    `a transaction cannot transition from ${from.state} to ${to.state}`,
+  );
   return { ...from, previousProducerId: from.producerId, updatedMs: wallMs, ...to };
 }

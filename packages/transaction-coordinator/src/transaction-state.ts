@@ -21,7 +21,7 @@ const STATES: readonly TransactionState[] = [
   "CompleteAbort",
 ];
 
-const MAY_FOLLOW: Readonly<Record<TransactionState, readonly TransactionState[]>> = {
+const VALID_PREVIOUS_STATES: Readonly<Record<TransactionState, readonly TransactionState[]>> = {
   Empty: ["Empty", "CompleteCommit", "CompleteAbort"],
   Ongoing: ["Ongoing", "Empty", "CompleteCommit", "CompleteAbort"],
   PrepareCommit: ["Ongoing"],
@@ -31,8 +31,8 @@ const MAY_FOLLOW: Readonly<Record<TransactionState, readonly TransactionState[]>
   CompleteAbort: ["PrepareAbort"],
 };
 
-export function mayFollow(from: TransactionState, to: TransactionState): boolean {
-  return MAY_FOLLOW[to].includes(from);
+export function isValidTransition(from: TransactionState, to: TransactionState): boolean {
+  return VALID_PREVIOUS_STATES[to].includes(from);
 }
 
 /** The state's number in records. */

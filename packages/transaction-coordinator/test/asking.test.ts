@@ -7,7 +7,7 @@ test("TC50 a transaction is described", () => {
   t.pass(5);
   t.add(producer, { t: [0, 1], u: [3] });
   const describe = (...transactionalIds: string[]) =>
-    t.ask<"describeTransactions">({ type: "describeTransactions", transactionalIds });
+    t.call<"describeTransactions">({ type: "describeTransactions", transactionalIds });
   expect(describe("pay")).toEqual([
     {
       errorCode: 0,

@@ -36,11 +36,11 @@ test("TC2 TC3 an id has one change at a time, which is acknowledged when it is c
   const t = new TestTransactions();
   t.commitsAtOnce = false;
   const first = t.sendInit();
-  expect(t.answer(first)).toBeNull();
+  expect(t.responseTo(first)).toBeNull();
   expect(t.line).toBe("none");
   expect(t.init()).toBe("CONCURRENT_TRANSACTIONS");
   t.commitAll();
-  expect(t.answer(first)).toMatchObject({ producerId: 1_000, producerEpoch: 0 });
+  expect(t.responseTo(first)).toMatchObject({ producerId: 1_000, producerEpoch: 0 });
 });
 
 test("TC3 a timed-out write may still take effect, and a rejected one changes nothing", () => {
@@ -48,7 +48,7 @@ test("TC3 a timed-out write may still take effect, and a rejected one changes no
   t.commitsAtOnce = false;
   const first = t.sendInit();
   t.pass(t.settings.commitTimeoutMs);
-  expect(t.answer(first)).toMatchObject({ errorCode: 15 });
+  expect(t.responseTo(first)).toMatchObject({ errorCode: 15 });
   t.commitAll();
   expect(t.line).toBe("Empty 1000@0");
   t.writeError = "NOT_ENOUGH_REPLICAS";
@@ -67,8 +67,8 @@ test("TC3 pending requests fail when leadership moves", () => {
   t.givesIds = true;
   const unwritten = t.sendInit({ transactionalId: "other" });
   t.failOver();
-  expect(t.answer(wantsId)).toMatchObject({ errorCode: 16 });
-  expect(t.answer(unwritten)).toMatchObject({ errorCode: 16 });
+  expect(t.responseTo(wantsId)).toMatchObject({ errorCode: 16 });
+  expect(t.responseTo(unwritten)).toMatchObject({ errorCode: 16 });
   expect([...t.open]).toEqual([]);
 });
 
@@ -140,12 +140,12 @@ test("TC4 TC14 a retry after a coordinator change is fenced, because the last ep
 test("TC15 the request waits for a producer id, and gets a retriable error without one", () => {
   const t = new TestTransactions();
   t.givesIds = false;
-  const refused = t.sendInit();
-  expect(t.answer(refused)).toBeNull();
-  t.refuseIds();
-  expect(t.answer(refused)).toMatchObject({ errorCode: 14, producerId: -1, producerEpoch: -1 });
+  const rejected = t.sendInit();
+  expect(t.responseTo(rejected)).toBeNull();
+  t.failIdRequests();
+  expect(t.responseTo(rejected)).toMatchObject({ errorCode: 14, producerId: -1, producerEpoch: -1 });
   const [first, second] = [t.sendInit(), t.sendInit()];
   t.giveIds();
-  expect(t.answer(first)).toMatchObject({ producerId: 1_000, producerEpoch: 0 });
-  expect(t.answer(second)).toMatchObject({ producerId: 1_000, producerEpoch: 1 });
+  expect(t.responseTo(first)).toMatchObject({ producerId: 1_000, producerEpoch: 0 });
+  expect(t.responseTo(second)).toMatchObject({ producerId: 1_000, producerEpoch: 1 });
 });

@@ -223,7 +223,7 @@ test("TC34 after a coordinator change before the decision is committed, the tran
   const token = t.sendEnd(producer, true);
   expect(t.deliveries).toEqual([]);
   t.failOver();
-  expect(t.answer(token)).toMatchObject({ errorCode: 16 });
+  expect(t.responseTo(token)).toMatchObject({ errorCode: 16 });
   expect(t.line).toBe("Ongoing 1000@0 t-0");
   t.commitsAtOnce = true;
   expect(t.end(producer, true)).toBe("1000@1");

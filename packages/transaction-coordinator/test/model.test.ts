@@ -198,11 +198,11 @@ class Run {
     return false;
   }
 
-  #begin(client: Client, said: { producerId?: number; producerEpoch?: number }): void {
+  #begin(client: Client, fields: { producerId?: number; producerEpoch?: number }): void {
     const take = (reply: string) => {
       if (reply.includes("@")) client.producer = producerOf(reply);
     };
-    client.waiting = { token: this.t.sendInit(said), take };
+    client.waiting = { token: this.t.sendInit(fields), take };
   }
 
   /** Bumps the epoch of the client's current producer id (KIP-360). */

@@ -16,8 +16,8 @@ import {
   type TransactionRecord,
 } from "@vitrine/protocol/types";
 import type {
-  Answer,
-  At,
+  CommandResponse,
+  DecisionContext,
   Command,
   CommandType,
   Decision,
@@ -42,7 +42,7 @@ export class TestTransactions {
   readonly settings: TransactionCoordinatorSettings;
   readonly transactionalId = "pay";
   readonly log: TransactionRecord[] = [];
-  readonly answers: Answer[] = [];
+  readonly responses: CommandResponse[] = [];
   readonly events: TransactionEvent[] = [];
   /** Markers to be written. */
   deliveries: Delivery[] = [];
@@ -67,7 +67,7 @@ export class TestTransactions {
   constructor(settings: Partial<TransactionCoordinatorSettings> = {}) {
     this.settings = { ...DEFAULT_TRANSACTION_SETTINGS, ...settings };
     this.coordinator = this.#newCoordinator();
-    this.#take(this.coordinator.start(this.#at()));
+    this.#take(this.coordinator.start(this.#context()));
   }
 
   /** Lets time pass, deadline by deadline. */
@@ -79,7 +79,7 @@ export class TestTransactions {
       next = this.coordinator.nextDeadlineMs()
     ) {
       this.nowMs = Math.max(this.nowMs, next);
-      this.#take(this.coordinator.tick(this.#at()));
+      this.#take(this.coordinator.tick(this.#context()));
     }
     this.nowMs = endMs;
   }
@@ -88,13 +88,13 @@ export class TestTransactions {
   commitAll(): void {
     while (this.highWatermark < this.log.length) {
       this.highWatermark = this.log.length;
-      this.#take(this.coordinator.advance(Offset(this.highWatermark), this.#at()), false);
+      this.#take(this.coordinator.advance(Offset(this.highWatermark), this.#context()), false);
     }
   }
 
   /** Replaces the coordinator with one that replays the committed records. */
   failOver(): void {
-    const stopped = this.coordinator.stop("NOT_COORDINATOR", this.#at());
+    const stopped = this.coordinator.stop("NOT_COORDINATOR", this.#context());
     this.log.length = this.highWatermark;
     this.deliveries = [];
     this.wanted = [];
@@ -102,21 +102,22 @@ export class TestTransactions {
     this.coordinator = this.#newCoordinator();
     for (const record of this.log) this.coordinator.replay(record);
     this.#take(stopped);
-    this.#take(this.coordinator.start(this.#at()));
+    this.#take(this.coordinator.start(this.#context()));
   }
 
   giveIds(producerId: number | null = null): void {
     for (const token of this.wanted.splice(0))
-      this.#take(this.coordinator.provideProducerId(token, producerId ?? this.nextProducerId++, this.#at()));
+      this.#take(this.coordinator.provideProducerId(token, producerId ?? this.nextProducerId++, this.#context()));
   }
 
-  refuseIds(): void {
-    for (const token of this.wanted.splice(0)) this.#take(this.coordinator.provideProducerId(token, null, this.#at()));
+  failIdRequests(): void {
+    for (const token of this.wanted.splice(0))
+      this.#take(this.coordinator.provideProducerId(token, null, this.#context()));
   }
 
   /** Summarizes any response: its error, or the producer as `id@epoch`. */
   replyTo(token: Token): string | null {
-    const reply = this.answer<InitProducerIdResponse | EndTxnResponse | ReplyOf<"addPartitions">>(token);
+    const reply = this.responseTo<InitProducerIdResponse | EndTxnResponse | ReplyOf<"addPartitions">>(token);
     if (!reply) return null;
     if ("topicResults" in reply) return this.added(token);
     return reply.errorCode === 0 ? `${reply.producerId}@${reply.producerEpoch}` : errorOf(reply);
@@ -125,42 +126,44 @@ export class TestTransactions {
   send<T extends CommandType>(command: Omit<Extract<Command, { type: T }>, "token"> & { readonly type: T }): Token {
     const token = ++this.#lastToken;
     this.open.add(token);
-    this.#take(this.coordinator.decide({ ...command, token } as never, this.#at()));
+    this.#take(this.coordinator.decide({ ...command, token } as never, this.#context()));
     return token;
   }
 
   /** The response, or null while the request is pending. */
-  answer<Body>(token: Token): Body | null {
-    const found = this.answers.filter((answer) => answer.token === token);
+  responseTo<Body>(token: Token): Body | null {
+    const found = this.responses.filter((response) => response.token === token);
     invariant(found.length <= 1, `request ${token} was answered ${found.length} times`);
     return (found[0]?.body as Body | undefined) ?? null;
   }
 
-  ask<T extends CommandType>(command: Omit<Extract<Command, { type: T }>, "token"> & { readonly type: T }): ReplyOf<T> {
-    const reply = this.answer<ReplyOf<T>>(this.send<T>(command));
+  call<T extends CommandType>(
+    command: Omit<Extract<Command, { type: T }>, "token"> & { readonly type: T },
+  ): ReplyOf<T> {
+    const reply = this.responseTo<ReplyOf<T>>(this.send<T>(command));
     invariant(reply, `${command.type} is parked`);
     return reply;
   }
 
-  sendInit(said: Partial<InitProducerIdRequest> = {}, apiVersion = 5): Token {
+  sendInit(fields: Partial<InitProducerIdRequest> = {}, apiVersion = 5): Token {
     const request = newInitProducerIdRequest({
       transactionalId: this.transactionalId,
       transactionTimeoutMs: 60_000,
-      ...said,
+      ...fields,
     });
     return this.send<"initProducerId">({ type: "initProducerId", request, apiVersion });
   }
 
   /** The error, or the producer as `id@epoch`. */
-  init(said: Partial<InitProducerIdRequest> = {}, apiVersion = 5): string {
-    const reply = this.replyTo(this.sendInit(said, apiVersion));
+  init(fields: Partial<InitProducerIdRequest> = {}, apiVersion = 5): string {
+    const reply = this.replyTo(this.sendInit(fields, apiVersion));
     invariant(reply, "the request is parked");
     return reply;
   }
 
   /** Initializes a producer. */
-  begin(said: Partial<InitProducerIdRequest> = {}): Producer {
-    return producerOf(this.init(said));
+  begin(fields: Partial<InitProducerIdRequest> = {}): Producer {
+    return producerOf(this.init(fields));
   }
 
   sendAdd(by: Producer, topics: Record<string, readonly number[]>, apiVersion = 3, verifyOnly = false): Token {
@@ -176,7 +179,7 @@ export class TestTransactions {
 
   /** Errors of the partitions, each error once. */
   added(token: Token): string | null {
-    const reply = this.answer<ReplyOf<"addPartitions">>(token);
+    const reply = this.responseTo<ReplyOf<"addPartitions">>(token);
     if (!reply) return null;
     const errors = reply.topicResults.flatMap(({ resultsByPartition }) =>
       resultsByPartition.map(({ partitionErrorCode }) => errorFromCode(partitionErrorCode).name),
@@ -200,7 +203,7 @@ export class TestTransactions {
       groupId: "g",
     });
     const at = { topic: "__consumer_offsets", partition };
-    return errorOf(this.ask<"addOffsets">({ type: "addOffsets", request, apiVersion, partition: at }));
+    return errorOf(this.call<"addOffsets">({ type: "addOffsets", request, apiVersion, partition: at }));
   }
 
   sendEnd(by: Producer, committed: boolean, apiVersion = 5): Token {
@@ -220,9 +223,9 @@ export class TestTransactions {
     return reply;
   }
 
-  list(said: Partial<ListTransactionsRequest> = {}, matchesPattern: ((id: string) => boolean) | null = null) {
-    const request = newListTransactionsRequest(said);
-    return this.ask<"listTransactions">({ type: "listTransactions", request, matchesPattern });
+  list(fields: Partial<ListTransactionsRequest> = {}, matchesPattern: ((id: string) => boolean) | null = null) {
+    const request = newListTransactionsRequest(fields);
+    return this.call<"listTransactions">({ type: "listTransactions", request, matchesPattern });
   }
 
   /** Reports the markers of a delivery as written, for all or some of its partitions. */
@@ -268,7 +271,7 @@ export class TestTransactions {
     });
   }
 
-  #at(): At {
+  #context(): DecisionContext {
     return {
       nowMs: this.nowMs,
       wallMs: WALL_MS + this.nowMs,
@@ -278,13 +281,13 @@ export class TestTransactions {
     };
   }
 
-  #take({ records, answers, events, effects }: Decision, mayCommit = true): void {
+  #take({ records, responses, events, effects }: Decision, mayCommit = true): void {
     invariant(this.writeError === null || records.length === 0, "a partition that takes no writes was written to");
     this.log.push(...records.map(written));
     this.events.push(...events);
-    for (const answer of answers) {
-      invariant(this.open.delete(answer.token), `request ${answer.token} was answered twice, or never asked`);
-      this.answers.push(answer);
+    for (const response of responses) {
+      invariant(this.open.delete(response.token), `request ${response.token} was answered twice, or never asked`);
+      this.responses.push(response);
     }
     for (const effect of effects)
       if (effect.type === "writeMarkers") this.deliveries.push(effect);

@@ -32,7 +32,7 @@ test("TC32 TC40 an abort that needs a new producer id waits for one, and is retr
   t.givesIds = false;
   t.pass(100_000);
   expect(t.wanted).toHaveLength(1);
-  t.refuseIds();
+  t.failIdRequests();
   t.pass(10_000);
   expect(t.line).toBe("Ongoing 1000@32766 t-0");
   t.giveIds();

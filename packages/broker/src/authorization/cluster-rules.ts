@@ -15,7 +15,7 @@ import {
   newListPartitionReassignmentsResponseOngoingPartitionReassignment as newReassignment,
   newUpdateFeaturesResponse,
 } from "@vitrine/protocol/types";
-import { refusalOf } from "../handlers/controller-refusals.ts";
+import { controllerErrorResponse } from "../handlers/controller-refusals.ts";
 import type { RequestAccess } from "./request-access.ts";
 import { CLUSTER_DENIED, onCluster, type Response, type Rule, split } from "./rule.ts";
 
@@ -24,7 +24,7 @@ export function controllerRule<Name extends ApiName>(name: Name, operation: AclO
   return onCluster<Name>(
     operation,
     ({ errorMessage }, request) =>
-      refusalOf(ApiKey[name], request, "CLUSTER_AUTHORIZATION_FAILED", errorMessage) as Response<Name>,
+      controllerErrorResponse(ApiKey[name], request, "CLUSTER_AUTHORIZATION_FAILED", errorMessage) as Response<Name>,
   );
 }
 

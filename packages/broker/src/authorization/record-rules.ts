@@ -7,7 +7,7 @@ import {
   newOffsetForLeaderEpochResponseEpochEndOffset,
   newProduceResponsePartitionProduceResponse,
 } from "@vitrine/protocol/types";
-import { changesAsked } from "../log/retention-preview.ts";
+import { previewedChanges } from "../log/retention-preview.ts";
 import { isTransactional } from "../transactions/transactional-batch.ts";
 import {
   checkTopic,
@@ -60,7 +60,7 @@ function withoutTopics(
 
 /** A key search reveals which keys exist, and a retention preview reveals the topic's configs (BA7). */
 export const listOffsets: Rule<"ListOffsets"> = (request, { access }) => {
-  const isPreview = changesAsked(request) !== null;
+  const isPreview = previewedChanges(request) !== null;
   const [topics, denied] = split(
     request.topics,
     ({ name, partitions }) =>

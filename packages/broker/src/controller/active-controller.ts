@@ -25,7 +25,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 
 interface ParkedReply {
   readonly endOffset: Offset;
-  readonly answer: (committed: boolean) => void;
+  readonly respond: (committed: boolean) => void;
 }
 
 /** Maximum number of replies that wait for a commit. Further commands get NOT_CONTROLLER, which callers retry. */
@@ -54,8 +54,8 @@ export class ActiveController {
   #hasRetired = false;
   #suspect: { readonly brokerId: NodeId; readonly activeSinceMs: number; readonly deadlineMs: number } | null = null;
 
-  readonly #sessionEnds: LateTurns;
-  readonly #suspectEnds: LateTurns;
+  readonly #sessionGrace: LateTurns;
+  readonly #suspectGrace: LateTurns;
 
   constructor(runtime: Runtime, quorum: Quorum, metadata: MetadataLog, onProbe: (nodes: readonly NodeId[]) => void) {
     this.#runtime = runtime;
@@ -64,8 +64,8 @@ export class ActiveController {
     this.#settings = controllerSettings(runtime.config.properties);
     this.#onProbe = onProbe;
     this.#startedMs = runtime.nowMs;
-    this.#sessionEnds = new LateTurns(runtime.settings.heartbeatIntervalMs);
-    this.#suspectEnds = new LateTurns(runtime.settings.heartbeatIntervalMs);
+    this.#sessionGrace = new LateTurns(runtime.settings.heartbeatIntervalMs);
+    this.#suspectGrace = new LateTurns(runtime.settings.heartbeatIntervalMs);
   }
 
   get isActive(): boolean {
@@ -148,7 +148,7 @@ export class ActiveController {
     this.#heartbeatWaits.clear();
     this.#suspect = null;
     this.#runtime.logger("info", `node ${this.#runtime.config.nodeId} is no longer the active controller`);
-    for (const parked of this.#parked.splice(0)) parked.answer(false);
+    for (const parked of this.#parked.splice(0)) parked.respond(false);
   }
 
   /**
@@ -163,7 +163,7 @@ export class ActiveController {
     }
     const nextOffset = this.#quorum.log.logEndOffset;
     const decision = controller.decide(command, { nowMs: this.#runtime.nowMs, nextOffset });
-    for (const event of decision.events) this.#tell(event);
+    for (const event of decision.events) this.#logEvent(event);
     if (decision.records.length > 0) {
       const batch = buildMetadataBatch(decision.records, {
         baseOffset: nextOffset,
@@ -186,7 +186,7 @@ export class ActiveController {
     const decided = command as Command;
     if (decided.type === "brokerHeartbeat" && decision.endOffset > this.#metadata.position)
       this.#heartbeatWaits.set(decided.request.brokerId, decision.endOffset);
-    this.#parked.push({ endOffset: decision.endOffset, answer: (committed) => onReply(committed ? reply : null) });
+    this.#parked.push({ endOffset: decision.endOffset, respond: (committed) => onReply(committed ? reply : null) });
     this.#quorum.drain();
     this.#releaseReplies();
   }
@@ -194,41 +194,41 @@ export class ActiveController {
   /** Only committed records are applied. Parked replies are in order of their end offset. */
   #releaseReplies(): void {
     while (this.#parked.length > 0 && this.#parked[0]!.endOffset <= this.#metadata.position)
-      this.#parked.shift()!.answer(true);
+      this.#parked.shift()!.respond(true);
   }
 
   tick(): void {
-    this.#judgeSuspect();
+    this.#checkSuspect();
     for (const [brokerId, endOffset] of this.#heartbeatWaits) {
       this.#controller?.hear(brokerId, this.#runtime.nowMs);
       if (endOffset <= this.#metadata.position) this.#heartbeatWaits.delete(brokerId);
     }
     this.#controller?.hear(this.#runtime.config.nodeId, this.#runtime.nowMs);
     const deadline = this.#controller?.nextDeadlineMs() ?? null;
-    if (this.#sessionEnds.isOver(deadline, this.#runtime.nowMs)) this.execute({ type: "tick" }, () => {});
+    if (this.#sessionGrace.isExpired(deadline, this.#runtime.nowMs)) this.execute({ type: "tick" }, () => {});
   }
 
   nextDeadlineMs(): number | null {
     const deadline = this.#controller?.nextDeadlineMs() ?? null;
-    const own = deadline === null ? null : this.#sessionEnds.nextMs(deadline);
+    const own = deadline === null ? null : this.#sessionGrace.nextMs(deadline);
     if (!this.#suspect) return own;
-    const judgedAtMs = this.#suspectEnds.nextMs(this.#suspect.deadlineMs);
-    return own === null ? judgedAtMs : Math.min(own, judgedAtMs);
+    const checkAtMs = this.#suspectGrace.nextMs(this.#suspect.deadlineMs);
+    return own === null ? checkAtMs : Math.min(own, checkAtMs);
   }
 
-  #judgeSuspect(): void {
+  #checkSuspect(): void {
     const suspect = this.#suspect;
-    const isOver = this.#suspectEnds.isOver(suspect?.deadlineMs ?? null, this.#runtime.nowMs);
-    if (!suspect || !isOver || !this.#controller) return;
+    const isExpired = this.#suspectGrace.isExpired(suspect?.deadlineMs ?? null, this.#runtime.nowMs);
+    if (!suspect || !isExpired || !this.#controller) return;
     this.#suspect = null;
     const broker = this.#controller.image.brokers.get(suspect.brokerId);
-    const heardMs = this.#controller.lastContactMs(suspect.brokerId) ?? -Infinity;
-    if (!broker || broker.fenced || heardMs > suspect.activeSinceMs) return;
+    const lastContactMs = this.#controller.lastContactMs(suspect.brokerId) ?? -Infinity;
+    if (!broker || broker.fenced || lastContactMs > suspect.activeSinceMs) return;
     const reason = "it stopped responding as leader of the metadata quorum and has sent no heartbeat since";
     this.execute({ type: "fenceBroker", brokerId: broker.id, brokerEpoch: broker.epoch, reason }, () => {});
   }
 
-  #tell(event: ControllerEvent): void {
+  #logEvent(event: ControllerEvent): void {
     const { logger } = this.#runtime;
     switch (event.type) {
       case "broker-registered":

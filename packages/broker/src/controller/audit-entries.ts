@@ -13,18 +13,18 @@ import {
   type IncrementalAlterConfigsRequest,
 } from "@vitrine/protocol/types";
 
-export interface ActionNote {
+export interface AuditEntry {
   readonly action: ActionType;
   readonly changes: readonly ActionChange[];
 }
 
-export function actionNote(note: ActionNote): IncrementalAlterConfigsRequest {
-  return newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(ACTION_TAG, note)] });
+export function auditEntryRequest(entry: AuditEntry): IncrementalAlterConfigsRequest {
+  return newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(ACTION_TAG, entry)] });
 }
 
 /** Returns the audit entry that a request carries, or null for an ordinary request. */
-export function noteOf(apiKey: number, body: unknown): ActionNote | null {
+export function auditEntryOf(apiKey: number, body: unknown): AuditEntry | null {
   if (apiKey !== ApiKey.IncrementalAlterConfigs) return null;
   const request = body as IncrementalAlterConfigsRequest;
-  return request.resources.length > 0 ? null : (tagJson(request, ACTION_TAG) as ActionNote | null);
+  return request.resources.length > 0 ? null : (tagJson(request, ACTION_TAG) as AuditEntry | null);
 }

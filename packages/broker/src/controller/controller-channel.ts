@@ -19,7 +19,7 @@ import { serveAuthorized } from "../authorization/authorize.ts";
 import { securityDisabled } from "../handlers/controller-refusals.ts";
 import { versionOf } from "../handlers/request-version.ts";
 import { accountCommandIn } from "./account-requests.ts";
-import { noteOf } from "./audit-entries.ts";
+import { auditEntryOf } from "./audit-entries.ts";
 import type { ActiveController } from "./active-controller.ts";
 import { actedBy, onBehalf, ORIGIN_PREFIX } from "../requests/forwarding.ts";
 import type { ApiRequest } from "../ports.ts";
@@ -66,7 +66,7 @@ export interface Origin {
 }
 
 /** The caller on whose behalf a node sends a request to the controller. */
-export interface Asker {
+export interface Requester {
   readonly principal: Principal;
   /** Absent if this node built the request, for itself or for an HTTP caller. */
   readonly origin?: Origin;
@@ -77,7 +77,7 @@ export interface Asker {
 /** A client id may fill its whole field, which must also hold the principal and the actor when it is forwarded. */
 const FORWARDED_ID_CHARACTERS_MAX = 1_000;
 
-const ITSELF: Asker = { principal: NODE_PRINCIPAL };
+const THIS_NODE: Requester = { principal: NODE_PRINCIPAL };
 
 /** The original client of a forwarded request; undefined for a peer's own request. */
 export function originOf(request: ApiRequest): Origin | undefined {
@@ -115,16 +115,16 @@ export class ControllerChannel {
     body: unknown,
     timeoutMs: number,
     onResult: (result: ChannelResult) => void,
-    asker: Asker = ITSELF,
+    requester: Requester = THIS_NODE,
   ): void {
     if (this.isActive) {
       // A controller that resigns may already have appended the change, so "no-controller" (not sent) would be wrong.
       const onReply = (reply: object | null) =>
         onResult(reply === null ? { ok: false, reason: "disconnected" } : { ok: true, body: reply });
-      if (!this.takeNote(apiKey, body, onReply, asker)) this.answer(apiKey, body, onReply, asker);
+      if (!this.executeInternal(apiKey, body, onReply, requester)) this.execute(apiKey, body, onReply, requester);
       return;
     }
-    this.forward(apiKey, body, timeoutMs, onResult, asker);
+    this.forward(apiKey, body, timeoutMs, onResult, requester);
   }
 
   /** Sends a request to the quorum leader. Fails with "no-controller" if there is none, or if it is this node. */
@@ -133,7 +133,7 @@ export class ControllerChannel {
     body: unknown,
     timeoutMs: number,
     onResult: (result: ChannelResult) => void,
-    { principal, origin, actor }: Asker,
+    { principal, origin, actor }: Requester,
   ): void {
     const { nodeId } = this.#runtime.config;
     const leaderId = this.#leaderId();
@@ -159,11 +159,11 @@ export class ControllerChannel {
   }
 
   /** Authorizes and executes a request as the active controller (BA2). null: this node is not, or no longer, active. */
-  answer(
+  execute(
     apiKey: number,
     body: unknown,
     onReply: (body: object | null) => void,
-    asker: Asker,
+    requester: Requester,
     extras: CommandExtras = {},
   ): void {
     const active = this.#active;
@@ -173,10 +173,10 @@ export class ControllerChannel {
     if (!control.isEnabled && (type === "createAcls" || type === "deleteAcls"))
       return onReply(securityDisabled(apiKey, body));
     const execute = (request: unknown, respond: typeof onReply) =>
-      active.execute({ type, request, scramKeys, ...extras, ...this.#sourceOf(asker) } as Command, respond);
-    const access = control.of(asker.principal, apiKey);
+      active.execute({ type, request, scramKeys, ...extras, ...this.#sourceOf(requester) } as Command, respond);
+    const access = control.of(requester.principal, apiKey);
     if (access === null) return execute(body, onReply);
-    const { apiVersion = -1 } = asker.origin ?? {};
+    const { apiVersion = -1 } = requester.origin ?? {};
     // The controller's own image includes uncommitted topics, which the command could otherwise reach unchecked.
     const context = {
       access,
@@ -189,25 +189,30 @@ export class ControllerChannel {
   }
 
   /** Handles an audit log entry or an account change from one of our own nodes. False for any other request. */
-  takeNote(apiKey: number, body: unknown, onReply: (body: object | null) => void, asker: Asker): boolean {
+  executeInternal(
+    apiKey: number,
+    body: unknown,
+    onReply: (body: object | null) => void,
+    requester: Requester,
+  ): boolean {
     const command = accountCommandIn(apiKey, body);
     if (command !== null && this.#active) {
-      this.#active.execute<typeof command.type>({ ...command, ...this.#sourceOf(asker) }, (reply) =>
+      this.#active.execute<typeof command.type>({ ...command, ...this.#sourceOf(requester) }, (reply) =>
         onReply(
           reply && newIncrementalAlterConfigsResponse({ responses: [{ ...reply, resourceType: 0, resourceName: "" }] }),
         ),
       );
       return true;
     }
-    const note = noteOf(apiKey, body);
-    if (note === null || !this.#active) return false;
-    this.#active.execute<"noteAction">({ type: "noteAction", ...note, ...this.#sourceOf(asker) }, (reply) =>
+    const entry = auditEntryOf(apiKey, body);
+    if (entry === null || !this.#active) return false;
+    this.#active.execute<"noteAction">({ type: "noteAction", ...entry, ...this.#sourceOf(requester) }, (reply) =>
       onReply(reply && newIncrementalAlterConfigsResponse()),
     );
     return true;
   }
 
-  #sourceOf({ principal, actor }: Asker): CommandSource {
+  #sourceOf({ principal, actor }: Requester): CommandSource {
     return actor ? { principal, asked: { by: actor, timeMs: this.#runtime.clock.wallMs() } } : { principal };
   }
 }

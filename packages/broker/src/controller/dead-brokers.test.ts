@@ -10,13 +10,13 @@ const imageWith = (broker: { readonly fenced: boolean }) =>
 
 /** A fake controller. Its decisions change its working image immediately, and the test decides when they commit. */
 function controller() {
-  const answers: ((reply: { fenced: boolean } | null) => void)[] = [];
+  const responses: ((reply: { fenced: boolean } | null) => void)[] = [];
   const active = {
     isActive: true,
     image: imageWith({ fenced: false }),
     execute: (_command: unknown, onReply: (reply: { fenced: boolean } | null) => void) => {
       active.image = imageWith({ fenced: true });
-      answers.push(onReply);
+      responses.push(onReply);
     },
   };
   const logger: string[] = [];
@@ -31,32 +31,32 @@ function controller() {
     () => committed,
     () => active as unknown as ActiveController,
   );
-  return { active, answers, logger, dead };
+  return { active, responses, logger, dead };
 }
 
-const refused = { type: "refused", nodeId: 2 } as const;
+const error = { type: "refused", nodeId: 2 } as const;
 
 test("B75 a refused connection during an uncommitted fencing causes no second fencing or log message", () => {
-  const { answers, logger, dead } = controller();
-  dead.onPeerEvent(refused);
-  dead.onPeerEvent(refused);
-  expect([answers.length, logger]).toEqual([1, []]);
+  const { responses, logger, dead } = controller();
+  dead.onPeerEvent(error);
+  dead.onPeerEvent(error);
+  expect([responses.length, logger]).toEqual([1, []]);
 });
 
 test("B75 a broker that is unfenced again and still refuses connections is reported as having a wrong address", () => {
-  const { active, answers, logger, dead } = controller();
-  dead.onPeerEvent(refused);
-  answers[0]!({ fenced: true });
+  const { active, responses, logger, dead } = controller();
+  dead.onPeerEvent(error);
+  responses[0]!({ fenced: true });
   active.image = imageWith({ fenced: false });
-  dead.onPeerEvent(refused);
-  expect([answers.length, logger]).toEqual([1, [expect.stringContaining("error broker 2 is alive")]]);
+  dead.onPeerEvent(error);
+  expect([responses.length, logger]).toEqual([1, [expect.stringContaining("error broker 2 is alive")]]);
 });
 
 test("B75 an uncommitted fencing is repeated when this controller is elected again", () => {
-  const { active, answers, logger, dead } = controller();
-  dead.onPeerEvent(refused);
-  answers[0]!(null);
+  const { active, responses, logger, dead } = controller();
+  dead.onPeerEvent(error);
+  responses[0]!(null);
   active.image = imageWith({ fenced: false });
   dead.probe([2]);
-  expect([answers.length, logger]).toEqual([2, []]);
+  expect([responses.length, logger]).toEqual([2, []]);
 });

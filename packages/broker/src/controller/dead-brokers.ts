@@ -16,9 +16,9 @@ export class DeadBrokers {
    * The nodes that refused their last connection, with their broker epoch at the time. The epoch keeps a restarted
    * broker from being fenced for it.
    */
-  readonly #refused = new Map<NodeId, number>();
+  readonly #connectionRefusedEpochs = new Map<NodeId, number>();
   /** The epoch in which each broker was fenced for refusing connections. That happens at most once per epoch. */
-  readonly #fencedIn = new Map<NodeId, number>();
+  readonly #fencedEpochs = new Map<NodeId, number>();
 
   constructor(runtime: Runtime, image: () => MetadataImage, active: () => ActiveController | null) {
     this.#runtime = runtime;
@@ -28,9 +28,9 @@ export class DeadBrokers {
 
   onPeerEvent(event: PeerEvent): void {
     if (event.type === "refused") {
-      this.#refused.set(event.nodeId, this.#brokerNow(event.nodeId)?.epoch ?? -1);
+      this.#connectionRefusedEpochs.set(event.nodeId, this.#registrationOf(event.nodeId)?.epoch ?? -1);
       this.#fence(event.nodeId);
-    } else if (event.type === "connected") this.#refused.delete(event.nodeId);
+    } else if (event.type === "connected") this.#connectionRefusedEpochs.delete(event.nodeId);
   }
 
   /** Connects to each broker, so that a new controller immediately detects those that died with its predecessor. */
@@ -39,36 +39,36 @@ export class DeadBrokers {
       if (nodeId === this.#runtime.config.nodeId) continue;
       this.#runtime.network.probe(nodeId);
       // The connection may have been refused before this node became the controller.
-      if (this.#refused.get(nodeId) === this.#brokerNow(nodeId)?.epoch) this.#fence(nodeId);
+      if (this.#connectionRefusedEpochs.get(nodeId) === this.#registrationOf(nodeId)?.epoch) this.#fence(nodeId);
     }
   }
 
   /** Prefers the controller's working image, so that an uncommitted fencing is not repeated. */
-  #brokerNow(nodeId: NodeId): BrokerRegistration | undefined {
+  #registrationOf(nodeId: NodeId): BrokerRegistration | undefined {
     return (this.#active()?.image ?? this.#image()).brokers.get(nodeId);
   }
 
   #fence(nodeId: NodeId): void {
-    const broker = this.#brokerNow(nodeId);
+    const broker = this.#registrationOf(nodeId);
     const active = this.#active();
     if (!active?.isActive || !broker || broker.fenced) return;
-    if (this.#fencedIn.get(nodeId) === broker.epoch) {
+    if (this.#fencedEpochs.get(nodeId) === broker.epoch) {
       // The broker was unfenced again in the same epoch, so it is alive, and its address is wrong or blocked.
       const at = endpointOf(broker, "PEER");
       const address = at ? `${at.host}:${at.port}` : "unknown";
-      const sentence =
+      const message =
         `broker ${nodeId} is alive, but its peer address ${address} refuses connections: followers cannot ` +
         "fetch from it";
-      this.#runtime.logger("error", sentence);
+      this.#runtime.logger("error", message);
       return;
     }
-    this.#fencedIn.set(nodeId, broker.epoch);
+    this.#fencedEpochs.set(nodeId, broker.epoch);
     const reason = "its process is gone: the connection broke and a reconnect was refused";
     active.execute<"fenceBroker">(
       { type: "fenceBroker", brokerId: nodeId, brokerEpoch: broker.epoch, reason },
       (reply) => {
         // Leadership ended before the commit, so the fencing may have to be repeated if this node is elected again.
-        if (!reply && this.#fencedIn.get(nodeId) === broker.epoch) this.#fencedIn.delete(nodeId);
+        if (!reply && this.#fencedEpochs.get(nodeId) === broker.epoch) this.#fencedEpochs.delete(nodeId);
       },
     );
   }

@@ -40,7 +40,7 @@ export interface LifecycleMetadata {
   /** Whether there is a controller, and all metadata that this disk recorded as committed is applied. */
   isCurrent(): boolean;
   /** The metadata offset that all local partitions have applied; null if they are up to date with the image. */
-  takenUpTo(): Offset | null;
+  appliedOffset(): Offset | null;
 }
 
 export class Lifecycle {
@@ -53,15 +53,15 @@ export class Lifecycle {
    * Whether the store still had every acknowledged write when it was opened. False for an empty disk, even if the
    * fetched metadata shows an earlier registration of this broker (KIP-966).
    */
-  readonly #vouches: boolean;
+  readonly #hasIntactDisk: boolean;
   #state: LifecycleState = "starting";
   #brokerEpoch = -1;
   #nextMs = 0;
   /** Identifies the current request, so that responses to earlier ones are ignored. */
-  #asked = 0;
-  #waiting = false;
+  #requestId = 0;
+  #isInFlight = false;
   #drainDeadlineMs = Infinity;
-  #lastHeardMs = -Infinity;
+  #lastHeartbeatMs = -Infinity;
 
   constructor(
     runtime: Runtime,
@@ -76,7 +76,7 @@ export class Lifecycle {
     this.#disk = disk;
     this.#onStopped = onStopped;
     const { store } = runtime;
-    this.#vouches = store.cleanShutdown && (store.logs.get(METADATA_LOG)?.logEndOffset ?? 0) > 0;
+    this.#hasIntactDisk = store.cleanShutdown && (store.logs.get(METADATA_LOG)?.logEndOffset ?? 0) > 0;
   }
 
   get state(): LifecycleState {
@@ -88,20 +88,15 @@ export class Lifecycle {
     return this.#brokerEpoch;
   }
 
-  /** The time of the last successful heartbeat; -Infinity before the first. */
-  get lastHeardMs(): number {
-    return this.#lastHeardMs;
-  }
-
   /** Whether a heartbeat has succeeded within the session timeout. */
-  isHeard(nowMs: number): boolean {
-    return nowMs - this.#lastHeardMs < this.#runtime.settings.sessionTimeoutMs;
+  isSessionAlive(nowMs: number): boolean {
+    return nowMs - this.#lastHeartbeatMs < this.#runtime.settings.sessionTimeoutMs;
   }
 
   /** Abandons the request in flight and contacts the new controller immediately. */
   onLeaderChanged(): void {
-    this.#waiting = false;
-    this.#asked += 1;
+    this.#isInFlight = false;
+    this.#requestId += 1;
     this.#nextMs = this.#runtime.nowMs;
   }
 
@@ -114,38 +109,38 @@ export class Lifecycle {
     }
     this.#state = "draining";
     this.#drainDeadlineMs = deadlineMs;
-    this.#waiting = false;
-    this.#asked += 1;
+    this.#isInFlight = false;
+    this.#requestId += 1;
     this.#nextMs = this.#runtime.nowMs;
   }
 
   tick(): void {
     const { nowMs } = this.#runtime;
-    if (this.#state === "stopped" || this.#isHeldBack()) return;
+    if (this.#state === "stopped" || this.#isWaitingForMetadata()) return;
     if (this.#state === "draining" && nowMs >= this.#drainDeadlineMs) {
       this.#runtime.logger("warn", "the controller did not approve the controlled shutdown in time; stopping anyway");
       this.#stopped();
       return;
     }
-    if (this.#waiting || nowMs < this.#nextMs) return;
+    if (this.#isInFlight || nowMs < this.#nextMs) return;
     if (this.#state === "starting") this.#register();
     else this.#heartbeat();
   }
 
   /** No timer is needed while waiting for metadata, because raft's events wake the broker. */
   nextDeadlineMs(): number {
-    if (this.#state === "stopped" || this.#isHeldBack()) return Infinity;
-    return Math.min(this.#waiting ? Infinity : this.#nextMs, this.#drainDeadlineMs);
+    if (this.#state === "stopped" || this.#isWaitingForMetadata()) return Infinity;
+    return Math.min(this.#isInFlight ? Infinity : this.#nextMs, this.#drainDeadlineMs);
   }
 
   /**
    * The broker needs current metadata to report its previous epoch. A controlled shutdown does not wait, because it
    * must meet its deadline even without a controller.
    */
-  #isHeldBack(): boolean {
+  #isWaitingForMetadata(): boolean {
     if (this.#state === "draining") return false;
     // Registration can make this broker a leader, so its partitions must be open first.
-    return !this.#metadata.isCurrent() || (this.#state === "starting" && this.#metadata.takenUpTo() !== null);
+    return !this.#metadata.isCurrent() || (this.#state === "starting" && this.#metadata.appliedOffset() !== null);
   }
 
   #register(): void {
@@ -160,7 +155,9 @@ export class Lifecycle {
     const listeners = [...clients.map((client) => endpoint(client.name, client)), endpoint(PEER_LISTENER, peer)];
     if (http) listeners.push(endpoint(HTTP_LISTENER, http));
     if (internal) listeners.push(endpoint(INTERNAL_LISTENER, internal));
-    const previousBrokerEpoch = this.#vouches ? (this.#metadata.image().brokers.get(config.nodeId)?.epoch ?? -1) : -1;
+    const previousBrokerEpoch = this.#hasIntactDisk
+      ? (this.#metadata.image().brokers.get(config.nodeId)?.epoch ?? -1)
+      : -1;
     const request = newBrokerRegistrationRequest({
       brokerId: config.nodeId,
       clusterId: config.clusterId,
@@ -171,7 +168,7 @@ export class Lifecycle {
       logDirs: [store.directoryId],
       previousBrokerEpoch,
     });
-    this.#ask(ApiKey.BrokerRegistration, request, settings.heartbeatIntervalMs * 2, (body) => {
+    this.#send(ApiKey.BrokerRegistration, request, settings.heartbeatIntervalMs * 2, (body) => {
       const reply = body as BrokerRegistrationResponse;
       const error = errorFromCode(reply.errorCode).name;
       if (error !== "NONE") {
@@ -192,12 +189,12 @@ export class Lifecycle {
     const request = newBrokerHeartbeatRequest({
       brokerId: this.#runtime.config.nodeId,
       brokerEpoch: this.#brokerEpoch,
-      currentMetadataOffset: this.#metadata.takenUpTo() ?? this.#metadata.image().offset,
+      currentMetadataOffset: this.#metadata.appliedOffset() ?? this.#metadata.image().offset,
       wantFence: false,
       wantShutDown: this.#state === "draining",
       unknownTags: [diskReportTag(this.#disk.report())],
     });
-    this.#ask(ApiKey.BrokerHeartbeat, request, settings.sessionTimeoutMs, (body) =>
+    this.#send(ApiKey.BrokerHeartbeat, request, settings.sessionTimeoutMs, (body) =>
       this.#onHeartbeat(body as BrokerHeartbeatResponse),
     );
   }
@@ -216,7 +213,7 @@ export class Lifecycle {
       return 0;
     }
     if (error !== "NONE") return RETRY_MS;
-    this.#lastHeardMs = this.#runtime.nowMs;
+    this.#lastHeartbeatMs = this.#runtime.nowMs;
     if (this.#state === "draining") {
       if (reply.shouldShutDown) this.#stopped();
       return DRAIN_HEARTBEAT_MS;
@@ -236,13 +233,13 @@ export class Lifecycle {
     return Math.min(settings.heartbeatIntervalMs, isUrgent ? DISK_HEARTBEAT_MS : Infinity);
   }
 
-  #ask(apiKey: number, body: unknown, timeoutMs: number, onBody: (body: unknown) => number): void {
-    this.#waiting = true;
-    this.#asked += 1;
-    const asked = this.#asked;
+  #send(apiKey: number, body: unknown, timeoutMs: number, onBody: (body: unknown) => number): void {
+    this.#isInFlight = true;
+    this.#requestId += 1;
+    const requestId = this.#requestId;
     this.#channel.call(apiKey, body, timeoutMs, (result) => {
-      if (asked !== this.#asked) return;
-      this.#waiting = false;
+      if (requestId !== this.#requestId) return;
+      this.#isInFlight = false;
       this.#nextMs = this.#runtime.nowMs + (result.ok ? onBody(result.body) : RETRY_MS);
     });
   }

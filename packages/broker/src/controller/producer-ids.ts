@@ -28,8 +28,8 @@ export class ProducerIds {
   readonly #channel: ControllerChannel;
   readonly #brokerEpoch: () => number;
   #current: Block | null = null;
-  #following: Block | null = null;
-  #isAsking = false;
+  #nextBlock: Block | null = null;
+  #isInFlight = false;
   #waiting: ((id: number | null) => void)[] = [];
 
   constructor(runtime: Runtime, channel: ControllerChannel, brokerEpoch: () => number) {
@@ -50,40 +50,40 @@ export class ProducerIds {
       return;
     }
     this.#waiting.push(onId);
-    this.#ask();
+    this.#requestBlock();
   }
 
   #take(): number | null {
     if (this.#current === null || this.#current.next >= this.#current.end) {
-      this.#current = this.#following;
-      this.#following = null;
+      this.#current = this.#nextBlock;
+      this.#nextBlock = null;
     }
     const block = this.#current;
     if (block === null) return null;
     const id = block.next++;
-    if (block.next >= block.prefetchAt && this.#following === null) this.#ask();
+    if (block.next >= block.prefetchAt && this.#nextBlock === null) this.#requestBlock();
     return id;
   }
 
-  #ask(): void {
-    if (this.#isAsking) return;
-    this.#isAsking = true;
+  #requestBlock(): void {
+    if (this.#isInFlight) return;
+    this.#isInFlight = true;
     const { nodeId: brokerId } = this.#runtime.config;
     const request = newAllocateProducerIdsRequest({ brokerId, brokerEpoch: this.#brokerEpoch() });
     this.#channel.call(ApiKey.AllocateProducerIds, request, ALLOCATE_TIMEOUT_MS, (result) => {
-      this.#isAsking = false;
+      this.#isInFlight = false;
       const reply = result.ok ? (result.body as AllocateProducerIdsResponse) : null;
       if (reply?.errorCode === 0 && reply.producerIdLen > 0) this.#add(reply.producerIdStart, reply.producerIdLen);
       else {
-        const why = reply ? errorFromCode(reply.errorCode).name : result.ok ? "no response" : result.reason;
-        this.#runtime.logger("warn", `could not get producer ids from the controller: ${why}`);
+        const message = reply ? errorFromCode(reply.errorCode).name : result.ok ? "no response" : result.reason;
+        this.#runtime.logger("warn", `could not get producer ids from the controller: ${message}`);
       }
       this.#serve();
     });
   }
 
   #add(start: number, length: number): void {
-    this.#following = { next: start, end: start + length, prefetchAt: start + Math.floor(length * PREFETCH_AT) };
+    this.#nextBlock = { next: start, end: start + length, prefetchAt: start + Math.floor(length * PREFETCH_AT) };
   }
 
   /** Completes every waiting request, with null if necessary, so that none waits for a second allocation. */

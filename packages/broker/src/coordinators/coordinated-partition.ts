@@ -14,10 +14,10 @@ import type { Partition } from "@vitrine/replication";
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type {
-  At,
+  DecisionContext,
   CoordinatorKind,
   CoordinatorMachine,
-  Decided,
+  BaseDecision,
   Token,
   TransactionMarker,
   TransactionProducer,
@@ -30,7 +30,7 @@ const BATCH_BYTES = 512 << 10;
 
 export interface CoordinatedPartitionOptions<
   Entry,
-  Decision extends Decided<Entry>,
+  Decision extends BaseDecision<Entry>,
   Machine extends CoordinatorMachine<Entry, Decision>,
 > {
   readonly runtime: Runtime;
@@ -57,7 +57,7 @@ interface Run {
 
 export class CoordinatedPartition<
   Entry,
-  Decision extends Decided<Entry>,
+  Decision extends BaseDecision<Entry>,
   Machine extends CoordinatorMachine<Entry, Decision>,
 > {
   readonly partition: Partition;
@@ -90,7 +90,7 @@ export class CoordinatedPartition<
       runtime,
       log: partition.log,
       endOffset: this.#loadEnd,
-      tenants: kind.tenants,
+      label: kind.label,
       onRecord: (key, value, producer) => replay(kind.read(key, value, producer)),
       onMarker: (marker) => replay(kind.readMarker(marker)),
       onDone: (recordCount) => {
@@ -113,15 +113,18 @@ export class CoordinatedPartition<
   }
 
   /** Executes a command. Calls `reply` once, in this turn or a later one. */
-  submit(decide: (machine: Machine, token: Token, at: At) => Decision, reply: (body: unknown) => void): void {
+  submit(
+    decide: (machine: Machine, token: Token, context: DecisionContext) => Decision,
+    reply: (body: unknown) => void,
+  ): void {
     const token = ++this.#lastToken;
     this.#replies.set(token, reply);
-    this.#carryOut(decide(this.machine, token, this.#at()));
+    this.#execute(decide(this.machine, token, this.#context()));
   }
 
   /** Executes an operation that has no response. */
-  act(decide: (machine: Machine, at: At) => Decision): void {
-    this.#carryOut(decide(this.machine, this.#at()));
+  execute(decide: (machine: Machine, context: DecisionContext) => Decision): void {
+    this.#execute(decide(this.machine, this.#context()));
   }
 
   /**
@@ -137,14 +140,14 @@ export class CoordinatedPartition<
   }
 
   /** Returns the error with which the log would reject this producer's records, or null. Call it before `submit`. */
-  refusesProducer({ producerId, producerEpoch }: TransactionProducer): ErrorName | null {
+  checkProducer({ producerId, producerEpoch }: TransactionProducer): ErrorName | null {
     this.flush();
     const known = this.partition.log.producers.get(producerId);
     return known !== null && producerEpoch < known.producerEpoch ? "INVALID_PRODUCER_EPOCH" : null;
   }
 
   /** Returns the error with which the log would reject this marker, or null. */
-  refusesMarker(marker: TransactionMarker): ErrorName | null {
+  checkMarker(marker: TransactionMarker): ErrorName | null {
     this.flush();
     const checked = this.partition.log.producers.checkMarker(marker);
     return checked === "ok" ? null : checked;
@@ -153,14 +156,14 @@ export class CoordinatedPartition<
   onHighWatermark(): void {
     const { highWatermark } = this.partition.log;
     if (!this.isActive) return this.#maybeActivate();
-    this.#carryOut(this.machine.advance(highWatermark, this.#at()));
+    this.#execute(this.machine.advance(highWatermark, this.#context()));
     this.#options.onCommitted();
     this.#shortenLog(highWatermark);
   }
 
   tick(nowMs: number): void {
     if (this.#state === "loading") this.#replay.tick(nowMs);
-    else if (this.isActive && this.nextDeadlineMs() <= nowMs) this.#carryOut(this.machine.tick(this.#at()));
+    else if (this.isActive && this.nextDeadlineMs() <= nowMs) this.#execute(this.machine.tick(this.#context()));
   }
 
   nextDeadlineMs(): number {
@@ -181,7 +184,7 @@ export class CoordinatedPartition<
         `${partition.label}: rewrote all live records; the log now starts at offset ${startOffset}`,
       );
     }
-    if (this.#rewrite.isDue(partition.log) && this.writeError === null) this.#rewrite.begin(this.#at().nextOffset);
+    if (this.#rewrite.isDue(partition.log) && this.writeError === null) this.#rewrite.begin(this.#context().nextOffset);
     if (this.#rewrite.wantsTurn || this.#rewrite.hasUnsettled) runtime.enqueue(() => this.#rewritePiece());
   }
 
@@ -190,7 +193,7 @@ export class CoordinatedPartition<
     if (!this.isActive || !isWanted) return;
     // The rewrite resumes when the high watermark next advances.
     if (this.writeError !== null) return;
-    const piece = this.#rewrite.nextPiece(this.#at().nextOffset);
+    const piece = this.#rewrite.nextPiece(this.#context().nextOffset);
     for (const entry of piece) this.#queue.push(entry);
     // If nothing was left to write, the rewrite may be committed already. Deferred entries wait until their
     // transaction's marker is committed.
@@ -213,7 +216,7 @@ export class CoordinatedPartition<
       }
       const { key, value, producer } = written;
       const bytes = key.length + (value?.length ?? 0);
-      if (run && (!isSame(run.producer, producer) || run.bytes + bytes > BATCH_BYTES)) {
+      if (run && (!isSameProducer(run.producer, producer) || run.bytes + bytes > BATCH_BYTES)) {
         if (!this.#append(run)) return onFailed();
         run = null;
       }
@@ -230,19 +233,19 @@ export class CoordinatedPartition<
     this.#state = "stopped";
     this.#replay.end();
     this.#queue = [];
-    if (wasActive) this.#carryOut(this.machine.stop(error, this.#at()));
+    if (wasActive) this.#execute(this.machine.stop(error, this.#context()));
   }
 
   #maybeActivate(): void {
     if (this.#state !== "loading" || this.#replayed === null) return;
     if (this.partition.log.highWatermark < this.#loadEnd) return;
     this.#state = "active";
-    this.#carryOut(this.machine.start(this.#at()));
+    this.#execute(this.machine.start(this.#context()));
     this.#options.onActive(this.#replayed);
     this.#shortenLog(this.partition.log.highWatermark);
   }
 
-  #at(): At {
+  #context(): DecisionContext {
     const { runtime } = this.#options;
     const { wallMs, clockJumpMs } = runtime.clockGuard.read();
     return {
@@ -261,23 +264,23 @@ export class CoordinatedPartition<
     if (isBatchError(facts)) return false;
     const { partition, leaderEpoch: expectedLeaderEpoch } = this;
     const { nowMs } = this.#options.runtime;
-    return this.#noted(partition.append({ bytes, facts, acks: -1, expectedLeaderEpoch, nowMs }));
+    return this.#onAppend(partition.append({ bytes, facts, acks: -1, expectedLeaderEpoch, nowMs }));
   }
 
   #appendMarker(marker: TransactionMarker): boolean {
-    return this.#noted(this.partition.appendMarker({ ...marker, nowMs: this.#options.runtime.nowMs }));
+    return this.#onAppend(this.partition.appendMarker({ ...marker, nowMs: this.#options.runtime.nowMs }));
   }
 
-  #noted({ ok }: { readonly ok: boolean }): boolean {
+  #onAppend({ ok }: { readonly ok: boolean }): boolean {
     const { topicId, index } = this.partition;
     if (ok) this.#options.runtime.touch(partitionLogKey(topicId, index));
     return ok;
   }
 
-  #carryOut(decision: Decision): void {
+  #execute(decision: Decision): void {
     for (const entry of decision.records) this.#queue.push(entry);
     this.#options.onChanged();
-    for (const { token, body } of decision.answers) {
+    for (const { token, body } of decision.responses) {
       const reply = this.#replies.get(token);
       this.#replies.delete(token);
       reply?.(body);
@@ -286,6 +289,6 @@ export class CoordinatedPartition<
   }
 }
 
-function isSame(a: TransactionProducer | null, b: TransactionProducer | null): boolean {
+function isSameProducer(a: TransactionProducer | null, b: TransactionProducer | null): boolean {
   return a === b || (a?.producerId === b?.producerId && a?.producerEpoch === b?.producerEpoch);
 }

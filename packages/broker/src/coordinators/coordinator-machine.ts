@@ -5,31 +5,31 @@
  * for one leader epoch and is never rolled back: after a failed append, a new instance replays the log.
  */
 import type { ErrorName, Offset } from "@vitrine/core";
-import type { At } from "@vitrine/transaction-coordinator";
+import type { DecisionContext } from "@vitrine/transaction-coordinator";
 
-export type { At };
+export type { DecisionContext };
 
 /** Matches a response to its request. */
 export type Token = number;
 
-export interface Decided<Entry> {
+export interface BaseDecision<Entry> {
   /** To be appended at `nextOffset`, in this order. */
   readonly records: readonly Entry[];
-  readonly answers: readonly { readonly token: Token; readonly body: unknown }[];
+  readonly responses: readonly { readonly token: Token; readonly body: unknown }[];
 }
 
-export interface CoordinatorMachine<Entry, Decision extends Decided<Entry>> {
+export interface CoordinatorMachine<Entry, Decision extends BaseDecision<Entry>> {
   /** Applies an entry during loading. Entries are passed in log order. */
   replay(entry: Entry): void;
   /** Called once loading has finished, before any command. */
-  start(at: At): Decision;
+  start(context: DecisionContext): Decision;
   /** Reports that all records below the high watermark are committed. */
-  advance(highWatermark: Offset, at: At): Decision;
-  tick(at: At): Decision;
+  advance(highWatermark: Offset, context: DecisionContext): Decision;
+  tick(context: DecisionContext): Decision;
   /** The monotonic time at which `tick` is due; null if no timer is set. */
   nextDeadlineMs(): number | null;
   /** Fails all pending requests with the error. The instance is not used afterwards. */
-  stop(error: ErrorName, at: At): Decision;
+  stop(error: ErrorName, context: DecisionContext): Decision;
   /** The number of entries that `records` yields. */
   readonly liveRecordCount: number;
   /** The entries that recreate the current state. */
@@ -56,7 +56,7 @@ export interface TransactionMarker extends TransactionProducer {
 }
 
 /** An entry in its log format. */
-export type Written =
+export type EncodedEntry =
   | {
       readonly kind: "record";
       readonly key: Uint8Array;
@@ -69,14 +69,14 @@ export type Written =
 /** The topic, state machine and record format of one kind of coordinator. */
 export interface CoordinatorKind<
   Entry,
-  Decision extends Decided<Entry>,
+  Decision extends BaseDecision<Entry>,
   Machine extends CoordinatorMachine<Entry, Decision>,
 > {
   readonly topicName: string;
   /** A plural noun for log messages, such as "groups". */
-  readonly tenants: string;
+  readonly label: string;
   newMachine(): Machine;
-  write(entry: Entry): Written;
+  write(entry: Entry): EncodedEntry;
   /** Returns null for an unknown record type, which is skipped. */
   read(key: Uint8Array, value: Uint8Array | null, producer: TransactionProducer | null): Entry | null;
   /** Returns null if this coordinator ignores markers. */

@@ -14,7 +14,7 @@ export interface CoordinatorTopicOptions {
   /** In addition to `cleanup.policy=compact`. */
   readonly configs: Readonly<Record<string, string>>;
   /** A plural noun for log messages, such as "groups". */
-  readonly tenants: string;
+  readonly label: string;
 }
 
 export class CoordinatorTopic {
@@ -22,7 +22,7 @@ export class CoordinatorTopic {
   readonly #channel: ControllerChannel;
   readonly #image: () => MetadataImage;
   readonly #options: CoordinatorTopicOptions;
-  #isAsked = false;
+  #isCreating = false;
 
   constructor(
     runtime: Runtime,
@@ -46,17 +46,17 @@ export class CoordinatorTopic {
   }
 
   /** The partitions that this broker leads according to the metadata. Their coordinators are created a little later. */
-  ledHere(): readonly PartitionIndex[] {
+  ledPartitions(): readonly PartitionIndex[] {
     const partitions = this.#image().topicsByName.get(this.#options.name)?.partitions ?? [];
     return [...partitions].flatMap(([index, { leader }]) => (leader === this.#runtime.config.nodeId ? [index] : []));
   }
 
   /** Requests the topic's creation, unless a request is in flight. Callers watch the metadata for the result. */
   createIfMissing(): void {
-    const { name, partitionCount: numPartitions, configs, tenants } = this.#options;
+    const { name, partitionCount: numPartitions, configs, label } = this.#options;
     const replicationFactor = this.#replicationFactor();
-    if (this.#isAsked || replicationFactor === null || this.#image().topicsByName.has(name)) return;
-    this.#isAsked = true;
+    if (this.#isCreating || replicationFactor === null || this.#image().topicsByName.has(name)) return;
+    this.#isCreating = true;
     const settings = { "cleanup.policy": "compact", ...configs };
     const topic = {
       name,
@@ -67,13 +67,15 @@ export class CoordinatorTopic {
     };
     const request = newCreateTopicsRequest({ topics: [topic], timeoutMs: CREATION_TIMEOUT_MS });
     this.#channel.call(ApiKey.CreateTopics, request, CREATION_TIMEOUT_MS, (result) => {
-      this.#isAsked = false;
-      const answer = result.ok ? (result.body as CreateTopicsResponse).topics[0] : null;
-      const wrong = answer ? answer.errorCode !== 0 && answer.errorCode !== errorCode("TOPIC_ALREADY_EXISTS") : true;
-      if (wrong)
+      this.#isCreating = false;
+      const response = result.ok ? (result.body as CreateTopicsResponse).topics[0] : null;
+      const hasFailed = response
+        ? response.errorCode !== 0 && response.errorCode !== errorCode("TOPIC_ALREADY_EXISTS")
+        : true;
+      if (hasFailed)
         this.#runtime.logger(
           "warn",
-          `${name} could not be created: ${answer?.errorMessage ?? "the controller did not respond"}; ${tenants} ` +
+          `${name} could not be created: ${response?.errorMessage ?? "the controller did not respond"}; ${label} ` +
             "are unavailable until it exists",
         );
     });

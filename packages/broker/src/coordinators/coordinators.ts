@@ -8,19 +8,19 @@ import type { Partition } from "@vitrine/replication";
 import type { BrokerPart } from "../runtime/broker-part.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { CoordinatedPartition } from "./coordinated-partition.ts";
-import type { CoordinatorKind, CoordinatorMachine, Decided } from "./coordinator-machine.ts";
+import type { CoordinatorKind, CoordinatorMachine, BaseDecision } from "./coordinator-machine.ts";
 
-export interface CoordinatorEvents<At, Decision> {
-  onDecided(at: At, decision: Decision): void;
+export interface CoordinatorEvents<Coordinator, Decision> {
+  onDecided(coordinator: Coordinator, decision: Decision): void;
   /** The coordinator has finished loading and accepts commands. */
-  onActive(at: At, recordCount: number): void;
+  onActive(coordinator: Coordinator, recordCount: number): void;
   /** The high watermark has advanced. */
-  onCommitted?(at: At): void;
+  onCommitted?(coordinator: Coordinator): void;
   /**
    * The coordinator is being unloaded. The listener must call `stop`, which fails the pending requests and removes the
    * coordinator from the host. Until then its state can be read.
    */
-  onStop(at: At, stop: () => void): void;
+  onStop(coordinator: Coordinator, stop: () => void): void;
 }
 
 /** The interface through which the broker drives each kind of coordinator. */
@@ -34,7 +34,7 @@ export interface CoordinatorHost extends BrokerPart {
 
 export class Coordinators<
   Entry,
-  Decision extends Decided<Entry>,
+  Decision extends BaseDecision<Entry>,
   Machine extends CoordinatorMachine<Entry, Decision>,
 > implements CoordinatorHost {
   readonly #runtime: Runtime;
@@ -50,7 +50,7 @@ export class Coordinators<
   #latest: CoordinatedPartition<Entry, Decision, Machine> | null = null;
   /** The earliest deadline of all coordinators except `#latest`. */
   #earliestMs = Infinity;
-  #mustLook = true;
+  #isDeadlineStale = true;
 
   constructor(
     runtime: Runtime,
@@ -87,28 +87,33 @@ export class Coordinators<
 
   onRoleChanged(partition: Partition): void {
     if (partition.topicName !== this.#kind.topicName) return;
-    const known = this.#byIndex.get(partition.index);
-    if (known && known.partition === partition && partition.isLeader && known.leaderEpoch === partition.leaderEpoch)
+    const coordinator = this.#byIndex.get(partition.index);
+    if (
+      coordinator &&
+      coordinator.partition === partition &&
+      partition.isLeader &&
+      coordinator.leaderEpoch === partition.leaderEpoch
+    )
       return;
-    if (known) this.#stop(known);
+    if (coordinator) this.#stop(coordinator);
     if (partition.isLeader) this.#begin(partition);
   }
 
   onHighWatermark(partition: Partition): void {
-    const known = partition.topicName === this.#kind.topicName ? this.#byIndex.get(partition.index) : undefined;
-    if (known?.partition === partition) known.onHighWatermark();
+    const coordinator = partition.topicName === this.#kind.topicName ? this.#byIndex.get(partition.index) : undefined;
+    if (coordinator?.partition === partition) coordinator.onHighWatermark();
   }
 
   applyDelta(): void {
     // A removed replica goes offline without a role change event.
-    for (const known of this.#byIndex.values()) if (!known.partition.isLeader) this.#stop(known);
+    for (const coordinator of this.#byIndex.values()) if (!coordinator.partition.isLeader) this.#stop(coordinator);
   }
 
   tick(): void {
     const { nowMs } = this.#runtime;
     if (nowMs < this.nextDeadlineMs()) return;
-    this.#mustLook = true;
-    for (const known of this.#byIndex.values()) known.tick(nowMs);
+    this.#isDeadlineStale = true;
+    for (const coordinator of this.#byIndex.values()) coordinator.tick(nowMs);
   }
 
   nextDeadlineMs(): number {
@@ -116,21 +121,21 @@ export class Coordinators<
   }
 
   #earliestOfOthersMs(): number {
-    if (!this.#mustLook) return this.#earliestMs;
-    this.#mustLook = false;
+    if (!this.#isDeadlineStale) return this.#earliestMs;
+    this.#isDeadlineStale = false;
     this.#earliestMs = Infinity;
-    for (const known of this.#byIndex.values()) {
-      if (known !== this.#latest) this.#earliestMs = Math.min(this.#earliestMs, known.nextDeadlineMs());
+    for (const coordinator of this.#byIndex.values()) {
+      if (coordinator !== this.#latest) this.#earliestMs = Math.min(this.#earliestMs, coordinator.nextDeadlineMs());
       // A loading coordinator can set a retry deadline without calling `onChanged`.
-      if (!known.isActive) this.#mustLook = true;
+      if (!coordinator.isActive) this.#isDeadlineStale = true;
     }
     return this.#earliestMs;
   }
 
   flush(): void {
-    for (const known of this.#queued) {
-      this.#queued.delete(known);
-      known.flush();
+    for (const coordinator of this.#queued) {
+      this.#queued.delete(coordinator);
+      coordinator.flush();
     }
   }
 
@@ -139,52 +144,52 @@ export class Coordinators<
   }
 
   #begin(partition: Partition): void {
-    const begun: CoordinatedPartition<Entry, Decision, Machine> = new CoordinatedPartition({
+    const coordinator: CoordinatedPartition<Entry, Decision, Machine> = new CoordinatedPartition({
       runtime: this.#runtime,
       partition,
       kind: this.#kind,
       onChanged: () => {
-        this.#mustLook ||= this.#latest !== begun;
-        this.#latest = begun;
-        if (begun.hasQueued) this.#queued.add(begun);
+        this.#isDeadlineStale ||= this.#latest !== coordinator;
+        this.#latest = coordinator;
+        if (coordinator.hasQueued) this.#queued.add(coordinator);
       },
-      onDecided: (decision) => this.#events.onDecided(begun, decision),
-      onActive: (recordCount) => this.#onActive(begun, recordCount),
-      onCommitted: () => this.#events.onCommitted?.(begun),
-      onFailed: () => this.#onFailed(begun),
+      onDecided: (decision) => this.#events.onDecided(coordinator, decision),
+      onActive: (recordCount) => this.#onActive(coordinator, recordCount),
+      onCommitted: () => this.#events.onCommitted?.(coordinator),
+      onFailed: () => this.#onFailed(coordinator),
     });
-    this.#byIndex.set(partition.index, begun);
-    this.#mustLook = true;
-    begun.begin();
+    this.#byIndex.set(partition.index, coordinator);
+    this.#isDeadlineStale = true;
+    coordinator.begin();
   }
 
-  #stop(known: CoordinatedPartition<Entry, Decision, Machine>): void {
-    const { index } = known.partition;
-    this.#events.onStop(known, () => {
-      known.stop("NOT_COORDINATOR");
-      if (this.#byIndex.get(index) === known) this.#byIndex.delete(index);
-      this.#queued.delete(known);
+  #stop(coordinator: CoordinatedPartition<Entry, Decision, Machine>): void {
+    const { index } = coordinator.partition;
+    this.#events.onStop(coordinator, () => {
+      coordinator.stop("NOT_COORDINATOR");
+      if (this.#byIndex.get(index) === coordinator) this.#byIndex.delete(index);
+      this.#queued.delete(coordinator);
       this.#latest = null;
-      this.#mustLook = true;
+      this.#isDeadlineStale = true;
     });
   }
 
-  #onActive(at: CoordinatedPartition<Entry, Decision, Machine>, recordCount: number): void {
+  #onActive(coordinator: CoordinatedPartition<Entry, Decision, Machine>, recordCount: number): void {
     if (recordCount > 0)
       this.#runtime.logger(
         "info",
-        `loaded the ${this.#kind.tenants} of ${at.partition.label}: replayed ${recordCount} records`,
+        `loaded the ${this.#kind.label} of ${coordinator.partition.label}: replayed ${recordCount} records`,
       );
-    this.#events.onActive(at, recordCount);
+    this.#events.onActive(coordinator, recordCount);
   }
 
   /** The state in memory is ahead of the log, so it is reloaded. */
-  #onFailed(at: CoordinatedPartition<Entry, Decision, Machine>): void {
+  #onFailed(coordinator: CoordinatedPartition<Entry, Decision, Machine>): void {
     this.#runtime.logger(
       "warn",
-      `reloading the ${this.#kind.tenants} of ${at.partition.label}: their records could not be appended`,
+      `reloading the ${this.#kind.label} of ${coordinator.partition.label}: their records could not be appended`,
     );
-    this.#stop(at);
-    if (at.partition.isLeader) this.#begin(at.partition);
+    this.#stop(coordinator);
+    if (coordinator.partition.isLeader) this.#begin(coordinator.partition);
   }
 }

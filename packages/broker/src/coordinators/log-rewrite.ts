@@ -15,7 +15,7 @@ const RECORDS_MIN = 5_000;
 /**
  * The ratio of all records to live records above which the log is rewritten. Rewrites then add a tenth to the writes.
  */
-const DEAD_WEIGHT_MAX = 10;
+const RECORDS_PER_LIVE_MAX = 10;
 /** The number of records that one turn rewrites. */
 const PIECE_RECORDS = 1_000;
 
@@ -29,7 +29,7 @@ interface Rewriting<Entry> {
   readonly fromOffset: Offset;
   readonly rest: Iterator<Entry>;
   /** Whether the iterator is exhausted. */
-  isThrough: boolean;
+  isExhausted: boolean;
   /** The entries that are deferred because an open transaction may change them. */
   unsettled: Entry[];
   /** The offset after the last rewritten record; null while records remain to be written. */
@@ -47,22 +47,22 @@ export class LogRewrite<Entry> {
 
   /** Whether a piece is to be written in the next turn. */
   get wantsTurn(): boolean {
-    return this.#current !== null && !this.#current.isThrough;
+    return this.#current !== null && !this.#current.isExhausted;
   }
 
   /** Whether only deferred entries remain. They are checked again whenever the high watermark advances. */
   get hasUnsettled(): boolean {
-    return this.#current !== null && this.#current.isThrough && this.#current.endOffset === null;
+    return this.#current !== null && this.#current.isExhausted && this.#current.endOffset === null;
   }
 
   isDue(log: { readonly logStartOffset: Offset; readonly logEndOffset: Offset }): boolean {
     const count = log.logEndOffset - log.logStartOffset;
-    return this.#current === null && count > Math.max(RECORDS_MIN, DEAD_WEIGHT_MAX * this.#source.liveRecordCount);
+    return this.#current === null && count > Math.max(RECORDS_MIN, RECORDS_PER_LIVE_MAX * this.#source.liveRecordCount);
   }
 
   begin(nextOffset: Offset): void {
     const rest = this.#source.records()[Symbol.iterator]();
-    this.#current = { fromOffset: nextOffset, rest, isThrough: false, unsettled: [], endOffset: null };
+    this.#current = { fromOffset: nextOffset, rest, isExhausted: false, unsettled: [], endOffset: null };
   }
 
   /** Returns the next records, which the caller must append at `nextOffset`. */
@@ -71,12 +71,12 @@ export class LogRewrite<Entry> {
     if (!current || current.endOffset !== null) return [];
     const piece: Entry[] = [];
     for (const entry of current.unsettled.splice(0)) this.#take(current, entry, piece);
-    while (!current.isThrough && piece.length < PIECE_RECORDS) {
+    while (!current.isExhausted && piece.length < PIECE_RECORDS) {
       const next = current.rest.next();
-      if (next.done) current.isThrough = true;
+      if (next.done) current.isExhausted = true;
       else this.#take(current, next.value, piece);
     }
-    if (current.isThrough && current.unsettled.length === 0) current.endOffset = Offset(nextOffset + piece.length);
+    if (current.isExhausted && current.unsettled.length === 0) current.endOffset = Offset(nextOffset + piece.length);
     return piece;
   }
 

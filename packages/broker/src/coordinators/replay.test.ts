@@ -18,28 +18,28 @@ test("B41 an unreadable log is retried with a growing backoff, and loads once it
   store.handOver();
   store.disk.settle();
 
-  const told: string[] = [];
+  const messages: string[] = [];
   let read: ColdRead = { ok: false, error: "CORRUPT_MESSAGE", reason: "the batch is damaged" };
   let loaded: number | null = null;
   const runtime = {
     nowMs: 0,
-    logger: (_level: string, message: string) => void told.push(message),
+    logger: (_level: string, message: string) => void messages.push(message),
     enqueue: (run: () => void) => run(),
-    readCold: (_log: unknown, _spec: unknown, onRead: (answer: ColdRead) => void) => onRead(read),
+    readCold: (_log: unknown, _spec: unknown, onRead: (response: ColdRead) => void) => onRead(read),
   };
   const replay = new Replay({
     runtime,
     log,
     endOffset: Offset(1),
-    tenants: "groups",
+    label: "groups",
     onRecord: () => {},
     onMarker: () => {},
     onDone: (recordCount) => (loaded = recordCount),
   });
   replay.begin();
   for (; runtime.nowMs < 600_000; runtime.nowMs += 100) replay.tick(runtime.nowMs);
-  expect(told.length).toBeLessThan(30);
-  expect(told[0]).toMatch(/groups, which are unavailable; retrying in 1 s.*the batch is damaged/);
+  expect(messages.length).toBeLessThan(30);
+  expect(messages[0]).toMatch(/groups, which are unavailable; retrying in 1 s.*the batch is damaged/);
   read = { ok: true, batches: [{ bytes, facts }] };
   runtime.nowMs += 30_000;
   replay.tick(runtime.nowMs);

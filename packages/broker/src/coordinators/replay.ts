@@ -17,7 +17,7 @@ export interface ReplayOptions {
   /** Exclusive. */
   readonly endOffset: Offset;
   /** A plural noun for log messages, such as "groups". */
-  readonly tenants: string;
+  readonly label: string;
   readonly onRecord: (key: Uint8Array, value: Uint8Array | null, producer: TransactionProducer | null) => void;
   readonly onMarker: (marker: Omit<TransactionMarker, "transactionVersion">) => void;
   readonly onDone: (recordCount: number) => void;
@@ -30,7 +30,7 @@ export class Replay {
   #isEnded = false;
   /** The monotonic time at which a failed read is retried. */
   #retryAtMs: number | null = null;
-  #pauseMs = RETRY_MS;
+  #backoffMs = RETRY_MS;
 
   constructor(options: ReplayOptions) {
     this.#options = options;
@@ -68,18 +68,18 @@ export class Replay {
     }
     const spec = { from: this.#position, upTo: endOffset, maxBytes: PIECE_BYTES };
     const read = log.readTail(spec);
-    if (read.kind === "batches") this.#take(read.batches);
+    if (read.kind === "batches") this.#replayBatches(read.batches);
     else if (read.kind === "out-of-range") this.#retry(`offset ${this.#position} is outside the log`);
     else
       runtime.readCold(log, spec, (cold) => {
         if (this.#isEnded) return;
-        if (cold.ok) this.#take(cold.batches);
+        if (cold.ok) this.#replayBatches(cold.batches);
         else this.#retry(cold.reason);
       });
   }
 
-  #take(batches: readonly Batch[]): void {
-    this.#pauseMs = RETRY_MS;
+  #replayBatches(batches: readonly Batch[]): void {
+    this.#backoffMs = RETRY_MS;
     for (const batch of batches) {
       if (batch.facts.isControl) this.#replayMarkers(batch);
       else this.#replay(batch);
@@ -108,14 +108,14 @@ export class Replay {
   }
 
   #retry(reason: string): void {
-    const { runtime, log, tenants } = this.#options;
+    const { runtime, log, label } = this.#options;
     const { topicName, partition } = log.descriptor;
     runtime.logger(
       "warn",
-      `cannot read ${topicName}-${partition} to load its ${tenants}, which are unavailable; retrying in ` +
-        `${this.#pauseMs / 1_000} s. Cause: ${reason}`,
+      `cannot read ${topicName}-${partition} to load its ${label}, which are unavailable; retrying in ` +
+        `${this.#backoffMs / 1_000} s. Cause: ${reason}`,
     );
-    this.#retryAtMs = runtime.nowMs + this.#pauseMs;
-    this.#pauseMs = Math.min(2 * this.#pauseMs, RETRY_MS_MAX);
+    this.#retryAtMs = runtime.nowMs + this.#backoffMs;
+    this.#backoffMs = Math.min(2 * this.#backoffMs, RETRY_MS_MAX);
   }
 }

@@ -34,7 +34,7 @@ export class DiskMonitor {
   readonly #write = new Wait();
   readonly #read = new Wait();
   #sampledMs: number;
-  /** A clock that stands still while the process does not run (DH2). */
+  /** A clock that does not advance while the process is paused (DH2). */
   #runningMs = 0;
   #failedReads = 0;
   #failures: { readonly firstMs: number; lastMs: number } | null = null;
@@ -86,8 +86,8 @@ export class DiskMonitor {
   /** The duration of the current series of failed reads. It also ends when nothing is read any more. */
   #failingMs({ failedReads }: DiskSample): number {
     const nowMs = this.#runningMs;
-    const isOver = failedReads < this.#failedReads || nowMs - (this.#failures?.lastMs ?? nowMs) > this.#stallMs;
-    if (isOver) this.#failures = null;
+    const hasEnded = failedReads < this.#failedReads || nowMs - (this.#failures?.lastMs ?? nowMs) > this.#stallMs;
+    if (hasEnded) this.#failures = null;
     if (failedReads > this.#failedReads) (this.#failures ??= { firstMs: nowMs, lastMs: nowMs }).lastMs = nowMs;
     this.#failedReads = failedReads;
     return this.#failures === null ? 0 : this.#failures.lastMs - this.#failures.firstMs;

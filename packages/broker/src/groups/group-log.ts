@@ -1,15 +1,15 @@
 /** Converts between group records and their format in `__consumer_offsets`. */
 import type { GroupLogEntry } from "@vitrine/group-coordinator";
 import { decodeGroupRecord, encodeGroupRecord } from "@vitrine/protocol";
-import type { TransactionMarker, TransactionProducer, Written } from "../coordinators/coordinator-machine.ts";
+import type { TransactionMarker, TransactionProducer, EncodedEntry } from "../coordinators/coordinator-machine.ts";
 
 export const OFFSETS_TOPIC = "__consumer_offsets";
 
 export const GROUP_LOG = {
   topicName: OFFSETS_TOPIC,
-  tenants: "groups",
+  label: "groups",
 
-  write(entry: GroupLogEntry): Written {
+  write(entry: GroupLogEntry): EncodedEntry {
     switch (entry.type) {
       case "TransactionEnd":
         return { kind: "marker", marker: entry };

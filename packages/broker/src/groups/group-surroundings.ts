@@ -1,6 +1,6 @@
 /** The cluster state that group coordinators can read: topics and per-group configs. */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
-import type { ClusterView, ConsumerGroupConfig, ShareGroupConfig, TopicFacts } from "@vitrine/group-coordinator";
+import type { ClusterView, ConsumerGroupConfig, ShareGroupConfig, TopicSummary } from "@vitrine/group-coordinator";
 import {
   groupConfigDef,
   groupConfigLayers,
@@ -15,7 +15,7 @@ import type { BrokerConfig } from "../config/config.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { ShareGroupConfigs } from "../shares/group-settings.ts";
 
-export class GroupSurroundings implements ClusterView {
+export class GroupClusterView implements ClusterView {
   readonly hasAuthorizer: boolean;
   readonly #config: BrokerConfig;
   readonly #image: () => MetadataImage;
@@ -38,25 +38,25 @@ export class GroupSurroundings implements ClusterView {
     const { after, topicsCreated, topicsDeleted, partitions, brokers } = delta;
     const changesRacks = brokers.some((broker) => broker.before?.rack !== broker.after?.rack);
     if (changesRacks) this.#hashes = new WeakMap();
-    const isOther =
+    const hasChanged =
       changesRacks ||
       delta.before.acls !== after.acls ||
       topicsCreated.length > 0 ||
       topicsDeleted.length > 0 ||
       partitions.some(({ before, after: now }) => before?.replicas.join() !== now?.replicas.join());
-    if (isOther || this.#topicsVersion === null) this.#topicsVersion = after.offset;
+    if (hasChanged || this.#topicsVersion === null) this.#topicsVersion = after.offset;
   }
 
   get topicsVersion(): number {
     return this.#topicsVersion ?? this.#image().offset;
   }
 
-  topic(name: string): TopicFacts | undefined {
-    return factsOf(this.#image().topicsByName.get(name));
+  topic(name: string): TopicSummary | undefined {
+    return summaryOf(this.#image().topicsByName.get(name));
   }
 
-  topicById(id: Uuid): TopicFacts | undefined {
-    return factsOf(this.#image().topicsById.get(id));
+  topicById(id: Uuid): TopicSummary | undefined {
+    return summaryOf(this.#image().topicsById.get(id));
   }
 
   isDeleted(topicId: Uuid): boolean {
@@ -113,6 +113,6 @@ export class GroupSurroundings implements ClusterView {
   }
 }
 
-function factsOf(topic: TopicImage | undefined): TopicFacts | undefined {
+function summaryOf(topic: TopicImage | undefined): TopicSummary | undefined {
   return topic && { id: topic.id, name: topic.name, partitionCount: topic.partitions.size };
 }

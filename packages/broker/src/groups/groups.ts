@@ -23,7 +23,7 @@ import { CoordinatorTopic } from "../coordinators/coordinator-topic.ts";
 import { Coordinators } from "../coordinators/coordinators.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { GROUP_LOG, OFFSETS_TOPIC } from "./group-log.ts";
-import { GroupSurroundings } from "./group-surroundings.ts";
+import { GroupClusterView } from "./group-surroundings.ts";
 
 export type GroupPartition = CoordinatedPartition<GroupLogEntry, Decision, GroupCoordinator>;
 
@@ -63,7 +63,7 @@ export type GroupNotice =
       readonly groupIds: readonly string[];
     };
 
-type Ask<T extends CommandType> = Omit<Extract<Command, { readonly type: T }>, "token"> & { readonly type: T };
+type CommandInput<T extends CommandType> = Omit<Extract<Command, { readonly type: T }>, "token"> & { readonly type: T };
 
 /** The other commands accept an empty group id, as Kafka does for old clients. */
 const NEEDS_GROUP_ID: ReadonlySet<CommandType> = new Set<CommandType>([
@@ -84,9 +84,9 @@ export class Groups implements GroupObserver {
   onArchiving: () => void = () => {};
   readonly #runtime: Runtime;
   readonly #image: () => MetadataImage;
-  readonly #surroundings: GroupSurroundings;
+  readonly #cluster: GroupClusterView;
   /** Deleted topics whose offsets remain to be removed, because the coordinator is loading or cannot write. */
-  readonly #forgotten = new Map<GroupPartition, DeletedTopic[]>();
+  readonly #deletedTopics = new Map<GroupPartition, DeletedTopic[]>();
   readonly #changed = new Set<string>();
   readonly #listeners = new Set<(event: GroupNotice) => void>();
 
@@ -104,43 +104,47 @@ export class Groups implements GroupObserver {
       partitionCount: settings.offsetsTopicPartitions,
       replicationFactor: settings.offsetsTopicReplicationFactor,
       configs: { "compression.type": "producer", "segment.bytes": String(settings.offsetsTopicSegmentBytes) },
-      tenants: "groups",
+      label: "groups",
     });
-    this.#surroundings = new GroupSurroundings(runtime, image);
-    const around = { cluster: this.#surroundings, ...(compileTopicRegex && { compileTopicRegex }) };
-    const newMachine = () => new GroupCoordinator({ settings: settings.groups, random, ...around });
+    this.#cluster = new GroupClusterView(runtime, image);
+    const dependencies = { cluster: this.#cluster, ...(compileTopicRegex && { compileTopicRegex }) };
+    const newMachine = () => new GroupCoordinator({ settings: settings.groups, random, ...dependencies });
     this.host = new Coordinators(
       runtime,
       { ...GROUP_LOG, newMachine },
       {
         onDecided: ({ machine }, { events, messages }) => {
           if (machine.mayHaveArchivingRecords) this.onArchiving();
-          for (const event of events) this.#tell(event);
+          for (const event of events) this.#emit(event);
           for (const message of messages) runtime.logger("info", message);
         },
-        onActive: (at) => this.#onActive(at),
-        onCommitted: (at) => this.#forget(at),
-        onStop: (at, stop) => this.#onStop(at, stop),
+        onActive: (coordinator) => this.#onActive(coordinator),
+        onCommitted: (coordinator) => this.#deleteQueuedOffsets(coordinator),
+        onStop: (coordinator, stop) => this.#onStop(coordinator, stop),
       },
     );
   }
 
   /** Submits a command to the group's coordinator on this broker. Exactly one of the callbacks is called, once. */
-  ask<T extends CommandType>(
+  submit<T extends CommandType>(
     groupId: string,
-    command: Ask<T>,
+    command: CommandInput<T>,
     onReply: (reply: ReplyOf<T>) => void,
-    onRefused: (error: ErrorName) => void,
+    onError: (error: ErrorName) => void,
   ): void {
-    const at = groupId === "" && NEEDS_GROUP_ID.has(command.type) ? "INVALID_GROUP_ID" : this.locate(groupId);
-    if (typeof at === "string") onRefused(at);
-    else this.askAt<T>(at, command, onReply);
+    const coordinator = groupId === "" && NEEDS_GROUP_ID.has(command.type) ? "INVALID_GROUP_ID" : this.locate(groupId);
+    if (typeof coordinator === "string") onError(coordinator);
+    else this.submitTo<T>(coordinator, command, onReply);
   }
 
   /** Submits a command to the coordinator of one partition. */
-  askAt<T extends CommandType>(at: GroupPartition, command: Ask<T>, onReply: (reply: ReplyOf<T>) => void): void {
-    at.submit(
-      (machine, token, moment) => machine.decide({ ...command, token } as never, moment),
+  submitTo<T extends CommandType>(
+    coordinator: GroupPartition,
+    command: CommandInput<T>,
+    onReply: (reply: ReplyOf<T>) => void,
+  ): void {
+    coordinator.submit(
+      (machine, token, context) => machine.decide({ ...command, token } as never, context),
       (body) => onReply(body as ReplyOf<T>),
     );
   }
@@ -158,8 +162,8 @@ export class Groups implements GroupObserver {
 
   /** The topics for which a share group has state; none if its coordinator is not here. */
   shareTopicIds(groupId: string): readonly Uuid[] {
-    const at = this.locate(groupId);
-    return typeof at === "string" ? [] : at.machine.shareTopicIds(groupId);
+    const coordinator = this.locate(groupId);
+    return typeof coordinator === "string" ? [] : coordinator.machine.shareTopicIds(groupId);
   }
 
   /** The broker that coordinates a group: -1 if its partition has no leader, and null while there is no such topic. */
@@ -169,27 +173,28 @@ export class Groups implements GroupObserver {
   }
 
   applyDelta(delta: MetadataDelta): void {
-    this.#surroundings.applyDelta(delta);
+    this.#cluster.applyDelta(delta);
     const { topicsDeleted } = delta;
     if (topicsDeleted.length > 0 || hasGrownTopic(delta))
-      for (const at of this.host.active) at.act((machine, moment) => machine.syncShareTopics(moment));
+      for (const coordinator of this.host.active)
+        coordinator.execute((machine, context) => machine.syncShareTopics(context));
     if (topicsDeleted.length === 0) return;
     const topics = topicsDeleted.flatMap(({ id, name }) => (delta.after.deletedTopics.has(id) ? [{ id, name }] : []));
-    for (const at of this.host.all) this.#forgetTopics(at, topics);
+    for (const coordinator of this.host.all) this.#queueOffsetDeletion(coordinator, topics);
   }
 
-  #forgetTopics(at: GroupPartition, topics: readonly DeletedTopic[]): void {
+  #queueOffsetDeletion(coordinator: GroupPartition, topics: readonly DeletedTopic[]): void {
     if (topics.length === 0) return;
-    this.#forgotten.set(at, [...(this.#forgotten.get(at) ?? []), ...topics]);
-    this.#forget(at);
+    this.#deletedTopics.set(coordinator, [...(this.#deletedTopics.get(coordinator) ?? []), ...topics]);
+    this.#deleteQueuedOffsets(coordinator);
   }
 
   /** Removes the offsets of deleted topics, unless the coordinator cannot write yet. */
-  #forget(at: GroupPartition): void {
-    const topics = this.#forgotten.get(at);
-    if (!topics || !at.isActive || at.writeError !== null) return;
-    this.#forgotten.delete(at);
-    at.act((machine, moment) => machine.forgetTopics(topics, moment));
+  #deleteQueuedOffsets(coordinator: GroupPartition): void {
+    const topics = this.#deletedTopics.get(coordinator);
+    if (!topics || !coordinator.isActive || coordinator.writeError !== null) return;
+    this.#deletedTopics.delete(coordinator);
+    coordinator.execute((machine, context) => machine.deleteOffsetsOfTopics(topics, context));
   }
 
   takeChanged(): ReadonlySet<string> {
@@ -200,10 +205,16 @@ export class Groups implements GroupObserver {
   }
 
   describe(groupId: string): CoordinatedGroup | null {
-    const at = this.locate(groupId);
-    if (typeof at === "string") return null;
-    const group = at.machine.describe(groupId);
-    return group && { ...group, coordinatorPartition: at.partition.index, coordinatorEpoch: at.leaderEpoch };
+    const coordinator = this.locate(groupId);
+    if (typeof coordinator === "string") return null;
+    const group = coordinator.machine.describe(groupId);
+    return (
+      group && {
+        ...group,
+        coordinatorPartition: coordinator.partition.index,
+        coordinatorEpoch: coordinator.leaderEpoch,
+      }
+    );
   }
 
   *ids(): Iterable<string> {
@@ -219,31 +230,31 @@ export class Groups implements GroupObserver {
     return () => this.#listeners.delete(listener);
   }
 
-  #onActive(at: GroupPartition): void {
-    const { partition, leaderEpoch, machine } = at;
+  #onActive(coordinator: GroupPartition): void {
+    const { partition, leaderEpoch, machine } = coordinator;
     const groupIds = [...machine.ids()];
-    this.#tell({ type: "loaded", coordinatorPartition: partition.index, coordinatorEpoch: leaderEpoch, groupIds });
+    this.#emit({ type: "loaded", coordinatorPartition: partition.index, coordinatorEpoch: leaderEpoch, groupIds });
     // Topics that were deleted while the partition had no coordinator. A topic that is merely unknown stays (DG5).
     const { topicsByName, deletedTopics } = this.#image();
     const unknown = new Set([...machine.topics()].filter((name) => !topicsByName.has(name)));
     if (unknown.size === 0) return;
     const deleted = [...deletedTopics].flatMap(([id, name]) => (unknown.has(name) ? [{ id, name }] : []));
-    this.#forgetTopics(at, deleted);
+    this.#queueOffsetDeletion(coordinator, deleted);
   }
 
-  #onStop(at: GroupPartition, stop: () => void): void {
-    const { partition, leaderEpoch, machine } = at;
-    const groupIds = at.isActive ? [...machine.ids()] : null;
+  #onStop(coordinator: GroupPartition, stop: () => void): void {
+    const { partition, leaderEpoch, machine } = coordinator;
+    const groupIds = coordinator.isActive ? [...machine.ids()] : null;
     stop();
-    this.#forgotten.delete(at);
+    this.#deletedTopics.delete(coordinator);
     for (const id of machine.takeChanged()) this.#changed.add(id);
     if (groupIds)
-      this.#tell({ type: "unloaded", coordinatorPartition: partition.index, coordinatorEpoch: leaderEpoch, groupIds });
+      this.#emit({ type: "unloaded", coordinatorPartition: partition.index, coordinatorEpoch: leaderEpoch, groupIds });
   }
 
-  #tell(event: GroupNotice): void {
-    const sentence = sentenceOf(event);
-    if (sentence) this.#runtime.logger("info", sentence);
+  #emit(event: GroupNotice): void {
+    const message = logMessageOf(event);
+    if (message) this.#runtime.logger("info", message);
     for (const listener of this.#listeners) this.#runtime.errors.run("news", "a group listener", () => listener(event));
   }
 }
@@ -252,7 +263,7 @@ function hasGrownTopic({ partitions, before }: MetadataDelta): boolean {
   return partitions.some((partition) => !partition.before && before.topicsById.has(partition.topicId));
 }
 
-function sentenceOf(event: GroupNotice): string | null {
+function logMessageOf(event: GroupNotice): string | null {
   switch (event.type) {
     case "stateChanged":
       return `group ${event.groupId}: ${event.from} to ${event.to}, generation ${event.generation}, ${event.memberCount} members (${event.reason})`;

@@ -33,11 +33,11 @@ import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { isTransactional } from "../transactions/transactional-batch.ts";
 import { writeErrorOf } from "../transactions/write-errors.ts";
-import type { FollowedWrite } from "../write-stages/write-stages.ts";
+import type { SampledWrite } from "../write-stages/write-stages.ts";
 import { nodeEndpointsOf } from "./leader-hint.ts";
 import { versionOf } from "./request-version.ts";
 
-interface Answer {
+interface PartitionResult {
   readonly topic: string;
   readonly topicId: Uuid;
   readonly data: ProduceResponsePartitionProduceResponse;
@@ -55,24 +55,24 @@ export const produce: Handler = (parts, request, from, reply) => {
   const body = request.body as ProduceRequest;
   const { acks } = body;
   const { receivedMs } = parts.writeStages;
-  const answers: Answer[] = [];
+  const results: PartitionResult[] = [];
   const waiting: Waiting[] = [];
   /** Set if this request is sampled for the write latency metrics. */
-  let followed: FollowedWrite | null = null;
+  let sampled: SampledWrite | null = null;
   // Only v10+ responses may include the current leader (KIP-951).
-  const tellsLeader = request.apiVersion < 0 || request.apiVersion >= 10;
+  const includesLeader = request.apiVersion < 0 || request.apiVersion >= 10;
   /** The number of batches that are not yet appended or rejected, plus one until the loop below has finished. */
-  let open = 1;
+  let pending = 1;
   const settled = () => {
-    open -= 1;
-    if (open > 0) return;
+    pending -= 1;
+    if (pending > 0) return;
     // Every batch is appended or rejected, so the request's records are not used again (L100).
     holdsOf(body)?.release();
-    const write = followed;
-    answer(parts, request, from, answers, waiting, (response) => {
+    const write = sampled;
+    respondWhenDurable(parts, request, from, results, waiting, (response) => {
       reply(response);
-      if (write !== null) parts.writeStages.answered(write);
-      if (acks !== 0) parts.traces.answered(request);
+      if (write !== null) parts.writeStages.responded(write);
+      if (acks !== 0) parts.traces.responded(request);
     });
   };
   for (const topic of body.topicData) {
@@ -82,17 +82,17 @@ export const produce: Handler = (parts, request, from, reply) => {
         : parts.image().topicsByName.get(topic.name);
     for (const item of topic.partitionData) {
       const data = newProduceResponsePartitionProduceResponse({ index: item.index, baseOffset: -1 });
-      answers.push({ topic: topic.name, topicId: topic.topicId, data });
-      const refuse = ({ error, message }: Refusal) => {
+      results.push({ topic: topic.name, topicId: topic.topicId, data });
+      const reject = ({ error, message }: Refusal) => {
         data.errorCode = errorCode(error);
         data.errorMessage = message;
-        if (tellsLeader && found && error === "NOT_LEADER_OR_FOLLOWER")
+        if (includesLeader && found && error === "NOT_LEADER_OR_FOLLOWER")
           data.currentLeader = leaderOf(parts, found.id, item.index);
         settled();
       };
-      open += 1;
+      pending += 1;
       /** The leader epoch in which the transaction gate admitted the batch; null if the gate was not used. */
-      let enteredIn: number | null = null;
+      let verifiedInEpoch: number | null = null;
       const batch: ArrivingBatch = {
         records: item.records,
         topicName: found?.name ?? topic.name,
@@ -104,12 +104,12 @@ export const produce: Handler = (parts, request, from, reply) => {
             ? targetOf(parts, now, item.index, body, from)
             : unknownTarget(topic, item.index);
           if (!("error" in target)) return target;
-          refuse(target);
+          reject(target);
           return null;
         },
         append(partition, check) {
           const isV2 = addsPartitions(request);
-          const appended = append(parts, partition, check, { acks: acks as Acks, enteredIn, isV2 });
+          const appended = append(parts, partition, check, { acks: acks as Acks, verifiedInEpoch, isV2 });
           if (!appended.ok) {
             const { recordErrors = [] } = appended;
             data.recordErrors = recordErrors.map(({ batchIndex, message: batchIndexErrorMessage }) => ({
@@ -118,8 +118,8 @@ export const produce: Handler = (parts, request, from, reply) => {
             }));
             // The client causes these errors, so they are shown with its connection.
             if (appended.error === "INVALID_RECORD" || appended.error === "CORRUPT_MESSAGE")
-              from.noteRefusal?.(`sent an invalid batch to ${partition.label}: ${appended.message}`);
-            refuse(appended);
+              from.recordRejection?.(`sent an invalid batch to ${partition.label}: ${appended.message}`);
+            reject(appended);
             return;
           }
           data.baseOffset = appended.baseOffset;
@@ -128,16 +128,16 @@ export const produce: Handler = (parts, request, from, reply) => {
           if (appended.duplicate) Object.assign(data, { unknownTags: [numberTag(DUPLICATE_TAG, 1)] });
           const { requiredOffset, leaderEpoch } = appended;
           if (acks === -1) waiting.push({ partition, requiredOffset, leaderEpoch, data });
-          if (acks !== 0 && !appended.duplicate) followed ??= parts.writeStages.appended(partition, requiredOffset);
+          if (acks !== 0 && !appended.duplicate) sampled ??= parts.writeStages.appended(partition, requiredOffset);
           if (!appended.duplicate) parts.traces.appended(partition, { endOffset: requiredOffset, receivedMs, request });
           settled();
         },
       };
       if (!isTransactional(item.records)) parts.arriving.arrive(batch);
-      else if (body.transactionalId === null) refuse(NO_TRANSACTIONAL_ID);
-      else if (isGated(parts, request))
-        enterTransaction(parts, request, batch, refuse, (leaderEpoch) => {
-          enteredIn = leaderEpoch;
+      else if (body.transactionalId === null) reject(NO_TRANSACTIONAL_ID);
+      else if (needsVerification(parts, request))
+        verifyTransaction(parts, request, batch, reject, (leaderEpoch) => {
+          verifiedInEpoch = leaderEpoch;
         });
       else parts.arriving.arrive(batch);
     }
@@ -146,27 +146,27 @@ export const produce: Handler = (parts, request, from, reply) => {
 };
 
 /** Responds once the appended batches are as durable as `acks` requires. */
-function answer(
+function respondWhenDurable(
   parts: BrokerParts,
   request: ApiRequest,
   from: RequestContext,
-  answers: readonly Answer[],
+  results: readonly PartitionResult[],
   waiting: readonly Waiting[],
   reply: Reply,
 ): void {
   const { acks, timeoutMs } = request.body as ProduceRequest;
   if (acks === 0) {
     // acks=0 has no response. As in Kafka, a failure closes the connection, so that the client refreshes its metadata.
-    const failed = answers.some(({ data }) => data.errorCode !== 0);
+    const failed = results.some(({ data }) => data.errorCode !== 0);
     reply(failed && from.listener === "client" ? "close" : null);
     return;
   }
-  const respond = () => reply(response(parts, answers, from.listenerName));
+  const respond = () => reply(buildResponse(parts, results, from.listenerName));
   if (waiting.length > 0) return park(parts, waiting, timeoutMs, respond);
-  if (answers.every(({ data }) => data.errorCode !== 0)) return respond();
+  if (results.every(({ data }) => data.errorCode !== 0)) return respond();
   parts.runtime.afterThisTurn(respond, () => {
     const errorMessage = "the disk of this broker stalled before the batch was committed; it may still be written";
-    for (const { data } of answers)
+    for (const { data } of results)
       if (data.errorCode === 0)
         Object.assign(data, { errorCode: errorCode("REQUEST_TIMED_OUT"), errorMessage, baseOffset: -1 });
     respond();
@@ -188,29 +188,29 @@ const NO_TRANSACTION = {
     "the batch belongs to no ongoing transaction: the transaction was aborted, or another producer has taken over",
 } as const;
 
-const AHEAD = {
+const OUT_OF_ORDER = {
   error: "OUT_OF_ORDER_SEQUENCE_NUMBER",
   message: "an earlier batch of this producer has not been appended to the partition yet and must be retried first",
 } as const;
 
-const LED_ANEW = writeErrorOf("NOT_LEADER_OR_FOLLOWER", { concurrentTransactions: true, abortable: true });
+const LEADER_CHANGED = writeErrorOf("NOT_LEADER_OR_FOLLOWER", { concurrentTransactions: true, abortable: true });
 
 function addsPartitions(request: ApiRequest): boolean {
   return versionOf(request) >= ADDS_PARTITIONS_SINCE;
 }
 
 /** Whether transactional batches need the coordinator's approval. Verification can be disabled for older clients. */
-function isGated(parts: BrokerParts, request: ApiRequest): boolean {
+function needsVerification(parts: BrokerParts, request: ApiRequest): boolean {
   return addsPartitions(request) || parts.partitions.brokerFlag("transaction.partition.verification.enable");
 }
 
 /** Holds the batch until the coordinator confirms that its partition is in the transaction. */
-function enterTransaction(
+function verifyTransaction(
   parts: BrokerParts,
   request: ApiRequest,
   batch: ArrivingBatch,
-  refuse: (refusal: Refusal) => void,
-  onEntered: (leaderEpoch: number) => void,
+  reject: (rejection: Refusal) => void,
+  onVerified: (leaderEpoch: number) => void,
 ): void {
   const facts = readBatchFacts(batch.records!);
   const partition = isBatchError(facts) ? null : batch.admit();
@@ -220,10 +220,10 @@ function enterTransaction(
   const writer = { transactionalId, producerId: facts.producerId, producerEpoch: facts.producerEpoch };
   parts.gate.firstSequences.arrived(partition, facts);
   const adds = addsPartitions(request);
-  parts.gate.enter(partition, writer, adds ? "add" : "verify", (error) => {
-    const knows = { concurrentTransactions: adds, abortable: versionOf(request) >= ABORTABLE_SINCE };
-    if (error !== null) return refuse(writeErrorOf(error, knows));
-    onEntered(partition.leaderEpoch);
+  parts.gate.verify(partition, writer, adds ? "add" : "verify", (error) => {
+    const supports = { concurrentTransactions: adds, abortable: versionOf(request) >= ABORTABLE_SINCE };
+    if (error !== null) return reject(writeErrorOf(error, supports));
+    onVerified(partition.leaderEpoch);
     parts.arriving.arrive(batch);
   });
 }
@@ -287,17 +287,21 @@ function append(
   parts: BrokerParts,
   partition: Partition,
   check: ProduceCheck,
-  { acks, enteredIn, isV2 }: { readonly acks: Acks; readonly enteredIn: number | null; readonly isV2: boolean },
+  {
+    acks,
+    verifiedInEpoch,
+    isV2,
+  }: { readonly acks: Acks; readonly verifiedInEpoch: number | null; readonly isV2: boolean },
 ): Appended {
   const { runtime, partitions, traffic, gate } = parts;
   if (!check.ok) return check;
   const { bytes, facts, decodedRecords } = check;
   traffic.decodedRecords += decodedRecords;
   // A marker or a leader change may have invalidated the coordinator's approval (KAFKA-14884).
-  if (facts.isTransactional && enteredIn !== null && !gate.admits(partition, facts))
-    return { ok: false, ...(partition.leaderEpoch === enteredIn ? NO_TRANSACTION : LED_ANEW) };
-  if (facts.isTransactional && enteredIn !== null && gate.firstSequences.isAhead(partition, facts, isV2))
-    return { ok: false, ...AHEAD };
+  if (facts.isTransactional && verifiedInEpoch !== null && !gate.admits(partition, facts))
+    return { ok: false, ...(partition.leaderEpoch === verifiedInEpoch ? NO_TRANSACTION : LEADER_CHANGED) };
+  if (facts.isTransactional && verifiedInEpoch !== null && gate.firstSequences.isAhead(partition, facts, isV2))
+    return { ok: false, ...OUT_OF_ORDER };
   const appended = partition.append({ bytes, facts, acks, nowMs: runtime.nowMs });
   if (!appended.ok) return appended;
   if (facts.isTransactional) gate.begun(partition, facts);
@@ -314,23 +318,23 @@ function append(
 
 /** Waits for the high watermark to pass every batch. */
 function park(parts: BrokerParts, waiting: readonly Waiting[], timeoutMs: number, respond: () => void): void {
-  const open = [...waiting];
+  const pending = [...waiting];
   const { runtime, purgatory } = parts;
   const keys = waiting.map(({ partition }) => partition.log.descriptor.key);
   const tryComplete = (_nowMs: number, expired: boolean): boolean => {
-    let stillOpen = 0;
-    for (const item of open) {
+    let pendingCount = 0;
+    for (const item of pending) {
       const status = item.partition.produceStatus(item);
       if (status.kind === "waiting" && !expired) {
-        open[stillOpen++] = item;
+        pending[pendingCount++] = item;
         continue;
       }
       if (status.kind === "done") continue;
       item.data.errorCode = errorCode(status.kind === "error" ? status.error : "REQUEST_TIMED_OUT");
       item.data.errorMessage = explain(parts, item, status.kind === "error" ? status.error : "REQUEST_TIMED_OUT");
     }
-    if (stillOpen > 0) {
-      if (stillOpen < open.length) open.length = stillOpen;
+    if (pendingCount > 0) {
+      if (pendingCount < pending.length) pending.length = pendingCount;
       return false;
     }
     respond();
@@ -345,14 +349,14 @@ function explain(parts: BrokerParts, { partition }: Waiting, error: ErrorName): 
   const { label, isr } = partition;
   switch (error) {
     case "REQUEST_TIMED_OUT": {
-      const reached = parts.lifecycle?.isHeard(parts.runtime.nowMs) ?? true;
+      const reached = parts.lifecycle?.isSessionAlive(parts.runtime.nowMs) ?? true;
       const minIsr = partition.state.role === "leader" ? partition.state.minIsr : 0;
-      const why = !reached
+      const cause = !reached
         ? "this broker cannot reach the controller quorum, so failed replicas cannot be removed from the ISR"
         : isr.length < minIsr
           ? `the ISR shrank to [${isr.join(", ")}], and min.insync.replicas is ${minIsr}`
           : `the in-sync replicas [${isr.join(", ")}] did not all acknowledge it in time`;
-      return `${label}: the record is in the leader's log but not committed: ${why}; it may still be committed later`;
+      return `${label}: the record is in the leader's log but not committed: ${cause}; it may still be committed later`;
     }
     case "NOT_ENOUGH_REPLICAS_AFTER_APPEND":
       return (
@@ -371,8 +375,12 @@ function leaderOf(parts: BrokerParts, topicId: Uuid, index: number) {
   );
 }
 
-function response(parts: BrokerParts, answers: readonly Answer[], listenerName: string | undefined): object {
-  const only = answers.length === 1 ? answers[0]! : null;
+function buildResponse(
+  parts: BrokerParts,
+  results: readonly PartitionResult[],
+  listenerName: string | undefined,
+): object {
+  const only = results.length === 1 ? results[0]! : null;
   if (only !== null && only.data.currentLeader.leaderId < 0)
     return newProduceResponse({
       responses: [{ name: only.topic, topicId: only.topicId, partitionResponses: [only.data] }],
@@ -382,7 +390,7 @@ function response(parts: BrokerParts, answers: readonly Answer[], listenerName: 
     { name: string; topicId: Uuid; partitionResponses: ProduceResponsePartitionProduceResponse[] }
   >();
   const leaders = new Set<number>();
-  for (const { topic, topicId, data } of answers) {
+  for (const { topic, topicId, data } of results) {
     const key = topic || topicId;
     let group = topics.get(key);
     if (!group) topics.set(key, (group = { name: topic, topicId, partitionResponses: [] }));

@@ -40,7 +40,7 @@ import type { BrokerParts, Handler } from "../requests/request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
 import { ACLS_KEY, authorizeSlot, rejectFollowerFetch } from "./fetch-access.ts";
 import { partitionDataOf, type ResponseFormat } from "./fetch-partition-data.ts";
-import { type Found, NONE_ABORTED, readerOf, type Slot, takeProgress, tellFetched } from "./fetch-slot.ts";
+import { type Found, NONE_ABORTED, readerOf, type Slot, recordFollowerProgress, recordFetched } from "./fetch-slot.ts";
 import { nodeEndpointsOf } from "./leader-hint.ts";
 
 const READ_COMMITTED = 1;
@@ -84,13 +84,13 @@ class FetchInProgress {
   /** Set if the response is written to a connection, which releases the batches' memory afterwards (L100). */
   readonly #holds: MemoryHolds | undefined;
   /** v11+ clients may read from followers. The cluster's own nodes always read from the leader. */
-  readonly #knowsReplicas: boolean;
+  readonly #supportsFollowerFetch: boolean;
   readonly #readsCommitted: boolean;
   /** Clients below v10 get UNSUPPORTED_COMPRESSION_TYPE for topics with `compression.type=zstd`. */
   readonly #cannotReadZstd: boolean;
   readonly #format: ResponseFormat;
   /** v16+ responses include the leaders' addresses. */
-  readonly #tellsEndpoints: boolean;
+  readonly #includesEndpoints: boolean;
   readonly #listenerName: string | undefined;
   readonly #reply: Reply;
   /** In an incremental fetch, only partitions that have changed get a slot. */
@@ -100,11 +100,11 @@ class FetchInProgress {
   readonly #quotaClient: QuotaClient | null;
   readonly #reader: Reader | null;
   readonly #access: RequestAccess | null;
-  #answered = false;
+  #hasResponded = false;
 
   constructor(
     parts: BrokerParts,
-    asked: {
+    options: {
       readonly request: ApiRequest;
       readonly from: RequestContext;
       readonly context: FetchContext;
@@ -114,38 +114,38 @@ class FetchInProgress {
     },
     reply: Reply,
   ) {
-    const { apiVersion } = asked.request;
-    const isClient = asked.from.listener === "client";
+    const { apiVersion } = options.request;
+    const isClient = options.from.listener === "client";
     this.#parts = parts;
-    this.#request = asked.request.body as FetchRequest;
-    this.#reader = readerOf(parts, asked.request, asked.from);
-    this.#access = asked.access;
-    this.#context = asked.context;
-    this.#replicaId = asked.replicaId;
-    this.#holds = asked.from.takesPieces === true ? new MemoryHolds() : undefined;
-    this.#knowsReplicas = isClient && apiVersion >= 11;
-    this.#readsCommitted = asked.replicaId < 0 && this.#request.isolationLevel === READ_COMMITTED;
+    this.#request = options.request.body as FetchRequest;
+    this.#reader = readerOf(parts, options.request, options.from);
+    this.#access = options.access;
+    this.#context = options.context;
+    this.#replicaId = options.replicaId;
+    this.#holds = options.from.takesPieces === true ? new MemoryHolds() : undefined;
+    this.#supportsFollowerFetch = isClient && apiVersion >= 11;
+    this.#readsCommitted = options.replicaId < 0 && this.#request.isolationLevel === READ_COMMITTED;
     this.#cannotReadZstd = isClient && apiVersion < 10;
     this.#format = {
       takesPieces: this.#holds !== undefined,
       readsCommitted: this.#readsCommitted,
       includesLeader: apiVersion < 0 || apiVersion >= 12,
     };
-    this.#tellsEndpoints = apiVersion < 0 || apiVersion >= 16;
-    this.#listenerName = asked.from.listenerName;
+    this.#includesEndpoints = apiVersion < 0 || apiVersion >= 16;
+    this.#listenerName = options.from.listenerName;
     this.#reply = reply;
-    this.#quotaClient = asked.quotaClient;
+    this.#quotaClient = options.quotaClient;
     // A response that exceeds the quota of all windows together would be throttled forever.
     const quotaBytes = this.#quotaClient === null ? Infinity : parts.quotas.maxFetchBytes(this.#quotaClient);
     this.#maxBytes = Math.min(this.#request.maxBytes, parts.runtime.settings.fetchMaxBytes, quotaBytes);
-    this.#lookAtNews(true);
+    this.#addChangedPartitions(true);
   }
 
   start(): void {
     this.#read();
     const { nowMs } = this.#parts.runtime;
-    if (this.#isEnough() || (this.#request.maxWaitMs <= 0 && !this.#isReading())) {
-      this.#answer();
+    if (this.#canRespond() || (this.#request.maxWaitMs <= 0 && !this.#isReading())) {
+      this.#respond();
       return;
     }
     const { newsKey } = this.#context;
@@ -161,12 +161,12 @@ class FetchInProgress {
     const coldReadWaitMs = Math.min(COLD_READ_WAIT_MS, runtime.settings.sessionTimeoutMs / 2);
     const deadlineMs = isReading ? Math.max(maxWaitAtMs, runtime.nowMs + coldReadWaitMs) : maxWaitAtMs;
     const tryComplete = (nowMs: number, expired: boolean): boolean => {
-      if (this.#answered) return true;
-      this.#lookAtNews(false);
+      if (this.#hasResponded) return true;
+      this.#addChangedPartitions(false);
       this.#read();
       const isLate = nowMs >= maxWaitAtMs && !this.#isReading();
-      if (expired || isLate || this.#context.isOver || this.#isEnough()) {
-        this.#answer();
+      if (expired || isLate || this.#context.isOver || this.#canRespond()) {
+        this.#respond();
         return true;
       }
       if (isReading === this.#isReading()) return false;
@@ -177,7 +177,7 @@ class FetchInProgress {
     purgatory.park({ deadlineMs, keys, tryComplete }, runtime.nowMs);
   }
 
-  #lookAtNews(isArrival: boolean): void {
+  #addChangedPartitions(isArrival: boolean): void {
     for (const spec of this.#context.partitions)
       if (!this.#slots.has(spec)) this.#slots.set(spec, this.#slotFor(spec, isArrival));
   }
@@ -189,7 +189,7 @@ class FetchInProgress {
     const topic =
       spec.topicId !== ZERO_UUID ? image.topicsById.get(spec.topicId) : image.topicsByName.get(spec.topicName);
     const topicId = topic?.id ?? spec.topicId;
-    if (isArrival) partitions.takeUpNow(topicId, spec.partitionIndex);
+    if (isArrival) partitions.applyNow(topicId, spec.partitionIndex);
     const partition = topic ? (partitions.get(topic.id, spec.partitionIndex) ?? null) : null;
     const slot: Slot = {
       spec,
@@ -217,7 +217,7 @@ class FetchInProgress {
     else if (!slot.replica) slot.redirect = this.#redirectOf(partition, spec);
     else if (isArrival) {
       const follower = { replicaId: this.#replicaId, brokerEpoch: this.#request.replicaState.replicaEpoch };
-      const hasChanged = takeProgress(slot, partition, follower, runtime.nowMs);
+      const hasChanged = recordFollowerProgress(slot, partition, follower, runtime.nowMs);
       if (slot.error === "NONE" && slot.diverging === null)
         writeStages.reported(partition, this.#replicaId, spec.durableEndOffset ?? spec.fetchOffset);
       // Wakes DeleteRecords and the console. It comes last: a trace reports the commit before the high watermark (W4).
@@ -228,7 +228,11 @@ class FetchInProgress {
 
   #redirectOf(partition: Partition, { fetchOffset, currentLeaderEpoch }: FetchSpec): NodeId | null {
     const { runtime } = this.#parts;
-    if (!runtime.settings.readsFromNearest || !this.#knowsReplicas || partition.checkLeaderEpoch(currentLeaderEpoch))
+    if (
+      !runtime.settings.readsFromNearest ||
+      !this.#supportsFollowerFetch ||
+      partition.checkLeaderEpoch(currentLeaderEpoch)
+    )
       return null;
     const { rackId } = this.#request;
     return preferredReadReplica(this.#parts.image(), partition, {
@@ -252,7 +256,7 @@ class FetchInProgress {
       slot.hasUnread = readableEnd !== null && slot.spec.fetchOffset < readableEnd;
       if (readableEnd === null || slot.diverging || slot.redirect !== null) continue;
       if (left <= 0 && !first) continue;
-      if (slot.replica && this.#isHeldBack(slot.partition)) continue;
+      if (slot.replica && this.#isReplicaThrottled(slot.partition)) continue;
       const maxBytes = Math.min(slot.spec.maxBytes, Math.max(left, 1));
       const found = slot.cold ?? this.#readTail(slot, readableEnd, maxBytes);
       if (!found) {
@@ -273,9 +277,9 @@ class FetchInProgress {
   }
 
   /** Whether the follower is out of sync and the replication quota is exceeded (KIP-73). */
-  #isHeldBack(partition: Partition | null): boolean {
+  #isReplicaThrottled(partition: Partition | null): boolean {
     const { partitions, runtime } = this.#parts;
-    return partition !== null && partitions.throttle.holdsBack(partition, this.#replicaId, runtime.nowMs);
+    return partition !== null && partitions.throttle.shouldThrottle(partition, this.#replicaId, runtime.nowMs);
   }
 
   /** The exclusive end of the readable offsets; null if the slot has an error or the consumer's log diverges. */
@@ -283,15 +287,15 @@ class FetchInProgress {
     if (slot.error !== "NONE" || !slot.partition) return null;
     const { partition, spec } = slot;
     if (slot.replica) {
-      const refused = partition.checkLeaderEpoch(spec.currentLeaderEpoch);
-      if (refused) slot.error = refused;
-      return refused ? null : partition.log.logEndOffset;
+      const error = partition.checkLeaderEpoch(spec.currentLeaderEpoch);
+      if (error) slot.error = error;
+      return error ? null : partition.log.logEndOffset;
     }
     const check = partition.onConsumerFetch({
       fetchOffset: Offset(spec.fetchOffset),
       lastFetchedEpoch: spec.lastFetchedEpoch,
       currentLeaderEpoch: spec.currentLeaderEpoch,
-      fromFollower: this.#knowsReplicas,
+      fromFollower: this.#supportsFollowerFetch,
       readsCommitted: this.#readsCommitted,
     });
     if (check.kind === "error") slot.error = check.error;
@@ -313,10 +317,10 @@ class FetchInProgress {
         return null;
       case "cold":
         slot.reading = true;
-        this.#parts.runtime.readCold(log, spec, (answer) => {
+        this.#parts.runtime.readCold(log, spec, (result) => {
           slot.reading = false;
-          if (answer.ok) slot.cold = answer;
-          else slot.error = readErrorFor(slot.partition!, answer.error);
+          if (result.ok) slot.cold = result;
+          else slot.error = readErrorFor(slot.partition!, result.error);
           this.#parts.runtime.touch(slot.key);
         });
         return null;
@@ -328,7 +332,7 @@ class FetchInProgress {
     return false;
   }
 
-  #isEnough(): boolean {
+  #canRespond(): boolean {
     let bytes = 0;
     for (const slot of this.#slots.values()) {
       if (slot.error !== "NONE" || slot.diverging || slot.redirect !== null) return true;
@@ -343,14 +347,14 @@ class FetchInProgress {
     return bytes >= minBytes && (bytes > 0 || minBytes <= 0);
   }
 
-  #answer(): void {
-    this.#answered = true;
-    if (this.#isThrottled()) return;
+  #respond(): void {
+    this.#hasResponded = true;
+    if (this.#respondIfThrottled()) return;
     const { traffic } = this.#parts;
     let leaders: Set<number> | null = null;
-    const standing: Slot[] = [];
-    for (const slot of this.#slots.values()) if (this.#context.stands(slot.spec)) standing.push(slot);
-    const { sessionId, results } = this.#context.answer(standing, (slot) => ({
+    const current: Slot[] = [];
+    for (const slot of this.#slots.values()) if (this.#context.stands(slot.spec)) current.push(slot);
+    const { sessionId, results } = this.#context.answer(current, (slot) => ({
       topicId: slot.spec.topicId,
       topicName: slot.spec.topicName,
       partitionIndex: slot.spec.partitionIndex,
@@ -375,19 +379,19 @@ class FetchInProgress {
       for (const batch of slot.batches) bytes += batch.bytes.byteLength;
       if (slot.replica) {
         traffic.replicationBytesOut += bytes;
-        if (slot.partition) this.#gaveReplica(slot.partition, slot.batches, bytes);
-      } else if (bytes > 0 && this.#reader !== null) tellFetched(this.#parts, slot, bytes, this.#reader);
+        if (slot.partition) this.#recordReplicaFetch(slot.partition, slot.batches, bytes);
+      } else if (bytes > 0 && this.#reader !== null) recordFetched(this.#parts, slot, bytes, this.#reader);
     }
     const nodeEndpoints =
-      leaders && this.#tellsEndpoints ? nodeEndpointsOf(this.#parts.image(), leaders, this.#listenerName) : [];
+      leaders && this.#includesEndpoints ? nodeEndpointsOf(this.#parts.image(), leaders, this.#listenerName) : [];
     const response = newFetchResponse({ sessionId, responses: [...topics.values()], nodeEndpoints });
     if (this.#holds) attachHolds(response, this.#holds);
     this.#reply(response);
   }
 
-  #gaveReplica(partition: Partition, batches: readonly Batch[], bytes: number): void {
+  #recordReplicaFetch(partition: Partition, batches: readonly Batch[], bytes: number): void {
     const { partitions, runtime, writeStages } = this.#parts;
-    partitions.throttle.gave(partition, bytes, runtime.nowMs);
+    partitions.throttle.recordSent(partition, bytes, runtime.nowMs);
     const last = batches.at(-1);
     if (last) writeStages.sent(partition, this.#replicaId, last.facts.lastOffset + 1);
   }
@@ -396,7 +400,7 @@ class FetchInProgress {
    * If the client exceeds its quota, sends an empty response with the throttle time and returns true. The withheld
    * bytes are not charged (KIP-219).
    */
-  #isThrottled(): boolean {
+  #respondIfThrottled(): boolean {
     const { quotas, runtime } = this.#parts;
     if (this.#quotaClient === null) return false;
     let bytes = 0;

@@ -26,9 +26,9 @@ import {
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
 import type { BrokerParts, Handler } from "../requests/request.ts";
-import { changesAsked, previewRetention } from "../log/retention-preview.ts";
+import { previewedChanges, previewRetention } from "../log/retention-preview.ts";
 import type { SearchRange } from "../runtime/runtime.ts";
-import { tellKeyPlaces } from "./key-places.ts";
+import { findKeyRanges } from "./key-places.ts";
 import { readErrorFor } from "../repair/read-error.ts";
 
 const READ_COMMITTED = 1;
@@ -51,7 +51,7 @@ const KNOWN_SINCE: ReadonlyMap<number, number> = new Map([
 
 export const listOffsets: Handler = (parts, request, _from, reply) => {
   const body = request.body as ListOffsetsRequest;
-  const changes = changesAsked(body);
+  const changes = previewedChanges(body);
   let waiting = 1;
   const done = () => {
     waiting -= 1;
@@ -61,33 +61,33 @@ export const listOffsets: Handler = (parts, request, _from, reply) => {
     const found = parts.image().topicsByName.get(topic.name);
     // OFFSET_NOT_AVAILABLE exists since v5, and the leader epoch field since v4.
     const isOld = request.apiVersion >= 0 && request.apiVersion < 5;
-    const tellsEpoch = request.apiVersion < 0 || request.apiVersion >= 4;
+    const includesEpoch = request.apiVersion < 0 || request.apiVersion >= 4;
     const changed = changes && found ? parts.partitions.topicConfigWith(topic.name, changes) : null;
-    const partitions = topic.partitions.map((asked) => {
-      const answer = newListOffsetsResponseListOffsetsPartitionResponse({ partitionIndex: asked.partitionIndex });
-      if (!isKnown(asked.timestamp, request.apiVersion)) {
-        answer.errorCode = errorCode("UNSUPPORTED_VERSION");
-        return answer;
+    const partitions = topic.partitions.map((requested) => {
+      const response = newListOffsetsResponseListOffsetsPartitionResponse({ partitionIndex: requested.partitionIndex });
+      if (!isKnown(requested.timestamp, request.apiVersion)) {
+        response.errorCode = errorCode("UNSUPPORTED_VERSION");
+        return response;
       }
-      const partition = found && parts.partitions.current(found.id, asked.partitionIndex);
+      const partition = found && parts.partitions.current(found.id, requested.partitionIndex);
       if (!partition) {
-        const exists = found?.partitions.has(asked.partitionIndex) ?? false;
-        answer.errorCode = errorCode(exists ? "NOT_LEADER_OR_FOLLOWER" : "UNKNOWN_TOPIC_OR_PARTITION");
-        return answer;
+        const exists = found?.partitions.has(requested.partitionIndex) ?? false;
+        response.errorCode = errorCode(exists ? "NOT_LEADER_OR_FOLLOWER" : "UNKNOWN_TOPIC_OR_PARTITION");
+        return response;
       }
       waiting += 1;
       if (changed && partition.isLeader) {
-        previewRetention(parts.runtime, partition, changed, answer, done);
-        return answer;
+        previewRetention(parts.runtime, partition, changed, response, done);
+        return response;
       }
       const reader = { asReplica: body.replicaId >= 0, readsCommitted: body.isolationLevel === READ_COMMITTED };
-      find(parts, partition, asked, reader, answer, () => {
-        if (!tellsEpoch) answer.leaderEpoch = -1;
-        if (isOld && answer.errorCode === errorCode("OFFSET_NOT_AVAILABLE"))
-          answer.errorCode = errorCode("LEADER_NOT_AVAILABLE");
+      find(parts, partition, requested, reader, response, () => {
+        if (!includesEpoch) response.leaderEpoch = -1;
+        if (isOld && response.errorCode === errorCode("OFFSET_NOT_AVAILABLE"))
+          response.errorCode = errorCode("LEADER_NOT_AVAILABLE");
         done();
       });
-      return answer;
+      return response;
     });
     return { name: topic.name, partitions };
   });
@@ -102,34 +102,34 @@ function isKnown(timestamp: number, apiVersion: number): boolean {
 function find(
   parts: BrokerParts,
   partition: Partition,
-  asked: ListOffsetsRequestListOffsetsPartition,
+  requested: ListOffsetsRequestListOffsetsPartition,
   reader: { readonly asReplica: boolean; readonly readsCommitted: boolean },
-  answer: ListOffsetsResponseListOffsetsPartitionResponse,
+  response: ListOffsetsResponseListOffsetsPartitionResponse,
   done: () => void,
 ): void {
   const fail = (error: ErrorName) => {
-    answer.errorCode = errorCode(error);
+    response.errorCode = errorCode(error);
     done();
   };
   const settle = (offset: number, timestampMs: number, leaderEpoch: number) => {
-    answer.offset = offset;
-    answer.timestamp = timestampMs;
-    answer.leaderEpoch = leaderEpoch;
+    response.offset = offset;
+    response.timestamp = timestampMs;
+    response.leaderEpoch = leaderEpoch;
     done();
   };
-  const refused = partition.checkLeaderEpoch(asked.currentLeaderEpoch);
-  if (refused) return fail(refused);
-  const keyQuestion = keyQuestionOf(asked);
-  if (keyQuestion) return tellKeyPlaces(parts.runtime, partition, keyQuestion, answer, done);
+  const error = partition.checkLeaderEpoch(requested.currentLeaderEpoch);
+  if (error) return fail(error);
+  const keyQuestion = keyQuestionOf(requested);
+  if (keyQuestion) return findKeyRanges(parts.runtime, partition, keyQuestion, response, done);
   const { log } = partition;
-  const latest = partition.latestOffset({ ...reader, currentLeaderEpoch: asked.currentLeaderEpoch });
+  const latest = partition.latestOffset({ ...reader, currentLeaderEpoch: requested.currentLeaderEpoch });
   /**
    * A new leader cannot report "no match" yet: its predecessor may have acknowledged a matching record above the
    * current high watermark (KIP-207).
    */
   const settleNone = () => (latest.ok ? settle(-1, -1, -1) : fail(latest.error));
-  let timestampMs = asked.timestamp;
-  switch (asked.timestamp) {
+  let timestampMs = requested.timestamp;
+  switch (requested.timestamp) {
     case LATEST:
       return latest.ok ? settle(latest.offset, -1, partition.leaderEpoch) : fail(latest.error);
     case EARLIEST:

@@ -23,7 +23,7 @@ import {
   type MetadataRequest,
   type MetadataResponseMetadataResponseTopic as MetadataResponseTopic,
 } from "@vitrine/protocol/types";
-import type { Asker } from "../controller/controller-channel.ts";
+import type { Requester } from "../controller/controller-channel.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { actorOf } from "./audit.ts";
 import { CLUSTER_OPERATIONS, TOPIC_OPERATIONS } from "./authorized-operations.ts";
@@ -60,7 +60,7 @@ export const metadata: Handler = (parts, request, from, reply) => {
       : [],
   );
   const errors = new Map<string, ErrorName>();
-  const answer = () => {
+  const respond = () => {
     const now = parts.image();
     const view = viewOf(now, request.apiVersion, from.listenerName);
     reply(
@@ -74,8 +74,8 @@ export const metadata: Handler = (parts, request, from, reply) => {
   };
   const mayCreate = body.allowAutoTopicCreation && parts.runtime.settings.autoCreateTopics;
   const creatable = missing.filter((name) => !isInternalTopic(name));
-  if (!mayCreate || creatable.length === 0) answer();
-  else createThen(parts, creatable, errors, { principal: from.principal, actor: actorOf(request, from) }, answer);
+  if (!mayCreate || creatable.length === 0) respond();
+  else createThen(parts, creatable, errors, { principal: from.principal, actor: actorOf(request, from) }, respond);
 };
 
 /** The controller rejects a CreateTopics request that lists a topic twice. */
@@ -87,8 +87,8 @@ function createThen(
   parts: BrokerParts,
   names: readonly string[],
   errors: Map<string, ErrorName>,
-  asker: Asker,
-  answer: () => void,
+  requester: Requester,
+  respond: () => void,
 ): void {
   const { runtime, purgatory, channel } = parts;
   const topics = names.map((name) => ({
@@ -118,12 +118,12 @@ function createThen(
         }
       runtime.touch(TOPICS_KEY);
     },
-    asker,
+    requester,
   );
   const tryComplete = (_nowMs: number, expired: boolean): boolean => {
     const image = parts.image();
     if (!expired && !failed && !names.every((name) => image.topicsByName.has(name) || errors.has(name))) return false;
-    answer();
+    respond();
     return true;
   };
   // Without a controller, the call has already failed.
@@ -133,17 +133,17 @@ function createThen(
 
 function find(
   image: MetadataImage,
-  asked: { readonly name: string | null; readonly topicId: string },
+  requested: { readonly name: string | null; readonly topicId: string },
   errors: ReadonlyMap<string, ErrorName>,
   view: ListenerView,
 ): MetadataResponseTopic {
   const { apiVersion } = view;
-  const byId = asked.topicId !== ZERO_UUID;
+  const byId = requested.topicId !== ZERO_UUID;
   const topic = byId
-    ? image.topicsById.get(asked.topicId as TopicImage["id"])
-    : image.topicsByName.get(asked.name ?? "");
+    ? image.topicsById.get(requested.topicId as TopicImage["id"])
+    : image.topicsByName.get(requested.name ?? "");
   if (topic) return topicOf(image, topic, view);
-  const name = asked.name ?? "";
+  const name = requested.name ?? "";
   const hasNullNames = byId && (apiVersion < 0 || apiVersion >= 12);
   const error: ErrorName = byId
     ? "UNKNOWN_TOPIC_ID"
@@ -151,8 +151,8 @@ function find(
       ? "INVALID_TOPIC_EXCEPTION"
       : (errors.get(name) ?? "UNKNOWN_TOPIC_OR_PARTITION");
   return newMetadataResponseMetadataResponseTopic({
-    name: hasNullNames ? asked.name : name,
-    topicId: asked.topicId as TopicImage["id"],
+    name: hasNullNames ? requested.name : name,
+    topicId: requested.topicId as TopicImage["id"],
     errorCode: errorCode(error),
     isInternal: isInternalTopic(name),
   });
@@ -198,15 +198,15 @@ function topicOf(image: MetadataImage, topic: TopicImage, view: ListenerView): M
 
 function describe(
   parts: BrokerParts,
-  asked: MetadataRequest,
+  requested: MetadataRequest,
   { brokers }: ListenerView,
   topics: MetadataResponseTopic[],
 ): object {
   const image = parts.image();
-  if (asked.includeTopicAuthorizedOperations)
+  if (requested.includeTopicAuthorizedOperations)
     for (const topic of topics) if (topic.errorCode === 0) topic.topicAuthorizedOperations = TOPIC_OPERATIONS;
   return newMetadataResponse({
-    ...(asked.includeClusterAuthorizedOperations ? { clusterAuthorizedOperations: CLUSTER_OPERATIONS } : {}),
+    ...(requested.includeClusterAuthorizedOperations ? { clusterAuthorizedOperations: CLUSTER_OPERATIONS } : {}),
     brokers,
     clusterId: image.clusterId,
     controllerId: controllerFor(parts, brokers),

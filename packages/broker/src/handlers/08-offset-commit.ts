@@ -7,7 +7,7 @@
  * - v10+: topic ids; an unknown id gets UNKNOWN_TOPIC_ID. All versions store the topic id with the offset.
  */
 import { errorCode, ZERO_UUID, type ErrorName } from "@vitrine/core";
-import { commitRefusal } from "@vitrine/group-coordinator";
+import { offsetCommitError } from "@vitrine/group-coordinator";
 import type { TopicImage } from "@vitrine/metadata";
 import {
   newOffsetCommitResponse,
@@ -30,31 +30,31 @@ export const offsetCommit: Handler = (parts, request, from, reply) => {
     const partitions = topic.partitions.filter(({ partitionIndex }) => {
       const missing = usesIds || topic.topicId !== ZERO_UUID ? "UNKNOWN_TOPIC_ID" : "UNKNOWN_TOPIC_OR_PARTITION";
       const error = found ? (found.partitions.has(partitionIndex) ? null : "UNKNOWN_TOPIC_OR_PARTITION") : missing;
-      if (error) errors.set(askedKey(topic, partitionIndex), error);
+      if (error) errors.set(requestKey(topic, partitionIndex), error);
       return error === null;
     });
     if (found && partitions.length > 0) known.push({ ...topic, name: found.name, topicId: found.id, partitions });
   }
   const by = { group: body.groupId, clientId: request.clientId };
-  const merge = (answered: OffsetCommitResponse) => {
-    for (const topic of answered.topics)
+  const merge = (response: OffsetCommitResponse) => {
+    for (const topic of response.topics)
       for (const { partitionIndex, errorCode: code } of topic.partitions) codes.set(keyOf(topic, partitionIndex), code);
-    if (!parts.traces.isIdle) tellCommits(parts, known, codes, by);
-    reply(newOffsetCommitResponse({ topics: body.topics.map((topic) => answerOf(parts, topic, errors, codes)) }));
+    if (!parts.traces.isIdle) traceCommits(parts, known, codes, by);
+    reply(newOffsetCommitResponse({ topics: body.topics.map((topic) => topicResponse(parts, topic, errors, codes)) }));
   };
   const codes = new Map<string, number>();
   if (known.length === 0) return merge(newOffsetCommitResponse());
-  const ask = { ...body, topics: known };
-  parts.groups.ask(
+  const filtered = { ...body, topics: known };
+  parts.groups.submit(
     body.groupId,
-    { type: "commitOffsets", request: ask, client: groupClient(request, from) },
+    { type: "commitOffsets", request: filtered, client: groupClient(request, from) },
     merge,
-    (error) => merge(commitRefusal(ask, error)),
+    (error) => merge(offsetCommitError(filtered, error)),
   );
 };
 
 /** Reports the successful commits to the record traces. */
-function tellCommits(
+function traceCommits(
   { traces }: BrokerParts,
   topics: readonly RequestTopic[],
   codes: ReadonlyMap<string, number>,
@@ -70,7 +70,7 @@ function find(parts: BrokerParts, { name, topicId }: { readonly name: string; re
   return topicId !== ZERO_UUID ? topicsById.get(topicId as TopicImage["id"]) : topicsByName.get(name);
 }
 
-function answerOf(
+function topicResponse(
   parts: BrokerParts,
   topic: RequestTopic,
   errors: ReadonlyMap<string, ErrorName>,
@@ -79,7 +79,7 @@ function answerOf(
   const found = find(parts, topic);
   const name = found?.name ?? topic.name;
   const partitions = topic.partitions.map(({ partitionIndex }) => {
-    const error = errors.get(askedKey(topic, partitionIndex));
+    const error = errors.get(requestKey(topic, partitionIndex));
     const code = error ? errorCode(error) : codes.get(keyOf({ name }, partitionIndex));
     return { partitionIndex, errorCode: code ?? errorCode("UNKNOWN_TOPIC_OR_PARTITION") };
   });
@@ -87,7 +87,7 @@ function answerOf(
 }
 
 /** A request identifies a topic either by name or by id. */
-function askedKey({ name, topicId }: RequestTopic, partition: number): string {
+function requestKey({ name, topicId }: RequestTopic, partition: number): string {
   return `${name} ${topicId} ${partition}`;
 }
 

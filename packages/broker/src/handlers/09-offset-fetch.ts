@@ -9,12 +9,12 @@
 import { errorCode, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import type { TopicImage } from "@vitrine/metadata";
 import {
-  newOffsetFetchRequestOffsetFetchRequestGroup as newAskedGroup,
+  newOffsetFetchRequestOffsetFetchRequestGroup as newRequestGroup,
   newOffsetFetchResponse,
   newOffsetFetchResponseOffsetFetchResponseGroup as newGroup,
   newOffsetFetchResponseOffsetFetchResponsePartitions as newPartition,
   type OffsetFetchRequest,
-  type OffsetFetchRequestOffsetFetchRequestGroup as AskedGroup,
+  type OffsetFetchRequestOffsetFetchRequestGroup as RequestGroup,
   type OffsetFetchResponseOffsetFetchResponseGroup as Group,
   type OffsetFetchResponseOffsetFetchResponseTopics as Topic,
 } from "@vitrine/protocol/types";
@@ -25,35 +25,36 @@ const TOPIC_IDS_SINCE = 10;
 export const offsetFetch: Handler = (parts, request, _from, reply) => {
   const body = request.body as OffsetFetchRequest;
   const version = request.apiVersion < 0 ? Infinity : request.apiVersion;
-  const asked = version >= 8 ? body.groups : [oneGroup(body)];
-  const answers: (Group | null)[] = asked.map(() => null);
-  let open = asked.length;
+  const requested = version >= 8 ? body.groups : [oneGroup(body)];
+  const responses: (Group | null)[] = requested.map(() => null);
+  let pending = requested.length;
   const respond = () =>
-    reply(version >= 8 ? newOffsetFetchResponse({ groups: answers as Group[] }) : single(answers[0]!));
-  if (open === 0) return respond();
-  asked.forEach((group, at) => {
-    const answer = (response: Group) => {
-      answers[at] = response;
-      if (--open === 0) respond();
+    reply(version >= 8 ? newOffsetFetchResponse({ groups: responses as Group[] }) : single(responses[0]!));
+  if (pending === 0) return respond();
+  requested.forEach((group, at) => {
+    const complete = (response: Group) => {
+      responses[at] = response;
+      if (--pending === 0) respond();
     };
     const { known, unknown } = group.topics === null ? EVERYTHING : resolve(parts, group.topics, version);
-    parts.groups.ask(
+    parts.groups.submit(
       group.groupId,
       { type: "fetchOffsets", group: { ...group, topics: known }, requireStable: body.requireStable },
       (response) => {
         const topics = group.topics === null ? withIds(parts, response.topics, version) : response.topics;
-        answer({ ...response, topics: [...topics, ...unknown] });
+        complete({ ...response, topics: [...topics, ...unknown] });
       },
-      (error) => answer(groupError(group, error, version)),
+      (error) => complete(groupError(group, error, version)),
     );
   });
 };
 
 const EVERYTHING = { known: null, unknown: [] };
 
-function oneGroup({ groupId, topics }: OffsetFetchRequest): AskedGroup {
-  const asked = topics?.map(({ name, partitionIndexes }) => ({ name, topicId: ZERO_UUID, partitionIndexes })) ?? null;
-  return newAskedGroup({ groupId, topics: asked });
+function oneGroup({ groupId, topics }: OffsetFetchRequest): RequestGroup {
+  const requested =
+    topics?.map(({ name, partitionIndexes }) => ({ name, topicId: ZERO_UUID, partitionIndexes })) ?? null;
+  return newRequestGroup({ groupId, topics: requested });
 }
 
 /** The response format before version 8. */
@@ -64,15 +65,15 @@ function single({ topics, errorCode: code }: Group): object {
   });
 }
 
-function resolve(parts: BrokerParts, topics: NonNullable<AskedGroup["topics"]>, version: number) {
-  const known: NonNullable<AskedGroup["topics"]>[number][] = [];
+function resolve(parts: BrokerParts, topics: NonNullable<RequestGroup["topics"]>, version: number) {
+  const known: NonNullable<RequestGroup["topics"]>[number][] = [];
   const unknown: Topic[] = [];
   for (const topic of topics) {
     const found =
       topic.topicId === ZERO_UUID ? undefined : parts.image().topicsById.get(topic.topicId as TopicImage["id"]);
     const name = found?.name ?? topic.name;
     if (name !== "" || version < TOPIC_IDS_SINCE) known.push({ ...topic, name });
-    else unknown.push({ ...topic, name, partitions: refuse(topic.partitionIndexes, "UNKNOWN_TOPIC_ID") });
+    else unknown.push({ ...topic, name, partitions: partitionErrors(topic.partitionIndexes, "UNKNOWN_TOPIC_ID") });
   }
   return { known, unknown };
 }
@@ -85,17 +86,17 @@ function withIds(parts: BrokerParts, topics: readonly Topic[], version: number):
   });
 }
 
-function groupError({ groupId, topics }: AskedGroup, error: ErrorName, version: number): Group {
+function groupError({ groupId, topics }: RequestGroup, error: ErrorName, version: number): Group {
   if (version >= 2) return newGroup({ groupId, errorCode: errorCode(error) });
-  const refused = (topics ?? []).map(({ name, topicId, partitionIndexes }) => ({
+  const failed = (topics ?? []).map(({ name, topicId, partitionIndexes }) => ({
     name,
     topicId,
-    partitions: refuse(partitionIndexes, error),
+    partitions: partitionErrors(partitionIndexes, error),
   }));
-  return newGroup({ groupId, topics: refused });
+  return newGroup({ groupId, topics: failed });
 }
 
-function refuse(partitions: readonly number[], error: ErrorName) {
+function partitionErrors(partitions: readonly number[], error: ErrorName) {
   return partitions.map((partitionIndex) =>
     newPartition({ partitionIndex, committedOffset: -1, metadata: "", errorCode: errorCode(error) }),
   );

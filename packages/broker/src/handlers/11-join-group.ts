@@ -18,7 +18,7 @@ export const joinGroup: Handler = (parts, request, from, reply) => {
   const client = groupClient(request, from);
   const protocolName = client.apiVersion < 7 ? "" : null;
   if (parts.groups.partitionOf(body.groupId) === null) parts.groups.topic.createIfMissing();
-  parts.groups.ask(
+  parts.groups.submit(
     body.groupId,
     { type: "joinGroup", request: body, client },
     (response) => reply({ ...response, protocolName: response.protocolName ?? protocolName }),

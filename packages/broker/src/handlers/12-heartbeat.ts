@@ -10,7 +10,7 @@ import type { Handler } from "../requests/request.ts";
 
 export const heartbeat: Handler = (parts, request, _from, reply) => {
   const body = request.body as HeartbeatRequest;
-  parts.groups.ask(body.groupId, { type: "heartbeat", request: body }, reply, (error) =>
+  parts.groups.submit(body.groupId, { type: "heartbeat", request: body }, reply, (error) =>
     reply(newHeartbeatResponse({ errorCode: error === "COORDINATOR_LOAD_IN_PROGRESS" ? 0 : errorCode(error) })),
   );
 };

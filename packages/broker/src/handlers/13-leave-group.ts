@@ -17,7 +17,7 @@ export const leaveGroup: Handler = (parts, request, _from, reply) => {
   const body = request.body as LeaveGroupRequest;
   const isSingle = request.apiVersion >= 0 && request.apiVersion < 3;
   const members = isSingle ? [newMember({ memberId: body.memberId })] : body.members;
-  parts.groups.ask(
+  parts.groups.submit(
     body.groupId,
     { type: "leaveGroup", groupId: body.groupId, members },
     (response) => {

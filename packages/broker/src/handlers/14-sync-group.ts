@@ -10,12 +10,12 @@ import type { Handler } from "../requests/request.ts";
 
 export const syncGroup: Handler = (parts, request, from, reply) => {
   const body = request.body as SyncGroupRequest;
-  const mustSay = request.apiVersion < 0 || request.apiVersion >= 5;
-  if (mustSay && from.listener !== "local" && (body.protocolType === null || body.protocolName === null)) {
+  const requiresProtocol = request.apiVersion < 0 || request.apiVersion >= 5;
+  if (requiresProtocol && from.listener !== "local" && (body.protocolType === null || body.protocolName === null)) {
     reply(newSyncGroupResponse({ errorCode: errorCode("INCONSISTENT_GROUP_PROTOCOL") }));
     return;
   }
-  parts.groups.ask(body.groupId, { type: "syncGroup", request: body }, reply, (error) =>
+  parts.groups.submit(body.groupId, { type: "syncGroup", request: body }, reply, (error) =>
     reply(newSyncGroupResponse({ errorCode: errorCode(error) })),
   );
 };

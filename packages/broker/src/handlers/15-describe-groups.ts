@@ -20,20 +20,20 @@ export const describeGroups: Handler = (parts, request, from, reply) => {
   const client = groupClient(request, from);
   const groups = body.groups.map((groupId) => {
     let described = newDescribed({ groupId });
-    const refuse = (error: ErrorName) => {
+    const reject = (error: ErrorName) => {
       described = newDescribed({ groupId, errorCode: errorCode(error) });
     };
     // The coordinator responds synchronously.
-    parts.groups.ask(
+    parts.groups.submit(
       groupId,
       { type: "describeGroups", groupIds: [groupId], client },
       ([found]) => {
         if (found) described = found;
       },
-      refuse,
+      reject,
     );
-    const tellsOperations = client.apiVersion >= 3 && body.includeAuthorizedOperations && described.errorCode === 0;
-    return tellsOperations ? { ...described, authorizedOperations: GROUP_OPERATIONS } : described;
+    const includesOperations = client.apiVersion >= 3 && body.includeAuthorizedOperations && described.errorCode === 0;
+    return includesOperations ? { ...described, authorizedOperations: GROUP_OPERATIONS } : described;
   });
   reply(newDescribeGroupsResponse({ groups }));
 };

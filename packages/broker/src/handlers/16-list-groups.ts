@@ -15,13 +15,13 @@ import type { Handler } from "../requests/request.ts";
 export const listGroups: Handler = (parts, request, _from, reply) => {
   const { statesFilter, typesFilter } = request.body as ListGroupsRequest;
   const { host, topic } = parts.groups;
-  if (!host.hasLoaded(topic.ledHere())) {
+  if (!host.hasLoaded(topic.ledPartitions())) {
     reply(newListGroupsResponse({ errorCode: errorCode("COORDINATOR_LOAD_IN_PROGRESS") }));
     return;
   }
   const groups: ListGroupsResponseListedGroup[] = [];
   for (const coordinator of host.active)
-    parts.groups.askAt(coordinator, { type: "listGroups", statesFilter, typesFilter }, (listed) =>
+    parts.groups.submitTo(coordinator, { type: "listGroups", statesFilter, typesFilter }, (listed) =>
       groups.push(...listed),
     );
   reply(newListGroupsResponse({ groups }));

@@ -30,7 +30,7 @@ export const apiVersions: Handler = (parts, request, from, reply) => {
     apiVersion < 3 ||
     (CLIENT_SOFTWARE.test(body.clientSoftwareName) && CLIENT_SOFTWARE.test(body.clientSoftwareVersion));
   if (!isNamed) {
-    from.noteRefusal?.(
+    from.recordRejection?.(
       "sent an invalid client software name or version in ApiVersions: it must be non-empty and contain only " +
         "letters, digits, '-' and '.'",
     );

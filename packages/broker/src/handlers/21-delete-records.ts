@@ -24,7 +24,7 @@ import {
 import type { Partition } from "@vitrine/replication";
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
-import { noteAction } from "./audit.ts";
+import { recordAction } from "./audit.ts";
 
 interface Waiting {
   readonly partition: Partition;
@@ -35,19 +35,19 @@ interface Waiting {
 export const deleteRecords: Handler = (parts, request, from, reply) => {
   const body = request.body as DeleteRecordsRequest;
   const { runtime, purgatory } = parts;
-  const open = new Set<Waiting>();
+  const pending = new Set<Waiting>();
   const changes: ActionChange[] = [];
   const losses: ActionChange[] = [];
   const topics = body.topics.map((topic) => {
     const found = parts.image().topicsByName.get(topic.name);
-    const partitions = topic.partitions.map((asked) => {
+    const partitions = topic.partitions.map((requested) => {
       const result = newDeleteRecordsResponseDeleteRecordsPartitionResult({
-        partitionIndex: asked.partitionIndex,
+        partitionIndex: requested.partitionIndex,
         lowWatermark: -1,
       });
-      const partition = found && parts.partitions.current(found.id, asked.partitionIndex);
-      const lossTag = tagNumber(asked, ACCEPT_LOSS_TAG);
-      if (!found?.partitions.has(asked.partitionIndex)) result.errorCode = errorCode("UNKNOWN_TOPIC_OR_PARTITION");
+      const partition = found && parts.partitions.current(found.id, requested.partitionIndex);
+      const lossTag = tagNumber(requested, ACCEPT_LOSS_TAG);
+      if (!found?.partitions.has(requested.partitionIndex)) result.errorCode = errorCode("UNKNOWN_TOPIC_OR_PARTITION");
       else if (isInternalTopic(topic.name) && from.listener === "client" && lossTag === null)
         result.errorCode = errorCode("INVALID_TOPIC_EXCEPTION");
       else if (!partition?.isLeader) result.errorCode = errorCode("NOT_LEADER_OR_FOLLOWER");
@@ -60,46 +60,46 @@ export const deleteRecords: Handler = (parts, request, from, reply) => {
       } else if (isOnlyCompacted(parts.partitions.topicConfig(topic.name)))
         result.errorCode = errorCode("POLICY_VIOLATION");
       else {
-        const target = asked.offset === -1 ? partition.log.highWatermark : asked.offset;
+        const target = requested.offset === -1 ? partition.log.highWatermark : requested.offset;
         const before = partition.log.logStartOffset;
-        const deleted = partition.deleteRecordsBefore(asked.offset);
+        const deleted = partition.deleteRecordsBefore(requested.offset);
         if (!deleted.ok) result.errorCode = errorCode(deleted.error);
         else {
           result.lowWatermark = deleted.offset;
-          if (deleted.offset < target) open.add({ partition, offset: target, result });
+          if (deleted.offset < target) pending.add({ partition, offset: target, result });
           const after = partition.log.logStartOffset;
-          if (after > before && !isPurgedByItself(topic.name))
-            changes.push(startMoved(topic.name, asked.partitionIndex, before, after));
+          if (after > before && !isRepartitionTopic(topic.name))
+            changes.push(startMoved(topic.name, requested.partitionIndex, before, after));
         }
-        runtime.touch(partitionLogKey(found.id, asked.partitionIndex));
+        runtime.touch(partitionLogKey(found.id, requested.partitionIndex));
       }
       return result;
     });
     return { name: topic.name, partitions };
   });
-  noteAction(parts, request, from, { action: "delete-records", changes });
-  noteAction(parts, request, from, { action: "accept-loss", changes: losses });
+  recordAction(parts, request, from, { action: "delete-records", changes });
+  recordAction(parts, request, from, { action: "accept-loss", changes: losses });
   // The new log start offset must be on disk before the response is sent.
   const respond = () => runtime.afterThisTurn(() => reply(newDeleteRecordsResponse({ topics })));
   const tryComplete = (_nowMs: number, expired: boolean): boolean => {
-    for (const item of open) {
+    for (const item of pending) {
       const lowWatermark = item.partition.lowWatermark();
       const leads = item.partition.isLeader;
       if (leads && lowWatermark < item.offset && !expired) continue;
-      open.delete(item);
+      pending.delete(item);
       item.result.lowWatermark = leads ? lowWatermark : -1;
-      if (!leads) item.result.errorCode = errorCode(whyNotLed(parts, item.partition));
+      if (!leads) item.result.errorCode = errorCode(notLeaderError(parts, item.partition));
       else if (lowWatermark < item.offset) item.result.errorCode = errorCode("REQUEST_TIMED_OUT");
     }
-    if (open.size > 0) return false;
+    if (pending.size > 0) return false;
     respond();
     return true;
   };
-  if (open.size === 0) {
+  if (pending.size === 0) {
     respond();
     return;
   }
-  const keys = [...open].map(({ partition }) => partitionLogKey(partition.topicId, partition.index));
+  const keys = [...pending].map(({ partition }) => partitionLogKey(partition.topicId, partition.index));
   purgatory.park({ deadlineMs: runtime.nowMs + Math.max(0, body.timeoutMs), keys, tryComplete }, runtime.nowMs);
 };
 
@@ -109,7 +109,7 @@ function startMoved(topic: string, partition: number, before: number, after: num
 }
 
 /** Kafka Streams purges its repartition topics every 30 seconds, which does not belong in the audit log. */
-function isPurgedByItself(topic: string): boolean {
+function isRepartitionTopic(topic: string): boolean {
   return topic.endsWith("-repartition");
 }
 
@@ -118,6 +118,6 @@ function isOnlyCompacted({ cleanupPolicy }: TopicConfig): boolean {
 }
 
 /** The topic may have been deleted while the request waited. */
-function whyNotLed({ partitions }: BrokerParts, { topicId, index }: Partition): ErrorName {
+function notLeaderError({ partitions }: BrokerParts, { topicId, index }: Partition): ErrorName {
   return partitions.get(topicId, index) ? "NOT_LEADER_OR_FOLLOWER" : "UNKNOWN_TOPIC_OR_PARTITION";
 }

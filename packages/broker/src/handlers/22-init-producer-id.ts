@@ -16,16 +16,16 @@ import { versionOf } from "./request-version.ts";
 export const initProducerId: Handler = (parts, request, _from, reply) => {
   const body = request.body as InitProducerIdRequest;
   const { transactionalId, producerId, producerEpoch } = body;
-  const refuse = (error: ErrorName) =>
+  const reject = (error: ErrorName) =>
     reply(newInitProducerIdResponse({ errorCode: errorCode(error), producerId: -1, producerEpoch: -1 }));
   // The producer id and epoch must be given together.
   if (transactionalId === "" || (producerId === -1) !== (producerEpoch === -1)) {
-    refuse("INVALID_REQUEST");
+    reject("INVALID_REQUEST");
     return;
   }
   if (transactionalId !== null) {
     const apiVersion = versionOf(request);
-    parts.transactions.ask(transactionalId, { type: "initProducerId", request: body, apiVersion }, reply, refuse);
+    parts.transactions.submit(transactionalId, { type: "initProducerId", request: body, apiVersion }, reply, reject);
     return;
   }
   if (parts.producerIds === null) {
@@ -33,7 +33,7 @@ export const initProducerId: Handler = (parts, request, _from, reply) => {
     return;
   }
   parts.producerIds.next((id) => {
-    if (id === null) refuse("COORDINATOR_LOAD_IN_PROGRESS");
+    if (id === null) reject("COORDINATOR_LOAD_IN_PROGRESS");
     else reply(newInitProducerIdResponse({ producerId: id, producerEpoch: 0 }));
   });
 };

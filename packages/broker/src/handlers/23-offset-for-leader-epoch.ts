@@ -15,19 +15,19 @@ export const offsetForLeaderEpoch: Handler = (parts, request, _from, reply) => {
   const body = request.body as OffsetForLeaderEpochRequest;
   const topics = body.topics.map(({ topic, partitions }) => {
     const found = parts.image().topicsByName.get(topic);
-    const answers = partitions.map((asked) => {
-      const answer = newOffsetForLeaderEpochResponseEpochEndOffset({ partition: asked.partition });
-      const refuse = (error: ErrorName) => ({ ...answer, errorCode: errorCode(error) });
-      if (!found?.partitions.has(asked.partition)) return refuse("UNKNOWN_TOPIC_OR_PARTITION");
-      const partition = parts.partitions.current(found.id, asked.partition);
-      if (!partition) return refuse("NOT_LEADER_OR_FOLLOWER");
-      const refused = partition.checkLeaderEpoch(asked.currentLeaderEpoch);
-      if (refused) return refuse(refused);
-      if (asked.leaderEpoch > partition.leaderEpoch) return answer;
-      const { epoch, endOffset } = partition.endOffsetForEpoch(asked.leaderEpoch);
-      return { ...answer, leaderEpoch: epoch, endOffset };
+    const responses = partitions.map((requested) => {
+      const response = newOffsetForLeaderEpochResponseEpochEndOffset({ partition: requested.partition });
+      const reject = (error: ErrorName) => ({ ...response, errorCode: errorCode(error) });
+      if (!found?.partitions.has(requested.partition)) return reject("UNKNOWN_TOPIC_OR_PARTITION");
+      const partition = parts.partitions.current(found.id, requested.partition);
+      if (!partition) return reject("NOT_LEADER_OR_FOLLOWER");
+      const error = partition.checkLeaderEpoch(requested.currentLeaderEpoch);
+      if (error) return reject(error);
+      if (requested.leaderEpoch > partition.leaderEpoch) return response;
+      const { epoch, endOffset } = partition.endOffsetForEpoch(requested.leaderEpoch);
+      return { ...response, leaderEpoch: epoch, endOffset };
     });
-    return { topic, partitions: answers };
+    return { topic, partitions: responses };
   });
   reply(newOffsetForLeaderEpochResponse({ topics }));
 };

@@ -30,7 +30,7 @@ export const addPartitionsToTxn: Handler = (parts, request, from, reply) => {
   }
   const transactions = isBatched ? body.transactions : [ofClient(body)];
   const results: (Result | null)[] = transactions.map(() => null);
-  let open = transactions.length;
+  let pending = transactions.length;
   const respond = () => {
     const resultsByTransaction = results as Result[];
     reply(
@@ -41,20 +41,20 @@ export const addPartitionsToTxn: Handler = (parts, request, from, reply) => {
       ),
     );
   };
-  if (open === 0) return respond();
+  if (pending === 0) return respond();
   transactions.forEach((transaction, at) => {
-    const answer = (result: Result) => {
+    const complete = (result: Result) => {
       results[at] = result;
-      if (--open === 0) respond();
+      if (--pending === 0) respond();
     };
     const missing = unknownPartitions(parts, transaction);
-    if (missing) answer(missing);
+    if (missing) complete(missing);
     else
-      parts.transactions.ask(
+      parts.transactions.submit(
         transaction.transactionalId,
         { type: "addPartitions", transaction, apiVersion },
-        answer,
-        (error) => answer(resultOf(transaction, () => error)),
+        complete,
+        (error) => complete(resultOf(transaction, () => error)),
       );
   });
 };

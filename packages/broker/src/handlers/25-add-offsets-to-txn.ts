@@ -18,13 +18,13 @@ const CREATION_WAIT_MS = 5_000;
 export const addOffsetsToTxn: Handler = (parts, request, _from, reply) => {
   const { groups, purgatory, runtime, transactions } = parts;
   const body = request.body as AddOffsetsToTxnRequest;
-  const refuse = (error: ErrorName) => reply(newAddOffsetsToTxnResponse({ errorCode: errorCode(error) }));
+  const reject = (error: ErrorName) => reply(newAddOffsetsToTxnResponse({ errorCode: errorCode(error) }));
   const add = (): boolean => {
     const partition = groups.partitionOf(body.groupId);
     if (partition === null) return false;
     const at = { topic: OFFSETS_TOPIC, partition };
     const command = { type: "addOffsets", request: body, apiVersion: versionOf(request), partition: at } as const;
-    transactions.ask(body.transactionalId, command, reply, refuse);
+    transactions.submit(body.transactionalId, command, reply, reject);
     return true;
   };
   if (add()) return;
@@ -32,7 +32,7 @@ export const addOffsetsToTxn: Handler = (parts, request, _from, reply) => {
   const tryComplete = (_nowMs: number, expired: boolean): boolean => {
     if (!expired && groups.partitionOf(body.groupId) === null) return false;
     runtime.enqueue(() => {
-      if (!add()) refuse("COORDINATOR_NOT_AVAILABLE");
+      if (!add()) reject("COORDINATOR_NOT_AVAILABLE");
     });
     return true;
   };

@@ -10,7 +10,7 @@ import { versionOf } from "./request-version.ts";
 export const endTxn: Handler = (parts, request, _from, reply) => {
   const body = request.body as EndTxnRequest;
   const command = { type: "endTxn", request: body, apiVersion: versionOf(request) } as const;
-  parts.transactions.ask(body.transactionalId, command, reply, (error) =>
+  parts.transactions.submit(body.transactionalId, command, reply, (error) =>
     reply(newEndTxnResponse({ errorCode: errorCode(error) })),
   );
 };

@@ -16,26 +16,26 @@ import type { Partition } from "@vitrine/replication";
 import type { TransactionMarker } from "../coordinators/coordinator-machine.ts";
 import { OFFSETS_TOPIC } from "../groups/group-log.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
-import { noteAction } from "./audit.ts";
+import { recordAction } from "./audit.ts";
 
 export const writeTxnMarkers: Handler = (parts, request, from, reply) => {
   const { markers } = request.body as WriteTxnMarkersRequest;
   const changes: ActionChange[] = [];
-  let open = 1;
+  let pending = 1;
   const settled = () => {
-    if (--open > 0) return;
-    if (changes.length > 0) noteAction(parts, request, from, { action: "abort-transaction", changes });
-    reply(newWriteTxnMarkersResponse({ markers: answers }));
+    if (--pending > 0) return;
+    if (changes.length > 0) recordAction(parts, request, from, { action: "abort-transaction", changes });
+    reply(newWriteTxnMarkersResponse({ markers: responses }));
   };
-  const answers = markers.map((marker) => ({
+  const responses = markers.map((marker) => ({
     producerId: marker.producerId,
     topics: marker.topics.map(({ name, partitionIndexes }) => ({
       name,
       partitions: partitionIndexes.map((partitionIndex) => {
-        const answer = { partitionIndex, errorCode: 0 };
-        open += 1;
+        const response = { partitionIndex, errorCode: 0 };
+        pending += 1;
         write(parts, name, partitionIndex, markerOf(marker), (error) => {
-          answer.errorCode = errorCode(error);
+          response.errorCode = errorCode(error);
           if (error === "NONE" && from.listener === "client") {
             const field = `transaction of producer ${marker.producerId} in partition ${partitionIndex}`;
             const after = marker.transactionResult ? "committed" : "aborted";
@@ -43,7 +43,7 @@ export const writeTxnMarkers: Handler = (parts, request, from, reply) => {
           }
           settled();
         });
-        return answer;
+        return response;
       }),
     })),
   }));
@@ -82,12 +82,12 @@ function writeOffsets(
   marker: TransactionMarker,
   onWritten: (error: ErrorName) => void,
 ): void {
-  const at = groups.host.locate(partition.index);
-  if (typeof at === "string") return onWritten("NOT_LEADER_OR_FOLLOWER");
-  const refused = at.refusesMarker(marker);
-  if (refused) return onWritten(refused);
+  const coordinator = groups.host.locate(partition.index);
+  if (typeof coordinator === "string") return onWritten("NOT_LEADER_OR_FOLLOWER");
+  const error = coordinator.checkMarker(marker);
+  if (error) return onWritten(error);
   gate.ended(partition, marker);
-  groups.askAt(at, { type: "endTransaction", marker }, onWritten);
+  groups.submitTo(coordinator, { type: "endTransaction", marker }, onWritten);
 }
 
 function awaitCommit(

@@ -8,7 +8,7 @@
  * - An unknown topic or partition gets UNKNOWN_TOPIC_OR_PARTITION; the other offsets are stored.
  */
 import { errorCode, type ErrorName, type Uuid } from "@vitrine/core";
-import { transactionCommitRefusal } from "@vitrine/group-coordinator";
+import { txnOffsetCommitError } from "@vitrine/group-coordinator";
 import {
   newTxnOffsetCommitResponse,
   type TxnOffsetCommitRequest,
@@ -26,32 +26,32 @@ export const txnOffsetCommit: Handler = (parts, request, _from, reply) => {
   const body = request.body as TxnOffsetCommitRequest;
   const apiVersion = versionOf(request);
   const { known, topicIds } = existing(parts, body);
-  const ask = { ...body, topics: known };
-  const answer = (committed: TxnOffsetCommitResponse) => reply(withMissing(body, committed));
-  const refuse = (error: ErrorName) => answer(transactionCommitRefusal(ask, error));
-  if (body.groupId === "") return refuse("INVALID_GROUP_ID");
-  if (known.length === 0) return answer(newTxnOffsetCommitResponse());
-  const at = parts.groups.locate(body.groupId);
-  if (typeof at === "string") return refuse(at);
+  const filtered = { ...body, topics: known };
+  const respond = (committed: TxnOffsetCommitResponse) => reply(withMissing(body, committed));
+  const reject = (error: ErrorName) => respond(txnOffsetCommitError(filtered, error));
+  if (body.groupId === "") return reject("INVALID_GROUP_ID");
+  if (known.length === 0) return respond(newTxnOffsetCommitResponse());
+  const coordinator = parts.groups.locate(body.groupId);
+  if (typeof coordinator === "string") return reject(coordinator);
   const { transactionalId, producerId, producerEpoch } = body;
   const writer = { transactionalId, producerId, producerEpoch };
   const addsPartition = apiVersion >= ADDS_SINCE;
   const commit = () => {
-    const error = at.isActive ? at.refusesProducer(writer) : "NOT_COORDINATOR";
-    if (error) refuse(error);
-    else parts.groups.askAt(at, { type: "commitTransactionOffsets", request: ask, topicIds }, answer);
+    const error = coordinator.isActive ? coordinator.checkProducer(writer) : "NOT_COORDINATOR";
+    if (error) reject(error);
+    else parts.groups.submitTo(coordinator, { type: "commitTransactionOffsets", request: filtered, topicIds }, respond);
   };
   if (!addsPartition && !parts.partitions.brokerFlag("transaction.partition.verification.enable")) return commit();
-  parts.gate.enter(at.partition, writer, addsPartition ? "add" : "verify", (error) => {
-    const knows = { concurrentTransactions: addsPartition, abortable: apiVersion >= ABORTABLE_SINCE };
+  parts.gate.verify(coordinator.partition, writer, addsPartition ? "add" : "verify", (error) => {
+    const supports = { concurrentTransactions: addsPartition, abortable: apiVersion >= ABORTABLE_SINCE };
     if (error === null) commit();
-    else if (error === "NOT_LEADER_OR_FOLLOWER") refuse("NOT_COORDINATOR");
+    else if (error === "NOT_LEADER_OR_FOLLOWER") reject("NOT_COORDINATOR");
     // Clients retry an offset commit after COORDINATOR_LOAD_IN_PROGRESS.
-    else refuse(isOfCoordinator(error) ? "COORDINATOR_LOAD_IN_PROGRESS" : writeErrorOf(error, knows).error);
+    else reject(isCoordinatorError(error) ? "COORDINATOR_LOAD_IN_PROGRESS" : writeErrorOf(error, supports).error);
   });
 };
 
-function isOfCoordinator(error: ErrorName): boolean {
+function isCoordinatorError(error: ErrorName): boolean {
   return writeErrorOf(error, { concurrentTransactions: true, abortable: true }).error === "NOT_ENOUGH_REPLICAS";
 }
 
@@ -61,18 +61,18 @@ function existing(parts: BrokerParts, { topics }: TxnOffsetCommitRequest) {
   const known: TxnOffsetCommitRequest["topics"][number][] = [];
   for (const { name, partitions } of topics) {
     const topic = topicsByName.get(name);
-    const there = partitions.filter(({ partitionIndex }) => topic?.partitions.has(partitionIndex));
-    if (!topic || there.length === 0) continue;
+    const existingPartitions = partitions.filter(({ partitionIndex }) => topic?.partitions.has(partitionIndex));
+    if (!topic || existingPartitions.length === 0) continue;
     topicIds.set(name, topic.id);
-    known.push({ name, partitions: there });
+    known.push({ name, partitions: existingPartitions });
   }
   return { known, topicIds };
 }
 
 /** Restores the request's order, and adds errors for the unknown partitions that were filtered out. */
-function withMissing({ topics }: TxnOffsetCommitRequest, { topics: answered }: TxnOffsetCommitResponse): object {
+function withMissing({ topics }: TxnOffsetCommitRequest, { topics: response }: TxnOffsetCommitResponse): object {
   const codes = new Map<string, number>();
-  for (const { name, partitions } of answered)
+  for (const { name, partitions } of response)
     for (const { partitionIndex, errorCode: code } of partitions) codes.set(`${name} ${partitionIndex}`, code);
   return newTxnOffsetCommitResponse({
     topics: topics.map(({ name, partitions }) => ({

@@ -15,7 +15,7 @@ import type { Partition } from "@vitrine/replication";
 import type { Handler } from "../requests/request.ts";
 
 export const describeLogDirs: Handler = (parts, request, _from, reply) => {
-  const { topics: asked } = request.body as DescribeLogDirsRequest;
+  const { topics: requested } = request.body as DescribeLogDirsRequest;
   const { store, settings } = parts.runtime;
   const { health } = store;
   if (health.state === "offline") {
@@ -23,7 +23,7 @@ export const describeLogDirs: Handler = (parts, request, _from, reply) => {
     reply(newDescribeLogDirsResponse({ results: [newDescribeLogDirsResponseDescribeLogDirsResult(result)] }));
     return;
   }
-  const wanted = asked && new Map(asked.map(({ topic, partitions }) => [topic, new Set(partitions)]));
+  const wanted = requested && new Map(requested.map(({ topic, partitions }) => [topic, new Set(partitions)]));
   const isWanted = ({ topicName, index }: Partition) => wanted === null || wanted.get(topicName)?.has(index) === true;
   const topics = new Map<string, { name: string; partitions: ReturnType<typeof describe>[] }>();
   for (const partition of parts.partitions.all()) {

@@ -13,31 +13,31 @@ import {
 } from "@vitrine/protocol/types";
 import { discardShareState } from "../groups/leader-calls.ts";
 import type { Handler } from "../requests/request.ts";
-import { noteAction } from "./audit.ts";
+import { recordAction } from "./audit.ts";
 
 export const deleteGroups: Handler = (parts, request, from, reply) => {
   const groupIds = [...new Set((request.body as DeleteGroupsRequest).groupsNames)];
   const results = new Map<string, Result>();
-  let open = groupIds.length;
-  const answer = (result: Result) => {
+  let pending = groupIds.length;
+  const complete = (result: Result) => {
     results.set(result.groupId, result);
-    if (--open === 0) respond();
+    if (--pending === 0) respond();
   };
   const respond = () => {
     const deleted = groupIds.filter((groupId) => results.get(groupId)?.errorCode === 0);
     const changes = deleted.map((name) => ({ of: "group", name, field: "group", before: "empty", after: null }));
-    noteAction(parts, request, from, { action: "delete-groups", changes });
+    recordAction(parts, request, from, { action: "delete-groups", changes });
     reply(newDeleteGroupsResponse({ results: groupIds.map((groupId) => results.get(groupId)!) }));
   };
-  if (open === 0) return respond();
+  if (pending === 0) return respond();
   for (const groupId of groupIds) {
     const shareTopics = parts.groups.shareTopicIds(groupId).map((topicId) => ({ topicId }));
-    parts.groups.ask(
+    parts.groups.submit(
       groupId,
       { type: "deleteGroups", groupIds: [groupId] },
       ([result]) =>
-        discardShareState(parts, groupId, result!.errorCode === 0 ? shareTopics : [], () => answer(result!)),
-      (error) => answer({ groupId, errorCode: errorCode(error) }),
+        discardShareState(parts, groupId, result!.errorCode === 0 ? shareTopics : [], () => complete(result!)),
+      (error) => complete({ groupId, errorCode: errorCode(error) }),
     );
   }
 };

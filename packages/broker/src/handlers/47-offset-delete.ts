@@ -8,7 +8,7 @@
 import { errorCode } from "@vitrine/core";
 import { newOffsetDeleteResponse, type OffsetDeleteRequest, type OffsetDeleteResponse } from "@vitrine/protocol/types";
 import type { Handler } from "../requests/request.ts";
-import { noteAction } from "./audit.ts";
+import { recordAction } from "./audit.ts";
 
 export const offsetDelete: Handler = (parts, request, from, reply) => {
   const body = request.body as OffsetDeleteRequest;
@@ -18,10 +18,10 @@ export const offsetDelete: Handler = (parts, request, from, reply) => {
     const known = partitions.filter(({ partitionIndex }) => exists(name, partitionIndex));
     return known.length > 0 ? [{ name, partitions: known }] : [];
   });
-  const merge = (answered: OffsetDeleteResponse) => {
-    if (answered.errorCode !== 0) return reply(answered);
+  const merge = (response: OffsetDeleteResponse) => {
+    if (response.errorCode !== 0) return reply(response);
     const codes = new Map(
-      answered.topics.flatMap(({ name, partitions }) =>
+      response.topics.flatMap(({ name, partitions }) =>
         partitions.map((partition) => [`${name} ${partition.partitionIndex}`, partition.errorCode] as const),
       ),
     );
@@ -44,10 +44,10 @@ export const offsetDelete: Handler = (parts, request, from, reply) => {
           after: null,
         })),
     );
-    noteAction(parts, request, from, { action: "alter-group-offsets", changes });
+    recordAction(parts, request, from, { action: "alter-group-offsets", changes });
     reply(newOffsetDeleteResponse({ topics: merged }));
   };
-  parts.groups.ask(body.groupId, { type: "deleteOffsets", request: { ...body, topics } }, merge, (error) =>
+  parts.groups.submit(body.groupId, { type: "deleteOffsets", request: { ...body, topics } }, merge, (error) =>
     reply(newOffsetDeleteResponse({ errorCode: errorCode(error) })),
   );
 };

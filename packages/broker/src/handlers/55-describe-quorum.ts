@@ -19,9 +19,9 @@ export const describeQuorum: Handler = (parts, request, from, reply) => {
   const { runtime, quorum } = parts;
   const body = request.body as DescribeQuorumRequest;
   const view = quorum.raft.view();
-  const wrong = wrongTopic(body);
-  if (wrong) {
-    reply(wrong);
+  const rejection = unknownTopicResponse(body);
+  if (rejection) {
+    reply(rejection);
     return;
   }
   if (from.listener === "client" && view.role !== "leader") {
@@ -73,7 +73,7 @@ export const describeQuorum: Handler = (parts, request, from, reply) => {
 };
 
 /** Returns an error response if the request names anything but partition 0 of the metadata topic, otherwise null. */
-function wrongTopic(body: DescribeQuorumRequest): object | null {
+function unknownTopicResponse(body: DescribeQuorumRequest): object | null {
   if (body.topics.length === 0) return null; // in-process requests name no topic
   if (body.topics.length > 1) return newDescribeQuorumResponse({ errorCode: errorCode("INVALID_REQUEST") });
   const isKnown = body.topics.every(

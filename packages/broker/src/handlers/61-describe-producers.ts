@@ -17,15 +17,15 @@ export const describeProducers: Handler = (parts, request, _from, reply) => {
   const topics = body.topics.map(({ name, partitionIndexes }) => {
     const found = parts.image().topicsByName.get(name);
     const partitions = partitionIndexes.map((partitionIndex) => {
-      const refuse = (error: ErrorName, errorMessage: string) =>
+      const reject = (error: ErrorName, errorMessage: string) =>
         newDescribeProducersResponsePartitionResponse({ partitionIndex, errorCode: errorCode(error), errorMessage });
       const illegal = checkTopicName(name);
-      if (illegal !== null) return refuse("INVALID_TOPIC_EXCEPTION", illegal);
+      if (illegal !== null) return reject("INVALID_TOPIC_EXCEPTION", illegal);
       if (!found?.partitions.has(partitionIndex))
-        return refuse("UNKNOWN_TOPIC_OR_PARTITION", `partition ${name}-${partitionIndex} is unknown to this broker`);
+        return reject("UNKNOWN_TOPIC_OR_PARTITION", `partition ${name}-${partitionIndex} is unknown to this broker`);
       const partition = parts.partitions.current(found.id, partitionIndex);
       if (!partition)
-        return refuse("NOT_LEADER_OR_FOLLOWER", `this broker has no replica of ${name}-${partitionIndex}`);
+        return reject("NOT_LEADER_OR_FOLLOWER", `this broker has no replica of ${name}-${partitionIndex}`);
       const activeProducers = partition.log.producers.entries.map(describe);
       return newDescribeProducersResponsePartitionResponse({ partitionIndex, activeProducers });
     });

@@ -13,7 +13,7 @@ export const describeTransactions: Handler = (parts, request, _from, reply) => {
   const transactionStates: State[] = [];
   // The coordinator responds synchronously.
   for (const transactionalId of transactionalIds)
-    parts.transactions.ask(
+    parts.transactions.submit(
       transactionalId,
       { type: "describeTransactions", transactionalIds: [transactionalId] },
       (states) => transactionStates.push(...states),

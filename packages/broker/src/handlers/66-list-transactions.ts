@@ -18,7 +18,7 @@ import type { BrokerParts, Handler } from "../requests/request.ts";
 export const listTransactions: Handler = (parts, request, _from, reply) => {
   const body = request.body as ListTransactionsRequest;
   const { host, topic } = parts.transactions;
-  if (!host.hasLoaded(topic.ledHere())) {
+  if (!host.hasLoaded(topic.ledPartitions())) {
     reply(newListTransactionsResponse({ errorCode: errorCode("COORDINATOR_LOAD_IN_PROGRESS") }));
     return;
   }
@@ -30,7 +30,7 @@ export const listTransactions: Handler = (parts, request, _from, reply) => {
   const matchesPattern = pattern && ((transactionalId: string) => pattern.matches(transactionalId));
   const transactionStates: ListTransactionsResponseTransactionState[] = [];
   for (const coordinator of host.active)
-    parts.transactions.askAt(coordinator, { type: "listTransactions", request: body, matchesPattern }, (listed) =>
+    parts.transactions.submitTo(coordinator, { type: "listTransactions", request: body, matchesPattern }, (listed) =>
       transactionStates.push(...listed.transactionStates),
     );
   // Computed here, because this broker may have no coordinator.

@@ -22,7 +22,7 @@ export const consumerGroupHeartbeat: Handler = (parts, request, from, reply) => 
   }
   const access = parts.access.of(from.principal, request.apiKey);
   const filter = access && { mayDescribeTopic: (name: string) => access.allows("DESCRIBE", "TOPIC", name) };
-  parts.groups.ask(
+  parts.groups.submit(
     body.groupId,
     { type: "consumerGroupHeartbeat", request: body, client: { ...groupClient(request, from), ...filter } },
     reply,

@@ -19,23 +19,23 @@ export const consumerGroupDescribe: Handler = (parts, request, _from, reply) => 
   const { groupIds, includeAuthorizedOperations } = request.body as ConsumerGroupDescribeRequest;
   const groups = groupIds.map((groupId) => {
     let described = newDescribed({ groupId });
-    const refuse = (error: ErrorName) => {
+    const reject = (error: ErrorName) => {
       described = newDescribed({ groupId, errorCode: errorCode(error) });
     };
-    if (!servesConsumerGroups(parts)) refuse("UNSUPPORTED_VERSION");
-    else if (groupId === "") refuse("INVALID_GROUP_ID");
+    if (!servesConsumerGroups(parts)) reject("UNSUPPORTED_VERSION");
+    else if (groupId === "") reject("INVALID_GROUP_ID");
     else
       // The coordinator responds synchronously.
-      parts.groups.ask(
+      parts.groups.submit(
         groupId,
         { type: "describeConsumerGroups", groupIds: [groupId] },
         ([found]) => {
           if (found) described = found;
         },
-        refuse,
+        reject,
       );
-    const tellsOperations = includeAuthorizedOperations && described.errorCode === 0;
-    return tellsOperations ? { ...described, authorizedOperations: GROUP_OPERATIONS } : described;
+    const includesOperations = includeAuthorizedOperations && described.errorCode === 0;
+    return includesOperations ? { ...described, authorizedOperations: GROUP_OPERATIONS } : described;
   });
   reply(newConsumerGroupDescribeResponse({ groups }));
 };

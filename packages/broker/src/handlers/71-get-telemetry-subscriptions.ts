@@ -6,30 +6,31 @@ import { errorCode } from "@vitrine/core";
 import { newGetTelemetrySubscriptionsResponse, type GetTelemetrySubscriptionsRequest } from "@vitrine/protocol/types";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 import type { Handler } from "../requests/request.ts";
-import type { ClientFacts } from "../telemetry/subscriptions.ts";
+import type { ClientAttributes } from "../telemetry/subscriptions.ts";
 
 /** zstd, lz4, gzip and snappy. Clients use the first one that they support. */
 const COMPRESSIONS = [4, 3, 1, 2];
 
 export const getTelemetrySubscriptions: Handler = ({ runtime, telemetry }, request, from, reply) => {
   const { clientInstanceId } = request.body as GetTelemetrySubscriptionsRequest;
-  const told = telemetry.subscribe(clientInstanceId, clientFacts(request, from), runtime.nowMs);
-  if (!told.ok) return reply(newGetTelemetrySubscriptionsResponse({ errorCode: errorCode(told.error) }));
+  const subscription = telemetry.subscribe(clientInstanceId, clientAttributes(request, from), runtime.nowMs);
+  if (!subscription.ok)
+    return reply(newGetTelemetrySubscriptionsResponse({ errorCode: errorCode(subscription.error) }));
   reply(
     newGetTelemetrySubscriptionsResponse({
-      clientInstanceId: told.instanceId,
-      subscriptionId: told.subscriptionId,
+      clientInstanceId: subscription.instanceId,
+      subscriptionId: subscription.subscriptionId,
       acceptedCompressionTypes: COMPRESSIONS,
-      pushIntervalMs: told.intervalMs,
+      pushIntervalMs: subscription.intervalMs,
       telemetryMaxBytes: runtime.settings.telemetryMaxBytes,
       deltaTemporality: true,
-      requestedMetrics: [...told.metrics],
+      requestedMetrics: [...subscription.metrics],
     }),
   );
 };
 
 /** The attributes that a subscription's `match` patterns can select. */
-export function clientFacts({ clientId }: ApiRequest, { remote, software }: RequestContext): ClientFacts {
+export function clientAttributes({ clientId }: ApiRequest, { remote, software }: RequestContext): ClientAttributes {
   const colon = remote.lastIndexOf(":");
   const { name = null, version = null } = software?.() ?? {};
   return {

@@ -18,8 +18,9 @@ const ALL_TYPES: readonly number[] = [TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRI
 
 export const listConfigResources: Handler = (parts, request, _from, reply) => {
   const { resourceTypes } = request.body as ListConfigResourcesRequest;
-  const asked = request.apiVersion === 0 ? [CLIENT_METRICS] : resourceTypes.length === 0 ? ALL_TYPES : resourceTypes;
-  if (asked.some((type) => !ALL_TYPES.includes(type))) {
+  const requested =
+    request.apiVersion === 0 ? [CLIENT_METRICS] : resourceTypes.length === 0 ? ALL_TYPES : resourceTypes;
+  if (requested.some((type) => !ALL_TYPES.includes(type))) {
     reply(newListConfigResourcesResponse({ errorCode: errorCode("UNSUPPORTED_VERSION") }));
     return;
   }
@@ -29,7 +30,7 @@ export const listConfigResources: Handler = (parts, request, _from, reply) => {
     const resources = [...image.configs.keys()].map(resourceOf);
     return resources.filter((one) => one.resourceType === type).map((one) => one.resourceName);
   };
-  const configResources = [...new Set(asked)].flatMap((resourceType) => {
+  const configResources = [...new Set(requested)].flatMap((resourceType) => {
     const names =
       resourceType === TOPIC
         ? [...image.topicsByName.keys()]

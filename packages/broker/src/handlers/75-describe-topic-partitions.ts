@@ -13,7 +13,7 @@ import {
   newDescribeTopicPartitionsResponseDescribeTopicPartitionsResponsePartition as newPartition,
   newDescribeTopicPartitionsResponseDescribeTopicPartitionsResponseTopic as newTopic,
   type DescribeTopicPartitionsRequest,
-  type DescribeTopicPartitionsResponseDescribeTopicPartitionsResponseTopic as TopicAnswer,
+  type DescribeTopicPartitionsResponseDescribeTopicPartitionsResponseTopic as ResponseTopic,
 } from "@vitrine/protocol/types";
 import { split, TOPIC_DENIED } from "../authorization/rule.ts";
 import type { Handler } from "../requests/request.ts";
@@ -29,10 +29,10 @@ export const describeTopicPartitions: Handler = (parts, request, from, reply) =>
   const image = parts.image();
   const { cursor } = body;
   const wantsAll = body.topics.length === 0;
-  const asked = wantsAll ? [...image.topicsByName.keys()] : body.topics.map(({ name }) => name);
-  const names = [...new Set(asked)].filter((name) => name >= (cursor?.topicName ?? "")).toSorted(compareText);
-  const isCursorAsked = cursor === null || wantsAll || names.includes(cursor.topicName);
-  if (!isCursorAsked || (cursor !== null && cursor.partitionIndex < 0)) {
+  const requested = wantsAll ? [...image.topicsByName.keys()] : body.topics.map(({ name }) => name);
+  const names = [...new Set(requested)].filter((name) => name >= (cursor?.topicName ?? "")).toSorted(compareText);
+  const isCursorValid = cursor === null || wantsAll || names.includes(cursor.topicName);
+  if (!isCursorValid || (cursor !== null && cursor.partitionIndex < 0)) {
     // The response has no top-level error code, so every topic carries the error.
     const topics = body.topics.map(({ name }) => newTopic({ name, errorCode: errorCode("INVALID_REQUEST") }));
     reply(newDescribeTopicPartitionsResponse({ topics }));
@@ -55,8 +55,8 @@ function pageOf(
   image: MetadataImage,
   names: readonly string[],
   { cursor, limit, wantsAll }: { cursor: Cursor | null; limit: number; wantsAll: boolean },
-): { topics: TopicAnswer[]; nextCursor: Cursor | null } {
-  const topics: TopicAnswer[] = [];
+): { topics: ResponseTopic[]; nextCursor: Cursor | null } {
+  const topics: ResponseTopic[] = [];
   let left = limit;
   for (const name of names) {
     if (left <= 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } };
@@ -67,7 +67,7 @@ function pageOf(
     }
     const from = name === cursor?.topicName ? cursor.partitionIndex : 0;
     const end = Math.min(topic.partitions.size, from + left);
-    topics.push(topicAnswer(image, topic, from, end));
+    topics.push(describeTopic(image, topic, from, end));
     if (end < topic.partitions.size) return { topics, nextCursor: { topicName: name, partitionIndex: end } };
     left -= Math.max(0, end - from);
   }
@@ -75,10 +75,10 @@ function pageOf(
 }
 
 /** Partitions [from, end) of a topic. */
-function topicAnswer(image: MetadataImage, topic: TopicImage, from: number, end: number): TopicAnswer {
+function describeTopic(image: MetadataImage, topic: TopicImage, from: number, end: number): ResponseTopic {
   const partitions = [];
   for (let index = from; index < end; index++)
-    partitions.push(partitionAnswer(image, index, topic.partitions.get(index)!));
+    partitions.push(describePartition(image, index, topic.partitions.get(index)!));
   return newTopic({
     name: topic.name,
     topicId: topic.id,
@@ -88,7 +88,7 @@ function topicAnswer(image: MetadataImage, topic: TopicImage, from: number, end:
   });
 }
 
-function partitionAnswer(image: MetadataImage, partitionIndex: number, partition: PartitionImage) {
+function describePartition(image: MetadataImage, partitionIndex: number, partition: PartitionImage) {
   return newPartition({
     partitionIndex,
     leaderId: partition.leader,
@@ -101,7 +101,7 @@ function partitionAnswer(image: MetadataImage, partitionIndex: number, partition
   });
 }
 
-function unknownTopic(name: string): TopicAnswer {
+function unknownTopic(name: string): ResponseTopic {
   const error: ErrorName = checkTopicName(name) === null ? "UNKNOWN_TOPIC_OR_PARTITION" : "INVALID_TOPIC_EXCEPTION";
   const isInternal = isInternalTopic(name);
   return newTopic({ name, topicId: ZERO_UUID, errorCode: errorCode(error), isInternal });

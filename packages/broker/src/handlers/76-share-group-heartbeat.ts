@@ -15,5 +15,5 @@ export const shareGroupHeartbeat: Handler = (parts, request, from, reply) => {
   if (!servesShareGroups(parts.image())) return fail("UNSUPPORTED_VERSION");
   if (body.groupId === "") return fail("INVALID_REQUEST");
   const client = groupClient(request, from);
-  parts.groups.ask(body.groupId, { type: "shareGroupHeartbeat", request: body, client }, reply, fail);
+  parts.groups.submit(body.groupId, { type: "shareGroupHeartbeat", request: body, client }, reply, fail);
 };

@@ -23,7 +23,7 @@ export const shareGroupDescribe: Handler = (parts, request, _from, reply) => {
     if (!servesShareGroups(parts.image())) fail("UNSUPPORTED_VERSION");
     else if (groupId === "") fail("INVALID_GROUP_ID");
     // The coordinator responds synchronously.
-    else parts.groups.ask(groupId, { type: "describeShareGroup", groupId }, (found) => (described = found), fail);
+    else parts.groups.submit(groupId, { type: "describeShareGroup", groupId }, (found) => (described = found), fail);
     const hasOperations = includeAuthorizedOperations && described.errorCode === 0;
     return hasOperations ? { ...described, authorizedOperations: GROUP_OPERATIONS } : described;
   });

@@ -37,11 +37,11 @@ const ACQUIRE_MODES = ["batch_optimized", "record_limit"] as const;
 export const shareFetch: Handler = (parts, request, from, reply) => {
   const body = request.body as ShareFetchRequest;
   const reject = (error: ShareError) => reply(newShareFetchResponse(errorFields(error)));
-  const asked = shareRequestOf(parts, request, from);
-  if ("error" in asked) return reject(asked);
-  if (hasQueueTag(body)) return queueFetch(asked, reply);
-  const session = validate(body) ?? sessionOf(asked, body);
-  if (!("error" in session)) return serve(asked, body, session, reply);
+  const shareRequest = shareRequestOf(parts, request, from);
+  if ("error" in shareRequest) return reject(shareRequest);
+  if (hasQueueTag(body)) return queueFetch(shareRequest, reply);
+  const session = validate(body) ?? sessionOf(shareRequest, body);
+  if (!("error" in session)) return serve(shareRequest, body, session, reply);
   if (session.error !== "SHARE_SESSION_LIMIT_REACHED" || body.maxWaitMs <= 0) return reject(session);
   // Clients retry without a backoff.
   const rejectIfExpired = (isExpired: boolean) => {
@@ -65,10 +65,13 @@ function validate(body: ShareFetchRequest): ShareError | null {
 }
 
 /** Opens or continues the session, and updates its partitions. */
-function sessionOf(asked: ShareRequest, body: ShareFetchRequest): ShareSession | ShareError {
-  const { shares, runtime } = asked.parts;
+function sessionOf(shareRequest: ShareRequest, body: ShareFetchRequest): ShareSession | ShareError {
+  const { shares, runtime } = shareRequest.parts;
   const epoch = body.shareSessionEpoch;
-  const session = epoch === INITIAL_EPOCH ? shares.openSession(asked, asked.from) : shares.sessions.find(asked, epoch);
+  const session =
+    epoch === INITIAL_EPOCH
+      ? shares.openSession(shareRequest, shareRequest.from)
+      : shares.sessions.find(shareRequest, epoch);
   if (session === null) {
     const limit = `${runtime.settings.shares.sessionsMax} (group.share.max.share.sessions)`;
     return { error: "SHARE_SESSION_LIMIT_REACHED", message: `The broker is at its share session limit of ${limit}.` };
@@ -98,21 +101,21 @@ function partitionsToFetch(
   return [...partitions.values()].filter((at) => !topicsById.get(at.topicId)?.partitions.has(at.partitionIndex));
 }
 
-function serve(asked: ShareRequest, body: ShareFetchRequest, session: ShareSession, reply: Reply): void {
-  const { parts, memberId } = asked;
+function serve(shareRequest: ShareRequest, body: ShareFetchRequest, session: ShareSession, reply: Reply): void {
+  const { parts, memberId } = shareRequest;
   const named = partitionsOf(body);
   const outcomes = [...named.values()]
     .filter(({ row }) => row.acknowledgementBatches.length > 0)
-    .map((at) => acknowledge(asked, at, at.row.acknowledgementBatches, body.isRenewAck));
+    .map((at) => acknowledge(shareRequest, at, at.row.acknowledgementBatches, body.isRenewAck));
   const isFinal = body.shareSessionEpoch === FINAL_EPOCH;
   if (isFinal) parts.shares.endSession(session);
 
   const { epoch, key } = session;
   const batchSize = body.batchSize > 0 ? body.batchSize : body.maxRecords;
-  const fetch = new WaitingFetch(asked, partitionsToFetch(asked, body, session), {
+  const fetch = new WaitingFetch(shareRequest, partitionsToFetch(shareRequest, body, session), {
     acquirer: { type: "session", memberId, mode: ACQUIRE_MODES[body.shareAcquireMode]!, batchSize },
     maxWaitMs: body.maxWaitMs,
-    session: { key, isOver: () => session.epoch !== epoch },
+    session: { key, isSuperseded: () => session.epoch !== epoch },
   });
 
   const respond = () => {

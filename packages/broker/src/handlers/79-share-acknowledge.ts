@@ -22,14 +22,14 @@ export const shareAcknowledge: Handler = (parts, request, from, reply) => {
   const { shares } = parts;
   const body = request.body as ShareAcknowledgeRequest;
   const reject = (error: ShareError) => reply(newShareAcknowledgeResponse(errorFields(error)));
-  const asked = shareRequestOf(parts, request, from);
-  if ("error" in asked) return reject(asked);
-  if (hasQueueTag(body)) return queueSettle(asked, reply);
+  const shareRequest = shareRequestOf(parts, request, from);
+  if ("error" in shareRequest) return reject(shareRequest);
+  if (hasQueueTag(body)) return queueSettle(shareRequest, reply);
   const epoch = body.shareSessionEpoch;
-  const session = epoch === INITIAL_EPOCH ? "INVALID_SHARE_SESSION_EPOCH" : shares.sessions.find(asked, epoch);
+  const session = epoch === INITIAL_EPOCH ? "INVALID_SHARE_SESSION_EPOCH" : shares.sessions.find(shareRequest, epoch);
   if (typeof session === "string") return reject({ error: session, message: null });
   const outcomes = Array.from(partitionsOf(body).values(), (at) =>
-    acknowledge(asked, at, at.row.acknowledgementBatches, body.isRenewAck),
+    acknowledge(shareRequest, at, at.row.acknowledgementBatches, body.isRenewAck),
   );
   if (epoch === FINAL_EPOCH) shares.endSession(session);
   else shares.sessions.advance(session);
@@ -37,6 +37,6 @@ export const shareAcknowledge: Handler = (parts, request, from, reply) => {
     const rows = outcomes.map(
       ({ at, error }) => [at, newPartition({ partitionIndex: at.partitionIndex, ...errorFields(error) })] as const,
     );
-    reply(newShareAcknowledgeResponse(responseFields(asked, rows)));
+    reply(newShareAcknowledgeResponse(responseFields(shareRequest, rows)));
   });
 };

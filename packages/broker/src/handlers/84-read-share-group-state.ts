@@ -12,7 +12,7 @@ export const readShareGroupState: Handler = (parts, request, _from, reply) => {
   const body = request.body as ReadShareGroupStateRequest;
   const onRead = (response: ReadShareGroupStateResponse) =>
     reply({ ...response, ...configFence(parts.image(), body.groupId) });
-  parts.groups.ask(body.groupId, { type: "readShareState", request: body }, onRead, (error) =>
+  parts.groups.submit(body.groupId, { type: "readShareState", request: body }, onRead, (error) =>
     reply(shareReadError(body, error)),
   );
 };

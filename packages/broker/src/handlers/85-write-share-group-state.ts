@@ -10,7 +10,7 @@ import type { Handler } from "../requests/request.ts";
 
 export const writeShareGroupState: Handler = (parts, request, _from, reply) => {
   const body = request.body as WriteShareGroupStateRequest;
-  parts.groups.ask(body.groupId, { type: "writeShareState", request: body }, reply, (error) =>
+  parts.groups.submit(body.groupId, { type: "writeShareState", request: body }, reply, (error) =>
     reply(shareWriteError(body, error)),
   );
 };

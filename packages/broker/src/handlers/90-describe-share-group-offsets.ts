@@ -29,11 +29,11 @@ type Group = DescribeShareGroupOffsetsResponse["groups"][number];
 export const describeShareGroupOffsets: Handler = (parts, request, _from, reply) => {
   const body = request.body as DescribeShareGroupOffsetsRequest;
   if (hasQueueTag(body)) return queueDescribe(parts, body, reply);
-  const asked = body.groups;
-  const groups = asked.map(({ groupId }) => newGroup({ groupId }));
-  let pending = asked.length;
+  const requested = body.groups;
+  const groups = requested.map(({ groupId }) => newGroup({ groupId }));
+  let pending = requested.length;
   if (pending === 0) return reply(newDescribeShareGroupOffsetsResponse());
-  for (const [at, group] of asked.entries()) {
+  for (const [at, group] of requested.entries()) {
     const finish = (fields: Partial<Group>) => {
       Object.assign(groups[at]!, fields);
       if (--pending === 0) reply(newDescribeShareGroupOffsetsResponse({ groups }));
@@ -46,7 +46,7 @@ export const describeShareGroupOffsets: Handler = (parts, request, _from, reply)
       else withLag(parts, offsets, hasLag, (topics) => finish({ topics }));
     };
     if (!servesShareGroups(parts.image())) fail("UNSUPPORTED_VERSION");
-    else parts.groups.ask(group.groupId, { type: "describeShareOffsets", group }, onOffsets, fail);
+    else parts.groups.submit(group.groupId, { type: "describeShareOffsets", group }, onOffsets, fail);
   }
 };
 

@@ -18,7 +18,7 @@ import {
 import { discardShareState } from "../groups/leader-calls.ts";
 import type { Handler } from "../requests/request.ts";
 import { servesShareGroups } from "../shares/group-settings.ts";
-import { noteAction } from "./audit.ts";
+import { recordAction } from "./audit.ts";
 
 /** Uses the error code for a topic that has not propagated yet, because the HTTP API of every release retries it. */
 const NO_CONFIGS = {
@@ -46,7 +46,7 @@ export const alterShareGroupOffsets: Handler = (parts, request, from, reply) => 
         after: String(startOffset),
       })),
     );
-    noteAction(parts, request, from, { action: "alter-group-offsets", changes });
+    recordAction(parts, request, from, { action: "alter-group-offsets", changes });
     const topics = altered.map(({ topicId, offsets }) => ({
       topicId,
       partitions: offsets.map(({ partitionIndex }) => partitionIndex),
@@ -57,5 +57,5 @@ export const alterShareGroupOffsets: Handler = (parts, request, from, reply) => 
   // SH54: a queue's configs are written first, so this broker is behind in metadata.
   if (onlyIfAbsent && !configOf(parts.image(), "group", body.groupId).has("share.isolation.level"))
     return reply(newAlterShareGroupOffsetsResponse(NO_CONFIGS));
-  parts.groups.ask(body.groupId, { type: "alterShareOffsets", request: body, onlyIfAbsent }, onAltered, fail);
+  parts.groups.submit(body.groupId, { type: "alterShareOffsets", request: body, onlyIfAbsent }, onAltered, fail);
 };

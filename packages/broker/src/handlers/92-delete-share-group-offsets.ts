@@ -13,7 +13,7 @@ import {
 import { discardShareState } from "../groups/leader-calls.ts";
 import type { Handler } from "../requests/request.ts";
 import { servesShareGroups } from "../shares/group-settings.ts";
-import { noteAction } from "./audit.ts";
+import { recordAction } from "./audit.ts";
 
 export const deleteShareGroupOffsets: Handler = (parts, request, from, reply) => {
   const body = request.body as DeleteShareGroupOffsetsRequest;
@@ -28,8 +28,8 @@ export const deleteShareGroupOffsets: Handler = (parts, request, from, reply) =>
       before: "stored",
       after: null,
     }));
-    noteAction(parts, request, from, { action: "alter-group-offsets", changes });
+    recordAction(parts, request, from, { action: "alter-group-offsets", changes });
     discardShareState(parts, body.groupId, deleted, () => reply(response));
   };
-  parts.groups.ask(body.groupId, { type: "deleteShareOffsets", request: body }, onDeleted, fail);
+  parts.groups.submit(body.groupId, { type: "deleteShareOffsets", request: body }, onDeleted, fail);
 };

@@ -1,13 +1,13 @@
 /** Reports the actions of Kafka clients to the controller's audit log. */
 import { type Actor, principalText } from "@vitrine/core";
 import { ApiKey } from "@vitrine/protocol/types";
-import { actionNote, type ActionNote } from "../controller/audit-entries.ts";
+import { auditEntryRequest, type AuditEntry } from "../controller/audit-entries.ts";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 import { isFromHttp } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import { hostOf } from "./group-client.ts";
 
-const NOTE_TIMEOUT_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 const SOFTWARE_CHARACTERS_MAX = 200;
 
@@ -28,14 +28,14 @@ export function actorOf({ clientId }: ApiRequest, from: RequestContext): Actor |
 /**
  * Records a Kafka client's action in the audit log. Requests of the HTTP API are skipped, because it records its own.
  */
-export function noteAction(
+export function recordAction(
   { access, channel }: Pick<BrokerParts, "access" | "channel">,
   request: ApiRequest,
   from: RequestContext,
-  note: ActionNote,
+  entry: AuditEntry,
 ): void {
   const actor = actorOf(request, from);
-  if (actor === null || isFromHttp(access, request, from) || note.changes.length === 0) return;
-  const asker = { principal: from.principal, actor };
-  channel.call(ApiKey.IncrementalAlterConfigs, actionNote(note), NOTE_TIMEOUT_MS, () => {}, asker);
+  if (actor === null || isFromHttp(access, request, from) || entry.changes.length === 0) return;
+  const requester = { principal: from.principal, actor };
+  channel.call(ApiKey.IncrementalAlterConfigs, auditEntryRequest(entry), TIMEOUT_MS, () => {}, requester);
 }

@@ -34,61 +34,66 @@ import {
 } from "@vitrine/protocol/types";
 
 /** Returns null for an API that is not listed here. */
-export function refusalOf(apiKey: number, body: unknown, error: ErrorName, message: string): object | null {
-  const why = { errorCode: errorCode(error), errorMessage: message };
+export function controllerErrorResponse(
+  apiKey: number,
+  body: unknown,
+  error: ErrorName,
+  message: string,
+): object | null {
+  const errorFields = { errorCode: errorCode(error), errorMessage: message };
   switch (apiKey) {
     case ApiKey.CreateTopics:
       return newCreateTopicsResponse({
         topics: (body as CreateTopicsRequest).topics.map(({ name }) =>
-          newCreateTopicsResponseCreatableTopicResult({ name, ...why }),
+          newCreateTopicsResponseCreatableTopicResult({ name, ...errorFields }),
         ),
       });
     case ApiKey.DeleteTopics: {
       const { topics, topicNames } = body as DeleteTopicsRequest;
-      const asked = topics.length > 0 ? topics : topicNames.map((name) => ({ name, topicId: ZERO_UUID }));
+      const requested = topics.length > 0 ? topics : topicNames.map((name) => ({ name, topicId: ZERO_UUID }));
       return newDeleteTopicsResponse({
-        responses: asked.map(({ name, topicId }) =>
-          newDeleteTopicsResponseDeletableTopicResult({ name, topicId, ...why }),
+        responses: requested.map(({ name, topicId }) =>
+          newDeleteTopicsResponseDeletableTopicResult({ name, topicId, ...errorFields }),
         ),
       });
     }
     case ApiKey.CreatePartitions:
       return newCreatePartitionsResponse({
-        results: (body as CreatePartitionsRequest).topics.map(({ name }) => ({ name, ...why })),
+        results: (body as CreatePartitionsRequest).topics.map(({ name }) => ({ name, ...errorFields })),
       });
     case ApiKey.AlterConfigs:
-      return newAlterConfigsResponse({ responses: perResource(body as AlterConfigsRequest, why) });
+      return newAlterConfigsResponse({ responses: perResource(body as AlterConfigsRequest, errorFields) });
     case ApiKey.IncrementalAlterConfigs:
       return newIncrementalAlterConfigsResponse({
-        responses: perResource(body as IncrementalAlterConfigsRequest, why),
+        responses: perResource(body as IncrementalAlterConfigsRequest, errorFields),
       });
     case ApiKey.ElectLeaders:
-      return newElectLeadersResponse({ errorCode: why.errorCode });
+      return newElectLeadersResponse({ errorCode: errorFields.errorCode });
     case ApiKey.AlterPartitionReassignments:
-      return newAlterPartitionReassignmentsResponse(why);
+      return newAlterPartitionReassignmentsResponse(errorFields);
     case ApiKey.ListPartitionReassignments:
-      return newListPartitionReassignmentsResponse(why);
+      return newListPartitionReassignmentsResponse(errorFields);
     case ApiKey.AlterClientQuotas:
       return newAlterClientQuotasResponse({
-        entries: (body as AlterClientQuotasRequest).entries.map(({ entity }) => ({ ...why, entity })),
+        entries: (body as AlterClientQuotasRequest).entries.map(({ entity }) => ({ ...errorFields, entity })),
       });
     case ApiKey.AlterUserScramCredentials: {
       const { deletions, upsertions } = body as AlterUserScramCredentialsRequest;
       const users = new Set([...deletions, ...upsertions].map(({ name }) => name));
-      return newAlterUserScramCredentialsResponse({ results: [...users].map((user) => ({ user, ...why })) });
+      return newAlterUserScramCredentialsResponse({ results: [...users].map((user) => ({ user, ...errorFields })) });
     }
     case ApiKey.CreateAcls:
-      return newCreateAclsResponse({ results: (body as CreateAclsRequest).creations.map(() => why) });
+      return newCreateAclsResponse({ results: (body as CreateAclsRequest).creations.map(() => errorFields) });
     case ApiKey.DeleteAcls:
       return newDeleteAclsResponse({
-        filterResults: (body as DeleteAclsRequest).filters.map(() => ({ ...why, matchingAcls: [] })),
+        filterResults: (body as DeleteAclsRequest).filters.map(() => ({ ...errorFields, matchingAcls: [] })),
       });
     case ApiKey.UnregisterBroker:
-      return newUnregisterBrokerResponse(why);
+      return newUnregisterBrokerResponse(errorFields);
     case ApiKey.UpdateFeatures:
       return newUpdateFeaturesResponse({
-        ...why,
-        results: (body as UpdateFeaturesRequest).featureUpdates.map(({ feature }) => ({ feature, ...why })),
+        ...errorFields,
+        results: (body as UpdateFeaturesRequest).featureUpdates.map(({ feature }) => ({ feature, ...errorFields })),
       });
     default:
       return null;
@@ -99,14 +104,14 @@ export const NO_AUTHORIZER = "no authorizer is configured: all operations are al
 
 /** The response to CreateAcls or DeleteAcls without an authorizer. */
 export function securityDisabled(apiKey: number, body: unknown): object | null {
-  return refusalOf(apiKey, body, "SECURITY_DISABLED", NO_AUTHORIZER);
+  return controllerErrorResponse(apiKey, body, "SECURITY_DISABLED", NO_AUTHORIZER);
 }
 
-interface Why {
+interface ErrorFields {
   readonly errorCode: number;
   readonly errorMessage: string;
 }
 
-function perResource({ resources }: AlterConfigsRequest | IncrementalAlterConfigsRequest, why: Why) {
-  return resources.map(({ resourceType, resourceName }) => ({ resourceType, resourceName, ...why }));
+function perResource({ resources }: AlterConfigsRequest | IncrementalAlterConfigsRequest, errorFields: ErrorFields) {
+  return resources.map(({ resourceType, resourceName }) => ({ resourceType, resourceName, ...errorFields }));
 }

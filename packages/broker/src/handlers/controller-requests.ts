@@ -12,7 +12,7 @@ import type { MutationBudget } from "../quotas/client-quotas.ts";
 import { quotaUser } from "../quotas/request-meter.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { actorOf } from "./audit.ts";
-import { refusalOf } from "./controller-refusals.ts";
+import { controllerErrorResponse } from "./controller-refusals.ts";
 import { recordReport, reportedActor, reportError } from "./reported-actions.ts";
 
 /** For requests without a `timeoutMs` field. */
@@ -57,38 +57,38 @@ const sendToController: Handler = (parts, request, from, reply) => {
     reply("close");
     return;
   }
-  const refuse = (error: ErrorName, message: string) => {
+  const reject = (error: ErrorName, message: string) => {
     if (hasEntry(request)) return reply(reportError(error, message));
-    const answer = isClientKey ? refusalOf(apiKey, body, error, message) : notControllerReply(apiKey);
-    reply(answer === null ? "close" : (answer as object));
+    const response = isClientKey ? controllerErrorResponse(apiKey, body, error, message) : notControllerReply(apiKey);
+    reply(response === null ? "close" : (response as object));
   };
-  const notController = () => refuse("NOT_CONTROLLER", "no active controller is reachable; nothing was changed");
+  const notController = () => reject("NOT_CONTROLLER", "no active controller is reachable; nothing was changed");
   const timeoutMs = (body as { timeoutMs?: number }).timeoutMs ?? DEFAULT_TIMEOUT_MS;
   const deadlineMs = parts.runtime.nowMs + timeoutMs;
   const noController = () => {
     if (from.listener !== "client" || parts.runtime.nowMs >= deadlineMs) notController();
-    else againLater(parts, deadlineMs, attempt);
+    else retryLater(parts, deadlineMs, attempt);
   };
   const attempt = () => {
-    if (from.listener === "peer" || parts.channel.isActive) decideHere(parts, request, from, reply, noController);
-    else sendOn();
+    if (from.listener === "peer" || parts.channel.isActive) executeLocally(parts, request, from, reply, noController);
+    else forward();
   };
-  const sendOn = () => {
+  const forward = () => {
     const onResult = (result: ChannelResult) => {
-      if (result.ok && from.listener === "client" && saysNotController(result.body)) noController();
+      if (result.ok && from.listener === "client" && isNotControllerResponse(result.body)) noController();
       else if (result.ok) reply(result.body as object);
       else if (result.reason === "timeout" || result.reason === "disconnected")
-        refuse("REQUEST_TIMED_OUT", "the controller did not respond in time; the change may still be applied");
+        reject("REQUEST_TIMED_OUT", "the controller did not respond in time; the change may still be applied");
       else noController();
     };
     const origin = { clientId: request.clientId, apiVersion: request.apiVersion };
-    const asker = { principal: from.principal, origin, actor: actorOf(request, from) };
-    parts.channel.forward(apiKey, body, Math.max(1, deadlineMs - parts.runtime.nowMs), onResult, asker);
+    const requester = { principal: from.principal, origin, actor: actorOf(request, from) };
+    parts.channel.forward(apiKey, body, Math.max(1, deadlineMs - parts.runtime.nowMs), onResult, requester);
   };
   attempt();
 };
 
-function decideHere(
+function executeLocally(
   parts: BrokerParts,
   request: ApiRequest,
   from: RequestContext,
@@ -96,24 +96,26 @@ function decideHere(
   noController: () => void,
 ): void {
   const budget = mutationBudget(parts, request, from);
-  const asker = { principal: from.principal, actor: actorOf(request, from), origin: request };
+  const requester = { principal: from.principal, actor: actorOf(request, from), origin: request };
   const extras = budget ? { spend: (n: number) => budget.spend(n) } : {};
-  const onReply = (answer: object | null) => {
-    if (answer === null) noController();
-    else reply(budget ? { ...answer, throttleTimeMs: budget.throttleTimeMs() } : answer);
+  const onReply = (response: object | null) => {
+    if (response === null) noController();
+    else reply(budget ? { ...response, throttleTimeMs: budget.throttleTimeMs() } : response);
   };
-  const isOurs = from.listener !== "client" && originOf(request) === undefined;
-  if (isOurs && parts.channel.takeNote(request.apiKey, request.body, onReply, asker)) return;
+  const isFromNode = from.listener !== "client" && originOf(request) === undefined;
+  if (isFromNode && parts.channel.executeInternal(request.apiKey, request.body, onReply, requester)) return;
   if (from.needsAuthorization && !parts.access.isEnabled && parts.channel.isActive) {
     const message = `controller ${parts.runtime.config.nodeId} has no authorizer; set authorizer.class.name on every node`;
     parts.access.warnAboutMismatch(message);
-    return reply(refusalOf(request.apiKey, request.body, "CLUSTER_AUTHORIZATION_FAILED", message) ?? "close");
+    return reply(
+      controllerErrorResponse(request.apiKey, request.body, "CLUSTER_AUTHORIZATION_FAILED", message) ?? "close",
+    );
   }
-  parts.channel.answer(request.apiKey, request.body, onReply, asker, extras);
+  parts.channel.execute(request.apiKey, request.body, onReply, requester, extras);
 }
 
 /** Schedules a retry in the purgatory, which bounds the number of waiting requests (T2). */
-function againLater(parts: BrokerParts, deadlineMs: number, attempt: () => void): void {
+function retryLater(parts: BrokerParts, deadlineMs: number, attempt: () => void): void {
   const { purgatory, runtime } = parts;
   const tryComplete = (_nowMs: number, expired: boolean): boolean => {
     if (expired) attempt();
@@ -124,14 +126,17 @@ function againLater(parts: BrokerParts, deadlineMs: number, attempt: () => void)
 }
 
 /** Whether a response has NOT_CONTROLLER at its top level or in its first item. */
-function saysNotController(body: unknown): boolean {
+function isNotControllerResponse(body: unknown): boolean {
   if (typeof body !== "object" || body === null) return false;
-  const isIt = (value: unknown) =>
+  const isNotController = (value: unknown) =>
     typeof value === "object" &&
     value !== null &&
     "errorCode" in value &&
     value.errorCode === errorCode("NOT_CONTROLLER");
-  return isIt(body) || Object.values(body).some((value: unknown) => Array.isArray(value) && isIt(value[0]));
+  return (
+    isNotController(body) ||
+    Object.values(body).some((value: unknown) => Array.isArray(value) && isNotController(value[0]))
+  );
 }
 /** The first versions that support THROTTLING_QUOTA_EXCEEDED. Older clients are served and then throttled (KIP-599). */
 const STRICT_SINCE: ReadonlyMap<number, number> = new Map<number, number>([
@@ -145,6 +150,6 @@ function mutationBudget(parts: BrokerParts, request: ApiRequest, from: RequestCo
   const strictSince = STRICT_SINCE.get(request.apiKey);
   const client = from.listener === "client" ? request : originOf(request);
   if (strictSince === undefined || !parts.quotas.isActive || !client || client.apiVersion < 0) return null;
-  const asker = { user: quotaUser(from.principal), clientId: client.clientId ?? "" };
-  return parts.quotas.mutationBudget(asker, client.apiVersion >= strictSince, parts.runtime.nowMs);
+  const requester = { user: quotaUser(from.principal), clientId: client.clientId ?? "" };
+  return parts.quotas.mutationBudget(requester, client.apiVersion >= strictSince, parts.runtime.nowMs);
 }

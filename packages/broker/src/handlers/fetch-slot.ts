@@ -54,7 +54,7 @@ export function abortedInBatchOrder({ aborted, batches }: Slot): readonly Aborte
 }
 
 /** A follower's fetch is its acknowledgement. Returns whether the follower's position changed. */
-export function takeProgress(
+export function recordFollowerProgress(
   slot: Slot,
   partition: Partition,
   { replicaId, brokerEpoch }: { readonly replicaId: NodeId; readonly brokerEpoch: number },
@@ -94,7 +94,7 @@ export function readerOf({ access }: BrokerParts, request: ApiRequest, from: Req
 }
 
 /** Reports the fetched records to the traffic counters and record traces. */
-export function tellFetched(
+export function recordFetched(
   { traffic, traces }: Pick<BrokerParts, "traffic" | "traces">,
   { key, partition, spec, batches }: Slot,
   bytes: number,

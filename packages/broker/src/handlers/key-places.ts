@@ -12,23 +12,23 @@ import type { Partition } from "@vitrine/replication";
 import type { Runtime } from "../runtime/runtime.ts";
 
 /** The response has no tag if the key index cannot serve the query. */
-export function tellKeyPlaces(
+export function findKeyRanges(
   runtime: Runtime,
   { log }: Partition,
-  question: KeyQuestion,
-  answer: ListOffsetsResponseListOffsetsPartitionResponse,
+  query: KeyQuestion,
+  response: ListOffsetsResponseListOffsetsPartitionResponse,
   done: () => void,
 ): void {
-  answer.errorCode = errorCode("NONE");
-  const from = Offset(Math.max(question.from, log.logStartOffset));
-  const upTo = Offset(question.upTo);
+  response.errorCode = errorCode("NONE");
+  const from = Offset(Math.max(query.from, log.logStartOffset));
+  const upTo = Offset(query.upTo);
   // Only committed records are certain to be on disk, and a new leader's high watermark may still lag.
   if (upTo > log.highWatermark) {
-    answer.errorCode = errorCode("OFFSET_NOT_AVAILABLE");
+    response.errorCode = errorCode("OFFSET_NOT_AVAILABLE");
     return done();
   }
-  runtime.findKey(log, { hash: question.hash, from, upTo, order: question.order }, (places) => {
-    if (places) Object.assign(answer, { unknownTags: [keyAnswerTag(places)] });
+  runtime.findKey(log, { hash: query.hash, from, upTo, order: query.order }, (ranges) => {
+    if (ranges) Object.assign(response, { unknownTags: [keyAnswerTag(ranges)] });
     done();
   });
 }

@@ -10,7 +10,7 @@ import {
   readActor,
 } from "@vitrine/core";
 import { ACTOR_TAG, newIncrementalAlterConfigsResponse, tagData, tagJson } from "@vitrine/protocol/types";
-import { actionNote, noteOf } from "../controller/audit-entries.ts";
+import { auditEntryRequest, auditEntryOf } from "../controller/audit-entries.ts";
 import type { ChannelResult } from "../controller/controller-channel.ts";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
@@ -37,16 +37,19 @@ export const recordReport: Handler = ({ channel }, { apiKey, body }, { principal
     return reply(
       reportError("CLUSTER_AUTHORIZATION_FAILED", `${principalText(principal)} needs CLUSTER_ACTION on the cluster`),
     );
-  const note = noteOf(apiKey, body);
-  if (note === null || !ACTION_TYPES.includes(note.action) || !Array.isArray(note.changes))
+  const entry = auditEntryOf(apiKey, body);
+  if (entry === null || !ACTION_TYPES.includes(entry.action) || !Array.isArray(entry.changes))
     return reply(reportError("INVALID_REQUEST", "this broker does not know the entry's format; upgrade it"));
-  const changes = note.changes.slice(0, CHANGES_MAX).flatMap((change) => readActionChange(change) ?? []);
+  const changes = entry.changes.slice(0, CHANGES_MAX).flatMap((change) => readActionChange(change) ?? []);
   const onResult = (result: ChannelResult) => {
     if (result.ok) reply(result.body as object);
     else reply(reportError("NOT_CONTROLLER", `the controller did not confirm the entry: ${result.reason}`));
   };
   // Build a new request, because the controller trusts every tag in a request that comes from a node.
-  channel.call(apiKey, actionNote({ action: note.action, changes }), TIMEOUT_MS, onResult, { principal, actor });
+  channel.call(apiKey, auditEntryRequest({ action: entry.action, changes }), TIMEOUT_MS, onResult, {
+    principal,
+    actor,
+  });
 };
 
 /** An entry's request has no resource that could carry the error. */

@@ -9,7 +9,7 @@ import type { Handler } from "../requests/request.ts";
 const ILLEGAL = errorCode("ILLEGAL_SASL_STATE");
 
 export const saslHandshake: Handler = (_parts, _request, from, reply) => {
-  from.noteRefusal?.(
+  from.recordRejection?.(
     "tried to authenticate with SASL, which this listener does not use: set security.protocol=PLAINTEXT or SSL",
   );
   reply(newSaslHandshakeResponse({ errorCode: ILLEGAL }));

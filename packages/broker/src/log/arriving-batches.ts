@@ -56,7 +56,7 @@ export class ArrivingBatches {
   /**
    * The queued batches of each partition, in arrival order. A queue is never empty, and its head is being validated.
    */
-  readonly #lines = new Map<LogKey, Waiting[]>();
+  readonly #queues = new Map<LogKey, Waiting[]>();
   #waitingBytes = 0;
 
   constructor(runtime: Runtime, partitions: Partitions, options: CheckOptions) {
@@ -75,26 +75,26 @@ export class ArrivingBatches {
     const config = this.#partitions.topicConfig(partition.topicName);
     const arrivedMs = this.#runtime.clock.wallMs();
     const { key } = partition.log.descriptor;
-    const line = this.#lines.get(key);
-    const check = line ? null : this.#checkAtOnce(batch, config, arrivedMs);
+    const queue = this.#queues.get(key);
+    const check = queue ? null : this.#validateSync(batch, config, arrivedMs);
     if (check !== null) {
       batch.append(partition, check);
       return;
     }
     const waiting: Waiting = { batch, arrivedMs, config: null, check: null };
-    if (line) line.push(waiting);
-    else this.#lines.set(key, [waiting]);
+    if (queue) queue.push(waiting);
+    else this.#queues.set(key, [waiting]);
     this.#waitingBytes += sizeOf(batch);
     // The batches of one partition are validated in parallel.
     if (
-      !line ||
-      needsLooking(batch, config) ||
+      !queue ||
+      needsSchemaValidation(batch, config) ||
       (isCompressing(batch.records, config) && sizeOf(batch) > this.#checks.leastBytes)
     )
-      this.#checkOutside(key, waiting, config);
+      this.#validateAsync(key, waiting, config);
   }
 
-  #checkOutside(key: LogKey, waiting: Waiting, config: TopicConfig): void {
+  #validateAsync(key: LogKey, waiting: Waiting, config: TopicConfig): void {
     const { batch, arrivedMs } = waiting;
     waiting.config = config;
     waiting.check = null;
@@ -108,14 +108,14 @@ export class ArrivingBatches {
 
   /** Appends batches from the head of the queue until it reaches one that is still being validated. */
   #advance(key: LogKey): void {
-    const line = this.#lines.get(key)!;
-    for (let first = line[0]; first !== undefined; first = line[0]) {
+    const queue = this.#queues.get(key)!;
+    for (let first = queue[0]; first !== undefined; first = queue[0]) {
       if (first.config !== null && first.check === null) return;
       if (!this.#settle(key, first)) return;
-      line.shift();
+      queue.shift();
       this.#waitingBytes -= sizeOf(first.batch);
     }
-    this.#lines.delete(key);
+    this.#queues.delete(key);
   }
 
   /**
@@ -127,9 +127,9 @@ export class ArrivingBatches {
     const partition = batch.admit();
     if (partition === null) return true;
     const config = this.#partitions.topicConfig(partition.topicName);
-    const check = waiting.config === config ? waiting.check : this.#checkAtOnce(batch, config, arrivedMs);
+    const check = waiting.config === config ? waiting.check : this.#validateSync(batch, config, arrivedMs);
     if (check === null) {
-      this.#checkOutside(key, waiting, config);
+      this.#validateAsync(key, waiting, config);
       return false;
     }
     batch.append(partition, check);
@@ -137,9 +137,9 @@ export class ArrivingBatches {
   }
 
   /** Returns null if validation would take too long for a turn. */
-  #checkAtOnce(batch: ArrivingBatch, config: TopicConfig, nowMs: number): ProduceCheck | null {
+  #validateSync(batch: ArrivingBatch, config: TopicConfig, nowMs: number): ProduceCheck | null {
     const { records } = batch;
-    if (needsLooking(batch, config)) return null;
+    if (needsSchemaValidation(batch, config)) return null;
     const rules = rulesOf(batch, config, nowMs);
     if (!isCompressing(records, config)) return validateProduceBatch(records, rules);
     const { leastBytes } = this.#checks;
@@ -170,7 +170,10 @@ function sizeOf({ records }: ArrivingBatch): number {
 }
 
 /** Whether the records must reference registered schemas, which requires an asynchronous lookup (B88). */
-function needsLooking({ records, topicName }: ArrivingBatch, { needsSchemas: { keys, values } }: TopicConfig): boolean {
+function needsSchemaValidation(
+  { records, topicName }: ArrivingBatch,
+  { needsSchemas: { keys, values } }: TopicConfig,
+): boolean {
   const isBatch = records !== null && records.length >= BATCH_HEADER_BYTES;
   // Validating writes to the registry's own topic would deadlock.
   return (keys || values) && isBatch && topicName !== SCHEMAS_TOPIC;
@@ -196,7 +199,7 @@ function rulesOf(batch: ArrivingBatch, config: TopicConfig, nowMs: number): Prod
     compacted: config.cleanupPolicy.compact,
   };
   // Assignments, because V8 builds a literal that starts with a spread on a slow path.
-  if (needsLooking(batch, config)) rules.schemas = { topic: topicName, ...config.needsSchemas };
+  if (needsSchemaValidation(batch, config)) rules.schemas = { topic: topicName, ...config.needsSchemas };
   // In-process requests have no version, and count as the newest.
   if (apiVersion >= 0) rules.apiVersion = apiVersion;
   if (config.compressionType !== "producer") rules.compression = codecOf(config);

@@ -25,33 +25,33 @@ function logOnDisk() {
 
 test("B73 a retried fetch joins the disk read that is in progress", () => {
   const { log, reads, disk } = logOnDisk();
-  const answers: ColdRead[] = [];
-  const ask = (from: number, maxBytes: number) =>
-    reads.readCold(log, { from: Offset(from), upTo: Offset(1), maxBytes }, (read) => answers.push(read));
-  ask(0, 100);
-  ask(0, 100);
-  ask(0, 200);
+  const responses: ColdRead[] = [];
+  const send = (from: number, maxBytes: number) =>
+    reads.readCold(log, { from: Offset(from), upTo: Offset(1), maxBytes }, (read) => responses.push(read));
+  send(0, 100);
+  send(0, 100);
+  send(0, 200);
   expect(disk.pendingReads).toBe(1);
   // This request's limit is below that of the pending read.
-  ask(0, 50);
+  send(0, 50);
   expect(disk.pendingReads).toBe(2);
   disk.settle();
-  expect(answers.map((read) => read.ok && read.batches.length)).toEqual([1, 1, 1, 1]);
-  ask(0, 100);
+  expect(responses.map((read) => read.ok && read.batches.length)).toEqual([1, 1, 1, 1]);
+  send(0, 100);
   expect(disk.pendingReads).toBe(1);
 });
 
 test("B73 waiters for a hung disk are bounded, and new reads are accepted once it recovers", () => {
   const { log, reads, disk } = logOnDisk();
   const errors: string[] = [];
-  const ask = () =>
+  const send = () =>
     reads.readCold(log, { from: Offset(0), upTo: Offset(1), maxBytes: 100 }, (read) => {
       if (!read.ok) errors.push(read.error);
     });
-  for (let i = 0; i < 10_001; i++) ask();
+  for (let i = 0; i < 10_001; i++) send();
   expect(errors).toEqual(["KAFKA_STORAGE_ERROR"]);
   disk.settle();
-  ask();
+  send();
   disk.settle();
   expect(errors).toHaveLength(1);
 });

@@ -9,7 +9,7 @@ import type {
   Survey,
   SurveySpec,
 } from "@vitrine/log";
-import type { CleanAnswer, ColdRead, SearchRange, TimestampSearch } from "../runtime/runtime.ts";
+import type { CleanResult, ColdRead, SearchRange, TimestampSearch } from "../runtime/runtime.ts";
 
 /** Maximum number of disk operations in flight, and of callers that wait for reads. Further calls fail immediately. */
 const COLD_READS_MAX = 10_000;
@@ -65,7 +65,7 @@ export class ColdReads {
     this.#readers += 1;
     const waiter = { holds: spec.holds, onRead };
     const known = this.#shared.get(log);
-    if (known && known.cuts === log.cuts && answers(known.spec, spec)) {
+    if (known && known.cuts === log.cuts && canServe(known.spec, spec)) {
       known.waiters.push(waiter);
       return;
     }
@@ -75,7 +75,7 @@ export class ColdReads {
     const holds = spec.holds && new MemoryHolds();
     this.#shared.set(log, shared);
     this.#unfinished.add(id);
-    const answer = (read: ColdRead) => {
+    const complete = (read: ColdRead) => {
       this.#unfinished.delete(id);
       if (read.ok) this.#failedReads = 0;
       else if (read.error === "KAFKA_STORAGE_ERROR" && this.#exists(log)) this.#failedReads += 1;
@@ -90,9 +90,9 @@ export class ColdReads {
     this.#waiting.set(id, (event) => {
       if (event.type === "read") {
         const { batches, aborted = [] } = event;
-        answer({ ok: true, batches, aborted });
+        complete({ ok: true, batches, aborted });
       } else if (event.type === "read-failed")
-        answer({ ok: false, range: event.range, error: event.error, reason: event.reason });
+        complete({ ok: false, range: event.range, error: event.error, reason: event.reason });
     });
     log.readCold(id, { ...spec, holds });
   }
@@ -116,24 +116,24 @@ export class ColdReads {
   }
 
   findKept(log: PartitionLog, bytes: number, onKept: (offset: Offset | null) => void): void {
-    this.#askKept((id) => log.findKept(id, bytes), onKept);
+    this.#findOffset((id) => log.findKept(id, bytes), onKept);
   }
 
   findYoung(log: PartitionLog, sinceMs: number, onFound: (offset: Offset | null) => void): void {
-    this.#askKept((id) => log.findYoung(id, sinceMs), onFound);
+    this.#findOffset((id) => log.findYoung(id, sinceMs), onFound);
   }
 
-  #askKept(ask: (id: number) => void, onKept: (offset: Offset | null) => void): void {
+  #findOffset(send: (id: number) => void, onKept: (offset: Offset | null) => void): void {
     if (this.#waiting.size >= COLD_READS_MAX) {
       onKept(null);
       return;
     }
     const id = this.nextId();
     this.#waiting.set(id, (event) => onKept(event.type === "kept" ? event.offset : null));
-    ask(id);
+    send(id);
   }
 
-  findKey(log: PartitionLog, search: KeySearch, onFound: (places: KeyPlaces | null) => void): void {
+  findKey(log: PartitionLog, search: KeySearch, onFound: (ranges: KeyPlaces | null) => void): void {
     if (this.#waiting.size >= COLD_READS_MAX) {
       onFound(null);
       return;
@@ -153,7 +153,7 @@ export class ColdReads {
     log.survey(id, spec);
   }
 
-  clean(log: PartitionLog, request: CleanRequest, onStep: (answer: CleanAnswer) => void): void {
+  clean(log: PartitionLog, request: CleanRequest, onStep: (complete: CleanResult) => void): void {
     const id = this.nextId();
     this.#waiting.set(id, (event) => {
       if (event.type === "cleaned") onStep({ ok: true, step: event.step });
@@ -176,7 +176,7 @@ export class ColdReads {
  * Whether a pending read can serve another request: it has the same start, is within the request's limits, and includes
  * the aborted transactions if they are needed.
  */
-function answers(known: ReadSpec, asked: ReadSpec): boolean {
-  if (asked.isForRepair || (asked.tellsAborted && !known.tellsAborted)) return false;
-  return known.from === asked.from && known.upTo <= asked.upTo && known.maxBytes <= asked.maxBytes;
+function canServe(known: ReadSpec, requested: ReadSpec): boolean {
+  if (requested.isForRepair || (requested.tellsAborted && !known.tellsAborted)) return false;
+  return known.from === requested.from && known.upTo <= requested.upTo && known.maxBytes <= requested.maxBytes;
 }

@@ -2,20 +2,20 @@
 import type { CompactionReport } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";
 
-type Looked = Pick<CompactionReport, "cleanBytes" | "dirtyBytes" | "dueRatio">;
-type LogFigures = Looked & Pick<CompactionReport, "wonBytes" | "lastRunMs">;
+type ScanResult = Pick<CompactionReport, "cleanBytes" | "dirtyBytes" | "dueRatio">;
+type LogStats = ScanResult & Pick<CompactionReport, "wonBytes" | "lastRunMs">;
 
-const NONE: LogFigures = { cleanBytes: 0, dirtyBytes: 0, dueRatio: 0, wonBytes: 0, lastRunMs: null };
+const NONE: LogStats = { cleanBytes: 0, dirtyBytes: 0, dueRatio: 0, wonBytes: 0, lastRunMs: null };
 
 export class CompactionStats {
-  readonly #logs = new Map<LogKey, LogFigures>();
+  readonly #logs = new Map<LogKey, LogStats>();
 
-  looked(key: LogKey, found: Looked): void {
+  recordScan(key: LogKey, found: ScanResult): void {
     this.#logs.set(key, { ...(this.#logs.get(key) ?? NONE), ...found });
   }
 
   /** Records a finished compaction. Recompression can grow a log slightly, which counts as zero bytes reclaimed. */
-  ran(
+  recordRun(
     key: LogKey,
     { readBytes, keptBytes }: { readonly readBytes: number; readonly keptBytes: number },
     wallMs: number,
@@ -26,7 +26,7 @@ export class CompactionStats {
   }
 
   /** Drops the statistics of logs that this broker no longer hosts. */
-  keep(isHere: (key: LogKey) => boolean): void {
+  prune(isHere: (key: LogKey) => boolean): void {
     for (const key of this.#logs.keys()) if (!isHere(key)) this.#logs.delete(key);
   }
 

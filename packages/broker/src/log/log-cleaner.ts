@@ -25,12 +25,12 @@ import type { MetadataDelta, TopicConfig } from "@vitrine/metadata";
 import type { Partition } from "@vitrine/replication";
 import { CompactionStats } from "./compaction-stats.ts";
 import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
-import type { CleanAnswer, Runtime } from "../runtime/runtime.ts";
+import type { CleanResult, Runtime } from "../runtime/runtime.ts";
 
 /** Maximum number of dirty segments tracked per log. Later ones are scanned once these are compacted. */
 const SEGMENTS_MAX = 5_000;
 /** The delay before a new partition is scanned. It is short, so that the cleaner thread starts before it is needed. */
-const NEWS_MS = 1_000;
+const NEW_PARTITION_DELAY_MS = 1_000;
 /** The scan interval while nothing can be compacted, for example because the disk is full. */
 const IDLE_MS = 15_000;
 /** A change to one of these settings triggers an immediate scan. */
@@ -87,10 +87,10 @@ export class LogCleaner {
   readonly #dirty = new Map<LogKey, Dirty>();
   /** Logs with a batch that cannot be decoded. They are skipped until the process restarts. */
   readonly #uncleanable = new Set<LogKey>();
-  readonly #figures = new CompactionStats();
+  readonly #stats = new CompactionStats();
   #nextMs: number;
-  #lookedMs: number;
-  #asked = 0;
+  #lastScanMs: number;
+  #pendingSurveys = 0;
   #run: Run | null = null;
   #runs = 0;
   #last = { maxDirtyPercent: 0, recopyPercent: 0, bufferUtilizationPercent: 0, cleanTimeMs: 0, compactions: 0 };
@@ -99,18 +99,18 @@ export class LogCleaner {
     this.#runtime = runtime;
     this.#partitions = partitions;
     this.#nextMs = runtime.nowMs;
-    this.#lookedMs = runtime.nowMs;
+    this.#lastScanMs = runtime.nowMs;
   }
 
   nextDeadlineMs(): number {
     if (this.#run) return this.#run.resumeAtMs ?? Infinity;
-    return this.#asked > 0 ? Infinity : this.#nextMs;
+    return this.#pendingSurveys > 0 ? Infinity : this.#nextMs;
   }
 
   applyDelta({ configs, partitions }: MetadataDelta): void {
     const { nowMs } = this.#runtime;
     if (configs.some(({ name }) => SETTINGS.test(name))) this.#nextMs = nowMs;
-    else if (partitions.length > 0) this.#nextMs = Math.min(this.#nextMs, nowMs + NEWS_MS);
+    else if (partitions.length > 0) this.#nextMs = Math.min(this.#nextMs, nowMs + NEW_PARTITION_DELAY_MS);
   }
 
   tick(): void {
@@ -118,39 +118,39 @@ export class LogCleaner {
     if (this.#run) {
       const { resumeAtMs } = this.#run;
       if (resumeAtMs !== null && resumeAtMs <= nowMs) this.#step(this.#run);
-    } else if (this.#asked === 0 && this.#nextMs <= nowMs) this.#look();
+    } else if (this.#pendingSurveys === 0 && this.#nextMs <= nowMs) this.#scan();
   }
 
   report(nowMs: number): CleanerReport {
-    const sinceLastLookMs = Math.max(0, nowMs - this.#lookedMs);
+    const sinceLastLookMs = Math.max(0, nowMs - this.#lastScanMs);
     return { ...this.#last, uncleanablePartitions: this.#uncleanable.size, sinceLastLookMs };
   }
 
   /** The statistics of compacted topics, over the scanned partitions that this broker leads (B97). */
   byTopic(): readonly CompactionReport[] {
-    return this.#figures.byTopic((key) => {
+    return this.#stats.byTopic((key) => {
       const partition = this.#partitions.byKey(key);
       return partition?.isLeader && this.#configOf(partition).cleanupPolicy.compact ? partition.topicName : null;
     }, this.#uncleanable);
   }
 
-  #look(): void {
+  #scan(): void {
     const { nowMs } = this.#runtime;
     this.#nextMs = nowMs + IDLE_MS;
     const compacted = this.#compacted();
     if (compacted.size === 0) return;
     this.#nextMs = nowMs + this.#number("log.cleaner.backoff.ms");
-    this.#lookedMs = nowMs;
+    this.#lastScanMs = nowMs;
     for (const key of this.#dirty.keys()) if (!compacted.has(key)) this.#dirty.delete(key);
-    this.#figures.keep((key) => this.#partitions.byKey(key) !== undefined);
+    this.#stats.prune((key) => this.#partitions.byKey(key) !== undefined);
     for (const [key, partition] of compacted) this.#survey(key, partition);
-    if (this.#asked === 0) this.#choose();
+    if (this.#pendingSurveys === 0) this.#choose();
   }
 
   /** Partitions that may be compacted, by key. */
   #compacted(): Map<LogKey, Partition> {
     const found = new Map<LogKey, Partition>();
-    for (const partition of this.#partitions.whose(({ cleanupPolicy }) => cleanupPolicy.compact)) {
+    for (const partition of this.#partitions.withConfig(({ cleanupPolicy }) => cleanupPolicy.compact)) {
       const key = partitionLogKey(partition.topicId, partition.index);
       if (!this.#uncleanable.has(key) && !isDamaged(partition)) found.set(key, partition);
     }
@@ -175,27 +175,27 @@ export class LogCleaner {
     };
     const from = log.cleanedTo > log.logStartOffset ? log.cleanedTo : log.logStartOffset;
     const before = this.#dirty.get(key);
-    const goesOn =
+    const isContinuation =
       before?.log === log &&
       before.cuts === log.cuts &&
       before.from === from &&
       before.rules.segmentBytes === rules.segmentBytes &&
       before.rules.segmentMs === rules.segmentMs;
-    const known: Dirty = goesOn ? before : { log, cuts: log.cuts, rules, from, upTo: from, segments: [] };
+    const known: Dirty = isContinuation ? before : { log, cuts: log.cuts, rules, from, upTo: from, segments: [] };
     this.#dirty.set(key, known);
     // Records of open transactions cannot be compacted.
     const upTo = log.lastStableOffset < log.durableEndOffset ? log.lastStableOffset : log.durableEndOffset;
     // A new log is surveyed even if it is empty, so that the cleaner thread starts before it is needed.
-    if ((goesOn && known.upTo >= upTo) || known.segments.length >= SEGMENTS_MAX) return;
-    this.#asked += 1;
+    if ((isContinuation && known.upTo >= upTo) || known.segments.length >= SEGMENTS_MAX) return;
+    this.#pendingSurveys += 1;
     const spec = { from: known.upTo, upTo, rules, last: known.segments.at(-1) ?? null };
     this.#runtime.survey(log, spec, (survey) => {
-      this.#asked -= 1;
+      this.#pendingSurveys -= 1;
       if (survey && this.#dirty.get(key) === known) {
         const segments = [...known.segments.slice(0, -1), ...survey.segments];
         this.#dirty.set(key, { ...known, upTo: survey.upTo, segments });
       }
-      if (this.#asked === 0 && !this.#run) this.#choose();
+      if (this.#pendingSurveys === 0 && !this.#run) this.#choose();
     });
   }
 
@@ -212,7 +212,7 @@ export class LogCleaner {
       // Batches appended after the survey are in no segment. They must not count as clean in a log that was never
       // compacted.
       const cleanBytes = partition.log.cleanedTo > partition.log.logStartOffset ? cleanBytesOf(state) : 0;
-      this.#figures.looked(key, { cleanBytes, dirtyBytes, dueRatio: rules.minDirtyRatio });
+      this.#stats.recordScan(key, { cleanBytes, dirtyBytes, dueRatio: rules.minDirtyRatio });
       if (!cleanable) continue;
       maxRatio = Math.max(maxRatio, cleanable.ratio);
       if (cleanable.isDue && (!best || cleanable.ratio > best.cleanable.ratio)) best = { partition, cleanable };
@@ -271,16 +271,16 @@ export class LogCleaner {
   #step(run: Run): void {
     run.resumeAtMs = null;
     const { log, number, plan, from } = run;
-    this.#runtime.clean(log, { run: number, plan, from }, (answer) => {
-      if (this.#run === run) this.#onStep(run, answer);
+    this.#runtime.clean(log, { run: number, plan, from }, (result) => {
+      if (this.#run === run) this.#onStep(run, result);
     });
   }
 
-  #onStep(run: Run, answer: CleanAnswer): void {
+  #onStep(run: Run, result: CleanResult): void {
     if (!this.#isStillWanted(run)) return this.#end();
-    if (!answer.ok) return this.#failed(run, answer);
-    const { step } = answer;
-    if (step.kind === "noted") return this.#goOn(run, step.readBytes);
+    if (!result.ok) return this.#failed(run, result);
+    const { step } = result;
+    if (step.kind === "noted") return this.#resume(run, step.readBytes);
     run.readBytes += step.readBytes;
     run.keptBytes += step.keptBytes;
     run.from = step.upTo;
@@ -290,12 +290,12 @@ export class LogCleaner {
     }
     if (step.upTo >= step.end) return this.#done(run, step);
     const moved = step.readBytes + (step.batches ? step.keptBytes : 0);
-    if (!step.batches) return this.#goOn(run, moved);
-    this.#whenCommitted(run, () => this.#goOn(run, moved));
+    if (!step.batches) return this.#resume(run, moved);
+    this.#whenCommitted(run, () => this.#resume(run, moved));
   }
 
   /** Runs the next step, after the delay that `log.cleaner.io.max.bytes.per.second` requires. */
-  #goOn(run: Run, movedBytes: number): void {
+  #resume(run: Run, movedBytes: number): void {
     const waitMs = (movedBytes / this.#number("log.cleaner.io.max.bytes.per.second")) * 1_000;
     if (waitMs < 1) this.#step(run);
     else run.resumeAtMs = this.#runtime.nowMs + waitMs;
@@ -316,7 +316,7 @@ export class LogCleaner {
     log.setCleanedTo(end, changed);
     const cleanTimeMs = this.#runtime.nowMs - run.startedMs;
     const key = partitionLogKey(partition.topicId, partition.index);
-    this.#figures.ran(key, run, this.#runtime.clock.wallMs());
+    this.#stats.recordRun(key, run, this.#runtime.clock.wallMs());
     // The log's size has changed.
     this.#runtime.touch(key);
     this.#last = {
@@ -326,9 +326,9 @@ export class LogCleaner {
       cleanTimeMs,
       compactions: this.#last.compactions + 1,
     };
-    const isForPeople = changed && !partition.topicName.startsWith("__");
+    const isNotable = changed && !partition.topicName.startsWith("__");
     this.#runtime.logger(
-      isForPeople ? "info" : "debug",
+      isNotable ? "info" : "debug",
       `${partition.label}: compacted up to ${end}: retained ${counts.recordsKept} of ${counts.recordsRead} ` +
         `records and ${keptBytes} of ${readBytes} bytes`,
       { dirtyFrom: plan.dirtyFrom, keys: counts.keys, ms: Math.round(cleanTimeMs) },
@@ -345,16 +345,16 @@ export class LogCleaner {
     });
   }
 
-  #whenCommitted(run: Run, goOn: () => void): void {
+  #whenCommitted(run: Run, resume: () => void): void {
     const runtime = this.#runtime;
     runtime.afterThisTurn(() =>
       runtime.enqueue(() => {
-        if (this.#run === run) goOn();
+        if (this.#run === run) resume();
       }),
     );
   }
 
-  #failed(run: Run, { error, reason }: CleanAnswer & { readonly ok: false }): void {
+  #failed(run: Run, { error, reason }: CleanResult & { readonly ok: false }): void {
     const { partition } = run;
     this.#end();
     if (error === "KAFKA_STORAGE_ERROR" || error === "CORRUPT_MESSAGE") {

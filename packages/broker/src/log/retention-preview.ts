@@ -21,7 +21,7 @@ export type SettingChanges = readonly (readonly [name: string, value: string | n
 const ONE_SEGMENT = { segmentBytes: Number.MAX_SAFE_INTEGER, segmentMs: Number.MAX_SAFE_INTEGER };
 
 /** The config changes that a request previews; null for an ordinary ListOffsets request. */
-export function changesAsked(request: ListOffsetsRequest): SettingChanges | null {
+export function previewedChanges(request: ListOffsetsRequest): SettingChanges | null {
   return request.unknownTags === undefined ? null : (tagJson(request, RETENTION_TAG) as SettingChanges | null);
 }
 
@@ -33,27 +33,31 @@ export function previewRetention(
   runtime: Runtime,
   { log }: Partition,
   config: TopicConfig,
-  answer: ListOffsetsResponseListOffsetsPartitionResponse,
+  response: ListOffsetsResponseListOffsetsPartitionResponse,
   done: () => void,
 ): void {
   const { logStartOffset: logStart, highWatermark } = log;
   const settle = (offset: number, bytes: number) => {
-    answer.offset = offset;
-    answer.unknownTags = [jsonTag(RETENTION_TAG, { log_start: logStart, bytes })];
+    response.offset = offset;
+    response.unknownTags = [jsonTag(RETENTION_TAG, { log_start: logStart, bytes })];
     done();
   };
   if (!config.cleanupPolicy.delete || logStart >= highWatermark) return settle(logStart, 0);
-  const weigh = (offset: number) => {
+  const measure = (offset: number) => {
     const upTo = Offset(Math.min(offset, highWatermark));
     if (upTo <= logStart) return settle(logStart, 0);
     runtime.survey(log, { from: logStart, upTo, rules: ONE_SEGMENT, last: null }, (survey) =>
       settle(upTo, survey === null ? -1 : survey.segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)),
     );
   };
-  const bySize = (young: number) => {
-    if (config.retentionBytes < 0 || log.sizeBytes <= config.retentionBytes) weigh(young);
-    else runtime.findKept(log, config.retentionBytes, (kept) => weigh(Math.max(young, kept ?? logStart)));
+  const bySize = (timeOffset: number) => {
+    if (config.retentionBytes < 0 || log.sizeBytes <= config.retentionBytes) measure(timeOffset);
+    else
+      runtime.findKept(log, config.retentionBytes, (sizeOffset) =>
+        measure(Math.max(timeOffset, sizeOffset ?? logStart)),
+      );
   };
   if (config.retentionMs < 0) bySize(logStart);
-  else runtime.findYoung(log, runtime.clock.wallMs() - config.retentionMs, (young) => bySize(young ?? logStart));
+  else
+    runtime.findYoung(log, runtime.clock.wallMs() - config.retentionMs, (timeOffset) => bySize(timeOffset ?? logStart));
 }

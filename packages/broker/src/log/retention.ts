@@ -14,7 +14,7 @@ import type { RetentionHolds } from "../shares/retention-holds.ts";
 /** The delay of the first check: Kafka's default `log.initial.task.delay.ms`. */
 const FIRST_CHECK_MS = 30_000;
 /** Limits concurrent lookups, because a broker may have 10,000 partitions, and disk reads queue behind them. */
-const ASKED_MAX = 20;
+const LOOKUPS_MAX = 20;
 
 export class Retention {
   readonly #runtime: Runtime;
@@ -22,10 +22,10 @@ export class Retention {
   readonly #holds: () => RetentionHolds;
   #nextMs: number;
   /** The partitions that the current check has not reached; null between checks. */
-  #left: Iterator<Partition> | null = null;
+  #remaining: Iterator<Partition> | null = null;
   /** Topics whose retention settings have changed since their last check. */
   #changedTopics = new Set<string>();
-  #asked = 0;
+  #pendingLookups = 0;
 
   constructor(runtime: Runtime, partitions: Partitions, holds: () => RetentionHolds) {
     this.#holds = holds;
@@ -35,7 +35,7 @@ export class Retention {
   }
 
   nextDeadlineMs(): number {
-    if (this.#left) return Infinity;
+    if (this.#remaining) return Infinity;
     return this.#changedTopics.size > 0 ? this.#runtime.nowMs : this.#nextMs;
   }
 
@@ -58,8 +58,8 @@ export class Retention {
     const { nowMs, settings } = this.#runtime;
     // Read in every tick, so that a jump is reported when it happens.
     const { wallMs, clockJumpMs } = this.#runtime.clockGuard.read();
-    this.#goOn();
-    if (this.#left) return;
+    this.#resume();
+    if (this.#remaining) return;
     if (nowMs < this.#nextMs) {
       if (this.#changedTopics.size > 0) this.#checkChangedTopics();
       return;
@@ -70,22 +70,22 @@ export class Retention {
       this.#partitions.size > 0 ? this.#partitions.brokerNumber("producer.id.expiration.ms") : 0;
     // Every replica, leader or follower, expires idle producers by its own clock.
     for (const { log } of this.#partitions.all()) log.producers.expire(wallMs, producerExpirationMs + clockJumpMs);
-    this.#left = this.#partitions.all()[Symbol.iterator]();
-    this.#goOn();
+    this.#remaining = this.#partitions.all()[Symbol.iterator]();
+    this.#resume();
   }
 
   #checkChangedTopics(): void {
     const changed = this.#changedTopics;
     this.#changedTopics = new Set();
-    this.#left = Iterator.from(this.#partitions.all()).filter(({ topicName }) => changed.has(topicName));
-    this.#goOn();
+    this.#remaining = Iterator.from(this.#partitions.all()).filter(({ topicName }) => changed.has(topicName));
+    this.#resume();
   }
 
   /** Starts lookups up to the limit. Each result causes a turn, whose tick calls this again. */
-  #goOn(): void {
-    while (this.#left && this.#asked < ASKED_MAX) {
-      const next = this.#left.next();
-      if (next.done) this.#left = null;
+  #resume(): void {
+    while (this.#remaining && this.#pendingLookups < LOOKUPS_MAX) {
+      const next = this.#remaining.next();
+      if (next.done) this.#remaining = null;
       else if (next.value.isLeader) this.#check(next.value);
     }
   }
@@ -99,16 +99,16 @@ export class Retention {
       this.#runtime.findYoung(
         log,
         this.#runtime.clockGuard.expiryMs() - config.retentionMs,
-        this.#answerFor(partition, "retention.ms"),
+        this.#beginLookup(partition, "retention.ms"),
       );
     if (config.retentionBytes >= 0 && log.sizeBytes > config.retentionBytes)
-      this.#runtime.findKept(log, config.retentionBytes, this.#answerFor(partition, "retention.bytes"));
+      this.#runtime.findKept(log, config.retentionBytes, this.#beginLookup(partition, "retention.bytes"));
   }
 
-  #answerFor(partition: Partition, setting: "retention.ms" | "retention.bytes"): (offset: Offset | null) => void {
-    this.#asked += 1;
+  #beginLookup(partition: Partition, setting: "retention.ms" | "retention.bytes"): (offset: Offset | null) => void {
+    this.#pendingLookups += 1;
     return (offset) => {
-      this.#asked -= 1;
+      this.#pendingLookups -= 1;
       if (offset === null) return;
       // The size limit protects the disk, so unfinished queue jobs cannot postpone it.
       if (setting === "retention.bytes") this.#deleteBefore(partition, offset, setting);
@@ -120,10 +120,10 @@ export class Retention {
     if (!partition.isLeader || expiredOffset <= partition.log.logStartOffset) return;
     const { leaderEpoch, topicId, index, topicName } = partition;
     const { retentionMs } = this.#partitions.topicConfig(topicName);
-    this.#asked += 1;
+    this.#pendingLookups += 1;
     this.#holds().limit(partition, expiredOffset, (offset, reason) => {
       // This may run after the turn's tick, so another turn must continue the check.
-      this.#runtime.enqueue(() => (this.#asked -= 1));
+      this.#runtime.enqueue(() => (this.#pendingLookups -= 1));
       if (this.#partitions.current(topicId, index) !== partition || partition.leaderEpoch !== leaderEpoch) return;
       const config = this.#partitions.topicConfig(topicName);
       if (config.retentionMs !== retentionMs || !config.cleanupPolicy.delete) return;

@@ -75,23 +75,23 @@ export class Observer {
   nextRecord(
     topicName: string,
     index: PartitionIndex,
-    tell: RecordListener,
+    listener: RecordListener,
   ): { readonly offset: number; readonly stop: () => void } | null {
     const topic = this.#parts.image().topicsByName.get(topicName);
     const partition = topic && this.#parts.partitions.get(topic.id, index);
-    return partition?.isLeader ? this.#parts.traces.follow(partition, this.#contained(tell)) : null;
+    return partition?.isLeader ? this.#parts.traces.follow(partition, this.#contained(listener)) : null;
   }
 
   /** Reports this node's groups when they commit past an offset; null if the watch limit is reached. */
   commitsBehind(
     at: { readonly topic: string; readonly partition: PartitionIndex; readonly offset: number },
-    tell: RecordListener,
+    listener: RecordListener,
   ): (() => void) | null {
-    return this.#parts.traces.watchCommits(at, this.#contained(tell));
+    return this.#parts.traces.watchCommits(at, this.#contained(listener));
   }
 
-  #contained(tell: RecordListener): RecordListener {
-    return (mark) => this.#parts.runtime.errors.run("news", "a record trace listener", () => tell(mark));
+  #contained(listener: RecordListener): RecordListener {
+    return (mark) => this.#parts.runtime.errors.run("news", "a record trace listener", () => listener(mark));
   }
 
   quorum(): QuorumReport {

@@ -100,7 +100,7 @@ export function snapshotTimeMs(bytes: Uint8Array): number {
 }
 
 export function readSnapshot(bytes: Uint8Array): MetadataRecord[] {
-  const wrong = checkSnapshotBytes(bytes);
-  invariant(wrong === null, `the metadata snapshot cannot be used: ${wrong}`);
+  const error = checkSnapshotBytes(bytes);
+  invariant(error === null, `the metadata snapshot cannot be used: ${error}`);
   return splitBatches(bytes).batches.flatMap((batch) => (batch.facts.isControl ? [] : readMetadataBatch(batch.bytes)));
 }

@@ -11,13 +11,13 @@ import { changedController, readMetadataBatch } from "./metadata-batches.ts";
 import { type QuorumGap, QuorumGaps } from "./quorum-gaps.ts";
 
 /** A point in the cluster's history, at which all metadata records below `offset` are applied. */
-export interface MetadataMoment {
+export interface HistoryPoint {
   readonly offset: Offset;
   /** The wall clock of the controller that wrote the last record, adjusted so that it never decreases. */
   readonly timestampMs: number;
 }
 
-export interface PastImage extends MetadataMoment {
+export interface PastImage extends HistoryPoint {
   readonly image: MetadataImage;
   /** The active controller; -1 if its election precedes the retained history. */
   readonly controllerId: NodeId;
@@ -38,7 +38,7 @@ export interface MetadataStep extends PastImage {
   readonly controllerBefore: NodeId;
 }
 
-interface Step extends MetadataMoment {
+interface Step extends HistoryPoint {
   /** Moves forward if the batch turns out to have waited for a quorum. */
   timestampMs: number;
   readonly epoch: number;
@@ -89,16 +89,16 @@ export class MetadataHistory {
     const controllerId = elected ?? before.controllerId;
     if (elected !== null) this.#endGap(before, timestampMs);
     // Copied, because the batch's memory is reused.
-    const kept = new Uint8Array(bytes);
+    const copy = new Uint8Array(bytes);
     span.steps.push({
       offset,
       timestampMs,
       controllerId,
       epoch: facts.leaderEpoch,
       isControl: facts.isControl,
-      bytes: kept,
+      bytes: copy,
     });
-    span.sizeBytes += kept.byteLength;
+    span.sizeBytes += copy.byteLength;
     const isFull = span.sizeBytes >= this.#bounds.spanBytes || span.steps.length >= this.#bounds.spanSteps;
     // A span cannot begin within a metadata transaction, where the image lags behind the log.
     if (!isFull || image.offset !== offset) return;
@@ -107,7 +107,7 @@ export class MetadataHistory {
   }
 
   /** Called in every turn. It reads the epoch and the wall clock only when the quorum is lost or regained. */
-  noteQuorum(hasQuorum: boolean, epoch: () => number, clock: { wallMs(): number }): void {
+  recordQuorum(hasQuorum: boolean, epoch: () => number, clock: { wallMs(): number }): void {
     if (hasQuorum === this.#gaps.hasQuorum) return;
     const { last } = this;
     if (hasQuorum) this.#gaps.reached(epoch(), clock.wallMs());
@@ -121,26 +121,26 @@ export class MetadataHistory {
   }
 
   /** The earliest retained point, not counting the initial empty image; null if there is none. */
-  get first(): MetadataMoment | null {
+  get first(): HistoryPoint | null {
     const span = this.#spans[0];
     if (span === undefined) return null;
     return span.begin.offset > 0 ? span.begin : (span.steps[0] ?? null);
   }
 
-  get last(): MetadataMoment | null {
+  get last(): HistoryPoint | null {
     const span = this.#spans.at(-1);
     return span?.steps.at(-1) ?? (span !== undefined && span.begin.offset > 0 ? span.begin : null);
   }
 
   /** The state after the last batch that ends at or before `offset`; null if that precedes the retained history. */
   atOffset(offset: number): PastState | null {
-    const found = this.#at((moment) => moment.offset <= offset);
+    const found = this.#at((point) => point.offset <= offset);
     return found && { ...found, hasQuorum: true };
   }
 
   /** The state at this time; null if it precedes the retained history. */
   atTime(timestampMs: number): PastState | null {
-    const found = this.#at((moment) => moment.timestampMs <= timestampMs);
+    const found = this.#at((point) => point.timestampMs <= timestampMs);
     if (found === null) return null;
     const gap = this.#gaps.at(timestampMs);
     if (gap === undefined) return { ...found, hasQuorum: true };
@@ -165,7 +165,7 @@ export class MetadataHistory {
   }
 
   /** Batches that waited for the quorum took effect with the election, so they get its time. */
-  #endGap(last: MetadataMoment, timestampMs: number): void {
+  #endGap(last: HistoryPoint, timestampMs: number): void {
     const after = (offset: Offset) => this.#spans.flatMap(({ steps }) => steps.filter((step) => step.offset > offset));
     const gap = this.#gaps.elected(timestampMs, last, after);
     if (gap === null) return;
@@ -173,7 +173,7 @@ export class MetadataHistory {
     for (const span of this.#spans) if (span.begin.offset > gap.offset) span.begin = { ...span.begin, timestampMs };
   }
 
-  #at(isReached: (moment: MetadataMoment) => boolean): PastImage | null {
+  #at(isReached: (point: HistoryPoint) => boolean): PastImage | null {
     const { first } = this;
     if (first === null || !isReached(first)) return null;
     const span = this.#spans.findLast(({ begin }) => isReached(begin)) ?? this.#spans[0]!;

@@ -62,9 +62,9 @@ export class MetadataLog {
   #image: MetadataImage;
   #position: Offset;
   /** The offset below which the loader has applied all records. */
-  #reached: Offset;
+  #loadedOffset: Offset;
   /** The delta that is applied but not yet published; "several" if there is more than one. */
-  #untold: MetadataDelta | "several" | null = null;
+  #unpublished: MetadataDelta | "several" | null = null;
   #epoch = 0;
   #highWatermark: Offset;
   readonly #recordsPerTurn: number;
@@ -90,7 +90,7 @@ export class MetadataLog {
     this.#loader = new MetadataLoader(emptyImage(runtime.config.clusterId));
     this.#image = this.#loader.image;
     this.#position = this.#image.offset;
-    this.#reached = this.#position;
+    this.#loadedOffset = this.#position;
     this.#highWatermark = this.#position;
     this.history.begin(this.#image, 0);
   }
@@ -124,7 +124,7 @@ export class MetadataLog {
   /** Loads the newest snapshot of this node's disk, if there is one. */
   loadSnapshot(): void {
     const snapshot = this.#runtime.store.latestSnapshot();
-    if (!snapshot || snapshot.endOffset <= this.#reached) return;
+    if (!snapshot || snapshot.endOffset <= this.#loadedOffset) return;
     this.#install(snapshot);
   }
 
@@ -133,30 +133,30 @@ export class MetadataLog {
     if (highWatermark > this.#highWatermark) this.#highWatermark = highWatermark;
     const log = this.#runtime.store.logs.get(METADATA_LOG);
     if (!log) return;
-    while (!this.#reading && this.#replay === null && this.#reached < this.#highWatermark) {
-      const spec = { from: this.#reached, upTo: this.#highWatermark, maxBytes: READ_BYTES };
+    while (!this.#reading && this.#replay === null && this.#loadedOffset < this.#highWatermark) {
+      const spec = { from: this.#loadedOffset, upTo: this.#highWatermark, maxBytes: READ_BYTES };
       const read = log.readTail(spec);
       if (read.kind === "batches") {
         if (read.batches.length === 0) break;
         this.#applyAll(read.batches);
       } else if (read.kind === "cold") {
         this.#reading = true;
-        this.#runtime.readCold(log, spec, (answer) => {
+        this.#runtime.readCold(log, spec, (result) => {
           this.#reading = false;
-          if (!answer.ok) {
+          if (!result.ok) {
             if (this.#failedAt !== spec.from)
-              this.#runtime.logger("error", `the metadata log cannot be read at offset ${spec.from}: ${answer.reason}`);
+              this.#runtime.logger("error", `the metadata log cannot be read at offset ${spec.from}: ${result.reason}`);
             this.#failedAt = spec.from;
             // A snapshot may have replaced the batch during the read.
-            if (answer.error === "CORRUPT_MESSAGE" && spec.from === this.#reached) {
+            if (result.error === "CORRUPT_MESSAGE" && spec.from === this.#loadedOffset) {
               this.#onUnreadable(spec.from);
               this.#highWatermark = log.highWatermark;
             }
             this.#retryAtMs = this.#runtime.nowMs + RETRY_MS;
-            this.#tell();
+            this.#publish();
             return;
           }
-          this.#applyAll(answer.batches);
+          this.#applyAll(result.batches);
           this.advance(this.#highWatermark);
         });
         // The callback continues the replay, or schedules a retry.
@@ -164,17 +164,17 @@ export class MetadataLog {
       } else {
         // The position is below the log start offset, so raft has installed a snapshot.
         this.loadSnapshot();
-        if (this.#reached < read.logStartOffset) break;
+        if (this.#loadedOffset < read.logStartOffset) break;
       }
     }
-    if (!this.#reading && this.#replay === null) this.#tell();
+    if (!this.#reading && this.#replay === null) this.#publish();
   }
 
   /** Returns a snapshot of the applied state if one is due, otherwise null. */
   takeSnapshot(): SnapshotFile | null {
     const bytes = this.#bytesSinceSnapshot;
     const leastBytes = Math.min(this.#runtime.settings.metadataSnapshotBytes, SNAPSHOT_BYTES_MIN);
-    if (bytes < leastBytes || bytes === this.#tooFewBytes || this.#reached !== this.#position) return null;
+    if (bytes < leastBytes || bytes === this.#tooFewBytes || this.#loadedOffset !== this.#position) return null;
     if (bytes < this.#snapshotBytes() || this.image.offset !== this.#position) {
       this.#tooFewBytes = bytes;
       return null;
@@ -185,7 +185,8 @@ export class MetadataLog {
 
   /** null if nothing is applied, or during a replay or a metadata transaction. */
   currentSnapshot(): SnapshotFile | null {
-    if (this.#position === 0 || this.#reached !== this.#position || this.image.offset !== this.#position) return null;
+    if (this.#position === 0 || this.#loadedOffset !== this.#position || this.image.offset !== this.#position)
+      return null;
     return buildSnapshot(
       snapshotRecords(this.image),
       { endOffset: this.#position, epoch: this.#epoch },
@@ -197,14 +198,14 @@ export class MetadataLog {
   #snapshotBytes(): number {
     let partitions = 0;
     for (const topic of this.image.topicsById.values()) partitions += topic.partitions.size;
-    const worthIt = Math.max(SNAPSHOT_BYTES_MIN, IMAGES_MAX * PARTITION_BYTES * partitions);
-    return Math.min(this.#runtime.settings.metadataSnapshotBytes, worthIt);
+    const thresholdBytes = Math.max(SNAPSHOT_BYTES_MIN, IMAGES_MAX * PARTITION_BYTES * partitions);
+    return Math.min(this.#runtime.settings.metadataSnapshotBytes, thresholdBytes);
   }
 
   /** Stops at a batch that needs more turns. The batches after it are read again later. */
   #applyAll(batches: readonly Batch[]): void {
     for (const batch of batches) {
-      if (batch.facts.lastOffset < this.#reached) continue;
+      if (batch.facts.lastOffset < this.#loadedOffset) continue;
       if (batch.facts.isControl) {
         this.#loader.skipTo(this.#pass(batch));
         this.history.add(batch, this.#loader.image);
@@ -231,16 +232,16 @@ export class MetadataLog {
       this.#replaySlice(replay);
       if (this.#replay !== null) return;
       // Otherwise `advance` publishes it together with the following batches (B15).
-      if (this.#waiting.length > 0) this.#tell();
+      if (this.#waiting.length > 0) this.#publish();
       this.advance(this.#highWatermark);
     });
   }
 
   /** Moves past a batch and returns the new position. */
   #pass({ facts }: Batch): { offset: Offset; epoch: number } {
-    this.#reached = Offset(facts.lastOffset + 1);
+    this.#loadedOffset = Offset(facts.lastOffset + 1);
     this.#epoch = facts.leaderEpoch;
-    return { offset: this.#reached, epoch: this.#epoch };
+    return { offset: this.#loadedOffset, epoch: this.#epoch };
   }
 
   #endBatch(batch: Batch): void {
@@ -250,18 +251,18 @@ export class MetadataLog {
     // suggests.
     const changedBytes = (applied?.delta.partitions.length ?? 0) * PARTITION_BYTES;
     this.#bytesSinceSnapshot += Math.max(batch.facts.sizeBytes, changedBytes);
-    if (applied) this.#untold = this.#untold === null ? applied.delta : "several";
+    if (applied) this.#unpublished = this.#unpublished === null ? applied.delta : "several";
   }
 
-  #tell(): void {
+  #publish(): void {
     const { image } = this.#loader;
     const before = this.#image;
-    const untold = this.#untold;
-    if (this.#position === this.#reached && untold === null) return;
+    const unpublished = this.#unpublished;
+    if (this.#position === this.#loadedOffset && unpublished === null) return;
     this.#image = image;
-    this.#position = this.#reached;
-    this.#untold = null;
-    if (untold !== null) this.#onDelta(untold === "several" ? diffImages(before, image) : untold);
+    this.#position = this.#loadedOffset;
+    this.#unpublished = null;
+    if (unpublished !== null) this.#onDelta(unpublished === "several" ? diffImages(before, image) : unpublished);
     this.#onAdvanced();
     for (const run of this.#waiting.splice(0)) run();
   }
@@ -270,13 +271,13 @@ export class MetadataLog {
     const records = readSnapshot(snapshot.bytes);
     const position = { offset: snapshot.endOffset, epoch: snapshot.epoch };
     this.#replay = null;
-    this.#reached = snapshot.endOffset;
+    this.#loadedOffset = snapshot.endOffset;
     this.#epoch = snapshot.epoch;
     this.#bytesSinceSnapshot = 0;
     if (snapshot.endOffset > this.#highWatermark) this.#highWatermark = snapshot.endOffset;
     const { image, delta } = this.#loader.loadSnapshot(records, position);
     this.history.begin(image, snapshotTimeMs(snapshot.bytes));
-    this.#untold = this.#untold === null ? delta : "several";
-    this.#tell();
+    this.#unpublished = this.#unpublished === null ? delta : "several";
+    this.#publish();
   }
 }

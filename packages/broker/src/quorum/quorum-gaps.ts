@@ -14,7 +14,7 @@ export interface QuorumGap {
   readonly isObserved: boolean;
 }
 
-interface Moment {
+interface HistoryPoint {
   readonly offset: Offset;
   readonly timestampMs: number;
 }
@@ -63,7 +63,7 @@ export class QuorumGaps {
   }
 
   /** No leader with a majority is reachable. `last` is the last applied point of the log. */
-  lost(last: Moment, nowMs: number): void {
+  lost(last: HistoryPoint, nowMs: number): void {
     this.#hasQuorum = false;
     const dismissed = this.#dismissed;
     this.#dismissed = null;
@@ -80,7 +80,7 @@ export class QuorumGaps {
    * Records an election, and returns the gap that it ends. Records after that gap's offset were committed only by this
    * election. `last` is the point before the election, and `after` lists the points after an offset.
    */
-  elected(atMs: number, last: Moment, after: (offset: Offset) => readonly Moment[]): QuorumGap | null {
+  elected(atMs: number, last: HistoryPoint, after: (offset: Offset) => readonly HistoryPoint[]): QuorumGap | null {
     const open = this.#open;
     this.#open = null;
     if (open === null) {

@@ -134,7 +134,7 @@ export class Quorum {
     this.#draining = true;
     try {
       for (let effects = this.raft.drainEffects(); effects.length > 0; effects = this.raft.drainEffects())
-        for (const effect of effects) this.#carryOut(effect);
+        for (const effect of effects) this.#execute(effect);
     } finally {
       this.#draining = false;
       this.#awaitsDisk ||= this.raft.awaitsDisk;
@@ -142,7 +142,7 @@ export class Quorum {
     }
   }
 
-  #carryOut(effect: RaftEffect): void {
+  #execute(effect: RaftEffect): void {
     const runtime = this.#runtime;
     switch (effect.type) {
       case "send": {

@@ -15,7 +15,7 @@ export interface ClientLimit {
   /** Clients with the same key share the quota. */
   readonly sharedBy: string;
   /** Whether the quota covers all client ids of a user. */
-  readonly ofUser: boolean;
+  readonly isUserQuota: boolean;
 }
 
 /** The identity to which quotas apply. */
@@ -63,7 +63,7 @@ export class ClientLimits {
       const bound = this.#quotas.get(quotaKey(entity))?.values.get(name);
       if (bound === undefined) continue;
       const sharedBy = JSON.stringify([userPart === "none" ? "" : user, clientPart === "none" ? "" : clientId]);
-      return { bound, sharedBy, ofUser: clientPart === "none" };
+      return { bound, sharedBy, isUserQuota: clientPart === "none" };
     }
     return null;
   }

@@ -57,9 +57,9 @@ test("Q3 each quota type is resolved independently", () => {
 });
 
 test("Q3 clients share a user quota, but a default client quota applies to each separately", () => {
-  const ofUser = counting([{ user: null }, { producer_byte_rate: 1_000 }]);
-  expect(ofUser.record("producer_byte_rate", client("a"), 10_000, 0)).toBe(0);
-  expect(ofUser.record("producer_byte_rate", client("b"), 1_000, 0)).toBe(1_000);
+  const isUserQuota = counting([{ user: null }, { producer_byte_rate: 1_000 }]);
+  expect(isUserQuota.record("producer_byte_rate", client("a"), 10_000, 0)).toBe(0);
+  expect(isUserQuota.record("producer_byte_rate", client("b"), 1_000, 0)).toBe(1_000);
   const ofClients = counting([{ clientId: null }, { producer_byte_rate: 1_000 }]);
   expect(ofClients.record("producer_byte_rate", client("a"), 10_000, 0)).toBe(0);
   expect(ofClients.record("producer_byte_rate", client("b"), 1_000, 0)).toBe(0);

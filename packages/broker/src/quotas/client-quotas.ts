@@ -4,7 +4,7 @@
  */
 import type { MetadataDelta, MetadataImage } from "@vitrine/metadata";
 import { ClientLimits, QUOTA_NAMES, type QuotaClient, type QuotaName } from "./client-limits.ts";
-import { Recent } from "./recent.ts";
+import { LruMap } from "./recent.ts";
 import { SampledRate, throttleTimeMs, type RateWindows } from "./sampled-rate.ts";
 import { TokenBucket } from "./token-bucket.ts";
 
@@ -27,8 +27,8 @@ export interface MutationBudget {
 
 export class ClientQuotas {
   readonly #settings: QuotaSettings;
-  readonly #rates = new Map<QuotaName, Recent<SampledRate>>();
-  readonly #buckets = new Recent<TokenBucket>(CLIENTS_MAX);
+  readonly #rates = new Map<QuotaName, LruMap<SampledRate>>();
+  readonly #buckets = new LruMap<TokenBucket>(CLIENTS_MAX);
   #limits = new ClientLimits(new Map());
   #isActive = false;
 
@@ -59,7 +59,7 @@ export class ClientQuotas {
 
   /** Whether any of the client's quotas is shared by all client ids of its user. */
   isShared(client: QuotaClient): boolean {
-    return QUOTA_NAMES.some((name) => this.#limits.of(name, client)?.ofUser === true);
+    return QUOTA_NAMES.some((name) => this.#limits.of(name, client)?.isUserQuota === true);
   }
 
   /**
@@ -108,21 +108,21 @@ export class ClientQuotas {
       () => new TokenBucket(limit.bound, count * (lengthMs / 1_000), nowMs),
     );
     bucket.setRate(limit.bound, nowMs);
-    let isOver = false;
+    let isExhausted = false;
     return {
       spend(partitions) {
-        isOver ||= strict && !bucket.hasTokens(nowMs);
-        if (isOver) return false;
+        isExhausted ||= strict && !bucket.hasTokens(nowMs);
+        if (isExhausted) return false;
         bucket.spend(partitions, nowMs);
         return true;
       },
-      throttleTimeMs: () => (isOver || !strict ? bucket.waitMs(nowMs) : 0),
+      throttleTimeMs: () => (isExhausted || !strict ? bucket.waitMs(nowMs) : 0),
     };
   }
 
   #rateOf(name: QuotaName, sharedBy: string): SampledRate {
     let rates = this.#rates.get(name);
-    if (!rates) this.#rates.set(name, (rates = new Recent<SampledRate>(CLIENTS_MAX)));
+    if (!rates) this.#rates.set(name, (rates = new LruMap<SampledRate>(CLIENTS_MAX)));
     return rates.of(sharedBy, () => new SampledRate(this.#settings.windows));
   }
 }

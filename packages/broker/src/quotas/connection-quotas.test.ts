@@ -29,7 +29,7 @@ test("Q13 max.connections limits connections, and a closed one frees its slot", 
     quotas.admit(address, 0);
   }
   expect([...rooms, quotas.hasRoom]).toEqual([true, true, false]);
-  quotas.gone("10.0.0.1");
+  quotas.onClosed("10.0.0.1");
   expect(quotas.hasRoom).toBe(true);
 });
 
@@ -57,7 +57,7 @@ test("Q14 max.connections.per.ip and its overrides apply to every spelling of an
     reason: "reached its limit of 1 connections (max.connections.per.ip)",
     closeAfterMs: 0,
   });
-  quotas.gone("10.0.0.9");
+  quotas.onClosed("10.0.0.9");
   expect(quotas.admit("10.0.0.9", 0).outcome).toBe("admitted");
 });
 
@@ -69,7 +69,7 @@ test("Q15 Q16 a connection above connection_creation_rate is closed after its th
   for (let n = 0; n < 10; n++) expect(quotas.admit(HOME, 0).outcome).toBe("admitted");
   for (let n = 0; n < 3; n++) expect(quotas.admit(HOME, 0)).toMatchObject({ outcome: "refused", closeAfterMs: 1_000 });
   expect(quotas.admit("10.0.0.1", 0).outcome).toBe("admitted");
-  for (let n = 0; n < 10; n++) quotas.gone(HOME);
+  for (let n = 0; n < 10; n++) quotas.onClosed(HOME);
   // The ten of the first window have expired, and the rejected ones were never counted.
   expect(quotas.admit(HOME, 11_000).outcome).toBe("admitted");
 });
@@ -90,15 +90,15 @@ test("Q17 changed limits apply immediately and notify the listeners", () => {
   const { quotas, set } = connections(settings);
   quotas.admit(HOME, 0);
   quotas.admit(HOME, 0);
-  let told = 0;
-  const stop = quotas.onChange(() => told++);
+  let notifications = 0;
+  const stop = quotas.onChange(() => notifications++);
   settings["max.connections"] = "1";
   set([[null, 1]]);
-  expect([told, quotas.excess, quotas.hasRoom]).toEqual([1, 1, false]);
+  expect([notifications, quotas.excess, quotas.hasRoom]).toEqual([1, 1, false]);
   settings["max.connections"] = "3";
   set([]);
-  expect([told, quotas.excess, quotas.hasRoom]).toEqual([2, 0, true]);
+  expect([notifications, quotas.excess, quotas.hasRoom]).toEqual([2, 0, true]);
   stop();
   set([]);
-  expect(told).toBe(2);
+  expect(notifications).toBe(2);
 });

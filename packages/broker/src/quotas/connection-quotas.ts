@@ -14,7 +14,7 @@
 import { canonicalAddress } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { quotaKey } from "@vitrine/metadata";
-import { Recent } from "./recent.ts";
+import { LruMap } from "./recent.ts";
 import { SampledRate, throttleTimeMs, type RateWindows } from "./sampled-rate.ts";
 
 /** Whether a connection is admitted. */
@@ -36,7 +36,7 @@ export class ConnectionQuotas {
   readonly #windows: RateWindows;
   readonly #setting: (name: string) => string | undefined;
   readonly #rate: SampledRate;
-  readonly #rates = new Recent<SampledRate>(ADDRESSES_MAX);
+  readonly #rates = new LruMap<SampledRate>(ADDRESSES_MAX);
   /** The number of admitted connections per address. */
   readonly #counts = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
@@ -125,7 +125,7 @@ export class ConnectionQuotas {
   }
 
   /** An admitted connection has closed. */
-  gone(remoteAddress: string): void {
+  onClosed(remoteAddress: string): void {
     const address = canonicalAddress(remoteAddress) ?? remoteAddress;
     const left = (this.#counts.get(address) ?? 0) - 1;
     if (left > 0) this.#counts.set(address, left);

@@ -1,5 +1,5 @@
 /** A bounded map that evicts the least recently used entry. */
-export class Recent<Value> {
+export class LruMap<Value> {
   readonly #max: number;
   readonly #values = new Map<string, Value>();
 

@@ -45,18 +45,18 @@ export class ReplicationThrottle implements FollowerThrottle {
   }
 
   /** Whether the leader must withhold records from this follower. */
-  holdsBack(partition: Partition, followerId: NodeId, nowMs: number): boolean {
+  shouldThrottle(partition: Partition, followerId: NodeId, nowMs: number): boolean {
     return (
       this.#bounds.leader !== Infinity &&
       !partition.isr.includes(followerId) &&
-      this.#isNamed("leader", partition) &&
-      this.#isOver("leader", nowMs)
+      this.#isListed("leader", partition) &&
+      this.#isExceeded("leader", nowMs)
     );
   }
 
   /** Records bytes sent to a follower. For a throttled partition, the traffic of in-sync followers counts too. */
-  gave(partition: Partition, bytes: number, nowMs: number): void {
-    if (this.#bounds.leader !== Infinity && bytes > 0 && this.#isNamed("leader", partition))
+  recordSent(partition: Partition, bytes: number, nowMs: number): void {
+    if (this.#bounds.leader !== Infinity && bytes > 0 && this.#isListed("leader", partition))
       this.#rates.leader.record(bytes, nowMs);
   }
 
@@ -66,23 +66,25 @@ export class ReplicationThrottle implements FollowerThrottle {
 
   pauseMs(partition: Partition, nowMs: number): number {
     const isHeldBack =
-      !partition.isr.includes(this.#nodeId) && this.#isNamed("follower", partition) && this.#isOver("follower", nowMs);
+      !partition.isr.includes(this.#nodeId) &&
+      this.#isListed("follower", partition) &&
+      this.#isExceeded("follower", nowMs);
     return isHeldBack ? PAUSE_MS : 0;
   }
 
   took(partition: Partition, bytes: number, nowMs: number): void {
-    if (bytes > 0 && this.#isNamed("follower", partition)) this.#rates.follower.record(bytes, nowMs);
+    if (bytes > 0 && this.#isListed("follower", partition)) this.#rates.follower.record(bytes, nowMs);
   }
 
-  #isOver(side: ThrottledSide, nowMs: number): boolean {
-    return this.#rates[side].measureSimply(nowMs).rate > this.#bounds[side];
+  #isExceeded(side: ThrottledSide, nowMs: number): boolean {
+    return this.#rates[side].measureElapsed(nowMs).rate > this.#bounds[side];
   }
 
-  #isNamed(side: ThrottledSide, { topicName, index }: Partition): boolean {
+  #isListed(side: ThrottledSide, { topicName, index }: Partition): boolean {
     const key = `${side}:${topicName}`;
     let named = this.#replicas.get(key);
     if (!named) {
-      named = partitionsNamed(this.#configs.replicas(topicName, side) ?? "", this.#nodeId);
+      named = listedPartitions(this.#configs.replicas(topicName, side) ?? "", this.#nodeId);
       this.#replicas.set(key, named);
     }
     return named === "all" || named.has(index);
@@ -95,10 +97,10 @@ export class ReplicationThrottle implements FollowerThrottle {
 }
 
 /** Parses a `partition:broker` list such as `0:1,1:2`, or `*`, and returns the partitions listed for this node. */
-function partitionsNamed(list: string, nodeId: NodeId): ReadonlySet<number> | "all" {
+function listedPartitions(list: string, nodeId: NodeId): ReadonlySet<number> | "all" {
   const named = new Set<number>();
-  for (const word of list.split(",")) {
-    const [partition, broker] = word.trim().split(":");
+  for (const item of list.split(",")) {
+    const [partition, broker] = item.trim().split(":");
     if (partition === "*") return "all";
     if (partition !== undefined && partition !== "" && Number(broker) === nodeId) named.add(Number(partition));
   }

@@ -23,33 +23,33 @@ function limited() {
     runtime: { clock: { nowMs: () => clock.nowMs } },
   } as unknown as BrokerParts;
   const handle = (handler: (reply: Reply) => void) => {
-    const answers: { body: MetadataResponse; muteMs: number }[] = [];
-    const reply: Reply = (body, muteMs = 0) => answers.push({ body: body as MetadataResponse, muteMs });
+    const responses: { body: MetadataResponse; muteMs: number }[] = [];
+    const reply: Reply = (body, muteMs = 0) => responses.push({ body: body as MetadataResponse, muteMs });
     metered(parts, request, from, reply, handler);
-    return answers;
+    return responses;
   };
   return { clock, handle };
 }
 
 test("Q4 Q7 handler time is charged, and the client is throttled for at most one window", () => {
   const { clock, handle } = limited();
-  const [answer] = handle((reply) => {
+  const [response] = handle((reply) => {
     clock.nowMs += 2_000;
     reply(newMetadataResponse());
   });
-  expect(answer).toMatchObject({ body: { throttleTimeMs: 1_000 }, muteMs: 1_000 });
+  expect(response).toMatchObject({ body: { throttleTimeMs: 1_000 }, muteMs: 1_000 });
 });
 
 test("Q4 time in the purgatory is not charged", () => {
   const { clock, handle } = limited();
   let later: Reply = () => {};
-  const answers = handle((reply) => {
+  const responses = handle((reply) => {
     later = reply;
     clock.nowMs += 1;
   });
   clock.nowMs += 30_000;
   later(newMetadataResponse());
-  expect(answers).toMatchObject([{ body: { throttleTimeMs: 0 }, muteMs: 0 }]);
+  expect(responses).toMatchObject([{ body: { throttleTimeMs: 0 }, muteMs: 0 }]);
 });
 
 test("a response's own throttle time is used if it is longer, and a close has none", () => {

@@ -56,11 +56,11 @@ export function metered(
       return;
     }
     const muteMs = throttle(body);
-    const tells = body !== null && muteMs > 0 && "throttleTimeMs" in body;
+    const hasThrottleTime = body !== null && muteMs > 0 && "throttleTimeMs" in body;
     // The HTTP API throttles itself, so it is not muted. A user quota still mutes it, because any client can use its
     // id.
     const isTrusted = isFromHttp(access, request, from) && !quotas.isShared(client);
-    reply(tells ? { ...body, throttleTimeMs: muteMs } : body, isTrusted ? 0 : muteMs);
+    reply(hasThrottleTime ? { ...body, throttleTimeMs: muteMs } : body, isTrusted ? 0 : muteMs);
   });
   // Time in the purgatory is not charged.
   handledMs = nowMs() - begunMs;

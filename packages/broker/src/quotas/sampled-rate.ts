@@ -57,7 +57,7 @@ export class SampledRate {
   }
 
   /** For replication quotas: the rate over the elapsed time, but at least one window. */
-  measureSimply(nowMs: number): Measured {
+  measureElapsed(nowMs: number): Measured {
     return this.#over(Math.max(this.#elapsed(nowMs), this.#windows.lengthMs));
   }
 

@@ -14,7 +14,7 @@ export interface ChangedPartition {
   readonly partition: PartitionIndex;
 }
 
-export interface ChangeTaker {
+export interface ChangeHandler {
   /** Applies the current metadata; changes in between are never seen. Returns whether it created or removed a log. */
   change(key: LogKey, changed: ChangedPartition): boolean;
   /** Applies a change of brokers or configs to a partition whose assignment is unchanged. */
@@ -48,7 +48,7 @@ class ChangeQueue {
 
 export class ChangedPartitions {
   readonly #turn: Pick<Runtime, "afterThisTurn" | "enqueue">;
-  readonly #taker: ChangeTaker;
+  readonly #handler: ChangeHandler;
   readonly #perTurn: number;
   /** Changes of open replicas that stay on this broker. They come first, so that a large topic delays no failover. */
   readonly #roles = new ChangeQueue();
@@ -60,9 +60,9 @@ export class ChangedPartitions {
   /** The remaining budget for changes that requests apply ahead of their slice. */
   #onDemand: number;
 
-  constructor(turn: Pick<Runtime, "afterThisTurn" | "enqueue">, taker: ChangeTaker, perTurn = CHANGES_PER_TURN) {
+  constructor(turn: Pick<Runtime, "afterThisTurn" | "enqueue">, handler: ChangeHandler, perTurn = CHANGES_PER_TURN) {
     this.#turn = turn;
-    this.#taker = taker;
+    this.#handler = handler;
     this.#perTurn = perTurn;
     this.#onDemand = perTurn;
   }
@@ -75,8 +75,8 @@ export class ChangedPartitions {
    * Queues a change, replacing a pending one. `becomesLeader` gives it priority. `isRoleChange`: the replica is open
    * and stays on this broker.
    */
-  add(key: LogKey, changed: ChangedPartition, isAwaited: boolean, isRoleChange: boolean): void {
-    const isFirst = isAwaited || this.#roles.leaderless.has(key) || this.#replicas.leaderless.has(key);
+  add(key: LogKey, changed: ChangedPartition, becomesLeader: boolean, isRoleChange: boolean): void {
+    const isFirst = becomesLeader || this.#roles.leaderless.has(key) || this.#replicas.leaderless.has(key);
     this.#forget(key);
     const queue = isRoleChange ? this.#roles : this.#replicas;
     (isFirst ? queue.leaderless : queue.others).set(key, changed);
@@ -90,7 +90,7 @@ export class ChangedPartitions {
    * Applies a partition's pending change for a request. The budget per turn is limited, because a fetch can name
    * thousands of partitions.
    */
-  takeUpNow(key: LogKey): void {
+  applyNow(key: LogKey): void {
     const changed = this.#roles.get(key) ?? this.#replicas.get(key);
     if (!changed || this.#onDemand <= 0) return;
     this.#forget(key);
@@ -98,7 +98,7 @@ export class ChangedPartitions {
   }
 
   /** Applies the next slice. Call it in every turn. */
-  takeUp(): void {
+  applySlice(): void {
     this.#onDemand = this.#perTurn;
     if (this.isEmpty || this.#isWriting) return;
     let left = this.#perTurn;
@@ -113,7 +113,7 @@ export class ChangedPartitions {
       if (left === 0) break;
       left -= 1;
       this.#outdated.delete(partition);
-      this.#taker.review(partition);
+      this.#handler.review(partition);
     }
     if (this.isEmpty) return;
     this.#isWriting = true;
@@ -127,7 +127,7 @@ export class ChangedPartitions {
 
   /** Returns the cost of the change. */
   #apply(key: LogKey, changed: ChangedPartition): number {
-    return this.#taker.change(key, changed) ? LOG_CHANGE_COST : 1;
+    return this.#handler.change(key, changed) ? LOG_CHANGE_COST : 1;
   }
 
   #forget(key: LogKey): void {

@@ -14,19 +14,19 @@ import type { Runtime } from "../runtime/runtime.ts";
 const TOPIC = Uuid("AAAAAAAAAAAAAAAAAAAAAQ");
 
 test("B26 of two queued changes of one partition only the newer is sent, and it gets its own result", () => {
-  const asked: AlterPartitionRequest[] = [];
-  const answers: ((body: object) => void)[] = [];
+  const requests: AlterPartitionRequest[] = [];
+  const responses: ((body: object) => void)[] = [];
   const channel: Pick<ControllerChannel, "call"> = {
     call: (_apiKey, body, _timeoutMs, onResult) => {
-      asked.push(body as AlterPartitionRequest);
-      answers.push((answer) => onResult({ ok: true, body: answer }));
+      requests.push(body as AlterPartitionRequest);
+      responses.push((response) => onResult({ ok: true, body: response }));
     },
   };
   const runtime = { nowMs: 0, config: { nodeId: 1 }, settings: { sessionTimeoutMs: 1_000 } };
   const isrChannel = new IsrChannel(runtime as unknown as Runtime, channel as ControllerChannel, () => 7);
-  const told: [number, AlterPartitionOutcome][] = [];
+  const outcomes: [number, AlterPartitionOutcome][] = [];
   const partition = {
-    onAlterPartition: (requestId: number, outcome: AlterPartitionOutcome) => void told.push([requestId, outcome]),
+    onAlterPartition: (requestId: number, outcome: AlterPartitionOutcome) => void outcomes.push([requestId, outcome]),
   } as unknown as Partition;
   const change = (
     requestId: number,
@@ -52,20 +52,20 @@ test("B26 of two queued changes of one partition only the newer is sent, and it 
   // another.
   isrChannel.push(change(3, 0, 3));
   isrChannel.push(change(4, 0, 4));
-  answers[0]!(newAlterPartitionResponse({ errorCode: errorCode("NOT_CONTROLLER") }));
+  responses[0]!(newAlterPartitionResponse({ errorCode: errorCode("NOT_CONTROLLER") }));
   isrChannel.poll();
-  const epochs = asked.map(({ topics }) =>
+  const epochs = requests.map(({ topics }) =>
     topics[0]!.partitions.map((data) => [data.partitionIndex, data.partitionEpoch]),
   );
   expect(epochs).toEqual([[[1, 5]], [[0, 4]]]);
-  const refused = newAlterPartitionResponsePartitionData({
+  const error = newAlterPartitionResponsePartitionData({
     partitionIndex: 0,
     errorCode: errorCode("INELIGIBLE_REPLICA"),
   });
-  answers[1]!(
+  responses[1]!(
     newAlterPartitionResponse({
-      topics: [newAlterPartitionResponseTopicData({ topicId: TOPIC, partitions: [refused] })],
+      topics: [newAlterPartitionResponseTopicData({ topicId: TOPIC, partitions: [error] })],
     }),
   );
-  expect(told.at(-1)).toEqual([4, { ok: false, error: "INELIGIBLE_REPLICA" }]);
+  expect(outcomes.at(-1)).toEqual([4, { ok: false, error: "INELIGIBLE_REPLICA" }]);
 });

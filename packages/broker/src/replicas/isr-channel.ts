@@ -23,7 +23,7 @@ export class IsrChannel {
   /** The id of the request in flight; 0 if there is none. */
   #inFlight = 0;
   #lastRequest = 0;
-  #giveUp: (() => void) | null = null;
+  #abandon: (() => void) | null = null;
 
   constructor(runtime: Runtime, channel: ControllerChannel, brokerEpoch: () => number) {
     this.#runtime = runtime;
@@ -44,24 +44,24 @@ export class IsrChannel {
   /** Sends the queued changes, unless a request is in flight. */
   poll(): void {
     if (this.#inFlight !== 0 || this.#queue.size === 0) return;
-    const asked = this.#queue.values().take(ITEMS_MAX).toArray();
-    for (const { item } of asked) this.#queue.delete(partitionLogKey(item.topicId, item.partitionIndex));
+    const sent = this.#queue.values().take(ITEMS_MAX).toArray();
+    for (const { item } of sent) this.#queue.delete(partitionLogKey(item.topicId, item.partitionIndex));
     const broker = { brokerId: this.#runtime.config.nodeId, brokerEpoch: this.#brokerEpoch() };
     const request = toAlterPartitionRequest(
       broker,
-      asked.map((effect) => effect.item),
+      sent.map((effect) => effect.item),
     );
     const number = ++this.#lastRequest;
     this.#inFlight = number;
     const settle = (response: AlterPartitionResponse | null) => {
       if (this.#inFlight !== number) return;
       this.#inFlight = 0;
-      this.#giveUp = null;
+      this.#abandon = null;
       const outcomeOf = alterPartitionOutcomes(response);
-      for (const { partition, requestId, item } of asked)
+      for (const { partition, requestId, item } of sent)
         partition.onAlterPartition(requestId, outcomeOf(item), this.#runtime.nowMs);
     };
-    this.#giveUp = () => settle(null);
+    this.#abandon = () => settle(null);
     this.#channel.call(ApiKey.AlterPartition, request, this.#runtime.settings.sessionTimeoutMs, (result) =>
       settle(result.ok ? (result.body as AlterPartitionResponse) : null),
     );
@@ -69,6 +69,6 @@ export class IsrChannel {
 
   /** Abandons the request in flight, so that the partitions retry with the new controller. */
   onLeaderChanged(): void {
-    this.#giveUp?.();
+    this.#abandon?.();
   }
 }

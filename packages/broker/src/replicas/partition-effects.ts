@@ -30,7 +30,7 @@ export class PartitionEffects {
   }
 
   /** Repeats until no effect is left, because one effect may cause others. */
-  follow(): void {
+  drain(): void {
     const { partitions, coordinators, isr, fetcher } = this.#receivers;
     const { effects } = partitions;
     let round = 0;
@@ -44,13 +44,13 @@ export class PartitionEffects {
   }
 
   #apply(effect: ReplicationEffect): void {
-    this.#carryOut(effect);
+    this.#execute(effect);
     const { key } = effect.partition.log.descriptor;
     if (effect.type === "highWatermark") this.#runtime.touchProgress(key);
     else this.#runtime.touch(key);
   }
 
-  #carryOut(effect: ReplicationEffect): void {
+  #execute(effect: ReplicationEffect): void {
     const { partitions, coordinators, isr } = this.#receivers;
     const { partition } = effect;
     switch (effect.type) {

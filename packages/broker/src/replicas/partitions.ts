@@ -60,10 +60,10 @@ export class Partitions {
   readonly #changes: ChangedPartitions;
   #image: MetadataImage | null = null;
   /** The metadata offset that all partitions have applied. */
-  #takenUpTo = Offset(0);
+  #appliedOffset = Offset(0);
   #liveness: Liveness = new Map();
   /** The broker epoch that was last passed to the partitions. */
-  #toldEpoch = -1;
+  #appliedBrokerEpoch = -1;
   #hasReportedRollback = false;
 
   /** `brokerEpoch` is -1 until this process has registered. Metadata from before that registration assigns no roles. */
@@ -86,20 +86,20 @@ export class Partitions {
       replicas: (topicName, side) => this.topicConfig(topicName).values.get(`${side}.replication.throttled.replicas`),
     });
     this.plans = new FetchPlans(this.#settings, this.throttle);
-    const taker = {
+    const handler = {
       change: (key: LogKey, changed: ChangedPartition) => this.#change(key, changed),
       review: (partition: Partition) => {
         partition.updateView(this.#viewFor(partition));
         this.#reportRollback(partition);
-        this.#fileByRetention(partition);
+        this.#updateRetentionClass(partition);
       },
     };
-    this.#changes = new ChangedPartitions(runtime, taker, changesPerTurn);
+    this.#changes = new ChangedPartitions(runtime, handler, changesPerTurn);
   }
 
   /** The metadata offset that all partitions have applied; null if they are up to date with the image. */
-  get takenUpTo(): Offset | null {
-    return this.#changes.isEmpty ? null : this.#takenUpTo;
+  get appliedOffset(): Offset | null {
+    return this.#changes.isEmpty ? null : this.#appliedOffset;
   }
 
   get size(): number {
@@ -111,10 +111,10 @@ export class Partitions {
   }
 
   /** The partitions of the topics whose config matches. Other topics' partitions are not visited. */
-  *whose(isMeant: (config: TopicConfig) => boolean): Iterable<Partition> {
+  *withConfig(matches: (config: TopicConfig) => boolean): Iterable<Partition> {
     for (const ofTopic of this.#byTopic.values()) {
       const [first] = ofTopic.values();
-      if (first && isMeant(this.topicConfig(first.topicName))) yield* ofTopic.values();
+      if (first && matches(this.topicConfig(first.topicName))) yield* ofTopic.values();
     }
   }
 
@@ -125,12 +125,12 @@ export class Partitions {
 
   /** Like `get`, but first applies the partition's pending metadata change. Request handlers use this. */
   current(topicId: Uuid, partition: PartitionIndex): Partition | undefined {
-    this.takeUpNow(topicId, partition);
+    this.applyNow(topicId, partition);
     return this.get(topicId, partition);
   }
 
-  takeUpNow(topicId: Uuid, partition: PartitionIndex): void {
-    if (!this.#changes.isEmpty) this.#changes.takeUpNow(partitionLogKey(topicId, partition));
+  applyNow(topicId: Uuid, partition: PartitionIndex): void {
+    if (!this.#changes.isEmpty) this.#changes.applyNow(partitionLogKey(topicId, partition));
   }
 
   byKey(key: LogKey): Partition | undefined {
@@ -171,7 +171,7 @@ export class Partitions {
   /** Queues the partitions' changes and applies the first slice; see changed-partitions.ts. */
   applyDelta(delta: MetadataDelta): void {
     const image = delta.after;
-    if (this.#changes.isEmpty) this.#takenUpTo = delta.before.offset;
+    if (this.#changes.isEmpty) this.#appliedOffset = delta.before.offset;
     this.#image = image;
     const { nodeId } = this.#runtime.config;
     this.#forgetConfigs(delta);
@@ -185,15 +185,15 @@ export class Partitions {
       if (!local && !isAssigned) continue;
       // Until its slice, it would keep fetching from a leader that no longer knows the topic.
       if (local && after === null) this.plans.remove(local);
-      const isAwaited = after?.leader === nodeId && before?.leader !== nodeId;
+      const becomesLeader = after?.leader === nodeId && before?.leader !== nodeId;
       const key = local?.log.descriptor.key ?? partitionLogKey(topicId, partition);
-      this.#changes.add(key, { topicId, topicName, partition }, isAwaited, isAssigned && local !== undefined);
+      this.#changes.add(key, { topicId, topicName, partition }, becomesLeader, isAssigned && local !== undefined);
     }
-    this.#changes.review(this.#concernedBy(delta));
+    this.#changes.review(this.#affectedBy(delta));
     this.#changes.review(
       this.#withSettingsOf(delta).filter((partition) => this.#newRetentionClass(partition) !== null),
     );
-    this.#changes.takeUp();
+    this.#changes.applySlice();
     this.#sweepStrays();
   }
 
@@ -201,7 +201,7 @@ export class Partitions {
    * The partitions that broker or config changes affect. Followers are skipped: they are updated when they become
    * leaders.
    */
-  #concernedBy(delta: MetadataDelta): Iterable<Partition> {
+  #affectedBy(delta: MetadataDelta): Iterable<Partition> {
     return notFollowing(delta.brokers.length > 0 ? this.#byKey.values() : this.#withSettingsOf(delta));
   }
 
@@ -245,11 +245,11 @@ export class Partitions {
 
   tick(): void {
     // The registration response can arrive after its metadata record.
-    if (this.#toldEpoch !== this.#brokerEpoch()) {
-      this.#toldEpoch = this.#brokerEpoch();
+    if (this.#appliedBrokerEpoch !== this.#brokerEpoch()) {
+      this.#appliedBrokerEpoch = this.#brokerEpoch();
       this.#changes.review(notFollowing(this.#byKey.values()));
     }
-    this.#changes.takeUp();
+    this.#changes.applySlice();
     this.#sweepStrays();
     this.#timers.tick(this.#runtime.nowMs);
   }
@@ -289,7 +289,7 @@ export class Partitions {
   }
 
   /** Directs the log's future writes to the files of its current retention class. */
-  #fileByRetention(partition: Partition): void {
+  #updateRetentionClass(partition: Partition): void {
     const { descriptor } = partition.log;
     // Do not recreate the log of a partition that was removed while its review was queued.
     const retentionClass = this.#byKey.get(descriptor.key) === partition ? this.#newRetentionClass(partition) : null;
@@ -323,7 +323,7 @@ export class Partitions {
 
   /** A partition never leads in an epoch that its log already has. Only rolled-back metadata assigns one (DG6). */
   #reportRollback({ state, topicId, index, label, log }: Partition): void {
-    if (state.role !== "offline" || this.#hasReportedRollback || !this.#isOfThePresent(this.#image!)) return;
+    if (state.role !== "offline" || this.#hasReportedRollback || !this.#isCurrent(this.#image!)) return;
     const assigned = this.#image!.topicsById.get(topicId)?.partitions.get(index);
     if (assigned?.leader !== this.#runtime.config.nodeId || assigned.leaderEpoch > log.epochs.latestEpoch) return;
     this.#hasReportedRollback = true;
@@ -336,11 +336,11 @@ export class Partitions {
   }
 
   #sweepStrays(): void {
-    if (this.strays.needsSweep && this.#image && this.#isOfThePresent(this.#image)) this.strays.sweep(this.#image);
+    if (this.strays.needsSweep && this.#image && this.#isCurrent(this.#image)) this.strays.sweep(this.#image);
   }
 
   /** Whether the image contains this process's broker registration. */
-  #isOfThePresent(image: MetadataImage): boolean {
+  #isCurrent(image: MetadataImage): boolean {
     const epoch = this.#brokerEpoch();
     return epoch >= 0 && image.brokers.get(this.#runtime.config.nodeId)?.epoch === epoch;
   }

@@ -50,10 +50,10 @@ export class ReplicaFetcher {
     const lane = planned.maxWaitMs > 0 ? "follow" : "replication";
     const timeoutMs = Math.min(settings.peerRequestTimeoutMs, settings.sessionTimeoutMs) + planned.maxWaitMs;
     const { leader, requestId } = planned;
-    this.#writeStages.told(planned.partitions);
+    this.#writeStages.progressSent(planned.partitions);
     network.request(leader, lane, request, timeoutMs, (result) => {
       this.#runtime.enqueueData(() => {
-        if (result.ok) this.#take({ leader, requestId }, toPlannedAnswer(result.body as FetchResponse));
+        if (result.ok) this.#onResponse({ leader, requestId }, toPlannedAnswer(result.body as FetchResponse));
         else this.#partitions.plans.onFailure({ leader, requestId }, this.#runtime.nowMs);
         // The records are appended or discarded by now (L100).
         if (result.ok) holdsOf(result.body as FetchResponse)?.release();
@@ -61,9 +61,9 @@ export class ReplicaFetcher {
     });
   }
 
-  #take(request: Pick<PlannedFetch, "leader" | "requestId">, answer: PlannedFetchAnswer): void {
-    this.#partitions.plans.onAnswer(request, answer, verifyBatchCrc, this.#runtime.nowMs);
-    const written = answer.partitions.find(({ records }) => records !== null && records.length > 0);
+  #onResponse(request: Pick<PlannedFetch, "leader" | "requestId">, response: PlannedFetchAnswer): void {
+    this.#partitions.plans.onAnswer(request, response, verifyBatchCrc, this.#runtime.nowMs);
+    const written = response.partitions.find(({ records }) => records !== null && records.length > 0);
     const partition = written && this.#partitions.byKey(written.key as string as LogKey);
     if (partition) this.#writeStages.copied(partition);
   }

@@ -13,18 +13,21 @@ export const RACK_AWARE_SELECTOR = "org.apache.kafka.common.replica.RackAwareRep
 export function preferredReadReplica(
   image: MetadataImage,
   partition: Partition,
-  asked: {
+  consumer: {
     readonly rackId: string;
     readonly fetchOffset: number;
     readonly nowMs: number;
     readonly listenerName?: string | undefined;
   },
 ): NodeId | null {
-  const { rackId } = asked;
+  const { rackId } = consumer;
   if (rackId === "" || !partition.isLeader || rackOf(image, partition.localId) === rackId) return null;
   let best: ReadCandidate | null = null;
-  for (const candidate of partition.readCandidates(asked.fetchOffset, asked.nowMs)) {
-    if (rackOf(image, candidate.replicaId) !== rackId || !isReachable(image, candidate.replicaId, asked.listenerName))
+  for (const candidate of partition.readCandidates(consumer.fetchOffset, consumer.nowMs)) {
+    if (
+      rackOf(image, candidate.replicaId) !== rackId ||
+      !isReachable(image, candidate.replicaId, consumer.listenerName)
+    )
       continue;
     if (best === null || isBetter(candidate, best)) best = candidate;
   }

@@ -19,12 +19,12 @@ export class BrokerCalls {
   call<Body>(
     to: NodeId,
     lane: Lane,
-    ask: Pick<ApiRequest, "apiKey" | "body">,
+    message: Pick<ApiRequest, "apiKey" | "body">,
     onResult: (body: Body | null) => void,
   ): void {
     const { config, settings, network } = this.#runtime;
     const enqueue = (run: () => void) => this.#runtime.enqueue(run);
-    const request = { ...ask, apiVersion: -1, clientId: `node-${config.nodeId}` };
+    const request = { ...message, apiVersion: -1, clientId: `node-${config.nodeId}` };
     if (to === config.nodeId)
       enqueue(() =>
         this.#serve(request, (body) => enqueue(() => onResult(body === "close" ? null : (body as Body | null)))),

@@ -37,12 +37,12 @@ export function actedBy(request: ApiRequest, actor: Actor | null | undefined): A
 }
 
 /** The original request and its requester. Only a peer is trusted to name them (B79). */
-export function received(request: ApiRequest, from: RequestContext): readonly [ApiRequest, RequestContext] {
+export function unwrapForwarded(request: ApiRequest, from: RequestContext): readonly [ApiRequest, RequestContext] {
   const { clientId } = request;
   if (from.listener !== "peer" || clientId === null) return [request, from];
-  const author = taken(clientId, PRINCIPAL);
-  const limits = author && taken(author.rest, LIMITS);
-  const acting = taken((limits ?? author)?.rest ?? clientId, ACTOR);
+  const author = readField(clientId, PRINCIPAL);
+  const limits = author && readField(author.rest, LIMITS);
+  const acting = readField((limits ?? author)?.rest ?? clientId, ACTOR);
   const rest = (acting ?? limits ?? author)?.rest ?? clientId;
   // A node without an authorizer does not name an anonymous caller, who must not get the node's permissions.
   const isForCaller = author !== null || acting !== null || rest === HTTP_CLIENT_ID || rest.startsWith(ORIGIN_PREFIX);
@@ -74,7 +74,7 @@ function field(name: string, text: string): string {
 }
 
 /** The field at the start of `from`, and what follows it. */
-function taken(from: string, beginning: RegExp): { readonly text: string; readonly rest: string } | null {
+function readField(from: string, beginning: RegExp): { readonly text: string; readonly rest: string } | null {
   const found = beginning.exec(from);
   if (found === null) return null;
   const start = found[0].length;

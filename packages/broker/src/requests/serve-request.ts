@@ -5,7 +5,7 @@ import { CONTROLLER_APIS } from "../controller/controller-channel.ts";
 import { versionOf } from "../handlers/request-version.ts";
 import { checkEncodable } from "./encodable.ts";
 import { HANDLERS, READ_ONLY } from "../handlers/index.ts";
-import { received } from "./forwarding.ts";
+import { unwrapForwarded } from "./forwarding.ts";
 import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import { isMetered, metered } from "../quotas/request-meter.ts";
 import type { BrokerParts, Handler } from "./request.ts";
@@ -15,7 +15,7 @@ export function serveRequest(parts: BrokerParts, sent: ApiRequest, via: RequestC
   // A peer names the principals of its requests, so it must itself be a node (BA11).
   if (parts.access.isEnabled && via.listener === "peer" && !isNode(via.principal) && sent.apiKey !== ApiKey.ApiVersions)
     return containedReply(parts, sent, given)("close");
-  const [request, from] = received(sent, via);
+  const [request, from] = unwrapForwarded(sent, via);
   parts.traffic.request(request.apiKey);
   const reply = containedReply(parts, request, given);
   const handler = HANDLERS.get(request.apiKey);
@@ -28,8 +28,8 @@ export function serveRequest(parts: BrokerParts, sent: ApiRequest, via: RequestC
     return;
   }
   // Only client connections are muted, because peer connections also carry other traffic.
-  const answer: Reply = from.listener === "client" ? reply : (body) => reply(body);
-  metered(parts, request, from, answer, (meteredReply) => guarded(handler, parts, request, from, meteredReply));
+  const respond: Reply = from.listener === "client" ? reply : (body) => reply(body);
+  metered(parts, request, from, respond, (meteredReply) => guarded(handler, parts, request, from, meteredReply));
 }
 
 /** Wraps a reply, so that an error while writing the response closes the connection but does not end the turn (B55). */

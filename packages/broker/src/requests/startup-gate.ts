@@ -10,7 +10,7 @@ import type { BrokerPart } from "../runtime/broker-part.ts";
 import { CONTROLLER_APIS } from "../controller/controller-channel.ts";
 import { isMetadataFetch } from "../quorum/metadata-topic.ts";
 import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
-import { received } from "./forwarding.ts";
+import { unwrapForwarded } from "./forwarding.ts";
 import type { BrokerParts } from "./request.ts";
 import { serveRequest } from "./serve-request.ts";
 
@@ -77,7 +77,7 @@ export class StartupGate implements BrokerPart {
   #needsAcls(request: ApiRequest, from: RequestContext): boolean {
     const { access } = this.#parts;
     if (!access.isEnabled || request.apiKey !== ApiKey.DescribeQuorum) return false;
-    return !isNode(from.principal) || !isNode(received(request, from)[1].principal);
+    return !isNode(from.principal) || !isNode(unwrapForwarded(request, from)[1].principal);
   }
 
   /** All at once, so that no request of a connection is served after an earlier one was rejected. */

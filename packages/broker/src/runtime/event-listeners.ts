@@ -2,13 +2,13 @@ import type { ContainedErrors } from "@vitrine/core";
 
 /** A set of event listeners. If one throws, the error is recorded and the others are still notified (B57). */
 export class EventListeners<Event> {
-  readonly #what: string;
+  readonly #subject: string;
   readonly #errors: ContainedErrors;
   readonly #listeners = new Set<(event: Event) => void>();
 
   /** `subject` names the events in error messages. */
-  constructor(what: string, errors: ContainedErrors) {
-    this.#what = what;
+  constructor(subject: string, errors: ContainedErrors) {
+    this.#subject = subject;
     this.#errors = errors;
   }
 
@@ -19,6 +19,7 @@ export class EventListeners<Event> {
   }
 
   emit(event: Event): void {
-    for (const listener of this.#listeners) this.#errors.run("news", `a ${this.#what} listener`, () => listener(event));
+    for (const listener of this.#listeners)
+      this.#errors.run("news", `a ${this.#subject} listener`, () => listener(event));
   }
 }

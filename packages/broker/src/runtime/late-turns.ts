@@ -6,29 +6,29 @@
 const LATE_MS = 100;
 
 export class LateTurns {
-  readonly #listenMs: number;
-  #listensUntilMs: number | null = null;
+  readonly #graceMs: number;
+  #graceEndMs: number | null = null;
 
   constructor(heartbeatIntervalMs: number) {
-    this.#listenMs = 2 * heartbeatIntervalMs;
+    this.#graceMs = 2 * heartbeatIntervalMs;
   }
 
   /**
    * Whether the deadline and any grace period have passed. Call it in every turn, with null if there is no deadline.
    */
-  isOver(deadlineMs: number | null, nowMs: number): boolean {
+  isExpired(deadlineMs: number | null, nowMs: number): boolean {
     if (deadlineMs === null || deadlineMs > nowMs) {
-      this.#listensUntilMs = null;
+      this.#graceEndMs = null;
       return false;
     }
-    if (this.#listensUntilMs === null && nowMs - deadlineMs > LATE_MS) this.#listensUntilMs = nowMs + this.#listenMs;
-    if (this.#listensUntilMs !== null && nowMs < this.#listensUntilMs) return false;
-    this.#listensUntilMs = null;
+    if (this.#graceEndMs === null && nowMs - deadlineMs > LATE_MS) this.#graceEndMs = nowMs + this.#graceMs;
+    if (this.#graceEndMs !== null && nowMs < this.#graceEndMs) return false;
+    this.#graceEndMs = null;
     return true;
   }
 
   /** When to check the deadline next. */
   nextMs(deadlineMs: number): number {
-    return Math.max(deadlineMs, this.#listensUntilMs ?? deadlineMs);
+    return Math.max(deadlineMs, this.#graceEndMs ?? deadlineMs);
   }
 }

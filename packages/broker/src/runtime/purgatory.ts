@@ -75,13 +75,13 @@ export class Purgatory {
   /** Tries to complete the watchers of touched keys, then expires the operations whose deadline has passed. */
   settle(nowMs: number): void {
     if (this.#touched.length > 0) {
-      const asked = new Set<Parked>();
+      const candidates = new Set<Parked>();
       for (const watchers of this.#touched) {
         watchers.isTouched = false;
-        for (const operation of watchers.operations) asked.add(operation);
+        for (const operation of watchers.operations) candidates.add(operation);
       }
       this.#touched = [];
-      for (const operation of asked)
+      for (const operation of candidates)
         if (this.#all.has(operation) && operation.tryComplete(nowMs, false)) this.#drop(operation);
     }
     for (;;) {

@@ -48,7 +48,7 @@ export interface SearchRange {
 }
 
 /** The result of one compaction step. */
-export type CleanAnswer =
+export type CleanResult =
   | { readonly ok: true; readonly step: CleanStep }
   | { readonly ok: false; readonly error: CleanError; readonly reason: string };
 
@@ -92,11 +92,11 @@ export interface Runtime {
   /** Finds the first batch that is not older than `sinceMs`; null if nothing can be deleted. */
   findYoung(log: PartitionLog, sinceMs: number, onFound: (offset: Offset | null) => void): void;
   /** Finds the offset ranges that may contain a key; null if the key index is unavailable. */
-  findKey(log: PartitionLog, search: KeySearch, onFound: (places: KeyPlaces | null) => void): void;
+  findKey(log: PartitionLog, search: KeySearch, onFound: (ranges: KeyPlaces | null) => void): void;
   /** Divides a range of the log into segments; null if the range could not be read. */
   survey(log: PartitionLog, spec: SurveySpec, onSurvey: (survey: Survey | null) => void): void;
   /** Runs the next step of a compaction. */
-  clean(log: PartitionLog, request: CleanRequest, onStep: (answer: CleanAnswer) => void): void;
+  clean(log: PartitionLog, request: CleanRequest, onStep: (result: CleanResult) => void): void;
   /** Wakes parked requests that watch the key. */
   touch(key: string): void;
   /** The same if only a partition's high watermark or a replica's position changed; followers are not woken (F20). */

@@ -17,7 +17,7 @@ export class StrayLogs {
   readonly #runtime: Pick<Runtime, "config" | "store" | "logger">;
   /** Logs without an open partition that the next sweep examines. */
   readonly #pending: Set<LogKey>;
-  readonly #kept = new Map<LogKey, PartitionLog>();
+  readonly #retained = new Map<LogKey, PartitionLog>();
   /** The last leader epoch that each log may contain if its removal is inferred (DG3). */
   readonly #inferred = new Map<LogKey, number>();
 
@@ -32,13 +32,13 @@ export class StrayLogs {
   }
 
   report(): { readonly strayLogs: number; readonly strayBytes: number } {
-    const strayBytes = this.#kept.values().reduce((sum, log) => sum + log.sizeBytes, 0);
-    return { strayLogs: this.#kept.size, strayBytes };
+    const strayBytes = this.#retained.values().reduce((sum, log) => sum + log.sizeBytes, 0);
+    return { strayLogs: this.#retained.size, strayBytes };
   }
 
   onOpened(key: LogKey): void {
     this.#pending.delete(key);
-    this.#kept.delete(key);
+    this.#retained.delete(key);
     this.#inferred.delete(key);
   }
 
@@ -47,7 +47,7 @@ export class StrayLogs {
   }
 
   applyDelta({ before, after }: MetadataDelta): void {
-    for (const key of this.#kept.keys()) this.#pending.add(key);
+    for (const key of this.#retained.keys()) this.#pending.add(key);
     if (!hasGap(before, after) || !sharesHistory(before, after)) return;
     for (const [key, log] of this.#runtime.store.logs) {
       if (!this.#isAssigned(before, log) || this.#isAssigned(after, log)) continue;
@@ -70,15 +70,16 @@ export class StrayLogs {
       const { topicId, topicName, partition } = log.descriptor;
       if (this.#wasRemoved(image, log) || released.has(topicId)) {
         store.remove(key);
-        if (this.#kept.delete(key)) logger("info", `deleted the stray log ${topicName}-${partition} (id ${topicId})`);
-      } else if (!this.#kept.has(key)) {
-        this.#kept.set(key, log);
+        if (this.#retained.delete(key))
+          logger("info", `deleted the stray log ${topicName}-${partition} (id ${topicId})`);
+      } else if (!this.#retained.has(key)) {
+        this.#retained.set(key, log);
         unexplained.set(topicId, `${topicName} (id ${topicId})`);
       }
       this.#inferred.delete(key);
     }
     this.#pending.clear();
-    this.#logKept([...unexplained.values()]);
+    this.#logRetained([...unexplained.values()]);
   }
 
   #isAssigned(image: MetadataImage, { descriptor: { topicId, partition } }: PartitionLog): boolean {
@@ -92,7 +93,7 @@ export class StrayLogs {
     return lastEpoch !== undefined && epochs.latestEpoch <= lastEpoch;
   }
 
-  #logKept(topics: readonly string[]): void {
+  #logRetained(topics: readonly string[]): void {
     for (let at = 0; at < topics.length; at += TOPICS_PER_MESSAGE)
       this.#runtime.logger(
         "error",

@@ -18,16 +18,16 @@ export interface Outcome {
 }
 
 export function acknowledge(
-  asked: ShareRequest,
+  shareRequest: ShareRequest,
   at: TopicIdPartition,
   batches: readonly AcknowledgementBatch[],
   isRenewAck: boolean,
 ): Outcome {
-  const { parts, groupId, memberId } = asked;
+  const { parts, groupId, memberId } = shareRequest;
   const failed = (error: ShareError | null): Outcome => ({ at, error, write: null });
   if (!parts.image().topicsById.has(at.topicId)) return failed({ error: "UNKNOWN_TOPIC_ID", message: null });
-  const allowsRenew = isRenewAck && versionOf(asked.request) >= 2;
-  const found = validate(batches, allowsRenew) ?? denialOf(asked, at) ?? parts.shares.find(groupId, at);
+  const allowsRenew = isRenewAck && versionOf(shareRequest.request) >= 2;
+  const found = validate(batches, allowsRenew) ?? denialOf(shareRequest, at) ?? parts.shares.find(groupId, at);
   if (found !== null && !(found instanceof HostedShare))
     return failed(found.error === "NOT_LEADER_OR_FOLLOWER" && batches.length === 0 ? null : found);
   if (batches.length === 0) return failed(null);

@@ -36,16 +36,16 @@ export class Acquisition {
   readonly holds: MemoryHolds | undefined;
   recordCount = 0;
   sizeBytes = 0;
-  readonly #asked: ShareRequest;
+  readonly #request: ShareRequest;
   readonly #limits: AcquisitionLimits;
   readonly #arrivedAtMs: number;
   #isFull = false;
 
-  constructor(asked: ShareRequest, partitions: Iterable<TopicIdPartition>, limits: AcquisitionLimits) {
-    this.#asked = asked;
+  constructor(shareRequest: ShareRequest, partitions: Iterable<TopicIdPartition>, limits: AcquisitionLimits) {
+    this.#request = shareRequest;
     this.#limits = limits;
-    this.#arrivedAtMs = asked.parts.runtime.nowMs;
-    this.holds = asked.from.takesPieces === true ? new MemoryHolds() : undefined;
+    this.#arrivedAtMs = shareRequest.parts.runtime.nowMs;
+    this.holds = shareRequest.from.takesPieces === true ? new MemoryHolds() : undefined;
     this.slots = Array.from(partitions, (at) => ({
       at,
       share: null,
@@ -63,7 +63,7 @@ export class Acquisition {
 
   /** Opens every partition, so that all of them load at once and report their errors. */
   open(): void {
-    for (const slot of this.slots) if (slot.ranges.length === 0) openSlot(this.#asked, slot)?.start();
+    for (const slot of this.slots) if (slot.ranges.length === 0) openSlot(this.#request, slot)?.start();
   }
 
   /** The offset from which the slot has records to acquire; null if it has none. */
@@ -159,9 +159,9 @@ export class Acquisition {
       if (!first || (this.sizeBytes > 0 && !isSent(slot, first) && first.bytes.byteLength > maxBytes)) return "done";
       if (acquirer.type === "lease" || share.settings.isQueue) share.delays!.scan(from, batches);
       const hasOtherRecords = this.recordCount > 0;
-      const visible = hideForeignCopies(batches, { queue: this.#asked.groupId, topicId: slot.at.topicId });
+      const visible = hideForeignCopies(batches, { queue: this.#request.groupId, topicId: slot.at.topicId });
       const acquisition = { acquirer, maxRecords, fetchOffset: from, batches: visible, hasOtherRecords };
-      const ranges = machine.acquire(acquisition, nowOf(this.#asked.parts.runtime));
+      const ranges = machine.acquire(acquisition, nowOf(this.#request.parts.runtime));
       if (ranges.length === 0 && this.nextOffset(slot) === from) return "done";
       share.changed();
       if (ranges.length > 0) slot.write = { share, machine, sequence: machine.requiredSequence };

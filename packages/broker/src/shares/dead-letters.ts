@@ -62,7 +62,7 @@ const FIXES: { readonly [Name in ErrorName]?: string } = {
 };
 
 export class DeadLetters implements BrokerPart {
-  readonly #with: Dependencies;
+  readonly #dependencies: Dependencies;
   readonly #configs: ShareGroupConfigs;
   readonly #sources = new Set<DeadLetterSource>();
   /** In order of arrival, so that a busy share partition cannot starve the others. */
@@ -74,7 +74,7 @@ export class DeadLetters implements BrokerPart {
   #warningsResetAtMs = 0;
 
   constructor(dependencies: Dependencies) {
-    this.#with = dependencies;
+    this.#dependencies = dependencies;
     this.#configs = new ShareGroupConfigs(dependencies.runtime.config, dependencies.image);
   }
 
@@ -86,7 +86,7 @@ export class DeadLetters implements BrokerPart {
   }
 
   tick(): void {
-    const { nowMs } = this.#with.runtime;
+    const { nowMs } = this.#dependencies.runtime;
     if (nowMs >= this.#retryAtMs) this.#resume(nowMs);
     // A job that finishes at once is queued again, and waits for the next turn.
     for (let left = this.#ready.size; left > 0 && this.#running < RUNNING_MAX; left--) {
@@ -98,7 +98,7 @@ export class DeadLetters implements BrokerPart {
   }
 
   nextDeadlineMs(): number {
-    return this.#ready.size > 0 && this.#running < RUNNING_MAX ? this.#with.runtime.nowMs : this.#retryAtMs;
+    return this.#ready.size > 0 && this.#running < RUNNING_MAX ? this.#dependencies.runtime.nowMs : this.#retryAtMs;
   }
 
   /** A new topic, leader, config or ACL may have removed the cause of a failure. */
@@ -118,7 +118,7 @@ export class DeadLetters implements BrokerPart {
   }
 
   #start(job: Job): void {
-    const { runtime, image } = this.#with;
+    const { runtime, image } = this.#dependencies;
     const { source } = job;
     const letters = source.deadLetters(job.size === "batch" ? LETTERS_PER_BATCH_MAX : 1);
     if (letters.length === 0) {
@@ -130,8 +130,8 @@ export class DeadLetters implements BrokerPart {
     const name = settings.deadLetterTopic;
     if (name === null) return this.#complete(job, letters);
     if (name === source.partition.topicName) {
-      const why = "the group consumes its own dead-letter topic, so a copy would fail again";
-      this.#warn(job, `are not dead-lettered: ${why}; set ${DEAD_LETTER_TOPIC} to another topic`);
+      const cause = "the group consumes its own dead-letter topic, so a copy would fail again";
+      this.#warn(job, `are not dead-lettered: ${cause}; set ${DEAD_LETTER_TOPIC} to another topic`);
       return this.#complete(job, letters);
     }
     const denial = this.#denial(source, name, settings);
@@ -147,7 +147,8 @@ export class DeadLetters implements BrokerPart {
 
   /** BA14. It applies without record copies too, because a worker's reason can quote the record. */
   #denial({ partition }: DeadLetterSource, topicName: string, settings: ShareGroupSettings): string | null {
-    const access = settings.deadLetterPrincipal && this.#with.access.of(settings.deadLetterPrincipal, ApiKey.Produce);
+    const access =
+      settings.deadLetterPrincipal && this.#dependencies.access.of(settings.deadLetterPrincipal, ApiKey.Produce);
     if (access === null) return null;
     const needs = [
       ["READ", partition.topicName],
@@ -162,7 +163,7 @@ export class DeadLetters implements BrokerPart {
   }
 
   #build(job: Job, topic: TopicImage, { letters, source, omission }: FailedRecords): void {
-    const { runtime, checks, image } = this.#with;
+    const { runtime, checks, image } = this.#dependencies;
     const { groupId, partition } = job.source;
     const node = { brokerId: runtime.config.nodeId, staticConfigs: runtime.config.properties };
     const messageBytesMax = Number(effectiveTopicValue(image(), topic.name, "max.message.bytes", node));
@@ -184,7 +185,7 @@ export class DeadLetters implements BrokerPart {
   }
 
   #produce(job: Job, { id, name }: TopicImage, records: Uint8Array, letters: readonly DeadLetter[]): void {
-    const { calls, image } = this.#with;
+    const { calls, image } = this.#dependencies;
     // While the records were read, the share partition may have been closed, and its log truncated or deleted.
     if (job.source.deadLetters(1).length === 0) return this.#requeue(job);
     const topic = image().topicsById.get(id);
@@ -220,20 +221,20 @@ export class DeadLetters implements BrokerPart {
     this.#ready.add(job);
   }
 
-  #fail(job: Job, topicName: string, why: string): void {
+  #fail(job: Job, topicName: string, cause: string): void {
     const backoffMs = Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** job.failures++);
     if (job.failures > SILENT_FAILURES_MAX)
-      this.#warn(job, `cannot be written to ${topicName} and are retried: ${why}`);
+      this.#warn(job, `cannot be written to ${topicName} and are retried: ${cause}`);
     // The topic may have room for the record by the next attempt.
     job.size = "batch";
-    job.retryAtMs = this.#with.runtime.nowMs + backoffMs;
+    job.retryAtMs = this.#dependencies.runtime.nowMs + backoffMs;
     this.#retryAtMs = Math.min(this.#retryAtMs, job.retryAtMs);
     this.#running--;
     this.#delayed.add(job);
   }
 
   #warn({ source: { groupId, partition } }: Job, problem: string): void {
-    const { nowMs, logger } = this.#with.runtime;
+    const { nowMs, logger } = this.#dependencies.runtime;
     if (nowMs >= this.#warningsResetAtMs) {
       this.#warnedGroups.clear();
       this.#warningsResetAtMs = nowMs + WARNING_INTERVAL_MS;

@@ -14,7 +14,7 @@ import { afterWrites, type Outcome } from "./acknowledgements.ts";
 import { Acquisition } from "./acquisition.ts";
 import { settleCarried, type SettleSlot } from "./queue-settle.ts";
 import { queueFetchOf } from "./queue-tag-validation.ts";
-import { noteWorkers } from "./recent-workers.ts";
+import { recordWorkers } from "./recent-workers.ts";
 import {
   errorFields,
   invalidRequest,
@@ -32,40 +32,46 @@ const WAIT_MAX_MS = 60_000;
 /** With the wait for the state, this stays below the caller's timeout, so that it learns which records it has locked. */
 const LOCK_WRITE_WAIT_MS = 2_000;
 
-export function queueFetch(asked: ShareRequest, reply: Reply): void {
-  const body = asked.request.body as ShareFetchRequest;
+export function queueFetch(shareRequest: ShareRequest, reply: Reply): void {
+  const body = shareRequest.request.body as ShareFetchRequest;
   const reject = (message: string) => reply(newShareFetchResponse(errorFields(invalidRequest(message))));
   const tag = queueFetchOf(body);
   if (typeof tag === "string") return reject(tag);
   if (body.topics.some(({ partitions }) => partitions.some((row) => row.acknowledgementBatches.length > 0)))
     return reject("A queue request cannot have acknowledgement batches.");
-  if (tag.type === "wait") return wait(asked, body, tag.workers ?? [], reply);
+  if (tag.type === "wait") return wait(shareRequest, body, tag.workers ?? [], reply);
   if (body.maxRecords < 1 || body.maxRecords > QUEUE_LIMITS.recordsMax)
     return reject(`MaxRecords is ${body.maxRecords}; it must be 1 to ${QUEUE_LIMITS.recordsMax}.`);
-  const settled = settleCarried(asked, body);
+  const settled = settleCarried(shareRequest, body);
   if (typeof settled === "string") return reject(settled);
-  receive(asked, tag, settled, reply);
+  receive(shareRequest, tag, settled, reply);
 }
 
 function receive(
-  asked: ShareRequest,
+  shareRequest: ShareRequest,
   { worker, lockMs, isShared = false }: Extract<QueueFetch, { type: "receive" }>,
   settled: readonly SettleSlot[],
   reply: Reply,
 ): void {
-  const body = asked.request.body as ShareFetchRequest;
-  const acquirer = { type: "lease", leaseId: asked.memberId, worker, lockMs, ...(isShared && { isShared }) } as const;
-  const fetch = new WaitingFetch(asked, partitionsOf(body).values(), { acquirer, maxWaitMs: 0 });
+  const body = shareRequest.request.body as ShareFetchRequest;
+  const acquirer = {
+    type: "lease",
+    leaseId: shareRequest.memberId,
+    worker,
+    lockMs,
+    ...(isShared && { isShared }),
+  } as const;
+  const fetch = new WaitingFetch(shareRequest, partitionsOf(body).values(), { acquirer, maxWaitMs: 0 });
   fetch.run(() => {
     const { acquisition } = fetch;
-    noteWorkers(asked, acquisition.slots, [worker]);
+    recordWorkers(shareRequest, acquisition.slots, [worker]);
     // An empty response would claim that the queue has no jobs.
     if (acquisition.recordCount === 0)
       for (const slot of acquisition.slots) if (acquisition.isLoading(slot)) slot.error = STATE_UNAVAILABLE;
     const slots = acquisition.slots.filter(({ error, ranges }) => error !== null || ranges.length > 0);
     const locks = slots.map(({ at, write }): Outcome => ({ at, write, error: null }));
     afterWrites(
-      asked.parts,
+      shareRequest.parts,
       [...locks, ...settled],
       () => {
         const rows = slots.map((slot, index) => {
@@ -87,10 +93,14 @@ function receive(
   });
 }
 
-function wait(asked: ShareRequest, body: ShareFetchRequest, workers: readonly string[], reply: Reply): void {
-  const { parts, groupId, access } = asked;
-  const acquirer = { type: "lease", leaseId: asked.memberId, worker: "", lockMs: null } as const;
-  const acquisition = new Acquisition(asked, partitionsOf(body).values(), { acquirer, maxRecords: 0, maxBytes: 0 });
+function wait(shareRequest: ShareRequest, body: ShareFetchRequest, workers: readonly string[], reply: Reply): void {
+  const { parts, groupId, access } = shareRequest;
+  const acquirer = { type: "lease", leaseId: shareRequest.memberId, worker: "", lockMs: null } as const;
+  const acquisition = new Acquisition(shareRequest, partitionsOf(body).values(), {
+    acquirer,
+    maxRecords: 0,
+    maxBytes: 0,
+  });
   const waitMs = Math.max(0, Math.min(body.maxWaitMs, WAIT_MAX_MS));
   const keys = () => keysOf(groupId, acquisition.slots);
   waitUntil(parts, waitMs, keys, (isExpired) => {
@@ -100,13 +110,13 @@ function wait(asked: ShareRequest, body: ShareFetchRequest, workers: readonly st
       (slot) => isAllowed && (slot.error !== null || acquisition.hasRecords(slot)),
     );
     if (slots.length === 0 && isAllowed && !isExpired) return false;
-    noteWorkers(asked, acquisition.slots, workers);
+    recordWorkers(shareRequest, acquisition.slots, workers);
     const rows = slots.map(({ at, share, error }) => {
       const row = Object.assign(emptyRow(at), errorFields(error));
       if (error === null) row.unknownTags = [fetchedTag({ stateEpoch: share!.machine!.stateEpoch })];
       return [at, row] as const;
     });
-    reply(newShareFetchResponse(responseFields(asked, rows)));
+    reply(newShareFetchResponse(responseFields(shareRequest, rows)));
     return true;
   });
 }

@@ -35,9 +35,9 @@ export interface SettleSlot extends ShareSlot, Outcome {
   results: readonly SettleResult[] | null;
 }
 
-export function queueSettle(asked: ShareRequest, reply: Reply): void {
-  const { parts, groupId } = asked;
-  const body = asked.request.body as ShareAcknowledgeRequest;
+export function queueSettle(shareRequest: ShareRequest, reply: Reply): void {
+  const { parts, groupId } = shareRequest;
+  const body = shareRequest.request.body as ShareAcknowledgeRequest;
   const slots = isSettleRequest(body) ? slotsOf(body) : 'The queue tag must have the type "settle".';
   if (typeof slots === "string") return reply(newShareAcknowledgeResponse(errorFields(invalidRequest(slots))));
   const respond = () => {
@@ -49,11 +49,11 @@ export function queueSettle(asked: ShareRequest, reply: Reply): void {
       if (error === null) row.unknownTags = [jsonTag(QUEUE_TAG, results)];
       return [at, row] as const;
     });
-    reply(newShareAcknowledgeResponse(responseFields(asked, rows)));
+    reply(newShareAcknowledgeResponse(responseFields(shareRequest, rows)));
   };
   const keys = () => keysOf(groupId, slots);
   waitUntil(parts, LOAD_WAIT_MS, keys, (isExpired) => {
-    const waiting = slots.filter((slot) => slot.results === null && !trySettle(asked, slot));
+    const waiting = slots.filter((slot) => slot.results === null && !trySettle(shareRequest, slot));
     if (waiting.length > 0 && !isExpired) return false;
     for (const slot of waiting) slot.error = STATE_UNAVAILABLE;
     afterWrites(parts, slots, respond);
@@ -62,18 +62,18 @@ export function queueSettle(asked: ShareRequest, reply: Reply): void {
 }
 
 /** Applies the settlements of a receive that need no waiting (SH45). Returns an error message if they are invalid. */
-export function settleCarried(asked: ShareRequest, body: Body): readonly SettleSlot[] | string {
+export function settleCarried(shareRequest: ShareRequest, body: Body): readonly SettleSlot[] | string {
   const topics = body.topics.map(({ topicId, partitions }) => ({
     topicId,
     partitions: partitions.filter(hasQueueTag),
   }));
   const slots = slotsOf({ topics });
-  return typeof slots === "string" ? slots : slots.filter((slot) => trySettle(asked, slot));
+  return typeof slots === "string" ? slots : slots.filter((slot) => trySettle(shareRequest, slot));
 }
 
 /** False if the slot must wait. */
-function trySettle(asked: ShareRequest, slot: SettleSlot): boolean {
-  const share = openSlot(asked, slot);
+function trySettle(shareRequest: ShareRequest, slot: SettleSlot): boolean {
+  const share = openSlot(shareRequest, slot);
   if (share === null) return true;
   const { machine, endOffset } = share;
   // A result that changes nothing is not written, so only a confirmed state can give it.
@@ -84,7 +84,7 @@ function trySettle(asked: ShareRequest, slot: SettleSlot): boolean {
   }
   const isAhead = slot.settlements.some(({ offset }) => offset >= endOffset);
   if (isAhead && settledEndOffset(share.partition, share.readsCommitted) === null) return false;
-  const now = nowOf(asked.parts.runtime);
+  const now = nowOf(shareRequest.parts.runtime);
   slot.results = slot.settlements.map((settlement) => machine.settle(settlement, endOffset, now));
   slot.write = { share, machine, sequence: machine.requiredSequence };
   share.changed();

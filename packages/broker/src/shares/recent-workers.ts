@@ -10,7 +10,7 @@ const NAMES_MAX = 1_000;
 const seenByShare = new WeakMap<HostedShare, Map<string, number>>();
 
 /** One partition of the request is enough, because a listing merges all of them. */
-export function noteWorkers({ parts }: ShareRequest, slots: readonly ShareSlot[], names: readonly string[]): void {
+export function recordWorkers({ parts }: ShareRequest, slots: readonly ShareSlot[], names: readonly string[]): void {
   const share = slots.find(({ error }) => error === null)?.share;
   if (!share) return;
   const { nowMs } = parts.runtime;

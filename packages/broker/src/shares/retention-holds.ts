@@ -51,7 +51,7 @@ interface Consumers {
 type OnLimit = (offset: number, reason: string) => void;
 
 export class RetentionHolds {
-  readonly #with: Dependencies;
+  readonly #dependencies: Dependencies;
   #cached: { readonly consumers: Consumers; readonly untilMs: number } | null = null;
   /** Bounded by the checks that retention runs at once. */
   readonly #waiting: ((consumers: Consumers) => void)[] = [];
@@ -61,7 +61,7 @@ export class RetentionHolds {
   readonly #archiving = new WeakMap<HostedShare, { readonly offset: number; readonly sinceMs: number }>();
 
   constructor(dependencies: Dependencies) {
-    this.#with = dependencies;
+    this.#dependencies = dependencies;
   }
 
   /** Calls `onLimit` once, now or later, with the offset below which records may be deleted during that call. */
@@ -71,7 +71,7 @@ export class RetentionHolds {
       const at = { topicId: partition.topicId, partitionIndex: partition.index };
       const opened = [...(startOffsets.get(partition.log.descriptor.key) ?? [])]
         .filter(([, startOffset]) => startOffset < expiredOffset)
-        .map(([groupId]) => this.#with.open(groupId, at));
+        .map(([groupId]) => this.#dependencies.open(groupId, at));
       const shares = opened.filter((share) => share instanceof HostedShare);
       const tryComplete = (_nowMs: number, isExpired: boolean) => {
         const progress = shares.map((share) => prepare(share, expiredOffset));
@@ -86,9 +86,9 @@ export class RetentionHolds {
         else onLimit(offset, reason);
         return true;
       };
-      const { nowMs } = this.#with.runtime;
+      const { nowMs } = this.#dependencies.runtime;
       if (tryComplete(nowMs, false)) return;
-      this.#with.purgatory.park(
+      this.#dependencies.purgatory.park(
         { deadlineMs: nowMs + WAIT_MS, keys: shares.map(({ key }) => key), tryComplete },
         nowMs,
       );
@@ -96,7 +96,7 @@ export class RetentionHolds {
   }
 
   #postpones(partition: Partition, isKnown: boolean): boolean {
-    const { nowMs } = this.#with.runtime;
+    const { nowMs } = this.#dependencies.runtime;
     const { leaderEpoch } = partition;
     const earlier = this.#postponed.get(partition);
     // An outage during an earlier leadership may have ended long ago.
@@ -109,7 +109,7 @@ export class RetentionHolds {
   #retainedBy(share: HostedShare, expiredOffset: number, isScanned: boolean): number {
     const { machine, delays } = share;
     if (!machine || !delays) return expiredOffset;
-    const now = nowOf(this.#with.runtime);
+    const now = nowOf(this.#dependencies.runtime);
     const retained = machine.retainedOffset(expiredOffset, now);
     share.changed();
     const offset = machine.archivingOffset;
@@ -119,11 +119,11 @@ export class RetentionHolds {
   }
 
   #withConsumers(use: (consumers: Consumers) => void): void {
-    const { runtime, calls, loaded } = this.#with;
+    const { runtime, calls, loaded } = this.#dependencies;
     if (this.#cached && runtime.nowMs < this.#cached.untilMs) return use(this.#cached.consumers);
     if (this.#waiting.push(use) > 1) return;
     const queueIds = new Set(this.#queueIds());
-    const { topicsById } = this.#with.image();
+    const { topicsById } = this.#dependencies.image();
     // A queue resumes on a topic that was created again, which has another id.
     for (const [groupId, topicIds] of this.#topicIds)
       if (!queueIds.has(groupId) || topicIds.values().some((id) => !topicsById.has(id))) this.#topicIds.delete(groupId);
@@ -133,7 +133,7 @@ export class RetentionHolds {
         key,
         (consumers.startOffsets.get(key) ?? new Map<string, number>()).set(groupId, startOffset),
       );
-    const byCoordinator = Map.groupBy(queueIds, (groupId) => this.#with.coordinatorOf(groupId));
+    const byCoordinator = Map.groupBy(queueIds, (groupId) => this.#dependencies.coordinatorOf(groupId));
     if (byCoordinator.delete(null)) consumers.unavailable.clear();
     byCoordinator.delete(-1);
     let pending = byCoordinator.size;
@@ -167,7 +167,7 @@ export class RetentionHolds {
   }
 
   *#queueIds(): Iterable<string> {
-    const image = this.#with.image();
+    const image = this.#dependencies.image();
     if (!servesShareGroups(image)) return;
     for (const [key, own] of image.configs)
       if (key.startsWith(GROUP_PREFIX) && hasQueueConfigs(own)) yield key.slice(GROUP_PREFIX.length);

@@ -95,11 +95,14 @@ export interface ShareSlot {
 
 /** The slot's current instance; null if the slot has an error. Call it each time that the request is woken. */
 export function openSlot(
-  asked: Pick<ShareRequest, "parts" | "access" | "groupId">,
+  shareRequest: Pick<ShareRequest, "parts" | "access" | "groupId">,
   slot: ShareSlot,
 ): HostedShare | null {
   const opened =
-    slot.error ?? denialOf(asked, slot.at) ?? slot.share?.loadError ?? asked.parts.shares.open(asked.groupId, slot.at);
+    slot.error ??
+    denialOf(shareRequest, slot.at) ??
+    slot.share?.loadError ??
+    shareRequest.parts.shares.open(shareRequest.groupId, slot.at);
   if (opened instanceof HostedShare) return (slot.share = opened);
   slot.error = opened;
   return null;

@@ -24,12 +24,12 @@ export interface FetchTerms {
   readonly acquirer: Acquirer;
   readonly maxWaitMs: number;
   /** The request ends without records once `isSuperseded` returns true, which is checked when `key` is touched. */
-  readonly session?: { readonly key: string; isOver(): boolean };
+  readonly session?: { readonly key: string; isSuperseded(): boolean };
 }
 
 export class WaitingFetch {
   readonly acquisition: Acquisition;
-  readonly #asked: ShareRequest;
+  readonly #request: ShareRequest;
   readonly #terms: FetchTerms;
   readonly #minBytes: number;
   readonly #quotaClient: QuotaClient | null;
@@ -38,11 +38,11 @@ export class WaitingFetch {
   #loadAtMs: number | null = null;
   #throttleTimeMs = 0;
 
-  constructor(asked: ShareRequest, partitions: Iterable<TopicIdPartition>, terms: FetchTerms) {
-    const { parts, request, from } = asked;
+  constructor(shareRequest: ShareRequest, partitions: Iterable<TopicIdPartition>, terms: FetchTerms) {
+    const { parts, request, from } = shareRequest;
     const { runtime, quotas } = parts;
     const body = request.body as ShareFetchRequest;
-    this.#asked = asked;
+    this.#request = shareRequest;
     this.#terms = terms;
     this.#quotaClient = quotas.isActive && isMetered(request, from) ? quotaClient(request, from) : null;
     const quotaBytes = this.#quotaClient === null ? Infinity : quotas.maxFetchBytes(this.#quotaClient);
@@ -50,7 +50,7 @@ export class WaitingFetch {
     this.#minBytes = terms.acquirer.type === "lease" ? 0 : Math.min(body.minBytes, maxBytes);
     this.#maxWaitAtMs = runtime.nowMs + Math.max(0, terms.maxWaitMs);
     const limits = { acquirer: terms.acquirer, maxRecords: body.maxRecords, maxBytes };
-    this.acquisition = new Acquisition(asked, partitions, limits);
+    this.acquisition = new Acquisition(shareRequest, partitions, limits);
   }
 
   /** Calls `onDone` once, now or in a later turn. */
@@ -68,14 +68,14 @@ export class WaitingFetch {
   }
 
   responseOf(rows: Iterable<readonly [TopicIdPartition, ShareFetchResponsePartitionData]>): ShareFetchResponse {
-    const response = newShareFetchResponse(responseFields(this.#asked, rows));
+    const response = newShareFetchResponse(responseFields(this.#request, rows));
     response.throttleTimeMs = this.#throttleTimeMs;
     if (this.acquisition.holds) attachHolds(response, this.acquisition.holds);
     return response;
   }
 
   #park(onDone: () => void): void {
-    const { parts, groupId } = this.#asked;
+    const { parts, groupId } = this.#request;
     const { session } = this.#terms;
     const keys = keysOf(groupId, this.acquisition.slots);
     if (session) keys.push(session.key);
@@ -97,10 +97,10 @@ export class WaitingFetch {
   /** Returns whether the request is complete. */
   #attempt(isEvicted: boolean): boolean {
     const { acquisition } = this;
-    const { parts, access, groupId } = this.#asked;
+    const { parts, access, groupId } = this.#request;
     const { nowMs } = parts.runtime;
     const isAllowed = servesShareGroups(parts.image()) && access?.allows("READ", "GROUP", groupId) !== false;
-    if (!isAllowed || this.#terms.session?.isOver() || acquisition.slots.length === 0) return this.#finish();
+    if (!isAllowed || this.#terms.session?.isSuperseded() || acquisition.slots.length === 0) return this.#finish();
     acquisition.open();
     if (this.#charge(0) > 0) return this.#finish();
     const isLate = nowMs >= this.#maxWaitAtMs;
@@ -121,13 +121,13 @@ export class WaitingFetch {
 
   /** Returns the throttle time. */
   #charge(bytes: number): number {
-    const { quotas, runtime } = this.#asked.parts;
+    const { quotas, runtime } = this.#request.parts;
     if (this.#quotaClient === null) return 0;
     return (this.#throttleTimeMs = quotas.record("consumer_byte_rate", this.#quotaClient, bytes, runtime.nowMs));
   }
 
   #finish(): true {
-    const { parts, request, from } = this.#asked;
+    const { parts, request, from } = this.#request;
     if (this.acquisition.sizeBytes > 0) this.#charge(this.acquisition.sizeBytes);
     for (const { share, ranges, batches } of this.acquisition.slots) {
       if (share === null || ranges.length === 0) continue;

@@ -7,21 +7,21 @@ import type { MetadataDelta, MetadataImage } from "@vitrine/metadata";
 import { COMPRESSIONS, crc32c } from "@vitrine/protocol";
 import type { PushTelemetryRequest } from "@vitrine/protocol/types";
 import { PushedMetrics } from "./pushed-metrics.ts";
-import { type ClientFacts, Subscriptions, type Wanted } from "./subscriptions.ts";
+import { type ClientAttributes, Subscriptions, type ClientSubscription } from "./subscriptions.ts";
 
 /** The state of one client instance id. */
 interface Instance {
-  readonly wanted: Wanted;
+  readonly subscription: ClientSubscription;
   readonly subscriptionId: number;
   /** The version of the subscriptions from which this entry was computed. */
   readonly version: number;
-  askedMs: number;
+  subscribedMs: number;
   pushedMs: number;
   isTerminating: boolean;
   lastError: ErrorName;
 }
 
-export interface Subscribed extends Wanted {
+export interface Subscribed extends ClientSubscription {
   readonly instanceId: Uuid;
   readonly subscriptionId: number;
 }
@@ -54,33 +54,38 @@ export class ClientTelemetry {
   }
 
   /** GetTelemetrySubscriptions. A client without an id gets one. */
-  subscribe(asked: Uuid, facts: ClientFacts, nowMs: number): Result<Subscribed> {
-    const instanceId = asked === ZERO_UUID ? randomUuid(this.#random) : asked;
-    const instance = this.#instance(instanceId, facts);
-    const { wanted, subscriptionId, lastError } = instance;
-    const isEarly = nowMs - Math.max(instance.askedMs, instance.pushedMs) < wanted.intervalMs;
-    if (!isEarly) instance.askedMs = nowMs;
+  subscribe(requested: Uuid, attributes: ClientAttributes, nowMs: number): Result<Subscribed> {
+    const instanceId = requested === ZERO_UUID ? randomUuid(this.#random) : requested;
+    const instance = this.#instance(instanceId, attributes);
+    const { subscription, subscriptionId, lastError } = instance;
+    const isEarly = nowMs - Math.max(instance.subscribedMs, instance.pushedMs) < subscription.intervalMs;
+    if (!isEarly) instance.subscribedMs = nowMs;
     else if (lastError !== "UNKNOWN_SUBSCRIPTION_ID" && lastError !== "UNSUPPORTED_COMPRESSION_TYPE")
       return { ok: false, error: "THROTTLING_QUOTA_EXCEEDED" };
     instance.lastError = "NONE";
-    return { ok: true, instanceId, subscriptionId, ...wanted };
+    return { ok: true, instanceId, subscriptionId, ...subscription };
   }
 
   /** Validates a PushTelemetry request before its payload is decoded. */
-  admit(request: PushTelemetryRequest, facts: ClientFacts, nowMs: number): Result<{ readonly intervalMs: number }> {
+  admit(
+    request: PushTelemetryRequest,
+    attributes: ClientAttributes,
+    nowMs: number,
+  ): Result<{ readonly intervalMs: number }> {
     const { clientInstanceId, terminating } = request;
     if (clientInstanceId === ZERO_UUID) return { ok: false, error: "INVALID_REQUEST" };
-    const instance = this.#instance(clientInstanceId, facts);
-    const error = this.#refusal(instance, request, nowMs);
+    const instance = this.#instance(clientInstanceId, attributes);
+    const error = this.#validatePush(instance, request, nowMs);
     instance.isTerminating = terminating;
     instance.lastError = error ?? "NONE";
-    return error === null ? { ok: true, intervalMs: instance.wanted.intervalMs } : { ok: false, error };
+    return error === null ? { ok: true, intervalMs: instance.subscription.intervalMs } : { ok: false, error };
   }
 
-  #refusal(instance: Instance, request: PushTelemetryRequest, nowMs: number): ErrorName | null {
+  #validatePush(instance: Instance, request: PushTelemetryRequest, nowMs: number): ErrorName | null {
     if (instance.isTerminating) return "INVALID_REQUEST";
     // The first push after GetTelemetrySubscriptions is always allowed, because clients add jitter to it.
-    const isDue = instance.askedMs > instance.pushedMs || nowMs - instance.pushedMs >= instance.wanted.intervalMs;
+    const isDue =
+      instance.subscribedMs > instance.pushedMs || nowMs - instance.pushedMs >= instance.subscription.intervalMs;
     if (isDue) instance.pushedMs = nowMs;
     else if (!request.terminating) return "THROTTLING_QUOTA_EXCEEDED";
     if (request.subscriptionId !== instance.subscriptionId) return "UNKNOWN_SUBSCRIPTION_ID";
@@ -88,16 +93,16 @@ export class ClientTelemetry {
     return request.metrics.length > this.#maxBytes ? "TELEMETRY_TOO_LARGE" : null;
   }
 
-  #instance(id: Uuid, facts: ClientFacts): Instance {
+  #instance(id: Uuid, attributes: ClientAttributes): Instance {
     let instance = this.#instances.get(id);
     this.#instances.delete(id);
     if (instance?.version !== this.#version) {
-      const wanted = this.#subscriptions.of({ ...facts, client_instance_id: id });
+      const subscription = this.#subscriptions.of({ ...attributes, client_instance_id: id });
       instance = {
-        wanted,
-        subscriptionId: subscriptionIdOf(id, wanted),
+        subscription,
+        subscriptionId: subscriptionIdOf(id, subscription),
         version: this.#version,
-        askedMs: -Infinity,
+        subscribedMs: -Infinity,
         pushedMs: -Infinity,
         isTerminating: false,
         lastError: "NONE",
@@ -110,6 +115,6 @@ export class ClientTelemetry {
 }
 
 /** The id is the same on every broker, because a client may subscribe at one broker and push to another. */
-function subscriptionIdOf(id: Uuid, { metrics, intervalMs }: Wanted): number {
+function subscriptionIdOf(id: Uuid, { metrics, intervalMs }: ClientSubscription): number {
   return crc32c(new TextEncoder().encode(`${id} ${intervalMs} ${metrics.join(",")}`)) | 0;
 }

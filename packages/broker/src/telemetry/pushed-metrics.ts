@@ -17,7 +17,7 @@ const POINTS_MAX = 30;
 const TEXT_MAX = 200;
 /** A client expires after this many missed pushes. */
 const REPORTS_MISSED = 3;
-const KEPT_MS_MIN = 60_000;
+const RETENTION_MS_MIN = 60_000;
 
 export class PushedMetrics {
   /** Least recently active first. */
@@ -33,7 +33,7 @@ export class PushedMetrics {
     const known = new Map(before?.series.map((series) => [keyOf(series.metric, series.attributes), series]));
     const series = new Map<string, PushedSeries>();
     for (const { name, attributes: all, kind, value } of metrics) {
-      const [metric, attributes] = [cut(name), cut(all)];
+      const [metric, attributes] = [truncate(name), truncate(all)];
       const key = keyOf(metric, attributes);
       if (series.size >= SERIES_MAX && !series.has(key)) continue;
       const old = known.get(key);
@@ -44,10 +44,10 @@ export class PushedMetrics {
     this.#clients.delete(client.instanceId);
     this.#clients.set(client.instanceId, {
       ...client,
-      clientId: cut(client.clientId),
+      clientId: truncate(client.clientId),
       pushedAtMs: at.wallMs,
       pushedMs: at.nowMs,
-      endMs: at.nowMs + Math.max(KEPT_MS_MIN, REPORTS_MISSED * at.intervalMs),
+      endMs: at.nowMs + Math.max(RETENTION_MS_MIN, REPORTS_MISSED * at.intervalMs),
       series: [...series.values()],
     });
     if (this.#clients.size > CLIENTS_MAX) this.#clients.delete(this.#clients.keys().next().value!);
@@ -65,7 +65,7 @@ function keyOf(metric: string, attributes: string): string {
 }
 
 /** Copies the prefix, because a slice would keep the original string in memory. */
-function cut(text: string): string {
+function truncate(text: string): string {
   if (text.length <= TEXT_MAX) return text;
   return new TextDecoder().decode(new TextEncoder().encode(text.slice(0, TEXT_MAX)));
 }

@@ -12,10 +12,10 @@ import {
 } from "@vitrine/metadata";
 
 /** An attribute is null if the client did not send it. */
-export type ClientFacts = Readonly<Record<ClientMatch, string | null>>;
+export type ClientAttributes = Readonly<Record<ClientMatch, string | null>>;
 
 /** The merged subscription of one client. */
-export interface Wanted {
+export interface ClientSubscription {
   /** Metric name prefixes, or `*` for all. They are sorted, so that every broker computes the same subscription id. */
   readonly metrics: readonly string[];
   readonly intervalMs: number;
@@ -48,7 +48,7 @@ export class Subscriptions {
       });
   }
 
-  of(client: ClientFacts): Wanted {
+  of(client: ClientAttributes): ClientSubscription {
     const matching = this.#all.filter(({ patterns }) =>
       patterns.every(({ match, pattern }) => pattern.test(client[match] ?? "")),
     );

@@ -7,33 +7,33 @@ import type { BatchFacts } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";
 import type { Partition } from "@vitrine/replication";
 
-interface Beginning {
+interface FirstSequence {
   readonly partition: Partition;
   readonly leaderEpoch: number;
   /** The lowest base sequence of the batches that were received but not appended. */
   lowestSequence: number;
 }
 
-export type ProducerAt = Pick<BatchFacts, "producerId" | "producerEpoch">;
+export type ProducerIdAndEpoch = Pick<BatchFacts, "producerId" | "producerEpoch">;
 
 /** Bounds the entries of producers that were rejected and never retried. The oldest is evicted. */
-const BEGINNINGS_MAX = 10_000;
+const ENTRIES_MAX = 10_000;
 
 export class FirstSequences {
-  readonly #beginnings = new Map<string, Beginning>();
+  readonly #entries = new Map<string, FirstSequence>();
 
   /** Records a received batch, unless its producer has already written to the partition. */
   arrived(partition: Partition, facts: BatchFacts): void {
     if (hasWritten(partition, facts)) return;
     const key = producerKey(partition, facts);
     const { leaderEpoch } = partition;
-    const known = this.#beginnings.get(key);
+    const known = this.#entries.get(key);
     if (known?.leaderEpoch === leaderEpoch) {
       known.lowestSequence = Math.min(known.lowestSequence, facts.baseSequence);
       return;
     }
-    this.#beginnings.set(key, { partition, leaderEpoch, lowestSequence: facts.baseSequence });
-    if (this.#beginnings.size > BEGINNINGS_MAX) this.#beginnings.delete(this.#beginnings.keys().next().value!);
+    this.#entries.set(key, { partition, leaderEpoch, lowestSequence: facts.baseSequence });
+    if (this.#entries.size > ENTRIES_MAX) this.#entries.delete(this.#entries.keys().next().value!);
   }
 
   /**
@@ -42,32 +42,30 @@ export class FirstSequences {
    */
   isAhead(partition: Partition, facts: BatchFacts, isV2: boolean): boolean {
     if (hasWritten(partition, facts)) return false;
-    const first = isV2
-      ? 0
-      : (this.#beginnings.get(producerKey(partition, facts))?.lowestSequence ?? facts.baseSequence);
+    const first = isV2 ? 0 : (this.#entries.get(producerKey(partition, facts))?.lowestSequence ?? facts.baseSequence);
     return facts.baseSequence > first;
   }
 
   /** Called when the producer's first batch is appended, or its transaction ends. */
   forget(key: string): void {
-    this.#beginnings.delete(key);
+    this.#entries.delete(key);
   }
 
   /** Drops the entries of earlier leader epochs. */
   applyDelta(): void {
-    for (const [key, { partition, leaderEpoch }] of this.#beginnings)
-      if (partition.leaderEpoch !== leaderEpoch) this.#beginnings.delete(key);
+    for (const [key, { partition, leaderEpoch }] of this.#entries)
+      if (partition.leaderEpoch !== leaderEpoch) this.#entries.delete(key);
   }
 }
 
 /** Markers do not count, because they have no sequence number (L33). */
-function hasWritten({ log }: Partition, { producerId }: ProducerAt): boolean {
+function hasWritten({ log }: Partition, { producerId }: ProducerIdAndEpoch): boolean {
   return (log.producers.get(producerId)?.batches.length ?? 0) > 0;
 }
 
 export function producerKey(
   { log }: Partition,
-  { producerId, producerEpoch }: ProducerAt,
+  { producerId, producerEpoch }: ProducerIdAndEpoch,
 ): `${LogKey} ${number} ${number}` {
   return `${log.descriptor.key} ${producerId} ${producerEpoch}`;
 }

@@ -23,7 +23,7 @@ interface Delivery {
   readonly markers: MarkersToWrite;
   /** Called with partitions that have their marker or no longer exist. */
   readonly onWritten: (partitions: readonly TopicPartition[]) => void;
-  isOver: boolean;
+  isCancelled: boolean;
 }
 
 const RETRY_MS = 50;
@@ -55,10 +55,10 @@ export class MarkerDelivery implements BrokerPart {
    * coordinator that is unloaded; its successor sends the markers again.
    */
   deliver(markers: MarkersToWrite, onWritten: (partitions: readonly TopicPartition[]) => void): () => void {
-    const delivery: Delivery = { markers, onWritten, isOver: false };
+    const delivery: Delivery = { markers, onWritten, isCancelled: false };
     this.#route(markers.partitions.map((at) => ({ delivery, at })));
     return () => {
-      delivery.isOver = true;
+      delivery.isCancelled = true;
     };
   }
 
@@ -78,17 +78,17 @@ export class MarkerDelivery implements BrokerPart {
 
   #route(markers: readonly Marker[]): void {
     const { topicsByName, brokers } = this.#image();
-    const gone = new Map<Delivery, TopicPartition[]>();
+    const deleted = new Map<Delivery, TopicPartition[]>();
     for (const marker of markers) {
       const { delivery, at } = marker;
-      if (delivery.isOver) continue;
+      if (delivery.isCancelled) continue;
       const partition = topicsByName.get(at.topic)?.partitions.get(at.partition);
       const leader = partition && brokers.get(partition.leader);
-      if (!partition) append(gone, delivery, at);
+      if (!partition) append(deleted, delivery, at);
       else if (!leader || leader.fenced) this.#stall(marker);
       else append(this.#queues, partition.leader, marker);
     }
-    for (const [delivery, partitions] of gone) this.#runtime.enqueue(() => delivery.onWritten(partitions));
+    for (const [delivery, partitions] of deleted) this.#runtime.enqueue(() => delivery.onWritten(partitions));
     if (this.#isFlushing || this.#queues.size === 0) return;
     this.#isFlushing = true;
     // Send in the next turn, so that all markers of this turn share a request.
@@ -107,19 +107,19 @@ export class MarkerDelivery implements BrokerPart {
     const inFlight = this.#inFlight.get(to) ?? 0;
     const queue = this.#queues.get(to);
     if (!queue || inFlight >= IN_FLIGHT_MAX) return;
-    const sent = queue.splice(0, REQUEST_MARKERS_MAX).filter(({ delivery }) => !delivery.isOver);
+    const sent = queue.splice(0, REQUEST_MARKERS_MAX).filter(({ delivery }) => !delivery.isCancelled);
     if (queue.length === 0) this.#queues.delete(to);
     if (sent.length === 0) return;
     this.#inFlight.set(to, inFlight + 1);
-    const ask = { apiKey: ApiKey.WriteTxnMarkers, body: requestOf(sent) };
-    this.#calls.call<WriteTxnMarkersResponse>(to, "transactions", ask, (response) => {
+    const request = { apiKey: ApiKey.WriteTxnMarkers, body: requestOf(sent) };
+    this.#calls.call<WriteTxnMarkersResponse>(to, "transactions", request, (response) => {
       this.#inFlight.set(to, this.#inFlight.get(to)! - 1);
-      this.#take(sent, response);
+      this.#onResponse(sent, response);
       this.#send(to);
     });
   }
 
-  #take(sent: readonly Marker[], response: WriteTxnMarkersResponse | null): void {
+  #onResponse(sent: readonly Marker[], response: WriteTxnMarkersResponse | null): void {
     const codes = new Map<string, number>();
     for (const { producerId, topics } of response?.markers ?? [])
       for (const { name, partitions } of topics)
@@ -136,22 +136,22 @@ export class MarkerDelivery implements BrokerPart {
           break;
         case "INVALID_PRODUCER_EPOCH":
           // The producer has a later epoch, so this transaction has already ended in the partition.
-          this.#tellRefusal(marker, error);
+          this.#logRejection(marker, error);
           append(written, delivery, at);
           break;
         case "TRANSACTION_COORDINATOR_FENCED":
           // A newer coordinator sends all markers of this transaction.
-          this.#tellRefusal(marker, error);
-          delivery.isOver = true;
+          this.#logRejection(marker, error);
+          delivery.isCancelled = true;
           break;
         default:
           this.#stall(marker);
       }
     }
-    for (const [delivery, partitions] of written) if (!delivery.isOver) delivery.onWritten(partitions);
+    for (const [delivery, partitions] of written) if (!delivery.isCancelled) delivery.onWritten(partitions);
   }
 
-  #tellRefusal({ delivery, at }: Marker, error: ErrorName): void {
+  #logRejection({ delivery, at }: Marker, error: ErrorName): void {
     const { transactionalId, producerId, producerEpoch } = delivery.markers;
     this.#runtime.logger(
       "warn",

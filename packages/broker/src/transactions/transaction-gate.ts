@@ -10,7 +10,7 @@ import { errorFromCode, type ErrorName, type NodeId } from "@vitrine/core";
 import {
   ApiKey,
   newAddPartitionsToTxnRequest,
-  type AddPartitionsToTxnRequestAddPartitionsToTxnTransaction as AskedTransaction,
+  type AddPartitionsToTxnRequestAddPartitionsToTxnTransaction as RequestTransaction,
   type AddPartitionsToTxnResponse,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
@@ -18,7 +18,7 @@ import type { BrokerCalls } from "../requests/broker-calls.ts";
 import type { BrokerPart } from "../runtime/broker-part.ts";
 import type { TransactionMarker } from "../coordinators/coordinator-machine.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import { FirstSequences, producerKey, type ProducerAt } from "./first-sequences.ts";
+import { FirstSequences, producerKey, type ProducerIdAndEpoch } from "./first-sequences.ts";
 
 export interface TransactionWriter {
   readonly transactionalId: string;
@@ -29,25 +29,25 @@ export interface TransactionWriter {
 type EndOfTransaction = Pick<TransactionMarker, "producerId" | "producerEpoch" | "transactionVersion">;
 
 /** `error` is null if the partition is in the transaction. */
-type Answered = (error: ErrorName | null) => void;
+type OnResult = (error: ErrorName | null) => void;
 
-interface Entrance {
+interface Verification {
   readonly writer: TransactionWriter;
   readonly partition: Partition;
   readonly leaderEpoch: number;
   /** "verify": the client is responsible for adding the partition. */
   readonly mode: "verify" | "add";
   /** The callbacks that wait for the result, in order; null once the verification has succeeded. */
-  waiting: Answered[] | null;
+  waiting: OnResult[] | null;
   /** A marker has since been written, so the result refers to a transaction that has ended. */
-  isOver: boolean;
+  hasTransactionEnded: boolean;
   /** The deadline for retries after CONCURRENT_TRANSACTIONS. */
   readonly giveUpAtMs: number;
-  pauseMs: number;
+  backoffMs: number;
 }
 
 /** The initial backoff after CONCURRENT_TRANSACTIONS. Completing a transaction takes a few milliseconds. */
-const FIRST_PAUSE_MS = 2;
+const INITIAL_BACKOFF_MS = 2;
 
 export class TransactionGate implements BrokerPart {
   readonly firstSequences = new FirstSequences();
@@ -58,10 +58,10 @@ export class TransactionGate implements BrokerPart {
    * Keyed by partition, producer id and epoch, because a fenced producer may still send. Bounded by the waiting batches
    * (B67) and the verified transactions that have not written yet.
    */
-  readonly #entrances = new Map<string, Entrance>();
+  readonly #verifications = new Map<string, Verification>();
   /** The verifications to send in the next turn, by coordinator. */
-  readonly #queues = new Map<NodeId, Entrance[]>();
-  readonly #pausing = new Map<Entrance, number>();
+  readonly #queues = new Map<NodeId, Verification[]>();
+  readonly #retryTimes = new Map<Verification, number>();
   #isFlushing = false;
 
   constructor(runtime: Runtime, calls: BrokerCalls, coordinatorOf: (transactionalId: string) => NodeId | null) {
@@ -74,45 +74,49 @@ export class TransactionGate implements BrokerPart {
    * Verifies that the partition is in the transaction, or adds it. The callback is called once, in this turn or a later
    * one, and in call order for each producer and partition.
    */
-  enter(partition: Partition, writer: TransactionWriter, mode: "verify" | "add", onAnswered: Answered): void {
+  verify(partition: Partition, writer: TransactionWriter, mode: "verify" | "add", onResult: OnResult): void {
     const key = producerKey(partition, writer);
-    const known = this.#entrances.get(key);
-    const isKnown = known?.leaderEpoch === partition.leaderEpoch && !known.isOver;
+    const known = this.#verifications.get(key);
+    const isKnown = known?.leaderEpoch === partition.leaderEpoch && !known.hasTransactionEnded;
     if (isKnown && known.waiting) {
-      known.waiting.push(onAnswered);
+      known.waiting.push(onResult);
       return;
     }
     if (isKnown || isOpen(partition, writer)) {
-      onAnswered(null);
+      onResult(null);
       return;
     }
     const { nowMs, settings } = this.#runtime;
-    const entrance: Entrance = {
+    const verification: Verification = {
       writer,
       partition,
       leaderEpoch: partition.leaderEpoch,
       mode,
-      waiting: [onAnswered],
-      isOver: false,
+      waiting: [onResult],
+      hasTransactionEnded: false,
       giveUpAtMs: nowMs + settings.addPartitionsRetryMaxMs,
-      pauseMs: FIRST_PAUSE_MS,
+      backoffMs: INITIAL_BACKOFF_MS,
     };
-    this.#entrances.set(key, entrance);
-    this.#ask(entrance);
+    this.#verifications.set(key, verification);
+    this.#enqueue(verification);
   }
 
   /** Whether a transactional batch may be appended now. */
-  admits(partition: Partition, producer: ProducerAt): boolean {
+  admits(partition: Partition, producer: ProducerIdAndEpoch): boolean {
     if (isOpen(partition, producer)) return true;
-    const entrance = this.#entrances.get(producerKey(partition, producer));
-    return entrance?.waiting === null && !entrance.isOver && entrance.leaderEpoch === partition.leaderEpoch;
+    const verification = this.#verifications.get(producerKey(partition, producer));
+    return (
+      verification?.waiting === null &&
+      !verification.hasTransactionEnded &&
+      verification.leaderEpoch === partition.leaderEpoch
+    );
   }
 
   /** Called after a transactional append. From then on, the log's producer state tracks the transaction. */
-  begun(partition: Partition, producer: ProducerAt): void {
+  begun(partition: Partition, producer: ProducerIdAndEpoch): void {
     const key = producerKey(partition, producer);
     this.firstSequences.forget(key);
-    if (this.#entrances.get(key)?.waiting === null) this.#entrances.delete(key);
+    if (this.#verifications.get(key)?.waiting === null) this.#verifications.delete(key);
   }
 
   /**
@@ -127,48 +131,48 @@ export class TransactionGate implements BrokerPart {
 
   #end(key: string): void {
     this.firstSequences.forget(key);
-    const entrance = this.#entrances.get(key);
-    if (!entrance) return;
-    entrance.isOver = true;
-    if (entrance.waiting === null) this.#entrances.delete(key);
+    const verification = this.#verifications.get(key);
+    if (!verification) return;
+    verification.hasTransactionEnded = true;
+    if (verification.waiting === null) this.#verifications.delete(key);
   }
 
   tick(): void {
     const { nowMs } = this.#runtime;
-    for (const [entrance, atMs] of this.#pausing)
+    for (const [verification, atMs] of this.#retryTimes)
       if (atMs <= nowMs) {
-        this.#pausing.delete(entrance);
-        this.#ask(entrance);
+        this.#retryTimes.delete(verification);
+        this.#enqueue(verification);
       }
   }
 
   nextDeadlineMs(): number {
     let earliestMs = Infinity;
-    for (const atMs of this.#pausing.values()) earliestMs = Math.min(earliestMs, atMs);
+    for (const atMs of this.#retryTimes.values()) earliestMs = Math.min(earliestMs, atMs);
     return earliestMs;
   }
 
   /** Drops the results of earlier leader epochs. */
   applyDelta(): void {
     this.firstSequences.applyDelta();
-    for (const [key, { partition, leaderEpoch, waiting }] of this.#entrances)
-      if (waiting === null && partition.leaderEpoch !== leaderEpoch) this.#entrances.delete(key);
+    for (const [key, { partition, leaderEpoch, waiting }] of this.#verifications)
+      if (waiting === null && partition.leaderEpoch !== leaderEpoch) this.#verifications.delete(key);
   }
 
-  #ask(entrance: Entrance): void {
-    const coordinator = this.#coordinatorOf(entrance.writer.transactionalId);
+  #enqueue(verification: Verification): void {
+    const coordinator = this.#coordinatorOf(verification.writer.transactionalId);
     if (coordinator === null) {
-      this.#runtime.enqueue(() => this.#settle(entrance, "COORDINATOR_NOT_AVAILABLE"));
+      this.#runtime.enqueue(() => this.#settle(verification, "COORDINATOR_NOT_AVAILABLE"));
       return;
     }
     const queue = this.#queues.get(coordinator);
-    if (queue) queue.push(entrance);
-    else this.#queues.set(coordinator, [entrance]);
+    if (queue) queue.push(verification);
+    else this.#queues.set(coordinator, [verification]);
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     this.#runtime.enqueue(() => {
       this.#isFlushing = false;
-      for (const [to, entrances] of this.#queues) this.#send(to, entrances);
+      for (const [to, verifications] of this.#queues) this.#send(to, verifications);
       this.#queues.clear();
     });
   }
@@ -176,75 +180,81 @@ export class TransactionGate implements BrokerPart {
   /**
    * Results are keyed by transactional id, so entries with the same id but another mode or epoch need another request.
    */
-  #send(to: NodeId, entrances: readonly Entrance[]): void {
-    const rest: Entrance[] = [];
-    const asked = new Map<string, Entrance[]>();
-    for (const entrance of entrances) {
-      const { transactionalId, producerEpoch } = entrance.writer;
-      const group = asked.get(transactionalId);
-      if (!group) asked.set(transactionalId, [entrance]);
-      else if (group[0]!.mode === entrance.mode && group[0]!.writer.producerEpoch === producerEpoch)
-        group.push(entrance);
-      else rest.push(entrance);
+  #send(to: NodeId, verifications: readonly Verification[]): void {
+    const rest: Verification[] = [];
+    const byTransaction = new Map<string, Verification[]>();
+    for (const verification of verifications) {
+      const { transactionalId, producerEpoch } = verification.writer;
+      const group = byTransaction.get(transactionalId);
+      if (!group) byTransaction.set(transactionalId, [verification]);
+      else if (group[0]!.mode === verification.mode && group[0]!.writer.producerEpoch === producerEpoch)
+        group.push(verification);
+      else rest.push(verification);
     }
-    const body = newAddPartitionsToTxnRequest({ transactions: Array.from(asked.values(), transactionOf) });
-    const ask = { apiKey: ApiKey.AddPartitionsToTxn, body };
-    this.#calls.call<AddPartitionsToTxnResponse>(to, "transactions", ask, (response) => this.#take(asked, response));
+    const body = newAddPartitionsToTxnRequest({ transactions: Array.from(byTransaction.values(), transactionOf) });
+    const request = { apiKey: ApiKey.AddPartitionsToTxn, body };
+    this.#calls.call<AddPartitionsToTxnResponse>(to, "transactions", request, (response) =>
+      this.#onResponse(byTransaction, response),
+    );
     if (rest.length > 0) this.#send(to, rest);
   }
 
-  #take(asked: ReadonlyMap<string, readonly Entrance[]>, response: AddPartitionsToTxnResponse | null): void {
+  #onResponse(
+    byTransaction: ReadonlyMap<string, readonly Verification[]>,
+    response: AddPartitionsToTxnResponse | null,
+  ): void {
     const codes = new Map<string, number>();
     for (const { transactionalId, topicResults } of response?.resultsByTransaction ?? [])
       for (const { name, resultsByPartition } of topicResults)
         for (const { partitionIndex, partitionErrorCode } of resultsByPartition)
           codes.set(`${name} ${partitionIndex} ${transactionalId}`, partitionErrorCode);
     const overall = response && response.errorCode !== 0 ? errorFromCode(response.errorCode).name : "NETWORK_EXCEPTION";
-    for (const [transactionalId, entrances] of asked)
-      for (const entrance of entrances) {
-        const { topicName, index } = entrance.partition;
+    for (const [transactionalId, verifications] of byTransaction)
+      for (const verification of verifications) {
+        const { topicName, index } = verification.partition;
         const code = codes.get(`${topicName} ${index} ${transactionalId}`);
-        this.#onAnswer(entrance, code === undefined ? overall : errorFromCode(code).name);
+        this.#onResult(verification, code === undefined ? overall : errorFromCode(code).name);
       }
   }
 
-  #onAnswer(entrance: Entrance, error: ErrorName): void {
+  #onResult(verification: Verification, error: ErrorName): void {
     const { nowMs } = this.#runtime;
-    const mayRepeat = entrance.mode === "add" && !entrance.isOver && nowMs < entrance.giveUpAtMs;
-    if (error !== "CONCURRENT_TRANSACTIONS" || !mayRepeat) return this.#settle(entrance, error);
-    this.#pausing.set(entrance, nowMs + entrance.pauseMs);
-    entrance.pauseMs = Math.min(2 * entrance.pauseMs, this.#runtime.settings.addPartitionsRetryMs);
+    const mayRepeat =
+      verification.mode === "add" && !verification.hasTransactionEnded && nowMs < verification.giveUpAtMs;
+    if (error !== "CONCURRENT_TRANSACTIONS" || !mayRepeat) return this.#settle(verification, error);
+    this.#retryTimes.set(verification, nowMs + verification.backoffMs);
+    verification.backoffMs = Math.min(2 * verification.backoffMs, this.#runtime.settings.addPartitionsRetryMs);
   }
 
-  #settle(entrance: Entrance, answer: ErrorName): void {
-    const { partition, writer } = entrance;
-    const error = answer === "NONE" ? whyOfPast(entrance) : answer;
-    const waiting = entrance.waiting ?? [];
-    entrance.waiting = null;
+  #settle(verification: Verification, result: ErrorName): void {
+    const { partition, writer } = verification;
+    const error = result === "NONE" ? staleResultError(verification) : result;
+    const waiting = verification.waiting ?? [];
+    verification.waiting = null;
     const key = producerKey(partition, writer);
-    if (error !== "NONE" && this.#entrances.get(key) === entrance) this.#entrances.delete(key);
-    for (const onAnswered of waiting) onAnswered(error === "NONE" ? null : error);
+    if (error !== "NONE" && this.#verifications.get(key) === verification) this.#verifications.delete(key);
+    for (const onResult of waiting) onResult(error === "NONE" ? null : error);
   }
 }
 
 /** Returns an error if a successful verification is no longer valid, otherwise NONE. */
-function whyOfPast({ partition, leaderEpoch, isOver }: Entrance): ErrorName {
+function staleResultError({ partition, leaderEpoch, hasTransactionEnded }: Verification): ErrorName {
   // The verified transaction has ended.
-  if (isOver) return "INVALID_TXN_STATE";
+  if (hasTransactionEnded) return "INVALID_TXN_STATE";
   // After a leader change the transaction is still valid, so the client gets a retriable error.
   return partition.isLeader && partition.leaderEpoch === leaderEpoch ? "NONE" : "NOT_LEADER_OR_FOLLOWER";
 }
 
 /** Whether the producer has a transaction open in the partition's log. */
-function isOpen({ log }: Partition, { producerId, producerEpoch }: ProducerAt): boolean {
+function isOpen({ log }: Partition, { producerId, producerEpoch }: ProducerIdAndEpoch): boolean {
   const entry = log.producers.get(producerId);
   return entry !== null && entry.transactionFirstOffset !== null && entry.producerEpoch === producerEpoch;
 }
 
-function transactionOf(entrances: readonly Entrance[]): AskedTransaction {
-  const { writer, mode } = entrances[0]!;
+function transactionOf(verifications: readonly Verification[]): RequestTransaction {
+  const { writer, mode } = verifications[0]!;
   const topics = new Map<string, number[]>();
-  for (const { partition } of entrances) {
+  for (const { partition } of verifications) {
     const indexes = topics.get(partition.topicName);
     if (indexes) indexes.push(partition.index);
     else topics.set(partition.topicName, [partition.index]);

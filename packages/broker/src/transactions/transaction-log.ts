@@ -1,15 +1,15 @@
 /** Converts between the state of transactional ids and its record format in `__transaction_state`. */
 import { decodeTransactionRecord, encodeTransactionRecord } from "@vitrine/protocol";
 import type { TransactionRecord } from "@vitrine/protocol/types";
-import type { Written } from "../coordinators/coordinator-machine.ts";
+import type { EncodedEntry } from "../coordinators/coordinator-machine.ts";
 
 export const TRANSACTIONS_TOPIC = "__transaction_state";
 
 export const TRANSACTION_LOG = {
   topicName: TRANSACTIONS_TOPIC,
-  tenants: "transactions",
+  label: "transactions",
 
-  write(record: TransactionRecord): Written {
+  write(record: TransactionRecord): EncodedEntry {
     return { kind: "record", ...encodeTransactionRecord(record), producer: null };
   },
 

@@ -22,7 +22,7 @@ import type { MarkerDelivery } from "./marker-delivery.ts";
 import { TRANSACTION_LOG, TRANSACTIONS_TOPIC } from "./transaction-log.ts";
 
 type TransactionPartition = CoordinatedPartition<TransactionRecord, Decision, TransactionCoordinator>;
-type Ask<T extends CommandType> = Omit<Extract<Command, { readonly type: T }>, "token"> & { readonly type: T };
+type CommandInput<T extends CommandType> = Omit<Extract<Command, { readonly type: T }>, "token"> & { readonly type: T };
 
 export const TRANSACTION_VERSION = "transaction.version";
 
@@ -56,7 +56,7 @@ export class Transactions {
         "segment.bytes": String(transactionTopic.segmentBytes),
         "unclean.leader.election.enable": "false",
       },
-      tenants: "transactions",
+      label: "transactions",
     });
     const transactionVersion = () => image().features.get(TRANSACTION_VERSION) ?? 0;
     const newMachine = () => new TransactionCoordinator({ settings, transactionVersion });
@@ -64,15 +64,15 @@ export class Transactions {
       runtime,
       { ...TRANSACTION_LOG, newMachine },
       {
-        onDecided: (at, { effects, events }) => {
-          for (const effect of effects) this.#carryOut(at, effect);
-          for (const event of events) this.#tell(event);
+        onDecided: (coordinator, { effects, events }) => {
+          for (const effect of effects) this.#execute(coordinator, effect);
+          for (const event of events) this.#logEvent(event);
         },
         onActive: () => {},
-        onStop: (at, stop) => {
+        onStop: (coordinator, stop) => {
           stop();
-          for (const end of this.#deliveries.get(at) ?? []) end();
-          this.#deliveries.delete(at);
+          for (const cancel of this.#deliveries.get(coordinator) ?? []) cancel();
+          this.#deliveries.delete(coordinator);
         },
       },
     );
@@ -82,21 +82,25 @@ export class Transactions {
    * Submits a command to the transactional id's coordinator on this broker. Exactly one of the callbacks is called,
    * once.
    */
-  ask<T extends CommandType>(
+  submit<T extends CommandType>(
     transactionalId: string,
-    command: Ask<T>,
+    command: CommandInput<T>,
     onReply: (reply: ReplyOf<T>) => void,
-    onRefused: (error: ErrorName) => void,
+    onError: (error: ErrorName) => void,
   ): void {
-    const at = this.host.locate(this.partitionOf(transactionalId));
-    if (typeof at === "string") onRefused(at);
-    else this.askAt(at, command, onReply);
+    const coordinator = this.host.locate(this.partitionOf(transactionalId));
+    if (typeof coordinator === "string") onError(coordinator);
+    else this.submitTo(coordinator, command, onReply);
   }
 
   /** Submits a command to the coordinator of one partition. */
-  askAt<T extends CommandType>(at: TransactionPartition, command: Ask<T>, onReply: (reply: ReplyOf<T>) => void): void {
-    at.submit(
-      (machine, token, moment) => machine.decide({ ...command, token } as never, moment),
+  submitTo<T extends CommandType>(
+    coordinator: TransactionPartition,
+    command: CommandInput<T>,
+    onReply: (reply: ReplyOf<T>) => void,
+  ): void {
+    coordinator.submit(
+      (machine, token, context) => machine.decide({ ...command, token } as never, context),
       (body) => onReply(body as ReplyOf<T>),
     );
   }
@@ -115,30 +119,31 @@ export class Transactions {
     return brokers.get(leader)?.fenced === false ? leader : null;
   }
 
-  #carryOut(at: TransactionPartition, effect: TransactionEffect): void {
+  #execute(coordinator: TransactionPartition, effect: TransactionEffect): void {
     if (effect.type === "producerIdWanted") {
       const { token } = effect;
       const provide = (producerId: number | null) => {
-        if (at.isActive) at.act((machine, moment) => machine.provideProducerId(token, producerId, moment));
+        if (coordinator.isActive)
+          coordinator.execute((machine, context) => machine.provideProducerId(token, producerId, context));
       };
       // Deferred, so that the state machine is not re-entered.
       this.#options.runtime.enqueue(() => this.#options.producerIds?.next(provide));
       return;
     }
-    const ends = this.#deliveries.get(at) ?? new Set();
-    this.#deliveries.set(at, ends);
+    const cancellations = this.#deliveries.get(coordinator) ?? new Set();
+    this.#deliveries.set(coordinator, cancellations);
     const { deliveryId, transactionalId, producerId, producerEpoch } = effect;
     let left = effect.partitions.length;
-    const end = this.#options.delivery.deliver(effect, (partitions) => {
+    const cancel = this.#options.delivery.deliver(effect, (partitions) => {
       left -= partitions.length;
-      if (left === 0) ends.delete(end);
-      const told = { deliveryId, transactionalId, producerId, producerEpoch, partitions };
-      if (at.isActive) this.askAt(at, { type: "markersWritten", ...told }, () => {});
+      if (left === 0) cancellations.delete(cancel);
+      const written = { deliveryId, transactionalId, producerId, producerEpoch, partitions };
+      if (coordinator.isActive) this.submitTo(coordinator, { type: "markersWritten", ...written }, () => {});
     });
-    ends.add(end);
+    cancellations.add(cancel);
   }
 
-  #tell(event: TransactionEvent): void {
+  #logEvent(event: TransactionEvent): void {
     const { logger } = this.#options.runtime;
     if (event.type === "transactionalIdExpired") {
       logger(

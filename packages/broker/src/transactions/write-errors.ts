@@ -1,7 +1,7 @@
 /** Maps a transaction coordinator's error to a write error, because clients handle only some errors there (KIP-890). */
 import type { ErrorName } from "@vitrine/core";
 
-export interface WriterKnows {
+export interface SupportedErrors {
   /** The client handles CONCURRENT_TRANSACTIONS on a write (transactions v2). */
   readonly concurrentTransactions: boolean;
   /** The client handles TRANSACTION_ABORTABLE. */
@@ -10,9 +10,9 @@ export interface WriterKnows {
 
 export function writeErrorOf(
   error: ErrorName,
-  knows: WriterKnows,
+  supports: SupportedErrors,
 ): { readonly error: ErrorName; readonly message: string } {
-  const asked = `the transaction coordinator returned ${error} while verifying that the partition is in the transaction`;
+  const message = `the transaction coordinator returned ${error} while verifying that the partition is in the transaction`;
   switch (error) {
     case "INVALID_TXN_STATE":
       return { error, message: "the partition was not added to the transaction, or the transaction has ended" };
@@ -22,18 +22,18 @@ export function writeErrorOf(
       return { error: "INVALID_PRODUCER_EPOCH", message: "another producer with this transactional.id has taken over" };
     case "TRANSACTION_ABORTABLE":
       return {
-        error: knows.abortable ? error : "INVALID_TXN_STATE",
+        error: supports.abortable ? error : "INVALID_TXN_STATE",
         message: "the partition was not added to the transaction",
       };
     case "CONCURRENT_TRANSACTIONS":
-      return { error: knows.concurrentTransactions ? error : "NOT_ENOUGH_REPLICAS", message: asked };
+      return { error: supports.concurrentTransactions ? error : "NOT_ENOUGH_REPLICAS", message };
     // Older clients retry NOT_ENOUGH_REPLICAS without refreshing their metadata.
     case "NETWORK_EXCEPTION":
     case "COORDINATOR_LOAD_IN_PROGRESS":
     case "COORDINATOR_NOT_AVAILABLE":
     case "NOT_COORDINATOR":
-      return { error: "NOT_ENOUGH_REPLICAS", message: asked };
+      return { error: "NOT_ENOUGH_REPLICAS", message };
     default:
-      return { error, message: asked };
+      return { error, message };
   }
 }

@@ -38,7 +38,7 @@ interface Trace {
   readonly partition: Partition;
   /** The traced record's offset: the log end offset when the trace started. */
   readonly offset: number;
-  readonly tell: RecordListener;
+  readonly listener: RecordListener;
   readonly sentTo: Set<NodeId>;
   readonly storedBy: Set<NodeId>;
   readonly readers: Set<string>;
@@ -52,12 +52,12 @@ interface CommitWatch {
   readonly partition: number;
   readonly offset: number;
   readonly groups: Set<string>;
-  readonly tell: RecordListener;
+  readonly listener: RecordListener;
 }
 
 /** The limits on concurrent traces and watches, and on the readers or groups that each reports. */
 const TRACES_MAX = 16;
-const TOLD_MAX = 100;
+const REPORTED_MAX = 100;
 
 export class RecordTraces {
   readonly #nowMs: () => number;
@@ -75,19 +75,22 @@ export class RecordTraces {
   }
 
   /** Traces the next record of a partition that this broker leads. Returns null at the trace limit. */
-  follow(partition: Partition, tell: RecordListener): { readonly offset: number; readonly stop: () => void } | null {
+  follow(
+    partition: Partition,
+    listener: RecordListener,
+  ): { readonly offset: number; readonly stop: () => void } | null {
     if (this.#traces.size >= TRACES_MAX) return null;
     const offset = partition.log.logEndOffset;
     const sets = { sentTo: new Set<NodeId>(), storedBy: new Set<NodeId>(), readers: new Set<string>() };
-    const trace: Trace = { partition, offset, tell, ...sets, request: null, isReadable: false };
+    const trace: Trace = { partition, offset, listener, ...sets, request: null, isReadable: false };
     this.#traces.add(trace);
     return { offset, stop: () => this.#traces.delete(trace) };
   }
 
   /** Reports each group once when it commits past the offset. Returns null at the watch limit. */
-  watchCommits(at: Pick<CommitWatch, "topic" | "partition" | "offset">, tell: RecordListener): (() => void) | null {
+  watchCommits(at: Pick<CommitWatch, "topic" | "partition" | "offset">, listener: RecordListener): (() => void) | null {
     if (this.#watches.size >= TRACES_MAX) return null;
-    const watch = { ...at, groups: new Set<string>(), tell };
+    const watch = { ...at, groups: new Set<string>(), listener };
     this.#watches.add(watch);
     return () => this.#watches.delete(watch);
   }
@@ -100,8 +103,8 @@ export class RecordTraces {
       if (trace.partition !== partition || trace.request !== null || endOffset <= trace.offset) continue;
       trace.request = request;
       const atMs = this.#nowMs();
-      trace.tell({ stage: "received", atMs: receivedMs ?? atMs });
-      trace.tell({ stage: "appended", atMs });
+      trace.listener({ stage: "received", atMs: receivedMs ?? atMs });
+      trace.listener({ stage: "appended", atMs });
     }
   }
 
@@ -117,7 +120,7 @@ export class RecordTraces {
     for (const trace of this.#traces) {
       if (trace.partition !== partition || belowOffset <= trace.offset || trace.sentTo.has(broker)) continue;
       trace.sentTo.add(broker);
-      trace.tell({ stage: "sent", atMs: this.#nowMs(), broker });
+      trace.listener({ stage: "sent", atMs: this.#nowMs(), broker });
     }
   }
 
@@ -134,17 +137,17 @@ export class RecordTraces {
       const { partition, offset } = trace;
       if (!partition.isLeader) {
         this.#traces.delete(trace);
-        trace.tell({ stage: "lost", atMs: this.#nowMs() });
+        trace.listener({ stage: "lost", atMs: this.#nowMs() });
       } else if (trace.request !== null && !trace.isReadable && partition.log.highWatermark > offset) {
         trace.isReadable = true;
-        trace.tell({ stage: "readable", atMs: this.#nowMs() });
+        trace.listener({ stage: "readable", atMs: this.#nowMs() });
       }
     }
   }
 
-  answered(request: object): void {
+  responded(request: object): void {
     for (const trace of this.#traces)
-      if (trace.request === request) trace.tell({ stage: "answered", atMs: this.#nowMs() });
+      if (trace.request === request) trace.listener({ stage: "answered", atMs: this.#nowMs() });
   }
 
   /** Called when records are sent to a consumer. */
@@ -156,9 +159,9 @@ export class RecordTraces {
     for (const trace of this.#traces) {
       if (trace.partition !== partition || trace.offset < fromOffset || trace.offset >= belowOffset) continue;
       const name = `${reader.clientId} ${reader.remote}`;
-      if (trace.readers.has(name) || trace.readers.size >= TOLD_MAX) continue;
+      if (trace.readers.has(name) || trace.readers.size >= REPORTED_MAX) continue;
       trace.readers.add(name);
-      trace.tell({ stage: "delivered", atMs: this.#nowMs(), ...reader });
+      trace.listener({ stage: "delivered", atMs: this.#nowMs(), ...reader });
     }
   }
 
@@ -167,17 +170,17 @@ export class RecordTraces {
     at: { readonly topic: string; readonly partition: number; readonly offset: number },
     by: { readonly group: string; readonly clientId: string | null },
   ): void {
-    for (const { topic, partition, offset, groups, tell } of this.#watches) {
+    for (const { topic, partition, offset, groups, listener } of this.#watches) {
       if (topic !== at.topic || partition !== at.partition || at.offset <= offset) continue;
-      if (groups.has(by.group) || groups.size >= TOLD_MAX) continue;
+      if (groups.has(by.group) || groups.size >= REPORTED_MAX) continue;
       groups.add(by.group);
-      tell({ stage: "committed", atMs: this.#nowMs(), ...by });
+      listener({ stage: "committed", atMs: this.#nowMs(), ...by });
     }
   }
 
-  #storedBy({ storedBy, tell }: Trace, broker: NodeId, atMs: number): void {
+  #storedBy({ storedBy, listener }: Trace, broker: NodeId, atMs: number): void {
     if (storedBy.has(broker)) return;
     storedBy.add(broker);
-    tell({ stage: "stored", atMs, broker });
+    listener({ stage: "stored", atMs, broker });
   }
 }

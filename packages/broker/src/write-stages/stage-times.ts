@@ -15,7 +15,7 @@ export class StageTimes {
   readonly #counts = new Float64Array(STAGE_BOUNDS_MS.length + 1);
   #sumMs = 0;
 
-  note(ms: number): void {
+  record(ms: number): void {
     const took = Math.max(0, ms);
     const bucket = took <= STAGE_BOUNDS_MS[0]! ? 0 : Math.ceil(Math.log2(took / STAGE_BOUNDS_MS[0]!));
     this.#counts[Math.min(bucket, STAGE_BOUNDS_MS.length)]! += 1;

@@ -20,10 +20,10 @@ export const WRITE_STAGES = [
 export type WriteStage = (typeof WRITE_STAGES)[number];
 
 /** A sample is abandoned after this time, because it probably waits for a failed broker. */
-const FOLLOWED_MS_MAX = 10_000;
+const SAMPLE_TIMEOUT_MS = 10_000;
 
 /** The sampled write on the leader path. */
-export interface FollowedWrite {
+export interface SampledWrite {
   readonly partition: Partition;
   /** The log end offset after the append. */
   readonly endOffset: number;
@@ -37,16 +37,16 @@ export interface FollowedWrite {
 }
 
 /** The sampled write on the follower path. */
-interface FollowedCopy {
+interface SampledCopy {
   readonly partition: Partition;
   readonly endOffset: number;
   readonly arrivedMs: number;
   /** When the event loop learned of the disk commit; null before that. */
-  toldMs: number | null;
+  notifiedMs: number | null;
 }
 
 /** A partition's position in a follower's fetch. */
-type ToldPartition = Pick<PlannedFetch["partitions"][number], "topicId" | "partitionIndex" | "durableEndOffset">;
+type PartitionProgress = Pick<PlannedFetch["partitions"][number], "topicId" | "partitionIndex" | "durableEndOffset">;
 
 export class WriteStages {
   readonly #times: ReadonlyMap<WriteStage, StageTimes> = new Map(
@@ -55,8 +55,8 @@ export class WriteStages {
   readonly #nowMs: () => number;
   readonly #traces: RecordTraces;
   #receivedMs: number | null = null;
-  #write: FollowedWrite | null = null;
-  #copy: FollowedCopy | null = null;
+  #write: SampledWrite | null = null;
+  #copy: SampledCopy | null = null;
 
   /** `nowMs` is a monotonic clock that also advances within a turn. */
   constructor(nowMs: () => number, traces: RecordTraces) {
@@ -82,11 +82,11 @@ export class WriteStages {
   }
 
   /** Called after a leader append. If the write is sampled, returns the sample to pass to `responded`. */
-  appended(partition: Partition, endOffset: number): FollowedWrite | null {
+  appended(partition: Partition, endOffset: number): SampledWrite | null {
     if (this.#receivedMs === null) return null;
     const now = this.#nowMs();
-    if (this.#write !== null && now - this.#write.appendedMs < FOLLOWED_MS_MAX) return null;
-    this.#note("queue", now - this.#receivedMs);
+    if (this.#write !== null && now - this.#write.appendedMs < SAMPLE_TIMEOUT_MS) return null;
+    this.#record("queue", now - this.#receivedMs);
     const times = { receivedMs: this.#receivedMs, appendedMs: now, lastMs: now };
     this.#write = { partition, endOffset, ...times, sentMs: new Map(), isCommitted: false };
     return this.#write;
@@ -98,11 +98,11 @@ export class WriteStages {
     const write = this.#write;
     if (write !== null && !write.isCommitted && isStored(write)) {
       write.isCommitted = true;
-      write.lastMs = this.#noteCommit("leader", write.appendedMs, span);
+      write.lastMs = this.#recordCommit("leader", write.appendedMs, span);
     }
     const copy = this.#copy;
-    if (copy !== null && copy.toldMs === null && isStored(copy))
-      copy.toldMs = this.#noteCommit("follower", copy.arrivedMs, span);
+    if (copy !== null && copy.notifiedMs === null && isStored(copy))
+      copy.notifiedMs = this.#recordCommit("follower", copy.arrivedMs, span);
   }
 
   /** Called when the records below an offset are sent to a follower. */
@@ -112,7 +112,7 @@ export class WriteStages {
     if (write?.partition !== partition || belowOffset < write.endOffset || write.sentMs.has(replicaId)) return;
     const now = this.#nowMs();
     write.sentMs.set(replicaId, now);
-    this.#note("fetch_wait", now - write.appendedMs);
+    this.#record("fetch_wait", now - write.appendedMs);
   }
 
   /** Called when a follower reports its durable end offset. */
@@ -123,52 +123,53 @@ export class WriteStages {
     const sentMs = write.sentMs.get(replicaId);
     if (sentMs === undefined || sentMs === Infinity) return;
     write.lastMs = this.#nowMs();
-    this.#note("replication", write.lastMs - sentMs);
+    this.#record("replication", write.lastMs - sentMs);
     // Measure each follower only once.
     write.sentMs.set(replicaId, Infinity);
   }
 
-  answered(write: FollowedWrite): void {
+  responded(write: SampledWrite): void {
     if (this.#write !== write) return;
     const now = this.#nowMs();
-    this.#note("answer", now - write.lastMs);
-    this.#note("total", now - write.receivedMs);
+    this.#record("answer", now - write.lastMs);
+    this.#record("total", now - write.receivedMs);
     this.#write = null;
   }
 
   /** Called after a follower append. */
   copied(partition: Partition): void {
     const now = this.#nowMs();
-    if (this.#copy !== null && now - this.#copy.arrivedMs < FOLLOWED_MS_MAX) return;
-    this.#copy = { partition, endOffset: partition.log.logEndOffset, arrivedMs: now, toldMs: null };
+    if (this.#copy !== null && now - this.#copy.arrivedMs < SAMPLE_TIMEOUT_MS) return;
+    this.#copy = { partition, endOffset: partition.log.logEndOffset, arrivedMs: now, notifiedMs: null };
   }
 
   /** Called when this follower sends a fetch, which reports its durable end offsets. */
-  told(partitions: readonly ToldPartition[]): void {
+  progressSent(partitions: readonly PartitionProgress[]): void {
     const copy = this.#copy;
-    if (copy === null || copy.toldMs === null) return;
+    if (copy === null || copy.notifiedMs === null) return;
     const { topicId, index } = copy.partition;
-    const isIt = (told: ToldPartition) => told.partitionIndex === index && told.topicId === topicId;
-    if (!partitions.some((told) => isIt(told) && told.durableEndOffset >= copy.endOffset)) return;
-    this.#note("follower_report", this.#nowMs() - copy.toldMs);
+    const isSampled = (progress: PartitionProgress) =>
+      progress.partitionIndex === index && progress.topicId === topicId;
+    if (!partitions.some((progress) => isSampled(progress) && progress.durableEndOffset >= copy.endOffset)) return;
+    this.#record("follower_report", this.#nowMs() - copy.notifiedMs);
     this.#copy = null;
   }
 
   /** Returns the current time. */
-  #noteCommit(of: "leader" | "follower", sinceMs: number, span: CommitSpan | undefined): number {
+  #recordCommit(of: "leader" | "follower", sinceMs: number, span: CommitSpan | undefined): number {
     const now = this.#nowMs();
     if (span === undefined) return now;
-    this.#note(`${of}_commit_wait`, span.beganMs - sinceMs);
-    this.#note(`${of}_commit`, span.endedMs - span.beganMs);
-    this.#note(`${of}_commit_told`, now - span.endedMs);
+    this.#record(`${of}_commit_wait`, span.beganMs - sinceMs);
+    this.#record(`${of}_commit`, span.endedMs - span.beganMs);
+    this.#record(`${of}_commit_told`, now - span.endedMs);
     return now;
   }
 
-  #note(stage: WriteStage, ms: number): void {
-    this.#times.get(stage)!.note(ms);
+  #record(stage: WriteStage, ms: number): void {
+    this.#times.get(stage)!.record(ms);
   }
 }
 
-function isStored({ partition, endOffset }: FollowedWrite | FollowedCopy): boolean {
+function isStored({ partition, endOffset }: SampledWrite | SampledCopy): boolean {
   return partition.log.durableEndOffset >= endOffset;
 }

@@ -26,15 +26,15 @@ export interface AssignorInput {
 /** Assigns every partition to one subscriber of its topic. The result may omit members without partitions. */
 export type Assignor = (input: AssignorInput) => ReadonlyMap<string, TopicPartitions>;
 
-export type Building = Map<Uuid, Set<PartitionIndex>>;
+export type MutableAssignment = Map<Uuid, Set<PartitionIndex>>;
 
-export function give(into: Building, topicId: Uuid, partition: PartitionIndex): void {
+export function addPartition(into: MutableAssignment, topicId: Uuid, partition: PartitionIndex): void {
   let partitions = into.get(topicId);
   if (!partitions) into.set(topicId, (partitions = new Set()));
   partitions.add(partition);
 }
 
-export function take(from: Building, topicId: Uuid, partition: PartitionIndex): void {
+export function removePartition(from: MutableAssignment, topicId: Uuid, partition: PartitionIndex): void {
   const partitions = from.get(topicId);
   partitions?.delete(partition);
   if (partitions?.size === 0) from.delete(topicId);

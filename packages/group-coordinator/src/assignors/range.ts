@@ -9,9 +9,9 @@ import type { AssignedMember, AssignorInput } from "./assignor.ts";
 
 export function assignRanges({ members, partitionCounts }: AssignorInput): ReadonlyMap<string, TopicPartitions> {
   const sorted = members.toSorted(byInstanceThenMember);
-  const readers = new Map<Uuid, number>();
+  const subscribers = new Map<Uuid, number>();
   for (const { topicIds } of sorted)
-    for (const topicId of topicIds) readers.set(topicId, (readers.get(topicId) ?? 0) + 1);
+    for (const topicId of topicIds) subscribers.set(topicId, (subscribers.get(topicId) ?? 0) + 1);
   /** Per topic: the number of ranges assigned so far, and the first unassigned partition. */
   const served = new Map<Uuid, { count: number; next: PartitionIndex }>();
   return new Map(
@@ -19,9 +19,9 @@ export function assignRanges({ members, partitionCounts }: AssignorInput): Reado
       const assigned = new Map<Uuid, ReadonlySet<PartitionIndex>>();
       for (const topicId of topicIds) {
         const partitionCount = partitionCounts.get(topicId) ?? 0;
-        const readerCount = readers.get(topicId)!;
+        const subscriberCount = subscribers.get(topicId)!;
         const { count, next } = served.get(topicId) ?? { count: 0, next: 0 };
-        const size = Math.floor(partitionCount / readerCount) + (count < partitionCount % readerCount ? 1 : 0);
+        const size = Math.floor(partitionCount / subscriberCount) + (count < partitionCount % subscriberCount ? 1 : 0);
         served.set(topicId, { count: count + 1, next: next + size });
         if (size > 0) assigned.set(topicId, new Set(Array.from({ length: size }, (_, at) => next + at)));
       }

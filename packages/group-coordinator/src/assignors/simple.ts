@@ -4,7 +4,7 @@
  */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import type { TopicPartitions } from "../consumer-group/partitions.ts";
-import { give, type AssignedMember, type Building } from "./assignor.ts";
+import { addPartition, type AssignedMember, type MutableAssignment } from "./assignor.ts";
 
 type Member = Pick<AssignedMember, "memberId" | "topicIds" | "before">;
 
@@ -29,10 +29,11 @@ export function assignSimply(
     pools.set(key, pool);
     pool.topics.set(topicId, count);
   }
-  const assigned = new Map(members.map(({ memberId }): [string, Building] => [memberId, new Map()]));
+  const assigned = new Map(members.map(({ memberId }): [string, MutableAssignment] => [memberId, new Map()]));
   for (const { subscribers, topics } of pools.values())
     for (const [at, share] of assignPool(subscribers, topics).entries())
-      for (const { topicId, partition } of share) give(assigned.get(subscribers[at]!.memberId)!, topicId, partition);
+      for (const { topicId, partition } of share)
+        addPartition(assigned.get(subscribers[at]!.memberId)!, topicId, partition);
   return assigned;
 }
 

@@ -5,7 +5,7 @@
  */
 import { compareText, invariant, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { TopicPartitions } from "../consumer-group/partitions.ts";
-import { give, take, type AssignorInput, type Building } from "./assignor.ts";
+import { addPartition, removePartition, type AssignorInput, type MutableAssignment } from "./assignor.ts";
 
 /**
  * Limits balancing, which can take many rounds if subscriptions overlap in a chain. Each round about halves the
@@ -13,9 +13,9 @@ import { give, take, type AssignorInput, type Building } from "./assignor.ts";
  */
 const ROUNDS_MAX = 16;
 
-interface Reader {
+interface Subscriber {
   readonly rackId: string | null;
-  readonly assigned: Building;
+  readonly assigned: MutableAssignment;
   /** The number of assigned partitions, over all topics. */
   load: number;
 }
@@ -23,7 +23,7 @@ interface Reader {
 interface Topic {
   readonly id: Uuid;
   readonly partitionCount: PartitionIndex;
-  readonly readers: Reader[];
+  readonly subscribers: Subscriber[];
 }
 
 export function assignMixed({
@@ -31,73 +31,76 @@ export function assignMixed({
   partitionCounts,
   racksOf,
 }: AssignorInput): ReadonlyMap<string, TopicPartitions> {
-  const readers = new Map<string, Reader>();
+  const subscribers = new Map<string, Subscriber>();
   const topics = new Map<Uuid, Topic>();
-  const kept = new Map<Uuid, Set<PartitionIndex>>();
+  const retained = new Map<Uuid, Set<PartitionIndex>>();
   for (const { memberId, rackId, topicIds, before } of members) {
-    const reader: Reader = { rackId, assigned: new Map(), load: 0 };
-    readers.set(memberId, reader);
+    const subscriber: Subscriber = { rackId, assigned: new Map(), load: 0 };
+    subscribers.set(memberId, subscriber);
     for (const id of topicIds) {
       let topic = topics.get(id);
-      if (!topic) topics.set(id, (topic = { id, partitionCount: partitionCounts.get(id) ?? 0, readers: [] }));
-      topic.readers.push(reader);
+      if (!topic) topics.set(id, (topic = { id, partitionCount: partitionCounts.get(id) ?? 0, subscribers: [] }));
+      topic.subscribers.push(subscriber);
       for (const partition of before.get(id) ?? []) {
-        if (partition >= topic.partitionCount || kept.get(id)?.has(partition)) continue;
-        give(kept, id, partition);
-        add(reader, id, partition);
+        if (partition >= topic.partitionCount || retained.get(id)?.has(partition)) continue;
+        addPartition(retained, id, partition);
+        add(subscriber, id, partition);
       }
     }
   }
-  const sorted = [...topics.values()].toSorted(byPartitionsForEachReader);
+  const sorted = [...topics.values()].toSorted(byPartitionsPerSubscriber);
   for (const topic of sorted)
     for (let partition = 0; partition < topic.partitionCount; partition++)
-      if (!kept.get(topic.id)?.has(partition))
-        add(leastLoaded(topic.readers, racksOf(topic.id, partition)), topic.id, partition);
-  const shared = sorted.filter((topic) => topic.readers.length > 1);
+      if (!retained.get(topic.id)?.has(partition))
+        add(leastLoaded(topic.subscribers, racksOf(topic.id, partition)), topic.id, partition);
+  const shared = sorted.filter((topic) => topic.subscribers.length > 1);
   for (let round = 0; round < ROUNDS_MAX; round++) {
     let moved = 0;
     for (const topic of shared) moved += balance(topic);
     if (moved === 0) break;
   }
-  return new Map([...readers].map(([memberId, { assigned }]) => [memberId, assigned]));
+  return new Map([...subscribers].map(([memberId, { assigned }]) => [memberId, assigned]));
 }
 
 /** Returns how many partitions it moved. */
-function balance({ id, readers }: Topic): number {
+function balance({ id, subscribers }: Topic): number {
   for (let moved = 0; ; moved++) {
-    const most = mostLoadedWith(id, readers);
-    const least = leastLoaded(readers);
+    const most = mostLoadedWith(id, subscribers);
+    const least = leastLoaded(subscribers);
     if (!most || most.load - least.load <= 1) return moved;
     const [partition] = most.assigned.get(id)!;
     invariant(partition !== undefined, "a member's assignment contains a topic without partitions");
-    take(most.assigned, id, partition);
+    removePartition(most.assigned, id, partition);
     most.load -= 1;
     add(least, id, partition);
   }
 }
 
-function add(reader: Reader, topicId: Uuid, partition: PartitionIndex): void {
-  give(reader.assigned, topicId, partition);
-  reader.load += 1;
+function add(subscriber: Subscriber, topicId: Uuid, partition: PartitionIndex): void {
+  addPartition(subscriber.assigned, topicId, partition);
+  subscriber.load += 1;
 }
 
 /** Ties go to a subscriber in one of `racks`. */
-function leastLoaded(readers: readonly Reader[], racks: readonly string[] = []): Reader {
-  let least = readers[0]!;
-  for (const reader of readers)
-    if (reader.load < least.load || (reader.load === least.load && isIn(reader, racks) && !isIn(least, racks)))
-      least = reader;
+function leastLoaded(subscribers: readonly Subscriber[], racks: readonly string[] = []): Subscriber {
+  let least = subscribers[0]!;
+  for (const subscriber of subscribers)
+    if (
+      subscriber.load < least.load ||
+      (subscriber.load === least.load && isIn(subscriber, racks) && !isIn(least, racks))
+    )
+      least = subscriber;
   return least;
 }
 
-function isIn({ rackId }: Reader, racks: readonly string[]): boolean {
+function isIn({ rackId }: Subscriber, racks: readonly string[]): boolean {
   return rackId !== null && racks.includes(rackId);
 }
 
-function mostLoadedWith(topicId: Uuid, readers: readonly Reader[]): Reader | null {
-  let most: Reader | null = null;
-  for (const reader of readers)
-    if (reader.assigned.has(topicId) && (most === null || reader.load >= most.load)) most = reader;
+function mostLoadedWith(topicId: Uuid, subscribers: readonly Subscriber[]): Subscriber | null {
+  let most: Subscriber | null = null;
+  for (const subscriber of subscribers)
+    if (subscriber.assigned.has(topicId) && (most === null || subscriber.load >= most.load)) most = subscriber;
   return most;
 }
 
@@ -105,10 +108,10 @@ function mostLoadedWith(topicId: Uuid, readers: readonly Reader[]): Reader | nul
  * Topics with the most partitions per subscriber come first, because they are the most constrained. Ties are broken
  * deterministically.
  */
-function byPartitionsForEachReader(a: Topic, b: Topic): number {
+function byPartitionsPerSubscriber(a: Topic, b: Topic): number {
   return (
-    b.partitionCount / b.readers.length - a.partitionCount / a.readers.length ||
-    a.readers.length - b.readers.length ||
+    b.partitionCount / b.subscribers.length - a.partitionCount / a.subscribers.length ||
+    a.subscribers.length - b.subscribers.length ||
     compareText(a.id, b.id)
   );
 }

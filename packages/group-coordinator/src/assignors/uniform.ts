@@ -5,58 +5,58 @@
  */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import type { TopicPartitions } from "../consumer-group/partitions.ts";
-import { give, type AssignorInput, type Building } from "./assignor.ts";
+import { addPartition, type AssignorInput, type MutableAssignment } from "./assignor.ts";
 import { assignMixed } from "./uniform-mixed.ts";
 
 export function assignUniformly(input: AssignorInput): ReadonlyMap<string, TopicPartitions> {
-  return input.isHomogeneous ? assignAlike(input) : assignMixed(input);
+  return input.isHomogeneous ? assignHomogeneous(input) : assignMixed(input);
 }
 
 /** For members with identical subscriptions (`UniformHomogeneousAssignmentBuilder.java`). */
-function assignAlike({ members, partitionCounts, racksOf }: AssignorInput): ReadonlyMap<string, TopicPartitions> {
+function assignHomogeneous({ members, partitionCounts, racksOf }: AssignorInput): ReadonlyMap<string, TopicPartitions> {
   const topicIds = members[0]?.topicIds ?? new Set<Uuid>();
   let total = 0;
   for (const topicId of topicIds) total += partitionCounts.get(topicId) ?? 0;
   const least = members.length === 0 ? 0 : Math.floor(total / members.length);
-  let oneMore = members.length === 0 ? 0 : total % members.length;
-  const assigned = new Map<string, Building>();
+  let extraPartitions = members.length === 0 ? 0 : total % members.length;
+  const assigned = new Map<string, MutableAssignment>();
   const unfilled: Unfilled[] = [];
-  const kept = new Map<Uuid, Set<PartitionIndex>>();
+  const retained = new Map<Uuid, Set<PartitionIndex>>();
   for (const [index, member] of members.entries()) {
-    let room = least + (oneMore > 0 ? 1 : 0);
-    let isLarger = oneMore > 0;
-    const into: Building = new Map();
+    let room = least + (extraPartitions > 0 ? 1 : 0);
+    let isLarger = extraPartitions > 0;
+    const into: MutableAssignment = new Map();
     for (const [topicId, partitions] of member.before) {
       if (!topicIds.has(topicId)) continue;
       for (const partition of partitions) {
         if (room === 0) break;
-        if (partition >= (partitionCounts.get(topicId) ?? 0) || kept.get(topicId)?.has(partition)) continue;
-        give(into, topicId, partition);
-        give(kept, topicId, partition);
+        if (partition >= (partitionCounts.get(topicId) ?? 0) || retained.get(topicId)?.has(partition)) continue;
+        addPartition(into, topicId, partition);
+        addPartition(retained, topicId, partition);
         room -= 1;
       }
     }
     // A member below its quota leaves the extra partition to a later member, which may already own one more. That
     // requires enough remaining members to take all extra partitions.
-    if (room > 0 && isLarger && members.length - index > oneMore) {
+    if (room > 0 && isLarger && members.length - index > extraPartitions) {
       room -= 1;
       isLarger = false;
     }
-    if (isLarger) oneMore -= 1;
+    if (isLarger) extraPartitions -= 1;
     if (room > 0) unfilled.push({ into, rackId: member.rackId, room });
     assigned.set(member.memberId, into);
   }
   const free = [...topicIds].flatMap((topicId) =>
     Array.from({ length: partitionCounts.get(topicId) ?? 0 }, (_, partition) => ({ topicId, partition })).filter(
-      ({ partition }) => !kept.get(topicId)?.has(partition),
+      ({ partition }) => !retained.get(topicId)?.has(partition),
     ),
   );
-  fill(unfilled, giveInRacks(unfilled, free, racksOf));
+  fill(unfilled, assignByRack(unfilled, free, racksOf));
   return assigned;
 }
 
 interface Unfilled {
-  readonly into: Building;
+  readonly into: MutableAssignment;
   readonly rackId: string | null;
   room: number;
 }
@@ -67,7 +67,7 @@ interface FreePartition {
 }
 
 /** Assigns partitions to members in a replica's rack, and returns the partitions that remain. */
-function giveInRacks(
+function assignByRack(
   unfilled: readonly Unfilled[],
   free: readonly FreePartition[],
   racksOf: AssignorInput["racksOf"],
@@ -75,18 +75,18 @@ function giveInRacks(
   const byRack = new Map<string, Unfilled[]>();
   for (const member of unfilled) {
     if (member.rackId === null) continue;
-    const there = byRack.get(member.rackId);
-    if (there) there.push(member);
+    const inRack = byRack.get(member.rackId);
+    if (inRack) inRack.push(member);
     else byRack.set(member.rackId, [member]);
   }
   if (byRack.size === 0) return free;
   return free.filter((each) => {
     for (const rack of racksOf(each.topicId, each.partition)) {
-      const there = byRack.get(rack);
-      const member = there?.at(-1);
+      const inRack = byRack.get(rack);
+      const member = inRack?.at(-1);
       if (!member) continue;
-      take(member, each);
-      if (member.room === 0) there!.pop();
+      assignTo(member, each);
+      if (member.room === 0) inRack!.pop();
       return false;
     }
     return true;
@@ -99,11 +99,11 @@ function fill(unfilled: readonly Unfilled[], free: readonly FreePartition[]): vo
     while (unfilled[at]?.room === 0) at += 1;
     const member = unfilled[at];
     if (!member) return;
-    take(member, each);
+    assignTo(member, each);
   }
 }
 
-function take(member: Unfilled, { topicId, partition }: FreePartition): void {
-  give(member.into, topicId, partition);
+function assignTo(member: Unfilled, { topicId, partition }: FreePartition): void {
+  addPartition(member.into, topicId, partition);
   member.room -= 1;
 }

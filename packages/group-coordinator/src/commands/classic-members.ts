@@ -14,20 +14,20 @@ import {
 } from "@vitrine/protocol/types";
 import type { ConsumerGroup } from "../consumer-group/consumer-group.ts";
 import {
-  classicSide,
+  classicMetadata,
   newConsumerMember,
   regexOf,
-  saidTheSame,
+  sameMetadata,
   UNRELEASED_PARTITIONS,
   UNREVOKED_PARTITIONS,
   type ConsumerMember,
 } from "../consumer-group/consumer-member.ts";
-import { limitMember, limitMemberOnce, unlimitMember } from "../consumer-group/limits.ts";
+import { scheduleTimeout, scheduleTimeoutIfAbsent, cancelTimeouts } from "../consumer-group/limits.ts";
 import { byName, downgrade, mayDowngrade, removeOrDowngrade } from "../consumer-group/migration.ts";
 import {
   advanceMember,
   append,
-  noteState,
+  emitStateChange,
   refreshEpoch,
   refreshRegexes,
   refreshTarget,
@@ -41,7 +41,7 @@ import {
   writeEmbeddedAssignment,
   type EmbeddedSubscription,
 } from "../embedded-protocol.ts";
-import { prepareRebalance, refuseJoin } from "../rebalance.ts";
+import { prepareRebalance, joinError } from "../rebalance.ts";
 import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";
 
@@ -51,47 +51,48 @@ export function joinConsumerGroup(draft: Draft, group: ConsumerGroup, command: C
   const { token, request, client } = command;
   const { groupId, groupInstanceId, sessionTimeoutMs } = request;
   const memberId = request.memberId || group.newMemberId(draft.shard.random);
-  const refuse = (error: ErrorName, id = request.memberId) => draft.answer(token, refuseJoin(error, id));
+  const reject = (error: ErrorName, id = request.memberId) => draft.respond(token, joinError(error, id));
   const { settings } = draft.shard;
   if (sessionTimeoutMs < settings.minSessionTimeoutMs || sessionTimeoutMs > settings.maxSessionTimeoutMs)
-    return refuse("INVALID_SESSION_TIMEOUT");
-  if (settings.migrationPolicy === "disabled") return refuse("INCONSISTENT_GROUP_PROTOCOL");
+    return reject("INVALID_SESSION_TIMEOUT");
+  if (settings.migrationPolicy === "disabled") return reject("INCONSISTENT_GROUP_PROTOCOL");
   const holder = group.staticMember(groupInstanceId);
   if (!holder && !group.members.has(memberId) && group.members.size >= settings.consumerMaxSize)
-    return refuse("GROUP_MAX_SIZE_REACHED", "");
+    return reject("GROUP_MAX_SIZE_REACHED", "");
   const subscription = readEmbeddedSubscription(request.protocols[0]?.metadata ?? new Uint8Array(0));
   const isKnown = ({ name }: { readonly name: string }) => group.classicProtocols.of(name) === group.classicMemberCount;
   if (request.protocolType !== CONSUMER || !subscription || !request.protocols.some(isKnown))
-    return refuse("INCONSISTENT_GROUP_PROTOCOL");
+    return reject("INCONSISTENT_GROUP_PROTOCOL");
   if (request.memberId === "" && groupInstanceId === null && client.apiVersion >= 4)
-    return refuse("MEMBER_ID_REQUIRED", memberId);
+    return reject("MEMBER_ID_REQUIRED", memberId);
   if (groupInstanceId !== null && request.memberId !== "" && holder?.memberId !== memberId)
-    return refuse(holder ? "FENCED_INSTANCE_ID" : "UNKNOWN_MEMBER_ID");
-  if (draft.at.writeError !== null) return refuse(coordinatorErrorOf(draft.at.writeError));
+    return reject(holder ? "FENCED_INSTANCE_ID" : "UNKNOWN_MEMBER_ID");
+  if (draft.context.writeError !== null) return reject(coordinatorErrorOf(draft.context.writeError));
 
   let before = holder ?? group.members.get(memberId) ?? newConsumerMember(memberId);
   const isNew = before.memberId !== memberId || !group.members.has(memberId);
-  const replacesConsumer = holder !== undefined && classicSide(holder) === null;
+  const replacesConsumer = holder !== undefined && classicMetadata(holder) === null;
   if (holder && holder.memberId !== memberId) {
     before = { ...holder, memberId, epoch: 0, previousEpoch: 0 };
     replaceMember(draft, group, holder, before);
   }
-  const said = whatIsSaid(before, command, subscription);
-  if (!saidTheSame(before.said, said)) append(draft, groupId, [memberRecord(groupId, { ...before, said })]);
+  const metadata = updatedMetadata(before, command, subscription);
+  if (!sameMetadata(before.metadata, metadata))
+    append(draft, groupId, [memberRecord(groupId, { ...before, metadata })]);
   if (isNew) {
     const { clientId, clientHost } = client;
     const reason = "joined with the classic protocol";
-    draft.note({ type: "memberJoined", groupId, memberId, groupInstanceId, clientId, clientHost, reason });
+    draft.emit({ type: "memberJoined", groupId, memberId, groupInstanceId, clientId, clientHost, reason });
   }
-  const readsOther =
-    !sameItems(before.said.subscribedTopicNames, said.subscribedTopicNames) || regexOf(before) !== null;
+  const hasNewSubscription =
+    !sameItems(before.metadata.subscribedTopicNames, metadata.subscribedTopicNames) || regexOf(before) !== null;
   refreshRegexes(draft, group);
-  refreshEpoch(draft, group, readsOther);
+  refreshEpoch(draft, group, hasNewSubscription);
   const isDowngrade = replacesConsumer && mayDowngrade(draft, [...group.members.values()]);
   if (!isDowngrade) refreshTarget(draft, group);
   const after = advanceMember(draft, group, memberId, {
-    hasNewSubscription: readsOther,
-    told: ownedOf(draft, subscription),
+    hasNewSubscription,
+    owned: ownedOf(draft, subscription),
   });
   const response = newJoinGroupResponse({
     memberId,
@@ -105,24 +106,24 @@ export function joinConsumerGroup(draft: Draft, group: ConsumerGroup, command: C
     // Only a client that knows it is the leader watches for topic changes. Unlike Kafka, rebalance so that one does.
     prepareRebalance(draft, classic, "the group was downgraded to a classic group and needs a leader");
   } else {
-    unlimitMember(draft, groupId, memberId, "join", "rebalance");
-    limitMember(draft, groupId, after, "session");
-    limitMember(draft, groupId, after, "sync");
-    noteState(draft, group, `member ${memberId} joined`);
+    cancelTimeouts(draft, groupId, memberId, "join", "rebalance");
+    scheduleTimeout(draft, groupId, after, "session");
+    scheduleTimeout(draft, groupId, after, "sync");
+    emitStateChange(draft, group, `member ${memberId} joined`);
   }
   draft.afterWrites((later, error) =>
-    later.answer(token, error ? refuseJoin(coordinatorErrorOf(error), memberId) : response),
+    later.respond(token, error ? joinError(coordinatorErrorOf(error), memberId) : response),
   );
 }
 
-function whatIsSaid(
-  { said }: ConsumerMember,
+function updatedMetadata(
+  { metadata }: ConsumerMember,
   { request, client }: Command<"joinGroup">,
   subscription: EmbeddedSubscription,
 ): ConsumerGroupMemberMetadataValue {
   return {
-    instanceId: request.groupInstanceId ?? said.instanceId,
-    rackId: subscription.rack || said.rackId,
+    instanceId: request.groupInstanceId ?? metadata.instanceId,
+    rackId: subscription.rack || metadata.rackId,
     clientId: client.clientId,
     clientHost: client.clientHost,
     subscribedTopicNames: [...new Set(subscription.topics)].toSorted(),
@@ -145,25 +146,25 @@ function ownedOf(draft: Draft, { owned }: EmbeddedSubscription) {
 }
 
 export function syncConsumerGroup(draft: Draft, group: ConsumerGroup, { token, request }: Command<"syncGroup">): void {
-  const refuse = (error: ErrorName) => draft.answer(token, newSyncGroupResponse({ errorCode: errorCode(error) }));
+  const reject = (error: ErrorName) => draft.respond(token, newSyncGroupResponse({ errorCode: errorCode(error) }));
   const member = findClassic(group, request.memberId, request.groupInstanceId);
-  if (typeof member === "string") return refuse(member);
-  if (member.epoch !== request.generationId) return refuse("ILLEGAL_GENERATION");
-  const [protocol] = classicSide(member)!.supportedProtocols;
+  if (typeof member === "string") return reject(member);
+  if (member.epoch !== request.generationId) return reject("ILLEGAL_GENERATION");
+  const [protocol] = classicMetadata(member)!.supportedProtocols;
   const { protocolType, protocolName } = request;
   if ((protocolType ?? CONSUMER) !== CONSUMER || (protocolName ?? protocol?.name) !== protocol?.name)
-    return refuse("INCONSISTENT_GROUP_PROTOCOL");
+    return reject("INCONSISTENT_GROUP_PROTOCOL");
   if (group.assignmentEpoch > member.epoch && member.state !== UNREVOKED_PARTITIONS) {
-    limitMemberOnce(draft, group.groupId, member, "join");
-    return refuse("REBALANCE_IN_PROGRESS");
+    scheduleTimeoutIfAbsent(draft, group.groupId, member, "join");
+    return reject("REBALANCE_IN_PROGRESS");
   }
-  unlimitMember(draft, group.groupId, member.memberId, "sync");
-  limitMember(draft, group.groupId, member, "session");
+  cancelTimeouts(draft, group.groupId, member.memberId, "sync");
+  scheduleTimeout(draft, group.groupId, member, "session");
   const assigned = byName(member.assigned, draft.shard.cluster);
   const assignment = writeEmbeddedAssignment(assigned, embeddedVersion(protocol?.metadata ?? new Uint8Array(0)));
   const response = newSyncGroupResponse({ protocolType, protocolName, assignment });
   draft.afterWrites((later, error) =>
-    later.answer(token, error ? newSyncGroupResponse({ errorCode: errorCode(coordinatorErrorOf(error)) }) : response),
+    later.respond(token, error ? newSyncGroupResponse({ errorCode: errorCode(coordinatorErrorOf(error)) }) : response),
   );
 }
 
@@ -173,16 +174,16 @@ export function heartbeatConsumerGroup(
   group: ConsumerGroup,
   { token, request }: Command<"heartbeat">,
 ): void {
-  const respond = (error: ErrorName) => draft.answer(token, newHeartbeatResponse({ errorCode: errorCode(error) }));
+  const respond = (error: ErrorName) => draft.respond(token, newHeartbeatResponse({ errorCode: errorCode(error) }));
   const member = findClassic(group, request.memberId, request.groupInstanceId);
   if (typeof member === "string") return respond(member);
   if (member.epoch !== request.generationId) return respond("ILLEGAL_GENERATION");
-  limitMember(draft, group.groupId, member, "session");
+  scheduleTimeout(draft, group.groupId, member, "session");
   const hasToJoin =
     member.epoch < group.assignmentEpoch ||
     member.state === UNREVOKED_PARTITIONS ||
     (member.state === UNRELEASED_PARTITIONS && !group.waitsForOthers(member));
-  if (hasToJoin) limitMemberOnce(draft, group.groupId, member, "join");
+  if (hasToJoin) scheduleTimeoutIfAbsent(draft, group.groupId, member, "join");
   respond(hasToJoin ? "REBALANCE_IN_PROGRESS" : "NONE");
 }
 
@@ -190,12 +191,12 @@ export function heartbeatConsumerGroup(
 export function leaveConsumerGroup(
   draft: Draft,
   group: ConsumerGroup,
-  { token, members: asked }: Command<"leaveGroup">,
+  { token, members: requested }: Command<"leaveGroup">,
 ): void {
-  const refuse = (error: ErrorName) => newLeaveGroupResponse({ errorCode: errorCode(coordinatorErrorOf(error)) });
-  if (draft.at.writeError !== null) return draft.answer(token, refuse(draft.at.writeError));
+  const reject = (error: ErrorName) => newLeaveGroupResponse({ errorCode: errorCode(coordinatorErrorOf(error)) });
+  if (draft.context.writeError !== null) return draft.respond(token, reject(draft.context.writeError));
   const leaving = new Map<string, ConsumerMember>();
-  const members = asked.map(({ memberId, groupInstanceId }): LeaveGroupResponseMemberResponse => {
+  const members = requested.map(({ memberId, groupInstanceId }): LeaveGroupResponseMemberResponse => {
     const member = groupInstanceId === null ? group.members.get(memberId) : group.staticMember(groupInstanceId);
     const isFenced = member !== undefined && memberId !== "" && member.memberId !== memberId;
     const error = member ? (isFenced ? "FENCED_INSTANCE_ID" : "NONE") : "UNKNOWN_MEMBER_ID";
@@ -203,12 +204,12 @@ export function leaveConsumerGroup(
     return { memberId, groupInstanceId, errorCode: errorCode(error) };
   });
   removeOrDowngrade(draft, group, [...leaving.values()], "left or was removed");
-  draft.afterWrites((later, error) => later.answer(token, error ? refuse(error) : newLeaveGroupResponse({ members })));
+  draft.afterWrites((later, error) => later.respond(token, error ? reject(error) : newLeaveGroupResponse({ members })));
 }
 
 function findClassic(group: ConsumerGroup, memberId: string, instanceId: string | null): ConsumerMember | ErrorName {
   const member = instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId);
   if (!member) return "UNKNOWN_MEMBER_ID";
   if (member.memberId !== memberId) return "FENCED_INSTANCE_ID";
-  return classicSide(member) === null ? "UNKNOWN_MEMBER_ID" : member;
+  return classicMetadata(member) === null ? "UNKNOWN_MEMBER_ID" : member;
 }

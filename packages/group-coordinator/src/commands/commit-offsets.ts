@@ -10,22 +10,22 @@ import {
   type OffsetCommitResponse,
 } from "@vitrine/protocol/types";
 import type { ClassicGroup } from "../classic-group.ts";
-import { checkConsumerCommit, type CommitBy } from "../consumer-group/check-offsets.ts";
+import { checkConsumerCommit, type CommitAttempt } from "../consumer-group/check-offsets.ts";
 import type { Command } from "../coordinator-types.ts";
 import { coordinatorErrorOf, offsetCommitRecord } from "../records.ts";
 import type { Draft } from "../shard.ts";
 
 export function commitOffsets(draft: Draft, { token, request, client }: Command<"commitOffsets">): void {
   if (draft.shard.durable.shares.get(request.groupId))
-    return draft.answer(token, commitRefusal(request, "GROUP_ID_NOT_FOUND"));
+    return draft.respond(token, offsetCommitError(request, "GROUP_ID_NOT_FOUND"));
   const known = draft.shard.groups.get(request.groupId);
   const consumers = draft.shard.durable.consumers.get(request.groupId);
   const error = consumers
-    ? checkConsumerCommit(consumers, commitBy(request, client.apiVersion))
+    ? checkConsumerCommit(consumers, commitAttemptOf(request, client.apiVersion))
     : known
       ? checkCommit(known, request)
       : checkWithoutGroup(request, client.apiVersion);
-  if (error) return draft.answer(token, commitRefusal(request, error));
+  if (error) return draft.respond(token, offsetCommitError(request, error));
   const group = consumers ? null : (known ?? draft.newGroup(request.groupId));
   // A commit also counts as a heartbeat.
   if (
@@ -48,20 +48,20 @@ export function commitOffsets(draft: Draft, { token, request, client }: Command<
               offset: partition.committedOffset,
               leaderEpoch: partition.committedLeaderEpoch,
               metadata,
-              commitTimestamp: draft.at.wallMs,
-              expireTimestamp: expiryOf(request, draft.at.wallMs),
+              commitTimestamp: draft.context.wallMs,
+              expireTimestamp: expiryOf(request, draft.context.wallMs),
               topicId,
             }),
           );
-        const told = tooLong ? "OFFSET_METADATA_TOO_LARGE" : "NONE";
-        return { partitionIndex: partition.partitionIndex, errorCode: errorCode(told) };
+        const result = tooLong ? "OFFSET_METADATA_TOO_LARGE" : "NONE";
+        return { partitionIndex: partition.partitionIndex, errorCode: errorCode(result) };
       }),
     })),
   });
   draft.write(records, (later, failed) => {
     if (!failed && records.length > 0 && group) group.isVisible = true;
     else if (!known && group) later.dropIfUnused(group);
-    later.answer(token, failed ? commitRefusal(request, coordinatorErrorOf(failed)) : response);
+    later.respond(token, failed ? offsetCommitError(request, coordinatorErrorOf(failed)) : response);
   });
 }
 
@@ -73,7 +73,7 @@ function expiryOf({ retentionTimeMs }: OffsetCommitRequest, wallMs: number): num
   return retentionTimeMs < 0 ? -1 : Math.min(wallMs + retentionTimeMs, Number.MAX_SAFE_INTEGER);
 }
 
-function commitBy(request: OffsetCommitRequest, apiVersion: number): CommitBy {
+function commitAttemptOf(request: OffsetCommitRequest, apiVersion: number): CommitAttempt {
   const { memberId, generationIdOrMemberEpoch: epoch } = request;
   const partitions = request.topics.flatMap(({ topicId, partitions: listed }) =>
     listed.map(({ partitionIndex: partition }) => ({ topicId, partition })),
@@ -98,7 +98,7 @@ function checkCommit(group: ClassicGroup, request: OffsetCommitRequest): ErrorNa
 }
 
 /** The same error for every partition. */
-export function commitRefusal(
+export function offsetCommitError(
   request: {
     readonly topics: readonly {
       readonly name: string;

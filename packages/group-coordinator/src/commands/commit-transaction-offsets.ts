@@ -17,7 +17,7 @@ export function commitTransactionOffsets(draft: Draft, command: Command<"commitT
   const { token, request, topicIds } = command;
   const { groupId, producerId, producerEpoch } = request;
   if (draft.shard.durable.shares.get(groupId))
-    return draft.answer(token, transactionCommitRefusal(request, "GROUP_ID_NOT_FOUND"));
+    return draft.respond(token, txnOffsetCommitError(request, "GROUP_ID_NOT_FOUND"));
   const known = draft.shard.groups.get(groupId);
   const consumers = draft.shard.durable.consumers.get(groupId);
   const error = consumers
@@ -27,7 +27,7 @@ export function commitTransactionOffsets(draft: Draft, command: Command<"commitT
       : request.generationId < 0
         ? null
         : "ILLEGAL_GENERATION";
-  if (error) return draft.answer(token, transactionCommitRefusal(request, error));
+  if (error) return draft.respond(token, txnOffsetCommitError(request, error));
   const group = consumers ? null : (known ?? draft.newGroup(groupId));
   const entries: TransactionalOffset[] = [];
   const topics = request.topics.map(({ name, partitions }) => ({
@@ -40,7 +40,7 @@ export function commitTransactionOffsets(draft: Draft, command: Command<"commitT
         offset: committedOffset,
         leaderEpoch: committedLeaderEpoch,
         metadata,
-        commitTimestamp: draft.at.wallMs,
+        commitTimestamp: draft.context.wallMs,
         expireTimestamp: -1,
         topicId: topicIds.get(name) ?? ZERO_UUID,
       }) as OffsetCommitRecord;
@@ -52,7 +52,7 @@ export function commitTransactionOffsets(draft: Draft, command: Command<"commitT
     if (!failed && entries.length > 0 && group) group.isVisible = true;
     else if (!known && group) later.dropIfUnused(group);
     const response = newTxnOffsetCommitResponse({ topics });
-    later.answer(token, failed ? transactionCommitRefusal(request, coordinatorErrorOf(failed)) : response);
+    later.respond(token, failed ? txnOffsetCommitError(request, coordinatorErrorOf(failed)) : response);
   });
 }
 
@@ -86,7 +86,7 @@ function checkCommit(group: ClassicGroup, request: TxnOffsetCommitRequest): Erro
 }
 
 /** The same error for every partition. */
-export function transactionCommitRefusal({ topics }: TxnOffsetCommitRequest, error: ErrorName) {
+export function txnOffsetCommitError({ topics }: TxnOffsetCommitRequest, error: ErrorName) {
   return newTxnOffsetCommitResponse({
     topics: topics.map(({ name, partitions }) => ({
       name,

@@ -11,22 +11,28 @@ import {
 } from "@vitrine/protocol/types";
 import { checkHeartbeat } from "../consumer-group/check-heartbeat.ts";
 import { ConsumerGroup } from "../consumer-group/consumer-group.ts";
-import { AWAY, isReconciled, regexOf, saidTheSame, type ConsumerMember } from "../consumer-group/consumer-member.ts";
-import { enterGroup } from "../consumer-group/enter-group.ts";
+import {
+  STATIC_LEAVE_EPOCH,
+  isReconciled,
+  regexOf,
+  sameMetadata,
+  type ConsumerMember,
+} from "../consumer-group/consumer-member.ts";
+import { resolveMember } from "../consumer-group/enter-group.ts";
 import { nextHeartbeatMs } from "../consumer-group/heartbeat-interval.ts";
-import { limitMember } from "../consumer-group/limits.ts";
+import { scheduleTimeout } from "../consumer-group/limits.ts";
 import { listPartitions, NO_PARTITIONS, sameOwned } from "../consumer-group/partitions.ts";
 import {
   advanceMember,
   append,
   assignorNameOf,
-  noteState,
+  emitStateChange,
   refreshEpoch,
   refreshRegexes,
   refreshTarget,
 } from "../consumer-group/rebalance.ts";
-import { memberRecord, standingRecord } from "../consumer-group/records.ts";
-import { isRefusal, refusal, type Refusal } from "../consumer-group/refusal.ts";
+import { memberRecord, currentAssignmentRecord } from "../consumer-group/records.ts";
+import { isRejection, rejection, type Refusal } from "../consumer-group/refusal.ts";
 import { removeOrDowngrade } from "../consumer-group/migration.ts";
 import type { Client, Command, Token } from "../coordinator-types.ts";
 import { coordinatorErrorOf } from "../records.ts";
@@ -34,94 +40,94 @@ import type { Draft } from "../shard.ts";
 
 export function consumerGroupHeartbeat(draft: Draft, command: Command<"consumerGroupHeartbeat">): void {
   const { token, request, client } = command;
-  const refused =
+  const error =
     checkHeartbeat(request, client.apiVersion, draft.shard.settings.consumerAssignors) ??
-    (request.memberEpoch < 0 ? leave(draft, token, request) : beat(draft, command));
-  if (refused) draft.answer(token, refuseHeartbeat(refused));
+    (request.memberEpoch < 0 ? leave(draft, token, request) : handleHeartbeat(draft, command));
+  if (error) draft.respond(token, errorResponse(error));
 }
 
-function refuseHeartbeat({ error, message }: Refusal): ConsumerGroupHeartbeatResponse {
+function errorResponse({ error, message }: Refusal): ConsumerGroupHeartbeatResponse {
   return newConsumerGroupHeartbeatResponse({ errorCode: errorCode(error), errorMessage: message });
 }
 
-function beat(draft: Draft, { token, request, client }: Command<"consumerGroupHeartbeat">): Refusal | null {
+function handleHeartbeat(draft: Draft, { token, request, client }: Command<"consumerGroupHeartbeat">): Refusal | null {
   const known = draft.shard.durable.consumers.get(request.groupId) ?? new ConsumerGroup(request.groupId);
   const memberId = request.memberId || known.newMemberId(draft.shard.random);
-  const entry = enterGroup(draft, { ...request, memberId });
-  if (isRefusal(entry)) return entry;
-  const { member: before } = entry;
-  const said = whatIsSaid(before, request, client);
-  const isOther = !entry.group.members.has(memberId) || !saidTheSame(before.said, said);
-  const regex = said.subscribedTopicRegex;
-  if (regex && regex !== before.said.subscribedTopicRegex) {
+  const resolved = resolveMember(draft, { ...request, memberId });
+  if (isRejection(resolved)) return resolved;
+  const { member: before } = resolved;
+  const metadata = updatedMetadata(before, request, client);
+  const hasChanged = !resolved.group.members.has(memberId) || !sameMetadata(before.metadata, metadata);
+  const regex = metadata.subscribedTopicRegex;
+  if (regex && regex !== before.metadata.subscribedTopicRegex) {
     const reason = draft.shard.regexes.check(regex);
     if (reason !== null)
-      return refusal(
+      return rejection(
         "INVALID_REGULAR_EXPRESSION",
         `SubscribedTopicRegex \`${regex}\` is not a valid regular expression: ${reason}.`,
       );
   }
-  const { writeError } = draft.at;
+  const { writeError } = draft.context;
   if (writeError !== null) {
     // While the partition is not writable, a heartbeat without changes still extends the session. Others must be
     // retried.
-    if (isOther || request.memberEpoch === 0 || request.topicPartitions !== null)
-      return refusal(coordinatorErrorOf(writeError));
-    limitMember(draft, request.groupId, before, "session");
-    respond(draft, token, request, entry.group, before, before);
+    if (hasChanged || request.memberEpoch === 0 || request.topicPartitions !== null)
+      return rejection(coordinatorErrorOf(writeError));
+    scheduleTimeout(draft, request.groupId, before, "session");
+    respond(draft, token, request, resolved.group, before, before);
     return null;
   }
-  const group = entry.begin();
+  const group = resolved.begin();
   const isNew = !group.members.has(memberId);
   const assignor = assignorNameOf(draft.shard.settings, group);
-  if (isOther) append(draft, request.groupId, [memberRecord(request.groupId, { ...before, said })]);
+  if (hasChanged) append(draft, request.groupId, [memberRecord(request.groupId, { ...before, metadata })]);
   const present = draft.shard.durable.consumers.get(request.groupId)!;
-  if (isNew) noteJoin(draft, request, memberId, client);
-  const readsOther =
-    !sameItems(before.said.subscribedTopicNames, said.subscribedTopicNames) ||
-    regexOf(before) !== (said.subscribedTopicRegex || null);
-  const hasOtherRegexes = refreshRegexes(draft, present, { regex, client });
+  if (isNew) emitJoin(draft, request, memberId, client);
+  const hasNewSubscription =
+    !sameItems(before.metadata.subscribedTopicNames, metadata.subscribedTopicNames) ||
+    regexOf(before) !== (metadata.subscribedTopicRegex || null);
+  const haveRegexesChanged = refreshRegexes(draft, present, { regex, client });
   refreshEpoch(
     draft,
     present,
-    readsOther || hasOtherRegexes || assignorNameOf(draft.shard.settings, present) !== assignor,
+    hasNewSubscription || haveRegexesChanged || assignorNameOf(draft.shard.settings, present) !== assignor,
   );
   refreshTarget(draft, present);
   const after = advanceMember(draft, present, memberId, {
-    hasNewSubscription: readsOther || hasOtherRegexes,
-    told: request.topicPartitions,
+    hasNewSubscription: hasNewSubscription || haveRegexesChanged,
+    owned: request.topicPartitions,
   });
-  limitMember(draft, request.groupId, after, "session");
-  noteState(draft, present, `heartbeat of member ${memberId}`);
+  scheduleTimeout(draft, request.groupId, after, "session");
+  emitStateChange(draft, present, `heartbeat of member ${memberId}`);
   respond(draft, token, request, present, before, after);
   return null;
 }
 
 /** Merges a request into the member's metadata. Omitted fields are unchanged. */
-function whatIsSaid(
-  { said }: ConsumerMember,
+function updatedMetadata(
+  { metadata }: ConsumerMember,
   request: ConsumerGroupHeartbeatRequest,
   client: Client,
 ): ConsumerGroupMemberMetadataValue {
   const names = request.subscribedTopicNames;
   return {
-    instanceId: request.instanceId ?? said.instanceId,
-    rackId: request.rackId ?? said.rackId,
+    instanceId: request.instanceId ?? metadata.instanceId,
+    rackId: request.rackId ?? metadata.rackId,
     clientId: client.clientId,
     clientHost: client.clientHost,
-    subscribedTopicNames: names === null ? said.subscribedTopicNames : [...new Set(names)].toSorted(),
-    subscribedTopicRegex: request.subscribedTopicRegex ?? said.subscribedTopicRegex,
-    rebalanceTimeoutMs: request.rebalanceTimeoutMs === -1 ? said.rebalanceTimeoutMs : request.rebalanceTimeoutMs,
-    serverAssignor: request.serverAssignor ?? said.serverAssignor,
+    subscribedTopicNames: names === null ? metadata.subscribedTopicNames : [...new Set(names)].toSorted(),
+    subscribedTopicRegex: request.subscribedTopicRegex ?? metadata.subscribedTopicRegex,
+    rebalanceTimeoutMs: request.rebalanceTimeoutMs === -1 ? metadata.rebalanceTimeoutMs : request.rebalanceTimeoutMs,
+    serverAssignor: request.serverAssignor ?? metadata.serverAssignor,
     classicMemberMetadata: null,
   };
 }
 
-function noteJoin(draft: Draft, request: ConsumerGroupHeartbeatRequest, memberId: string, client: Client): void {
+function emitJoin(draft: Draft, request: ConsumerGroupHeartbeatRequest, memberId: string, client: Client): void {
   const { groupId, instanceId: groupInstanceId } = request;
   const { clientId, clientHost } = client;
   const reason = "joined with the consumer protocol";
-  draft.note({ type: "memberJoined", groupId, memberId, groupInstanceId, clientId, clientHost, reason });
+  draft.emit({ type: "memberJoined", groupId, memberId, groupInstanceId, clientId, clientHost, reason });
 }
 
 /**
@@ -136,11 +142,11 @@ function respond(
   before: ConsumerMember,
   after: ConsumerMember,
 ): void {
-  const saysEverything =
+  const isFullRequest =
     request.rebalanceTimeoutMs !== -1 &&
     (request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null) &&
     request.topicPartitions !== null;
-  const tells = request.memberEpoch === 0 || saysEverything || !sameOwned(before.assigned, after.assigned);
+  const includesAssignment = request.memberEpoch === 0 || isFullRequest || !sameOwned(before.assigned, after.assigned);
   const { cluster, durable } = draft.shard;
   const isWaiting = group.epoch > group.assignmentEpoch || !isReconciled(after, group.assignmentEpoch);
   const response = newConsumerGroupHeartbeatResponse({
@@ -150,14 +156,14 @@ function respond(
       isWaiting,
       memberCount: durable.consumers.memberCount,
     }),
-    assignment: tells ? { topicPartitions: listPartitions(after.assigned) } : null,
+    assignment: includesAssignment ? { topicPartitions: listPartitions(after.assigned) } : null,
   });
-  answerWhenCommitted(draft, token, response);
+  respondWhenCommitted(draft, token, response);
 }
 
-function answerWhenCommitted(draft: Draft, token: Token, response: ConsumerGroupHeartbeatResponse): void {
+function respondWhenCommitted(draft: Draft, token: Token, response: ConsumerGroupHeartbeatResponse): void {
   draft.afterWrites((later, error) =>
-    later.answer(token, error ? refuseHeartbeat(refusal(coordinatorErrorOf(error))) : response),
+    later.respond(token, error ? errorResponse(rejection(coordinatorErrorOf(error))) : response),
   );
 }
 
@@ -165,15 +171,16 @@ function answerWhenCommitted(draft: Draft, token: Token, response: ConsumerGroup
 function leave(draft: Draft, token: Token, request: ConsumerGroupHeartbeatRequest): Refusal | null {
   const { groupId, memberId, instanceId, memberEpoch } = request;
   const group = draft.shard.durable.consumers.get(groupId);
-  if (!group) return refusal("GROUP_ID_NOT_FOUND", `Group ${groupId} is not a consumer group or does not exist.`);
+  if (!group) return rejection("GROUP_ID_NOT_FOUND", `Group ${groupId} is not a consumer group or does not exist.`);
   const member = instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId);
-  if (!member) return refusal("UNKNOWN_MEMBER_ID", `Member ${memberId} is not a member of group ${groupId}.`);
-  if (member.memberId !== memberId) return refusal("FENCED_INSTANCE_ID", fencedBy(memberId, instanceId, member));
-  const { writeError } = draft.at;
-  if (writeError !== null) return refusal(coordinatorErrorOf(writeError) satisfies ErrorName);
-  if (memberEpoch === AWAY) append(draft, groupId, [standingRecord(groupId, goneForAWhile(member))]);
+  if (!member) return rejection("UNKNOWN_MEMBER_ID", `Member ${memberId} is not a member of group ${groupId}.`);
+  if (member.memberId !== memberId) return rejection("FENCED_INSTANCE_ID", fencedBy(memberId, instanceId, member));
+  const { writeError } = draft.context;
+  if (writeError !== null) return rejection(coordinatorErrorOf(writeError) satisfies ErrorName);
+  if (memberEpoch === STATIC_LEAVE_EPOCH)
+    append(draft, groupId, [currentAssignmentRecord(groupId, afterStaticLeave(member))]);
   else removeOrDowngrade(draft, group, [member], "left");
-  answerWhenCommitted(draft, token, newConsumerGroupHeartbeatResponse({ memberId, memberEpoch }));
+  respondWhenCommitted(draft, token, newConsumerGroupHeartbeatResponse({ memberId, memberEpoch }));
   return null;
 }
 
@@ -182,9 +189,9 @@ function fencedBy(memberId: string, instanceId: string | null, { memberId: prese
 }
 
 /** Resets the assignment epochs to 0, so that the member's replacement can commit these partitions in any epoch. */
-function goneForAWhile(member: ConsumerMember): ConsumerMember {
+function afterStaticLeave(member: ConsumerMember): ConsumerMember {
   const assigned = new Map(
     [...member.assigned].map(([topicId, epochs]) => [topicId, new Map([...epochs.keys()].map((at) => [at, 0]))]),
   );
-  return { ...member, epoch: AWAY, assigned, revoking: NO_PARTITIONS };
+  return { ...member, epoch: STATIC_LEAVE_EPOCH, assigned, revoking: NO_PARTITIONS };
 }

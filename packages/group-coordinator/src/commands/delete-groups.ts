@@ -5,7 +5,7 @@ import { ClassicGroup } from "../classic-group.ts";
 import { ConsumerGroup } from "../consumer-group/consumer-group.ts";
 import { consumerGroupTombstones } from "../consumer-group/records.ts";
 import type { Command, DeletedTopic } from "../coordinator-types.ts";
-import { isThere } from "../durable-state.ts";
+import { hasOffset } from "../durable-state.ts";
 import { coordinatorErrorOf, groupTombstone, offsetTombstone } from "../records.ts";
 import type { Draft, Settle } from "../shard.ts";
 import { deleteShareGroup } from "../share-group/lifecycle.ts";
@@ -21,7 +21,7 @@ export function deleteGroups(draft: Draft, { token, groupIds }: Command<"deleteG
     const error = checkDelete(group);
     if (group && !error && !deleted.includes(group)) {
       for (const offset of draft.shard.durable.offsetsOf(groupId))
-        if (isThere(offset)) records.push(offsetTombstone(groupId, offset.topic, offset.partition));
+        if (hasOffset(offset)) records.push(offsetTombstone(groupId, offset.topic, offset.partition));
       records.push(...tombstonesOf(group));
       deleted.push(group);
     }
@@ -29,10 +29,10 @@ export function deleteGroups(draft: Draft, { token, groupIds }: Command<"deleteG
   });
   const hasDeletedShareGroup = draft.records.length > 0;
   const respond: Settle = (later, failed) => {
-    const told = failed && errorCode(coordinatorErrorOf(failed));
-    later.answer(
+    const code = failed && errorCode(coordinatorErrorOf(failed));
+    later.respond(
       token,
-      results.map((result) => (told !== null && result.errorCode === 0 ? { ...result, errorCode: told } : result)),
+      results.map((result) => (code !== null && result.errorCode === 0 ? { ...result, errorCode: code } : result)),
     );
   };
   if (hasDeletedShareGroup && records.length === 0) draft.afterWrites(respond);
@@ -41,7 +41,7 @@ export function deleteGroups(draft: Draft, { token, groupIds }: Command<"deleteG
 
 function deleteIfEmpty(draft: Draft, group: ShareGroup): ErrorName {
   if (group.members.size > 0) return "NON_EMPTY_GROUP";
-  if (draft.at.writeError !== null) return coordinatorErrorOf(draft.at.writeError);
+  if (draft.context.writeError !== null) return coordinatorErrorOf(draft.context.writeError);
   deleteShareGroup(draft, group);
   draft.messages.push(`share group ${group.groupId} was deleted on request`);
   return "NONE";
@@ -71,14 +71,14 @@ export function expireOffsets(draft: Draft): void {
   const records: GroupRecord[] = [];
   const deleted: AnyGroup[] = [];
   for (const group of [...draft.shard.groups.values(), ...draft.shard.durable.consumers.values()]) {
-    const isAllGone = expireOffsetsOf(draft, group, records);
-    if (!isAllGone || group.state !== "Empty") continue;
+    const allExpired = expireOffsetsOf(draft, group, records);
+    if (!allExpired || group.state !== "Empty") continue;
     if (group instanceof ClassicGroup && group.pendingJoins.size > 0) continue;
     records.push(...tombstonesOf(group));
     deleted.push(group);
   }
   draft.scheduleRetention();
-  if (draft.at.writeError === null) writeDeletion(draft, records, deleted, "its offsets have expired", () => {});
+  if (draft.context.writeError === null) writeDeletion(draft, records, deleted, "its offsets have expired", () => {});
 }
 
 /** Returns whether the group has no offsets left. */
@@ -87,20 +87,20 @@ function expireOffsetsOf(draft: Draft, group: AnyGroup, records: GroupRecord[]):
   if (!durable.hasOffsets(group.groupId)) return true;
   const since = retentionBegin(group);
   if (!since) return false;
-  const expiryMs = draft.at.wallMs - (draft.at.clockJumpMs ?? 0);
-  let isAllGone = true;
+  const expiryMs = draft.context.wallMs - (draft.context.clockJumpMs ?? 0);
+  let allExpired = true;
   for (const offset of durable.offsetsOf(group.groupId)) {
     const { topic, partition, latest } = offset;
-    if (offset.openTransactions > 0) isAllGone = false;
+    if (offset.openTransactions > 0) allExpired = false;
     if (!latest || offset.openTransactions > 0) continue;
     const hasOwnTime = latest.expireTimestamp >= 0;
-    const isOver = hasOwnTime
+    const isExpired = hasOwnTime
       ? expiryMs >= latest.expireTimestamp
       : expiryMs - since(latest) >= settings.offsetsRetentionMs;
-    if (isOver && !group.isSubscribedTo(topic)) records.push(offsetTombstone(group.groupId, topic, partition));
-    else isAllGone = false;
+    if (isExpired && !group.isSubscribedTo(topic)) records.push(offsetTombstone(group.groupId, topic, partition));
+    else allExpired = false;
   }
-  return isAllGone;
+  return allExpired;
 }
 
 /** Returns a function that gives the start of an offset's retention time; null if no offset expires in this state. */
@@ -114,12 +114,12 @@ function retentionBegin(group: AnyGroup): ((value: OffsetCommitValue) => number)
 /**
  * Deletes the offsets of deleted topics. An offset with another topic id belongs to a recreated topic and is retained.
  */
-export function forgetTopics(draft: Draft, topics: readonly DeletedTopic[]): void {
+export function deleteOffsetsOfTopics(draft: Draft, topics: readonly DeletedTopic[]): void {
   const records: GroupRecord[] = [];
   for (const { id, name } of topics)
     for (const offset of draft.shard.durable.offsetsOfTopic(name)) {
       const topicId = offset.latest?.topicId ?? ZERO_UUID;
-      if (isThere(offset) && (id === null || topicId === id || topicId === ZERO_UUID))
+      if (hasOffset(offset) && (id === null || topicId === id || topicId === ZERO_UUID))
         records.push(offsetTombstone(offset.groupId, offset.topic, offset.partition));
     }
   draft.write(records, () => {});
@@ -132,19 +132,19 @@ function writeDeletion(
   reason: string,
   settle: (draft: Draft, error: ErrorName | null) => void,
 ): void {
-  const { leaving } = draft.shard;
-  if (draft.at.writeError === null)
+  const { deleting } = draft.shard;
+  if (draft.context.writeError === null)
     for (const group of deleted) {
       // Applying a consumer group's tombstones removes it from memory.
       if (group instanceof ConsumerGroup) continue;
-      if (group.isVisible) leaving.set(group.groupId, group);
+      if (group.isVisible) deleting.set(group.groupId, group);
       draft.dropGroup(group);
     }
   draft.write(records, (later, error) => {
     if (!error)
       for (const group of deleted) {
-        if (leaving.get(group.groupId) === group) leaving.delete(group.groupId);
-        later.note({ type: "groupDeleted", groupId: group.groupId, reason });
+        if (deleting.get(group.groupId) === group) deleting.delete(group.groupId);
+        later.emit({ type: "groupDeleted", groupId: group.groupId, reason });
       }
     settle(later, error);
   });

@@ -7,7 +7,7 @@ import {
   type ConsumerGroupDescribeResponseMember as DescribedMember,
 } from "@vitrine/protocol/types";
 import type { ConsumerGroup } from "../consumer-group/consumer-group.ts";
-import { classicSide, type ConsumerMember } from "../consumer-group/consumer-member.ts";
+import { classicMetadata, type ConsumerMember } from "../consumer-group/consumer-member.ts";
 import { ascending, type OwnedPartitions, type TopicPartitions } from "../consumer-group/partitions.ts";
 import { assignorNameOf } from "../consumer-group/rebalance.ts";
 import type { Command } from "../coordinator-types.ts";
@@ -17,13 +17,13 @@ const CLASSIC_MEMBER = 0;
 const CONSUMER_MEMBER = 1;
 
 export function describeConsumerGroups(draft: Draft, { token, groupIds }: Command<"describeConsumerGroups">): void {
-  draft.answer(
+  draft.respond(
     token,
     groupIds.map((groupId) => {
       const group = draft.shard.durable.consumers.get(groupId);
       if (group?.isVisible) return describe(draft, group);
-      const isOther = draft.shard.visibleGroup(groupId) ?? draft.shard.durable.shares.get(groupId);
-      const errorMessage = isOther ? `Group ${groupId} is not a consumer group.` : `Group ${groupId} not found.`;
+      const isOtherType = draft.shard.visibleGroup(groupId) ?? draft.shard.durable.shares.get(groupId);
+      const errorMessage = isOtherType ? `Group ${groupId} is not a consumer group.` : `Group ${groupId} not found.`;
       return newDescribed({ groupId, errorCode: errorCode("GROUP_ID_NOT_FOUND"), errorMessage });
     }),
   );
@@ -42,19 +42,19 @@ function describe(draft: Draft, group: ConsumerGroup): DescribedGroup {
 
 /** The assignment includes the partitions that are pending revocation. */
 function describeMember(draft: Draft, group: ConsumerGroup, member: ConsumerMember): DescribedMember {
-  const { memberId, said, epoch: memberEpoch } = member;
+  const { memberId, metadata, epoch: memberEpoch } = member;
   return {
     memberId,
-    instanceId: said.instanceId,
-    rackId: said.rackId,
+    instanceId: metadata.instanceId,
+    rackId: metadata.rackId,
     memberEpoch,
-    clientId: said.clientId,
-    clientHost: said.clientHost,
-    subscribedTopicNames: said.subscribedTopicNames,
-    subscribedTopicRegex: said.subscribedTopicRegex,
+    clientId: metadata.clientId,
+    clientHost: metadata.clientHost,
+    subscribedTopicNames: metadata.subscribedTopicNames,
+    subscribedTopicRegex: metadata.subscribedTopicRegex,
     assignment: withNames(draft, member.assigned, member.revoking),
     targetAssignment: withNames(draft, group.targetOf(memberId)),
-    memberType: classicSide(member) === null ? CONSUMER_MEMBER : CLASSIC_MEMBER,
+    memberType: classicMetadata(member) === null ? CONSUMER_MEMBER : CLASSIC_MEMBER,
   };
 }
 

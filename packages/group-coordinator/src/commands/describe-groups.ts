@@ -15,17 +15,17 @@ export function describeGroups(draft: Draft, { token, groupIds, client }: Comman
     const group = draft.shard.visibleGroup(groupId);
     if (group) return describe(group);
     const { consumers, shares } = draft.shard.durable;
-    const isOther = (consumers.get(groupId) ?? shares.get(groupId))?.isVisible === true;
-    return describeMissing(groupId, client.apiVersion, isOther ? "is not a classic group" : "not found");
+    const isOtherType = (consumers.get(groupId) ?? shares.get(groupId))?.isVisible === true;
+    return describeMissing(groupId, client.apiVersion, isOtherType ? "is not a classic group" : "not found");
   });
-  draft.answer(token, described);
+  draft.respond(token, described);
 }
 
 /** Before version 6, a missing or non-classic group is reported as "Dead" without an error (KIP-1043). */
-function describeMissing(groupId: string, apiVersion: number, why: string): DescribeGroupsResponseDescribedGroup {
+function describeMissing(groupId: string, apiVersion: number, reason: string): DescribeGroupsResponseDescribedGroup {
   const groupState = "Dead";
   if (apiVersion < 6) return newDescribed({ groupId, groupState });
-  const errorMessage = `Group ${groupId} ${why}.`;
+  const errorMessage = `Group ${groupId} ${reason}.`;
   return newDescribed({ groupId, groupState, errorCode: errorCode("GROUP_ID_NOT_FOUND"), errorMessage });
 }
 
@@ -57,9 +57,9 @@ const SHARE = "share";
 export function listGroups(draft: Draft, { token, statesFilter, typesFilter }: Command<"listGroups">): void {
   const states = new Set(statesFilter.map((state) => state.trim().toLowerCase()));
   const types = new Set(typesFilter.map((type) => type.toLowerCase()));
-  const { groups, leaving } = draft.shard;
+  const { groups, deleting } = draft.shard;
   const listed: ListGroupsResponseListedGroup[] = [];
-  for (const groupId of new Set([...groups.keys(), ...leaving.keys()])) {
+  for (const groupId of new Set([...groups.keys(), ...deleting.keys()])) {
     const group = draft.shard.visibleGroup(groupId);
     if (!group) continue;
     if (states.size > 0 && !states.has(group.state.toLowerCase())) continue;
@@ -77,5 +77,5 @@ export function listGroups(draft: Draft, { token, statesFilter, typesFilter }: C
       if (isVisible && (states.size === 0 || states.has(groupState.toLowerCase())))
         listed.push({ groupId, protocolType: groupType, groupState, groupType });
   }
-  draft.answer(token, listed);
+  draft.respond(token, listed);
 }

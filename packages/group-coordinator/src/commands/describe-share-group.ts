@@ -9,7 +9,7 @@ export function describeShareGroup(draft: Draft, { token, groupId }: Command<"de
   const group = draft.shard.durable.shares.get(groupId);
   if (!group?.isVisible) {
     const { error, message } = shareGroupNotFound(draft, groupId);
-    return draft.answer(token, newDescribed({ groupId, errorCode: errorCode(error), errorMessage: message }));
+    return draft.respond(token, newDescribed({ groupId, errorCode: errorCode(error), errorMessage: message }));
   }
   const members = [...group.members].map(([memberId, { rackId, clientId, clientHost, subscribedTopicNames }]) => {
     const { memberEpoch = 0, assignedPartitions = [] } = group.assignments.get(memberId) ?? {};
@@ -22,5 +22,5 @@ export function describeShareGroup(draft: Draft, { token, groupId }: Command<"de
   });
   const { state: groupState, epoch: groupEpoch, assignmentEpoch } = group;
   const assignorName = "simple";
-  draft.answer(token, newDescribed({ groupId, groupState, groupEpoch, assignmentEpoch, assignorName, members }));
+  draft.respond(token, newDescribed({ groupId, groupState, groupEpoch, assignmentEpoch, assignorName, members }));
 }

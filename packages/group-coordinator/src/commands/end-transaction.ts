@@ -3,5 +3,5 @@ import type { Command } from "../coordinator-types.ts";
 import type { Draft } from "../shard.ts";
 
 export function endTransaction(draft: Draft, { token, marker }: Command<"endTransaction">): void {
-  draft.write([{ type: "TransactionEnd", ...marker }], (later, error) => later.answer(token, error ?? "NONE"));
+  draft.write([{ type: "TransactionEnd", ...marker }], (later, error) => later.respond(token, error ?? "NONE"));
 }

@@ -24,19 +24,19 @@ interface Reading {
 
 export function fetchOffsets(draft: Draft, { token, group, requireStable }: Command<"fetchOffsets">): void {
   const consumers = draft.shard.durable.consumers.get(group.groupId);
-  const refused = consumers && checkConsumerFetch(consumers, group.memberId, group.memberEpoch);
-  if (refused) return draft.answer(token, newGroup({ groupId: group.groupId, errorCode: errorCode(refused) }));
+  const error = consumers && checkConsumerFetch(consumers, group.memberId, group.memberEpoch);
+  if (error) return draft.respond(token, newGroup({ groupId: group.groupId, errorCode: errorCode(error) }));
   const { groupId } = group;
   const reading = { groupId, requireStable };
-  const topics = group.topics === null ? allOffsets(draft, reading) : askedOffsets(draft, group, reading);
+  const topics = group.topics === null ? allOffsets(draft, reading) : requestedOffsets(draft, group, reading);
   const response = newGroup({ groupId, topics });
-  if (!requireStable) return draft.answer(token, response);
+  if (!requireStable) return draft.respond(token, response);
   draft.afterWrites((later, error) =>
-    later.answer(token, error ? newGroup({ groupId, errorCode: errorCode(fetchErrorOf(error)) }) : response),
+    later.respond(token, error ? newGroup({ groupId, errorCode: errorCode(fetchErrorOf(error)) }) : response),
   );
 }
 
-function askedOffsets(
+function requestedOffsets(
   draft: Draft,
   { topics }: Command<"fetchOffsets">["group"],
   reading: Reading,
@@ -46,9 +46,9 @@ function askedOffsets(
     topicId,
     partitions: partitionIndexes.map((partitionIndex) => {
       const entry = draft.shard.durable.offset(reading.groupId, name, partitionIndex);
-      const told = entry && read(entry, reading);
-      const isOfThisTopic = told && isSameTopic(entry.latest?.topicId ?? ZERO_UUID, topicId);
-      return isOfThisTopic ? told : newPartition({ partitionIndex, committedOffset: -1, metadata: "" });
+      const result = entry && read(entry, reading);
+      const isOfThisTopic = result && isSameTopic(entry.latest?.topicId ?? ZERO_UUID, topicId);
+      return isOfThisTopic ? result : newPartition({ partitionIndex, committedOffset: -1, metadata: "" });
     }),
   }));
 }
@@ -56,11 +56,11 @@ function askedOffsets(
 function allOffsets(draft: Draft, reading: Reading): OffsetFetchResponseOffsetFetchResponseTopics[] {
   const topics = new Map<string, OffsetFetchResponseOffsetFetchResponsePartitions[]>();
   for (const entry of draft.shard.durable.offsetsOf(reading.groupId)) {
-    const told = read(entry, reading);
-    if (!told) continue;
+    const result = read(entry, reading);
+    if (!result) continue;
     let partitions = topics.get(entry.topic);
     if (!partitions) topics.set(entry.topic, (partitions = []));
-    partitions.push(told);
+    partitions.push(result);
   }
   return [...topics].map(([name, partitions]) => ({ name, topicId: ZERO_UUID, partitions }));
 }

@@ -6,10 +6,10 @@ import type { Draft } from "../shard.ts";
 
 /** Handles Heartbeat: extends the member's session, and notifies the member of a rebalance. */
 export function heartbeat(draft: Draft, { token, request }: Command<"heartbeat">): void {
-  draft.answer(token, newHeartbeatResponse({ errorCode: errorCode(beat(draft, request)) }));
+  draft.respond(token, newHeartbeatResponse({ errorCode: errorCode(handleHeartbeat(draft, request)) }));
 }
 
-function beat(draft: Draft, request: HeartbeatRequest): ErrorName {
+function handleHeartbeat(draft: Draft, request: HeartbeatRequest): ErrorName {
   if (request.groupId === "") return "INVALID_GROUP_ID";
   const group = draft.shard.groups.get(request.groupId);
   if (!group) return "UNKNOWN_MEMBER_ID";

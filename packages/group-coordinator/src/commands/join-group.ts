@@ -1,19 +1,19 @@
 /** Handles JoinGroup: admits the member, assigns its id and decides whether the group must rebalance. */
 import type { GroupMetadataValue, JoinGroupRequest } from "@vitrine/protocol/types";
 import type { ClassicGroup } from "../classic-group.ts";
-import { NO_ASSIGNMENT, saysTheSame, type ClassicMember, type MemberProtocol } from "../classic-member.ts";
+import { NO_ASSIGNMENT, hasSameProtocols, type ClassicMember, type MemberProtocol } from "../classic-member.ts";
 import type { Client, Command, Token } from "../coordinator-types.ts";
 import {
-  answerJoin,
-  answerSync,
+  respondToJoin,
+  failSync,
   completeJoinIfAll,
-  generationFor,
+  joinResponse,
   generationRecord,
   hasUnassignedPartitions,
   membersOf,
   prepareRebalance,
   rebalanceOrComplete,
-  refuseJoin,
+  joinError,
 } from "../rebalance.ts";
 import { coordinatorErrorOf, groupMetadataRecord } from "../records.ts";
 import type { Draft } from "../shard.ts";
@@ -37,15 +37,15 @@ interface Join {
 export function joinGroup(draft: Draft, { token, request, client }: Command<"joinGroup">): void {
   const { groupId, memberId, sessionTimeoutMs } = request;
   const { settings, groups } = draft.shard;
-  if (groupId === "") return draft.answer(token, refuseJoin("INVALID_GROUP_ID", memberId));
+  if (groupId === "") return draft.respond(token, joinError("INVALID_GROUP_ID", memberId));
   if (sessionTimeoutMs < settings.minSessionTimeoutMs || sessionTimeoutMs > settings.maxSessionTimeoutMs)
-    return draft.answer(token, refuseJoin("INVALID_SESSION_TIMEOUT", memberId));
+    return draft.respond(token, joinError("INVALID_SESSION_TIMEOUT", memberId));
   if (draft.shard.durable.shares.get(groupId))
-    return draft.answer(token, refuseJoin("INCONSISTENT_GROUP_PROTOCOL", ""));
+    return draft.respond(token, joinError("INCONSISTENT_GROUP_PROTOCOL", ""));
   const known = groups.get(groupId);
-  if (!known && memberId !== "") return draft.answer(token, refuseJoin("UNKNOWN_MEMBER_ID", memberId));
+  if (!known && memberId !== "") return draft.respond(token, joinError("UNKNOWN_MEMBER_ID", memberId));
   if (!known && groups.size >= GROUPS_MAX)
-    return draft.answer(token, refuseJoin("COORDINATOR_NOT_AVAILABLE", memberId));
+    return draft.respond(token, joinError("COORDINATOR_NOT_AVAILABLE", memberId));
   const group = known ?? draft.newGroup(groupId);
   const join: Join = {
     token,
@@ -62,11 +62,11 @@ export function joinGroup(draft: Draft, { token, request, client }: Command<"joi
     group.remove(memberId);
     if (member) draft.memberLeft(group, member, "the group is larger than group.max.size");
     else draft.cancelSession(group, memberId);
-    draft.answer(token, refuseJoin("GROUP_MAX_SIZE_REACHED", ""));
+    draft.respond(token, joinError("GROUP_MAX_SIZE_REACHED", ""));
     // The rebalance may have been waiting only for this member.
     completeJoinIfAll(draft, group);
   } else if (memberId === "") joinAsNewMember(draft, group, join);
-  else joinAgain(draft, group, join);
+  else rejoin(draft, group, join);
   if (!known) writeNewGroup(draft, group);
 }
 
@@ -91,7 +91,7 @@ function mayJoin(draft: Draft, group: ClassicGroup, memberId: string): boolean {
 function joinAsNewMember(draft: Draft, group: ClassicGroup, join: Join): void {
   const { token, request, client } = join;
   if (!group.supports(request.protocolType, join.protocols))
-    return draft.answer(token, refuseJoin("INCONSISTENT_GROUP_PROTOCOL", ""));
+    return draft.respond(token, joinError("INCONSISTENT_GROUP_PROTOCOL", ""));
   const newMemberId = draft.shard.newMemberId(group, request.groupInstanceId ?? client.clientId);
   if (request.groupInstanceId !== null) {
     const oldMemberId = group.staticMembers.get(request.groupInstanceId);
@@ -100,42 +100,42 @@ function joinAsNewMember(draft: Draft, group: ClassicGroup, join: Join): void {
     else addMember(draft, group, newMemberId, join);
   } else if (client.apiVersion >= 4) {
     if (group.pendingJoins.size >= PENDING_JOINS_MAX)
-      return draft.answer(token, refuseJoin("COORDINATOR_NOT_AVAILABLE", ""));
+      return draft.respond(token, joinError("COORDINATOR_NOT_AVAILABLE", ""));
     group.pendingJoins.add(newMemberId);
     draft.scheduleSession(group, newMemberId, request.sessionTimeoutMs);
-    draft.answer(token, refuseJoin("MEMBER_ID_REQUIRED", newMemberId));
+    draft.respond(token, joinError("MEMBER_ID_REQUIRED", newMemberId));
   } else addMember(draft, group, newMemberId, join);
 }
 
-function joinAgain(draft: Draft, group: ClassicGroup, join: Join): void {
+function rejoin(draft: Draft, group: ClassicGroup, join: Join): void {
   const { token, request } = join;
   const { memberId, groupInstanceId } = request;
   if (!group.supports(request.protocolType, join.protocols))
-    return draft.answer(token, refuseJoin("INCONSISTENT_GROUP_PROTOCOL", memberId));
+    return draft.respond(token, joinError("INCONSISTENT_GROUP_PROTOCOL", memberId));
   // Only dynamic members have pending ids. A static member that sends one is rejected below.
   if (group.pendingJoins.has(memberId) && groupInstanceId === null) return addMember(draft, group, memberId, join);
   const error = group.checkMember(memberId, groupInstanceId);
-  if (error) return draft.answer(token, refuseJoin(error, memberId));
+  if (error) return draft.respond(token, joinError(error, memberId));
   const member = group.members.get(memberId)!;
-  const saysNothingNew = saysTheSame(member, join.protocols);
+  const isUnchanged = hasSameProtocols(member, join.protocols);
   switch (group.state) {
     case "CompletingRebalance":
       // The member may have missed its JoinGroup response.
-      if (saysNothingNew) return draft.answer(token, generationFor(group, member));
+      if (isUnchanged) return draft.respond(token, joinResponse(group, member));
       break;
     case "Stable":
       // A rejoining leader always triggers a rebalance, because it may have seen a change such as new partitions.
-      if (saysNothingNew && group.leaderId !== memberId)
-        return draft.answer(token, { ...generationFor(group, member), members: [] });
+      if (isUnchanged && group.leaderId !== memberId)
+        return draft.respond(token, { ...joinResponse(group, member), members: [] });
       break;
     case "PreparingRebalance":
       break;
     default:
-      return draft.answer(token, refuseJoin("UNKNOWN_MEMBER_ID", memberId));
+      return draft.respond(token, joinError("UNKNOWN_MEMBER_ID", memberId));
   }
   updateMember(draft, member, join);
-  const who = group.leaderId === memberId ? "leader" : "member";
-  rebalanceOrComplete(draft, group, `${who} ${memberId} rejoined; client reason: ${join.reason}`);
+  const role = group.leaderId === memberId ? "leader" : "member";
+  rebalanceOrComplete(draft, group, `${role} ${memberId} rejoined; client reason: ${join.reason}`);
 }
 
 function addMember(draft: Draft, group: ClassicGroup, memberId: string, join: Join): void {
@@ -156,7 +156,7 @@ function addMember(draft: Draft, group: ClassicGroup, memberId: string, join: Jo
     awaitingSync: null,
     isNew: true,
   });
-  draft.note({
+  draft.emit({
     type: "memberJoined",
     groupId: group.groupId,
     memberId,
@@ -175,7 +175,7 @@ function updateMember(draft: Draft, member: ClassicMember, join: Join): void {
   member.rebalanceTimeoutMs = join.rebalanceTimeoutMs;
   member.sessionTimeoutMs = join.request.sessionTimeoutMs;
   // Complete the member's earlier JoinGroup request, if one is still parked.
-  answerJoin(draft, member, refuseJoin("REBALANCE_IN_PROGRESS", member.memberId));
+  respondToJoin(draft, member, joinError("REBALANCE_IN_PROGRESS", member.memberId));
   member.awaitingJoin = join.token;
 }
 
@@ -190,20 +190,20 @@ function replaceStaticMember(
   newMemberId: string,
   join: Join,
 ): void {
-  const { writeError } = draft.at;
+  const { writeError } = draft.context;
   if (group.state === "Stable" && writeError !== null)
-    return draft.answer(join.token, refuseJoin(coordinatorErrorOf(writeError), ""));
+    return draft.respond(join.token, joinError(coordinatorErrorOf(writeError), ""));
   const leaderBefore = group.leaderId;
   // A request that is parked under the old id comes from another process with the same instance id.
-  answerJoin(draft, old, refuseJoin("FENCED_INSTANCE_ID", old.memberId));
-  answerSync(draft, old, "FENCED_INSTANCE_ID");
+  respondToJoin(draft, old, joinError("FENCED_INSTANCE_ID", old.memberId));
+  failSync(draft, old, "FENCED_INSTANCE_ID");
   draft.memberLeft(group, old, "replaced by a new member with the same group.instance.id");
   const member = group.replaceStaticMember(old, newMemberId);
   updateMember(draft, member, join);
   draft.scheduleSession(group, newMemberId, member.sessionTimeoutMs);
   const { groupId } = group;
   const { groupInstanceId, clientId, clientHost } = member;
-  draft.note({
+  draft.emit({
     type: "memberJoined",
     groupId,
     memberId: newMemberId,
@@ -212,18 +212,18 @@ function replaceStaticMember(
     clientHost,
     reason: join.reason,
   });
-  const why = `static member ${groupInstanceId} rejoined; client reason: ${join.reason}`;
+  const reason = `static member ${groupInstanceId} rejoined; client reason: ${join.reason}`;
   switch (group.state) {
     case "Stable":
-      if (group.protocolName !== group.selectProtocol()) return rebalanceOrComplete(draft, group, why);
+      if (group.protocolName !== group.selectProtocol()) return rebalanceOrComplete(draft, group, reason);
       if (group.leaderId === newMemberId) {
-        if (hasUnassignedPartitions(draft, group)) return rebalanceOrComplete(draft, group, why);
+        if (hasUnassignedPartitions(draft, group)) return rebalanceOrComplete(draft, group, reason);
         group.hasLeaderSkippedAssignment = true;
       }
       return keepGeneration(draft, group, member, leaderBefore, join);
     case "CompletingRebalance":
       // The leader may be computing an assignment for the old id.
-      return prepareRebalance(draft, group, why);
+      return prepareRebalance(draft, group, reason);
     default:
       return completeJoinIfAll(draft, group);
   }
@@ -240,15 +240,15 @@ function keepGeneration(
   const { memberId } = member;
   draft.write([generationRecord(group, assignment)], (later, error) => {
     if (member.awaitingJoin !== join.token) return;
-    if (error) return answerJoin(later, member, refuseJoin(coordinatorErrorOf(error), ""));
+    if (error) return respondToJoin(later, member, joinError(coordinatorErrorOf(error), ""));
     if (group.state !== "Stable") return;
-    const known = generationFor(group, member);
+    const known = joinResponse(group, member);
     const isLeader = group.leaderId === memberId;
     // A restarted leader must not assign again. Since v9 it gets `skipAssignment` (KIP-814). Older clients get the old
     // leader id, so that they act as followers.
     if (join.client.apiVersion >= 9)
-      answerJoin(later, member, { ...known, members: isLeader ? membersOf(group) : [], skipAssignment: isLeader });
-    else answerJoin(later, member, { ...known, members: [], leader: leaderBefore ?? "" });
+      respondToJoin(later, member, { ...known, members: isLeader ? membersOf(group) : [], skipAssignment: isLeader });
+    else respondToJoin(later, member, { ...known, members: [], leader: leaderBefore ?? "" });
   });
 }
 
@@ -270,7 +270,7 @@ function writeNewGroup(draft: Draft, group: ClassicGroup): void {
       return;
     }
     if (group.generation > 0) return;
-    for (const member of group.members.values()) answerJoin(later, member, refuseJoin(coordinatorErrorOf(error), ""));
+    for (const member of group.members.values()) respondToJoin(later, member, joinError(coordinatorErrorOf(error), ""));
     later.dropGroup(group);
   });
 }

@@ -12,7 +12,7 @@ import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";
 
 export function leaveGroup(draft: Draft, { token, groupId, members: leaving }: Command<"leaveGroup">): void {
-  if (groupId === "") return draft.answer(token, newLeaveGroupResponse({ errorCode: errorCode("INVALID_GROUP_ID") }));
+  if (groupId === "") return draft.respond(token, newLeaveGroupResponse({ errorCode: errorCode("INVALID_GROUP_ID") }));
   const group = draft.shard.groups.get(groupId);
   const members = leaving.map((member): LeaveGroupResponseMemberResponse => {
     const error = group ? leave(draft, group, member) : "UNKNOWN_MEMBER_ID";
@@ -25,7 +25,7 @@ export function leaveGroup(draft: Draft, { token, groupId, members: leaving }: C
     else completeJoinIfAll(draft, group);
   }
   const respond = (later: Draft, error: ErrorName | null) =>
-    later.answer(
+    later.respond(
       token,
       newLeaveGroupResponse(error ? { errorCode: errorCode(coordinatorErrorOf(error)) } : { members }),
     );

@@ -6,7 +6,7 @@ import {
   type ShareGroupHeartbeatResponse,
 } from "@vitrine/protocol/types";
 import { readPartitions, samePartitions } from "../consumer-group/partitions.ts";
-import { isRefusal, refusal, type Refusal } from "../consumer-group/refusal.ts";
+import { isRejection, rejection, type Refusal } from "../consumer-group/refusal.ts";
 import type { Client, Command } from "../coordinator-types.ts";
 import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";
@@ -31,10 +31,10 @@ export function shareGroupHeartbeat(draft: Draft, { token, request, client }: Co
   const result =
     checkFields(request) ??
     checkMember(draft, request) ??
-    (request.memberEpoch === LEAVE ? leave(draft, request) : beat(draft, request, client));
-  if (isRefusal(result)) return draft.answer(token, errorResponse(result));
+    (request.memberEpoch === LEAVE ? leave(draft, request) : handleHeartbeat(draft, request, client));
+  if (isRejection(result)) return draft.respond(token, errorResponse(result));
   draft.afterWrites((later, error) =>
-    later.answer(token, error ? errorResponse(refusal(coordinatorErrorOf(error))) : result),
+    later.respond(token, error ? errorResponse(rejection(coordinatorErrorOf(error))) : result),
   );
 }
 
@@ -44,7 +44,7 @@ function errorResponse({ error, message }: Refusal): ShareGroupHeartbeatResponse
 
 function checkFields(request: ShareGroupHeartbeatRequest): Refusal | null {
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames } = request;
-  const invalid = (message: string) => refusal("INVALID_REQUEST", message);
+  const invalid = (message: string) => rejection("INVALID_REQUEST", message);
   if (memberId.trim() === "" || memberId.length > MEMBER_ID_LENGTH_MAX)
     return invalid(`MemberId must have 1 to ${MEMBER_ID_LENGTH_MAX} characters and must not be blank.`);
   if (groupId.trim() === "") return invalid("GroupId can't be empty.");
@@ -59,26 +59,26 @@ function checkMember(draft: Draft, { groupId, memberId, memberEpoch }: ShareGrou
   if (!group) return memberEpoch === JOIN ? checkCreation(draft, groupId) : shareGroupNotFound(draft, groupId);
   if (!group.members.has(memberId)) {
     if (memberEpoch !== JOIN)
-      return refusal("UNKNOWN_MEMBER_ID", `Member ${memberId} is not a member of group ${groupId}.`);
+      return rejection("UNKNOWN_MEMBER_ID", `Member ${memberId} is not a member of group ${groupId}.`);
     const { maxSize } = draft.shard.cluster.shareGroupConfig(groupId);
     if (group.members.size < maxSize) return null;
-    return refusal("GROUP_MAX_SIZE_REACHED", `The share group is full: group.share.max.size is ${maxSize}.`);
+    return rejection("GROUP_MAX_SIZE_REACHED", `The share group is full: group.share.max.size is ${maxSize}.`);
   }
   const { memberEpoch: epoch = JOIN, previousMemberEpoch = JOIN } = group.assignments.get(memberId) ?? {};
   // The previous epoch means that the response with the current one was lost.
   if ([JOIN, LEAVE, epoch, previousMemberEpoch].includes(memberEpoch)) return null;
   const message = `The member sent epoch ${memberEpoch}, but its epoch is ${epoch}. It must rejoin with epoch 0.`;
-  return refusal("FENCED_MEMBER_EPOCH", message);
+  return rejection("FENCED_MEMBER_EPOCH", message);
 }
 
 function leave(draft: Draft, request: ShareGroupHeartbeatRequest): ShareGroupHeartbeatResponse | Refusal {
   const { groupId, memberId, memberEpoch } = request;
-  if (draft.at.writeError !== null) return refusal(coordinatorErrorOf(draft.at.writeError));
+  if (draft.context.writeError !== null) return rejection(coordinatorErrorOf(draft.context.writeError));
   removeMember(draft, draft.shard.durable.shares.get(groupId)!, memberId, "left");
   return newResponse({ memberId, memberEpoch });
 }
 
-function beat(
+function handleHeartbeat(
   draft: Draft,
   request: ShareGroupHeartbeatRequest,
   { clientId, clientHost }: Client,
@@ -92,8 +92,8 @@ function beat(
   const hasNewTopics = !before || !sameItems(before.subscribedTopicNames, subscribedTopicNames);
   const hasChanged =
     hasNewTopics || before.rackId !== rackId || before.clientId !== clientId || before.clientHost !== clientHost;
-  const { writeError } = draft.at;
-  if (writeError !== null && (hasChanged || !assignedBefore)) return refusal(coordinatorErrorOf(writeError));
+  const { writeError } = draft.context;
+  if (writeError !== null && (hasChanged || !assignedBefore)) return rejection(coordinatorErrorOf(writeError));
   const group = known ?? createShareGroup(draft, groupId);
   if (writeError === null) {
     const member = { rackId, clientId, clientHost, subscribedTopicNames };

@@ -5,8 +5,8 @@ import {
   newDeleteShareGroupOffsetsResponse,
   type AlterShareGroupOffsetsRequestAlterShareGroupOffsetsRequestPartition as AlteredPartition,
 } from "@vitrine/protocol/types";
-import type { TopicFacts } from "../cluster-view.ts";
-import { refusal, type Refusal } from "../consumer-group/refusal.ts";
+import type { TopicSummary } from "../cluster-view.ts";
+import { rejection, type Refusal } from "../consumer-group/refusal.ts";
 import type { Command, ShareTopicOffsets, Token } from "../coordinator-types.ts";
 import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";
@@ -21,22 +21,24 @@ import {
 import type { ShareGroup } from "../share-group/share-group.ts";
 
 /** As in Kafka, a missing group, topic or partition is not an error: its start offset is -1. */
-export function describeShareOffsets(draft: Draft, { token, group: asked }: Command<"describeShareOffsets">): void {
+export function describeShareOffsets(draft: Draft, { token, group: requested }: Command<"describeShareOffsets">): void {
   const { cluster, durable } = draft.shard;
-  const group = durable.shares.get(asked.groupId);
-  const topics = (asked.topics ?? topicsWithState(draft, group)).map(({ topicName, partitions }): ShareTopicOffsets => {
-    const topicId = cluster.topic(topicName)?.id ?? ZERO_UUID;
-    return {
-      topicName,
-      topicId,
-      partitions: partitions.map((partition) => {
-        const stored = group?.stateOf(topicId, partition);
-        const { startOffset = UNRESOLVED_OFFSET, leaderEpoch = 0 } = stored?.header ?? {};
-        return { partition, startOffset, leaderEpoch, completeCount: stored?.completeCount ?? 0 };
-      }),
-    };
-  });
-  draft.afterWrites((later, error) => later.answer(token, error ? coordinatorErrorOf(error) : topics));
+  const group = durable.shares.get(requested.groupId);
+  const topics = (requested.topics ?? topicsWithState(draft, group)).map(
+    ({ topicName, partitions }): ShareTopicOffsets => {
+      const topicId = cluster.topic(topicName)?.id ?? ZERO_UUID;
+      return {
+        topicName,
+        topicId,
+        partitions: partitions.map((partition) => {
+          const stored = group?.stateOf(topicId, partition);
+          const { startOffset = UNRESOLVED_OFFSET, leaderEpoch = 0 } = stored?.header ?? {};
+          return { partition, startOffset, leaderEpoch, completeCount: stored?.completeCount ?? 0 };
+        }),
+      };
+    },
+  );
+  draft.afterWrites((later, error) => later.respond(token, error ? coordinatorErrorOf(error) : topics));
 }
 
 function topicsWithState(draft: Draft, group: ShareGroup | undefined) {
@@ -56,12 +58,12 @@ export function alterShareOffsets(draft: Draft, command: Command<"alterShareOffs
   if (onlyIfAbsent && topicsWithState(draft, known).length > 0)
     return respondWhenCommitted(draft, token, newAlterShareGroupOffsetsResponse());
   const failure = (known ? checkEmpty(known) : checkCreation(draft, groupId)) ?? checkWritable(draft);
-  if (failure) return draft.answer(token, newAlterShareGroupOffsetsResponse(errorFields(failure)));
+  if (failure) return draft.respond(token, newAlterShareGroupOffsetsResponse(errorFields(failure)));
   const group = known ?? createShareGroup(draft, groupId);
-  const responses = request.topics.map(({ topicName, partitions: asked }) => {
+  const responses = request.topics.map(({ topicName, partitions: requested }) => {
     const topic = draft.shard.cluster.topic(topicName);
     const startOffsets = new Map<number, number>();
-    const partitions = asked.map((partition) => {
+    const partitions = requested.map((partition) => {
       const invalid = checkPartition(topic, partition);
       if (!invalid) startOffsets.set(partition.partitionIndex, partition.startOffset);
       return { partitionIndex: partition.partitionIndex, ...errorFields(invalid) };
@@ -72,19 +74,19 @@ export function alterShareOffsets(draft: Draft, command: Command<"alterShareOffs
   respondWhenCommitted(draft, token, newAlterShareGroupOffsetsResponse({ responses }));
 }
 
-function checkPartition(topic: TopicFacts | undefined, asked: AlteredPartition): Refusal | null {
-  const { partitionIndex, startOffset } = asked;
+function checkPartition(topic: TopicSummary | undefined, requested: AlteredPartition): Refusal | null {
+  const { partitionIndex, startOffset } = requested;
   if (!topic || partitionIndex < 0 || partitionIndex >= topic.partitionCount)
-    return refusal("UNKNOWN_TOPIC_OR_PARTITION", "The topic or partition does not exist.");
+    return rejection("UNKNOWN_TOPIC_OR_PARTITION", "The topic or partition does not exist.");
   if (startOffset >= UNRESOLVED_OFFSET) return null;
   const message = `Start offset ${startOffset} is invalid. Use an offset, or -1 to apply share.auto.offset.reset.`;
-  return refusal("INVALID_REQUEST", message);
+  return rejection("INVALID_REQUEST", message);
 }
 
 export function deleteShareOffsets(draft: Draft, { token, request }: Command<"deleteShareOffsets">): void {
   const group = draft.shard.durable.shares.get(request.groupId);
   const failure = group ? (checkEmpty(group) ?? checkWritable(draft)) : shareGroupNotFound(draft, request.groupId);
-  if (failure || !group) return draft.answer(token, newDeleteShareGroupOffsetsResponse(errorFields(failure)));
+  if (failure || !group) return draft.respond(token, newDeleteShareGroupOffsetsResponse(errorFields(failure)));
   const responses = [...new Set(request.topics.map(({ topicName }) => topicName))].map((topicName) => {
     const topic = draft.shard.cluster.topic(topicName);
     if (topic && group.partitions.has(topic.id)) {
@@ -92,26 +94,26 @@ export function deleteShareOffsets(draft: Draft, { token, request }: Command<"de
       return { topicName, topicId: topic.id, ...errorFields(null) };
     }
     const message = topic ? "The share group has no offsets for the topic." : "The topic does not exist.";
-    return { topicName, topicId: ZERO_UUID, ...errorFields(refusal("UNKNOWN_TOPIC_OR_PARTITION", message)) };
+    return { topicName, topicId: ZERO_UUID, ...errorFields(rejection("UNKNOWN_TOPIC_OR_PARTITION", message)) };
   });
   respondWhenCommitted(draft, token, newDeleteShareGroupOffsetsResponse({ responses }));
 }
 
 function checkEmpty({ members }: ShareGroup): Refusal | null {
   if (members.size === 0) return null;
-  return refusal(
+  return rejection(
     "NON_EMPTY_GROUP",
     `The share group is not empty (members: ${members.size}). Stop its consumers first.`,
   );
 }
 
-function checkWritable({ at: { writeError } }: Draft): Refusal | null {
-  return writeError && refusal(coordinatorErrorOf(writeError));
+function checkWritable({ context: { writeError } }: Draft): Refusal | null {
+  return writeError && rejection(coordinatorErrorOf(writeError));
 }
 
 function respondWhenCommitted(draft: Draft, token: Token, response: object): void {
   const failed = (error: ErrorName) => ({ ...response, responses: [], errorCode: errorCode(error) });
-  draft.afterWrites((later, error) => later.answer(token, error ? failed(coordinatorErrorOf(error)) : response));
+  draft.afterWrites((later, error) => later.respond(token, error ? failed(coordinatorErrorOf(error)) : response));
 }
 
 function errorFields(failure: Refusal | null) {

@@ -4,39 +4,39 @@ import { newSyncGroupResponse, type SyncGroupRequest } from "@vitrine/protocol/t
 import type { ClassicGroup } from "../classic-group.ts";
 import type { Command } from "../coordinator-types.ts";
 import {
-  answerSync,
-  assignmentFor,
+  failSync,
+  syncResponse,
   dropAssignments,
   generationRecord,
   rebalanceOrComplete,
-  spreadAssignment,
+  propagateAssignment,
 } from "../rebalance.ts";
 import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";
 
 export function syncGroup(draft: Draft, { token, request }: Command<"syncGroup">): void {
-  const refuse = (error: ErrorName) => draft.answer(token, newSyncGroupResponse({ errorCode: errorCode(error) }));
-  if (request.groupId === "") return refuse("INVALID_GROUP_ID");
+  const reject = (error: ErrorName) => draft.respond(token, newSyncGroupResponse({ errorCode: errorCode(error) }));
+  if (request.groupId === "") return reject("INVALID_GROUP_ID");
   const group = draft.shard.groups.get(request.groupId);
-  if (!group || group.state === "Empty") return refuse("UNKNOWN_MEMBER_ID");
+  if (!group || group.state === "Empty") return reject("UNKNOWN_MEMBER_ID");
   const error = checkSync(group, request);
-  if (error) return refuse(error);
+  if (error) return reject(error);
   const member = group.members.get(request.memberId)!;
   switch (group.state) {
     case "PreparingRebalance":
-      return refuse("REBALANCE_IN_PROGRESS");
+      return reject("REBALANCE_IN_PROGRESS");
     case "CompletingRebalance":
       // Complete the member's earlier SyncGroup request, if one is still parked.
-      answerSync(draft, member, "REBALANCE_IN_PROGRESS");
+      failSync(draft, member, "REBALANCE_IN_PROGRESS");
       member.awaitingSync = token;
       hasSynced(draft, group, member.memberId);
       if (group.leaderId === member.memberId) writeAssignment(draft, group, request);
       return;
     case "Stable":
       hasSynced(draft, group, member.memberId);
-      return draft.answer(token, assignmentFor(group, member));
+      return draft.respond(token, syncResponse(group, member));
     default:
-      return refuse("COORDINATOR_NOT_AVAILABLE");
+      return reject("COORDINATOR_NOT_AVAILABLE");
   }
 }
 
@@ -44,7 +44,7 @@ function checkSync(group: ClassicGroup, request: SyncGroupRequest): ErrorName | 
   const error = group.checkMember(request.memberId, request.groupInstanceId);
   if (error) return error;
   if (request.generationId !== group.generation) return "ILLEGAL_GENERATION";
-  const differs = (said: string | null, known: string | null) => said !== null && known !== null && said !== known;
+  const differs = (sent: string | null, known: string | null) => sent !== null && known !== null && sent !== known;
   return differs(request.protocolType, group.protocolType) || differs(request.protocolName, group.protocolName)
     ? "INCONSISTENT_GROUP_PROTOCOL"
     : null;
@@ -63,13 +63,13 @@ function writeAssignment(draft: Draft, group: ClassicGroup, request: SyncGroupRe
     // Another rebalance may have started during the write.
     if (group.state !== "CompletingRebalance" || group.generation !== generation) return;
     if (error) {
-      const told = coordinatorErrorOf(error);
-      dropAssignments(later, group, told);
-      rebalanceOrComplete(later, group, `the assignment could not be written: ${told}`);
+      const result = coordinatorErrorOf(error);
+      dropAssignments(later, group, result);
+      rebalanceOrComplete(later, group, `the assignment could not be written: ${result}`);
       return;
     }
     group.isVisible = true;
-    spreadAssignment(later, group, assignment);
+    propagateAssignment(later, group, assignment);
     later.transition(group, "Stable", `the leader's assignment for generation ${generation} is committed`);
   });
 }

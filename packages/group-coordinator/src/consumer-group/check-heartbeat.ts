@@ -3,8 +3,8 @@
  * (`throwIfConsumerGroupHeartbeatRequestIsInvalid`).
  */
 import type { ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
-import { AWAY, LEFT } from "./consumer-member.ts";
-import { refusal, type Refusal } from "./refusal.ts";
+import { STATIC_LEAVE_EPOCH, LEAVE_EPOCH } from "./consumer-member.ts";
+import { rejection, type Refusal } from "./refusal.ts";
 
 /** The first version in which members generate their own ids (KIP-1082). */
 const OWN_MEMBER_IDS_SINCE = 1;
@@ -15,8 +15,8 @@ export function checkHeartbeat(
   assignors: readonly string[],
 ): Refusal | null {
   const { memberEpoch, memberId, serverAssignor } = request;
-  const invalid = (message: string) => refusal("INVALID_REQUEST", message);
-  const needsMemberId = apiVersion >= OWN_MEMBER_IDS_SINCE || memberEpoch > 0 || memberEpoch === LEFT;
+  const invalid = (message: string) => rejection("INVALID_REQUEST", message);
+  const needsMemberId = apiVersion >= OWN_MEMBER_IDS_SINCE || memberEpoch > 0 || memberEpoch === LEAVE_EPOCH;
   if (needsMemberId && isBlank(memberId)) return invalid("MemberId can't be empty.");
   if (isBlank(request.groupId)) return invalid("GroupId can't be empty.");
   if (isBlank(request.instanceId)) return invalid("InstanceId can't be empty.");
@@ -27,10 +27,10 @@ export function checkHeartbeat(
     if (request.subscribedTopicNames === null && request.subscribedTopicRegex === null)
       return invalid("Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.");
   }
-  if (memberEpoch === AWAY && request.instanceId === null) return invalid("InstanceId can't be null.");
-  if (memberEpoch < AWAY) return invalid("MemberEpoch is invalid.");
+  if (memberEpoch === STATIC_LEAVE_EPOCH && request.instanceId === null) return invalid("InstanceId can't be null.");
+  if (memberEpoch < STATIC_LEAVE_EPOCH) return invalid("MemberEpoch is invalid.");
   if (serverAssignor !== null && !assignors.includes(serverAssignor))
-    return refusal(
+    return rejection(
       "UNSUPPORTED_ASSIGNOR",
       `ServerAssignor ${serverAssignor} is not supported. Supported assignors: ${assignors.join(", ")}.`,
     );

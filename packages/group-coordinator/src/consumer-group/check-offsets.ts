@@ -1,12 +1,12 @@
 /** Validates the member epoch of offset commits and fetches in a consumer group (KIP-848, KIP-1251). */
 import type { ErrorName, PartitionIndex, Uuid } from "@vitrine/core";
 import type { ConsumerGroup } from "./consumer-group.ts";
-import { classicSide, type ConsumerMember } from "./consumer-member.ts";
+import { classicMetadata, type ConsumerMember } from "./consumer-member.ts";
 
 /** The first OffsetCommit version that carries a member epoch. */
 const MEMBER_EPOCHS_SINCE = 9;
 
-export interface CommitBy {
+export interface CommitAttempt {
   readonly memberId: string;
   /** The member epoch or generation; -1 for a non-member. */
   readonly epoch: number;
@@ -20,17 +20,17 @@ export interface CommitBy {
  * Returns null if the commit is allowed. An older epoch is accepted if the member has owned all the partitions since
  * then.
  */
-export function checkConsumerCommit(group: ConsumerGroup, by: CommitBy): ErrorName | null {
-  const { memberId, epoch, isTransactional } = by;
+export function checkConsumerCommit(group: ConsumerGroup, attempt: CommitAttempt): ErrorName | null {
+  const { memberId, epoch, isTransactional } = attempt;
   if (epoch < 0 && group.members.size === 0) return null;
   if (isTransactional && epoch < 0 && memberId === "") return null;
   const member = group.members.get(memberId);
   if (!member) return "UNKNOWN_MEMBER_ID";
-  if (!isTransactional && classicSide(member) === null && by.apiVersion < MEMBER_EPOCHS_SINCE)
+  if (!isTransactional && classicMetadata(member) === null && attempt.apiVersion < MEMBER_EPOCHS_SINCE)
     return "UNSUPPORTED_VERSION";
   if (epoch === member.epoch) return null;
   if (epoch > member.epoch) return staleFor(member);
-  for (const { topicId, partition } of by.partitions) {
+  for (const { topicId, partition } of attempt.partitions) {
     const since = member.assigned.get(topicId)?.get(partition) ?? member.revoking.get(topicId)?.get(partition);
     if (since === undefined || epoch < since) return staleFor(member);
   }
@@ -46,5 +46,5 @@ export function checkConsumerFetch(group: ConsumerGroup, memberId: string | null
 }
 
 function staleFor(member: ConsumerMember): ErrorName {
-  return classicSide(member) === null ? "STALE_MEMBER_EPOCH" : "ILLEGAL_GENERATION";
+  return classicMetadata(member) === null ? "STALE_MEMBER_EPOCH" : "ILLEGAL_GENERATION";
 }

@@ -9,12 +9,12 @@
 import { randomUuid, type PartitionIndex, type Random, type Uuid } from "@vitrine/core";
 import type { ConsumerGroupRecord } from "@vitrine/protocol/types";
 import {
-  classicSide,
+  classicMetadata,
   isReconciled,
-  LEFT,
+  LEAVE_EPOCH,
   newConsumerMember,
   regexOf,
-  standingFrom,
+  withCurrentAssignment,
   UNRELEASED_PARTITIONS,
   type ConsumerMember,
 } from "./consumer-member.ts";
@@ -23,7 +23,7 @@ import {
   epochRecord,
   memberRecord,
   regexRecord,
-  standingRecord,
+  currentAssignmentRecord,
   targetEpochRecord,
   targetRecord,
   type ResolvedRegex,
@@ -56,7 +56,7 @@ export class ConsumerGroup {
   /** Not persisted: the group is listed and described only once one of its records is committed. */
   isVisible = false;
   /** Not persisted: the state in the last `stateChanged` event, and its wall-clock time if known. */
-  notedState: ConsumerGroupState = "Empty";
+  reportedState: ConsumerGroupState = "Empty";
   stateSinceMs: number | null = null;
   #epoch: { readonly epoch: number; readonly metadataHash: bigint } | null = null;
   #target: { readonly epoch: number; readonly timestampMs: number } | null = null;
@@ -133,7 +133,7 @@ export class ConsumerGroup {
   topicsOf(member: ConsumerMember): ReadonlySet<string> {
     const regex = regexOf(member);
     const matched = regex === null ? undefined : this.regexes.get(regex)?.topics;
-    return new Set([...member.said.subscribedTopicNames, ...(matched ?? [])]);
+    return new Set([...member.metadata.subscribedTopicNames, ...(matched ?? [])]);
   }
 
   /** Whether all members subscribe to the same topics. Different but equivalent subscriptions return false. */
@@ -189,9 +189,15 @@ export class ConsumerGroup {
       case "ConsumerGroupCurrentMemberAssignment": {
         const { memberId } = record.key;
         const known = this.members.get(memberId);
-        if (record.value) this.#replace(known, standingFrom(known ?? newConsumerMember(memberId), record.value));
+        if (record.value)
+          this.#replace(known, withCurrentAssignment(known ?? newConsumerMember(memberId), record.value));
         else if (known) {
-          const left = { epoch: LEFT, previousEpoch: LEFT, assigned: NO_PARTITIONS, revoking: NO_PARTITIONS };
+          const left = {
+            epoch: LEAVE_EPOCH,
+            previousEpoch: LEAVE_EPOCH,
+            assigned: NO_PARTITIONS,
+            revoking: NO_PARTITIONS,
+          };
           this.#replace(known, { ...known, ...left });
         }
       }
@@ -211,12 +217,12 @@ export class ConsumerGroup {
     if (this.#epoch) yield epochRecord(groupId, this.#epoch.epoch, this.#epoch.metadataHash);
     for (const [memberId, target] of this.targets) yield targetRecord(groupId, memberId, target);
     if (this.#target) yield targetEpochRecord(groupId, this.#target.epoch, this.#target.timestampMs);
-    for (const member of this.members.values()) yield standingRecord(groupId, member);
+    for (const member of this.members.values()) yield currentAssignmentRecord(groupId, member);
   }
 
-  #applyMember(memberId: string, said: ConsumerMember["said"] | null): void {
+  #applyMember(memberId: string, metadata: ConsumerMember["metadata"] | null): void {
     const known = this.members.get(memberId);
-    if (said) return this.#replace(known, { ...(known ?? newConsumerMember(memberId)), said });
+    if (metadata) return this.#replace(known, { ...(known ?? newConsumerMember(memberId)), metadata });
     if (!known) return;
     this.#count(known, -1);
     this.members.delete(memberId);
@@ -230,17 +236,17 @@ export class ConsumerGroup {
 
   /** Adds a member to the derived counts and indexes, or removes it from them. */
   #count(member: ConsumerMember, by: 1 | -1): void {
-    const { said, memberId } = member;
-    for (const name of said.subscribedTopicNames) this.topicNames.add(name, by);
+    const { metadata, memberId } = member;
+    for (const name of metadata.subscribedTopicNames) this.topicNames.add(name, by);
     const regex = regexOf(member);
     if (regex !== null) this.regexMembers.add(regex, by);
-    if (said.serverAssignor !== null) this.assignors.add(said.serverAssignor, by);
-    const classic = classicSide(member);
+    if (metadata.serverAssignor !== null) this.assignors.add(metadata.serverAssignor, by);
+    const classic = classicMetadata(member);
     if (classic) {
       this.classicMemberCount += by;
       for (const { name } of classic.supportedProtocols) this.classicProtocols.add(name, by);
     }
-    const { instanceId } = said;
+    const { instanceId } = metadata;
     if (instanceId !== null) {
       if (by > 0) this.staticMembers.set(instanceId, memberId);
       else if (this.staticMembers.get(instanceId) === memberId) this.staticMembers.delete(instanceId);

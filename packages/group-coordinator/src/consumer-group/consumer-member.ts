@@ -16,13 +16,13 @@ export const UNREVOKED_PARTITIONS = 1;
 export const UNRELEASED_PARTITIONS = 2;
 
 /** The member epoch of a member that leaves the group. */
-export const LEFT = -1;
+export const LEAVE_EPOCH = -1;
 /** The member epoch of a static member that leaves temporarily. */
-export const AWAY = -2;
+export const STATIC_LEAVE_EPOCH = -2;
 
 export interface ConsumerMember {
   readonly memberId: string;
-  readonly said: ConsumerGroupMemberMetadataValue;
+  readonly metadata: ConsumerGroupMemberMetadataValue;
   readonly epoch: number;
   readonly previousEpoch: number;
   readonly state: number;
@@ -31,7 +31,7 @@ export interface ConsumerMember {
   readonly revoking: OwnedPartitions;
 }
 
-const SAID_NOTHING = newConsumerGroupMemberMetadataValue({
+const EMPTY_METADATA = newConsumerGroupMemberMetadataValue({
   instanceId: null,
   rackId: null,
   subscribedTopicRegex: null,
@@ -42,7 +42,7 @@ const SAID_NOTHING = newConsumerGroupMemberMetadataValue({
 export function newConsumerMember(memberId: string): ConsumerMember {
   return {
     memberId,
-    said: SAID_NOTHING,
+    metadata: EMPTY_METADATA,
     epoch: 0,
     previousEpoch: 0,
     state: STABLE,
@@ -57,15 +57,15 @@ export function isReconciled(member: ConsumerMember, targetEpoch: number): boole
 }
 
 /** The JoinGroup data of a classic-protocol member; null if the member uses the consumer protocol. */
-export function classicSide(member: ConsumerMember): ClassicMemberMetadata | null {
-  return member.said.classicMemberMetadata;
+export function classicMetadata(member: ConsumerMember): ClassicMemberMetadata | null {
+  return member.metadata.classicMemberMetadata;
 }
 
-export function regexOf({ said }: ConsumerMember): string | null {
-  return said.subscribedTopicRegex || null;
+export function regexOf({ metadata }: ConsumerMember): string | null {
+  return metadata.subscribedTopicRegex || null;
 }
 
-export function saidTheSame(a: ConsumerGroupMemberMetadataValue, b: ConsumerGroupMemberMetadataValue): boolean {
+export function sameMetadata(a: ConsumerGroupMemberMetadataValue, b: ConsumerGroupMemberMetadataValue): boolean {
   return (
     a.instanceId === b.instanceId &&
     a.rackId === b.rackId &&
@@ -75,11 +75,11 @@ export function saidTheSame(a: ConsumerGroupMemberMetadataValue, b: ConsumerGrou
     a.serverAssignor === b.serverAssignor &&
     a.rebalanceTimeoutMs === b.rebalanceTimeoutMs &&
     sameItems(a.subscribedTopicNames, b.subscribedTopicNames) &&
-    sameClassicSide(a.classicMemberMetadata, b.classicMemberMetadata)
+    sameClassicMetadata(a.classicMemberMetadata, b.classicMemberMetadata)
   );
 }
 
-function sameClassicSide(a: ClassicMemberMetadata | null, b: ClassicMemberMetadata | null): boolean {
+function sameClassicMetadata(a: ClassicMemberMetadata | null, b: ClassicMemberMetadata | null): boolean {
   if (a === null || b === null) return a === b;
   return (
     a.sessionTimeoutMs === b.sessionTimeoutMs &&
@@ -95,7 +95,7 @@ function sameClassicSide(a: ClassicMemberMetadata | null, b: ClassicMemberMetada
   );
 }
 
-export function sameStanding(a: ConsumerMember, b: ConsumerMember): boolean {
+export function sameCurrentAssignment(a: ConsumerMember, b: ConsumerMember): boolean {
   return (
     a.epoch === b.epoch &&
     a.previousEpoch === b.previousEpoch &&
@@ -109,7 +109,10 @@ export function sameStanding(a: ConsumerMember, b: ConsumerMember): boolean {
  * Applies a `ConsumerGroupCurrentMemberAssignment` record to a member. Records from before Kafka 4.3 have no assignment
  * epochs, so the member epoch is used instead.
  */
-export function standingFrom(member: ConsumerMember, value: ConsumerGroupCurrentMemberAssignmentValue): ConsumerMember {
+export function withCurrentAssignment(
+  member: ConsumerMember,
+  value: ConsumerGroupCurrentMemberAssignmentValue,
+): ConsumerMember {
   const fallback = Math.max(value.memberEpoch, 0);
   const owned = (listed: ConsumerGroupCurrentMemberAssignmentValue["assignedPartitions"]): OwnedPartitions =>
     new Map(

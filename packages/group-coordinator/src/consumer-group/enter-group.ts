@@ -2,15 +2,15 @@
 import type { ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
 import type { Draft } from "../shard.ts";
 import { ConsumerGroup } from "./consumer-group.ts";
-import { AWAY, classicSide, newConsumerMember, type ConsumerMember } from "./consumer-member.ts";
+import { STATIC_LEAVE_EPOCH, classicMetadata, newConsumerMember, type ConsumerMember } from "./consumer-member.ts";
 import { planUpgrade, upgrade } from "./migration.ts";
 import { ownsAll } from "./partitions.ts";
 import { append } from "./rebalance.ts";
-import { memberRecord, memberTombstones, standingRecord, targetRecord } from "./records.ts";
-import { isRefusal, refusal, type Refusal } from "./refusal.ts";
-import { unlimitMember } from "./limits.ts";
+import { memberRecord, memberTombstones, currentAssignmentRecord, targetRecord } from "./records.ts";
+import { isRejection, rejection, type Refusal } from "./refusal.ts";
+import { cancelTimeouts } from "./limits.ts";
 
-export interface Entry {
+export interface ResolvedMember {
   /** The group, or a preview of it if it has yet to be created or upgraded. */
   readonly group: ConsumerGroup;
   /** The member before this request; a blank one if it is new. */
@@ -19,22 +19,22 @@ export interface Entry {
   readonly begin: () => ConsumerGroup;
 }
 
-export function enterGroup(draft: Draft, request: ConsumerGroupHeartbeatRequest): Entry | Refusal {
+export function resolveMember(draft: Draft, request: ConsumerGroupHeartbeatRequest): ResolvedMember | Refusal {
   const { groupId, memberId, instanceId, memberEpoch } = request;
   const found = findGroup(draft, groupId, memberEpoch === 0);
-  if (isRefusal(found)) return found;
+  if (isRejection(found)) return found;
   const { group } = found;
   const holder = group.staticMember(instanceId);
   const { consumerMaxSize } = draft.shard.settings;
   if (memberEpoch === 0 && !holder && !group.members.has(memberId) && group.members.size >= consumerMaxSize)
-    return refusal(
+    return rejection(
       "GROUP_MAX_SIZE_REACHED",
       `The consumer group has reached its maximum capacity of ${consumerMaxSize} members.`,
     );
   if (memberEpoch === 0 && holder && holder.memberId !== memberId) {
     // With the consumer protocol, the previous owner of an instance id must leave before it can be replaced.
-    if (holder.epoch !== AWAY && classicSide(holder) === null)
-      return refusal(
+    if (holder.epoch !== STATIC_LEAVE_EPOCH && classicMetadata(holder) === null)
+      return rejection(
         "UNRELEASED_INSTANCE_ID",
         `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is owned by ${holder.memberId} member.`,
       );
@@ -44,10 +44,10 @@ export function enterGroup(draft: Draft, request: ConsumerGroupHeartbeatRequest)
   const member = instanceId === null ? group.members.get(memberId) : holder;
   if (!member) {
     if (memberEpoch === 0) return { group, member: newConsumerMember(memberId), begin: found.begin };
-    return refusal("UNKNOWN_MEMBER_ID", `Member ${memberId} is not a member of group ${groupId}.`);
+    return rejection("UNKNOWN_MEMBER_ID", `Member ${memberId} is not a member of group ${groupId}.`);
   }
   if (member.memberId !== memberId)
-    return refusal(
+    return rejection(
       "FENCED_INSTANCE_ID",
       `Static member ${memberId} with instance id ${instanceId} was fenced by member ${member.memberId}.`,
     );
@@ -63,10 +63,10 @@ function findGroup(draft: Draft, groupId: string, isJoining: boolean): Found | R
   const group = draft.shard.durable.consumers.get(groupId);
   if (group) return { group, begin: () => group };
   if (draft.shard.durable.shares.get(groupId))
-    return refusal("GROUP_ID_NOT_FOUND", `Group ${groupId} is not a consumer group.`);
+    return rejection("GROUP_ID_NOT_FOUND", `Group ${groupId} is not a consumer group.`);
   const classic = draft.shard.groups.get(groupId);
   if (!isJoining)
-    return refusal(
+    return rejection(
       "GROUP_ID_NOT_FOUND",
       classic ? `Group ${groupId} is not a consumer group.` : `Consumer group ${groupId} not found.`,
     );
@@ -75,7 +75,7 @@ function findGroup(draft: Draft, groupId: string, isJoining: boolean): Found | R
     return { group: fresh, begin: () => fresh };
   }
   const plan = planUpgrade(draft, classic);
-  return isRefusal(plan) ? plan : { group: plan.group, begin: () => upgrade(draft, classic, plan) };
+  return isRejection(plan) ? plan : { group: plan.group, begin: () => upgrade(draft, classic, plan) };
 }
 
 /**
@@ -88,13 +88,13 @@ function checkEpoch(
 ): Refusal | null {
   if (memberEpoch === 0 || memberEpoch === member.epoch) return null;
   const isBehind = memberEpoch < member.epoch;
-  const hasMissedAnAnswer =
+  const hasMissedResponse =
     isBehind &&
     memberEpoch === member.previousEpoch &&
     topicPartitions !== null &&
     ownsAll(member.assigned, topicPartitions);
-  if (hasMissedAnAnswer) return null;
-  return refusal(
+  if (hasMissedResponse) return null;
+  return rejection(
     "FENCED_MEMBER_EPOCH",
     `The consumer group member has a ${isBehind ? "smaller" : "greater"} member epoch (${memberEpoch}) than the one known by the group coordinator (${member.epoch}). The member must abandon all its partitions and rejoin.`,
   );
@@ -109,12 +109,12 @@ export function replaceMember(
 ): ConsumerGroup {
   const { groupId } = group;
   const target = group.targetOf(old.memberId);
-  unlimitMember(draft, groupId, old.memberId);
+  cancelTimeouts(draft, groupId, old.memberId);
   append(draft, groupId, [
     ...memberTombstones(groupId, old.memberId),
     memberRecord(groupId, member),
     targetRecord(groupId, member.memberId, target),
-    standingRecord(groupId, member),
+    currentAssignmentRecord(groupId, member),
   ]);
   return group;
 }

@@ -14,23 +14,23 @@ import {
   writeEmbeddedAssignment,
   type TopicAndPartitions,
 } from "../embedded-protocol.ts";
-import { answerJoin, answerSync, prepareRebalance, refuseJoin } from "../rebalance.ts";
+import { respondToJoin, failSync, prepareRebalance, joinError } from "../rebalance.ts";
 import { groupMetadataRecord, groupTombstone } from "../records.ts";
 import type { Draft } from "../shard.ts";
 import { ConsumerGroup } from "./consumer-group.ts";
-import { classicSide, newConsumerMember, type ConsumerMember } from "./consumer-member.ts";
-import { limitMember, unlimitMember } from "./limits.ts";
+import { classicMetadata, newConsumerMember, type ConsumerMember } from "./consumer-member.ts";
+import { scheduleTimeout, cancelTimeouts } from "./limits.ts";
 import { ascending, type OwnedPartitions, type TopicPartitions } from "./partitions.ts";
-import { append, noteState, rebalanceWithout, removeConsumers } from "./rebalance.ts";
+import { append, emitStateChange, rebalanceAfterRemoval, removeConsumers } from "./rebalance.ts";
 import {
   consumerGroupTombstones,
   epochRecord,
   memberRecord,
-  standingRecord,
+  currentAssignmentRecord,
   targetEpochRecord,
   targetRecord,
 } from "./records.ts";
-import { refusal, type Refusal } from "./refusal.ts";
+import { rejection, type Refusal } from "./refusal.ts";
 
 export interface UpgradePlan {
   /** The group as it will be after the upgrade. */
@@ -47,8 +47,8 @@ export function planUpgrade(draft: Draft, classic: ClassicGroup): UpgradePlan | 
   const { migrationPolicy, consumerMaxSize } = draft.shard.settings;
   const group = new ConsumerGroup(groupId);
   if (classic.members.size === 0) return { group, records: [] };
-  const cannot = (why: string) =>
-    refusal("GROUP_ID_NOT_FOUND", `Cannot upgrade classic group ${groupId} to consumer group because ${why}.`);
+  const cannot = (reason: string) =>
+    rejection("GROUP_ID_NOT_FOUND", `Cannot upgrade classic group ${groupId} to consumer group because ${reason}.`);
   if (migrationPolicy !== "upgrade" && migrationPolicy !== "bidirectional") return cannot("online upgrade is disabled");
   if (!classic.isConsumerGroup) return cannot("the group does not use the consumer embedded protocol");
   if (classic.members.size > consumerMaxSize) return cannot("the group size exceeds the consumer group maximum size");
@@ -65,7 +65,7 @@ export function planUpgrade(draft: Draft, classic: ClassicGroup): UpgradePlan | 
     epochRecord(groupId, generation, 0n),
     ...members.map(({ member, target }) => targetRecord(groupId, member.memberId, target)),
     targetEpochRecord(groupId, generation, 0),
-    ...members.map(({ member }) => standingRecord(groupId, member)),
+    ...members.map(({ member }) => currentAssignmentRecord(groupId, member)),
   ];
   for (const record of records) group.apply(record);
   return { group, records };
@@ -75,8 +75,8 @@ export function planUpgrade(draft: Draft, classic: ClassicGroup): UpgradePlan | 
 export function upgrade(draft: Draft, classic: ClassicGroup, { group, records }: UpgradePlan): ConsumerGroup {
   const { groupId } = classic;
   for (const member of classic.members.values()) {
-    answerJoin(draft, member, refuseJoin("REBALANCE_IN_PROGRESS", member.memberId));
-    answerSync(draft, member, "REBALANCE_IN_PROGRESS");
+    respondToJoin(draft, member, joinError("REBALANCE_IN_PROGRESS", member.memberId));
+    failSync(draft, member, "REBALANCE_IN_PROGRESS");
   }
   draft.dropGroup(classic);
   if (draft.shard.durable.metadataOf(groupId)) append(draft, groupId, [groupTombstone(groupId)]);
@@ -84,8 +84,8 @@ export function upgrade(draft: Draft, classic: ClassicGroup, { group, records }:
   const upgraded = draft.shard.durable.consumers.get(groupId);
   if (!upgraded) return group;
   upgraded.isVisible = classic.isVisible;
-  for (const member of upgraded.members.values()) limitMember(draft, groupId, member, "session");
-  noteState(draft, upgraded, "a member with the consumer protocol joined the classic group");
+  for (const member of upgraded.members.values()) scheduleTimeout(draft, groupId, member, "session");
+  emitStateChange(draft, upgraded, "a member with the consumer protocol joined the classic group");
   return upgraded;
 }
 
@@ -105,7 +105,7 @@ function consumerFrom(
   const assigned = ownedFrom(assignment.assigned, generation, cluster);
   const consumer: ConsumerMember = {
     ...newConsumerMember(member.memberId),
-    said: {
+    metadata: {
       instanceId: member.groupInstanceId,
       rackId: subscription.rack || null,
       clientId: member.clientId,
@@ -154,7 +154,7 @@ export function removeOrDowngrade(
   // current.
   const classic = hadConsumers && mayDowngrade(draft, staying) ? downgrade(draft, group) : null;
   if (classic) prepareRebalance(draft, classic, "the last member using the consumer protocol left");
-  else rebalanceWithout(draft, group, reason);
+  else rebalanceAfterRemoval(draft, group, reason);
 }
 
 /** Whether a group with exactly these members can be downgraded. */
@@ -163,7 +163,7 @@ export function mayDowngrade(draft: Draft, staying: readonly ConsumerMember[]): 
   return (
     staying.length > 0 &&
     staying.length <= maxSize &&
-    staying.every((member) => classicSide(member) !== null) &&
+    staying.every((member) => classicMetadata(member) !== null) &&
     (migrationPolicy === "downgrade" || migrationPolicy === "bidirectional")
   );
 }
@@ -184,16 +184,16 @@ export function downgrade(draft: Draft, group: ConsumerGroup): ClassicGroup | nu
     generation: group.epoch,
     protocol,
     leader: members[0]?.memberId ?? null,
-    currentStateTimestamp: draft.at.wallMs,
-    members: members.map(({ memberId, said }) => {
-      const { sessionTimeoutMs, supportedProtocols } = said.classicMemberMetadata!;
+    currentStateTimestamp: draft.context.wallMs,
+    members: members.map(({ memberId, metadata }) => {
+      const { sessionTimeoutMs, supportedProtocols } = metadata.classicMemberMetadata!;
       const subscription = supportedProtocols.find(({ name }) => name === protocol)?.metadata ?? NO_ASSIGNMENT;
       return {
         memberId,
-        groupInstanceId: said.instanceId,
-        clientId: said.clientId,
-        clientHost: said.clientHost,
-        rebalanceTimeout: said.rebalanceTimeoutMs,
+        groupInstanceId: metadata.instanceId,
+        clientId: metadata.clientId,
+        clientHost: metadata.clientHost,
+        rebalanceTimeout: metadata.rebalanceTimeoutMs,
         sessionTimeout: sessionTimeoutMs,
         subscription,
         assignment: writeEmbeddedAssignment(
@@ -209,13 +209,13 @@ export function downgrade(draft: Draft, group: ConsumerGroup): ClassicGroup | nu
   classic.isVisible = group.isVisible;
   invariant(!draft.shard.groups.has(groupId), `group ${groupId} has both protocols`);
   draft.shard.groups.set(groupId, classic);
-  for (const { memberId, said } of members) {
+  for (const { memberId, metadata } of members) {
     const member = classic.members.get(memberId)!;
     // The record contains only the selected protocol.
-    member.protocols = said.classicMemberMetadata!.supportedProtocols;
+    member.protocols = metadata.classicMemberMetadata!.supportedProtocols;
     draft.scheduleSession(classic, memberId, member.sessionTimeoutMs);
   }
-  draft.noteState(classic, "Empty", "only members using the classic protocol remain");
+  draft.emitStateChange(classic, "Empty", "only members using the classic protocol remain");
   return classic;
 }
 
@@ -223,7 +223,7 @@ export function downgrade(draft: Draft, group: ConsumerGroup): ClassicGroup | nu
 export function deleteConsumers(draft: Draft, group: ConsumerGroup): void {
   const { groupId } = group;
   const memberIds = [...group.members.keys()];
-  for (const memberId of memberIds) unlimitMember(draft, groupId, memberId);
+  for (const memberId of memberIds) cancelTimeouts(draft, groupId, memberId);
   append(draft, groupId, consumerGroupTombstones(groupId, memberIds, [...group.regexes.keys()]));
 }
 

@@ -13,22 +13,22 @@ import type { GroupCoordinatorSettings } from "../settings.ts";
 import type { Draft } from "../shard.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import {
-  classicSide,
+  classicMetadata,
   isReconciled,
-  sameStanding,
+  sameCurrentAssignment,
   UNREVOKED_PARTITIONS,
   type ConsumerMember,
 } from "./consumer-member.ts";
-import { limitMember, unlimitMember } from "./limits.ts";
+import { scheduleTimeout, cancelTimeouts } from "./limits.ts";
 import { NO_PARTITIONS, samePartitions } from "./partitions.ts";
-import { reconcile, type Surroundings } from "./reconcile.ts";
+import { reconcile, type ReconcileInput } from "./reconcile.ts";
 import {
   epochRecord,
   memberTombstones,
   partitionMetadataTombstone,
   regexRecord,
   regexTombstone,
-  standingRecord,
+  currentAssignmentRecord,
   targetEpochRecord,
   targetRecord,
 } from "./records.ts";
@@ -66,13 +66,13 @@ export function refreshRegexes(
   const { groupId, regexes, regexMembers } = group;
   const { cluster, regexes: matcher } = draft.shard;
   const records: ConsumerGroupRecord[] = [];
-  let isOther = false;
+  let hasChanged = false;
   for (const regex of regexes.keys())
     if (!regexMembers.has(regex)) {
       records.push(regexTombstone(groupId, regex));
-      isOther = true;
+      hasChanged = true;
     }
-  const { wallMs: timestampMs } = draft.at;
+  const { wallMs: timestampMs } = draft.context;
   for (const regex of regexMembers.keys()) {
     if (cluster.hasAuthorizer && regex !== sender?.regex) continue;
     const known = regexes.get(regex);
@@ -82,11 +82,11 @@ export function refreshRegexes(
     const isVisible = sender?.client.mayDescribeTopic;
     const topics = isVisible ? new Set([...matched].filter((name) => isVisible(name))) : matched;
     if (!known || known.topics.size !== topics.size || [...topics].some((name) => !known.topics.has(name)))
-      isOther = true;
+      hasChanged = true;
     records.push(regexRecord(groupId, regex, { topics, version: cluster.topicsVersion, timestampMs }));
   }
   append(draft, groupId, records);
-  return isOther;
+  return hasChanged;
 }
 
 /** Bumps the group epoch if `hasChanged` is true or the subscribed topics' metadata has changed. */
@@ -106,7 +106,7 @@ export function refreshTarget(draft: Draft, group: ConsumerGroup): void {
   const { groupId, epoch, assignmentTimestampMs } = group;
   if (group.assignmentEpoch >= epoch) return;
   const { assignmentIntervalMs } = draft.shard.cluster.consumerGroupConfig(groupId);
-  const { wallMs } = draft.at;
+  const { wallMs } = draft.context;
   const sinceMs = wallMs - assignmentTimestampMs;
   // The elapsed time is negative if a coordinator with another clock wrote the timestamp.
   if (assignmentTimestampMs > 0 && sinceMs >= 0 && sinceMs < assignmentIntervalMs) return;
@@ -142,8 +142,8 @@ function assignorInput(draft: Draft, group: ConsumerGroup) {
       const topicId = known.get(name);
       if (topicId !== undefined) topicIds.add(topicId);
     }
-    const { memberId, said } = member;
-    const { instanceId, rackId } = said;
+    const { memberId, metadata } = member;
+    const { instanceId, rackId } = metadata;
     return { memberId, instanceId, rackId, topicIds, before: group.targetOf(memberId) };
   });
   const racksOf = (topicId: Uuid, partition: PartitionIndex) => draft.shard.cluster.racksOf(topicId, partition);
@@ -155,29 +155,29 @@ export function advanceMember(
   draft: Draft,
   group: ConsumerGroup,
   memberId: string,
-  said: Pick<Surroundings, "hasNewSubscription" | "told">,
+  reported: Pick<ReconcileInput, "hasNewSubscription" | "owned">,
 ): ConsumerMember {
   const { groupId } = group;
   const member = group.members.get(memberId)!;
-  if (!said.hasNewSubscription && isReconciled(member, group.assignmentEpoch)) return member;
+  if (!reported.hasNewSubscription && isReconciled(member, group.assignmentEpoch)) return member;
   const topicIds = new Set<Uuid>();
   for (const name of group.topicsOf(member)) {
     const topic = draft.shard.cluster.topic(name);
     if (topic) topicIds.add(topic.id);
   }
   const after = reconcile(member, {
-    ...said,
+    ...reported,
     targetEpoch: group.assignmentEpoch,
     target: group.targetOf(memberId),
     topicIds,
     isFree: (topicId, partition) => (group.ownerOf(topicId, partition) ?? memberId) === memberId,
   });
-  if (after === member || sameStanding(after, member)) return member;
-  append(draft, groupId, [standingRecord(groupId, after)]);
+  if (after === member || sameCurrentAssignment(after, member)) return member;
+  append(draft, groupId, [currentAssignmentRecord(groupId, after)]);
   // Classic-protocol members have JoinGroup and SyncGroup timeouts instead.
-  if (classicSide(after) === null) {
-    if (after.state === UNREVOKED_PARTITIONS) limitMember(draft, groupId, after, "rebalance");
-    else unlimitMember(draft, groupId, memberId, "rebalance");
+  if (classicMetadata(after) === null) {
+    if (after.state === UNREVOKED_PARTITIONS) scheduleTimeout(draft, groupId, after, "rebalance");
+    else cancelTimeouts(draft, groupId, memberId, "rebalance");
   }
   return after;
 }
@@ -197,26 +197,26 @@ export function removeConsumers(
     groupId,
     members.flatMap(({ memberId }) => memberTombstones(groupId, memberId)),
   );
-  for (const { memberId, said } of members) {
-    unlimitMember(draft, groupId, memberId);
-    draft.note({ type: "memberLeft", groupId, memberId, groupInstanceId: said.instanceId, reason });
+  for (const { memberId, metadata } of members) {
+    cancelTimeouts(draft, groupId, memberId);
+    draft.emit({ type: "memberLeft", groupId, memberId, groupInstanceId: metadata.instanceId, reason });
   }
 }
 
 /** Bumps the group epoch. A later heartbeat computes the new target assignment. */
-export function rebalanceWithout(draft: Draft, group: ConsumerGroup, reason: string): void {
+export function rebalanceAfterRemoval(draft: Draft, group: ConsumerGroup, reason: string): void {
   refreshRegexes(draft, group);
   refreshEpoch(draft, group, true);
   // Without a timestamp, so that the next member does not wait for the assignment interval.
   if (group.members.size === 0) append(draft, group.groupId, [targetEpochRecord(group.groupId, group.epoch, 0)]);
-  noteState(draft, group, reason);
+  emitStateChange(draft, group, reason);
 }
 
 /** Emits a `stateChanged` event if the state differs from the last one reported. */
-export function noteState(draft: Draft, group: ConsumerGroup, reason: string): void {
-  const { groupId, state: to, notedState: from, epoch: generation } = group;
+export function emitStateChange(draft: Draft, group: ConsumerGroup, reason: string): void {
+  const { groupId, state: to, reportedState: from, epoch: generation } = group;
   if (from === to) return;
-  group.notedState = to;
-  group.stateSinceMs = draft.at.wallMs;
-  draft.note({ type: "stateChanged", groupId, from, to, generation, memberCount: group.members.size, reason });
+  group.reportedState = to;
+  group.stateSinceMs = draft.context.wallMs;
+  draft.emit({ type: "stateChanged", groupId, from, to, generation, memberCount: group.members.size, reason });
 }

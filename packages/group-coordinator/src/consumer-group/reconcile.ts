@@ -7,7 +7,7 @@ import type { PartitionIndex, Uuid } from "@vitrine/core";
 import { STABLE, UNRELEASED_PARTITIONS, UNREVOKED_PARTITIONS, type ConsumerMember } from "./consumer-member.ts";
 import { NO_PARTITIONS, ownsAny, type OwnedPartitions, type TopicPartitions } from "./partitions.ts";
 
-export interface Surroundings {
+export interface ReconcileInput {
   readonly targetEpoch: number;
   readonly target: TopicPartitions;
   /** The member's subscribed topics. */
@@ -15,53 +15,53 @@ export interface Surroundings {
   /** Whether this request changed the subscription. */
   readonly hasNewSubscription: boolean;
   /** The partitions that the member reports as owned; null if the request omits them. */
-  readonly told: readonly { readonly topicId: Uuid; readonly partitions: readonly PartitionIndex[] }[] | null;
+  readonly owned: readonly { readonly topicId: Uuid; readonly partitions: readonly PartitionIndex[] }[] | null;
   /** Whether no other member owns the partition. */
   isFree(topicId: Uuid, partition: PartitionIndex): boolean;
 }
 
 /** Returns the updated member, or the same object if there is no step to take. */
-export function reconcile(member: ConsumerMember, around: Surroundings): ConsumerMember {
+export function reconcile(member: ConsumerMember, input: ReconcileInput): ConsumerMember {
   switch (member.state) {
     case STABLE:
-      if (member.epoch !== around.targetEpoch) return next(member, around);
-      return around.hasNewSubscription ? dropUnsubscribed(member, around) : member;
+      if (member.epoch !== input.targetEpoch) return next(member, input);
+      return input.hasNewSubscription ? dropUnsubscribed(member, input) : member;
     case UNREVOKED_PARTITIONS:
-      if (!mayStillHave(member.revoking, around)) return next(member, around);
-      return around.hasNewSubscription ? dropUnsubscribed(member, around) : member;
+      if (!mayStillHave(member.revoking, input)) return next(member, input);
+      return input.hasNewSubscription ? dropUnsubscribed(member, input) : member;
     default:
-      return next(member, around);
+      return next(member, input);
   }
 }
 
 /** A member that does not report its partitions is assumed to own all of them still. */
-function mayStillHave(revoking: OwnedPartitions, { told }: Surroundings): boolean {
-  return told === null || ownsAny(revoking, told);
+function mayStillHave(revoking: OwnedPartitions, { owned: result }: ReconcileInput): boolean {
+  return result === null || ownsAny(revoking, result);
 }
 
-function next(member: ConsumerMember, around: Surroundings): ConsumerMember {
+function next(member: ConsumerMember, input: ReconcileInput): ConsumerMember {
   const assigned = new Map<Uuid, Map<PartitionIndex, number>>();
   const revoking = new Map<Uuid, Map<PartitionIndex, number>>();
   for (const [topicId, epochs] of member.assigned) {
-    const target = around.topicIds.has(topicId) ? around.target.get(topicId) : undefined;
+    const target = input.topicIds.has(topicId) ? input.target.get(topicId) : undefined;
     for (const [partition, epoch] of epochs)
       put(target?.has(partition) ? assigned : revoking, topicId, partition, epoch);
   }
-  if (revoking.size > 0 && mayStillHave(revoking, around))
+  if (revoking.size > 0 && mayStillHave(revoking, input))
     return { ...member, state: UNREVOKED_PARTITIONS, previousEpoch: member.epoch, assigned, revoking };
   let waits = false;
-  for (const [topicId, partitions] of around.target) {
-    if (!around.topicIds.has(topicId)) continue;
+  for (const [topicId, partitions] of input.target) {
+    if (!input.topicIds.has(topicId)) continue;
     for (const partition of partitions) {
       if (assigned.get(topicId)?.has(partition)) continue;
-      if (around.isFree(topicId, partition)) put(assigned, topicId, partition, around.targetEpoch);
+      if (input.isFree(topicId, partition)) put(assigned, topicId, partition, input.targetEpoch);
       else waits = true;
     }
   }
   return {
     ...member,
     state: waits ? UNRELEASED_PARTITIONS : STABLE,
-    epoch: around.targetEpoch,
+    epoch: input.targetEpoch,
     previousEpoch: member.epoch,
     assigned,
     revoking: NO_PARTITIONS,
@@ -69,13 +69,13 @@ function next(member: ConsumerMember, around: Surroundings): ConsumerMember {
 }
 
 /** Revokes the partitions of unsubscribed topics without waiting for a new target assignment. */
-function dropUnsubscribed(member: ConsumerMember, around: Surroundings): ConsumerMember {
-  const gone = [...member.assigned].filter(([topicId]) => !around.topicIds.has(topicId));
+function dropUnsubscribed(member: ConsumerMember, input: ReconcileInput): ConsumerMember {
+  const gone = [...member.assigned].filter(([topicId]) => !input.topicIds.has(topicId));
   if (gone.length === 0) return member;
-  const assigned = new Map([...member.assigned].filter(([topicId]) => around.topicIds.has(topicId)));
+  const assigned = new Map([...member.assigned].filter(([topicId]) => input.topicIds.has(topicId)));
   const revoking = new Map(member.revoking);
   for (const [topicId, epochs] of gone) revoking.set(topicId, new Map([...(revoking.get(topicId) ?? []), ...epochs]));
-  if (!mayStillHave(revoking, around)) return { ...member, previousEpoch: member.epoch, assigned };
+  if (!mayStillHave(revoking, input)) return { ...member, previousEpoch: member.epoch, assigned };
   return { ...member, state: UNREVOKED_PARTITIONS, previousEpoch: member.epoch, assigned, revoking };
 }
 

@@ -20,8 +20,8 @@ export function epochRecord(groupId: string, epoch: number, metadataHash: bigint
   return record("ConsumerGroupMetadata", { groupId }, { epoch, metadataHash });
 }
 
-export function memberRecord(groupId: string, { memberId, said }: ConsumerMember): ConsumerGroupRecord {
-  return record("ConsumerGroupMemberMetadata", { groupId, memberId }, said);
+export function memberRecord(groupId: string, { memberId, metadata }: ConsumerMember): ConsumerGroupRecord {
+  return record("ConsumerGroupMemberMetadata", { groupId, memberId }, metadata);
 }
 
 export function targetEpochRecord(groupId: string, assignmentEpoch: number, timestampMs: number): ConsumerGroupRecord {
@@ -40,7 +40,7 @@ export function targetRecord(groupId: string, memberId: string, target: TopicPar
   );
 }
 
-export function standingRecord(groupId: string, member: ConsumerMember): ConsumerGroupRecord {
+export function currentAssignmentRecord(groupId: string, member: ConsumerMember): ConsumerGroupRecord {
   return record(
     "ConsumerGroupCurrentMemberAssignment",
     { groupId, memberId: member.memberId },

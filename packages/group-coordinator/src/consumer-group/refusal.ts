@@ -6,10 +6,10 @@ export interface Refusal {
   readonly message: string | null;
 }
 
-export function refusal(error: ErrorName, message: string | null = null): Refusal {
+export function rejection(error: ErrorName, message: string | null = null): Refusal {
   return { error, message };
 }
 
-export function isRefusal(value: object): value is Refusal {
+export function isRejection(value: object): value is Refusal {
   return "error" in value;
 }

@@ -13,17 +13,17 @@ export type CompileTopicRegex = (
 /** Longer expressions could block the broker for more than 100 ms while they are compiled. */
 const LENGTH_MAX = 10_000;
 /** Maximum number of cached expressions. The oldest is evicted. */
-const KEPT_MAX = 100;
+const CACHE_SIZE_MAX = 100;
 
-interface Kept {
+interface CachedRegex {
   readonly matches: TopicRegex;
   /** The result for each topic of the last `match` call. */
-  told: ReadonlyMap<string, boolean>;
+  results: ReadonlyMap<string, boolean>;
 }
 
 export class TopicRegexes {
   readonly #compile: CompileTopicRegex;
-  readonly #kept = new Map<string, Kept>();
+  readonly #cache = new Map<string, CachedRegex>();
 
   constructor(compile: CompileTopicRegex) {
     this.#compile = compile;
@@ -31,37 +31,37 @@ export class TopicRegexes {
 
   /** Returns an error message if the expression is invalid, otherwise null. */
   check(regex: string): string | null {
-    const read = this.#read(regex);
+    const read = this.#getOrCompile(regex);
     return typeof read === "string" ? read : null;
   }
 
   /** Returns the matching topics. Only names that are new since the last call are tested. */
   match(regex: string, topicNames: Iterable<string>): ReadonlySet<string> {
-    const kept = this.#read(regex);
+    const cached = this.#getOrCompile(regex);
     const matched = new Set<string>();
-    if (typeof kept === "string") return matched;
-    const told = new Map<string, boolean>();
+    if (typeof cached === "string") return matched;
+    const results = new Map<string, boolean>();
     for (const name of topicNames) {
-      const matches = kept.told.get(name) ?? kept.matches(name);
-      told.set(name, matches);
+      const matches = cached.results.get(name) ?? cached.matches(name);
+      results.set(name, matches);
       if (matches) matched.add(name);
     }
-    kept.told = told;
+    cached.results = results;
     return matched;
   }
 
-  #read(regex: string): Kept | string {
-    const known = this.#kept.get(regex);
+  #getOrCompile(regex: string): CachedRegex | string {
+    const known = this.#cache.get(regex);
     if (known) return known;
     if (regex.length > LENGTH_MAX) return `it has more than ${LENGTH_MAX} characters`;
     const compiled = this.#compile(regex);
     if (!compiled.ok) return compiled.reason;
-    for (const oldest of this.#kept.keys()) {
-      if (this.#kept.size < KEPT_MAX) break;
-      this.#kept.delete(oldest);
+    for (const oldest of this.#cache.keys()) {
+      if (this.#cache.size < CACHE_SIZE_MAX) break;
+      this.#cache.delete(oldest);
     }
-    const kept: Kept = { matches: compiled.matches, told: new Map() };
-    this.#kept.set(regex, kept);
-    return kept;
+    const cached: CachedRegex = { matches: compiled.matches, results: new Map() };
+    this.#cache.set(regex, cached);
+    return cached;
   }
 }

@@ -7,7 +7,7 @@ import { committedOffsets, type CoordinatedGroup } from "../group-view.ts";
 import type { OffsetEntry } from "../open-transactions.ts";
 import type { Shard } from "../shard.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
-import { classicSide } from "./consumer-member.ts";
+import { classicMetadata } from "./consumer-member.ts";
 import { byName } from "./migration.ts";
 import { assignorNameOf } from "./rebalance.ts";
 
@@ -29,12 +29,12 @@ export function consumerGroupView(
     leaderId: null,
     members: [...group.members.values()].map((member) => ({
       memberId: member.memberId,
-      groupInstanceId: member.said.instanceId,
-      clientId: member.said.clientId,
-      clientHost: member.said.clientHost,
-      sessionTimeoutMs: classicSide(member)?.sessionTimeoutMs ?? sessionTimeoutMs,
-      rebalanceTimeoutMs: member.said.rebalanceTimeoutMs,
-      protocols: classicSide(member)?.supportedProtocols.map(({ name }) => name) ?? [],
+      groupInstanceId: member.metadata.instanceId,
+      clientId: member.metadata.clientId,
+      clientHost: member.metadata.clientHost,
+      sessionTimeoutMs: classicMetadata(member)?.sessionTimeoutMs ?? sessionTimeoutMs,
+      rebalanceTimeoutMs: member.metadata.rebalanceTimeoutMs,
+      protocols: classicMetadata(member)?.supportedProtocols.map(({ name }) => name) ?? [],
       subscription: writeEmbeddedSubscription([...group.topicsOf(member)].toSorted()),
       assignment: writeEmbeddedAssignment(
         [member.assigned, member.revoking].flatMap((owned) => byName(owned, cluster)),

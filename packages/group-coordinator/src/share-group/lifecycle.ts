@@ -3,8 +3,8 @@
  * immediately, so the partition must be writable.
  */
 import type { Uuid } from "@vitrine/core";
-import type { TopicFacts } from "../cluster-view.ts";
-import { refusal, type Refusal } from "../consumer-group/refusal.ts";
+import type { TopicSummary } from "../cluster-view.ts";
+import { rejection, type Refusal } from "../consumer-group/refusal.ts";
 import type { Draft } from "../shard.ts";
 import { shareRecord } from "./records.ts";
 import { FIRST_EPOCH, type ShareGroup } from "./share-group.ts";
@@ -21,7 +21,7 @@ export function shareGroupNotFound(draft: Draft, groupId: string): Refusal {
   const message = isOtherType(draft, groupId)
     ? `Group ${groupId} is not a share group.`
     : `Share group ${groupId} not found.`;
-  return refusal("GROUP_ID_NOT_FOUND", message);
+  return rejection("GROUP_ID_NOT_FOUND", message);
 }
 
 /** Returns an error if a share group with this id cannot be created, otherwise null. */
@@ -29,7 +29,7 @@ export function checkCreation(draft: Draft, groupId: string): Refusal | null {
   if (isOtherType(draft, groupId)) return shareGroupNotFound(draft, groupId);
   if (draft.shard.durable.shares.size < GROUPS_MAX) return null;
   const message = `The coordinator has reached its limit of ${GROUPS_MAX} share groups. Delete unused groups.`;
-  return refusal("COORDINATOR_NOT_AVAILABLE", message);
+  return rejection("COORDINATOR_NOT_AVAILABLE", message);
 }
 
 function isOtherType({ shard }: Draft, groupId: string): boolean {
@@ -64,7 +64,7 @@ export function deleteShareGroup(draft: Draft, group: ShareGroup): void {
 export function initializeTopic(
   draft: Draft,
   group: ShareGroup,
-  { id: topicId, partitionCount }: TopicFacts,
+  { id: topicId, partitionCount }: TopicSummary,
   startOffsets?: ReadonlyMap<number, number>,
 ): void {
   const highest = group.partitionsWithState(topicId).at(-1) ?? Infinity;
@@ -89,8 +89,8 @@ export function deleteTopicState(draft: Draft, group: ShareGroup, topicId: Uuid)
 export function syncShareTopics(draft: Draft): void {
   const { durable, cluster, timers } = draft.shard;
   if (durable.shares.size === 0) return;
-  if (draft.at.writeError !== null)
-    return timers.schedule("shareTopics", draft.at.nowMs + RETRY_MS, { type: "shareTopics" });
+  if (draft.context.writeError !== null)
+    return timers.schedule("shareTopics", draft.context.nowMs + RETRY_MS, { type: "shareTopics" });
   for (const group of durable.shares.values())
     for (const topicId of group.partitions.keys()) {
       const topic = cluster.topicById(topicId);

@@ -21,14 +21,14 @@ export function startShareGroups(draft: Draft): void {
 
 export function extendSession(draft: Draft, { groupId }: ShareGroup, memberId: string, timeoutMs?: number): void {
   const { timers, cluster } = draft.shard;
-  const deadlineMs = draft.at.nowMs + (timeoutMs ?? cluster.shareGroupConfig(groupId).sessionTimeoutMs);
+  const deadlineMs = draft.context.nowMs + (timeoutMs ?? cluster.shareGroupConfig(groupId).sessionTimeoutMs);
   timers.schedule(sessionKey(groupId, memberId), deadlineMs, { type: "shareSession", groupId, memberId });
 }
 
 export function expireSession(draft: Draft, event: Extract<TimerEvent, { type: "shareSession" }>): void {
   const group = draft.shard.durable.shares.get(event.groupId);
   if (!group?.members.has(event.memberId)) return;
-  if (draft.at.writeError !== null) extendSession(draft, group, event.memberId, RETRY_MS);
+  if (draft.context.writeError !== null) extendSession(draft, group, event.memberId, RETRY_MS);
   else removeMember(draft, group, event.memberId, "no heartbeat within its session timeout");
 }
 
@@ -63,7 +63,7 @@ export function refreshTargets(draft: Draft, group: ShareGroup): void {
   if (group.assignmentEpoch >= group.epoch) return;
   const { groupId } = group;
   const { cluster } = draft.shard;
-  const { wallMs } = draft.at;
+  const { wallMs } = draft.context;
   // Negative if a coordinator with another clock wrote the timestamp.
   const elapsedMs = wallMs - (group.targetMetadata?.assignmentTimestamp ?? 0);
   if (elapsedMs >= 0 && elapsedMs < cluster.shareGroupConfig(groupId).assignmentIntervalMs) return;

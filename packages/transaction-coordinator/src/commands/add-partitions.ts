@@ -16,17 +16,17 @@ import { withAdded } from "../transaction-metadata.ts";
 import { isPrepared } from "../transaction-state.ts";
 
 /** The first version that brokers send, on behalf of transactions v2 clients. */
-const FIRST_OF_BROKERS = 4;
+const FIRST_BROKER_VERSION = 4;
 /**
  * How long a broker's request waits for the previous transaction to complete. It is below the broker's retry limit, so
  * that the broker notices a coordinator change.
  */
-const WAIT_OF_BROKERS_MS = 50;
+const BROKER_WAIT_MS = 50;
 /**
  * Clients wait longer here, because a retry costs their own backoff: 20 ms for most, and 300 ms and an error log for
  * kafkajs.
  */
-const WAIT_OF_CLIENTS_MS = 1_000;
+const CLIENT_WAIT_MS = 1_000;
 
 interface Addition extends Pick<WaitingAddition, "producerId" | "producerEpoch" | "transactionVersion" | "partitions"> {
   readonly transactionalId: string;
@@ -38,7 +38,7 @@ export function addPartitions(draft: Draft, { token, transaction, apiVersion }: 
   const partitions = partitionSet(
     topics.flatMap(({ name: topic, partitions: indexes }) => indexes.map((partition) => ({ topic, partition }))),
   );
-  const tell = (later: Draft, errorOf: (topic: string, partition: number) => ErrorName) => {
+  const respond = (later: Draft, errorOf: (topic: string, partition: number) => ErrorName) => {
     const topicResults = Array.from(partitions, ([name, indexes]) => ({
       name,
       resultsByPartition: Array.from(indexes, (partitionIndex) => ({
@@ -46,21 +46,21 @@ export function addPartitions(draft: Draft, { token, transaction, apiVersion }: 
         partitionErrorCode: errorCode(errorOf(name, partitionIndex)),
       })),
     }));
-    later.answer(token, { transactionalId, topicResults } satisfies Result);
+    later.respond(token, { transactionalId, topicResults } satisfies Result);
   };
   if (transaction.verifyOnly) {
     const verified = verify(draft, { transactionalId, producerId, producerEpoch });
-    return tell(draft, (topic, partition) => {
+    return respond(draft, (topic, partition) => {
       if (typeof verified === "string") return verified;
       return hasPartition(verified, { topic, partition }) ? "NONE" : "TRANSACTION_ABORTABLE";
     });
   }
-  const isBroker = apiVersion >= FIRST_OF_BROKERS;
-  const deadlineMs = draft.at.nowMs + (isBroker ? WAIT_OF_BROKERS_MS : WAIT_OF_CLIENTS_MS);
+  const isBroker = apiVersion >= FIRST_BROKER_VERSION;
+  const deadlineMs = draft.context.nowMs + (isBroker ? BROKER_WAIT_MS : CLIENT_WAIT_MS);
   const by = { transactionalId, producerId, producerEpoch, transactionVersion: isBroker ? 2 : 0 };
   add(draft, { ...by, partitions, deadlineMs }, (later, error) => {
-    const told = errorFor(apiVersion, error);
-    tell(later, () => told);
+    const clientError = errorFor(apiVersion, error);
+    respond(later, () => clientError);
   });
 }
 
@@ -68,9 +68,9 @@ export function addOffsets(draft: Draft, { token, request, apiVersion, partition
   const { transactionalId, producerId, producerEpoch } = request;
   const partitions = partitionSet([partition]);
   const by = { transactionalId, producerId, producerEpoch, transactionVersion: 0 };
-  const deadlineMs = draft.at.nowMs + WAIT_OF_CLIENTS_MS;
+  const deadlineMs = draft.context.nowMs + CLIENT_WAIT_MS;
   add(draft, { ...by, partitions, deadlineMs }, (later, error) =>
-    later.answer(token, newAddOffsetsToTxnResponse({ errorCode: errorCode(errorFor(apiVersion, error)) })),
+    later.respond(token, newAddOffsetsToTxnResponse({ errorCode: errorCode(errorFor(apiVersion, error)) })),
   );
 }
 
@@ -95,15 +95,15 @@ export function resumeAdditions(draft: Draft): void {
 }
 
 /** Fails the waiting requests whose deadline has passed. */
-export function refuseOverdueAdditions(draft: Draft): void {
+export function expireAdditions(draft: Draft): void {
   const { additions } = draft.shard;
   for (const [entry, waiting] of additions) {
-    const left = waiting.filter(({ deadlineMs }) => deadlineMs > draft.at.nowMs);
+    const left = waiting.filter(({ deadlineMs }) => deadlineMs > draft.context.nowMs);
     if (left.length === waiting.length) continue;
     if (left.length > 0) additions.set(entry, left);
     else additions.delete(entry);
     for (const { deadlineMs, reply } of waiting)
-      if (deadlineMs <= draft.at.nowMs) reply(draft, "CONCURRENT_TRANSACTIONS");
+      if (deadlineMs <= draft.context.nowMs) reply(draft, "CONCURRENT_TRANSACTIONS");
   }
 }
 
@@ -120,21 +120,21 @@ function add(draft: Draft, addition: Addition, reply: (draft: Draft, error: Erro
   const { transactionalId, producerId, producerEpoch, transactionVersion, partitions } = addition;
   if (transactionalId === "") return reply(draft, "INVALID_REQUEST");
   const entry = draft.shard.entries.get(transactionalId);
-  const known = entry?.committed;
+  const current = entry?.committed;
   // Check this first: EndTxn may have returned a producer id that becomes current only once all markers are written.
   if (entry && isBusy(entry)) {
     const { additions } = draft.shard;
     additions.set(entry, [...(additions.get(entry) ?? []), { ...addition, reply }]);
     return;
   }
-  if (!entry || !known || known.producerId !== producerId) return reply(draft, "INVALID_PRODUCER_ID_MAPPING");
-  if (known.producerEpoch !== producerEpoch) return reply(draft, "PRODUCER_FENCED");
+  if (!entry || !current || current.producerId !== producerId) return reply(draft, "INVALID_PRODUCER_ID_MAPPING");
+  if (current.producerEpoch !== producerEpoch) return reply(draft, "PRODUCER_FENCED");
   if (
-    known.state === "Ongoing" &&
-    [...listPartitions(partitions)].every((each) => hasPartition(known.partitions, each))
+    current.state === "Ongoing" &&
+    [...listPartitions(partitions)].every((each) => hasPartition(current.partitions, each))
   )
     return reply(draft, "NONE");
-  const to = withAdded(known, partitions, transactionVersion, draft.at.wallMs);
+  const to = withAdded(current, partitions, transactionVersion, draft.context.wallMs);
   draft.change(entry, to, "the first partition was added", (later, failed) => reply(later, failed ?? "NONE"));
 }
 
@@ -147,10 +147,10 @@ function verify(
   { transactionalId, producerId, producerEpoch }: Pick<Addition, "transactionalId" | "producerId" | "producerEpoch">,
 ): PartitionSet | ErrorName {
   if (transactionalId === "") return "INVALID_REQUEST";
-  const known = draft.shard.entries.get(transactionalId)?.committed;
-  if (!known || known.producerId !== producerId) return "INVALID_PRODUCER_ID_MAPPING";
-  if (known.producerEpoch !== producerEpoch) return "PRODUCER_FENCED";
-  return isPrepared(known.state) ? "CONCURRENT_TRANSACTIONS" : known.partitions;
+  const current = draft.shard.entries.get(transactionalId)?.committed;
+  if (!current || current.producerId !== producerId) return "INVALID_PRODUCER_ID_MAPPING";
+  if (current.producerEpoch !== producerEpoch) return "PRODUCER_FENCED";
+  return isPrepared(current.state) ? "CONCURRENT_TRANSACTIONS" : current.partitions;
 }
 
 function errorFor(apiVersion: number, error: ErrorName): ErrorName {

@@ -11,22 +11,22 @@ import { isTransactionState } from "../transaction-state.ts";
 export function describeTransactions(draft: Draft, { token, transactionalIds }: Command<"describeTransactions">): void {
   const described = transactionalIds.map((transactionalId) => {
     const entry = draft.shard.entries.get(transactionalId);
-    const known = entry?.committed;
-    if (!entry || !known) {
+    const current = entry?.committed;
+    if (!entry || !current) {
       const error = transactionalId === "" ? "INVALID_REQUEST" : "TRANSACTIONAL_ID_NOT_FOUND";
       return newDescribed({ transactionalId, errorCode: errorCode(error) });
     }
     return newDescribed({
       transactionalId,
-      transactionState: known.state,
-      transactionTimeoutMs: known.timeoutMs,
-      transactionStartTimeMs: known.startedMs,
-      producerId: known.producerId,
-      producerEpoch: known.producerEpoch,
+      transactionState: current.state,
+      transactionTimeoutMs: current.timeoutMs,
+      transactionStartTimeMs: current.startedMs,
+      producerId: current.producerId,
+      producerEpoch: current.producerEpoch,
       topics: Array.from(partitionsOf(entry), ([topic, partitions]) => ({ topic, partitions: [...partitions] })),
     });
   });
-  draft.answer(token, described);
+  draft.respond(token, described);
 }
 
 export function listTransactions(draft: Draft, { token, request, matchesPattern }: Command<"listTransactions">): void {
@@ -39,10 +39,10 @@ export function listTransactions(draft: Draft, { token, request, matchesPattern 
     const { producerId, state, startedMs } = committed;
     if (producerIds.size > 0 && !producerIds.has(producerId)) continue;
     if (states.size > 0 && !states.has(state)) continue;
-    if (durationFilter >= 0 && draft.at.wallMs - startedMs <= durationFilter) continue;
+    if (durationFilter >= 0 && draft.context.wallMs - startedMs <= durationFilter) continue;
     if (matchesPattern && !matchesPattern(transactionalId)) continue;
     transactionStates.push({ transactionalId, producerId, transactionState: state });
   }
   const unknownStateFilters = stateFilters.filter((name) => !isTransactionState(name));
-  draft.answer(token, newListTransactionsResponse({ unknownStateFilters, transactionStates }));
+  draft.respond(token, newListTransactionsResponse({ unknownStateFilters, transactionStates }));
 }

@@ -11,7 +11,7 @@ import { isPrepared } from "../transaction-state.ts";
 
 type EndTxn = Command<"endTxn">;
 /** "repeated": a retry of a request that has already taken effect. */
-type Verdict = "end" | "repeated" | ErrorName;
+type Outcome = "end" | "repeated" | ErrorName;
 
 /** The first version of transactions v2, in which every EndTxn bumps the epoch and returns it (KIP-890). */
 const FIRST_V2 = 5;
@@ -19,57 +19,58 @@ const FIRST_V2 = 5;
 export function endTxn(draft: Draft, command: EndTxn, newProducerId: number | null = null): void {
   const { request, apiVersion, token } = command;
   const { transactionalId } = request;
-  if (transactionalId === "") return refuse(draft, command, "INVALID_REQUEST");
+  if (transactionalId === "") return reject(draft, command, "INVALID_REQUEST");
   const entry = draft.shard.entries.get(transactionalId);
-  const known = entry?.committed;
-  if (!entry || !known) return refuse(draft, command, "INVALID_PRODUCER_ID_MAPPING");
+  const current = entry?.committed;
+  if (!entry || !current) return reject(draft, command, "INVALID_PRODUCER_ID_MAPPING");
   const isV2 = apiVersion >= FIRST_V2;
   // Waiting additions must be handled first. Otherwise an abort would conflict with the previous transaction's commit
   // and get INVALID_TXN_STATE, which is fatal to the client.
   const isChanging = entry.pending !== null || draft.shard.additions.has(entry);
-  const verdict = (isV2 ? judgeV2 : judgeV1)(request, known, isChanging);
-  if (verdict === "repeated") return answer(draft, command, known);
-  if (verdict !== "end") return refuse(draft, command, verdict);
-  const end = endOf(known, { commits: request.committed, transactionVersion: isV2 ? 2 : 0 }, newProducerId);
+  const outcome = (isV2 ? checkV2 : checkV1)(request, current, isChanging);
+  if (outcome === "repeated") return respond(draft, command, current);
+  if (outcome !== "end") return reject(draft, command, outcome);
+  const end = endOf(current, { commits: request.committed, transactionVersion: isV2 ? 2 : 0 }, newProducerId);
   if (!end)
-    return draft.wantProducerId(
+    return draft.requestProducerId(
       token,
       (later, producerId) =>
         producerId === null
-          ? refuse(later, command, "COORDINATOR_LOAD_IN_PROGRESS")
+          ? reject(later, command, "COORDINATOR_LOAD_IN_PROGRESS")
           : endTxn(later, command, producerId),
-      (later, error) => refuse(later, command, error ?? "NOT_COORDINATOR"),
+      (later, error) => reject(later, command, error ?? "NOT_COORDINATOR"),
     );
-  const to = prepared(known, end, draft.at.wallMs);
+  const to = prepared(current, end, draft.context.wallMs);
   draft.change(entry, to, request.committed ? "committed" : "aborted by its producer", (later, failed) => {
-    if (failed) refuse(later, command, failed);
-    else answer(later, command, completed(to, later.at.wallMs));
+    if (failed) reject(later, command, failed);
+    else respond(later, command, completed(to, later.context.wallMs));
   });
 }
 
 /** Many transactions share an epoch, so only the state identifies a retry. */
-function judgeV1(request: EndTxn["request"], known: TransactionMetadata, isChanging: boolean): Verdict {
+function checkV1(request: EndTxn["request"], current: TransactionMetadata, isChanging: boolean): Outcome {
   const { producerId, producerEpoch, committed: commits } = request;
-  if (producerId !== known.producerId) return "INVALID_PRODUCER_ID_MAPPING";
-  if (producerEpoch !== known.producerEpoch) return "PRODUCER_FENCED";
+  if (producerId !== current.producerId) return "INVALID_PRODUCER_ID_MAPPING";
+  if (producerEpoch !== current.producerEpoch) return "PRODUCER_FENCED";
   if (isChanging) return "CONCURRENT_TRANSACTIONS";
-  if (known.state === "Ongoing") return "end";
-  if (known.state === "Empty" || commits !== isCommit(known)) return "INVALID_TXN_STATE";
-  return isPrepared(known.state) ? "CONCURRENT_TRANSACTIONS" : "repeated";
+  if (current.state === "Ongoing") return "end";
+  if (current.state === "Empty" || commits !== isCommit(current)) return "INVALID_TXN_STATE";
+  return isPrepared(current.state) ? "CONCURRENT_TRANSACTIONS" : "repeated";
 }
 
 /** Each transaction has its own epoch, so a request with the previous epoch is a retry. */
-function judgeV2(request: EndTxn["request"], known: TransactionMetadata, isChanging: boolean): Verdict {
+function checkV2(request: EndTxn["request"], current: TransactionMetadata, isChanging: boolean): Outcome {
   const { producerId, producerEpoch, committed: commits } = request;
   // Check this first: the producer gets its next id and epoch before the markers are written, and may already use them.
-  if (isChanging || isPrepared(known.state)) return "CONCURRENT_TRANSACTIONS";
-  const isOfLastId = producerId === known.previousProducerId && isExhausted(producerEpoch) && known.producerEpoch === 0;
-  if (producerId !== known.producerId && !isOfLastId) return "INVALID_PRODUCER_ID_MAPPING";
-  const isRepeated = isOfLastId || producerEpoch + 1 === known.producerEpoch;
-  const isPresent = producerEpoch === known.producerEpoch;
-  if (known.state === "Ongoing") return isPresent ? "end" : "PRODUCER_FENCED";
-  if (isRepeated && known.state !== "Empty") return commits === isCommit(known) ? "repeated" : "INVALID_TXN_STATE";
-  if (!isPresent) return "PRODUCER_FENCED";
+  if (isChanging || isPrepared(current.state)) return "CONCURRENT_TRANSACTIONS";
+  const isPreviousId =
+    producerId === current.previousProducerId && isExhausted(producerEpoch) && current.producerEpoch === 0;
+  if (producerId !== current.producerId && !isPreviousId) return "INVALID_PRODUCER_ID_MAPPING";
+  const isRepeated = isPreviousId || producerEpoch + 1 === current.producerEpoch;
+  const isCurrentEpoch = producerEpoch === current.producerEpoch;
+  if (current.state === "Ongoing") return isCurrentEpoch ? "end" : "PRODUCER_FENCED";
+  if (isRepeated && current.state !== "Empty") return commits === isCommit(current) ? "repeated" : "INVALID_TXN_STATE";
+  if (!isCurrentEpoch) return "PRODUCER_FENCED";
   // An abort without a transaction is valid, because the producer may not know whether any write succeeded.
   return commits ? "INVALID_TXN_STATE" : "end";
 }
@@ -79,12 +80,13 @@ function isCommit({ state }: TransactionMetadata): boolean {
 }
 
 /** In transactions v2, the response has the producer id and epoch for the next transaction. */
-function answer(draft: Draft, { token, apiVersion }: EndTxn, next: TransactionMetadata): void {
+function respond(draft: Draft, { token, apiVersion }: EndTxn, next: TransactionMetadata): void {
   const { producerId, producerEpoch } = next;
-  draft.answer(token, newEndTxnResponse(apiVersion >= FIRST_V2 ? { producerId, producerEpoch } : {}));
+  draft.respond(token, newEndTxnResponse(apiVersion >= FIRST_V2 ? { producerId, producerEpoch } : {}));
 }
 
-function refuse(draft: Draft, { token, apiVersion }: EndTxn, error: ErrorName): void {
-  const told = error === "PRODUCER_FENCED" && apiVersion < 2 ? "INVALID_PRODUCER_EPOCH" : coordinatorErrorOf(error);
-  draft.answer(token, newEndTxnResponse({ errorCode: errorCode(told), producerId: NONE, producerEpoch: NONE }));
+function reject(draft: Draft, { token, apiVersion }: EndTxn, error: ErrorName): void {
+  const clientError =
+    error === "PRODUCER_FENCED" && apiVersion < 2 ? "INVALID_PRODUCER_EPOCH" : coordinatorErrorOf(error);
+  draft.respond(token, newEndTxnResponse({ errorCode: errorCode(clientError), producerId: NONE, producerEpoch: NONE }));
 }

@@ -27,33 +27,33 @@ type Producer = Pick<TransactionMetadata, "producerEpoch" | "lastProducerEpoch">
 export function initProducerId(draft: Draft, command: Init, newProducerId: number | null = null): void {
   const { request } = command;
   const error = checkRequest(request, draft.shard.settings.maxTimeoutMs);
-  if (error) return refuse(draft, command, error);
+  if (error) return reject(draft, command, error);
   const transactionalId = request.transactionalId!;
   const entry = draft.shard.entries.get(transactionalId);
-  if (entry?.pending) return refuse(draft, command, "CONCURRENT_TRANSACTIONS");
-  const known = entry?.committed;
-  const { wallMs } = draft.at;
+  if (entry?.pending) return reject(draft, command, "CONCURRENT_TRANSACTIONS");
+  const current = entry?.committed;
+  const { wallMs } = draft.context;
   const { transactionTimeoutMs: timeoutMs } = request;
-  if (!entry || !known) {
+  if (!entry || !current) {
     if (newProducerId === null) return awaitProducerId(draft, command);
     return write(draft, command, newEntry(transactionalId), created(newProducerId, timeoutMs, wallMs));
   }
-  if (!isOfProducer(request, known)) return refuse(draft, command, "PRODUCER_FENCED");
-  if (isPrepared(known.state)) return refuse(draft, command, "CONCURRENT_TRANSACTIONS");
-  if (known.state === "Ongoing") {
+  if (!isValidProducerId(request, current)) return reject(draft, command, "PRODUCER_FENCED");
+  if (isPrepared(current.state)) return reject(draft, command, "CONCURRENT_TRANSACTIONS");
+  if (current.state === "Ongoing") {
     const transactionVersion = draft.shard.transactionVersion();
-    const end = endOf(known, { commits: false, transactionVersion }, newProducerId);
+    const end = endOf(current, { commits: false, transactionVersion }, newProducerId);
     if (!end) return awaitProducerId(draft, command);
     // The client retries, and then gets an epoch above the one that fenced the old transaction.
-    return draft.change(entry, fenced(known, end, wallMs), "a producer was reinitialized", (later, failed) =>
-      refuse(later, command, failed ?? "CONCURRENT_TRANSACTIONS"),
+    return draft.change(entry, fenced(current, end, wallMs), "a producer was reinitialized", (later, failed) =>
+      reject(later, command, failed ?? "CONCURRENT_TRANSACTIONS"),
     );
   }
-  const next = nextProducer(request, known);
-  if (typeof next === "string") return refuse(draft, command, next);
+  const next = nextProducer(request, current);
+  if (typeof next === "string") return reject(draft, command, next);
   const producerId = next.producerId ?? newProducerId;
   if (producerId === null) return awaitProducerId(draft, command);
-  write(draft, command, entry, initialized(known, { ...next, producerId }, timeoutMs, wallMs));
+  write(draft, command, entry, initialized(current, { ...next, producerId }, timeoutMs, wallMs));
 }
 
 function checkRequest(request: InitProducerIdRequest, maxTimeoutMs: number): ErrorName | null {
@@ -66,49 +66,53 @@ function checkRequest(request: InitProducerIdRequest, maxTimeoutMs: number): Err
 }
 
 /** Whether the request has no producer id, the current one, or the previous one with an exhausted epoch (KIP-360). */
-function isOfProducer({ producerId, producerEpoch }: InitProducerIdRequest, known: TransactionMetadata): boolean {
+function isValidProducerId(
+  { producerId, producerEpoch }: InitProducerIdRequest,
+  current: TransactionMetadata,
+): boolean {
   return (
     producerId === NONE ||
-    producerId === known.producerId ||
-    (producerId === known.previousProducerId && isExhausted(producerEpoch))
+    producerId === current.producerId ||
+    (producerId === current.previousProducerId && isExhausted(producerEpoch))
   );
 }
 
-function nextProducer(request: InitProducerIdRequest, known: TransactionMetadata): Producer | ErrorName {
-  const { producerEpoch: epoch, lastProducerEpoch: last } = known;
+function nextProducer(request: InitProducerIdRequest, current: TransactionMetadata): Producer | ErrorName {
+  const { producerEpoch: epoch, lastProducerEpoch: last } = current;
   const isNew = request.producerId === NONE;
   if (isNew || request.producerEpoch === epoch) {
     const lastProducerEpoch = isNew ? NONE : epoch;
     return isExhausted(epoch)
       ? { producerId: null, producerEpoch: 0, lastProducerEpoch }
-      : { producerId: known.producerId, producerEpoch: epoch + 1, lastProducerEpoch };
+      : { producerId: current.producerId, producerEpoch: epoch + 1, lastProducerEpoch };
   }
   // A retry after a lost response. If another producer had been initialized since, the last epoch would be unset.
   if (request.producerEpoch === last)
-    return { producerId: known.producerId, producerEpoch: epoch, lastProducerEpoch: last };
+    return { producerId: current.producerId, producerEpoch: epoch, lastProducerEpoch: last };
   return "PRODUCER_FENCED";
 }
 
 function awaitProducerId(draft: Draft, command: Init): void {
-  draft.wantProducerId(
+  draft.requestProducerId(
     command.token,
     (later, producerId) =>
       producerId === null
-        ? refuse(later, command, "COORDINATOR_LOAD_IN_PROGRESS")
+        ? reject(later, command, "COORDINATOR_LOAD_IN_PROGRESS")
         : initProducerId(later, command, producerId),
-    (later, error) => refuse(later, command, error ?? "NOT_COORDINATOR"),
+    (later, error) => reject(later, command, error ?? "NOT_COORDINATOR"),
   );
 }
 
 function write(draft: Draft, command: Init, entry: Entry, to: TransactionMetadata): void {
   const { producerId, producerEpoch } = to;
   draft.change(entry, to, "a producer was initialized", (later, failed) => {
-    if (failed) refuse(later, command, failed);
-    else later.answer(command.token, newInitProducerIdResponse({ producerId, producerEpoch }));
+    if (failed) reject(later, command, failed);
+    else later.respond(command.token, newInitProducerIdResponse({ producerId, producerEpoch }));
   });
 }
 
-function refuse(draft: Draft, { token, apiVersion }: Init, error: ErrorName): void {
-  const told = error === "PRODUCER_FENCED" && apiVersion < 4 ? "INVALID_PRODUCER_EPOCH" : coordinatorErrorOf(error);
-  draft.answer(token, newInitProducerIdResponse({ errorCode: errorCode(told), producerEpoch: NONE }));
+function reject(draft: Draft, { token, apiVersion }: Init, error: ErrorName): void {
+  const clientError =
+    error === "PRODUCER_FENCED" && apiVersion < 4 ? "INVALID_PRODUCER_EPOCH" : coordinatorErrorOf(error);
+  draft.respond(token, newInitProducerIdResponse({ errorCode: errorCode(clientError), producerEpoch: NONE }));
 }

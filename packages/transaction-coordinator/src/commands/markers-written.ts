@@ -10,11 +10,11 @@ import { isPrepared } from "../transaction-state.ts";
  */
 export function markersWritten(draft: Draft, command: Command<"markersWritten">): void {
   const { token, transactionalId, producerId, producerEpoch, deliveryId, partitions } = command;
-  draft.answer(token, null);
+  draft.respond(token, null);
   const entry = draft.shard.entries.get(transactionalId);
-  const known = entry?.committed;
-  if (!entry || !known || !isPrepared(known.state) || entry.pending || entry.unmarked.size === 0) return;
-  if (entry.deliveryId !== deliveryId || known.producerId !== producerId || known.producerEpoch !== producerEpoch)
+  const current = entry?.committed;
+  if (!entry || !current || !isPrepared(current.state) || entry.pending || entry.unmarked.size === 0) return;
+  if (entry.deliveryId !== deliveryId || current.producerId !== producerId || current.producerEpoch !== producerEpoch)
     return;
   entry.unmarked = withoutPartitions(entry.unmarked, partitionSet(partitions));
   draft.shard.touch(transactionalId);
