@@ -41,7 +41,7 @@ import type {
   ClusterHistory,
 } from "@vitrine/engine";
 import { ImageReader } from "./image-reader.ts";
-import { AuditReporter } from "./noted-actions.ts";
+import { AuditReporter } from "./audit-reporter.ts";
 import { type QuotaKind, QuotaWaits } from "./quota-waits.ts";
 
 export interface EmbeddedEngineOptions {

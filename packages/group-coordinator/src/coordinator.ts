@@ -36,7 +36,7 @@ import { readShareState, writeShareState } from "./commands/share-state.ts";
 import { syncGroup } from "./commands/sync-group.ts";
 import type { ConsumerGroup } from "./consumer-group/consumer-group.ts";
 import { deleteConsumers } from "./consumer-group/migration.ts";
-import { onMemberTimeout, startConsumers } from "./consumer-group/life.ts";
+import { onMemberTimeout, startConsumers } from "./consumer-group/member-expiry.ts";
 import { TopicRegexes, type CompileTopicRegex } from "./consumer-group/topic-regexes.ts";
 import type { DecisionContext, Command, CommandType, Decision, DeletedTopic } from "./coordinator-types.ts";
 import { consumerGroupView } from "./consumer-group/view.ts";

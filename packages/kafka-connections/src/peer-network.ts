@@ -11,8 +11,8 @@ import {
   type Advertised,
   type ProduceRequest,
 } from "@vitrine/protocol";
-import type { FrameMemory } from "./frame-cutter.ts";
-import { failCall, type ConnectionLimits, type PeerCall } from "./peer-lane.ts";
+import type { FrameMemory } from "./frame-decoder.ts";
+import { failCall, type ConnectionLimits, type PeerCall } from "./peer-connection.ts";
 import { type ConnectionError, PeerNode, type PeerNodeSettings } from "./peer-node.ts";
 import type { ChannelAuth, Software, TlsChoice } from "./request-channel.ts";
 import type { Logger } from "./logger.ts";

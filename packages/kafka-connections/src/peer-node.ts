@@ -1,8 +1,8 @@
 import type { Lane, PeerEndpoint, PeerEvent } from "@vitrine/protocol/types";
 import { CallTimeouts } from "./call-timeouts.ts";
-import type { FrameMemory } from "./frame-cutter.ts";
-import { ConnectionPool } from "./lane-pool.ts";
-import { failCall, PeerConnection, type ConnectionLimits, type PeerCall, startTimeout } from "./peer-lane.ts";
+import type { FrameMemory } from "./frame-decoder.ts";
+import { ConnectionPool } from "./connection-pool.ts";
+import { failCall, PeerConnection, type ConnectionLimits, type PeerCall, startTimeout } from "./peer-connection.ts";
 import { RequestChannel, type ChannelAuth, type ChannelEnd, type Software, type TlsChoice } from "./request-channel.ts";
 import type { Logger } from "./logger.ts";
 

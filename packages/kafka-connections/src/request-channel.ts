@@ -12,7 +12,7 @@ import {
   type SaslAuthenticateResponse,
   type SaslHandshakeResponse,
 } from "@vitrine/protocol";
-import { FrameCutter, FrameError, type FrameMemory } from "./frame-cutter.ts";
+import { FrameCutter, FrameError, type FrameMemory } from "./frame-decoder.ts";
 import { type SaslClient, saslClient, type SaslCredentials } from "./sasl-client.ts";
 
 /** Credentials for a peer listener or a SASL listener; null for listeners without authentication. */

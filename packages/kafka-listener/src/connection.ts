@@ -3,7 +3,7 @@ import { principalText, type ConnectedClient } from "@vitrine/core";
 import { FrameCutter, FrameError, type FrameMemory, FrameTooLarge, type Logger } from "@vitrine/kafka-connections";
 import { ApiKey, peekRequest, ProtocolError } from "@vitrine/protocol";
 import { ClientRecord } from "./client-record.ts";
-import type { SharedReadBuffer } from "./borrowed-reads.ts";
+import type { SharedReadBuffer } from "./shared-read-buffer.ts";
 import { startIdleTimer } from "./idle-timer.ts";
 import type { IncomingRequests } from "./incoming-requests.ts";
 import type { Receiver } from "./receiving-memory.ts";

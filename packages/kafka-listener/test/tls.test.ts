@@ -6,7 +6,7 @@ import { createAuthority, issueCertificate, type KeyAndCertificate } from "@vitr
 import { GATEWAY_NODE_ID, NODE_PRINCIPAL, type UserState } from "@vitrine/core";
 import * as protocol from "@vitrine/protocol";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { SharedReadBuffer } from "../src/borrowed-reads.ts";
+import { SharedReadBuffer } from "../src/shared-read-buffer.ts";
 import { clientSecurity, clusterSecurity, type ListenerOptions, type ListenerTls } from "../src/index.ts";
 import { SaslPeer } from "./sasl-peer.ts";
 import { clusterRequest, cluster, Inbox, Opened, produce } from "./support.ts";

@@ -15,7 +15,7 @@ import {
   newListPartitionReassignmentsResponseOngoingPartitionReassignment as newReassignment,
   newUpdateFeaturesResponse,
 } from "@vitrine/protocol/types";
-import { controllerErrorResponse } from "../handlers/controller-refusals.ts";
+import { controllerErrorResponse } from "../handlers/controller-errors.ts";
 import type { RequestAccess } from "./request-access.ts";
 import { CLUSTER_DENIED, onCluster, type Response, type Rule, split } from "./rule.ts";
 

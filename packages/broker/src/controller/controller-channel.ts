@@ -16,7 +16,7 @@ import {
 } from "@vitrine/protocol/types";
 import type { AccessControl } from "../authorization/access-control.ts";
 import { serveAuthorized } from "../authorization/authorize.ts";
-import { securityDisabled } from "../handlers/controller-refusals.ts";
+import { securityDisabled } from "../handlers/controller-errors.ts";
 import { versionOf } from "../handlers/request-version.ts";
 import { accountCommandIn } from "./account-requests.ts";
 import { auditEntryOf } from "./audit-entries.ts";

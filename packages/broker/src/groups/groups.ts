@@ -23,7 +23,7 @@ import { CoordinatorTopic } from "../coordinators/coordinator-topic.ts";
 import { Coordinators } from "../coordinators/coordinators.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { GROUP_LOG, OFFSETS_TOPIC } from "./group-log.ts";
-import { GroupClusterView } from "./group-surroundings.ts";
+import { GroupClusterView } from "./group-cluster-view.ts";
 
 export type GroupPartition = CoordinatedPartition<GroupLogEntry, Decision, GroupCoordinator>;
 

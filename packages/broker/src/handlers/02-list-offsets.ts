@@ -10,7 +10,7 @@
  *   largest timestamp. The request is parked while the disk is searched. While the high watermark lags after an
  *   election, a match below it is returned; only an empty result fails as for -1.
  * - A special value that the request version does not define returns UNSUPPORTED_VERSION.
- * - A partition with the private tag of `key-places.ts` is searched for the offset ranges of a key instead.
+ * - A partition with the private tag of `key-ranges.ts` is searched for the offset ranges of a key instead.
  * - Only the leader responds, even to requests from replicas, which no longer send this request.
  */
 import { errorCode, type ErrorName, Offset } from "@vitrine/core";
@@ -28,7 +28,7 @@ import type { Partition } from "@vitrine/replication";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { previewedChanges, previewRetention } from "../log/retention-preview.ts";
 import type { SearchRange } from "../runtime/runtime.ts";
-import { findKeyRanges } from "./key-places.ts";
+import { findKeyRanges } from "./key-ranges.ts";
 import { readErrorFor } from "../repair/read-error.ts";
 
 const READ_COMMITTED = 1;

@@ -14,7 +14,7 @@ import {
 } from "@vitrine/protocol/types";
 import { matchesFilter } from "@vitrine/security";
 import type { Handler } from "../requests/request.ts";
-import { NO_AUTHORIZER, securityDisabled } from "./controller-refusals.ts";
+import { NO_AUTHORIZER, securityDisabled } from "./controller-errors.ts";
 import { controllerRequest } from "./controller-requests.ts";
 
 type Resource = DescribeAclsResponse["resources"][number];

@@ -12,7 +12,7 @@ import type { MutationBudget } from "../quotas/client-quotas.ts";
 import { quotaUser } from "../quotas/request-meter.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { actorOf } from "./audit.ts";
-import { controllerErrorResponse } from "./controller-refusals.ts";
+import { controllerErrorResponse } from "./controller-errors.ts";
 import { recordReport, reportedActor, reportError } from "./reported-actions.ts";
 
 /** For requests without a `timeoutMs` field. */

@@ -4,7 +4,7 @@
  */
 import type { MetadataDelta, MetadataImage } from "@vitrine/metadata";
 import { ClientLimits, QUOTA_NAMES, type QuotaClient, type QuotaName } from "./client-limits.ts";
-import { LruMap } from "./recent.ts";
+import { LruMap } from "./lru-map.ts";
 import { SampledRate, throttleTimeMs, type RateWindows } from "./sampled-rate.ts";
 import { TokenBucket } from "./token-bucket.ts";
 

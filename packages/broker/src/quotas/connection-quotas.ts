@@ -14,7 +14,7 @@
 import { canonicalAddress } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { quotaKey } from "@vitrine/metadata";
-import { LruMap } from "./recent.ts";
+import { LruMap } from "./lru-map.ts";
 import { SampledRate, throttleTimeMs, type RateWindows } from "./sampled-rate.ts";
 
 /** Whether a connection is admitted. */

@@ -22,7 +22,7 @@ import {
   UNREVOKED_PARTITIONS,
   type ConsumerMember,
 } from "../consumer-group/consumer-member.ts";
-import { scheduleTimeout, scheduleTimeoutIfAbsent, cancelTimeouts } from "../consumer-group/limits.ts";
+import { scheduleTimeout, scheduleTimeoutIfAbsent, cancelTimeouts } from "../consumer-group/timeouts.ts";
 import { byName, downgrade, mayDowngrade, removeOrDowngrade } from "../consumer-group/migration.ts";
 import {
   advanceMember,
@@ -33,7 +33,7 @@ import {
   refreshTarget,
 } from "../consumer-group/rebalance.ts";
 import { memberRecord } from "../consumer-group/records.ts";
-import { replaceMember } from "../consumer-group/enter-group.ts";
+import { replaceMember } from "../consumer-group/resolve-member.ts";
 import type { Command } from "../coordinator-types.ts";
 import {
   embeddedVersion,

@@ -18,9 +18,9 @@ import {
   sameMetadata,
   type ConsumerMember,
 } from "../consumer-group/consumer-member.ts";
-import { resolveMember } from "../consumer-group/enter-group.ts";
+import { resolveMember } from "../consumer-group/resolve-member.ts";
 import { nextHeartbeatMs } from "../consumer-group/heartbeat-interval.ts";
-import { scheduleTimeout } from "../consumer-group/limits.ts";
+import { scheduleTimeout } from "../consumer-group/timeouts.ts";
 import { listPartitions, NO_PARTITIONS, sameOwned } from "../consumer-group/partitions.ts";
 import {
   advanceMember,
@@ -32,7 +32,7 @@ import {
   refreshTarget,
 } from "../consumer-group/rebalance.ts";
 import { memberRecord, currentAssignmentRecord } from "../consumer-group/records.ts";
-import { isRejection, rejection, type Refusal } from "../consumer-group/refusal.ts";
+import { isRejection, rejection, type Refusal } from "../consumer-group/rejection.ts";
 import { removeOrDowngrade } from "../consumer-group/migration.ts";
 import type { Client, Command, Token } from "../coordinator-types.ts";
 import { coordinatorErrorOf } from "../records.ts";

@@ -6,7 +6,7 @@ import {
   type ShareGroupHeartbeatResponse,
 } from "@vitrine/protocol/types";
 import { readPartitions, samePartitions } from "../consumer-group/partitions.ts";
-import { isRejection, rejection, type Refusal } from "../consumer-group/refusal.ts";
+import { isRejection, rejection, type Refusal } from "../consumer-group/rejection.ts";
 import type { Client, Command } from "../coordinator-types.ts";
 import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";

@@ -6,7 +6,7 @@ import {
   type AlterShareGroupOffsetsRequestAlterShareGroupOffsetsRequestPartition as AlteredPartition,
 } from "@vitrine/protocol/types";
 import type { TopicSummary } from "../cluster-view.ts";
-import { rejection, type Refusal } from "../consumer-group/refusal.ts";
+import { rejection, type Refusal } from "../consumer-group/rejection.ts";
 import type { Command, ShareTopicOffsets, Token } from "../coordinator-types.ts";
 import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";

@@ -10,7 +10,7 @@ import {
   type WriteShareGroupStateRequestPartitionData,
   type WriteShareGroupStateResponse,
 } from "@vitrine/protocol/types";
-import { isRejection, rejection, type Refusal } from "../consumer-group/refusal.ts";
+import { isRejection, rejection, type Refusal } from "../consumer-group/rejection.ts";
 import type { Command } from "../coordinator-types.ts";
 import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";

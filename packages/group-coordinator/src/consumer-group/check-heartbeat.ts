@@ -4,7 +4,7 @@
  */
 import type { ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
 import { STATIC_LEAVE_EPOCH, LEAVE_EPOCH } from "./consumer-member.ts";
-import { rejection, type Refusal } from "./refusal.ts";
+import { rejection, type Refusal } from "./rejection.ts";
 
 /** The first version in which members generate their own ids (KIP-1082). */
 const OWN_MEMBER_IDS_SINCE = 1;

@@ -19,7 +19,7 @@ import { groupMetadataRecord, groupTombstone } from "../records.ts";
 import type { Draft } from "../shard.ts";
 import { ConsumerGroup } from "./consumer-group.ts";
 import { classicMetadata, newConsumerMember, type ConsumerMember } from "./consumer-member.ts";
-import { scheduleTimeout, cancelTimeouts } from "./limits.ts";
+import { scheduleTimeout, cancelTimeouts } from "./timeouts.ts";
 import { ascending, type OwnedPartitions, type TopicPartitions } from "./partitions.ts";
 import { append, emitStateChange, rebalanceAfterRemoval, removeConsumers } from "./rebalance.ts";
 import {
@@ -30,7 +30,7 @@ import {
   targetEpochRecord,
   targetRecord,
 } from "./records.ts";
-import { rejection, type Refusal } from "./refusal.ts";
+import { rejection, type Refusal } from "./rejection.ts";
 
 export interface UpgradePlan {
   /** The group as it will be after the upgrade. */

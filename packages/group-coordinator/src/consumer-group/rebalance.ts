@@ -19,7 +19,7 @@ import {
   UNREVOKED_PARTITIONS,
   type ConsumerMember,
 } from "./consumer-member.ts";
-import { scheduleTimeout, cancelTimeouts } from "./limits.ts";
+import { scheduleTimeout, cancelTimeouts } from "./timeouts.ts";
 import { NO_PARTITIONS, samePartitions } from "./partitions.ts";
 import { reconcile, type ReconcileInput } from "./reconcile.ts";
 import {

@@ -4,7 +4,7 @@
  */
 import type { Uuid } from "@vitrine/core";
 import type { TopicSummary } from "../cluster-view.ts";
-import { rejection, type Refusal } from "../consumer-group/refusal.ts";
+import { rejection, type Refusal } from "../consumer-group/rejection.ts";
 import type { Draft } from "../shard.ts";
 import { shareRecord } from "./records.ts";
 import { FIRST_EPOCH, type ShareGroup } from "./share-group.ts";

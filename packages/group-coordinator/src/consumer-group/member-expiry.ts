@@ -1,7 +1,7 @@
 /** Timers of consumer groups: schedules them when a coordinator starts, and removes members whose timeouts expire. */
 import type { Draft, MemberTimeout } from "../shard.ts";
 import { classicMetadata, UNREVOKED_PARTITIONS } from "./consumer-member.ts";
-import { scheduleTimeout, postponeTimeout, type MemberTimeoutEvent } from "./limits.ts";
+import { scheduleTimeout, postponeTimeout, type MemberTimeoutEvent } from "./timeouts.ts";
 import { removeOrDowngrade } from "./migration.ts";
 
 /** After a coordinator change, each member gets its full session and rebalance timeouts. */

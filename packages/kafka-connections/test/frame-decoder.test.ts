@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { FrameCutter, FrameError } from "../src/frame-cutter.ts";
+import { FrameCutter, FrameError } from "../src/frame-decoder.ts";
 
 function framed(body: Uint8Array): Buffer {
   const length = Buffer.alloc(4);

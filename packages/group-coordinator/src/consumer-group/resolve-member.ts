@@ -7,8 +7,8 @@ import { planUpgrade, upgrade } from "./migration.ts";
 import { ownsAll } from "./partitions.ts";
 import { append } from "./rebalance.ts";
 import { memberRecord, memberTombstones, currentAssignmentRecord, targetRecord } from "./records.ts";
-import { isRejection, rejection, type Refusal } from "./refusal.ts";
-import { cancelTimeouts } from "./limits.ts";
+import { isRejection, rejection, type Refusal } from "./rejection.ts";
+import { cancelTimeouts } from "./timeouts.ts";
 
 export interface ResolvedMember {
   /** The group, or a preview of it if it has yet to be created or upgraded. */

@@ -1,5 +1,5 @@
 import type { CallTimeouts } from "./call-timeouts.ts";
-import { failCall, type PeerCall, type PeerConnection, startTimeout } from "./peer-lane.ts";
+import { failCall, type PeerCall, type PeerConnection, startTimeout } from "./peer-connection.ts";
 
 export interface PoolLimits {
   readonly connectionsMax: number;

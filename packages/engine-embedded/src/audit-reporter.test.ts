@@ -1,7 +1,7 @@
 import type { ChannelResult } from "@vitrine/broker";
 import { ANONYMOUS, errorCode } from "@vitrine/core";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { AuditReporter } from "./noted-actions.ts";
+import { AuditReporter } from "./audit-reporter.ts";
 
 test("an entry is retried after NOT_CONTROLLER, and each unconfirmed one is counted and logged", () => {
   vi.useFakeTimers();

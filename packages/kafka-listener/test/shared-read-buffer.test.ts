@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer, Socket, type AddressInfo } from "node:net";
 import { expect, test } from "vitest";
-import { SharedReadBuffer } from "../src/borrowed-reads.ts";
+import { SharedReadBuffer } from "../src/shared-read-buffer.ts";
 
 test("many sockets read through one buffer, and the server still counts its connections", async () => {
   const reads = new SharedReadBuffer();
