@@ -1,5 +1,5 @@
 import type { Actor } from "@vitrine/core";
-import { actionNote } from "../src/controller/audit-entries.ts";
+import { auditEntryRequest } from "../src/controller/audit-entries.ts";
 import {
   ApiKey,
   jsonTag,
@@ -36,7 +36,7 @@ test("B92 clients' changes are audited whichever broker receives them, and nodes
   const bystander = [1, 2, 3].find((id) => id !== cluster.controllerId)!;
   for (const to of [cluster.controllerId, bystander]) setRetention(to, String(90_000 + to));
   setRetention(cluster.controllerId, "100000", "peer");
-  cluster.until(() => actions().length === 3, "everybody to know");
+  cluster.until(() => actions().length === 3, "every broker to apply the change");
   const by = { principal: "User:ANONYMOUS", via: "kafka", address: "test", software: "test" };
   expect(actions().map((action) => [action.type, action.by])).toEqual([
     ["create-topics", by],
@@ -71,7 +71,7 @@ test("B92 DeleteRecords is audited, except on repartition topics", () => {
 test("B92 an in-process caller can write an audit entry, and a client cannot", () => {
   const before = actions().length;
   const changes = [{ of: "group", name: "g", field: "group", before: "empty", after: null }];
-  const note = actionNote({ action: "delete-groups", changes });
+  const note = auditEntryRequest({ action: "delete-groups", changes });
   const actor: Actor = { principal: "User:ANONYMOUS", via: "console", address: "10.0.0.7", software: "Ünicode/1" };
   for (const id of [1, 2, 3]) {
     client.call(id, ApiKey.IncrementalAlterConfigs, 1, note);

@@ -91,7 +91,7 @@ test("B16 lowering retention.ms deletes records immediately on every replica", (
     [...cluster.nodes.values()].flatMap(({ store }) =>
       [...store.logs.values()].filter((log) => log.descriptor.topicName === "t").map((log) => log.logStartOffset),
     );
-  cluster.until(() => starts().join() === "1,1,1", "every replica to begin behind the record");
+  cluster.until(() => starts().join() === "1,1,1", "every replica to start after the record");
   expect(admin.produce("t", "next")).toBe(1);
 });
 
@@ -143,9 +143,9 @@ test("cluster-wide and per-broker settings apply immediately and are described w
   admin.createTopic("t", [[1]], { "min.insync.replicas": "1" });
   const big = "x".repeat(3_000);
   expect(admin.setOnBroker("", { "message.max.bytes": "2000" })).toBe("NONE");
-  cluster.until(() => admin.produce("t", big) === "MESSAGE_TOO_LARGE", "the bound of all brokers to hold");
+  cluster.until(() => admin.produce("t", big) === "MESSAGE_TOO_LARGE", "the cluster-wide limit to apply");
   expect(admin.setOnBroker("1", { "message.max.bytes": "4000" })).toBe("NONE");
-  cluster.until(() => typeof admin.produce("t", big) === "number", "the broker's own bound to hold");
+  cluster.until(() => typeof admin.produce("t", big) === "number", "the broker's own limit to apply");
   const own = describe(TOPIC, "t").configs.find(({ name }) => name === "max.message.bytes")!;
   expect(own.synonyms.map(({ value, source }) => [value, source])).toEqual([
     ["4000", 2],

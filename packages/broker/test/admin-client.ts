@@ -138,9 +138,9 @@ export class AdminClient {
       request,
       9,
     );
-    this.#cluster.until(() => response.done, "the answer to a write");
+    this.#cluster.until(() => response.done, "the produce response");
     const { muteMs } = response;
-    if (response.body === "close") throw new Error("a write was answered by closing the connection");
+    if (response.body === "close") throw new Error("a write closed the connection");
     if (response.body === null) return { error: "NONE", offset: -1, throttleTimeMs: 0, muteMs };
     const data = response.body.responses[0]!.partitionResponses[0]!;
     const { throttleTimeMs } = response.body;

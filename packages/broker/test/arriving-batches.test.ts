@@ -50,7 +50,7 @@ function outcome({ body }: { readonly body: Produced | "close" | null }, at = 0)
 }
 
 const untilAll = (responses: readonly { readonly done: boolean }[]) =>
-  cluster.until(() => responses.every(({ done }) => done), "every answer");
+  cluster.until(() => responses.every(({ done }) => done), "every response");
 
 function alter(name: string, value: string): void {
   const resource = newIncrementalAlterConfigsRequestAlterConfigsResource({

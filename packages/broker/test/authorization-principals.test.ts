@@ -1,5 +1,11 @@
 /** The principal of forwarded requests, and the permissions for changing the security state. */
-import { actionNote, apiTokenRequest, type ChannelResult, onBehalf, parseStaticProperties } from "@vitrine/broker";
+import {
+  auditEntryRequest,
+  apiTokenRequest,
+  type ChannelResult,
+  onBehalf,
+  parseStaticProperties,
+} from "@vitrine/broker";
 import { ANONYMOUS, errorFromCode, NODE_PRINCIPAL, type Principal } from "@vitrine/core";
 import {
   ACTION_TAG,
@@ -90,7 +96,7 @@ test("BA7 only the cluster's own code writes audit log entries and API tokens", 
   cluster.client.call(1, ApiKey.AlterUserScramCredentials, 0, password("alice"));
   const token = { id: "1", owner: "alice", name: "ci", secretHash: "h", createdMs: 0, expiresMs: 1, scope: null };
   const changes = [{ of: "group", name: "g", field: "group", before: "empty", after: null }];
-  const requests = [apiTokenRequest({ id: "1", token }), actionNote({ action: "delete-groups", changes })];
+  const requests = [apiTokenRequest({ id: "1", token }), auditEntryRequest({ action: "delete-groups", changes })];
   const written = () => {
     const { apiTokens, actions } = cluster.broker(cluster.controllerId).image;
     return [apiTokens.size, actions.filter(({ type }) => type === "delete-groups").length];

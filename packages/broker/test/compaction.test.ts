@@ -118,7 +118,7 @@ test("B97 a leader reports the compaction backlog and reclaimed bytes, for compa
     );
   const ofLeader = () => reports()[leader() - 1]!;
   write("a", "1");
-  cluster.until(() => ofLeader()?.partitions === 1, "the first look");
+  cluster.until(() => ofLeader()?.partitions === 1, "the first scan");
   expect(ofLeader()).toMatchObject({ cleanBytes: 0, dirtyBytes: 0, dueRatio: 0.9, wonBytes: 0, lastRunMs: null });
   expect(reports().filter((one) => one !== null)).toHaveLength(1);
   for (let i = 0; i < 9; i++) write("a", "1");
@@ -128,7 +128,7 @@ test("B97 a leader reports the compaction backlog and reclaimed bytes, for compa
   const { cleanBytes, wonBytes } = ofLeader();
   expect(wonBytes).toBe(9 * cleanBytes);
   write("c", "1", 4_000);
-  cluster.until(() => ofLeader().dirtyBytes > 0, "what waits now");
+  cluster.until(() => ofLeader().dirtyBytes > 0, "the new backlog");
   expect(ofLeader()).toMatchObject({ cleanBytes, dirtyBytes: cleanBytes, wonBytes, uncleanable: 0 });
   alter(2, "t", "cleanup.policy", "delete");
   cluster.until(() => reports().every((one) => one === null), "silence");
@@ -158,7 +158,7 @@ test("B18 min.compaction.lag.ms defers compaction, max.compaction.lag.ms forces 
   cluster.pass(3_000);
   expect(cleanedTo()).toEqual([0, 0, 0]);
   alter(2, "t", "min.compaction.lag.ms", "0");
-  cluster.until(() => cleanedTo().every((end) => end === 2), "what is not young any more to be compacted");
+  cluster.until(() => cleanedTo().every((end) => end === 2), "the older records to be compacted");
   alter(2, "t", "min.cleanable.dirty.ratio", "1");
   write("a", "4", 6_000);
   cluster.pass(3_000);

@@ -31,7 +31,7 @@ test("B54 a listener that throws affects neither the other listeners nor the tur
   broker.onQuorumChange(fail);
   broker.connections.onChange(fail);
   client.createTopic("t");
-  cluster.until(() => received.includes("t"), "news of the topic");
+  cluster.until(() => received.includes("t"), "the topic's delta");
   const before = broker.errors.counts.get("news")!;
   cluster.kill(controller);
   cluster.until(() => ![controller, -1].includes(cluster.controllerId), "another controller");

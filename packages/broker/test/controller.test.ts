@@ -66,7 +66,7 @@ describe("the controller", () => {
           1_000,
           (result) => results.push(result),
         );
-    cluster.until(() => results.length === 3, "the answers");
+    cluster.until(() => results.length === 3, "the responses");
     expect(results).toEqual(results.map(() => ({ ok: false, reason: "not-sent" })));
     expect(client.produce("t", text("a")).error).toBe("NONE");
   });
@@ -80,7 +80,7 @@ describe("the controller", () => {
     };
     const local = cluster.send(survivors[0]!, ApiKey.CreateTopics, request("local"), 7, "local");
     const responses = survivors.map((id) => cluster.send(id, ApiKey.CreateTopics, request(`t${id}`), 7));
-    cluster.until(() => local.done && responses.every((response) => response.done), "the answers");
+    cluster.until(() => local.done && responses.every((response) => response.done), "the responses");
     expect(local.body).toMatchObject({ topics: [{ errorCode: 41 }] });
     for (const response of responses) expect(response.body).toMatchObject({ topics: [{ errorCode: 0 }] });
   });

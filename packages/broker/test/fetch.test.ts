@@ -51,7 +51,7 @@ describe("B50 sizes and waiting", () => {
     // Some bytes are not enough.
     client.produce("t", batchOf(1_000));
     expect(response.done).toBe(false);
-    cluster.until(() => response.done, "the answer");
+    cluster.until(() => response.done, "the response");
     expect(cluster.nowMs - beforeMs).toBeGreaterThanOrEqual(500);
     expect(cluster.nowMs - beforeMs).toBeLessThan(520);
   });
@@ -182,10 +182,10 @@ describe("B39 reading from the nearest replica (KIP-392)", () => {
 
   test.each([
     ["the leader is in the consumer's rack", "a", RACK_AWARE, 12],
-    ["nobody is in the consumer's rack", "z", RACK_AWARE, 12],
+    ["no replica is in the consumer's rack", "z", RACK_AWARE, 12],
     ["the consumer has no rack", "", RACK_AWARE, 12],
     ["no selector is set", "b", {}, 12],
-    ["the client is too old to be told", "b", RACK_AWARE, 10],
+    ["the client is too old for a redirect", "b", RACK_AWARE, 10],
   ] as const)("B39 the leader serves the fetch if %s", (_why, rackId, properties, apiVersion) => {
     const { client } = racked({ ...properties });
     const response = client.fetch("t", {}, { rackId, apiVersion });

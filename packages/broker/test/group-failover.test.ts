@@ -59,9 +59,9 @@ describe("B41 B42 coordinator failover", () => {
     // A controlled shutdown moves leadership while the broker is still running.
     let stopped = false;
     cluster.broker(before).stop(60_000, () => (stopped = true));
-    cluster.until(() => join.done, "the parked join to be told");
+    cluster.until(() => join.done, "the parked join's response");
     expect(errorName((join.body as JoinGroupResponse).errorCode)).toBe("NOT_COORDINATOR");
-    cluster.until(() => stopped, "an orderly stop");
+    cluster.until(() => stopped, "a controlled shutdown");
     expect(join.count).toBe(1);
   });
 
@@ -106,7 +106,7 @@ describe("B41 B42 coordinator failover", () => {
     for (const id of NODES) if (id !== at) cluster.kill(id);
     const response = group.sendCommit("t", 2, undefined, at);
     expect(group.fetch("t", false, at).offset).toBe(1);
-    cluster.until(() => response.done, "the answer");
+    cluster.until(() => response.done, "the response");
     expect(commitError(response.body as OffsetCommitResponse)).toBe("COORDINATOR_NOT_AVAILABLE");
     expect(group.fetch("t", false, at).offset).toBe(1);
   });

@@ -23,8 +23,8 @@ const NAMES: readonly (readonly [what: string, name: string])[] = [
   ...["constructor", "__proto__", "toString", "hasOwnProperty", "1", " ", "🙂", "a\u0000b\n\u202e"].map(
     (name) => [JSON.stringify(name), name] as const,
   ),
-  ["the longest there is", "x".repeat(LONGEST)],
-  ["the longest of emoji, cut in the middle of one", `x${"🙂".repeat(LONGEST / 4)}`],
+  ["the longest name", "x".repeat(LONGEST)],
+  ["the longest name of emoji, truncated within one", `x${"🙂".repeat(LONGEST / 4)}`],
 ];
 
 let cluster: SmallCluster;

@@ -41,7 +41,7 @@ describe("producer ids", () => {
         4,
       ),
     );
-    cluster.until(() => responses.every(({ done }) => done), "every answer");
+    cluster.until(() => responses.every(({ done }) => done), "every response");
     for (const { body } of responses) {
       expect(body).toMatchObject({ errorCode: 0, producerEpoch: 0 });
       ids.add((body as { producerId: number }).producerId);
@@ -140,7 +140,7 @@ describe("P5 idempotent producers", () => {
     const first = client.leaderOf("t");
     cluster.kill(first);
     cluster.until(() => client.leaderOf("t") !== first && client.leaderOf("t") > 0, "another leader");
-    cluster.until(() => send(7, 3, ["3"]).error === "NONE", "the new leader to answer");
+    cluster.until(() => send(7, 3, ["3"]).error === "NONE", "the new leader to respond");
     expect(send(7, 3, ["3"])).toMatchObject({ offset: 3 });
     expect(send(7, 5, ["5"]).error).toBe("OUT_OF_ORDER_SEQUENCE_NUMBER");
     expect(send(7, 4, ["4"])).toMatchObject({ error: "NONE", offset: 4 });

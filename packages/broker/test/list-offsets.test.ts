@@ -70,7 +70,7 @@ test("B53 every accepted batch can be searched: a 40 MB record in a 40 KB batch"
 
 test.each([
   [
-    "more than any reader unpacks",
+    "more than the decompression limit",
     "MESSAGE_TOO_LARGE",
     buildBatch(at(T0, new Uint8Array(129 << 20)), { compression: "gzip" }),
   ],

@@ -209,7 +209,7 @@ describe("B3 P7 min.insync.replicas", () => {
     expect(ends("t")).toEqual([2, 1]);
     expect(client.values("t")).toEqual(["seen"]);
     cluster.restart(gone);
-    cluster.until(() => ends("t")[1] === 2, "the high watermark to go on");
+    cluster.until(() => ends("t")[1] === 2, "the high watermark to advance");
     expect(client.values("t")).toEqual(["seen", "hidden"]);
   });
 
@@ -226,7 +226,7 @@ describe("B3 P7 min.insync.replicas", () => {
     const longTimeout = write("a", 60_000);
     const shortTimeout = write("b", 8_000);
     cluster.kill(gone);
-    cluster.until(() => shortTimeout.done, "the answer");
+    cluster.until(() => shortTimeout.done, "the response");
     const responseOf = (reply: typeof shortTimeout) =>
       (reply.body as ResponseOf<typeof ApiKey.Produce>).responses[0]!.partitionResponses[0]!;
     expect(errorFromCode(responseOf(shortTimeout).errorCode).name).toBe("REQUEST_TIMED_OUT");
@@ -235,7 +235,7 @@ describe("B3 P7 min.insync.replicas", () => {
     );
     expect(longTimeout.done).toBe(false);
     cluster.restart(gone);
-    cluster.until(() => longTimeout.done, "the answer");
+    cluster.until(() => longTimeout.done, "the response");
     expect(responseOf(longTimeout)).toMatchObject({ errorCode: 0, baseOffset: 0 });
     expect(client.values("t")).toEqual(["a", "b"]);
   });

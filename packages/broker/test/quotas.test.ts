@@ -96,7 +96,7 @@ test("Q18 HTTP traffic counts as one client on the receiving broker, and never m
       topicData: [{ name: "t", topicId: ZERO_UUID, partitionData: [{ index: 0, records: batch(2_000) }] }],
     });
     const response = cluster.send<{ throttleTimeMs: number }>(leader, ApiKey.Produce, request, 9, listener, clientId);
-    cluster.until(() => response.done, "the answer to a write");
+    cluster.until(() => response.done, "the produce response");
     return { throttleTimeMs: (response.body as { throttleTimeMs: number }).throttleTimeMs, muteMs: response.muteMs };
   };
   expect(produce("peer", "node-2")).toEqual({ throttleTimeMs: 0, muteMs: 0 });
@@ -115,7 +115,7 @@ test("Q18 HTTP traffic counts as one client on the receiving broker, and never m
       topics: [{ topic: "t", topicId: ZERO_UUID, partitions: [partition] }],
     });
     const response = cluster.send<FetchResponse>(leader, ApiKey.Fetch, request, 12, "local", HTTP_CLIENT_ID);
-    cluster.until(() => response.done, "the answer to a fetch");
+    cluster.until(() => response.done, "the fetch response");
     return response.body as FetchResponse;
   };
   expect(fetch()).toMatchObject({ throttleTimeMs: 0 });
@@ -203,7 +203,7 @@ test("B23 SCRAM credentials are forwarded, described without secrets, and reject
     },
   );
   expect(alter({ upsertions: [upsertion] })).toEqual(["alice NONE"]);
-  cluster.until(() => cluster.broker(3).image.scramCredentials.size === 1, "everybody to know the credential");
+  cluster.until(() => cluster.broker(3).image.scramCredentials.size === 1, "every broker to have the credential");
   expect([...cluster.broker(3).image.scramCredentials.values()][0]!.storedKey).toEqual(Uint8Array.of(1, 32));
   const described = call(
     cluster,
@@ -229,7 +229,7 @@ test("B79 a user's quota applies on every node, and only peers can name a reques
     const body = newProduceRequest({ acks: -1, timeoutMs: 2_000, topicData });
     const { clientId } = onBehalf({ apiKey: ApiKey.Produce, apiVersion: 9, clientId: HTTP_CLIENT_ID, body }, principal);
     const response = cluster.send<{ throttleTimeMs: number }>(leader, ApiKey.Produce, body, 9, listener, clientId!);
-    cluster.until(() => response.done, "the answer to a write");
+    cluster.until(() => response.done, "the produce response");
     return (response.body as { throttleTimeMs: number }).throttleTimeMs;
   };
   write("peer", alice);
@@ -249,7 +249,7 @@ test("B79 a user's quota applies on every node, and only peers can name a reques
           response = reply as CreateTopicsResponse;
         },
       );
-    cluster.until(() => response !== null, "the answer of the controller");
+    cluster.until(() => response !== null, "the controller's response");
     return response!.topics[0]!.errorCode;
   };
   expect([create("a", alice), create("b", ANONYMOUS), create("c", ANONYMOUS)]).toEqual([0, 0, 0]);

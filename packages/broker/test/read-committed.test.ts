@@ -120,7 +120,7 @@ test.each([0, 1 << 20])(
 
     const follower = leader === 1 ? 2 : 1;
     const copy = cluster.nodes.get(follower)!.store.logs.get(log.descriptor.key)!;
-    cluster.until(() => copy.highWatermark === 5, "the follower to hear of it");
+    cluster.until(() => copy.highWatermark === 5, "the follower to catch up");
     expect(summaryOf(fetch(follower, 0, 1))).toEqual({ offsets: [0, 1, 2, 3, 4], ...decided });
   },
 );

@@ -40,7 +40,7 @@ test("B20 a reassignment to a stopped broker is listed, can be cancelled, and le
   cluster.kill(away);
   expect(admin.reassign("t", null, cluster.controllerId)).toBe("NO_REASSIGNMENT_IN_PROGRESS");
   expect(admin.reassign("t", [away, other], cluster.controllerId)).toBe("NONE");
-  cluster.until(() => admin.partition("t").isr.includes(other), "the one that is there to catch up");
+  cluster.until(() => admin.partition("t").isr.includes(other), "the running replica to catch up");
   expect(admin.moving(other)).toEqual([
     {
       name: "t",
@@ -182,7 +182,7 @@ for (const side of ["leader", "follower"] as const)
     const liftedMs = cluster.nowMs;
     cluster.until(() => admin.partition("t").replicas.join() === "2", "the move to end");
     expect(cluster.nowMs - liftedMs).toBeLessThan(2_000);
-    cluster.until(() => admin.read("t").length === 31, "every record at the new place");
+    cluster.until(() => admin.read("t").length === 31, "every record on the new replica");
   });
 
 test("B20 a restarted broker retains a replica that was moved away and then back", () => {

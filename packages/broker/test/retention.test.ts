@@ -46,7 +46,7 @@ test("B16 exactly the records older than retention.ms are deleted, on every repl
   const { cluster, write, starts } = clusterWith({ "retention.ms": "60000" });
   for (const ageMs of [90_000, 80_000, 70_000]) write(BORN_MS - ageMs);
   write(BORN_MS);
-  cluster.until(() => starts().every((start) => start === 3), "the old records to leave");
+  cluster.until(() => starts().every((start) => start === 3), "the old records to be deleted");
   cluster.pass(2_000);
   expect(starts()).toEqual([3, 3, 3]);
   cluster.pass(70_000);
@@ -70,7 +70,7 @@ test("B24 a topic's retention setting starts a check of that topic only", () => 
 test("B16 only the records beyond retention.bytes are deleted", () => {
   const { cluster, write, starts } = clusterWith({ "retention.bytes": "1000" });
   for (let i = 0; i < 10; i++) write(BORN_MS, 300);
-  cluster.until(() => starts().every((start) => start > 0), "the first records to leave");
+  cluster.until(() => starts().every((start) => start > 0), "the first records to be deleted");
   cluster.pass(3_000);
   // Three batches of some 370 bytes are needed to hold 1,000 bytes.
   expect(starts()).toEqual([7, 7, 7]);
@@ -151,7 +151,7 @@ test("B16 concurrent lookups are bounded, and every log is eventually checked", 
   expect(held).toHaveLength(20);
   while (requested.size < led.length) {
     for (const response of held.splice(0)) response();
-    cluster.until(() => held.length > 0, "the next questions");
+    cluster.until(() => held.length > 0, "the next lookups");
     expect(held.length).toBeLessThanOrEqual(20);
   }
 });

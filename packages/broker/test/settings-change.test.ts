@@ -21,7 +21,7 @@ test("T13 a topic config change visits only that topic's partitions, and a broke
     const configs = [{ name, configOperation: 0, value }];
     const resources = [{ resourceType, resourceName, configs }];
     cluster.call(1, ApiKey.IncrementalAlterConfigs, newIncrementalAlterConfigsRequest({ resources }), 1);
-    cluster.until(() => visitsTo.mock.calls.length > 0, "broker 2 to hear of it");
+    cluster.until(() => visitsTo.mock.calls.length > 0, "broker 2 to apply the change");
   };
   set(2, "few", "retention.ms", "60000");
   expect(partitionsOf()).toEqual(["few", "few"]);

@@ -46,13 +46,13 @@ test("B83 a write that waits for the previous transaction's marker is accepted o
   client.createTopic("a", { replicas: [leader, follower] });
   producer.write("a", "first");
   cluster.kill(follower);
-  cluster.until(() => cluster.broker(leader).image.brokers.get(follower)!.fenced, "the follower to be given up");
+  cluster.until(() => cluster.broker(leader).image.brokers.get(follower)!.fenced, "the follower to be removed");
   expect(producer.end(true)).toBe("NONE");
   const second = sendFirst(cluster, producer, "a", leader);
   cluster.pass(100);
   expect(second.error).toBeNull();
   cluster.restart(follower);
-  cluster.until(() => second.error !== null, "an answer to the write");
+  cluster.until(() => second.error !== null, "the write's response");
   expect(second.error).toBe("NONE");
 });
 
@@ -69,7 +69,7 @@ test("B82 a fenced producer cannot displace its successor while the successor's 
   const batch = sendFirst(cluster, successor, "a", leader, { compression: "gzip" });
   cluster.pass(10);
   const late = sendFirst(cluster, old, "a", leader);
-  cluster.until(() => batch.error !== null && late.error !== null, "both answers");
+  cluster.until(() => batch.error !== null && late.error !== null, "both responses");
   expect([batch.error, late.error]).toEqual(["NONE", "INVALID_PRODUCER_EPOCH"]);
 });
 
@@ -111,13 +111,13 @@ test("B82 a leader change during verification redirects the write, and the trans
   client.createTopic("a", { replicas: [leader, coordinator] });
   producer.write("held", "first");
   cluster.kill(follower);
-  cluster.until(() => cluster.broker(leader).image.brokers.get(follower)!.fenced, "the follower to be given up");
+  cluster.until(() => cluster.broker(leader).image.brokers.get(follower)!.fenced, "the follower to be removed");
   producer.end(true);
   const second = sendFirst(cluster, producer, "a", leader);
   expect(new AdminClient(cluster).reassign("a", [coordinator], coordinator)).toBe("NONE");
   cluster.until(() => client.leaderOf("a") === coordinator, "the partition to move");
   cluster.restart(follower);
-  cluster.until(() => second.error !== null, "an answer to the write");
+  cluster.until(() => second.error !== null, "the write's response");
   expect(second.error).toBe("NOT_LEADER_OR_FOLLOWER");
   expect(producer.write("a", "second")).toBe("NONE");
 });

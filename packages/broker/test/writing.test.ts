@@ -62,7 +62,7 @@ describe("writing", () => {
       9,
     );
     for (const id of [1, 2, 3]) if (id !== leader) cluster.kill(id);
-    cluster.until(() => response.done, "the answer");
+    cluster.until(() => response.done, "the response");
     const reply = response.body as ResponseOf<typeof ApiKey.Produce>;
     const data = reply.responses[0]!.partitionResponses[0]!;
     expect(errorFromCode(data.errorCode).name).toBe("REQUEST_TIMED_OUT");

@@ -151,7 +151,7 @@ describe("the assignment", () => {
     ["an unknown instance", { groupInstanceId: "nobody" }, "UNKNOWN_MEMBER_ID"],
     ["no group", { groupId: "" }, "INVALID_GROUP_ID"],
     ["a group that does not exist", { groupId: "other" }, "UNKNOWN_MEMBER_ID"],
-    ["no word about the protocol (before version 5)", { protocolName: null, protocolType: null }, "NONE"],
+    ["no protocol (before version 5)", { protocolName: null, protocolType: null }, "NONE"],
   ])("GC22 SyncGroup with %s", (_what, fields, error) => {
     const { test: group, ids } = TestGroup.stable(1);
     const reply = group.synced(group.sync(ids[0]!, 1, {}, fields))!;

@@ -23,9 +23,9 @@ describe("joining", () => {
     ["an empty rack", { ...joining, rackId: "" }, "RackId can't be empty"],
     ["no rebalance timeout", { ...joining, rebalanceTimeoutMs: -1 }, "RebalanceTimeoutMs must be provided"],
     ["partitions", { ...joining, topicPartitions: null }, "TopicPartitions must be empty"],
-    ["nothing to read", { ...joining, subscribedTopicNames: null }, "Either SubscribedTopicNames"],
-    ["an epoch that is none", { memberId: "m", memberEpoch: -3 }, "MemberEpoch is invalid"],
-    ["a leave of nobody", { memberId: "m", memberEpoch: -2 }, "InstanceId can't be null"],
+    ["no subscription", { ...joining, subscribedTopicNames: null }, "Either SubscribedTopicNames"],
+    ["an invalid epoch", { memberId: "m", memberEpoch: -3 }, "MemberEpoch is invalid"],
+    ["a static leave without an instance id", { memberId: "m", memberEpoch: -2 }, "InstanceId can't be null"],
   ])("GC70 a request with %s gets INVALID_REQUEST with a message", (_what, fields, why) => {
     const reply = new ConsumerTest().beat(fields);
     expect(errorOf(reply)).toBe("INVALID_REQUEST");

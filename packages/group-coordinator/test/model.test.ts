@@ -85,7 +85,7 @@ class Run {
   step(each: Step): void {
     switch (each.do) {
       case "sendNext":
-        this.#act(this.members[each.who]!);
+        this.#sendNext(this.members[each.who]!);
         break;
       case "commit":
         this.#commit(this.members[each.who]!);
@@ -140,7 +140,7 @@ class Run {
     this.group.commitAll();
     for (let round = 0; round < 4; round++) {
       this.#take();
-      for (const member of this.members) this.#act(member);
+      for (const member of this.members) this.#sendNext(member);
       this.#take();
       this.group.pass(3_000);
     }
@@ -148,7 +148,7 @@ class Run {
   }
 
   /** Sends the member's next request: JoinGroup, SyncGroup or Heartbeat. */
-  #act(member: Member): void {
+  #sendNext(member: Member): void {
     const { group } = this;
     if (member.join !== null || member.sync !== null) return;
     if (member.generation < 0) member.join = group.join(member.memberId);

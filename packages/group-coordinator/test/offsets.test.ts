@@ -33,7 +33,7 @@ describe("committing", () => {
     ["the member in its generation", (id: string) => ({ memberId: id, generation: 1 }), "NONE"],
     ["another generation", (id: string) => ({ memberId: id, generation: 0 }), "ILLEGAL_GENERATION"],
     ["an unknown member", () => ({ memberId: "?", generation: 1 }), "UNKNOWN_MEMBER_ID"],
-    ["somebody outside while the group has members", () => ({}), "UNKNOWN_MEMBER_ID"],
+    ["a non-member while the group has members", () => ({}), "UNKNOWN_MEMBER_ID"],
     [
       "an unknown instance",
       (id: string) => ({ memberId: id, generation: 1, groupInstanceId: "i" }),

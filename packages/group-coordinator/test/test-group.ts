@@ -330,7 +330,7 @@ export class TestGroup {
   }
 
   #take({ records, responses, events }: Decision, mayCommit = true): void {
-    invariant(this.writeError === null || records.length === 0, "a partition that takes no writes was written to");
+    invariant(this.writeError === null || records.length === 0, "an unwritable partition was written to");
     this.log.push(...records);
     this.events.push(...events);
     for (const response of responses) {
@@ -338,6 +338,6 @@ export class TestGroup {
       this.responses.push(response);
     }
     if (mayCommit && this.commitsAtOnce) this.commitAll();
-    invariant(this.#replay.matches(this.log, this.coordinator), "replay gives another state than living through it");
+    invariant(this.#replay.matches(this.log, this.coordinator), "the replayed state differs from the live state");
   }
 }

@@ -25,7 +25,7 @@ describe("SCRAM", () => {
   test.each([
     ["another signature", "v=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", /signature is invalid/],
     ["none", "x", /signature is invalid/],
-    ["a refusal", "e=invalid-proof", /invalid-proof/],
+    ["an error", "e=invalid-proof", /invalid-proof/],
   ])("rejects a server with %s", async (_what, last, reason) => {
     const client = await begin();
     await client.next(bytes(SERVER_FIRST));
@@ -34,8 +34,8 @@ describe("SCRAM", () => {
 
   test.each([
     ["without our nonce", "r=other,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", /nonce/],
-    ["with nothing added to it", `r=${NONCE},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096`, /nonce/],
-    ["with work without end", `r=${NONCE}x,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=2000000000`, /iteration count/],
+    ["without a server nonce", `r=${NONCE},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096`, /nonce/],
+    ["with too many iterations", `r=${NONCE}x,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=2000000000`, /iteration count/],
   ])("rejects a server-first message %s", async (_what, first, reason) => {
     await expect((await begin()).next(bytes(first))).rejects.toThrow(reason);
   });

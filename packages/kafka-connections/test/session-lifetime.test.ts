@@ -14,7 +14,7 @@ import { TcpPeerNetwork } from "../src/index.ts";
 const LIFETIME_MS = 20;
 
 test("an expiring session gets no new requests, and completes those in flight (KIP-368)", async () => {
-  const requested: { readonly socket: Socket; readonly answer: () => void }[] = [];
+  const requested: { readonly socket: Socket; readonly respond: () => void }[] = [];
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
     sockets.push(socket);
@@ -27,7 +27,7 @@ test("an expiring session gets no new requests, and completes those in flight (K
         response(newSaslAuthenticateResponse({ sessionLifetimeMs: LIFETIME_MS }));
       // Like a broker with `connections.max.reauth.ms`, disconnect a request in an expired session.
       else if (requested.some((one) => one.socket === socket)) socket.destroy();
-      else requested.push({ socket, answer: () => response(newListGroupsResponse()) });
+      else requested.push({ socket, respond: () => response(newListGroupsResponse()) });
     });
   });
   server.listen(0, "127.0.0.1");
@@ -45,10 +45,10 @@ test("an expiring session gets no new requests, and completes those in flight (K
     clock.mockReturnValue(LIFETIME_MS);
     const second = send();
     await expect.poll(() => requested.length).toBe(2);
-    requested[1]!.answer();
+    requested[1]!.respond();
     expect(await second).toMatchObject({ ok: true });
     const closed = once(sockets[0]!, "close");
-    requested[0]!.answer();
+    requested[0]!.respond();
     expect(await first).toMatchObject({ ok: true });
     await closed;
     expect(sockets).toHaveLength(2);

@@ -137,8 +137,8 @@ describe("versions", () => {
 
   test.each([
     ["a version that is not served", ApiKey.Fetch, 19, null],
-    ["an advertised version that nobody serves", ApiKey.Produce, 2, null],
-    ["a request of peers", ApiKey.Vote, 0, newVoteRequest()],
+    ["an advertised but unsupported version", ApiKey.Produce, 2, null],
+    ["an inter-node request", ApiKey.Vote, 0, newVoteRequest()],
     ["a key that does not exist", 99, 0, null],
   ])("%s closes the connection and is logged", async (_what, apiKey, apiVersion, body) => {
     const handler = new Inbox();
@@ -178,10 +178,10 @@ test("a SASL request on a listener without SASL reaches the handler, and the con
 
 describe("malformed input and slow clients", () => {
   test.each([
-    ["a frame above the bound", Buffer.from("7fffffff", "hex"), /exceeds the limit/],
+    ["an oversized frame", Buffer.from("7fffffff", "hex"), /exceeds the limit/],
     ["a negative length", Buffer.from("ffffffff00", "hex"), /length of -1/],
     ["a frame without a header", Buffer.from("0000000200ff", "hex"), /must have at least 8 bytes/],
-    ["a body that is none", Buffer.from("0000000a" + "00030009" + "00000001" + "ffff", "hex"), /Metadata request v9/],
+    ["a malformed body", Buffer.from("0000000a" + "00030009" + "00000001" + "ffff", "hex"), /Metadata request v9/],
   ])("%s closes only its own connection and is logged", async (_what, bytes, message) => {
     const handler = new Inbox();
     handler.auto = ({ reply }) => reply(cluster("alive"));

@@ -282,7 +282,7 @@ export class TestTransactions {
   }
 
   #take({ records, responses, events, effects }: Decision, mayCommit = true): void {
-    invariant(this.writeError === null || records.length === 0, "a partition that takes no writes was written to");
+    invariant(this.writeError === null || records.length === 0, "an unwritable partition was written to");
     this.log.push(...records.map(written));
     this.events.push(...events);
     for (const response of responses) {
@@ -295,7 +295,7 @@ export class TestTransactions {
     if (mayCommit && this.commitsAtOnce) this.commitAll();
     invariant(
       sameRecords(this.coordinator.records(), this.#replayed()),
-      "replay gives another state than living through it",
+      "the replayed state differs from the live state",
     );
     if (this.givesIds && this.wanted.length > 0) this.giveIds();
   }
@@ -317,7 +317,7 @@ export function producerOf(text: string): Producer {
 function written(record: TransactionRecord): TransactionRecord {
   const { key, value } = encodeTransactionRecord(record);
   const read = decodeTransactionRecord(key, value);
-  invariant(read, "a record of ours is known");
+  invariant(read, "a written record can be decoded");
   return read;
 }
 

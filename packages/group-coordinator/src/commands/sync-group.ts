@@ -63,9 +63,9 @@ function writeAssignment(draft: Draft, group: ClassicGroup, request: SyncGroupRe
     // Another rebalance may have started during the write.
     if (group.state !== "CompletingRebalance" || group.generation !== generation) return;
     if (error) {
-      const result = coordinatorErrorOf(error);
-      dropAssignments(later, group, result);
-      rebalanceOrComplete(later, group, `the assignment could not be written: ${result}`);
+      const clientError = coordinatorErrorOf(error);
+      dropAssignments(later, group, clientError);
+      rebalanceOrComplete(later, group, `the assignment could not be written: ${clientError}`);
       return;
     }
     group.isVisible = true;
