@@ -178,7 +178,7 @@ test("B18 log.cleaner.threads=0 stops compaction, and a positive value resumes i
   cluster.until(() => cleanedTo().every((end) => end === 1), "the compaction");
 });
 
-test("B18 compact,delete applies both policies, and records can be deleted beyond the compacted range", () => {
+test("B18 compact,delete applies both policies, and compaction continues after DeleteRecords", () => {
   const { cluster, write, read, cleanedTo, leader } = clusterWith({ ...EAGER, "cleanup.policy": "compact,delete" });
   for (const [i, key] of ["a", "b", "a", "b"].entries()) write(key, `${i}`);
   write("a", "4", 2_000);

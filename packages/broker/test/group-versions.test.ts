@@ -30,7 +30,7 @@ beforeEach(() => {
 const NODES: readonly NodeId[] = [1, 2, 3];
 
 describe("request versions", () => {
-  test("streams groups are not supported, and their requests fail immediately", () => {
+  test("streams groups are not advertised", () => {
     expect(CLIENT_ADVERTISED.has(ApiKey.StreamsGroupHeartbeat)).toBe(false);
   });
 

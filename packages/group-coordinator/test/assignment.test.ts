@@ -268,7 +268,7 @@ describe("heartbeats and leaving", () => {
     expect(group.left(group.leave({ memberId: "m" }))).toMatchObject({ errorCode: 0, members: [{ errorCode: 25 }] });
   });
 
-  test("GC32 the last member's response waits for the empty generation's commit, and a new member can join meanwhile", () => {
+  test("GC32 the last member's response waits for the empty generation's commit", () => {
     const { test: group, ids } = TestGroup.stable(1);
     group.commitsAtOnce = false;
     const leaving = group.leave({ memberId: ids[0]! });

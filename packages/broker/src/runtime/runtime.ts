@@ -76,8 +76,8 @@ export interface Runtime {
   afterThisTurn(run: () => void, onStalled?: () => void): void;
   nextReadId(): number;
   /**
-   * Reads batches from disk. This and the following disk operations deliver their result in a later turn, unless too
-   * many are pending: then they fail immediately.
+   * Reads batches from disk. This and the following disk operations deliver their result in a later turn. All except
+   * `clean` fail immediately if too many are pending.
    */
   readCold(log: PartitionLog, spec: ReadSpec, onRead: (read: ColdRead) => void): void;
   /** Finds the first batch at or after a timestamp. */
