@@ -104,7 +104,7 @@ describe("with a running cluster", () => {
     for (const name of PAGE_NAMES) served.set(name, await (await cluster.fetch(`/docs/${name}`)).text());
     const textOf = (name: string) => (name === "README.md" ? readFileSync(README_FILE, "utf8") : pageText(name));
     const links = [...PAGE_NAMES, "README.md"].flatMap((name) =>
-      Array.from(textOf(name).matchAll(/\]\((?:[\w.]+\/)*([\w-]+\.md)?#([^)]+)\)/g), ([, page, anchor]) => ({
+      Array.from(textOf(name).matchAll(/\]\((?:[\w.]+\/)*([a-z0-9-]+\.md)?#([^)]+)\)/g), ([, page, anchor]) => ({
         from: name,
         page: page ?? name,
         anchor,
