@@ -8,7 +8,7 @@ import { defineConfig } from "vite";
  */
 export default defineConfig({
   plugins: [react(), tailwindcss()],
-  // It may be served below any path: the page's own links are made absolute by the server.
+  // The console can be served under any path prefix. The server makes the page's links absolute.
   base: "./",
   build: {
     target: "es2023",
@@ -18,7 +18,7 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     chunkSizeWarningLimit: 900,
     reportCompressedSize: true,
-    // The terms of what is built in go with the copies.
+    // Ships the licenses of the bundled dependencies.
     license: { fileName: "third-party.md" },
   },
   server: { proxy: { "/v1": { target: process.env["VITRINE_GATEWAY"] ?? "http://127.0.0.1:8080", ws: true } } },

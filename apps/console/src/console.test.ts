@@ -19,8 +19,8 @@ import { visibleColumns } from "./ui/table/visible-columns.ts";
 
 const origin = "http://127.0.0.1:8080";
 
-describe("the curl line", () => {
-  test("says the method only where curl would choose another", () => {
+describe("curl commands", () => {
+  test("name the method only if it differs from curl's default", () => {
     expect(curl({ method: "GET", path: "/brokers" }, origin)).toBe("curl http://127.0.0.1:8080/brokers");
     expect(curl({ method: "PUT", path: "/topics/orders", json: { partitions: 3 } }, origin)).toBe(
       `curl -X PUT -d '{"partitions":3}' http://127.0.0.1:8080/topics/orders`,
@@ -29,11 +29,11 @@ describe("the curl line", () => {
       curl({ method: "POST", path: "/topics/t/records?acks=1", jsonText: '{"value":9223372036854775807}' }, origin),
     ).toBe(`curl -d '{"value":9223372036854775807}' 'http://127.0.0.1:8080/topics/t/records?acks=1'`);
   });
-  test("survives quotes", () =>
+  test("escape single quotes", () =>
     expect(curl({ method: "POST", path: "/topics/t/values", data: "it's" }, origin)).toContain(`'it'\\''s'`));
 });
 
-describe("the form for a topic", () => {
+describe("the create topic form", () => {
   const known = { brokers: 3, topics: new Set(["orders", "a.b"]) };
   test.each([
     [{ name: "" }, "name", "Enter a topic name"],
@@ -45,7 +45,7 @@ describe("the form for a topic", () => {
     [{ name: "x", partitions: "0" }, "partitions", "from 1"],
     [{ name: "x", replication: "2", minIsr: "3" }, "minIsr", "always be rejected"],
     [{ name: "x", retention: "soon" }, "retention", "duration"],
-  ] as const)("%j has a fault in %s", (change, field, words) =>
+  ] as const)("%j has an error in %s", (change, field, words) =>
     expect(checkNewTopic({ ...blankTopic, ...change }, known)[field]).toContain(words),
   );
   test("sends only what was filled in", () => {
@@ -58,7 +58,7 @@ describe("the form for a topic", () => {
 });
 
 describe("process control", () => {
-  test("a control that makes no sense says why", () => {
+  test("a disabled action has a reason", () => {
     expect(whyNot("kill", { state: "online", processControl: true, mayControl: true })).toBeNull();
     expect(whyNot("kill", { state: "down", processControl: true, mayControl: true })).toContain("Restart");
     expect(whyNot("restart", { state: "down", processControl: true, mayControl: true })).toBeNull();
@@ -68,15 +68,15 @@ describe("process control", () => {
       "Sign in to control brokers",
     );
   });
-  test("freeze and unfreeze, isolate and rejoin take turns", () => {
+  test("the buttons toggle between freeze and unfreeze, and between isolate and rejoin", () => {
     expect(actionsShown("online")).toContain("freeze");
     expect(actionsShown("frozen")).toContain("unfreeze");
     expect(actionsShown("isolated")).toContain("rejoin");
   });
 });
 
-describe("replica lanes", () => {
-  test("the window holds every position and stands still between its steps", () => {
+describe("replica bars", () => {
+  test("the window contains every offset and moves only in steps", () => {
     const first = laneWindow({ ends: [1000, 995, 990], highWatermark: 990 });
     const second = laneWindow({ ends: [1004, 999, 994], highWatermark: 994 });
     expect(first).toEqual(second);
@@ -85,7 +85,7 @@ describe("replica lanes", () => {
     expect(laneX(5, { from: 10, to: 20 })).toBe(0);
     expect(laneX(15, { from: 10, to: 20 })).toBe(0.5);
   });
-  test("a replica's state never hangs on colour", () => {
+  test("a replica's state follows from leadership, the ISR and liveness", () => {
     expect(replicaState({ isLeader: true, inIsr: true, offline: false })).toBe("leader");
     expect(replicaState({ isLeader: false, inIsr: true, offline: false })).toBe("in-sync");
     expect(replicaState({ isLeader: false, inIsr: false, offline: false })).toBe("catching-up");
@@ -94,8 +94,8 @@ describe("replica lanes", () => {
   });
 });
 
-describe("small parts", () => {
-  test("columns leave by priority when the table gets narrow", () => {
+describe("utilities", () => {
+  test("a narrow table hides columns by priority", () => {
     const columns = [
       { id: "a", min: 100 },
       { id: "b", min: 100, priority: 1 },
@@ -117,7 +117,7 @@ describe("small parts", () => {
     ];
     expect(rankCommands(commands, "Lag").map(({ label }) => label)).toEqual(["Show consumer lag", "Live map", "flags"]);
   });
-  test("the palette finds by start, by word, then by letters", () => {
+  test("the palette ranks prefix matches, then word matches, then fuzzy matches", () => {
     const found = rankCommands(
       [
         { label: "Brokers" },
@@ -130,29 +130,29 @@ describe("small parts", () => {
     );
     expect(found.map(({ label }) => label)).toEqual(["orders", "my-orders", "o r d e r s"]);
   });
-  test("a sparkline is a path from edge to edge, and nothing from one value", () => {
+  test("a sparkline spans the full width and needs at least two values", () => {
     expect(sparklinePath([1], { width: 10, height: 10 })).toBe("");
     expect(sparklinePath([0, 10], { width: 10, height: 10, floor: 0 })).toBe("M0 8.5L10 1.5");
     expect(sparklinePath([Number.NaN, Number.NaN], { width: 10, height: 10 })).toBe("");
   });
-  test("stored preferences of another shape fall back field by field", () => {
+  test("invalid stored preferences fall back to their defaults field by field", () => {
     expect(parsePreferences("not json")).toEqual(defaultPreferences);
     expect(parsePreferences('{"theme":"dark","density":"huge","zone":"Nowhere/Atlantis","colour":99}')).toEqual({
       ...defaultPreferences,
       theme: "dark",
     });
   });
-  test("a colour that was chosen here stays, and the number that earlier versions wrote for nobody's choice is none", () => {
+  test("a stored colour is restored, and the legacy value 0 means no colour", () => {
     const colours = ['{"colour":0}', '{"colour":3}', '{"colour":"purple"}', '{"colour":"mauve"}'];
     expect(colours.map((text) => parsePreferences(text).colour)).toEqual([null, "red", "purple", null]);
   });
-  test("a chart says in words what it shows", () => {
+  test("a chart series has a text summary", () => {
     expect(summary([], String)).toBe("No samples yet");
     expect(summary([3, 3], String)).toBe("steady at 3");
     expect(summary([3, 9, 1], String)).toBe("between 1 and 9");
     expect(samplesOf([])).toEqual([]);
   });
-  test("a burst of elections is one sentence, and what concerns nobody is silence", () => {
+  test("a burst of elections produces one announcement, and no events produce none", () => {
     const leader = (p: number, to: number) =>
       ({
         type: "leader",
@@ -171,8 +171,8 @@ describe("small parts", () => {
   });
 });
 
-describe("the filter of the timeline", () => {
-  test("the cluster's own topics are shown only where that is wished", () => {
+describe("the timeline filter", () => {
+  test("hides internal topics by default", () => {
     const e: LiveEvent = {
       type: "admin",
       action: "topic-created",
@@ -187,7 +187,7 @@ describe("the filter of the timeline", () => {
     expect(passes({ ...e, topic: "orders" }, filter)).toBe(true);
   });
 
-  test("an event is found by the name of its partition, too", () => {
+  test("matches partition names", () => {
     const e = { type: "isr", topic: "orders", p: 1, leader: 1, epoch: 0, partition_epoch: 0 } as const;
     const isr: LiveEvent = { ...e, isr: [1], replicas: [1, 2], added: [], removed: [2] };
     const finds = (topic: string) => passes(isr, { type: null, node: null, topic, internal: false });
@@ -201,11 +201,11 @@ test.each([
   [3_000, ["0 s", "20 min", "40 min", "1 h"]],
   [80_000, ["0 s", "8 h", "16 h", "1 d"]],
   [2_000_000, ["0 s", "8 d", "16 d", "24 d"]],
-])("the scale of a chart that reaches %i seconds is of whole minutes, hours or days", (most, texts) => {
+])("an axis up to %i seconds has ticks at round durations", (most, texts) => {
   expect(secondTicks(most).map(secondTickText)).toEqual(texts);
 });
 
-test("what a death does to many partitions is one line, where its last event stood; few stand alone", () => {
+test("a burst of partition events collapses into one row, and isolated events do not", () => {
   const at = (ts: number, e: LiveEvent): ViewEvent => ({ seq: ts, ts, next: `e:${ts}@1`, e });
   const base = { topic: "t", epoch: 1, partition_epoch: 1, replicas: [1, 2, 3] };
   const moved = (ts: number, p: number, from: number): ViewEvent =>
@@ -222,7 +222,7 @@ test("what a death does to many partitions is one line, where its last event sto
   ]);
 });
 
-describe("the lanes of the timeline", () => {
+describe("the timeline chart", () => {
   const isr = (ts: number, node: number): ViewEvent => ({
     seq: ts,
     ts,
@@ -240,7 +240,7 @@ describe("the lanes of the timeline", () => {
       removed: [node],
     },
   });
-  test("marks that would overlap become one with a count, the weightiest on top", () => {
+  test("merges overlapping markers and shows the most severe event", () => {
     const down: ViewEvent = {
       seq: 9,
       ts: 11,

@@ -34,7 +34,7 @@ const ActionsPage = laterPage(() => import("./features/actions/actions-page.tsx"
 const SecurityPage = laterPage(() => import("./features/security/security-page.tsx"), "SecurityPage");
 const SettingsPage = laterPage(() => import("./features/settings/settings-page.tsx"), "SettingsPage");
 
-/** Everything lives under /c/:id, so that no route ever meets an API collection (/topics, /brokers, ...). */
+/** All pages are under /c/:id, so that they cannot collide with API routes such as /topics. */
 const root = createRootRoute({ component: Outlet, notFoundComponent: NotFound });
 const start = createRoute({ getParentRoute: () => root, path: "/", component: ToTheCluster });
 const cluster = createRoute({

@@ -10,7 +10,7 @@ export function useClusters(): readonly ServedCluster[] {
   const { data } = useQuery({
     queryKey: ["clusters"],
     queryFn: async () => (await liveHttp.clusters()).data,
-    // Which there are stays as it was at the start; whether they are up does not.
+    // The set of clusters is fixed at startup, but their state changes.
     refetchInterval: ({ state }) => (hasChoice(state.data) ? 3_000 : false),
   });
   return data ?? none;
@@ -21,17 +21,16 @@ export function useIsAttached(): boolean {
   return useClusters().find(isHere)?.attached === true;
 }
 
-/** Where there is only one, nobody has to be told which. */
 export function hasChoice(clusters: readonly ServedCluster[] = none): boolean {
   return clusters.length > 1;
 }
 
-/** The one that this page is of. */
+/** Whether this page belongs to the cluster. */
 export function isHere({ path }: Pick<ServedCluster, "path">): boolean {
   return path === `${root}/`;
 }
 
-/** The same page of another cluster; what belongs to one alone (a topic, a broker) is left out. */
+/** The URL of the same section in another cluster, without cluster-specific parts such as a topic name. */
 export function samePlace(cluster: Pick<ServedCluster, "path" | "cluster_id">, pathname: string): string {
   const section = /\/c\/[^/]+\/([\w-]+)/.exec(pathname)?.[1];
   if (cluster.cluster_id === null) return cluster.path;

@@ -14,7 +14,7 @@ describe("numbers", () => {
     [Number.MAX_SAFE_INTEGER, "9,007,199,254,740,991"],
     [null, "\u2013"],
     [undefined, "\u2013"],
-  ])("an integer %s reads %s", (value, text) => expect(formatInteger(value)).toBe(text));
+  ])("formats the integer %s as %s", (value, text) => expect(formatInteger(value)).toBe(text));
 
   test.each([
     [0, "0"],
@@ -24,7 +24,7 @@ describe("numbers", () => {
     [123_456, "123.5k"],
     [12_345_678, "12.3M"],
     [null, "\u2013"],
-  ])("a rate of %s reads %s", (value, text) => expect(formatRate(value)).toBe(text));
+  ])("formats the rate %s as %s", (value, text) => expect(formatRate(value)).toBe(text));
 
   test.each([
     [0, "0 B"],
@@ -35,24 +35,24 @@ describe("numbers", () => {
     [48_300_000, "48.3 MB"],
     [2e15, "2.0 PB"],
     [5e18, "5,000 PB"],
-  ])("%s bytes read %s", (value, text) => expect(formatBytes(value)).toBe(text));
+  ])("formats %s bytes as %s", (value, text) => expect(formatBytes(value)).toBe(text));
 
-  test("in little room numbers are exact as long as they are small", () =>
+  test("compact numbers are exact below 10,000", () =>
     expect([9_999, 26_300, 999_500, null].map(formatCompact)).toEqual(["9,999", "26k", "1.0M", "\u2013"]));
-  test("what is not known is a dash, never a zero", () => expect(formatByteRate(null)).toBe("\u2013"));
+  test("an unknown value is a dash, not zero", () => expect(formatByteRate(null)).toBe("\u2013"));
   test("counts agree with their nouns", () =>
     expect([plural(1, "topic"), plural(0, "topic"), plural(1200, "topic")]).toEqual([
       "1 topic",
       "0 topics",
       "1,200 topics",
     ]));
-  test("a list says how much of it passes the filter, where not all of it does", () =>
+  test("a filtered list shows its count and the total", () =>
     expect([shownOf(1, 3, "topic"), shownOf(0, 1, "topic"), shownOf(3, 3, "topic")]).toEqual([
       "1 of 3 topics",
       "0 of 1 topic",
       "3 topics",
     ]));
-  test("a list that has not come is not an empty one", () => expect(shownOf(0, null, "topic")).not.toContain("0"));
+  test("a loading list does not show a count of zero", () => expect(shownOf(0, null, "topic")).not.toContain("0"));
 });
 
 describe("time", () => {
@@ -63,7 +63,7 @@ describe("time", () => {
     expect(formatDateTime(moment, "UTC")).toBe("2026-11-21 09:14:03.120");
     expect(formatTime(-1, "UTC")).toBe("\u2013");
   });
-  test("a time of another day carries its date, by the days of the zone", () => {
+  test("a time on another day in the chosen zone includes its date", () => {
     const nextDay = Date.UTC(2026, 10, 22, 0, 30);
     expect(formatTime(moment, "UTC", nextDay)).toBe("11-21 09:14:03");
     expect(formatTime(moment, "UTC", Date.UTC(2027, 0, 1))).toBe("2026-11-21 09:14");
@@ -75,18 +75,19 @@ describe("time", () => {
     [245_000, "4 min 05 s"],
     [11_520_000, "3 h 12 min"],
     [187_200_000, "2 d 4 h"],
-  ])("%s ms last %s", (value, text) => expect(formatDuration(value)).toBe(text));
-  test("a young age shows tenths", () => expect([formatAge(240), formatAge(12_000)]).toEqual(["0.2 s", "12 s"]));
+  ])("formats %s ms as %s", (value, text) => expect(formatDuration(value)).toBe(text));
+  test("an age below ten seconds shows tenths", () =>
+    expect([formatAge(240), formatAge(12_000)]).toEqual(["0.2 s", "12 s"]));
   test.each([
     [-1, "forever"],
     [604_800_000, "7 d"],
     [5_400_000, "1.5 h"],
     [500, "500 ms"],
     [null, "\u2013"],
-  ])("a retention of %s reads %s", (value, text) => expect(formatRetention(value)).toBe(text));
+  ])("formats the retention %s as %s", (value, text) => expect(formatRetention(value)).toBe(text));
 });
 
-describe("quantities as people type them", () => {
+describe("parsing quantities", () => {
   test.each([
     ["7d", 604_800_000],
     ["1.5 h", 5_400_000],
@@ -108,7 +109,7 @@ describe("quantities as people type them", () => {
     ["2GB", 2e9],
     ["big", null],
   ])("size %j is %s bytes", (text, value) => expect(parseSize(text)).toBe(value));
-  test("settings say what their number means", () => {
+  test("numeric settings are shown with units", () => {
     expect(readableSetting("retention.ms", "604800000")).toBe("7 d");
     expect(readableSetting("segment.bytes", "1073741824")).toBe("1.1 GB");
     expect(readableSetting("retention.bytes", "-1")).toBe("no limit");
@@ -117,7 +118,7 @@ describe("quantities as people type them", () => {
   });
 });
 
-describe("moments as people type them", () => {
+describe("parsing times", () => {
   const at = { zone: "Europe/Berlin", nowMs: Date.UTC(2026, 10, 21, 9, 14, 3) };
   test.each([
     ["10:00", "2026-11-21T09:00:00.000Z"],
@@ -135,14 +136,14 @@ describe("moments as people type them", () => {
     ["1763631000123", "2025-11-20T09:30:00.123Z"],
   ])("%j", (text, iso) => expect(new Date(parseMoment(text, at)!).toISOString()).toBe(iso));
   test.each(["", "soon", "123", "25:00", "9:60", "2026-13-40", "2026-02-30 9:00", "7 parsecs ago", "yesterday noon"])(
-    "%j is none",
+    "%j is invalid",
     (text) => expect(parseMoment(text, at)).toBeNull(),
   );
-  test("what was understood is said with its zone and its distance", () =>
+  test("a parsed time is described with its zone and age", () =>
     expect(describeMoment(parseMoment("yesterday 9:00", at)!, at)).toBe(
       "2026-11-20 09:00:00 Europe/Berlin, 1 d 1 h ago",
     ));
-  test("a number alone asks for its unit", () =>
+  test("a duration without a unit is rejected", () =>
     expect(durationFault("30")).toBe("Add a unit to 30: ms, s, min, h or d."));
 });
 
@@ -152,7 +153,7 @@ describe("prettyJson", () => {
       '{\n  "id": 9223372036854775807,\n  "s": "a\\"{,}",\n  "e": [],\n  "n": [\n    1.50,\n    {}\n  ]\n}',
     );
   });
-  test("what is indented can be folded and coloured, and stays the same text", () => {
+  test("folding and highlighting preserve the text", () => {
     const text = prettyJson('{"a":{"b":[1,"x{"],"c":{}},"d":null}');
     const lines = jsonLines(text);
     expect(lines.map((line) => line.closedBy)).toEqual([9, 7, 5, null, null, null, null, null, null, null]);
@@ -174,5 +175,5 @@ describe("prettyJson", () => {
       ["other", ","],
     ]);
   });
-  test("ends on text that is not JSON", () => expect(prettyJson('{"a": "unfinished')).toContain('"unfinished'));
+  test("terminates on invalid JSON", () => expect(prettyJson('{"a": "unfinished')).toContain('"unfinished'));
 });

@@ -1,11 +1,11 @@
 /** One displayed line of indented JSON. */
 export interface JsonLine {
   readonly text: string;
-  /** Line that closes what this one opens; null: it opens nothing. */
+  /** The index of the line with the matching closing bracket; null if this line cannot be folded. */
   readonly closedBy: number | null;
 }
 
-/** Finds what can be folded in JSON that `prettyJson` has indented: nothing is parsed, so every digit stays. */
+/** Finds the foldable ranges in the output of `prettyJson`, without parsing its values. */
 export function jsonLines(text: string): readonly JsonLine[] {
   const lines = text.split("\n");
   const closedBy: (number | null)[] = lines.map(() => null);
@@ -13,7 +13,7 @@ export function jsonLines(text: string): readonly JsonLine[] {
   for (const [at, line] of lines.entries()) {
     if (/^\s*[\]}]/.test(line)) {
       const opener = open.pop();
-      // What stands between the brackets is worth folding.
+      // Empty ranges are not foldable.
       if (opener !== undefined && at > opener + 1) closedBy[opener] = at;
     }
     if (/[[{]$/.test(line)) open.push(at);
@@ -25,7 +25,7 @@ export type JsonPartKind = "name" | "text" | "number" | "word" | "other";
 
 const PART = /("(?:\\.|[^"\\])*")(\s*:)?|-?\d[\d.eE+-]*|\b(?:true|false|null)\b/g;
 
-/** Cuts a line into names, texts, numbers and words, for their colours. */
+/** Tokenizes a line for syntax highlighting. */
 export function jsonParts(line: string): readonly (readonly [kind: JsonPartKind, text: string])[] {
   const parts: [JsonPartKind, string][] = [];
   let done = 0;

@@ -3,12 +3,11 @@ import { parseDuration } from "./quantities.ts";
 import { formatDateTime, formatDuration, type TimeZoneChoice } from "./time.ts";
 
 export interface TypedAt {
-  /** Of times that name none. */
+  /** Applies to times without an explicit zone. */
   readonly zone: TimeZoneChoice;
   readonly nowMs: number;
 }
 
-/** What a field for a moment says beneath it. */
 export const MOMENT_EXAMPLES = "15:27, yesterday 9:00, 2 h ago, 2026-11-21 09:00";
 
 const CLOCK = /^(\d{1,2}):(\d{2})(?::(\d{2})(?:\.(\d{1,3}))?)?$/;
@@ -16,8 +15,8 @@ const DATE = /^(\d{4})-(\d{2})-(\d{2})(?:[t ]+(.+?))?$/;
 const ZONE = /(z|[+-]\d{2}:?\d{2})$/;
 
 /**
- * `15:27` (the last time that it was so late), `today 9:00`, `yesterday 9:00`, `2 h ago`, `2026-11-21`, `2026-11-21 09:00`, ISO 8601 with a zone, `now`, or
- * epoch in seconds or milliseconds. null when it is none of these.
+ * Parses `15:27` (its most recent occurrence), `today 9:00`, `yesterday 9:00`, `2 h ago`, `2026-11-21`, `2026-11-21
+ * 09:00`, ISO 8601 with a zone, `now`, or epoch seconds or milliseconds. Returns null for anything else.
  */
 export function parseMoment(text: string, { zone, nowMs }: TypedAt): number | null {
   const wanted = text.trim().toLowerCase();
@@ -46,7 +45,7 @@ export function parseMoment(text: string, { zone, nowMs }: TypedAt): number | nu
   return utcMs === null ? null : utcMs - aheadMs(ZONE.exec(clock)![1]!);
 }
 
-/** What was understood: `2026-11-21 09:00:00 UTC, 2 d 4 h ago`. */
+/** For example, `2026-11-21 09:00:00 UTC, 2 d 4 h ago`. */
 export function describeMoment(timestampMs: number, { zone, nowMs }: TypedAt): string {
   const apart = formatDuration(Math.abs(nowMs - timestampMs));
   const shown = formatDateTime(timestampMs, zone).slice(0, 19);
@@ -64,14 +63,14 @@ function isDay({ year, month, day }: Day): boolean {
   return made.getUTCMonth() === month - 1 && made.getUTCDate() === day;
 }
 
-/** The day may lie outside of its month: 0 is the last one before it. */
+/** `day` can be outside the month: 0 is the last day of the previous month. */
 function at({ year, month, day }: Day, clock: string, zone: TimeZoneChoice): number | null {
   const match = CLOCK.exec(clock);
   if (!match) return null;
   const [hour, minute, second] = [Number(match[1]), Number(match[2]), Number(match[3] ?? 0)];
   if (hour > 23 || minute > 59 || second > 59) return null;
   const asUtcMs = Date.UTC(year, month - 1, day, hour, minute, second, Number((match[4] ?? "0").padEnd(3, "0")));
-  // Twice, because the zone may be ahead by another hour at the one than at the other.
+  // Two passes, because a daylight saving change can fall between the estimate and the result.
   return asUtcMs - zoneAheadMs(asUtcMs - zoneAheadMs(asUtcMs, zone), zone);
 }
 
@@ -80,7 +79,7 @@ function dayOf(timestampMs: number, zone: TimeZoneChoice): [year: number, month:
   return [local.getUTCFullYear(), local.getUTCMonth() + 1, local.getUTCDate()];
 }
 
-/** How far a zone is ahead of UTC at a time. */
+/** The zone's UTC offset at the given time. */
 function zoneAheadMs(timestampMs: number, zone: TimeZoneChoice): number {
   if (zone === "UTC") return 0;
   if (zone === "local") return -new Date(timestampMs).getTimezoneOffset() * 60_000;

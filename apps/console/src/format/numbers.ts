@@ -6,7 +6,7 @@
 const integers = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 const oneDigit = new Intl.NumberFormat("en-US", { maximumFractionDigits: 1, minimumFractionDigits: 1 });
 
-/** What is shown where a value is not known. */
+/** The placeholder for unknown values. */
 export const unknown = "\u2013";
 
 /** An integer with thousands separators; a dash when it is not known. */
@@ -26,7 +26,7 @@ export function formatRate(value: number | null | undefined): string {
 
 const byteUnits = ["B", "kB", "MB", "GB", "TB", "PB"] as const;
 
-/** Bytes in decimal units, as disks are sold: 1 kB = 1,000 B. */
+/** Bytes in decimal units: 1 kB = 1,000 B. */
 export function formatBytes(value: number | null | undefined): string {
   if (value === null || value === undefined || Number.isNaN(value)) return unknown;
   let rest = value;
@@ -44,7 +44,7 @@ export function formatByteRate(value: number | null | undefined): string {
   return value === null || value === undefined || Number.isNaN(value) ? unknown : `${formatBytes(value)}/s`;
 }
 
-/** An integer in little room: exact below 10,000, then 26k and 2.1M. */
+/** Exact below 10,000, then abbreviated: 26k, 2.1M. */
 export function formatCompact(value: number | null | undefined): string {
   if (value === null || value === undefined || Number.isNaN(value)) return unknown;
   if (value < 10_000) return integers.format(value);
@@ -56,7 +56,7 @@ export function plural(count: number, one: string, many = `${one}s`): string {
   return `${formatInteger(count)} ${count === 1 ? one : many}`;
 }
 
-/** How much of a list passes its filter: "3 topics" where all of it does, else "1 of 3 topics". null: the list has not come yet, which is not "0 topics". */
+/** "3 topics", or "1 of 3 topics" for a filtered list. `total` is null while the list loads. */
 export function shownOf(shown: number, total: number | null, one: string): string {
   if (total === null) return "Loading";
   return shown === total ? plural(total, one) : `${formatInteger(shown)} of ${plural(total, one)}`;

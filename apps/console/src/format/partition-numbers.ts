@@ -1,8 +1,8 @@
 /** Parses and formats partition lists such as `0–99, 103`. */
 
-const partitionsMax = 10_000; // of one topic; a slip of the finger makes no more
+const partitionsMax = 10_000; // limits the size of a mistyped range
 
-/** Numbers with commas between them, and runs of them; null where it is something else. */
+/** Parses comma-separated numbers and ranges; null if the text is invalid. */
 export function parsePartitions(text: string): readonly number[] | null {
   const found = new Set<number>();
   for (const part of text.split(",")) {
@@ -14,7 +14,7 @@ export function parsePartitions(text: string): readonly number[] | null {
   return [...found];
 }
 
-/** Ascending; three and more neighbours are one run. */
+/** Sorts the partitions, and joins three or more consecutive numbers into a range. */
 export function formatPartitions(partitions: readonly number[]): string {
   const runs: [first: number, last: number][] = [];
   for (const partition of partitions.toSorted((a, b) => a - b)) {

@@ -10,8 +10,8 @@ const durationUnits: readonly (readonly [ms: number, words: string])[] = [
 const durationUnitsMs = new Map(durationUnits.flatMap(([ms, words]) => words.split(" ").map((word) => [word, ms])));
 
 /**
- * `7d`, `3 days`, `1.5 h`, `1 d 12 h`, `for ever` or -1, in milliseconds; null when it is none of these. A number alone is none: one takes it for seconds, the
- * next for milliseconds.
+ * Parses `7d`, `3 days`, `1.5 h`, `1 d 12 h`, `forever` or -1 to milliseconds; null if the text is invalid. Other
+ * nonzero numbers need a unit, because they could mean seconds or milliseconds.
  */
 export function parseDuration(text: string): number | null {
   const wanted = text.trim().toLowerCase();
@@ -28,7 +28,7 @@ export function parseDuration(text: string): number | null {
   return Number.isSafeInteger(ms) ? ms : null;
 }
 
-/** What is wrong with a duration that `parseDuration` does not take. */
+/** The error message for text that `parseDuration` rejects. */
 export function durationFault(text: string): string {
   const amount = text.trim();
   return /^\d+(\.\d+)?$/.test(amount)

@@ -5,7 +5,7 @@ import { bytesOf, likelyReading, readBytes } from "./read-bytes.ts";
 
 const bytes = (data: Uint8Array | readonly number[]) => Uint8Array.from(data);
 
-test("bytes are read as hex with what is ASCII beside it, and as base64 that comes back", async () => {
+test("bytes are shown as a hex dump, and base64 round-trips", async () => {
   const { text } = await readBytes(bytes([0x00, 0x41, 0xff, ...Buffer.from("fourteen more!")]), "hex");
   expect(text).toBe(
     "000000  00 41 ff 66 6f 75 72 74 65 65 6e 20 6d 6f 72 65  .A.fourteen more\n" + `000010  21${" ".repeat(45)}  !`,
@@ -14,7 +14,7 @@ test("bytes are read as hex with what is ASCII beside it, and as base64 that com
 });
 
 test.each(["hex", "base64", "text"] as const)(
-  "a large value read as %s shows its beginning, and says so",
+  "a large value shown as %s is truncated with a warning",
   async (reading) => {
     const { text, fault } = await readBytes(new Uint8Array(1_000_000).fill(0x61), reading);
     expect(text).toHaveLength(262_144);
@@ -22,14 +22,14 @@ test.each(["hex", "base64", "text"] as const)(
   },
 );
 
-test("a number is what Kafka's serializers wrote", async () => {
+test("numbers are decoded in the format of Kafka's serializers", async () => {
   expect((await readBytes(bytes([0xff, 0xff, 0xff, 0xfe]), "numbers")).text).toContain("integer -2");
   const long = bytes([0x7f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff]);
   expect((await readBytes(long, "numbers")).text).toContain("9223372036854775807");
   expect((await readBytes(bytes([1, 2, 3]), "numbers")).fault).toContain("this value has 3");
 });
 
-test("gzip is recognized, unpacked, and never into more than a page can hold", async () => {
+test("gzip is detected and decompressed up to the display limit", async () => {
   const compressed = bytes(gzipSync('{"total":7}'));
   expect(likelyReading(compressed)).toBe("gzip");
   expect(await readBytes(compressed, "gzip")).toEqual({ text: '{"total":7}', fault: null });
@@ -39,7 +39,7 @@ test("gzip is recognized, unpacked, and never into more than a page can hold", a
   expect((await readBytes(bytes([1, 2, 3]), "gzip")).fault).toContain("not valid gzip");
 });
 
-test("MessagePack keeps the digits of large numbers, and says why where it is none", async () => {
+test("MessagePack preserves large integers and reports invalid input", async () => {
   const compressed = bytes(encode({ id: 2n ** 63n - 1n, small: 5, raw: new Uint8Array([1]) }, { useBigInt64: true }));
   expect(JSON.parse((await readBytes(compressed, "messagepack")).text)).toEqual({
     id: "9223372036854775807",

@@ -5,15 +5,14 @@ export type BytesReading = "hex" | "base64" | "text" | "numbers" | "gzip" | "mes
 
 export interface BytesText {
   readonly text: string;
-  /** Why it cannot be read that way, or where it broke off. */
+  /** A decoding error or truncation warning. */
   readonly fault: string | null;
 }
 
-/** More is not put into a page; a few packed bytes can hold gigabytes. */
+/** The display limit. A small compressed value can expand to gigabytes. */
 const textMax = 262_144;
 const rowBytes = 16;
 
-/** The way in which bytes most likely want to be read. */
 export function likelyReading(bytes: Uint8Array): BytesReading {
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) return "gzip";
   return "hex";
@@ -54,7 +53,7 @@ function whole(text: string): BytesText {
   return { text, fault: null };
 }
 
-/** Offset, bytes, and what of them is ASCII. */
+/** A hex dump with offsets and ASCII. */
 function hexRows(bytes: Uint8Array): string {
   const rows: string[] = [];
   for (let at = 0; at < bytes.length; at += rowBytes) {
@@ -66,7 +65,7 @@ function hexRows(bytes: Uint8Array): string {
   return rows.join("\n");
 }
 
-/** As Kafka's serializers write them: the most significant byte first. */
+/** Big-endian, like Kafka's serializers. */
 function numbers(bytes: Uint8Array<ArrayBuffer>): BytesText {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   switch (bytes.length) {
@@ -109,7 +108,7 @@ function messagePack(bytes: Uint8Array): BytesText {
   }
 }
 
-/** What JSON has no form for. Large whole numbers become texts, which keep their digits. */
+/** Replaces values that JSON cannot represent. Large integers become strings, to keep their precision. */
 function plain(_name: string, value: unknown): unknown {
   if (typeof value === "bigint") return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
   if (value instanceof Uint8Array) return base64Of(value);

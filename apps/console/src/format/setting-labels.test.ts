@@ -12,10 +12,10 @@ test.each([
   ["compression.type", "zstd", "Records are stored with zstd, regardless of the producer's codec."],
 ])("%s %s: %s", (name, value, words) => expect(leadingSetting(name)!.words(value, topic)).toBe(words));
 
-test("retention says that it does not count where a topic is only compacted", () =>
+test("retention is described as inapplicable to a compact-only topic", () =>
   expect(leadingSetting("retention.ms")!.words("1", { rf: 1, cleanup: "compact" })).toContain("Applies only"));
 
-test("durations and sizes are taken with their unit, numbers and words as they are", () => {
+test("durations and sizes are converted from their units, and other values are unchanged", () => {
   expect(settingValue("retention.ms", " 7d ")).toBe("604800000");
   expect(settingValue("max.message.bytes", "2MB")).toBe("2000000");
   expect(settingValue("retention.ms", "60000")).toBe("60000");

@@ -2,19 +2,19 @@ import { formatBytes, plural } from "./numbers.ts";
 import { durationFault, parseDuration, parseSize } from "./quantities.ts";
 import { formatRetention } from "./time.ts";
 
-/** A setting that people change first: what it is called, and what its value means. */
+/** A commonly changed topic setting. */
 export interface LeadingSetting {
   readonly name: string;
   readonly label: string;
-  /** What may be typed, where it is not a choice. */
+  /** Example input for a text field. */
   readonly example?: string;
-  /** Values with what each is, where there are only a few. */
+  /** The allowed values and their labels. */
   readonly choices?: readonly (readonly [value: string, text: string])[];
-  /** The value in effect as a sentence. */
+  /** Describes the effect of a value. */
   readonly words: (value: string, topic: TopicFacts) => string;
 }
 
-/** What sentences about settings need to know of the topic. */
+/** The topic properties that setting descriptions depend on. */
 export interface TopicFacts {
   readonly rf: number | null;
   readonly cleanup: string;
@@ -111,7 +111,7 @@ export function settingValue(name: string, typed: string): string {
   return amount === null ? typed : String(amount);
 }
 
-/** What is wrong with what was typed for a duration or a size; null: nothing that can be said here. */
+/** The validation error of a duration or size setting, or null. Other settings are not checked. */
 export function settingFault(name: string, typed: string): string | null {
   if (/^-?\d+$/.test(settingValue(name, typed))) return null;
   if (name.endsWith(".ms")) return durationFault(typed);

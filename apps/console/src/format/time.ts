@@ -3,7 +3,7 @@
 export type TimeZoneChoice = "UTC" | "local" | (string & {});
 
 const formatters = new Map<string, Intl.DateTimeFormat>();
-const maxFormatters = 24; // one per zone in use; cleared whole at the bound, they are only a cache
+const maxFormatters = 24; // one per zone; the cache is cleared at this limit
 
 function formatterFor(zone: TimeZoneChoice): Intl.DateTimeFormat {
   const known = formatters.get(zone);
@@ -25,7 +25,7 @@ function formatterFor(zone: TimeZoneChoice): Intl.DateTimeFormat {
   return made;
 }
 
-/** `09:14:03.120` in the chosen zone; a time of another day carries its date instead of the milliseconds: `11-20 09:14:03`, of another year `2025-11-20 09:14`. */
+/** `09:14:03.120` in the chosen zone, `11-20 09:14:03` for another day, or `2025-11-20 09:14` for another year. */
 export function formatTime(timestampMs: number | null | undefined, zone: TimeZoneChoice, nowMs = Date.now()): string {
   if (timestampMs === null || timestampMs === undefined || timestampMs < 0) return "\u2013";
   const shown = formatDateTime(timestampMs, zone);
@@ -34,7 +34,7 @@ export function formatTime(timestampMs: number | null | undefined, zone: TimeZon
   return shown.slice(0, 4) === now.slice(0, 4) ? shown.slice(5, 19) : shown.slice(0, 16);
 }
 
-/** The same to the second. */
+/** `formatTime` without milliseconds. */
 export function formatSecond(timestampMs: number, zone: TimeZoneChoice): string {
   return formatTime(timestampMs, zone).replace(/\.\d+$/, "");
 }
@@ -45,7 +45,7 @@ export function formatDateTime(timestampMs: number | null | undefined, zone: Tim
   return formatterFor(zone).format(timestampMs).replace(", ", " ");
 }
 
-/** The age of shown data: tenths below ten seconds, because there the tenth tells live from not quite live. */
+/** An age, with tenths below ten seconds so that small delays are visible. */
 export function formatAge(ageMs: number): string {
   const seconds = Math.max(0, ageMs) / 1_000;
   if (seconds < 10) return `${seconds.toFixed(1)} s`;
@@ -64,13 +64,13 @@ export function formatDuration(durationMs: number | null | undefined): string {
   return `${Math.floor(hours / 24)} d ${hours % 24} h`;
 }
 
-/** Seconds of lag: a dash when they are not known, `0 s` when nothing waits. */
+/** A time lag; a dash if it is unknown. */
 export function formatLagSeconds(seconds: number | null | undefined): string {
   if (seconds === null || seconds === undefined) return "\u2013";
   return seconds === 0 ? "0 s" : formatAge(seconds * 1_000);
 }
 
-/** A retention setting: -1 is for ever. */
+/** A retention time; -1 means forever. */
 export function formatRetention(retentionMs: number | null | undefined): string {
   if (retentionMs === null || retentionMs === undefined) return "\u2013";
   if (retentionMs < 0) return "forever";

@@ -7,8 +7,8 @@ export interface LaneWindow {
 const leastSpan = 40;
 
 /**
- * A stretch that holds every known position of a partition. It moves in half steps, not with every record: between the
- * steps the bars grow from left to right, so that one sees the log move; the span is rounded so that it does not flicker.
+ * An offset range that contains every known position of a partition. It advances by half its length at a time, so that
+ * bars visibly grow between steps. Its length is rounded to prevent flicker.
  */
 export function laneWindow({
   ends,
@@ -31,7 +31,7 @@ export function laneX(offset: number, { from, to }: LaneWindow): number {
   return Math.min(1, Math.max(0, (offset - from) / (to - from)));
 }
 
-/** The next of 40, 100, 200, 400, 1,000, 2,000, ... */
+/** Rounds up to 40, 100, 200, 400, 1,000, 2,000, ... */
 function niceSpan(value: number): number {
   let unit = 10;
   for (;;) {

@@ -8,7 +8,7 @@ export interface ReplicaLook {
   readonly node: number;
   readonly isLeader: boolean;
   readonly inIsr: boolean;
-  /** Its process is gone, frozen or not known. */
+  /** The broker is down, frozen or unknown. */
   readonly offline: boolean;
   readonly lag: number | null;
 }
@@ -27,7 +27,7 @@ const styles: Record<ReplicaState, string> = {
   offline: "border-dashed border-g-red text-bad hatched",
 };
 
-/** What the metadata still says of a replica that is offline. */
+/** The role that an offline replica still has in the metadata. */
 function stillOf({ isLeader, inIsr }: ReplicaLook): string {
   return isLeader ? ", no new leader elected yet" : inIsr ? ", still in the ISR" : "";
 }

@@ -9,7 +9,7 @@ export function noteServerTime(ts: number, now: number): void {
   skewMs = ts - now;
 }
 
-/** The server's wall clock, as far as we can tell. */
+/** An estimate of the server's wall clock. */
 export function serverNow(): number {
   return Date.now() + skewMs;
 }

@@ -33,11 +33,11 @@ interface RecordsListener {
   failed(problem: Problem): void;
 }
 
-const flushEveryMs = 100; // views come four times a second, and not all in the same moment
+const flushEveryMs = 100; // each view updates up to four times a second, at different times
 const recordsWaitMs = 250;
 const hiddenFlushMs = 1_000; // a hidden tab gets no animation frames
-const lingerMs = 3_000; // a view survives the step to the next page
-const queueMax = 5_000; // frames held while paused; the snap at resume replaces what is dropped
+const lingerMs = 3_000; // keeps a subscription across page navigation
+const queueMax = 5_000; // frames queued while paused; the snapshot on resume replaces dropped ones
 const staleAfterMs = 2_500; // the clock frame comes every second
 
 interface Watch {
@@ -48,7 +48,7 @@ interface Watch {
 
 const eventsView = "events";
 
-/** Events that happened before the page was opened, as far as the gateway remembers, begin the timeline. */
+/** The timeline starts with the events that the gateway has retained. */
 const eventsFrom = "earliest";
 
 class Connection {
@@ -96,7 +96,7 @@ class Connection {
     }
   }
 
-  /** The view stands still; what happens meanwhile is queued. */
+  /** While paused, frames are queued instead of applied. */
   togglePause(): void {
     this.#paused = !this.#paused;
     this.#pauseOrResumeSocket();
@@ -104,7 +104,10 @@ class Connection {
     if (!this.#paused) this.#schedule();
   }
 
-  /** Shows a moment that has passed in every view but the events; null: now, as it moves. False: it is shown already. */
+  /**
+   * Switches every view except the events to a point in time, or to live if `at` is null. Returns whether anything
+   * changed.
+   */
   showMoment(at: string | null): boolean {
     if (at === (momentStore.getState().moment?.at ?? null)) return false;
     momentStore.setState({
@@ -121,7 +124,7 @@ class Connection {
     return true;
   }
 
-  /** Subscribes a view as long as somebody watches it; gives the way to stop. */
+  /** Subscribes to a view, with reference counting. Returns a function that unsubscribes. */
   watch(name: string): () => void {
     const known = this.#watches.get(name);
     if (known) {
@@ -137,7 +140,7 @@ class Connection {
     };
   }
 
-  /** Reads records; credit is the caller's affair. */
+  /** Subscribes to records. The caller manages flow-control credit. */
   records(request: RecordsRequest, listener: RecordsListener): RecordsHandle {
     return this.#socket.records(
       {
@@ -261,7 +264,7 @@ function linkOf(status: LiveStatus): LinkState {
       return { state: "refused", detail: status.reason ?? "" };
     case "idle":
     case "connecting":
-      // The first attempt is a beginning, later ones are attempts to get back.
+      // Only the first attempt counts as connecting; later ones are reconnects.
       return { state: status.attempt === 0 && liveStore.getState().link.state !== "lost" ? "connecting" : "lost" };
     case "waiting":
     case "stopped":
@@ -269,7 +272,6 @@ function linkOf(status: LiveStatus): LinkState {
   }
 }
 
-/** What is missing in a tail, and why. */
 export function describeGap({
   partition,
   from,

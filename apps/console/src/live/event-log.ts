@@ -1,6 +1,6 @@
 import type { LiveEvent, ViewEvent } from "@vitrine/api";
 
-/** Events the console keeps; at the bound the oldest go in a batch, so that trimming is amortised. */
+/** The oldest events are dropped in batches, which amortizes the cost. */
 const capacity = 5_000;
 const slack = 500;
 
@@ -10,7 +10,7 @@ export class EventLog {
   #dropped = 0;
   readonly #seen = new Set<string>();
 
-  /** How many events were ever added: the version that a reader remembers. */
+  /** The number of events ever added, which readers use as a version. */
   get total(): number {
     return this.#dropped + this.#items.length;
   }
@@ -20,7 +20,7 @@ export class EventLog {
     return this.#items;
   }
 
-  /** Adds an event unless it is known: after a reconnect the server may repeat some. */
+  /** Ignores duplicates, which the server can send after a reconnect. */
   add(event: ViewEvent): boolean {
     const id = eventKey(event);
     if (this.#seen.has(id)) return false;
@@ -35,13 +35,13 @@ export class EventLog {
     return true;
   }
 
-  /** The events after the first `total` ones, as far as they are kept. */
+  /** The retained events after the first `total`. */
   since(total: number): readonly ViewEvent[] {
     return this.#items.slice(Math.max(0, total - this.#dropped));
   }
 }
 
-/** One event's identity: its cursor and what it says, since several events can come from one metadata record. */
+/** Identifies an event by its cursor and subject, because one metadata record can produce several events. */
 export function eventKey(event: ViewEvent): string {
   return `${event.next}|${event.ts}|${event.e.type}|${subjectOf(event.e)}`;
 }

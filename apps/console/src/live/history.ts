@@ -53,7 +53,7 @@ export class History {
     this.#maxSeries = maxSeries;
   }
 
-  /** Appends to a series; beyond `maxSeries` the series written longest ago makes room. */
+  /** Appends to a series. Beyond `maxSeries`, the least recently written series is evicted. */
   push(series: string, timeMs: number, value: number): void {
     let ring = this.#rings.get(series);
     if (ring === undefined) {
@@ -63,7 +63,7 @@ export class History {
       }
       ring = new HistoryRing(this.#capacity);
     } else {
-      this.#rings.delete(series); // moves it to the young end of the map's order
+      this.#rings.delete(series); // reinserted below as the most recent
     }
     this.#rings.set(series, ring);
     ring.push(timeMs, value);
@@ -74,9 +74,11 @@ export class History {
   }
 }
 
-/** Five minutes at one a second; 512 series are 40 brokers with all their rates: 2.4 MB at most. */
+/** Five minutes at 1 Hz. 512 series cover all rates of 40 brokers, in at most 2.4 MB. */
 export const history = new History({ capacity: 300, maxSeries: 512 });
 
-/** Lag of consumer groups, likewise. Beyond `groupSeriesMax` groups none is sampled: rings that push each other out show nothing. */
+/**
+ * Consumer group lag. Sampling stops beyond `groupSeriesMax` groups, because the series would keep evicting each other.
+ */
 export const groupHistory = new History({ capacity: 300, maxSeries: 1_000 });
 export const groupSeriesMax = 1_000;

@@ -21,7 +21,7 @@ describe("HistoryRing", () => {
     ring.push(500, 9);
     expect([...ring.tail(3)]).toEqual([1]);
   });
-  test("a full history forgets the series that was written longest ago", () => {
+  test("a full history evicts the least recently written series", () => {
     const history = new History({ capacity: 2, maxSeries: 2 });
     history.push("a", 1, 1);
     history.push("b", 1, 2);
@@ -44,14 +44,14 @@ describe("TailRing", () => {
     cutFromBytes: null,
     schema: null,
   });
-  test("takes each record once, also when a batch is repeated", () => {
+  test("deduplicates repeated records", () => {
     const ring = new TailRing();
     ring.add([record(1), record(2)]);
     ring.add([record(2), record(3)]);
     expect(ring.items.map(({ offset }) => offset)).toEqual([1, 2, 3]);
     expect(ring.get("0:2")?.offset).toBe(2);
   });
-  test("what the log has no more is taken out, so that others at its offsets are shown", () => {
+  test("removes truncated records, so that their replacements are shown", () => {
     const ring = new TailRing();
     const other = { ...record(7), partition: 1 };
     ring.add([record(6), record(7), other]);
@@ -60,7 +60,7 @@ describe("TailRing", () => {
     expect(ring.items).toEqual([record(6), other, { ...record(7), value: "new" }]);
     expect(ring.get("0:7")?.value).toBe("new");
   });
-  test("partitions are put together by time, each in the order of its offsets, and what stands before a place stays", () => {
+  test("merges partitions by timestamp from a given index, preserving offset order", () => {
     const at = (partition: number, offset: number, timestampMs: number) => ({
       ...record(offset),
       partition,
@@ -78,7 +78,7 @@ describe("TailRing", () => {
       "1:1",
     ]);
   });
-  test("is bounded, and counts what fell off", () => {
+  test("is bounded, and counts dropped records", () => {
     const ring = new TailRing();
     for (let at = 0; at < 12; at += 1) ring.add(Array.from({ length: 1_000 }, (_, i) => record(at * 1_000 + i)));
     expect(ring.items.length).toBeLessThanOrEqual(5_500);
@@ -95,7 +95,7 @@ describe("EventLog", () => {
     next: `e:${at}@1`,
     e: { type: "controller", controller: 1, from: 2, epoch: at, has_quorum: true } satisfies LiveEvent,
   });
-  test("drops what is repeated after a reconnect, and tells what is new since a reader looked", () => {
+  test("deduplicates events, and returns those added since a version", () => {
     const log = new EventLog();
     log.add(event(1));
     const seen = log.total;
@@ -103,7 +103,7 @@ describe("EventLog", () => {
     log.add(event(2));
     expect(log.since(seen).map(({ ts }) => ts)).toEqual([2]);
   });
-  test("is bounded, and its total goes on", () => {
+  test("is bounded, and its total keeps increasing", () => {
     const log = new EventLog();
     for (let at = 0; at < 6_200; at += 1) log.add(event(at));
     expect(log.items.length).toBeLessThanOrEqual(5_500);
@@ -134,7 +134,7 @@ describe("the store", () => {
     group_lag: null,
   });
   const cols = [...viewCols({ kind: "topics" })];
-  test("only rows that changed get a new version, and a snap after a restart begins anew", () => {
+  test("only changed rows get a new version, and a snapshot after a restart replaces all rows", () => {
     const a = [...topicColumns.row(topic("a", 1))];
     const b = [...topicColumns.row(topic("b", 1))];
     const b2 = [...topicColumns.row(topic("b", 2))];

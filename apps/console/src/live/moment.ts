@@ -3,19 +3,19 @@ import { useStore } from "zustand";
 import { createStore } from "zustand/vanilla";
 
 export interface Moment {
-  /** As in the address: a time, an age, or a position in the metadata log. */
+  /** The URL's value: a timestamp, a relative time or a metadata log offset. */
   readonly at: string;
-  /** Position and time of the last change before it; null until the gateway has answered. */
+  /** The offset and time of the last change up to this point; null until the gateway has responded. */
   readonly offset: number | null;
   readonly ts: number | null;
-  /** Why nothing can be shown of it. */
+  /** Why the history could not be loaded. */
   readonly fault: string | null;
 }
 
 interface MomentState {
-  /** null: now. */
+  /** Null for the live view. */
   readonly moment: Moment | null;
-  /** Rows that the last change before the moment changed, by view. */
+  /** The keys of the rows affected by the last change up to this point, by view. */
   readonly changes: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
@@ -27,17 +27,17 @@ export function useMoment(): Moment | null {
 
 export const pastReason = "This is a historical view. Go back to live to make changes.";
 
-/** Why nothing can be changed on this page; null: it shows the present. */
+/** Why changes are disabled; null in the live view. */
 export function usePastReason(): string | null {
   return useStore(momentStore, ({ moment }) => (moment === null ? null : pastReason));
 }
 
-/** Whether the last change before the moment changed this row. */
+/** Whether the last change up to the displayed time affected this row. */
 export function useIsChanged(view: string, row: string): boolean {
   return useStore(momentStore, ({ moment, changes }) => moment !== null && changes.get(view)?.has(row) === true);
 }
 
-/** What `?at=` may be; other texts in it are links to events, which once had that name. */
+/** Whether `?at=` is a point in time. Older links use the parameter for event ids. */
 export function isMoment(text: string | undefined): text is string {
   return text !== undefined && /^(\d{1,15}|\d{4}-\d\d-\d\d[\d:.TZ+-]*|-\d+(\.\d+)?(ms|s|m|h|d|w)?)$/.test(text);
 }

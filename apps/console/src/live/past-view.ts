@@ -6,7 +6,7 @@ import { momentStore } from "./moment.ts";
 
 type PastSnap = SnapFrame & { readonly at: number };
 
-/** Reads it once and hands it over, an empty one where nothing is kept of the view; gives the way to stop. */
+/** Delivers one snapshot, which is empty if the view has no history. Returns a function that cancels the request. */
 export function readPastView(name: string, at: string, onSnap: (snap: SnapFrame) => void): () => void {
   const abort = new AbortController();
   const { signal } = abort;
@@ -43,7 +43,7 @@ async function snapAt(name: string, at: string, unknown: ReadonlySet<string>, si
   const query = { view: name, at, accept: "application/json" };
   const snap = JSON.parse(await liveHttp.text("GET", "/live", { query, signal })) as PastSnap;
   const isUnknown = snap.cols.map((column) => unknown.has(column));
-  // Nodes may have null there; elsewhere not a number is what every sum and format takes for "not known", and null would count as zero.
+  // Node columns are nullable. Elsewhere unknown values become NaN, because sums would treat null as zero.
   if (name === "cluster") return { ...snap, t: "snap", seq: 1 };
   const rows = snap.rows.map((row) =>
     row.map((cell, index) => (cell === null && isUnknown[index] === true ? Number.NaN : cell)),
@@ -51,7 +51,7 @@ async function snapAt(name: string, at: string, unknown: ReadonlySet<string>, si
   return { ...snap, t: "snap", seq: 1, rows };
 }
 
-/** The position before is the change before: what differs is what this one changed. */
+/** Finds the changed rows by comparing with the snapshot at the previous offset. */
 async function markChanges(name: string, snap: PastSnap, unknown: ReadonlySet<string>, signal: AbortSignal) {
   const view = newClusterView(name);
   try {
@@ -60,7 +60,7 @@ async function markChanges(name: string, snap: PastSnap, unknown: ReadonlySet<st
     const changed = new Set(foldFrame(view, { ...snap, seq: 2 }).changed);
     momentStore.setState(({ changes }) => ({ changes: new Map(changes).set(name, changed) }));
   } catch {
-    // The first moment that is known: nothing can be said of the one before.
+    // At the start of the history there is no previous snapshot.
   }
 }
 

@@ -8,12 +8,11 @@ const nodeSeries = ["in_msgs", "in_bytes", "out_msgs", "out_bytes", "disk_used",
 
 export type NodeSeries = (typeof nodeSeries)[number];
 
-/** Series of a node's rate in the history. */
 export function nodeSeriesName(node: number | string, series: NodeSeries): string {
   return `node/${node}/${series}`;
 }
 
-/** Once a second the present rates go into the history rings; nothing is sampled while the view is paused, cut, or of the past. */
+/** Samples node rates and group lag once a second, unless the view is paused, disconnected or historical. */
 export function startSampler(now: () => number): () => void {
   const timer = setInterval(() => {
     const { paused, link, views } = liveStore.getState();

@@ -16,13 +16,16 @@ import { eventLog } from "./event-log.ts";
 import { liveStore } from "./store.ts";
 import type { LinkState } from "./store.ts";
 
-/** Keeps a view subscribed while the component is mounted; null subscribes nothing. True once its first state is here. */
+/**
+ * Subscribes to a view, unless `name` is null, while the component is mounted. Returns whether its snapshot has
+ * arrived.
+ */
 export function useLiveView(name: string | null): boolean {
   useEffect(() => (name === null ? undefined : connection.watch(name)), [name]);
   return useStore(liveStore, ({ views }) => name !== null && views.get(name)?.ready === true);
 }
 
-/** One row by its key. Renders again when that row's version changed, and only then. */
+/** One row by key. Re-renders only when that row changes. */
 export function useRow(view: string, key: string): Row | undefined {
   useStore(liveStore, ({ views }) => views.get(view)?.rows.get(key)?.version ?? -1);
   return liveStore.getState().views.get(view)?.rows.get(key)?.row;
@@ -38,7 +41,7 @@ export function fieldsHook<Fields>(view: string, columns: { fields(row: Row): Fi
 
 const noKeys: readonly string[] = [];
 
-/** The keys of a view, a new array only when a row came or went. */
+/** A view's row keys. The array changes only when a row is added or removed. */
 export function useRowKeys(view: string): readonly string[] {
   const version = useStore(liveStore, ({ views }) => views.get(view)?.membershipVersion ?? -1);
   return useMemo(
@@ -47,7 +50,7 @@ export function useRowKeys(view: string): readonly string[] {
   );
 }
 
-/** All rows of a view, a new array whenever any of them changed: for sorting and sums of 1 Hz views. */
+/** All rows of a view. The array changes whenever any row does, so use it only for 1 Hz views. */
 export function useRows(view: string): readonly Row[] {
   const version = useStore(liveStore, ({ views }) => views.get(view)?.version ?? -1);
   return useMemo(
@@ -81,24 +84,24 @@ export function useClientsInfo(): Partial<ClientsViewInfo> | null {
   return useInfo("clients", isObject);
 }
 
-/** `info` of the view of transactions; null until the coordinators were asked. */
+/** `info` of the transactions view; null until the coordinators have been polled. */
 export function useTransactionsInfo(): TransactionsViewInfo | null {
   return useInfo("transactions", isTransactionsInfo);
 }
 
-/** The server's time in whole seconds, for ages that grow without news; it stands while the view is paused. */
+/** The server's time, rounded down to seconds, for displaying ages. It stops while the view is paused. */
 export function useServerSecond(): number {
   return useStore(liveStore, () => Math.floor(serverNow() / 1_000) * 1_000);
 }
 
-/** `info` of a view as long as it is what is expected. Renders again when it changed. */
+/** A view's `info`, or null if it fails the type guard. */
 function useInfo<T>(view: string, is: (info: unknown) => info is T): T | null {
   useStore(liveStore, ({ views }) => views.get(view)?.infoVersion ?? -1);
   const info: unknown = liveStore.getState().views.get(view)?.info;
   return is(info) ? info : null;
 }
 
-// Our gateway is the only writer of `info`, so one telling field is proof enough.
+// Only the gateway writes `info`, so checking distinctive fields is enough.
 function isClusterInfo(info: unknown): info is ClusterInfo {
   return isObject(info) && "verdict" in info && "counts" in info;
 }
@@ -115,25 +118,24 @@ function isObject(info: unknown): info is object {
   return typeof info === "object" && info !== null;
 }
 
-/** The events kept, oldest first; a new array when one came. */
+/** The retained events, oldest first. The array changes when an event arrives. */
 export function useEvents(): readonly ViewEvent[] {
   const total = useStore(liveStore, (state) => state.eventTotal);
   return useMemo(() => (total < 0 ? [] : [...eventLog.items]), [total]);
 }
 
-/** Whether the page is connected; where it was refused, why. */
 export function useLinkState(): LinkState {
   return useStore(liveStore, ({ link }) => link);
 }
 
-/** What the data-age dot says, before the age itself is looked at. */
+/** The state of the freshness indicator, without regard to the age of the data. */
 export function useFreshness(): "live" | "paused" | "stale" | "connecting" {
   return useStore(liveStore, ({ paused, link }) =>
     paused ? "paused" : link.state === "open" ? "live" : link.state === "connecting" ? "connecting" : "stale",
   );
 }
 
-/** Milliseconds since a node was heard, as of the last clock frame; null where the gateway does not say. */
+/** Milliseconds since the gateway's last contact with a node, as of the last clock frame; null if unknown. */
 export function useNodeAge(node: number): number | null {
   return useStore(liveStore, ({ ages }) => ages.get(node) ?? null);
 }

@@ -3,27 +3,29 @@ import type { ClusterView, ViewFrame } from "@vitrine/api";
 import { createStore } from "zustand/vanilla";
 import { eventLog } from "./event-log.ts";
 
-/** The line to the gateway. `refused`: it will not get better by waiting (no session, foreign origin). */
+/**
+ * The state of the gateway connection. `refused` is not retriable: there is no session, or the origin is not allowed.
+ */
 export type LinkState =
   | { readonly state: "connecting" | "open" | "lost" }
   | { readonly state: "refused"; readonly detail: string };
 
 /**
- * What components select from. The views are changed in place by the reducer, with a version per row, per list and per
- * info; only `flush` rises per flush, so that one comparison of a number per selector is all that a tick costs.
+ * The state that components select from. The reducer updates views in place and versions each row, key list and `info`,
+ * so a flush costs one number comparison per selector.
  */
 export interface LiveState {
   readonly flush: number;
   readonly link: LinkState;
   readonly paused: boolean;
   readonly views: ReadonlyMap<string, ClusterView>;
-  /** Milliseconds since each node was last heard by the gateway, at the last clock frame. */
+  /** Milliseconds since the gateway's last contact with each node, as of the last clock frame. */
   readonly ages: ReadonlyMap<number, number>;
   readonly eventTotal: number;
 }
 
 const views = new Map<string, ClusterView>();
-const maxViews = 64; // as many as one socket may hold; the view used longest ago is forgotten
+const maxViews = 64; // the limit of one connection; the oldest view is evicted
 
 export const liveStore = createStore<LiveState>(() => ({
   flush: 0,
@@ -34,13 +36,13 @@ export const liveStore = createStore<LiveState>(() => ({
   eventTotal: 0,
 }));
 
-/** A frame of the view `name`, as it came. */
+/** A frame with the name of its view. */
 export interface TaggedFrame {
   readonly view: string;
   readonly frame: ViewFrame | { readonly t: "restart" };
 }
 
-/** The state of a view, made at its first use. */
+/** Returns a view's state, creating it on first use. */
 export function viewState(name: string): ClusterView | null {
   const known = views.get(name);
   if (known) return known;
@@ -59,7 +61,7 @@ export function forgetView(name: string): void {
   views.delete(name);
 }
 
-/** Folds frames in order. A hole in their numbers is the client's affair: it subscribes again, and a snap follows. */
+/** Applies frames in order. The socket handles sequence gaps by resubscribing, which yields a new snapshot. */
 export function foldFrames(frames: readonly TaggedFrame[]): void {
   for (const { view: name, frame } of frames) {
     const view = viewState(name);
@@ -76,7 +78,7 @@ export function foldFrames(frames: readonly TaggedFrame[]): void {
   }
 }
 
-/** Tells the components: once per flush, not once per frame. */
+/** Notifies the components. Called once per flush, not per frame. */
 export function publish(change: Partial<Pick<LiveState, "link" | "paused" | "ages">> = {}): void {
   liveStore.setState((state) => ({ ...change, flush: state.flush + 1, eventTotal: eventLog.total }));
 }

@@ -1,6 +1,6 @@
 import type { TailRecord as ClientRecord } from "@vitrine/live-client";
 
-/** A record of a tail with its partition. Payloads stay text: what was written is what is read, digit for digit. */
+/** A tailed record with its partition. Keys and values stay text, so numbers keep their precision. */
 export interface TailRecord extends ClientRecord {
   readonly partition: number;
 }

@@ -14,7 +14,7 @@ export class TailRing {
     return this.#items;
   }
 
-  /** Records that fell off the old end. */
+  /** The number of evicted records. */
   get dropped(): number {
     return this.#dropped;
   }
@@ -23,7 +23,7 @@ export class TailRing {
     return this.#byKey.get(key);
   }
 
-  /** Appends what is not known yet: after a reconnect the server may repeat the last batch. */
+  /** Ignores duplicates, because the server can repeat the last batch after a reconnect. */
   add(records: readonly TailRecord[]): void {
     for (const record of records) {
       const key = recordKey(record);
@@ -39,8 +39,8 @@ export class TailRing {
   }
 
   /**
-   * Puts records of different partitions into the order of their times, from the place on that is given; those of one partition stay in the order of their
-   * offsets. Leaders answer one after the other, each with all that it has.
+   * Merges partitions by timestamp, starting at index `from` and preserving offset order within each partition. Records
+   * arrive grouped by leader, not by time.
    */
   mergeByTime(from = 0): void {
     const partitions = new Map<number, TailRecord[]>();
@@ -49,7 +49,7 @@ export class TailRing {
       if (known) known.push(record);
       else partitions.set(record.partition, [record]);
     }
-    // Times may go back within a partition: the latest so far counts.
+    // Timestamps can decrease within a partition, so sort by their running maximum.
     const timed = [...partitions.values()].flatMap((records) => {
       let latestMs = -Infinity;
       return records.map((record) => ({ record, atMs: (latestMs = Math.max(latestMs, record.timestampMs)) }));
@@ -57,7 +57,7 @@ export class TailRing {
     for (const { record } of timed.sort((a, b) => a.atMs - b.atMs)) this.#items.push(record);
   }
 
-  /** The log has others at these offsets now, or none: those of the partition from `from` on are taken out. */
+  /** Removes a partition's records from offset `from` on, after a log truncation. */
   undo(partition: number, from: number): void {
     const gone = (record: TailRecord) => record.partition === partition && record.offset >= from;
     for (const record of this.#items) if (gone(record)) this.#byKey.delete(recordKey(record));

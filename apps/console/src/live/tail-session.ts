@@ -27,7 +27,7 @@ export interface TailState {
   readonly problem: Problem | null;
 }
 
-/** Records per page while reading history: enough to read, little enough not to rush past. */
+/** Records per page of history. */
 const pageRecords = 500;
 const pageBytes = 4 * 1_048_576;
 const gapsKept = 20;
@@ -48,7 +48,7 @@ export class TailSession {
   #handle: RecordsHandle | null = null;
   /** Where merged history continues. */
   #cursor: string | null = null;
-  /** It begins at the end or shortly before it, and is to be live without a word. */
+  /** The session starts at or near the log end, so it does not pause between pages. */
   readonly #beginsNearEnd: boolean;
   #state: TailState = { version: 0, status: "opening", records: [], dropped: 0, gaps: [], problem: null };
   #gaps: string[] = [];
@@ -56,7 +56,7 @@ export class TailSession {
   #problem: Problem | null = null;
   #granted = pageRecords;
   #flushTimer: ReturnType<typeof setTimeout> | null = null;
-  /** Records that were on the page when it was live last; null: it never was. */
+  /** The total record count at the last live flush; null before the first. */
   #shownLive: number | null = null;
 
   constructor(request: TailRequest) {
@@ -136,7 +136,7 @@ export class TailSession {
     return this.#state;
   }
 
-  /** A record that is still held. */
+  /** Undefined if the record is not in the buffer. */
   record(key: string): TailRecord | undefined {
     return this.#ring.get(key);
   }
@@ -170,7 +170,7 @@ export class TailSession {
   #onRecords(records: readonly TailRecord[], bytes: number): void {
     this.#ring.add(records);
     this.#granted -= records.length;
-    // Live: the window is topped up after the records were taken. History: the person asks for the next page.
+    // A live tail replenishes its credit. History waits for the user to request the next page.
     if (this.#status === "live" || this.#beginsNearEnd) this.#grant(records.length, bytes);
     else if (this.#granted <= 0) this.#status = "full";
     this.#schedule();
@@ -201,7 +201,7 @@ export class TailSession {
   }
 
   #flush(): void {
-    // What was live on the page does not move any more.
+    // Records that were already shown live keep their order.
     this.#ring.mergeByTime(this.#shownLive === null ? 0 : Math.max(0, this.#shownLive - this.#ring.dropped));
     if (this.#status === "live") this.#shownLive = this.#ring.items.length + this.#ring.dropped;
     this.#state = {

@@ -20,10 +20,10 @@ export const trafficRequirement: Requirement = [
 ];
 const partitions = 6;
 const recordsPerSecond = 120;
-/** Of the slow group: it falls behind before one's eyes. */
+/** Half the produce rate, so that the slow group's lag grows visibly. */
 const slowPerSecond = 60;
 const tickMs = 250;
-/** After a pause, as of a sleeping laptop, nothing is made up for. */
+/** Limits the burst after a pause, such as a suspended laptop. */
 const batchMax = 500;
 /** A group can be deleted only when its member has left; another page may keep it in use. */
 const deleteAttempts = 30;
@@ -32,7 +32,7 @@ const deleteBackoffMs = 500;
 export interface TrafficState {
   readonly running: boolean;
   readonly written: number;
-  /** Why it ended by itself. */
+  /** The error that stopped the traffic. */
   readonly fault: string | null;
 }
 
@@ -79,13 +79,13 @@ class TrafficMaker {
     this.#groups = [];
     const socket = this.#socket;
     this.#socket = null;
-    // The members say goodbye first.
+    // Gives the members time to leave their groups.
     setTimeout(() => socket?.stop(), 1_000);
     trafficStore.setState({ running: false });
     if (hasJoined) for (const group of trafficGroups) void deleteDemoGroup(group);
   }
 
-  /** A hidden tab is called less often: what is due counts, not the ticks. */
+  /** The batch size follows the elapsed time, because timers are throttled in a hidden tab. */
   async #write(): Promise<void> {
     if (this.#isWriting) return;
     const now = performance.now();
@@ -97,7 +97,7 @@ class TrafficMaker {
       await liveHttp.produce(trafficTopic, JSON.stringify(Array.from({ length: due }, () => orderOf(this.#next++))));
       trafficStore.setState(({ written }) => ({ written: written + due }));
     } catch (error) {
-      // A broker that was killed is part of the show; a topic that was deleted ends it.
+      // Traffic continues through broker failures, but stops if the topic is deleted.
       if (explain(error).title === "Unknown topic or partition") this.#end(error);
     } finally {
       this.#isWriting = false;
@@ -110,7 +110,7 @@ class TrafficMaker {
   }
 }
 
-/** Left behind, a demo group would be reported as stopped. One with offsets in another topic is not only ours. */
+/** Deletes a demo group, which would otherwise be reported as stopped, unless it has offsets in other topics. */
 async function deleteDemoGroup(group: string): Promise<void> {
   for (let attempt = 0; attempt < deleteAttempts; attempt++) {
     await new Promise((resume) => setTimeout(resume, deleteBackoffMs));

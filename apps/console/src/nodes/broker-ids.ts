@@ -3,7 +3,7 @@ import { useMemo } from "react";
 import { useRowKeys } from "../live/selectors.ts";
 import { liveStore } from "../live/store.ts";
 
-/** Nodes that are brokers, in order. Roles do not change while a process lives, so reading them when the list changes is enough. */
+/** The sorted broker ids. A process never changes its roles, so they are read only when the node list changes. */
 export function useBrokerIds(): readonly string[] {
   const keys = useRowKeys("cluster");
   return useMemo(() => {

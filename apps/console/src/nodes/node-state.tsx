@@ -55,7 +55,6 @@ const looks: Record<NodeState, { tone: Tone; icon: LucideIcon; label: string; me
   },
 };
 
-/** The state of a node in a shape, a word and a colour. */
 export function NodeStateBadge({ state, testId, soft = true }: { state: NodeState; testId?: string; soft?: boolean }) {
   const { tone, icon, label, means } = looks[state];
   return (

@@ -6,7 +6,7 @@ import type { NodeSeries } from "../live/sampler.ts";
 import { liveStore } from "../live/store.ts";
 import { Sparkline } from "../ui/charts/sparkline.tsx";
 
-/** The last two minutes of a node's rate, redrawn when the cluster view moves (1 Hz). */
+/** The last two minutes of a node's rate, redrawn on each view update (1 Hz). */
 export function RateSparkline({
   node,
   series,
@@ -17,7 +17,7 @@ export function RateSparkline({
   colour: string | undefined;
 }) {
   useStore(liveStore, ({ views }) => views.get("cluster")?.version ?? 0);
-  // What was drawn is of today.
+  // The samples are live, so they do not belong in a historical view.
   if (useMoment() !== null) return null;
   return <Sparkline values={history.tail(nodeSeriesName(node, series), 120)} width={72} height={22} colour={colour} />;
 }

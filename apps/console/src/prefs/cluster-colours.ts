@@ -1,6 +1,6 @@
 import type { ClusterColour } from "@vitrine/core";
 
-/** Each colour as it is drawn on a page, by the theme, and in the icon of a tab, whose ground nobody knows. */
+/** Each colour as a theme token for pages, and as a fixed shade for the favicon. */
 export const colourShades: Readonly<Record<ClusterColour, { readonly token: string; readonly icon: string }>> = {
   blue: { token: "var(--g-blue)", icon: "#0b5c8f" },
   green: { token: "var(--g-green)", icon: "#00694d" },

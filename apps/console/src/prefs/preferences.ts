@@ -7,14 +7,14 @@ import type { TimeZoneChoice } from "../format/time.ts";
 export type Theme = "system" | "light" | "dark";
 export type Density = "compact" | "comfortable";
 
-/** What a person chose for this browser. Nothing secret: the session lives in a cookie that scripts cannot read. */
+/** The user's preferences in this browser. They contain no secrets: the session is an HttpOnly cookie. */
 export interface Preferences {
   readonly theme: Theme;
   readonly density: Density;
   readonly zone: TimeZoneChoice;
   /** Single-key shortcuts (Space, `/`, `g` + letter), WCAG 2.1.4: they can be switched off. */
   readonly shortcuts: boolean;
-  /** Colour of the cluster in this browser; null: the one that it has for everybody. */
+  /** Overrides the cluster's shared colour in this browser, unless null. */
   readonly colour: ClusterColour | null;
 }
 
@@ -28,7 +28,7 @@ export const defaultPreferences: Preferences = {
 
 const storageKey = "vitrine.preferences";
 
-/** Reads what was stored, field by field: what is missing or of another shape falls back to the default. */
+/** Missing and invalid fields fall back to their defaults. */
 export function parsePreferences(text: string | null): Preferences {
   if (text === null) return defaultPreferences;
   let stored: unknown;
@@ -48,7 +48,7 @@ export function parsePreferences(text: string | null): Preferences {
   };
 }
 
-/** Earlier versions kept the number of a colour, 0 also where nobody had chosen. */
+/** Earlier versions stored a colour index, with 0 as the default. */
 function colourOf(stored: unknown): ClusterColour | null {
   if (typeof stored === "number") return stored === 0 ? null : (CLUSTER_COLOURS[stored] ?? null);
   return CLUSTER_COLOURS.find((colour) => colour === stored) ?? null;
@@ -69,28 +69,27 @@ function readStored(): Preferences {
   try {
     return parsePreferences(localStorage.getItem(storageKey));
   } catch {
-    return defaultPreferences; // storage may be forbidden; the console works without
+    return defaultPreferences; // storage may be blocked
   }
 }
 
 const preferences = createStore<Preferences>(() => readStored());
 
-/** Changes some preferences, now and for the next visit. */
+/** Applies and persists the change. */
 export function setPreferences(change: Partial<Preferences>): void {
   preferences.setState(change);
   try {
     localStorage.setItem(storageKey, JSON.stringify(preferences.getState()));
   } catch {
-    // see readStored
+    // Storage may be blocked; the change then lasts until the page is reloaded.
   }
 }
 
-/** One preference, and a new render when it changes. */
 export function usePreference<K extends keyof Preferences>(name: K): Preferences[K] {
   return useStore(preferences, (state) => state[name]);
 }
 
-/** Puts theme and density on the root element, now and whenever they change; follows the system where asked to. */
+/** Keeps the root element's theme and density in sync with the preferences and the system theme. */
 export function applyPreferences(root: HTMLElement): void {
   const dark = matchMedia("(prefers-color-scheme: dark)");
   const apply = () => {

@@ -2,17 +2,16 @@ import { sessionStore } from "../access/session.ts";
 import { userName } from "../format/principal.ts";
 import { address } from "../url/root.ts";
 
-/** A request as the curl line that makes it. */
 export interface CurlRequest {
   readonly method: string;
-  /** Path and query, as the unversioned API has it. */
+  /** Path and query, without the `/v1` prefix. */
   readonly path: string;
   readonly json?: unknown;
-  /** JSON that is already text: it goes out as it stands, so that no digit changes. */
+  /** Serialized JSON, sent verbatim so that numbers keep their precision. */
   readonly jsonText?: string;
   readonly data?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** The answer comes piece by piece: each is shown as it comes. */
+  /** The response is streamed, so curl must not buffer it. */
   readonly streams?: boolean;
   /** Process control needs the start-up token even on loopback. */
   readonly token?: boolean;
@@ -30,7 +29,7 @@ export function curl(request: CurlRequest, base: string = address || "http://127
   if (request.method !== usual) parts.push("-X", request.method);
   parts.push(...securityOptions(request, base));
   for (const [name, value] of Object.entries(request.headers ?? {})) parts.push("-H", quote(`${name}: ${value}`));
-  // Every route takes it for JSON; `--json` needs curl 7.82.
+  // Every route parses `-d` as JSON; `--json` needs curl 7.82.
   if (json !== undefined) parts.push("-d", quote(json));
   else if (request.data !== undefined) parts.push("--data-binary", quote(request.data));
   parts.push(quoteWhereNeeded(`${base}${request.path}`));

@@ -2,7 +2,7 @@ import { curl } from "./curl.ts";
 import { foundPath, type Search, searchLines } from "./search-records.ts";
 
 const ndjson = { "Content-Type": "application/x-ndjson" };
-const fewCharacters = 262_144; // what a person edits, or pastes into a shell
+const fewCharacters = 262_144; // the limit for editing, or for pasting into a shell
 
 /**
  * All matches of a search as envelope lines, oldest first, for producing again. Timestamps are removed, so that
@@ -13,7 +13,7 @@ export async function* foundEnvelopes(search: Search, signal: AbortSignal): Asyn
     yield lines.map((line) => line.replace(/^\{"timestamp":-?\d+,/, "{"));
 }
 
-/** The same at once; null where that is more than a person wants to see. */
+/** Collects all matches; null if they exceed the size limit. */
 export async function fewEnvelopes(search: Search, signal: AbortSignal): Promise<readonly string[] | null> {
   const envelopes: string[] = [];
   let characters = 0;
@@ -25,18 +25,18 @@ export async function fewEnvelopes(search: Search, signal: AbortSignal): Promise
   return envelopes;
 }
 
-/** One curl reads what the other writes. */
+/** A shell pipeline that produces the matches of a search to `target`. */
 export function sendLine(search: Search, target: string): string {
   const found = curl({ method: "GET", path: foundPath(search, "ndjson") });
   return `${found} | ${curl({ method: "POST", path: recordsPath(target), headers: ndjson }).replace("curl", "curl -T -")}`;
 }
 
-/** Writes envelopes that stand in a file; `-` is what comes from before. */
+/** The command that produces the envelopes in a file; `-` is standard input. */
 export function writeLine(target: string, file: string): string {
   return curl({ method: "POST", path: recordsPath(target), headers: ndjson, data: `@${file}` });
 }
 
-/** A command that has the records in itself, to be run elsewhere; where they are many, one that reads them. */
+/** A command with the records inline. If they are too large, it is a pipeline that reads them instead. */
 export async function wholeLine(search: Search, signal: AbortSignal): Promise<string> {
   const envelopes = await fewEnvelopes(search, signal);
   if (envelopes === null) return sendLine(search, search.topic);

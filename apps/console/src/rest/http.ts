@@ -4,16 +4,16 @@ import { sessionFetch } from "../access/session.ts";
 import { momentStore, pastReason } from "../live/moment.ts";
 import { root } from "../url/root.ts";
 
-/** Longer than the 30 s for which the server itself waits by default, so that its reason arrives and not our impatience. */
+/** Longer than the server's default timeout of 30 s, so that the server's error arrives first. */
 const timeoutMs = 40_000;
 
-/** The REST interface at this page's own origin; the session cookie goes along by itself. It knows only the present. */
+/** A REST client for the page's origin, authenticated by the session cookie. It ignores historical views. */
 export const liveHttp = new HttpClient({ baseUrl: root, timeoutMs, fetch: sessionFetch });
 
-/** The same for what pages show and do: while they show the past, reads are of then and nothing is changed. */
+/** The REST client for pages. In a historical view, it reads at that time and rejects writes. */
 export const http = new HttpClient({ baseUrl: root, timeoutMs, fetch: fetchOfMoment });
 
-/** Reads that take `at`; the rest of a path that is matched is its query. */
+/** The routes that accept `at`. */
 const readsOfPast = /\/v1\/(cluster|brokers(\/\d+)?|topics(\/[^/?]+(\/config)?)?)(\?|$)/;
 
 function fetchOfMoment(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {

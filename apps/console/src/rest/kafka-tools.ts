@@ -4,7 +4,7 @@
  */
 import { currentUser } from "../access/session.ts";
 
-/** Whose settings: `{ type: "topics", name: "orders" }`; brokers without a name are all of them. */
+/** A config resource. Without `name`, it is the default for all entities of the type. */
 interface Entity {
   readonly type: "topics" | "brokers" | "groups";
   readonly name?: string;
@@ -20,12 +20,12 @@ export function connectionOptions(servers: string): string {
   return `--bootstrap-server ${servers || "localhost:9092"}${credentials}`;
 }
 
-/** A word for a shell: quoted where something in it is special. */
+/** Quotes a shell argument if necessary. */
 export function shellWord(text: string): string {
   return /^[A-Za-z0-9_.:@=,/+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-/** `kafka-configs.sh --alter`; null takes a setting away. */
+/** `kafka-configs.sh --alter`; a null value deletes the config. */
 export function kafkaConfigs(
   servers: string,
   { type, name }: Entity,
@@ -45,7 +45,7 @@ export function kafkaConfigs(
   ]);
 }
 
-/** Topics by name; the tool takes a regular expression. */
+/** The tool takes a regular expression, so the names are escaped. */
 export function kafkaDeleteTopics(servers: string, topics: readonly string[]): string {
   return tool("topics", servers, ["--delete", "--topic", shellWord(topicPattern(topics))]);
 }
@@ -71,7 +71,7 @@ export function kafkaCreateTopic(
   ]);
 }
 
-/** `before` -1: all that is committed. The tool reads a file; bash makes one of what is in the brackets. */
+/** A `before` of -1 means the high watermark. The tool needs a file, which bash's process substitution provides. */
 export function kafkaDeleteRecords(
   servers: string,
   records: readonly { readonly topic: string; readonly partition: number; readonly before: number }[],

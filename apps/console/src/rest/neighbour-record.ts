@@ -14,8 +14,8 @@ export async function recordAfter({ offset, ...place }: Place): Promise<TailReco
 }
 
 /**
- * The record before a place in its partition; null where it is the first. Nearly always it has the offset below; compaction and transactions leave gaps,
- * which are crossed in steps that grow.
+ * The previous record in the partition; null if there is none. Compaction and transactions leave offset gaps, so the
+ * search goes back in growing steps.
  */
 export async function recordBefore({ offset, ...place }: Place): Promise<TailRecord | null> {
   for (let until = offset, step = 1; until > 0; step *= 4) {
@@ -27,7 +27,7 @@ export async function recordBefore({ offset, ...place }: Place): Promise<TailRec
   return null;
 }
 
-/** An answer has a bound in bytes, so there may be more behind it. */
+/** Responses are limited in size, so the range can take several requests. */
 async function lastBetween({ offset, ...place }: Place, until: number): Promise<TailRecord | null> {
   let last: TailRecord | null = null;
   for (let next = offset; next < until;) {

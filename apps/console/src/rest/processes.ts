@@ -5,7 +5,7 @@ export function processKind(node: Pick<NodeFields, "roles">): "broker" | "contro
   return node.roles.includes("broker") ? "broker" : "controller";
 }
 
-/** Where a node's process is controlled, for the curl line. */
+/** The path of a process action, for the curl command. */
 export function processPath(node: Pick<NodeFields, "id" | "roles">, verb: ProcessAction): string {
   return `/${processKind(node)}s/${node.id}/${verb}`;
 }

@@ -1,7 +1,9 @@
 import { QueryClient } from "@tanstack/react-query";
 import { ProblemError } from "@vitrine/live-client";
 
-/** REST reads are few: the live views carry what moves. A read is repeated only where the server says that it may help. */
+/**
+ * Live views carry the changing data, so REST reads are cached. Only network errors and retriable problems are retried.
+ */
 export const queryClient = new QueryClient({
   defaultOptions: {
     queries: {

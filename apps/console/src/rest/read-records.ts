@@ -15,10 +15,10 @@ export async function readRecords({
   topic: string;
   partition: number;
   offset: number;
-  /** The first offset not wanted. */
+  /** The exclusive end offset. */
   until?: number;
   limit: number;
-  /** Begins at the start of the log where that is behind `offset`, instead of failing. */
+  /** Starts at the log start offset, instead of failing, if `offset` is below it. */
   clamp?: boolean;
   signal: AbortSignal;
 }): Promise<TailRecord[]> {

@@ -15,7 +15,7 @@ export async function nextOfKey(
   const path = `/topics/${encodeURIComponent(topic)}/partitions/${partition}/records`;
   const order = direction === "back" ? "newest" : "oldest";
   let cursor = `${partition}:${direction === "back" ? offset : offset + 1}`;
-  // A page without records has looked for as long as one may.
+  // An empty page can mean that the scan reached its time limit.
   for (;;) {
     const page = await http.json<ReadReply>("GET", path, { query: { key, order, limit: 1, cursor }, signal });
     const found = page.records[0];

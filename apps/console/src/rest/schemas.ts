@@ -53,7 +53,7 @@ export interface SchemaCheck {
   readonly messages: readonly string[];
 }
 
-/** Whether it may become the next version, with a sentence for each hindrance. */
+/** Checks whether a schema is compatible with the subject. Returns one message per incompatibility. */
 export function checkSchema(subject: string, body: SchemaBody): Promise<SchemaCheck> {
   const path = `${registry}/compatibility/subjects/${encodeURIComponent(subject)}/versions`;
   return http.json("POST", path, { json: body, query: { verbose: "true" } });
@@ -68,10 +68,10 @@ export function registerSchema(subject: string, body: SchemaBody): Promise<{ rea
 }
 
 export interface DecodedPart {
-  /** null: it names none, or `fault` explains why it was not decoded. */
+  /** Null if the part has no schema or could not be decoded. */
   readonly schema: NonNullable<ReadRecord["schema"]> | null;
   readonly fault: string | null;
-  /** As JSON, with all its digits. */
+  /** JSON text, so that numbers keep their precision. */
   readonly text: string;
 }
 
@@ -98,12 +98,12 @@ export function schemaHeaderName(part: RecordPart): string {
   return `__${part}_schema_id`;
 }
 
-/** As `/encode` takes it. An id is unique only within its context. */
+/** Identifies a schema for `/encode`. An id is unique only within its context. */
 export function schemaSelector({ id, subject, version }: Pick<SchemaVersion, "id" | "subject" | "version">): string {
   return subject.startsWith(":.") ? `${subject}:${version}` : String(id);
 }
 
-const itemsMax = 1_000; // of one request
+const itemsMax = 1_000; // per request
 
 /** A key or value and its record's schema id header, both in base64. */
 export interface StoredBytes {
@@ -111,7 +111,9 @@ export interface StoredBytes {
   readonly header: string | null;
 }
 
-/** As text for editing. Without a header, only what begins with a 0 or a 1 can name a schema. */
+/**
+ * Decodes keys or values for editing. Only those with a schema id header or magic byte 0 or 1 are sent to the server.
+ */
 export async function decodeForEdit(
   topic: string,
   part: RecordPart,

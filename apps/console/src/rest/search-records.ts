@@ -5,19 +5,19 @@ import type { TailRecord } from "../live/tail-record.ts";
 import { root } from "../url/root.ts";
 import { textLines } from "./text-lines.ts";
 
-/** How far a search is, as the server says it between the records. */
+/** The progress report that the server sends between records. */
 export interface SearchProgress {
   readonly state: "looking" | "done" | "limit" | "failed";
-  /** Offsets looked at, of all there are. */
+  /** Offsets scanned so far, out of `total`. */
   readonly looked: number;
   readonly total: number;
-  /** Of those that cannot be read, because a batch there is damaged. */
+  /** Offsets skipped because of corrupt batches. */
   readonly skipped: number;
-  /** Of those for which an index knew where the key is. */
+  /** Offsets covered by the key index. */
   readonly indexed: number;
   /** Records whose fields the filter did not see, because decoding ran out of time. */
   readonly undecoded?: number;
-  /** Cursor to go on with. */
+  /** The cursor at which the search resumes. */
   readonly next: string;
   /** Where the searched range ends in each partition. */
   readonly end: string;
@@ -39,7 +39,7 @@ export interface SearchRange {
 export interface Search extends SearchRange {
   readonly topic: string;
   readonly filter: string;
-  /** Only these, as `formatRecordPlaces` writes them. */
+  /** Restricts the search to these offsets, in the format of the `records` parameter. */
   readonly places?: string;
   /** `end` of the first response: records written since then do not match. */
   readonly end?: string;
@@ -51,7 +51,7 @@ export interface SearchPage {
   readonly order: "newest" | "oldest";
   /** `next` of the page before; null: the first. */
   readonly cursor: string | null;
-  /** Longer values are cut. */
+  /** Longer values are truncated. */
   readonly previewBytes: number;
 }
 
@@ -60,7 +60,7 @@ export interface SearchListener {
   progress(progress: SearchProgress): void;
 }
 
-/** What every proxy on the way accepts. */
+/** A URL length that common proxies accept. */
 export const addressCharacters = 6_000;
 
 /** Parameters that are always short. */
@@ -78,11 +78,11 @@ function pathOf({ topic }: Search, terms: readonly string[]): string {
   return `/topics/${encodeURIComponent(topic)}/search?${terms.join("&")}`;
 }
 
-/** Address of a search from its beginning, for curl and links. The `end` of hundreds of partitions does not fit. */
+/** The URL of a search, for curl and links. It omits an `end` that is too long, as with hundreds of partitions. */
 export function searchPath(search: Search): string {
   const { filter, places, end } = search;
   return pathOf(search, [
-    // As they are: a percent sign for each comma would make them twice as long.
+    // Not percent-encoded, which would double the length.
     ...(places === undefined ? [] : [`records=${places}`]),
     ...(filter === "" && places !== undefined ? [] : [String(new URLSearchParams({ filter }))]),
     ...queryOf(search),
@@ -90,12 +90,12 @@ export function searchPath(search: Search): string {
   ]);
 }
 
-/** Address of all that a search finds, as a file: the oldest first. Rows are decoded; envelopes keep their bytes. */
+/** The URL that downloads all matches, oldest first. CSV rows are decoded; NDJSON envelopes keep their bytes. */
 export function foundPath(search: Search, kind: "ndjson" | "csv"): string {
   return `${searchPath(search)}&order=oldest&download=${kind}${kind === "csv" ? "&value_format=schema" : ""}`;
 }
 
-/** The lines of a search's response. A POST, because cursors of thousands of partitions are too long for an address. */
+/** The lines of a search response. It uses POST, because a cursor for thousands of partitions is too long for a URL. */
 export async function* searchLines(
   search: Search,
   { terms, cursor }: { readonly terms: string; readonly cursor: string | null },
@@ -112,7 +112,7 @@ export async function* searchLines(
   yield* textLines(response.body);
 }
 
-/** Searches a topic on the server. Resolves when it has ended; rejects with the problem when it was refused. */
+/** Resolves when the search ends. Throws a `ProblemError` if the server rejects it. */
 export async function searchRecords(
   search: Search,
   { order, cursor, previewBytes }: SearchPage,

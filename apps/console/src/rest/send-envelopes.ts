@@ -1,14 +1,14 @@
 import type { Problem } from "@vitrine/api";
 import { http } from "./http.ts";
 
-/** What goes in one request. */
+/** The limits of one request. */
 const batchRecords = 1_000;
 const batchCharacters = 1_000_000;
 
 export interface Sent {
   readonly written: number;
   readonly refused: number;
-  /** Why the first of them was. */
+  /** The error of the first rejected record. */
   readonly reason: string | null;
 }
 

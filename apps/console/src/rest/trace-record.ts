@@ -4,7 +4,7 @@ import { sessionFetch } from "../access/session.ts";
 import { root } from "../url/root.ts";
 import { textLines } from "./text-lines.ts";
 
-/** A stage that the record has reached; `ms` since the leader had the whole request. */
+/** A stage that the record has reached, `ms` after the leader received the request. */
 export interface TraceStage {
   readonly stage:
     | "received"
@@ -23,18 +23,16 @@ export interface TraceStage {
   readonly remote?: string;
 }
 
-/** How the trace stands. */
 export interface TraceState {
   readonly state: "waiting" | "done" | "nothing" | "moved";
   readonly offset: number;
 }
 
-/** Address of the trace, for curl. */
 export function tracePath(topic: string, partition: number): string {
   return `/topics/${encodeURIComponent(topic)}/partitions/${partition}/trace`;
 }
 
-/** Follows the next record of a partition. Resolves when that is over; rejects with the problem where it was refused. */
+/** Traces a partition's next record until the trace ends. Throws a `ProblemError` if the server rejects the request. */
 export async function traceRecord(
   { topic, partition }: { readonly topic: string; readonly partition: number },
   listener: { state(state: TraceState): void; stage(stage: TraceStage): void },

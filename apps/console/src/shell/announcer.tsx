@@ -5,7 +5,7 @@ import { summariseEvents } from "./announcement.ts";
 
 const everyMs = 5_000;
 
-/** A polite live region: elections and changes of membership in one sentence, at most every five seconds. */
+/** An ARIA live region that announces elections and membership changes, at most every five seconds. */
 export function Announcer() {
   const [text, setText] = useState("");
   useEffect(() => {
@@ -14,7 +14,7 @@ export function Announcer() {
     const timer = setInterval(() => {
       const fresh = eventLog.since(seen);
       seen = eventLog.total;
-      // A new connection replays events from before the page was opened: those are history, not news.
+      // A new connection replays earlier events, which must not be announced.
       const openedTs = serverNow() - (performance.now() - openedAt);
       const sentence = summariseEvents(fresh.filter(({ ts }) => ts >= openedTs).map(({ e }) => e));
       if (sentence !== null) setText(sentence);

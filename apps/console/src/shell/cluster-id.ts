@@ -1,6 +1,6 @@
 import { useParams } from "@tanstack/react-router";
 
-/** The cluster of the present route: `/c/:id/...`. */
+/** The cluster id of the current route, `/c/:id/...`. */
 export function useClusterId(): string {
   return useParams({ from: "/c/$id" }).id;
 }

@@ -32,14 +32,14 @@ export function useClusterMark(): ClusterMark {
   return { name: info?.name ?? here?.name ?? null, defaultName, colour: here === undefined ? (own ?? shared) : shared };
 }
 
-/** The icon in the colour of the cluster, as the address of an image. */
+/** The icon in the cluster's colour, as a data URL. */
 export function clusterIcon(colour: ClusterColour | null): string {
   const fill = colourShades[colour ?? "blue"].icon;
   const svg = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32"><rect width="32" height="32" rx="7" fill="${fill}"/><path d="M7 8h18v16H7z" fill="none" stroke="#fff" stroke-opacity=".8" stroke-width="2"/><path d="M11 21v-5M16 21v-9M21 21v-7" stroke="#fff" stroke-width="3" stroke-linecap="round"/></svg>`;
   return `data:image/svg+xml,${encodeURIComponent(svg)}`;
 }
 
-/** The icon of the tab has the colour of the cluster. */
+/** Sets the favicon to the cluster's colour. */
 export function useMarkedTab(): void {
   const { colour } = useClusterMark();
   useEffect(() => {

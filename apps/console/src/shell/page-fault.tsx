@@ -7,7 +7,7 @@ import { useLinkState } from "../live/selectors.ts";
 import { Button } from "../ui/button.tsx";
 import { EmptyState } from "../ui/empty-state.tsx";
 
-/** A page that was loaded a moment ago would fail again for the same reason. */
+/** Prevents a reload loop: a page that has just loaded would fail again. */
 const reloadAfterMs = 10_000;
 
 /**
@@ -26,7 +26,7 @@ export function laterPage<Name extends string>(load: () => Promise<Readonly<Reco
   );
 }
 
-/** In the place of a page whose script has not come yet. */
+/** Shown while a page's script loads. */
 export function PagePending() {
   return (
     <p role="status" className="flex items-center gap-3 py-4 text-ink-3" data-testid="page-pending">
@@ -36,7 +36,7 @@ export function PagePending() {
   );
 }
 
-/** In the place of a page whose script did not come. It opens by itself once the gateway answers. */
+/** Shown if a page's script failed to load. Reloads automatically when the gateway responds. */
 function AbsentPage() {
   const { state } = useLinkState();
   const wasLost = useRef(false);
@@ -58,7 +58,7 @@ function AbsentPage() {
   );
 }
 
-/** In the place of a page that failed while it was shown. */
+/** Shown if a page throws while rendering. */
 export function PageFault({ error }: ErrorComponentProps) {
   return (
     <EmptyState
@@ -72,7 +72,7 @@ export function PageFault({ error }: ErrorComponentProps) {
   );
 }
 
-/** Without a gateway a reload would end on the browser's own page. */
+/** Reloading while the gateway is down would show the browser's error page. */
 async function reloadIfServed(): Promise<void> {
   const answer = await fetch(location.href, { headers: { accept: "text/html" } }).catch(() => null);
   if (answer?.ok === true) location.reload();

@@ -11,7 +11,7 @@ interface PageProps {
   children: ReactNode;
 }
 
-/** The head of a page: title, one line of facts, actions on the right. Sets the document's title. */
+/** A page with its header: title, summary and actions. Sets the document's title. */
 export function Page({
   title,
   documentTitle = typeof title === "string" ? title : "",

@@ -139,7 +139,7 @@ function PaletteBody({ onClose, onAct }: { onClose: () => void; onAct: (act: Pro
   );
 }
 
-/** What can be done to the processes as they are when the palette opens; each asks first, with its preflight. */
+/** The process actions available when the palette opens. Each opens the preflight dialog. */
 function useProcessCommands(onAct: (act: ProcessAct) => void): Command[] {
   const nodes = useRowKeys("cluster");
   const processControl = useClusterInfo()?.process_control ?? false;

@@ -22,7 +22,7 @@ import { TopBar } from "./top-bar.tsx";
 
 const PastBand = lazy(() => import("../features/past/past-band.tsx"));
 
-/** Pages of which the past knows nothing, and what is missing there. */
+/** Pages that are unavailable in historical views, with the name of their data. */
 const unkeptPages: ReadonlyMap<string, string> = new Map([
   ["groups", "consumer groups"],
   ["queues", "queues"],
@@ -119,7 +119,7 @@ function PermittedPage() {
   );
 }
 
-/** An URL that names another cluster (an older data directory, a mistyped id) is corrected, and says so. */
+/** Corrects a URL with another cluster's id, such as that of an old data directory, and notifies the user. */
 function useRightCluster(): void {
   const id = useClusterId();
   const real = useClusterInfo()?.cluster_id;
@@ -133,7 +133,7 @@ function useRightCluster(): void {
   }, [real, id, navigate]);
 }
 
-/** A new page starts at its top with the focus on its content, as a page load would do. */
+/** After navigation, scrolls to the top and focuses the content, like a page load. */
 function useFocusOnNavigation() {
   const ref = useRef<HTMLElement>(null);
   const path = useLocation({ select: (location) => location.pathname });

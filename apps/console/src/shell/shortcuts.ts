@@ -5,7 +5,7 @@ import { usePreference } from "../prefs/preferences.ts";
 import { useClusterId } from "./cluster-id.ts";
 import { places } from "./nav.tsx";
 
-/** What Settings lists. */
+/** Listed on the Settings page. */
 export const shortcutList: readonly { keys: string; does: string }[] = [
   { keys: "Ctrl K / \u2318 K", does: "Search and commands" },
   { keys: "Space", does: "Pause or resume live updates" },

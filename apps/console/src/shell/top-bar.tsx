@@ -20,7 +20,7 @@ import { TrafficChip } from "./traffic-chip.tsx";
 
 const UserMenu = lazy(() => import("../features/account/user-menu.tsx"));
 
-/** The bar above every page: which cluster, how old the data is, and the switches that concern everything. */
+/** The bar above every page: cluster name, data freshness and global controls. */
 export function TopBar({ onMenu, onPalette }: { onMenu: () => void; onPalette: () => void }) {
   const user = useUser();
   return (
@@ -92,7 +92,7 @@ function ClusterTag() {
   );
 }
 
-/** "live 0.2 s", "paused", "stale 12 s": from the time the last frame came, never from a timer that only looks alive. */
+/** Shows "live 0.2 s", "paused" or "stale 12 s", based on the arrival time of the last frame. */
 function DataAge() {
   const freshness = useFreshness();
   const [, setTick] = useState(0);

@@ -6,10 +6,10 @@ import { isMoment } from "../live/moment.ts";
 import type { Search } from "../url/search.ts";
 import { useViewState } from "../url/use-search.ts";
 
-/** What `?at=` is set to in order to leave the past. */
+/** The value of `?at=` that returns to the live view. */
 const now = "now";
 
-/** The moment goes along from page to page until somebody goes back to now. */
+/** Carries `?at=` from page to page until the user returns to the live view. */
 export const keepMoment: SearchMiddleware<Search> = ({ search, next }) => {
   const { at, ...rest } = next(search);
   const wanted = at ?? (isMoment(search["at"]) ? search["at"] : undefined);
@@ -22,7 +22,7 @@ export function useMomentOfAddress(): string | null {
   const queries = useQueryClient();
   const at = isMoment(search["at"]) ? search["at"] : null;
   useEffect(() => {
-    // What was read of another moment is not true of this one.
+    // Cached responses belong to the previous point in time.
     if (connection.showMoment(at))
       void queries.resetQueries({ predicate: ({ queryKey }) => queryKey[0] !== "history" });
   }, [at, queries]);

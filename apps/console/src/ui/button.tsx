@@ -33,7 +33,7 @@ function shape(size: "small" | "normal", iconOnly: boolean): string {
   return size === "small" ? "h-6 px-2 text-xs" : "h-8 px-3 text-sm";
 }
 
-/** A button that is at least 24 px high and that says why when it is disabled. */
+/** A button that is at least 24 px high. When it is disabled, a tooltip shows the reason. */
 export function Button({
   tone = "default",
   size = "normal",

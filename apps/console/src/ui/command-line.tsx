@@ -29,7 +29,7 @@ export function CommandLine({
   );
 }
 
-/** Copies a text, or one that has to be fetched first; the tick, or the cross where that failed, stays for a second and a half. */
+/** Copies text, fetching it first if necessary, and briefly shows whether that succeeded. */
 export function CopyButton({
   text,
   label = "Copy",
@@ -38,7 +38,6 @@ export function CopyButton({
 }: {
   text: string | (() => Promise<string>);
   label?: string;
-  /** Beside the icon. */
   isLabelShown?: boolean;
   testId?: string;
 }) {

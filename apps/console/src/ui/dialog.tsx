@@ -10,7 +10,7 @@ import { ModalContent } from "./modal-content.tsx";
 interface DialogProps {
   onClose: () => void;
   title: ReactNode;
-  /** One sentence under the title. */
+  /** Shown under the title. */
   description?: ReactNode;
   children: ReactNode;
   footer?: ReactNode;
@@ -48,7 +48,7 @@ export function Dialog({ onClose, title, description, children, footer, width = 
   );
 }
 
-/** A panel from the right for the detail of one thing; the page behind stays readable. */
+/** A side panel with the details of one item. */
 export function Drawer({ onClose, title, description, children, testId }: Omit<DialogProps, "footer" | "width">) {
   return (
     <Radix.Root open onOpenChange={(next) => !next && onClose()}>

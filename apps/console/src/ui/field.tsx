@@ -7,7 +7,7 @@ interface FieldText {
   error?: string | null | undefined;
 }
 
-/** A labelled control with one line of help or one sentence of error. The child gets id and aria attributes. */
+/** A labelled control with help text or an error. The child receives its id and ARIA attributes. */
 export function Field({
   label,
   help,

@@ -24,7 +24,7 @@ interface FilterProps<Value> {
   testId: string;
 }
 
-/** The search of the page: the shortcut `/` goes to it. */
+/** The page's search field, which the `/` shortcut focuses. */
 export function FilterSearch({
   label,
   placeholder = label,
@@ -49,7 +49,7 @@ export function FilterSearch({
   );
 }
 
-/** One of the options, or all: then the value is the empty text. */
+/** The empty string selects all options. */
 export function FilterSelect({
   label,
   all,
@@ -72,7 +72,6 @@ export function FilterSelect({
   );
 }
 
-/** On or off. */
 export function FilterSwitch({ label, value, onChange, testId }: FilterProps<boolean>) {
   return (
     <label className="flex min-h-6 items-center gap-2 text-sm text-ink-2">

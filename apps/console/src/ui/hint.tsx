@@ -1,7 +1,7 @@
 import { Tooltip } from "radix-ui";
 import type { ReactNode } from "react";
 
-/** A tooltip that also describes its trigger to assistive technology. Never the only place of a fact. */
+/** A tooltip that also describes its trigger to screen readers. Its information must be available elsewhere too. */
 export function Hint({ text, children }: { text: ReactNode; children: ReactNode }) {
   return (
     <Tooltip.Root delayDuration={250}>

@@ -2,7 +2,7 @@ import { ChevronDown, ChevronRight } from "lucide-react";
 import { useMemo, useState } from "react";
 import { jsonLines, jsonParts, type JsonPartKind } from "../format/json-lines.ts";
 
-/** Beyond it colours and folds cost more than they help. */
+/** Longer documents are shown as plain text, for speed. */
 const linesMax = 2_000;
 
 const colours: Record<JsonPartKind, string> = {
@@ -13,7 +13,7 @@ const colours: Record<JsonPartKind, string> = {
   other: "text-ink-3",
 };
 
-/** Indented JSON with colours, whose objects and lists fold. The text stays as it is, to its last digit. */
+/** Highlighted JSON with foldable objects and arrays. The text is shown verbatim. */
 export function JsonView({ text }: { text: string }) {
   const lines = useMemo(() => jsonLines(text), [text]);
   const [folded, setFolded] = useState<ReadonlySet<number>>(new Set());

@@ -14,7 +14,7 @@ export function ModalContent(props: ComponentProps<typeof Radix.Content>) {
       {...props}
       onCloseAutoFocus={(event) => {
         event.preventDefault();
-        // Who went to another page, or opened the next dialog, has it there.
+        // Another page or dialog has already taken the focus.
         if (document.activeElement !== document.body) return;
         const isThere = opener instanceof HTMLElement && opener !== document.body && opener.isConnected;
         (isThere ? opener : document.getElementById("main"))?.focus({ preventScroll: true });

@@ -50,7 +50,7 @@ export function Fact({
   children: ReactNode;
   testId?: string;
   hint?: string;
-  /** Left out where the page is narrow. */
+  /** Hidden on narrow screens. */
   isWide?: boolean;
 }) {
   return (

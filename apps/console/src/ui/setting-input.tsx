@@ -14,10 +14,10 @@ export function SettingInput({
   testId,
 }: {
   name: string;
-  /** As the cluster names it: boolean, int, long, list ... */
+  /** The Kafka config type, such as boolean, int, long or list. */
   type: string;
   value: string;
-  /** Absent: no sentence about a topic can be said. */
+  /** Needed to describe the value's effect. */
   topic?: TopicFacts | undefined;
   onChange: (value: string) => void;
   testId: string;

@@ -33,7 +33,7 @@ export const toneIcons: Record<Tone, LucideIcon> = {
   accent: Info,
 };
 
-/** A status: always an icon and a word. `soft` gives it a tinted ground. */
+/** A status with an icon and a label. `soft` adds a tinted background. */
 export function Status({
   tone,
   children,
@@ -65,7 +65,7 @@ export function Status({
   );
 }
 
-/** A small label without a judgement: a role, a source, a type. */
+/** A small label, such as a role, a source or a type. */
 export function Tag({ children, tone = "quiet", testId }: { children: ReactNode; tone?: Tone; testId?: string }) {
   return (
     <span

@@ -1,7 +1,7 @@
 import type { KeyboardEvent } from "react";
 import { useEffect, useRef } from "react";
 
-/** So much of the next tab is seen, which tells that there is one. */
+/** Part of the next tab stays visible, to show that there are more. */
 const peekPx = 24;
 
 /** Tabs whose selection lives in the URL; left and right move between them. The page renders the panel `panel-<id>`. */
@@ -20,7 +20,7 @@ export function TabBar<Id extends string>({
   useEffect(() => {
     const list = listRef.current;
     if (list === null) return;
-    // It tells the first size as well.
+    // The observer also fires for the initial size.
     const observer = new ResizeObserver(() => scrollToActive(list));
     observer.observe(list);
     return () => observer.disconnect();
@@ -63,7 +63,7 @@ export function TabBar<Id extends string>({
   );
 }
 
-/** Where the tabs have no room beside each other, the open one is in sight. */
+/** Keeps the active tab visible if the tabs overflow. */
 function scrollToActive(list: HTMLElement): void {
   const tab = list.querySelector("[aria-selected=true]")?.getBoundingClientRect();
   if (tab === undefined) return;

@@ -35,7 +35,7 @@ describe.each([
 ])("the %s theme", (_, selector) => {
   const theme = tokens(selector);
   const value = (name: string) => theme.get(name) ?? "#000000";
-  test("text reaches 4.5:1 on every ground (WCAG 1.4.3)", () => {
+  test("text reaches 4.5:1 on every background (WCAG 1.4.3)", () => {
     const low = texts.flatMap((text) =>
       grounds.flatMap((ground) =>
         contrast(value(text), value(ground)) < 4.5

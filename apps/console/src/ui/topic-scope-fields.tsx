@@ -13,7 +13,7 @@ export function TopicScopeFields({
   testId,
 }: {
   topics: readonly string[];
-  /** What no topic means. */
+  /** The label of the option that selects all topics. */
   all: string;
   topic: string;
   partitions: string;
@@ -31,7 +31,7 @@ export function TopicScopeFields({
         data-testid={`${testId}-topic`}
       >
         <option value="">{all}</option>
-        {/* One from an address stays, also where it is not known yet. */}
+        {/* The URL's topic stays selectable even if it is not loaded yet. */}
         <Options of={new Set(topic === "" ? topics : [topic, ...topics])} />
       </SelectField>
       {topic !== "" && (

@@ -5,23 +5,23 @@ import { InputField } from "./field.tsx";
 import { ShellLines } from "./shell-lines.tsx";
 
 interface TypedConfirmDialogProps {
-  /** What must be typed, and what that is: "topic". */
+  /** The name that the user must type; `noun` is its kind, such as "topic". */
   name: string;
   noun: string;
   title: string;
   description: string;
-  /** Words of the button. */
+  /** The confirm button's label. */
   confirm: string;
-  /** Why it is not possible yet, whatever is typed. */
+  /** Disables the confirm button with this reason, regardless of the input. */
   blocked?: string | null;
   act: { readonly isPending: boolean; mutate: () => void };
-  /** The same with curl. */
+  /** The equivalent curl command. */
   command: string;
-  /** And with Kafka's own tool, where it can. */
+  /** The equivalent Kafka CLI command. */
   kafka?: string;
   /** Ids are `<testId>-dialog`, `-typed` and `-confirm`. */
   testId: string;
-  /** The name has the focus, unless other fields come before it. */
+  /** Set to false if other fields precede the name field. */
   autoFocus?: boolean;
   children?: ReactNode;
   onClose: () => void;

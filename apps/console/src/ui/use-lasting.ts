@@ -1,6 +1,6 @@
 import { useEffect, useState } from "react";
 
-/** True once `condition` has held for `afterMs`, so that what is only late does not flash. */
+/** True once `condition` has held for `afterMs`, so that transient states do not flash. */
 export function useLasting(condition: boolean, afterMs: number): boolean {
   const [lasting, setLasting] = useState(false);
   useEffect(() => {

@@ -18,7 +18,7 @@ export function useSliding(box: RefObject<HTMLElement | null>, content: unknown)
   useLayoutEffect(() => {
     const elements = [...(box.current?.querySelectorAll<HTMLElement>("[data-slides]") ?? [])];
     const before = places.current;
-    // All are measured before the first moves.
+    // Measure all elements before animating any.
     const now = new Map(
       elements.map((element): [string, Place] => [
         element.dataset["slides"] ?? "",

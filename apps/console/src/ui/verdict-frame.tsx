@@ -45,7 +45,7 @@ export function VerdictFrame({
   );
 }
 
-/** In the place of a verdict until there is one. */
+/** Shown while the health status loads. */
 export function VerdictPending({ children }: { children: ReactNode }) {
   return (
     <section className="panel flex items-center gap-3 border-l-4 px-4 py-4 text-ink-3">

@@ -2,17 +2,17 @@ import { expect, test } from "vitest";
 import { cursorOf, parseStart, startText } from "../features/topic/messages/start-choice.ts";
 import { oneOf, parseSearch, parseSorting, stringifySearch, stringifySorting, wholeNumber } from "./search.ts";
 
-test("a view state survives the way through the URL", () => {
+test("view state round-trips through the URL", () => {
   const state = { q: "or ders&=", sort: "-size", internal: "1" };
   expect(parseSearch(stringifySearch(state))).toEqual(state);
 });
 
-test("what is empty leaves the URL clean, and a ticket never stays in it", () => {
+test("empty values and tickets are dropped from the URL", () => {
   expect(stringifySearch({ q: "", sort: undefined, internal: false })).toBe("");
   expect(parseSearch("?ticket=abc&tab=config")).toEqual({ tab: "config" });
 });
 
-test("sorting is a column with a sign; a foreign column is none", () => {
+test("a sort order is a signed column name, and unknown columns are ignored", () => {
   expect(parseSorting("-size", ["name", "size"])).toEqual({ id: "size", desc: true });
   expect(parseSorting("size", ["name", "size"])).toEqual({ id: "size", desc: false });
   expect(parseSorting("-colour", ["name", "size"])).toBeNull();
@@ -20,7 +20,7 @@ test("sorting is a column with a sign; a foreign column is none", () => {
   expect(stringifySorting(null)).toBeUndefined();
 });
 
-test("foreign values fall back", () => {
+test("invalid values fall back to defaults", () => {
   expect(oneOf("nonsense", ["partitions", "messages"])).toBe("partitions");
   expect(wholeNumber("12", { min: 0, max: 20 })).toBe(12);
   expect([

@@ -4,12 +4,12 @@
  */
 export type Search = Record<string, string>;
 
-/** `?a=1&b=x` to an object; the last of equal names wins, `ticket` never gets in. */
+/** Parses a query string. The last value of a repeated name wins, and `ticket` is dropped. */
 export function parseSearch(text: string): Search {
   return Object.fromEntries([...new URLSearchParams(text)].filter(([name]) => name !== "ticket"));
 }
 
-/** Only what is text, and not empty. */
+/** Keeps only non-empty strings. */
 export function textsOf(values: Readonly<Record<string, unknown>>): Search {
   return Object.fromEntries(
     Object.entries(values).filter(
@@ -18,7 +18,7 @@ export function textsOf(values: Readonly<Record<string, unknown>>): Search {
   );
 }
 
-/** The inverse; empty and undefined values are left out, so the default view has a clean URL. */
+/** Omits empty and undefined values, so the default view has a clean URL. */
 export function stringifySearch(search: Record<string, unknown>): string {
   const params = new URLSearchParams();
   for (const [name, value] of Object.entries(search)) {
@@ -42,7 +42,7 @@ export function parseSorting(text: string | undefined, columns: readonly string[
   return columns.includes(id) ? { id, desc } : null;
 }
 
-/** What `parseSorting` reads; undefined: the order that the page begins with. */
+/** The inverse of `parseSorting`; undefined for the page's default order. */
 export function stringifySorting(sorting: Sorting | null): string | undefined {
   return sorting === null ? undefined : `${sorting.desc ? "-" : ""}${sorting.id}`;
 }
@@ -52,7 +52,7 @@ export function oneOf<const T extends string>(text: string | undefined, allowed:
   return allowed.find((value) => value === text) ?? allowed[0];
 }
 
-/** A whole number within bounds, else null. */
+/** Null unless the text is an integer within the bounds. */
 export function wholeNumber(text: string | undefined, bounds: { min: number; max: number }): number | null {
   if (text === undefined || !/^\d{1,16}$/.test(text)) return null;
   const value = Number(text);

@@ -2,7 +2,10 @@ import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useCallback } from "react";
 import { textsOf, type Search } from "./search.ts";
 
-/** The query parameters of the present page and a way to change some: undefined removes. Replaces the history entry unless `push`. */
+/**
+ * The page's query parameters and a function that updates them; undefined removes one. An update replaces the history
+ * entry unless `push` is set.
+ */
 export function useViewState(): [
   Search,
   (change: Record<string, string | undefined>, options?: { push?: boolean }) => void,

@@ -10,7 +10,7 @@ import { InputField } from "../../ui/field.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { root } from "../../url/root.ts";
 
-/** By the URL fragment that the console or the gateway redirected to. */
+/** Notices by the URL fragment that the console or the gateway redirected to. */
 const notices: ReadonlyMap<string, string> = new Map([
   [SESSION_ENDED_HASH, "Your session has ended. Sign in again to continue."],
   ["#oidc-failed", "SSO sign-in failed. Try again, or ask an administrator to check the server's log."],

@@ -11,7 +11,7 @@ import { Drawer } from "../../ui/dialog.tsx";
 import { ShellLines } from "../../ui/shell-lines.tsx";
 import { actionTitle, asItWas, canPutBack } from "./action-labels.ts";
 
-const recreatable = 3; // lines for more would fill the drawer
+const recreatable = 3; // more commands would fill the drawer
 
 /** Details of an audit log entry: principal, source, old and new values, and how to revert it. */
 export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: () => void }) {

@@ -11,7 +11,7 @@ const change = (name: string, field: string, before: string | null, after: strin
   is_cut: false,
 });
 
-test("one line says what was done to what", () => {
+test("an entry's summary names its resources and changes", () => {
   const say = (action: string, changes: ActionChangeRow[], more = 0) => actionSentence({ action, changes, more });
   expect(say("alter-configs", [change("orders", "retention.ms", null, "5")])).toBe(
     "orders: retention.ms (none) \u2192 5",
@@ -26,7 +26,7 @@ test("one line says what was done to what", () => {
   expect(say("delete-topics", many, 4)).toBe("a, b, c and 6 more");
 });
 
-test("a deleted topic can be made again from what its action says", () => {
+test("a deleted topic can be recreated from its audit log entry", () => {
   const gone = [
     change("t", "partitions", "6", null),
     change("t", "replication factor", "3", null),
@@ -36,7 +36,7 @@ test("a deleted topic can be made again from what its action says", () => {
   expect(asItWas(gone.slice(1), "t")).toBeNull();
 });
 
-test("a browser is told by its name", () => {
+test("a user agent is shortened to the browser's name and version", () => {
   const chrome =
     "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/131.0.0.0 Safari/537.36";
   expect([chrome, "curl/8.5.0", null].map(softwareInShort)).toEqual(["Chrome 131", "curl/8.5.0", ""]);

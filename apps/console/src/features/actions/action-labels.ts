@@ -1,7 +1,7 @@
 import type { ActionChangeRow, ActionRow } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
 
-/** What was done, in a word or two: for the filter and as the title of one. */
+/** Display names of actions, for the filter and for entry titles. */
 export const actionLabels: ReadonlyMap<string, string> = new Map([
   ["create-topics", "Topics created"],
   ["delete-topics", "Topics deleted"],
@@ -69,7 +69,7 @@ function thingOf({ of, name }: ActionChangeRow): string {
   return of === "topic" ? name : `${of} ${name}`;
 }
 
-/** A browser's own description of itself is long, and all begin alike: its name and version, where it is one of the usual. */
+/** Shortens a known browser's user agent to its name and major version. */
 export function softwareInShort(software: string | null): string {
   if (software === null) return "";
   if (!software.startsWith("Mozilla/")) return software;
@@ -80,7 +80,7 @@ export function softwareInShort(software: string | null): string {
   return software;
 }
 
-/** How browsers call themselves, those first that also carry another's name. */
+/** User agent tokens. Order matters: Edge and Opera also send `Chrome`. */
 const browsers = [
   ["Edg", "Edge"],
   ["OPR", "Opera"],
@@ -89,12 +89,12 @@ const browsers = [
   ["Version", "Safari"],
 ] as const;
 
-/** A setting of a topic that can be put back to what it was before. */
+/** Whether the change is to a topic config whose previous value was recorded in full. */
 export function canPutBack(action: string, { of, is_cut: isCut }: ActionChangeRow): boolean {
   return action === "alter-configs" && of === "topic" && !isCut;
 }
 
-/** The body that makes a deleted topic again as it was, without its records; null: it is not known any more. */
+/** The request body that recreates a deleted topic with the same configuration; null if the entry is incomplete. */
 export function asItWas(
   changes: readonly ActionChangeRow[],
   topic: string,

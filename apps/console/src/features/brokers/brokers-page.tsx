@@ -70,7 +70,7 @@ export function BrokersPage() {
   );
 }
 
-/** Who is not as it should be, with the way to its card: that may stand far below. */
+/** Links to the cards of nodes that are not online, which may be far down the page. */
 function NotOnline() {
   const id = useClusterId();
   const nodes = useRows("cluster")

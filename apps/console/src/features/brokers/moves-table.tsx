@@ -39,7 +39,10 @@ export function MovesTable({ moves, below }: { moves: readonly LeaderMove[]; bel
   );
 }
 
-/** Enough members are left on paper where the ISR cannot shrink any more: then the leader waits for the dead one in vain. */
+/**
+ * Why acks=all writes would fail. If the ISR cannot shrink, it still meets min ISR, but the leader waits for the failed
+ * replica until the write times out.
+ */
 function writesLost(loss: PartitionLoss, move: LeaderMove | null): string {
   if (move !== null && move.to < 0) return "fails: no leader";
   const members = loss.isr.length;

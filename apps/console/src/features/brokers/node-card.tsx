@@ -168,7 +168,7 @@ export const NodeCard = memo(function NodeCard({
   );
 });
 
-/** The left edge repeats the state, for the eye that runs down the page. */
+/** The card's left border shows the node's state. */
 function edgeOf(state: NodeFields["state"]): string {
   switch (state) {
     case "online":
@@ -247,7 +247,7 @@ function Since({ since }: { since: number | null }) {
   return since === null ? null : <>for {formatDuration(serverNow() - since)}</>;
 }
 
-/** How long ago the gateway heard the node, from the clock frames. */
+/** Time since the gateway's last contact with the node. */
 function Heard({ node }: { node: number }) {
   const age = useNodeAge(node);
   return age === null ? (

@@ -20,7 +20,7 @@ export function NodeControls({
   name: string;
   onAct: (act: ProcessAct) => void;
   className?: string;
-  /** Signs without words, and only what a picture of the cluster is for: to take a broker away and to bring it back. */
+  /** Shows only the primary actions, as icons. */
   isCompact?: boolean;
 }) {
   const processControl = useClusterInfo()?.process_control ?? false;

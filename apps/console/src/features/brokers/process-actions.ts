@@ -6,14 +6,13 @@ export interface ActionButton {
   readonly verb: ProcessAction;
   readonly label: string;
   readonly icon: LucideIcon;
-  /** What it does to the process, for the dialog. */
+  /** The effect on the process, shown in the dialog. */
   readonly does: string;
-  /** What became of it, for the toast. */
+  /** The result, shown in the toast. */
   readonly done: string;
   readonly danger?: boolean;
 }
 
-/** The acts in the order of their buttons. */
 export const actionButtons: Record<ProcessAction, ActionButton> = {
   stop: {
     verb: "stop",
@@ -78,12 +77,12 @@ export function actionsShown(state: NodeState): readonly ProcessAction[] {
   ];
 }
 
-/** The few that fit the head of a column. */
+/** The subset of actions that fits a column header of the live map. */
 export function primaryActions(state: NodeState): readonly ProcessAction[] {
   return actionsShown(state).filter((verb) => verb !== "stop" && verb !== "isolate");
 }
 
-/** Why an act is not possible, or makes no sense in this state; null when it does. */
+/** Why the action is disabled; null if it is available. */
 export function whyNot(
   verb: ProcessAction,
   { state, processControl, mayControl }: { state: NodeState; processControl: boolean; mayControl: boolean },

@@ -28,7 +28,7 @@ export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () =
   const { label, does, done, danger } = actionButtons[verb];
   const noun = processKind(node);
   const [typed, setTyped] = useState("");
-  // Starting a process that is gone can only bring something back: there is nothing to weigh.
+  // Starting a stopped process cannot reduce availability, so it needs no preflight check.
   const returns = verb === "restart" && (node.state === "down" || node.state === "stopped");
   const report = useQuery({
     queryKey: ["preflight", node.id, verb],
@@ -46,7 +46,7 @@ export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () =
     },
     onSettled: onClose,
   });
-  // Without a preflight nobody knows what would be lost, so the id is asked for as well.
+  // If the preflight check failed, the impact is unknown, so typed confirmation is required too.
   const mustType = report.data?.confirm === true || report.isError;
   const typedWell = typed.trim() === String(node.id);
   const reason = report.isLoading

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { longestOf, writeLanes } from "./write-lanes.ts";
 
-test("the leader's disk and the followers are lanes beside each other, and the answer comes after the longer one", () => {
-  // queue, the leader's commit in three parts, on the way to a follower in two, answer, total
+test("leader and follower stages run concurrently, and the response follows the slower of them", () => {
+  // queue, three leader stages, two follower stages, response, total
   const lanes = writeLanes([0.5, 1, 2, 0.5, 0.25, 5, 0.25, 6])!;
   expect(lanes.leader.map(({ fromMs }) => fromMs)).toEqual([0, 0.5, 1.5, 3.5, 5.75]);
   expect(lanes.follower.map(({ fromMs }) => fromMs)).toEqual([0.5, 0.75]);
@@ -10,7 +10,7 @@ test("the leader's disk and the followers are lanes beside each other, and the a
   expect(longestOf(lanes).part).toBe("replication");
 });
 
-test("where no follower takes part there is one lane, and without writes none", () => {
+test("there are no follower stages without followers, and no timeline without writes", () => {
   const alone = writeLanes([0, 1, 2, 0, -1, -1, 0, 3])!;
   expect(alone.follower).toEqual([]);
   expect(longestOf(alone).part).toBe("leader_commit");

@@ -1,6 +1,6 @@
 import { WRITE_PARTS, type WritePart } from "@vitrine/core";
 
-/** A part of a write's time, and where on the line it begins. */
+/** One stage of a write, with its start time and duration. */
 export interface WriteSpan {
   readonly part: Exclude<WritePart, "total">;
   readonly fromMs: number;
@@ -9,11 +9,11 @@ export interface WriteSpan {
 
 export interface WriteLanes {
   readonly totalMs: number;
-  /** The leader's own work, and last the answer. */
+  /** The leader's stages, ending with the response. */
   readonly leader: readonly WriteSpan[];
-  /** Beside it, the way to a follower; empty where no write waited for one. */
+  /** The replication stages; empty if no write waited for a follower. */
   readonly follower: readonly WriteSpan[];
-  /** Where it ends: the total, or a lane that is longer, as means of different writes may be. */
+  /** The end of the timeline. It can exceed `totalMs`, because the stages are averaged over different writes. */
   readonly endMs: number;
 }
 
@@ -46,7 +46,6 @@ export function writeLanes(means: readonly number[] | null): WriteLanes | null {
   };
 }
 
-/** What to look at first: the longest of all parts. */
 export function longestOf({ leader, follower }: WriteLanes): WriteSpan {
   return [...leader, ...follower].reduce((longest, span) => (span.ms > longest.ms ? span : longest));
 }

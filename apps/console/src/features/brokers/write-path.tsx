@@ -2,7 +2,7 @@ import type { NodeFields } from "@vitrine/api";
 import { classNames } from "../../ui/class-names.ts";
 import { longestOf, type WriteLanes, writeLanes, type WriteSpan } from "./write-lanes.ts";
 
-/** Waiting is fainter than work, in the colour of what is waited for. */
+/** A waiting stage has a lighter shade of the stage that it waits for. */
 const looks: Record<WriteSpan["part"], { readonly words: string; readonly colour: string }> = {
   queue: { words: "request queue", colour: "bg-g-muted" },
   leader_commit_wait: { words: "waiting for the leader's disk", colour: "bg-g-purple/45" },
@@ -15,7 +15,7 @@ const looks: Record<WriteSpan["part"], { readonly words: string; readonly colour
 
 /** A leader's write latency by stage, averaged over ten seconds. It keeps its height when there are no writes. */
 export function WritePath({ node, name }: { node: NodeFields; name: string }) {
-  // An Apache Kafka does not say how it stores, nor where a write's time goes.
+  // Apache Kafka reports neither its durability mode nor write latency by stage.
   if (node.durability === null) return null;
   const lanes = writeLanes(node.write_ms);
   return (

@@ -10,7 +10,7 @@ import { useViewState } from "../../url/use-search.ts";
 import { type KeptFigures, marksOf, withHoles } from "./kept-samples.ts";
 import { spanMinutes } from "./span-picker.tsx";
 
-const everyMs = 20_000; // a new step comes every minute
+const everyMs = 20_000; // the gateway adds a sample every minute
 
 /** One-hour or one-day charts from the gateway's stored metrics, with event markers. */
 export function KeptCharts<Name extends string>({
@@ -22,7 +22,7 @@ export function KeptCharts<Name extends string>({
   path: string;
   span: "1h" | "24h";
   charts: readonly ChartSpec<Name>[];
-  /** Only events of this topic are marked, beside those of brokers. */
+  /** Marks only events of this topic, of brokers and of the controller. */
   topic?: string | null;
 }) {
   const minutes = spanMinutes[span];

@@ -14,7 +14,7 @@ const steps: readonly HistoryStep[] = [10, 14, 20].map((at) => ({
   events: [created],
 }));
 
-test("a minute that is missing is a hole in the line, and what was kept last is its end while it is fresh", () => {
+test("a missing minute is a gap, and the line ends at the last sample if that is recent", () => {
   const minute = 60_000;
   const figures = { step_ms: minute, data: [1, 2, 5].map((at) => ({ ts: at * minute, in_msgs: at })) };
   const values = (nowMs: number) =>
@@ -23,7 +23,7 @@ test("a minute that is missing is a hole in the line, and what was kept last is 
   expect(values(9 * minute)).toEqual([null, 1, 2, null, null, 5, null, null, null, null]);
 });
 
-test("a chart marks what happened within it, of its own topic where it has one", () => {
+test("a chart marks the events in its time range, filtered by topic", () => {
   expect(marksOf(steps, 12 * 60_000, null).map(({ at }) => at)).toEqual([14, 20]);
   expect(marksOf(steps, 0, "a").length).toBe(3);
   expect(marksOf(steps, 0, "b")).toEqual([]);

@@ -3,13 +3,16 @@ import type { HistoryStep, LiveEvent } from "@vitrine/api";
 import { topicOf } from "@vitrine/api";
 import type { ChartMark, Sample } from "../../ui/charts/time-chart.tsx";
 
-/** What `/cluster/metrics` and its like answer. */
+/** The response of the `/metrics` routes of the cluster, topics and groups. */
 export interface KeptFigures<Name extends string> {
   readonly step_ms: number;
   readonly data: readonly Sample<Name>[];
 }
 
-/** One sample a step from `fromMs` to now; unknown ones are null. What was kept last ends the row while it is fresh. */
+/**
+ * One sample per step from `fromMs` to now, with nulls for missing steps. If the last stored sample is recent, the
+ * series ends there.
+ */
 export function withHoles<Name extends string>(
   { step_ms: stepMs, data }: KeptFigures<Name>,
   names: readonly Name[],
@@ -18,7 +21,7 @@ export function withHoles<Name extends string>(
   const known = new Map(data.map((sample) => [sample.ts, sample]));
   const thisStep = Math.floor(nowMs / stepMs) * stepMs;
   const last = data.at(-1)?.ts ?? 0;
-  // The step under way is not kept yet, and the one before may be on its way.
+  // The current step is not stored yet, and the previous one may still be pending.
   const end = thisStep - last <= 2 * stepMs ? last : thisStep;
   const hole = Object.fromEntries(names.map((name) => [name, null]));
   const samples: Sample<Name>[] = [];
@@ -29,7 +32,7 @@ export function withHoles<Name extends string>(
 
 const marksMax = 60;
 
-/** What happened meanwhile, one mark a minute; of one topic or of the whole cluster. */
+/** Event markers since `fromMs`, at most one per minute, for one topic or the whole cluster. */
 export function marksOf(steps: readonly HistoryStep[], fromMs: number, topic: string | null): readonly ChartMark[] {
   const marks = new Map<number, ChartMark>();
   for (const { at, ts, events } of steps) {

@@ -3,7 +3,7 @@ import { serverNow } from "../../live/clock.ts";
 import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 
-/** How far back charts reach: the last minutes as they come in, or what the gateway has kept. */
+/** The time range of charts: the last few minutes, live, or the gateway's stored history. */
 type Span = "minutes" | "1h" | "24h";
 
 export const spanMinutes = { "1h": 60, "24h": 1_440 } as const;
@@ -17,7 +17,7 @@ export function useSpan(least: "minutes" | "1h" = "minutes"): Span {
   return moment.ts !== null && serverNow() - moment.ts < spanMinutes["1h"] * 60_000 ? "1h" : "24h";
 }
 
-/** The choice, with `minutes` as the name of the shortest span; null where there is none. */
+/** Selects the time range. `minutes` is the length of the live range; null if there is none. */
 export function SpanPicker({ minutes }: { minutes: number | null }) {
   const span = useSpan(minutes === null ? "1h" : "minutes");
   const [, change] = useViewState();

@@ -28,7 +28,7 @@ export const principalColumn: Column<ClientFields> = {
   ),
 };
 
-/** The table of connections. At the narrowest a connection is its client id and whether it is refused. */
+/** The narrowest table shows only the client ID and the rejection. */
 export const clientTableColumns: readonly Column<ClientFields>[] = [
   {
     id: "client",

@@ -88,7 +88,7 @@ function HowToAsk() {
   );
 }
 
-/** A sum as it stands, with its growth in the picture; a gauge as last told. */
+/** The running total of a sum, or the latest value of a gauge. */
 function valueText({ kind, total }: ClientMetricFields, isTime: boolean): string {
   if (kind === "sum") return formatCompact(total);
   return isTime ? `${formatRate(total)} ms` : formatRate(total);

@@ -106,7 +106,7 @@ const useClientRow = fieldsHook("clients", clientColumns);
 
 const refusalsShown = 5;
 
-/** What was refused, in words: a person who looks at this page because a program fails should not have to search. */
+/** Lists the latest rejections above the table, where a user who is debugging a client sees them first. */
 function Refusals() {
   const rows = useRows("clients");
   const refused = useMemo(

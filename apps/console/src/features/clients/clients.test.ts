@@ -19,7 +19,7 @@ const metric = (change: Partial<ClientMetricFields>): ClientMetricFields => ({
   ...change,
 });
 
-test("of several clients with one id a connection shows the one that told by it, else the newest of its address, and once", () => {
+test("a connection shows its own metrics report, or else the newest report from its host", () => {
   const earlier = metric({ pushed: 1 });
   const elsewhere = metric({ pushed: 9, broker: 2, remote: "10.0.0.1:7002" });
   const other = metric({ pushed: 5, instance: "b", remote: "10.0.0.1:7003" });
@@ -30,7 +30,7 @@ test("of several clients with one id a connection shows the one that told by it,
   expect(ownReport({ remote: "10.0.0.3:7001" }, all)).toEqual([]);
 });
 
-test("the standard metrics are said in words, whichever client tells them; others keep their name", () => {
+test("standard metrics have display names, and other metrics keep their own", () => {
   expect(metricLabel("org.apache.kafka.producer.node.request.latency.avg")).toEqual({
     text: "Request latency, average",
     isTime: true,

@@ -21,9 +21,9 @@ const endings: readonly (readonly [ending: string, words: string])[] = [
 
 export interface MetricLabel {
   readonly text: string;
-  /** Stands for a time in milliseconds. */
+  /** The value is a duration in milliseconds. */
   readonly isTime: boolean;
-  /** One of those that every client should have. */
+  /** The metric is defined by KIP-714. */
   readonly isStandard: boolean;
 }
 
@@ -36,7 +36,7 @@ export function metricLabel(metric: string): MetricLabel {
   return { text: ending === undefined ? known[1] : `${known[1]}, ${ending[1]}`, isTime, isStandard: true };
 }
 
-/** What a number is about: `node.id=2`, and `node_id=node-2` of the Java client, are broker 2; the rest as the client says it. */
+/** Shows `node.id=2` and the Java client's `node_id=node-2` as `broker 2`. Other attributes are unchanged. */
 export function attributeLabel(attributes: string): string {
   const broker = /^node[._]id=(?:node-)?(\d+)$/.exec(attributes);
   return broker === null ? attributes : `broker ${broker[1]}`;

@@ -1,7 +1,7 @@
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 
-/** As Kafka Connect's REST API tells them. */
+/** The state of a connector or task in Kafka Connect's REST API. */
 export type UnitState = "RUNNING" | "PAUSED" | "STOPPED" | "FAILED" | "UNASSIGNED" | "RESTARTING";
 
 interface UnitStatus {
@@ -64,7 +64,7 @@ export function connectLine(method: string, at: string, json?: unknown): string 
   return curl({ method, path: `${path}${at}`, json });
 }
 
-/** Its first answer may take some seconds: Kafka Connect starts when it is first called. */
+/** The first request starts Kafka Connect and can take several seconds. */
 export function askConnect<Answer>(method: string, at: string, body?: unknown): Promise<Answer> {
   return http.json(method, `${path}${at}`, body === undefined ? {} : { json: body });
 }

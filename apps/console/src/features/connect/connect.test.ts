@@ -19,7 +19,7 @@ const connector = (written: number, states: readonly string[]): ExpandedConnecto
     progress: [{ task: 0, written, skipped: 1, lag: 4 }, { task: 1 }],
   }) as ExpandedConnector;
 
-test("a connector is as its worst task is, and its rate is what came since the last look", () => {
+test("a connector shows its worst task state and its rate since the previous poll", () => {
   const before = { atMs: 1_000, written: new Map([["a", 100]]) };
   expect(connectorRow("a", connector(300, ["RUNNING", "FAILED"]), 3_000, before)).toMatchObject({
     state: "FAILED",
@@ -37,7 +37,7 @@ test("a connector is as its worst task is, and its rate is what came since the l
   expect(connectorRow("a", connector(5, ["RUNNING"]), 3_000, before).rate).toBe(0);
 });
 
-test("what an act does is said of each unit", () => {
+test("the state after an action is predicted for the connector and each task", () => {
   expect((["RUNNING", "PAUSED", "FAILED"] as const).map((state) => stateAfter("pause", state))).toEqual([
     "PAUSED",
     null,
@@ -47,7 +47,7 @@ test("what an act does is said of each unit", () => {
   expect(stateAfter("restart", "PAUSED")).toBe("PAUSED");
 });
 
-test("a skipped record says why and where from, and is sent again without that and with every digit", () => {
+test("a dead letter shows its error and origin, and is resent verbatim without the error headers", () => {
   const why = [
     ["__connect.errors.topic", "orders"],
     ["__connect.errors.partition", "2"],

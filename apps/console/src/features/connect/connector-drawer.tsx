@@ -140,7 +140,7 @@ function Tasks({ row: { name, type, connector } }: { row: ConnectorRow }) {
   );
 }
 
-/** It has the offsets, also while no task reads. */
+/** Links to the sink's consumer group, which has the offsets even while no task is running. */
 function GroupLink({ group }: { group: string }) {
   const id = useClusterId();
   return (

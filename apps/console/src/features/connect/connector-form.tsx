@@ -154,7 +154,7 @@ export function ConnectorForm({
   );
 }
 
-/** They have fields of their own. */
+/** Settings with dedicated form fields. */
 const own: ReadonlySet<string> = new Set(["name", "connector.class"]);
 
 function SettingField({
@@ -166,7 +166,7 @@ function SettingField({
   value: string;
   onChange: (value: string) => void;
 }) {
-  // What is missing is said once something was typed: an empty form is no list of errors.
+  // Empty required fields show no error, so that a new form is not full of errors.
   const error = typed === "" && definition.required ? null : (value.errors[0] ?? null);
   const testId = `connector-setting-${definition.name}`;
   const label = definition.required ? `${definition.display_name} (required)` : definition.display_name;
@@ -209,7 +209,7 @@ function changed(values: Values, name: string, value: string): Values {
   return next;
 }
 
-/** What the form hides is not to be read beside it. */
+/** Masks secrets for the curl command. */
 function hidden(
   config: Readonly<Record<string, string>>,
   settings: readonly ValidatedSetting[],

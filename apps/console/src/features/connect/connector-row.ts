@@ -1,7 +1,7 @@
 import type { Tone } from "../../ui/status.tsx";
 import type { ExpandedConnector, UnitState } from "./connect-http.ts";
 
-/** A connector as a row: one state for it and its tasks, and the sums of what they have done. */
+/** A connector's table row, aggregated over its tasks. */
 export interface ConnectorRow {
   readonly name: string;
   readonly className: string;
@@ -10,7 +10,7 @@ export interface ConnectorRow {
   readonly tasks: number;
   readonly running: number;
   readonly written: number;
-  /** Records per second since the last look; null: there was none. */
+  /** Records per second since the previous poll; null on the first poll. */
   readonly rate: number | null;
   readonly lag: number | null;
   readonly skipped: number;
@@ -18,7 +18,7 @@ export interface ConnectorRow {
   readonly connector: ExpandedConnector;
 }
 
-/** The worst comes first: it is what somebody has to look at. */
+/** Most severe first. */
 const order: readonly UnitState[] = ["FAILED", "RESTARTING", "UNASSIGNED", "PAUSED", "STOPPED", "RUNNING"];
 
 export interface Sample {
@@ -47,7 +47,7 @@ export function connectorRow(
     tasks: status.tasks.length,
     running: status.tasks.filter(({ state }) => state === "RUNNING").length,
     written,
-    // A task that began anew counts from nothing.
+    // A restarted task counts from zero.
     rate: earlier === undefined || seconds <= 0 ? null : Math.max(0, written - earlier) / seconds,
     lag: lags.length === 0 ? null : lags.reduce((all, lag) => all + lag, 0),
     skipped: sum("skipped"),
@@ -76,7 +76,7 @@ export const stateLabels: Readonly<Record<UnitState, readonly [word: string, ton
 
 export type Act = "pause" | "resume" | "stop" | "restart";
 
-/** What becomes of each unit; null: the act does not touch it. */
+/** The state of a connector or task after the action; null if it is unchanged. */
 export function stateAfter(act: Act, state: UnitState): UnitState | null {
   switch (act) {
     case "pause":
@@ -90,7 +90,7 @@ export function stateAfter(act: Act, state: UnitState): UnitState | null {
   }
 }
 
-/** By its name, also where its type is not known yet. */
+/** Detects a secret by the setting's name, because its type may not be loaded yet. */
 export function isSecret(name: string): boolean {
   return /password|secret|token|credential|authorization|jaas|user\.info/i.test(name);
 }

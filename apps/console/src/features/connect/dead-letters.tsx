@@ -34,7 +34,7 @@ export function DeadLetters({ topic }: { topic: string }) {
           </span>
         )}
       </div>
-      {/* The topic comes with the first record that is skipped. */}
+      {/* The topic does not exist until the first record is skipped. */}
       {rows.length === 0 && (
         <p className="text-sm text-ink-2">
           {letters.isPending ? "Loading." : isUnknown(letters.error) ? "No records." : explain(letters.error).text}
@@ -92,7 +92,7 @@ function SendAgain({
   );
 }
 
-/** Each to the topic that it was read from. */
+/** Resends each dead letter to its source topic. */
 async function sendAll(letters: readonly DeadLetter[]): Promise<void> {
   const { signal } = new AbortController();
   for (const [target, group] of Map.groupBy(letters, ({ from }) => from?.topic)) {

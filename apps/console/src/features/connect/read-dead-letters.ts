@@ -8,10 +8,10 @@ export interface DeadLetter {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
-  /** Where it was read; null: its headers do not say. */
+  /** The source record's position; null without context headers. */
   readonly from: { readonly topic: string; readonly partition: string; readonly offset: string } | null;
   readonly reason: string | null;
-  /** For people, shortened. */
+  /** Truncated for display. */
   readonly value: string;
 }
 
@@ -19,7 +19,7 @@ const shownMax = 50;
 const valueShownMax = 300;
 const beginning = "__connect.errors.";
 
-/** The newest first. */
+/** Reads the latest dead letters, newest first. */
 export async function readDeadLetters(topic: string, signal: AbortSignal): Promise<readonly DeadLetter[]> {
   const text = await http.text("GET", `/topics/${encodeURIComponent(topic)}/records`, {
     query: { offset: `-${shownMax}`, limit: shownMax },
@@ -52,7 +52,7 @@ export function deadLetter(topic: string, line: string): DeadLetter {
   };
 }
 
-/** These as they were before they were skipped, to be written once more. */
+/** The original records of the dead letters, as envelopes for resending. */
 export async function* envelopesOf(
   letters: readonly DeadLetter[],
   signal: AbortSignal,
@@ -71,10 +71,10 @@ export function inSourcePartition(line: string): string {
   return /^\d{1,9}$/.test(partition) ? `{"partition":${Number(partition)},${line.slice(1)}` : line;
 }
 
-/** Takes the headers off that say why; the rest of the line stays as it is, digit for digit. */
+/** Removes Connect's error headers. The rest of the line is copied verbatim, so numbers keep their precision. */
 export function withoutReasons(line: string): string {
   const name = '"headers":';
-  // Quotes inside of the key are escaped, and the value comes after the headers.
+  // The first match is the member itself: quotes in the key are escaped, and the value follows the headers.
   const at = line.indexOf(name);
   if (at === -1 || !line.includes(`"${beginning}`)) return line;
   const from = at + name.length;
@@ -84,7 +84,7 @@ export function withoutReasons(line: string): string {
   return line.slice(0, at) + line.slice(until).replace(/^,/, "");
 }
 
-/** After the bracket that closes the one at `from`. */
+/** The index after the bracket that closes the one at `from`. */
 function endOfList(text: string, from: number): number {
   let depth = 0;
   for (let at = from; at < text.length; at++) {

@@ -4,11 +4,11 @@ import { nodesOf, toneOf } from "./event-facts.ts";
 
 const weight: Record<Tone, number> = { bad: 5, note: 4, warn: 3, accent: 2, good: 1, quiet: 0 };
 
-/** A mark of the lane picture: an event, or several that lie too close to be told apart. */
+/** A timeline marker: one event, or several that would overlap. */
 export interface LaneMark {
-  /** The weightiest of them, the newest among equals. */
+  /** The most severe event; the newest one if several are equally severe. */
   readonly event: ViewEvent;
-  /** A node's number, or `cluster`. */
+  /** A node id, or `cluster`. */
   readonly lane: string;
   readonly x: number;
   readonly count: number;

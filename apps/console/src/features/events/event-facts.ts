@@ -26,7 +26,7 @@ export function nodesOf(e: LiveEvent): readonly number[] {
   }
 }
 
-/** How serious an event is, for its icon and its mark. */
+/** An event's severity, which colours its icon and marker. */
 export function toneOf(e: LiveEvent): Tone {
   switch (e.type) {
     case "leader":
@@ -62,7 +62,6 @@ export function toneOf(e: LiveEvent): Tone {
   }
 }
 
-/** The word of a type. */
 export const typeLabels: Record<LiveEventType, string> = {
   leader: "Leader",
   isr: "ISR",
@@ -78,18 +77,18 @@ export const typeLabels: Record<LiveEventType, string> = {
 export interface EventFilter {
   readonly type: LiveEventType | null;
   readonly node: number | null;
-  /** Part of a topic's name, of a partition's (`orders-0`, `orders/0`) or of a group's id. */
+  /** A substring of a topic name, a partition name (`orders-0`, `orders/0`) or a group id. */
   readonly topic: string;
-  /** Whether the cluster's own topics are shown, too. */
+  /** Includes the events of internal topics. */
   readonly internal: boolean;
 }
 
-/** The topic or the group that an event is about; null: neither. */
+/** The event's topic or group; null if it has neither. */
 export function subjectOf(e: LiveEvent): string | null {
   return e.type === "group" ? e.group : topicOf(e);
 }
 
-/** Whether an event is about a topic of the cluster itself: a broker that dies moves dozens of their partitions. */
+/** Events of internal topics are hidden by default, because one broker failure moves dozens of their partitions. */
 export function isInternal(e: LiveEvent): boolean {
   // Damage needs attention in any topic.
   if (e.type === "repair") return false;
@@ -97,7 +96,6 @@ export function isInternal(e: LiveEvent): boolean {
   return topic !== null && isBookkeeping(topic, topic.startsWith("__"));
 }
 
-/** Whether an event passes the filter of the timeline. */
 export function passes(e: LiveEvent, filter: EventFilter): boolean {
   if (!filter.internal && isInternal(e)) return false;
   if (filter.type !== null && e.type !== filter.type) return false;

@@ -13,10 +13,10 @@ import { toneOf } from "./event-facts.ts";
 const laneHeight = 26;
 const labelWidth = 76;
 const footHeight = 20;
-const drawnMax = 2_000; // events looked at; beyond that the oldest are left to the list below
+const drawnMax = 2_000; // older events appear only in the list
 const leastSpanMs = 60_000;
-const spanLabelPx = 220; // below that the times at both ends have all the room
-const clusterPx = 26; // marks closer than this become one with a count, which stands beside it
+const spanLabelPx = 220; // a narrower chart has no room for the duration label
+const clusterPx = 26; // closer markers are merged
 
 const toneColour: Record<Tone, string> = {
   good: "var(--g-green)",
@@ -104,7 +104,10 @@ export function EventLanes({
   );
 }
 
-/** Shapes say the type: crown-like triangle = leader gained, hollow = lost; up and down = joined and left the ISR; square = process; disc = the rest. */
+/**
+ * The shape shows the event type. Crown: leadership gained (hollow: lost). Triangle up or down: joined or left the ISR.
+ * Square: process. Diamond: controller. Circle: other.
+ */
 function Mark({ event: { e }, lane }: { event: ViewEvent; lane: string }) {
   const fill = toneColour[toneOf(e)];
   if (e.type === "leader") {

@@ -26,7 +26,7 @@ export function EventIcon({ e, size = 14 }: { e: LiveEvent; size?: number }) {
   return <Icon aria-hidden size={size} strokeWidth={2} className={classNames("shrink-0", toneText[toneOf(e)])} />;
 }
 
-/** An event in one line: when, what kind, and its sentence. */
+/** An event's time, type and description on one line. */
 export function EventLine({ event }: { event: ViewEvent }) {
   const zone = usePreference("zone");
   return (

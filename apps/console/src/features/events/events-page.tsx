@@ -41,7 +41,7 @@ export function EventsPage() {
   const node = wholeNumber(search["node"], { min: 0, max: 2_147_483_647 });
   const topic = useDeferredValue(search["topic"] ?? "");
   const internal = search["internal"] === "1";
-  // Links to events were called `at` before moments were.
+  // Older links name the event in `at`, which now selects a point in time.
   const selected = search["event"] ?? (isMoment(search["at"]) ? null : (search["at"] ?? null));
   const found = useMemo(
     () => events.filter(({ e }) => passes(e, { type, node, topic, internal })),
@@ -162,10 +162,10 @@ export function EventsPage() {
   );
 }
 
-/** Lines that stand for many events, by their key. */
+/** Collapsed event groups by row key. */
 const folded = new Map<string, FoldedEvents>();
 
-/** Keys of the rows, oldest first; what is unfolded stands below its line. */
+/** Row keys, oldest first. The list is shown in reverse, so an expanded group's events appear below its summary. */
 function rowsOf(events: readonly ViewEvent[], unfolded: ReadonlySet<string>): string[] {
   folded.clear();
   return foldEvents(events).flatMap((row) => {
@@ -176,11 +176,11 @@ function rowsOf(events: readonly ViewEvent[], unfolded: ReadonlySet<string>): st
   });
 }
 
-/** Short, stable and fit for an URL: cursor and place in its frame. */
+/** A stable id for use in URLs. Also caches the event for `findEvent`. */
 function rowId(event: ViewEvent): string {
   const id = eventKey(event);
   byId.set(id, event);
-  if (byId.size > 12_000) byId.clear(); // a cache of the log's own items; refilled at the next render
+  if (byId.size > 12_000) byId.clear(); // the next render refills the cache
   return id;
 }
 
@@ -190,7 +190,7 @@ function findEvent(id: string): ViewEvent | undefined {
   return byId.get(id) ?? eventLog.items.find((event) => eventKey(event) === id);
 }
 
-/** An event, or the last of those that a line stands for, with the line. */
+/** An event, or the last event of a collapsed group. */
 interface EventRow extends ViewEvent {
   readonly folded?: FoldedEvents;
 }

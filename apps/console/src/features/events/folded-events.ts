@@ -1,16 +1,16 @@
 import type { LiveEvent, ViewEvent } from "@vitrine/api";
 import { plural } from "../../format/numbers.ts";
 
-/** Events that one cause had, as one line. */
+/** Events with a common cause, shown as one row. */
 export interface FoldedEvents {
   /** In order; at least `foldedMin`. */
   readonly events: readonly ViewEvent[];
   readonly text: string;
 }
 
-/** Fewer are as quickly read one by one. */
+/** Smaller groups are listed individually. */
 const foldedMin = 5;
-/** What one death moves comes within moments. */
+/** The largest gap between consecutive events of a group. */
 const togetherMs = 2_000;
 
 /** Collapses the partition events caused by one broker change into one row, at the position of the last of them. */
@@ -32,7 +32,7 @@ export function foldEvents(events: readonly ViewEvent[]): readonly (ViewEvent | 
   });
 }
 
-/** Events with the same cause belong together; null: each stands for itself. */
+/** The grouping key; null for events that are never collapsed. */
 function causeOf(e: LiveEvent): string | null {
   if (e.type === "leader") return `leader ${e.from} ${e.leader < 0}`;
   return e.type === "isr" ? `isr +${e.added.join()} -${e.removed.join()}` : null;

@@ -10,7 +10,7 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { Status } from "../../ui/status.tsx";
 import { groupEventsOf } from "./rebalances.ts";
 
-const newsMs = 300_000; // a move is worth a word for five minutes
+const newsMs = 300_000; // how long a coordinator change is shown
 
 /** The group's coordinator, with a note if it is offline or moved recently. */
 export function CoordinatorFact({ summary, partition }: { summary: GroupFields; partition: number | null }) {
@@ -33,7 +33,7 @@ export function CoordinatorFact({ summary, partition }: { summary: GroupFields; 
           </Status>
         ) : (
           <Link
-            // The key makes the element anew when it moves, which plays the fade once.
+            // A new key remounts the element, which replays the highlight.
             key={coordinator}
             to="/c/$id/brokers/$broker"
             params={{ id, broker: String(coordinator) }}

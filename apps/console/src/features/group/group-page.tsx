@@ -30,7 +30,7 @@ import { WhoReadsWhat } from "./who-reads-what.tsx";
 
 const LagCharts = lazy(() => import("./lag-charts.tsx"));
 
-/** A group that was made a moment ago comes with the next second's frame; until then it is not missing. */
+/** A new group appears only with the next view update, so it is not reported as missing immediately. */
 const absentAfterMs = 2_500;
 
 const noMembers: readonly GroupMemberInfo[] = [];

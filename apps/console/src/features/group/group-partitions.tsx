@@ -15,13 +15,13 @@ import { verdictTones, verdictLabels } from "../groups/group-state.tsx";
 import { behindOf, lagShare } from "./lag-share.ts";
 import { MemberMark } from "./member-mark.tsx";
 
-/** A partition with what its cells share. */
+/** A partition with the derived values that its cells need. */
 interface PartitionCell extends GroupPartitionFields {
-  /** The number of its owner; null: nobody reads it. */
+  /** The owner's member number; null if the partition is unassigned. */
   readonly owner: number | null;
-  /** The number of the member that is to get it; null: it stays where it is. */
+  /** The next owner's member number; null if the partition is not moving. */
   readonly next: number | null;
-  /** The most records that any partition of the group is behind: the full length of the bar. */
+  /** The group's largest partition lag, which is the full length of the bar. */
   readonly mostBehind: number;
 }
 
@@ -48,7 +48,7 @@ export function GroupPartitions({
   numbers,
 }: {
   group: string;
-  /** Who is to get what changes hands. */
+  /** The next owner of each moving partition. */
   next: ReadonlyMap<string, string>;
   numbers: ReadonlyMap<string, number>;
 }) {

@@ -36,18 +36,18 @@ const partition = (fields: Partial<GroupPartitionFields>) => [
   }),
 ];
 
-describe("members by number", () => {
-  test("a member keeps its number while it is there, a newcomer gets the lowest that is free", () => {
+describe("member numbers", () => {
+  test("a member keeps its number, and a new member gets the lowest free one", () => {
     const numbers = new MemberNumbers();
     expect([...numbers.assign(["a", "b", "c"]).values()]).toEqual([1, 2, 3]);
     const after = numbers.assign(["b", "c", "d"]);
     expect([after.get("b"), after.get("c"), after.get("d")]).toEqual([2, 3, 1]);
   });
-  test("colours come round, numbers do not", () => expect(memberColour(7)).toBe(memberColour(1)));
+  test("colours repeat after six members", () => expect(memberColour(7)).toBe(memberColour(1)));
 });
 
-describe("who owns what", () => {
-  test("topics and partitions in order, with their owners", () => {
+describe("partition ownership", () => {
+  test("lists topics and partitions in order, with their owners", () => {
     const { topics, omitted } = ownershipOf(
       [
         partition({ topic: "b", p: 1, member: "m" }),
@@ -68,13 +68,13 @@ describe("who owns what", () => {
       },
     ]);
   });
-  test("more than can be drawn is counted", () => {
+  test("counts the partitions beyond the chart's limit", () => {
     const rows = Array.from({ length: drawnPartitions + 7 }, (_, p) => partition({ p }));
     const { topics, omitted } = ownershipOf(rows, new Map());
     expect(topics[0]?.partitions).toHaveLength(drawnPartitions);
     expect(omitted).toBe(7);
   });
-  test("an assignment in words", () => {
+  test("formats an assignment", () => {
     const byTopic = [
       ["payments", [1]],
       ["orders", [10, 2]],
@@ -83,7 +83,7 @@ describe("who owns what", () => {
     expect(partitionsText(byTopic)).toBe("orders 2, 10; payments 1");
     expect(partitionsText([])).toBe("none");
   });
-  test("a partition that moves is drawn with whom it is to go to, also between its owners", () => {
+  test("shows the next owner of a moving partition, even while it is unassigned", () => {
     const giver = { member_id: "m", assigned: { a: [0, 1] }, target: { a: [0] } };
     const taker = { member_id: "n", assigned: {}, target: { a: [1, 2] } };
     expect([awaitedBy(giver), awaitedBy(taker)]).toEqual([[], [["a", [1, 2]]]]);
@@ -104,7 +104,7 @@ describe("who owns what", () => {
   });
 });
 
-test("each member has a lane, also one that reads nothing, and what nobody reads has the last", () => {
+test("every member has a row, including idle members, and unassigned partitions come last", () => {
   const { topics } = ownershipOf(
     [
       partition({ topic: "b", p: 1, member: "m" }),
@@ -128,13 +128,13 @@ test("each member has a lane, also one that reads nothing, and what nobody reads
   ]);
 });
 
-describe("what a rebalance has moved", () => {
+describe("partition moves", () => {
   const owners = (text: string) =>
     new Map(text.split("").map((owner, p): [string, string | null] => [`t/${p}`, owner === "-" ? null : owner]));
   const moves = (found: readonly { key: string; from: string | null; to: string | null }[]) =>
     found.map(({ key, from, to }) => `${key} ${from ?? "-"}${to ?? "-"}`);
 
-  test("is told from the last quiet moment on, while it goes on and after it", () => {
+  test("are relative to the last stable assignment, during and after a rebalance", () => {
     const seen = new HandOvers();
     expect(seen.see(owners("aabb"), 1, true)).toEqual([]);
     expect(moves(seen.see(owners("aa--"), 1, false))).toEqual(["t/2 b-", "t/3 b-"]);
@@ -142,7 +142,7 @@ describe("what a rebalance has moved", () => {
     expect(moves(seen.see(owners("aaac"), 2, true))).toEqual(["t/2 ba", "t/3 bc"]);
     expect(seen.see(owners("aaac"), 3, true)).toEqual([]);
   });
-  test("is one, also where it comes in pieces", () => {
+  test("are merged across updates of one generation", () => {
     const seen = new HandOvers();
     seen.see(owners("aabb"), 1, true);
     seen.see(owners("aa-b"), 2, true);
@@ -184,7 +184,7 @@ describe("the rebalances of a group", () => {
   const completing = group(30, { state: "CompletingRebalance", from: "PreparingRebalance", generation: 2, members: 2 });
   const stable = group(41, { state: "Stable", from: "CompletingRebalance", generation: 2, members: 2 });
 
-  test("from the first call to join again until everybody reads, with who came and went and why", () => {
+  test("a rebalance lasts from PreparingRebalance to Stable, and records joins, departures and reasons", () => {
     const [round, ...more] = rebalancesOf([joined, preparing, left, completing, stable]);
     expect(more).toEqual([]);
     expect(round).toEqual({
@@ -201,7 +201,7 @@ describe("the rebalances of a group", () => {
       "Generation 2 with 2 members after 30 ms: 1 member joined, 1 member left (session expired)",
     );
   });
-  test("what the client did not say, and what every rebalance says, is no reason", () => {
+  test("placeholder and routine reasons are omitted", () => {
     const why = (reason: string) => [
       { ...joined, e: { ...joined.e, reason: "not provided" } },
       { ...preparing, e: { ...preparing.e, reason } },
@@ -211,34 +211,34 @@ describe("the rebalances of a group", () => {
     expect(rebalancesOf(why("new member m3; client reason: not provided"))[0]?.reasons).toEqual(["new member m3"]);
     expect(rebalancesOf(why("not provided"))[0]?.reasons).toEqual([]);
   });
-  test("one that goes on has no end", () => {
+  test("a rebalance in progress has no end time", () => {
     const [round] = rebalancesOf([preparing, completing]);
     expect(round).toMatchObject({ endTs: null, ended: null, generation: 2 });
     expect(describeRebalance(round!, 2_011)).toBe("Rebalancing for 2.0 s");
   });
-  test("what led to none counts for none", () => {
+  test("membership changes that cause no rebalance are not counted", () => {
     const empty = group(5, { change: "member-left", state: "Empty", members: 0, reason: "left" });
     const becameEmpty = group(6, { state: "Empty", from: "Stable", members: 0 });
     const [round] = rebalancesOf([empty, becameEmpty, preparing, completing, stable]);
     expect(round).toMatchObject({ left: 0, reasons: [] });
   });
-  test("the states over time, up to now", () =>
+  test("state intervals extend to the current time", () =>
     expect(stretchesOf([preparing, completing, stable], 100)).toEqual([
       { state: "PreparingRebalance", fromTs: 11, toTs: 30 },
       { state: "CompletingRebalance", fromTs: 30, toTs: 41 },
       { state: "Stable", fromTs: 41, toTs: 100 },
     ]));
-  test("only its own events", () => {
+  test("events of other groups are ignored", () => {
     const other = group(1, { group: "other" });
     expect(groupEventsOf([other, stable], "billing")).toEqual([stable]);
   });
-  test("events that share a cursor are not taken for one", () => {
+  test("events that share a cursor have distinct keys", () => {
     const keys = [joined, left, completing, group(30, { group: "other", state: "CompletingRebalance" })].map((event) =>
       eventKey({ ...event, ts: 30 }),
     );
     expect(new Set(keys).size).toBe(4);
   });
-  test("the timeline finds them by the group's id", () => {
+  test("the timeline filter matches the group id", () => {
     const e: LiveEvent = stable.e;
     const all = { type: null, node: null, topic: "", internal: false };
     expect(passes(e, { ...all, topic: "bill" })).toBe(true);
@@ -246,7 +246,7 @@ describe("the rebalances of a group", () => {
   });
 });
 
-describe("the form for a reset", () => {
+describe("the offset reset form", () => {
   const form = (change: Partial<ResetForm>): ResetForm => ({ ...blankReset, ...change });
   const where = { group: "billing", servers: "127.0.0.1:9092" };
   const command = (change: Partial<ResetForm>) =>
@@ -297,14 +297,14 @@ describe("the form for a reset", () => {
     [{ target: "back", value: "for ever" }, "value"],
     [{ target: "shift", value: "0" }, "value"],
     [{ topic: "orders", partitions: "0,x" }, "partitions"],
-  ] as const)("%j has a fault in %s", (change, field) => expect(checkReset(form(change))[field]).toBeTruthy());
+  ] as const)("%j has an error in %s", (change, field) => expect(checkReset(form(change))[field]).toBeTruthy());
 
-  test("an id that the shell would read is quoted", () =>
+  test("a group id with shell metacharacters is quoted", () =>
     expect(resetCommand(form({}), { ...where, group: "it's a group" })).toContain(`--group 'it'\\''s a group'`));
 });
 
-describe("groups by trouble", () => {
-  test("the level weighs more than the wait, the wait more than the records", () => {
+describe("sorting groups by health", () => {
+  test("orders by severity, then time lag, then lag in records", () => {
     const order = [
       { level: "critical", lag_s: 0, lag: 1 },
       { level: "warning", lag_s: 90, lag: 5 },
@@ -318,7 +318,7 @@ describe("groups by trouble", () => {
 });
 
 describe("a group's lag on one topic", () => {
-  test("sums its records, takes the longest wait and names the worst partition", () => {
+  test("sums the lag, takes the largest time lag and names the worst partition", () => {
     const rows = [
       partition({ p: 0, lag: 4, lag_s: 2 }),
       partition({ p: 1, lag: 9, lag_s: null }),
@@ -326,7 +326,7 @@ describe("a group's lag on one topic", () => {
     ];
     expect(topicLagOf(rows, "orders")).toEqual({ partitions: 2, records: 13, seconds: 2, worst: { p: 1, lag: 9 } });
   });
-  test("what is not known is not zero", () =>
+  test("unknown lag is null, not zero", () =>
     expect(topicLagOf([partition({ lag: null, lag_s: null })], "orders")).toEqual({
       partitions: 1,
       records: null,
@@ -335,7 +335,7 @@ describe("a group's lag on one topic", () => {
     }));
 });
 
-describe("the view of groups", () => {
+describe("the groups view", () => {
   const billing: GroupFields = {
     id: "billing",
     state: "Stable",
@@ -378,7 +378,7 @@ describe("the view of groups", () => {
   });
 });
 
-test("a bar shows who is behind, not what came a moment ago", () => {
+test("the lag bar is empty for a caught-up partition", () => {
   const onTheWay = { lag: 3, verdict: "caught_up" } as const;
   const stalled = { lag: 400, verdict: "stalled" } as const;
   expect(lagShare(onTheWay, behindOf(onTheWay))).toBe(0);
@@ -391,6 +391,6 @@ test.each([
   ["Stopped: lag of 1,530 records on 3 partitions, and the group has no members", "Stopped"],
   ["Behind: steady lag of 5 records on orders/0", "Behind"],
   ["No members and no committed offsets", "No members and no committed offsets"],
-])("lists say the word of a verdict: %s", (verdict, word) => {
+])("lists show the first clause of a health status: %s", (verdict, word) => {
   expect(shortVerdict(verdict)).toBe(word);
 });

@@ -1,7 +1,7 @@
 /** Display name of a partition's owner, such as `1 billing-a`; null if the partition is unassigned. */
 export type Owner = string | null;
 
-/** A partition (`orders/3`) that has changed hands. */
+/** A partition (`orders/3`) whose owner changed. */
 export interface HandOver {
   readonly key: string;
   readonly from: Owner;
@@ -10,12 +10,12 @@ export interface HandOver {
 
 /** Tracks partition owners, to list the partitions that a rebalance moved. */
 export class HandOvers {
-  /** As it was when nothing was moving. */
+  /** The last stable assignment. */
   #settled: ReadonlyMap<string, Owner> | null = null;
   #generation: number | null = null;
   #moves: readonly HandOver[] = [];
 
-  /** What the rebalance that goes on has moved so far, else what the last one has moved: since this began to look. */
+  /** Returns the moves of the current rebalance so far, or else those of the last observed rebalance. */
   see(owners: ReadonlyMap<string, Owner>, generation: number, isSettled: boolean): readonly HandOver[] {
     const before = this.#settled;
     if (before === null) {
@@ -25,7 +25,7 @@ export class HandOvers {
     }
     const moves = movesBetween(before, owners);
     if (!isSettled) return moves;
-    // One rebalance may come in several pieces.
+    // One rebalance can span several updates.
     this.#moves = generation === this.#generation ? joined(this.#moves, moves) : moves;
     this.#generation = generation;
     this.#settled = owners;

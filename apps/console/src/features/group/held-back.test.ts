@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { heldBack } from "./held-back.ts";
 
-test("a transaction holds a group back only where the group has read everything before it", () => {
+test("a transaction blocks a group only where the group has reached the last stable offset", () => {
   const held = [0, 1, 2, 3].map((p) => ({ topic: "orders", p, lso: p === 0 ? 0 : 10, hw: 50 }));
   const partitions = [
     { topic: "orders", p: 0, committed: -1 },

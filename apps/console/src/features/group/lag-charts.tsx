@@ -27,7 +27,7 @@ const charts: readonly ChartSpec<"lag" | "seconds">[] = [
   },
 ];
 
-/** The same figures by their names in what is kept of an hour and a day. */
+/** The same charts, with the series names of the stored metrics. */
 const keptCharts: readonly ChartSpec<"lag" | "lag_s">[] = charts.map(({ series, ...chart }) => ({
   ...chart,
   series: series.map(({ name, ...look }) => ({ ...look, name: name === "seconds" ? ("lag_s" as const) : name })),

@@ -7,7 +7,7 @@ export function behindOf({ lag, verdict }: Judged): number {
   return verdict === "caught_up" ? 0 : (lag ?? 0);
 }
 
-/** The length of a partition's bar, 0 to 1, beside the one that is furthest behind. */
+/** The length of a partition's lag bar, from 0 to 1, relative to the largest lag. */
 export function lagShare(partition: Judged, mostBehind: number): number {
   return mostBehind === 0 ? 0 : behindOf(partition) / mostBehind;
 }

@@ -1,15 +1,15 @@
 import type { GroupMemberInfo } from "@vitrine/api";
 import type { OwnedPartition, TopicOwnership } from "./ownership.ts";
 
-/** What one member reads, topic by topic. */
+/** One member's partitions, by topic. */
 export interface MemberLane {
-  /** null: partitions that nobody reads. */
+  /** Null for the row of unassigned partitions. */
   readonly member: string | null;
   readonly clientId: string;
   readonly topics: readonly TopicOwnership[];
 }
 
-/** Lanes drawn at most; the list of members has them all. */
+/** The chart's row limit. The member list shows the rest. */
 const drawnLanes = 60;
 
 /** One row per member, including idle members, and a last row for unassigned partitions. */

@@ -5,7 +5,7 @@
 export class MemberNumbers {
   readonly #numbers = new Map<string, number>();
 
-  /** The present members' numbers, from 1. */
+  /** Returns the numbers of the current members, starting at 1. */
   assign(memberIds: readonly string[]): ReadonlyMap<string, number> {
     const present = new Set(memberIds);
     for (const id of this.#numbers.keys()) if (!present.has(id)) this.#numbers.delete(id);
@@ -30,7 +30,7 @@ const colours = [
   "var(--g-red)",
 ] as const;
 
-/** The colour of a member's number; they come round after six, the number tells them apart. */
+/** Colours repeat after six members. */
 export function memberColour(number: number): string {
   return colours[(number - 1) % colours.length] ?? colours[0];
 }

@@ -16,7 +16,7 @@ export function MembersList({
   members: readonly GroupMemberInfo[];
   omitted: number;
   numbers: ReadonlyMap<string, number>;
-  /** Of the group: in one of the consumer protocol members move one by one. */
+  /** The group's protocol type. */
   type: GroupFields["type"];
 }) {
   if (members.length === 0)

@@ -5,9 +5,9 @@ import { formatPartitions } from "../../format/partition-numbers.ts";
 
 export interface OwnedPartition {
   readonly p: number;
-  /** null: nobody reads it. */
+  /** Null if the partition is unassigned. */
   readonly member: string | null;
-  /** Who is to have it instead, and does not yet; null: it stays where it is. */
+  /** The next owner; null if the partition is not moving. */
   readonly next: string | null;
 }
 
@@ -18,7 +18,7 @@ export interface TopicOwnership {
 
 type Shares = Pick<GroupMemberInfo, "member_id" | "assigned" | "target">;
 
-/** Partitions drawn at most, all topics together; a picture of more is a wall. The table has them all. */
+/** The chart's limit across all topics. The table lists every partition. */
 export const drawnPartitions = 600;
 
 /** The partitions in a member's target assignment that their previous owners have not revoked yet, by topic. */
@@ -29,7 +29,7 @@ export function awaitedBy({ assigned, target }: Pick<Shares, "assigned" | "targe
     .filter(([, partitions]) => partitions.length > 0);
 }
 
-/** Partitions that change hands (`orders/3`), each with the member that is to get it. */
+/** Maps each moving partition (`orders/3`) to its next owner. */
 export function nextOwners(members: readonly Shares[]): ReadonlyMap<string, string> {
   const next = new Map<string, string>();
   for (const member of members)
@@ -38,7 +38,7 @@ export function nextOwners(members: readonly Shares[]): ReadonlyMap<string, stri
   return next;
 }
 
-/** Who owns which partition, topic by topic, as far as it is drawn. */
+/** Partition owners by topic, up to the chart's limit. */
 export function ownershipOf(
   rows: readonly Row[],
   next: ReadonlyMap<string, string>,
@@ -55,7 +55,7 @@ export function ownershipOf(
     unseen.delete(partitionKey(topic, p));
     add(topic, p, groupPartitionColumns.get(row, "member"));
   }
-  // Given up by one, not yet taken by the other, and never committed: the group has no row for it.
+  // The view has no row for a partition that is between owners and has no committed offset.
   for (const key of unseen) add(key.slice(0, key.lastIndexOf("/")), Number(key.slice(key.lastIndexOf("/") + 1)), null);
   const topics: TopicOwnership[] = [];
   let room = drawnPartitions;

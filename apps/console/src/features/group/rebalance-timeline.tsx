@@ -12,7 +12,7 @@ import type { Rebalance, StateStretch } from "./rebalances.ts";
 
 const shownRounds = 20;
 const shownEvents = 50;
-const labelShare = 0.08; // of the band; below that a state has no room for its word
+const labelShare = 0.08; // a state with a smaller share of the bar has no label
 
 const stateColours: Record<GroupState, string> = {
   Stable: "var(--g-green)",
@@ -69,7 +69,7 @@ export function RebalanceTimeline({ group }: { group: string }) {
   );
 }
 
-/** One colour and one word per state; what is too short for its word has it in the list below. */
+/** The group's states over time, as coloured segments. */
 function StateBand({ stretches }: { stretches: readonly StateStretch[] }) {
   const zone = usePreference("zone");
   const first = stretches[0]?.fromTs;

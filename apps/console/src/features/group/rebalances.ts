@@ -2,24 +2,23 @@ import { isRebalancing, type GroupEvent, type GroupState, type ViewEvent } from 
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
 
-/** One rebalance: from the first call to join again until the group reads again, or is empty. */
+/** One rebalance, from its start until the group is stable or empty. */
 export interface Rebalance {
   readonly startTs: number;
-  /** null: it still goes on. */
+  /** Null while the rebalance is in progress. */
   readonly endTs: number | null;
-  /** The generation it led to. */
+  /** The resulting generation. */
   readonly generation: number;
-  /** Members at its end, or now. */
+  /** The member count at the end, or the current count. */
   readonly members: number;
-  /** How it ended: Stable, Empty or Dead; null while it goes on. */
+  /** Stable, Empty or Dead; null while the rebalance is in progress. */
   readonly ended: GroupState | null;
-  /** Why, in the coordinator's words, each once. */
+  /** The coordinator's reasons, deduplicated. */
   readonly reasons: readonly string[];
   readonly joined: number;
   readonly left: number;
 }
 
-/** A stretch of time in one state. */
 export interface StateStretch {
   readonly state: GroupState;
   readonly fromTs: number;
@@ -37,7 +36,7 @@ export function groupEventsOf(events: readonly ViewEvent[], group: string): (Vie
   );
 }
 
-/** The rebalances that a group's events tell of, oldest first. A member that comes or goes just before one counts for it. */
+/** Derives rebalances from a group's events, oldest first. Each includes the joins and departures that triggered it. */
 export function rebalancesOf(events: readonly { readonly ts: number; readonly e: GroupEvent }[]): Rebalance[] {
   const rounds: Rebalance[] = [];
   let open: Open | null = null;
@@ -52,7 +51,7 @@ export function rebalancesOf(events: readonly { readonly ts: number; readonly e:
     if (open === null && e.change === "state" && isRebalancing(e.state))
       open = { startTs: ts, endTs: null, generation: 0, members: 0, ended: null, reasons: [], joined: 0, left: 0 };
     if (open === null) {
-      // What happens in a quiet group and does not lead to a rebalance belongs to none.
+      // Discard membership changes that did not lead to a rebalance.
       if (e.change === "state" || e.change === "deleted") ({ joined, left, reasons } = nothingYet());
       continue;
     }
@@ -67,7 +66,9 @@ export function rebalancesOf(events: readonly { readonly ts: number; readonly e:
   return rounds;
 }
 
-/** Why it came to a rebalance. Why a member went says more than that the group had to begin again because of it. */
+/**
+ * The reason for a rebalance. A member's reason for leaving is more specific than that of the resulting state change.
+ */
 function reasonOf(e: GroupEvent, left: number): string | null {
   const because =
     e.change === "member-left" || (e.change === "state" && e.state === "PreparingRebalance" && left === 0);
@@ -80,7 +81,7 @@ function nothingYet(): { joined: number; left: number; reasons: string[] } {
   return { joined: 0, left: 0, reasons: [] };
 }
 
-/** The states of a group over time, from the first event on up to `nowTs`. */
+/** The group's states from the first event to `nowTs`. */
 export function stretchesOf(
   events: readonly { readonly ts: number; readonly e: GroupEvent }[],
   nowTs: number,
@@ -98,7 +99,6 @@ export function stretchesOf(
   return stretches;
 }
 
-/** A rebalance as a sentence. */
 export function describeRebalance(round: Rebalance, now: number): string {
   const took = lengthText((round.endTs ?? now) - round.startTs);
   const changes = [

@@ -34,10 +34,10 @@ const targetLabels: Record<ResetTarget, { readonly option: string; readonly labe
     shift: { option: "Shift by", label: "Records (negative shifts back)", example: "-100" },
   };
 
-/** What the confirm button would do, as the server told it for exactly this request. */
+/** The server's dry-run result for the request identified by `key`. */
 interface Preview {
   readonly key: string;
-  /** Of the offsets that it looked at: what was shown is what is done, or nothing. */
+  /** Identifies the previewed offsets, so that the reset fails if they have changed. */
   readonly etag: string;
   readonly partitions: readonly ResetOffset[];
 }
@@ -73,7 +73,7 @@ export function ResetOffsetsDialog({
       try {
         return await http.resetOffsets(group, body ?? {}, { dryRun: false, ...shown });
       } catch (error) {
-        // What was shown may not be what is there any more.
+        // The preview may be stale.
         setPreview(null);
         throw error;
       }
@@ -199,7 +199,7 @@ export function ResetOffsetsDialog({
   );
 }
 
-/** Why nothing can be moved while members are there. */
+/** Explains why a group with members cannot be reset. */
 export function occupiedText(group: string, members: number): string {
   return (
     `${group} has ${plural(members, "member")}, and active consumers would overwrite the new offsets. ` +

@@ -9,16 +9,16 @@ import { wholeNumber } from "../../url/search.ts";
 export const resetTargets = ["earliest", "latest", "offset", "time", "back", "shift"] as const;
 export type ResetTarget = (typeof resetTargets)[number];
 
-/** The form as it is typed. */
+/** The raw form input. */
 export interface ResetForm {
   readonly target: ResetTarget;
-  /** An offset, a time, a duration or a number of records, as `target` wants it. */
+  /** An offset, a time, a duration or a record count, depending on `target`. */
   readonly value: string;
-  /** When and in which zone it was typed: what `2 h ago` means does not move on. */
+  /** The time and zone of the input, so that `2 h ago` stays fixed. */
   readonly at: TypedAt;
-  /** "": all that the group has committed. */
+  /** Empty for all topics with committed offsets. */
   readonly topic: string;
-  /** `0, 2`; "": all of the topic. */
+  /** Such as `0, 2`; empty for all partitions of the topic. */
   readonly partitions: string;
 }
 
@@ -60,7 +60,7 @@ function valueFault({ target, value, at }: ResetForm): string | null {
   }
 }
 
-/** What was understood of a time or a duration, for the person who typed it; null where there is nothing to say. */
+/** Shows how a time or duration was parsed; null for other targets and invalid input. */
 export function understoodReset({ target, value, at }: ResetForm): string | null {
   const timeMs = target === "time" ? parseMoment(value, at) : null;
   if (timeMs !== null) return describeMoment(timeMs, at);
@@ -73,7 +73,7 @@ function timeOf(text: string, at: TypedAt): string | null {
   return timeMs === null || Math.abs(timeMs) > 8.64e15 ? null : new Date(timeMs).toISOString();
 }
 
-/** In ISO 8601, as both the interface and Kafka's tool read it. */
+/** An ISO 8601 duration, which both the HTTP API and the Kafka CLI accept. */
 function durationOf(text: string): string | null {
   const ms = parseDuration(text);
   return ms === null || ms <= 0 ? null : `PT${ms / 1_000}S`;
@@ -85,7 +85,7 @@ function shiftOf(text: string): number | null {
   return Number(wanted);
 }
 
-/** The body of `POST /groups/{group}/offsets/reset`; call it only where `checkReset` found nothing. */
+/** The body of `POST /groups/{group}/offsets/reset`. The form must have passed `checkReset`. */
 export function resetBody(form: ResetForm): ResetOffsetsBody {
   const partitions = parsePartitions(form.partitions);
   const scope =
@@ -109,7 +109,7 @@ export function resetBody(form: ResetForm): ResetOffsetsBody {
   }
 }
 
-/** The line of Kafka's own tool that does the same. */
+/** The equivalent Kafka CLI command. */
 export function resetCommand(form: ResetForm, { group, servers }: { group: string; servers: string }): string {
   return [
     `kafka-consumer-groups.sh ${connectionOptions(servers)} --group ${quoted(group)} --reset-offsets`,

@@ -2,7 +2,7 @@ import type { GroupMemberInfo } from "@vitrine/api";
 import { useMemo, useRef } from "react";
 import { MemberNumbers } from "./member-numbers.ts";
 
-/** The numbers of a group's members, kept as long as the component shows this group. */
+/** Member numbers that are stable while the component shows this group. */
 export function useMemberNumbers(group: string, members: readonly GroupMemberInfo[]): ReadonlyMap<string, number> {
   const held = useRef({ group, numbers: new MemberNumbers() });
   return useMemo(() => {

@@ -21,7 +21,7 @@ export function WhoReadsWhat({
   summary: GroupFields | null;
   rows: readonly Row[];
   members: readonly GroupMemberInfo[];
-  /** Who is to get what changes hands. */
+  /** The next owner of each moving partition. */
   next: ReadonlyMap<string, string>;
   numbers: ReadonlyMap<string, number>;
 }) {

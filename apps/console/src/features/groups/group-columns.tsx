@@ -29,13 +29,13 @@ export function NameCell({ group }: { group: GroupFields }) {
   );
 }
 
-/** The last five minutes of the lag, as far as this page has watched. */
+/** The lag sampled since the page loaded, for at most five minutes. */
 function LagSparkline({ group }: { group: string }) {
   useStore(liveStore, ({ views }) => views.get("groups")?.version ?? 0);
   return <Sparkline values={groupHistory.tail(group, 300)} width={60} height={18} colour="var(--g-purple)" />;
 }
 
-/** The verdict on a group: its level as icon and colour, its sentence in full for whoever points at it. */
+/** A group's health status, with the full text in a tooltip. */
 function Verdict({ group }: { group: GroupFields }) {
   return (
     <span
@@ -52,7 +52,7 @@ function Verdict({ group }: { group: GroupFields }) {
   );
 }
 
-/** The table of groups. At the narrowest a group is its name and its verdict. */
+/** The narrowest table shows only the group's name and health. */
 export const groupTableColumns: readonly Column<GroupFields>[] = [
   {
     id: "id",

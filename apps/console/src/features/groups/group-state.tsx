@@ -4,7 +4,6 @@ import type { LucideIcon } from "lucide-react";
 import { Status } from "../../ui/status.tsx";
 import type { Tone } from "../../ui/status.tsx";
 
-/** Kafka's states, as words of their own and what they mean. */
 export const stateLooks: Record<
   GroupState,
   { readonly tone: Tone; readonly icon: LucideIcon; readonly label: string; readonly means: string }
@@ -48,7 +47,6 @@ export const stateLooks: Record<
   Dead: { tone: "bad", icon: CircleOff, label: "Dead", means: "The group is being removed." },
 };
 
-/** The state of a group as icon and word. */
 export function GroupStateBadge({
   state,
   testId,
@@ -70,7 +68,7 @@ export function GroupStateBadge({
 
 export const levelTones: Record<VerdictLevel, Tone> = { ok: "good", warning: "warn", critical: "bad" };
 
-/** A verdict in one word, where the sentence has no room. */
+/** Short health labels for table cells. */
 export const verdictLabels: Record<GroupVerdictKind, string> = {
   caught_up: "caught up",
   idle: "idle",
@@ -84,7 +82,7 @@ export const verdictLabels: Record<GroupVerdictKind, string> = {
   unknown: "unknown",
 };
 
-/** How serious the verdict on one partition is; the group's own level comes with its row. */
+/** The severity of a partition's health status. The server reports the severity of the whole group. */
 export const verdictTones: Record<GroupVerdictKind, Tone> = {
   caught_up: "good",
   idle: "quiet",

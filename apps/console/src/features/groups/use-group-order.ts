@@ -32,7 +32,7 @@ const columns: readonly SortableColumn<Row>[] = [
 const troubleFirst: Sorting = { id: "verdict", desc: true };
 const idOf = get("id") as (row: Row) => string;
 
-/** Ids of the groups that pass the filter, in the order asked for. */
+/** The ids of the groups that match the filter, sorted. */
 export function useGroupOrder({
   text,
   state,

@@ -23,7 +23,7 @@ export interface Failure {
 
 export interface ImportReport {
   readonly phase: "checking" | "writing" | "done" | "stopped" | "failed";
-  /** Of the current phase, from 0 to 1. */
+  /** Progress of the current phase, from 0 to 1. */
   readonly progress: number;
   /** Records in the file; complete once the check has finished. */
   readonly total: number;
@@ -45,7 +45,7 @@ interface ImportRun {
   readonly signal: AbortSignal;
 }
 
-/** Never rejects: the returned report says how the import ended. */
+/** Never rejects: the returned report has the outcome. */
 export async function importFile(
   file: Blob,
   options: ImportOptions,
@@ -108,7 +108,7 @@ async function* batches(file: Blob, options: ImportOptions) {
   if (records.length > 0) yield { records, columns };
 }
 
-/** One line of the response. A batch is too small for the server to sum receipts up. */
+/** One line of the response. Batches are small enough that the server returns a receipt per record. */
 interface Receipt {
   /** Absent: the error ended the request. */
   readonly n?: number;

@@ -115,7 +115,7 @@ test.each([
   expect(await detectFormat(new File([text], name), "utf-8")).toBe(format);
 });
 
-test("only objects with nothing but envelope members are taken for envelopes", () => {
+test("only objects that consist of envelope members are detected as envelopes", () => {
   expect(areEnvelopes(['{"timestamp":1,"value_b64":""}'])).toBe(true);
   expect(areEnvelopes(['{"timestamp":1,"value":2}', '{"sensor":"a","value":2}'])).toBe(false);
 });
@@ -150,7 +150,7 @@ describe("a run", () => {
     expect(report.failures.filter(({ isRejected }) => !isRejected)).toHaveLength(1_000);
   });
 
-  test("IM6 a receipt that allows a write is not counted as a rejection", async () => {
+  test("IM6 a record that may have been written is not counted as rejected", async () => {
     const error = httpProblem({
       status: 504,
       slug: "timeout",

@@ -60,7 +60,7 @@ function columnNames({ line, cells }: CsvRow): string[] {
   return names;
 }
 
-/** From the file's extension and its first chunk. */
+/** Detects the format from the file's extension and its first chunk. */
 export async function detectFormat(file: File, encoding: string): Promise<FileFormat> {
   if (/\.[ct]sv$/i.test(file.name)) return "csv";
   const first = await readText(file, encoding).next();

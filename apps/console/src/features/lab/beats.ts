@@ -1,12 +1,12 @@
 import type { LabClient } from "@vitrine/api";
 import type { LabMoment } from "./lab-player.ts";
 
-/** What a client did between two moments, as shares of the most that any did. */
+/** A client's activity between two samples, as fractions of the maximum across all clients. */
 export interface Beat {
   readonly atMs: number;
-  /** It got on: acknowledged, sent where nobody answers, read. */
+  /** Progress: records acknowledged, consumed, or sent with acks=0. */
   readonly good: number;
-  /** It did not: refused, without answer, read again, thrown out, nobody there to read. */
+  /** Failures: rejected, unacknowledged or reprocessed records, evictions and stall time. */
   readonly bad: number;
 }
 
@@ -47,7 +47,7 @@ export function beatsOf(moments: readonly LabMoment[]): readonly ClientBeatsRow[
   }));
 }
 
-/** When anybody last did anything: what comes after it is the cluster becoming whole. */
+/** The time of the last client activity. After it, the scenario only waits for the cluster to recover. */
 export function lastBeatMs(rows: readonly ClientBeatsRow[]): number {
   return Math.max(
     0,

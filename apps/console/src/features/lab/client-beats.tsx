@@ -3,7 +3,7 @@ import { beatsOf, lastBeatMs } from "./beats.ts";
 import type { Beat } from "./beats.ts";
 import type { LabMoment, LabStep } from "./lab-player.ts";
 
-/** Of a scenario that has just begun. */
+/** The minimum length of the time axis while a scenario runs. */
 const shortestMs = 8_000;
 const height = 34;
 const middle = 22;

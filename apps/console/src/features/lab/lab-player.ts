@@ -27,16 +27,16 @@ export interface LabPlay {
   readonly topics: readonly string[];
   readonly groups: readonly string[];
   readonly steps: readonly LabStep[];
-  /** What was counted, four times a second. */
+  /** Client counts, sampled four times a second. */
   readonly moments: readonly LabMoment[];
-  /** null while it runs. */
+  /** Null while the scenario runs. */
   readonly end: (LabLine & { lab: "ends" }) | null;
-  /** Why it did not begin, or broke off. */
+  /** Why the scenario failed to start or was interrupted. */
   readonly fault: { readonly title: string; readonly text: string } | null;
   readonly stopping: boolean;
 }
 
-/** A scenario has some hundred; a longer one loses its beginning. */
+/** A scenario has a few hundred samples. Beyond this limit, the oldest are dropped. */
 const momentsMax = 1_000;
 
 export const labStore = createStore<{ readonly play: LabPlay | null }>(() => ({ play: null }));
@@ -45,7 +45,7 @@ export function isPlaying(play: LabPlay | null): boolean {
   return play !== null && play.end === null && play.fault === null;
 }
 
-/** Resolves when it has ended, one way or another. */
+/** Resolves when the scenario has finished or failed. */
 export async function playScenario(
   scenario: LabScenarioName,
   { disturb }: { readonly disturb: boolean },
@@ -65,7 +65,7 @@ export async function playScenario(
   }
 }
 
-/** The scenario ends before its time; its story goes on until the cluster is whole. */
+/** Stops the scenario early. Its stream continues until the cluster has recovered. */
 export async function stopScenario(): Promise<void> {
   change((play) => ({ ...play, stopping: true }));
   await http.text("DELETE", "/lab");

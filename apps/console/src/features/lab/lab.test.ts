@@ -15,7 +15,7 @@ const play: LabPlay = {
   stopping: false,
 };
 
-test("a scenario is told line by line, and plays until its end is there", () => {
+test("a run is updated line by line and is active until its final line", () => {
   const told = withLine(withLine(play, { lab: "begins", scenario: "split", topics: ["lab-split"], groups: [] }), {
     lab: "step",
     at_ms: 20,
@@ -27,7 +27,7 @@ test("a scenario is told line by line, and plays until its end is there", () => 
   expect(isPlaying(ended)).toBe(false);
 });
 
-test("beats are what was counted between two moments, as shares of the most that any client did; who comes later begins later", () => {
+test("activity is the normalized difference between samples, starting at each client's first sample", () => {
   const of = (name: string, acknowledged: number, refused = 0) => ({
     name,
     about: "",
@@ -51,7 +51,7 @@ test("beats are what was counted between two moments, as shares of the most that
   expect(lastBeatMs(beats)).toBe(750);
 });
 
-test("a guest is told so first, and what hinders is a sentence", () => {
+test("the Run button reports a missing sign-in before any other obstacle", () => {
   const ready = { mayControl: true, fault: null, hindrance: null, needsWord: false };
   expect(whyNotNow(ready)).toBeNull();
   expect(whyNotNow({ ...ready, mayControl: false, hindrance: "x" })).toContain("Sign in to run scenarios");

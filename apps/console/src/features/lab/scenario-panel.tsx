@@ -16,7 +16,7 @@ import { Status } from "../../ui/status.tsx";
 import { isPlaying, labStore, playScenario, stopScenario } from "./lab-player.ts";
 import { whyNotNow } from "./why-not-now.ts";
 
-/** What the cluster is asked again while one looks: a broker may come back, a topic may fall silent. */
+/** The dry run is repeated, because brokers may recover and producers may stop. */
 const lookAgainMs = 4_000;
 
 /** A scenario's description, expected results, impact and Run button. */

@@ -77,13 +77,13 @@ function Seen({ end: { clients, seen, healthy, outcome, problem } }: { end: NonN
   );
 }
 
-/** Counts that tell of a loss stand out. */
+/** These counts are highlighted unless they are zero. */
 const badCounts: ReadonlySet<string> = new Set(["lost", "doubled", "read_again", "thrown_out"]);
 
 function CountTable({ clients }: { clients: readonly LabClient[] }) {
   const columns = labColumns(clients);
   return (
-    // Reachable by keyboard, for it scrolls where the window is narrow.
+    // Focusable, because it scrolls in a narrow window.
     <div className="overflow-x-auto" tabIndex={0} role="region" aria-label="Counts per client">
       <table className="w-full text-sm" data-testid="lab-counts">
         <thead>

@@ -10,9 +10,9 @@ import { http } from "../../rest/http.ts";
 import { describeDeparture, lastDeparture } from "./leader-moves.ts";
 import { lostRecords } from "./lost-records.ts";
 
-/** More are not asked for: then nothing is said of records. */
+/** Lost records are not counted if more topics are affected. */
 const topicsMax = 40;
-/** A new leader may need a moment before it answers. */
+/** A new leader may not respond immediately. */
 const tries = 8;
 const againMs = 500;
 
@@ -21,7 +21,7 @@ export function DepartureLine({
   topic,
   readableBefore,
 }: {
-  /** null: of all topics. */
+  /** Null for all topics. */
   topic: string | null;
   readableBefore: (move: LeaderEvent) => number | null;
 }) {

@@ -4,7 +4,7 @@ import type { LanePositions } from "./lane-positions.ts";
 import type { MapColours } from "./map-colours.ts";
 import type { MapColumns, Span } from "./map-columns.ts";
 
-/** How far a group is on a partition. */
+/** A group's position in a partition. */
 export interface GroupMark {
   /** Next offset to read; -1: nothing is committed. */
   readonly committed: number;
@@ -12,9 +12,9 @@ export interface GroupMark {
   readonly isBehind: boolean;
 }
 
-/** A partition, ready to be drawn: texts are made when they change, not in every frame. */
+/** A partition row, ready to draw. Labels are formatted when they change, not in every frame. */
 export interface DrawnLane {
-  /** Empty where all lanes are of one topic. */
+  /** Empty if the map shows a single topic. */
   readonly topic: string;
   readonly partition: string;
   readonly positions: LanePositions;
@@ -22,7 +22,7 @@ export interface DrawnLane {
   /** Log end by column. */
   readonly endTexts: readonly string[];
   readonly rateText: string;
-  /** Records come in. */
+  /** The partition is receiving records. */
   readonly isWritten: boolean;
   readonly groups: readonly (GroupMark | null)[];
 }
@@ -30,19 +30,19 @@ export interface DrawnLane {
 export interface DrawnMap {
   readonly columns: MapColumns;
   readonly laneHeight: number;
-  /** Of the first lane, in the canvas. */
+  /** The y coordinate of the first row. */
   readonly top: number;
   readonly lanes: readonly DrawnLane[];
   readonly colours: MapColours;
-  /** 0 to 1, over and over: how far the dots of the producers are on their way. null: they stand still. */
+  /** The phase of the producer animation, from 0 to 1; null if animation is off. */
   readonly phase: number | null;
 }
 
 const padPx = 6;
-const markPx = 16; // room for the crown, the tick or the cross
-const endPx = 62; // room for the log end, where there is any
-const partitionPx = 32; // room for its number behind the topic
-const numbersFromPx = 150; // a narrower column has bars alone
+const markPx = 16; // the replica state icon
+const endPx = 62; // the log end offset
+const partitionPx = 32; // the partition number
+const numbersFromPx = 150; // narrower columns show only bars
 
 /** Draws the visible partition rows. The table view has the same data as text. */
 export function drawLanes(context: CanvasRenderingContext2D, map: DrawnMap): void {
@@ -68,7 +68,7 @@ export function drawLanes(context: CanvasRenderingContext2D, map: DrawnMap): voi
   });
 }
 
-/** Topics at the left, cut where they are too long; the number of the partition always stands whole. */
+/** Draws topic names, clipped if necessary, and partition numbers. */
 function drawNames(context: CanvasRenderingContext2D, { columns, laneHeight, top, lanes, colours }: DrawnMap): void {
   const { x, width } = columns.name;
   const middleOf = (at: number) => top + (at + 0.5) * laneHeight;
@@ -91,7 +91,7 @@ interface Cell {
   readonly middle: number;
 }
 
-/** The rate, and dots that run to the brokers while records come in. */
+/** Draws the produce rate, and moving dots while records arrive. */
 function drawProducers(
   context: CanvasRenderingContext2D,
   { colours, phase, laneHeight }: DrawnMap,
@@ -116,7 +116,7 @@ function barHeight(laneHeight: number): number {
   return laneHeight >= 26 ? 10 : laneHeight >= 18 ? 8 : 6;
 }
 
-/** Bar of the log, its part on disk solid; the high watermark as an upright line. */
+/** Draws the log as a bar, solid where it is on disk, and the high watermark as a vertical line. */
 function drawReplica(
   context: CanvasRenderingContext2D,
   { colours, laneHeight }: DrawnMap,
@@ -157,7 +157,7 @@ function drawReplica(
   context.fillText(lane.endTexts[column] ?? "", span.x + span.width - padPx, middle);
 }
 
-/** In the ISR: a tick. Out of it: a ring. Offline: a cross. The leader's crown moves by itself. */
+/** Check mark: in the ISR. Circle: out of sync. Cross: offline. `drawCrown` marks the leader. */
 function drawMark(
   context: CanvasRenderingContext2D,
   colours: MapColours,
@@ -181,7 +181,7 @@ function drawMark(
   context.lineWidth = 1;
 }
 
-/** On its way from one leader to the next it stands between their columns. */
+/** During a leader change, the crown moves between the two brokers' columns. */
 function drawCrown(
   context: CanvasRenderingContext2D,
   { columns, colours, laneHeight }: DrawnMap,
@@ -207,7 +207,7 @@ function drawCrown(
   context.fill();
 }
 
-/** How far it has committed, on the partition's own scale, and how many records wait for it. */
+/** Draws a group's committed offset, on the partition's scale, and its lag. */
 function drawGroup(
   context: CanvasRenderingContext2D,
   { colours, laneHeight }: DrawnMap,

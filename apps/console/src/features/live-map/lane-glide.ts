@@ -1,6 +1,6 @@
 import type { LanePositions } from "./lane-positions.ts";
 
-/** As long as it takes until the next frame of the view comes. */
+/** The interval between view updates. */
 const barMs = 250;
 const crownMs = 300;
 
@@ -15,14 +15,14 @@ export class LaneGlide {
     this.#to = at;
   }
 
-  /** Sets off from where it is seen now. */
+  /** Starts from the currently displayed positions. */
   moveTo(target: LanePositions, nowMs: number): void {
     this.#from = this.at(nowMs);
     this.#to = target;
     this.#sinceMs = nowMs;
   }
 
-  /** Is there at once: for those who want no motion. */
+  /** Skips the animation, for reduced motion. */
   jumpTo(target: LanePositions): void {
     this.#from = target;
     this.#to = target;
@@ -51,7 +51,7 @@ export class LaneGlide {
   }
 }
 
-/** What was not known, or is not any more, has no place to come from or to go to. */
+/** Unknown (negative) values are not interpolated. */
 function between(before: number, after: number, share: number): number {
   return before < 0 || after < 0 ? after : before + (after - before) * share;
 }

@@ -4,17 +4,17 @@ import type { LaneWindow } from "../../lanes/lane-window.ts";
 import { replicaState } from "../../lanes/replica-state.ts";
 import type { ReplicaState } from "../../lanes/replica-state.ts";
 
-/** Where a partition's replicas stand, by column of the map: nothing but numbers, so that a picture can be made between two of them. */
+/** A partition's replica positions by column. All fields are numeric, so that they can be interpolated. */
 export interface LanePositions {
-  /** Log end of the replica in each column; -1: there is none, or its position is not known. */
+  /** The log end offset per column; -1 if there is no replica or its offset is unknown. */
   readonly ends: readonly number[];
-  /** How far each is on its disk. */
+  /** The durable end offset per column. */
   readonly durable: readonly number[];
-  /** -1: not known. */
+  /** -1 if unknown. */
   readonly highWatermark: number;
   /** Column of the leader; -1: none. */
   readonly crown: number;
-  /** The stretch of offsets that is shown, `[from, to)`. */
+  /** The displayed offset range, `[from, to)`. */
   readonly from: number;
   readonly to: number;
 }

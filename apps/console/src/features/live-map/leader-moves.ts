@@ -1,21 +1,21 @@
 import type { LeaderEvent, NodeState, ProcessEvent, ViewEvent } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
 
-/** What happened to the leaders of a node whose process went, or stopped answering. */
+/** A broker failure or shutdown, and the leader changes that it caused. */
 export interface Departure {
   readonly node: number;
   readonly state: NodeState;
   readonly sinceMs: number;
-  /** The last move of each partition away from it. */
+  /** The last leader change of each partition that the broker led. */
   readonly moves: readonly LeaderEvent[];
-  /** From the departure to the last of them; 0: the leaders moved before its end was told. */
+  /** Time until the last leader change; 0 if the leaders moved before the failure was reported. */
   readonly tookMs: number;
 }
 
-/** States in which a node leads nothing for long. */
+/** States in which a broker loses its leaderships. */
 const away: ReadonlySet<NodeState> = new Set(["stopping", "stopped", "down", "frozen", "isolated"]);
 
-/** The connections of a process may break before its owner hears of its end. */
+/** Leaders can move before the supervisor notices the exit, because the connections close first. */
 const toldBeforeMs = 1_000;
 
 /** The latest broker failure or shutdown in the events; null if there is none. */
@@ -23,7 +23,7 @@ export function lastDeparture(events: readonly ViewEvent[]): Departure | null {
   const at = events.findLastIndex(({ e }) => e.type === "process" && away.has(e.state));
   const last = events[at]?.e;
   if (last?.type !== "process") return null;
-  // "stopping" and "stopped" are one departure: it began with the first.
+  // "stopping" and "stopped" are one shutdown, which starts at the earlier event.
   let sinceMs = beganMs(last, events[at]!.ts);
   for (const { e, ts } of events.slice(0, at).toReversed()) {
     if (e.type !== "process" || e.node !== last.node) continue;
@@ -40,12 +40,12 @@ export function lastDeparture(events: readonly ViewEvent[]): Departure | null {
   return { node: last.node, state: last.state, sinceMs, moves: [...moves.values()], tookMs: lastMs - sinceMs };
 }
 
-/** When the owner of the process saw it, rather than when we were told. */
+/** Prefers the time at which the supervisor observed the change to the event's timestamp. */
 function beganMs({ since }: ProcessEvent, toldMs: number): number {
   return Math.min(since, toldMs);
 }
 
-/** What became of the records that could be read before the leaders moved. null: not every partition could be looked at. */
+/** The number of records lost below the high watermark; null if any partition could not be checked. */
 export type LostRecords = number | null;
 
 const whatHappened: Partial<Record<NodeState, string>> = {
@@ -56,7 +56,7 @@ const whatHappened: Partial<Record<NodeState, string>> = {
   isolated: "was isolated",
 };
 
-/** The one line to read after a departure. It says nothing that was not measured. */
+/** A one-line summary. It mentions data loss only if that was measured. */
 export function describeDeparture({ node, state, moves, tookMs }: Departure, lost: LostRecords): string {
   const moved = moves.filter(({ leader }) => leader >= 0).length;
   const leaderless = moves.length - moved;

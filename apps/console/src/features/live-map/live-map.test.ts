@@ -38,7 +38,7 @@ function partitionRow(fields: Partial<PartitionFields>): Row {
 const nobody: ReadonlySet<number> = new Set();
 
 describe("the layout", () => {
-  test("the columns share the width, whatever it is, and groups come as far as there is room", () => {
+  test("columns fill any width, and group columns appear if they fit", () => {
     for (const width of [320, 390, 600, 1050, 1500]) {
       for (const brokers of [1, 3, 5]) {
         const columns = mapColumns({ width, brokers, groups: 9, hasTopics: true });
@@ -57,11 +57,11 @@ describe("the layout", () => {
     expect(mapColumns({ width: 1050, brokers: 3, groups: 2, hasTopics: false }).groups).toHaveLength(2);
   });
 
-  test("lanes get lower until all are in sight, but never too low to read", () => {
+  test("rows shrink to fit, down to a minimum height", () => {
     expect([10, 30, 45, 5_000].map((lanes) => laneHeight(lanes, 600))).toEqual([26, 18, 13, 13]);
   });
 
-  test("only lanes in sight are drawn, the cut ones included", () => {
+  test("only fully or partly visible rows are drawn", () => {
     const sight = { height: 600, laneHeight: 13, lanes: 5_000 };
     expect(lanesInSight({ ...sight, scrollTop: 0 })).toEqual({ first: 0, end: 47 });
     expect(lanesInSight({ ...sight, scrollTop: 1_305 })).toEqual({ first: 100, end: 147 });
@@ -88,7 +88,7 @@ describe("the layout", () => {
     }
   });
 
-  test("a replica stands in the column of its broker, wherever it is in the row", () => {
+  test("a replica is drawn in its broker's column, regardless of replica order", () => {
     const { positions, states } = laneOf(partitionRow({}), [1, 2, 3, 4], new Set([3]), emptyWindow);
     expect(positions).toMatchObject({ ends: [40, 100, 90, -1], durable: [40, 95, 90, -1], crown: 1 });
     expect(states).toEqual(["catching-up", "leader", "offline", null]);
@@ -105,7 +105,7 @@ describe("between two frames", () => {
   const before = laneOf(partitionRow({ leo: [100, 90, 40] }), [1, 2, 3], nobody, emptyWindow).positions;
   const after = laneOf(partitionRow({ leo: [120, 90, 80], leader: 3 }), [1, 2, 3], nobody, emptyWindow).positions;
 
-  test("positions move from where they are seen and arrive at what is true", () => {
+  test("positions are interpolated from the displayed values to the new ones", () => {
     const glide = new LaneGlide(before);
     glide.moveTo(after, 1_000);
     expect(glide.at(1_000)).toEqual(before);
@@ -120,7 +120,7 @@ describe("between two frames", () => {
     expect(glide.at(1_625).ends).toEqual([60, 110, 90]);
   });
 
-  test("what was not known comes at once, and so does everything for those who want no motion", () => {
+  test("previously unknown positions and jumps are not animated", () => {
     const glide = new LaneGlide({ ...before, ends: [-1, 100, 90], crown: -1 });
     glide.moveTo(after, 0);
     expect(glide.at(1)).toMatchObject({ ends: [80, expect.closeTo(100, 0), 90], crown: 2 });
@@ -144,8 +144,8 @@ const move = (p: number, leader = 3, from = 2): LeaderEvent => ({
   replicas: [2, 3],
 });
 
-describe("when a process goes", () => {
-  test("the line counts the leaders that left it, and the time until the last of them", () => {
+describe("when a broker goes offline", () => {
+  test("the summary counts the moved leaders and the time until the last move", () => {
     const events = [
       told(500, move(7)),
       went(4_000, "down", 3_990),
@@ -162,13 +162,13 @@ describe("when a process goes", () => {
     expect(lastDeparture([])).toBeNull();
   });
 
-  test("a stop begins when it is asked for, and an earlier end is another one", () => {
+  test("a shutdown is timed from its start, and earlier failures are ignored", () => {
     const earlier = [went(1_000, "down"), told(1_010, move(5)), went(3_000, "online")];
     const events = [...earlier, went(9_000, "stopping"), told(9_040, move(0)), went(9_400, "stopped")];
     expect(describeDeparture(lastDeparture(events)!, null)).toBe("Broker 2 stopped: 1 leader moved in 40 ms");
   });
 
-  test("what the leaders did before the end was told counts; what nobody can lead is said", () => {
+  test("the summary includes moves before the failure was reported, and leaderless partitions", () => {
     const events = [told(3_995, move(0)), told(3_995, move(1, -1)), went(4_000, "down")];
     expect(describeDeparture(lastDeparture(events)!, null)).toBe(
       "Broker 2 went down: 1 leader moved immediately, 1 partition without a leader",
@@ -176,7 +176,7 @@ describe("when a process goes", () => {
     expect(describeDeparture(lastDeparture([went(4_000, "down")])!, null)).toBe("Broker 2 went down: no leaders moved");
   });
 
-  test("lost is what could be read and lies behind the beginning of the new epoch", () => {
+  test("records between the new epoch's start offset and the old high watermark count as lost", () => {
     const epochs = (...starts: [epoch: number, start: number | null, end: number][]): LeaderEpochs => ({
       partition: 0,
       leader: 3,
@@ -195,7 +195,7 @@ describe("when a process goes", () => {
     expect(count(5, { ...epochs(), epochs: null })).toBeNull();
   });
 
-  test("how far a partition could be read is remembered across its leaders", () => {
+  test("high watermarks are tracked across leader epochs", () => {
     const view = newClusterView("topic:*")!;
     const ends = new ReadableEnds();
     const tell = (fields: Partial<PartitionFields>) => {

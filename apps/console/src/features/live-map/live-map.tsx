@@ -37,7 +37,7 @@ export function LiveMap({
 }: {
   topic: string | null;
   filter?: MapFilter;
-  /** The same as text, for the keyboard and for assistive technology. */
+  /** Shows a table instead of the canvas, for keyboards and screen readers. */
   asTable: boolean;
 }) {
   const view = topic === null ? "topic:*" : `topic:${topic}`;

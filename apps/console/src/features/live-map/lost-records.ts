@@ -6,18 +6,18 @@ export function startOfEpoch({ epochs }: LeaderEpochs, epoch: number): number | 
   if (epochs === null) return null;
   const known = epochs.toSorted((a, b) => a.epoch - b.epoch);
   const next = known.find((one) => one.epoch >= epoch);
-  // Nothing was written since: the log ends where it ended then.
+  // Nothing was written in this epoch, so it starts at the log end.
   if (next === undefined) return known.at(-1)?.end_offset ?? null;
   return next.epoch === epoch || next !== known[0] ? next.start_offset : null;
 }
 
 /**
- * Records that could be read before leaders moved and that the new leaders have not: where a new epoch begins below what was readable, the rest is gone.
+ * Counts the records lost in leader changes: those between a new epoch's start offset and the previous high watermark.
  */
 export function lostRecords(
   moves: readonly LeaderEvent[],
   told: {
-    /** End of what could be read in a partition before an epoch. */
+    /** The partition's high watermark before the leader change. */
     readonly readableBefore: (move: LeaderEvent) => number | null;
     readonly epochsOf: (move: LeaderEvent) => LeaderEpochs | undefined;
   },

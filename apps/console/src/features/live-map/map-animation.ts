@@ -14,12 +14,12 @@ import type { MapColumns } from "./map-columns.ts";
 import { emptyWindow, topicWindows } from "./topic-windows.ts";
 import { topicOfKey } from "./use-map.ts";
 
-/** What is to be drawn; React gives a new one when any of it changes. */
+/** The input of the drawing. React replaces it when any field changes. */
 export interface MapScene {
   /** The view whose rows are the partitions. */
   readonly view: string;
   readonly keys: readonly string[];
-  /** null: the keys say of which topic each is. */
+  /** Null if the keys include the topic name. */
   readonly topic: string | null;
   readonly brokers: readonly number[];
   readonly groups: readonly string[];
@@ -33,13 +33,13 @@ interface HeldLane {
   readonly lane: Lane;
   readonly glide: LaneGlide;
   readonly texts: Pick<DrawnLane, "topic" | "partition" | "endTexts" | "rateText" | "isWritten">;
-  /** `topic/partition`, as the views of groups name it. */
+  /** `topic/partition`, the row key in group views. */
   readonly groupKey: string;
   readonly offline: ReadonlySet<number>;
 }
 
 const dotsEveryMs = 1_400;
-/** Thirty pictures a second look the same here as sixty, at half the cost. */
+/** 30 frames per second look the same here as 60, at half the cost. */
 const pictureMs = 30;
 
 /**
@@ -51,7 +51,7 @@ export class MapAnimation {
   readonly #scroller: HTMLElement;
   readonly #reduced = matchMedia("(prefers-reduced-motion: reduce)");
   readonly #stops: (() => void)[] = [];
-  /** Only lanes in sight are held. */
+  /** Only the visible rows. */
   #lanes = new Map<string, HeldLane>();
   #scene: MapScene | null = null;
   #windows: ReadonlyMap<string, LaneWindow> = new Map();
@@ -76,7 +76,7 @@ export class MapAnimation {
   }
 
   show(scene: MapScene): void {
-    // Columns may mean other brokers now.
+    // The columns may now belong to other brokers.
     if (this.#scene?.brokers !== scene.brokers || this.#scene.view !== scene.view) this.#lanes.clear();
     this.#scene = scene;
     this.#windowsVersion = -1;
@@ -148,7 +148,7 @@ export class MapAnimation {
     return [...held.values()];
   }
 
-  /** As many pixels as the screen has. */
+  /** Matches the canvas to the device's pixel ratio and the theme, and clears it. */
   #resize(context: CanvasRenderingContext2D, width: number, height: number): void {
     const { theme } = document.documentElement.dataset;
     if (theme !== this.#theme) this.#colours = readMapColours();
@@ -198,7 +198,7 @@ function nextLane(
   return { row, lane, glide, texts, groupKey: topic === null ? key : `${topic}/${key}`, offline };
 }
 
-/** Rows are never changed, only replaced. */
+/** Rows are immutable, so they can be cache keys. */
 const marks = new WeakMap<Row, GroupMark>();
 
 function groupMark(group: string, key: string): GroupMark | null {

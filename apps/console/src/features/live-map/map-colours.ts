@@ -1,6 +1,6 @@
 import type { ReplicaState } from "../../lanes/replica-state.ts";
 
-/** The theme's colours as a canvas takes them. */
+/** The theme's colours, resolved for a canvas. */
 export interface MapColours {
   readonly ink: string;
   readonly quiet: string;

@@ -7,7 +7,7 @@ export interface Span {
 export interface MapColumns {
   readonly width: number;
   readonly name: Span;
-  /** null: no room. */
+  /** Null if the map is too narrow. */
   readonly producers: Span | null;
   readonly brokers: readonly Span[];
   /** As many groups as there is room for. */
@@ -17,10 +17,10 @@ export interface MapColumns {
 const narrowPx = 560;
 const producersPx = 88;
 const groupPx = 104;
-const groupsShare = 0.3; // of the width, at most
+const groupsShare = 0.3; // the maximum share of the width
 const leastBrokerPx = 44;
 
-/** Shares the width: names and producers at the left, groups at the right, the brokers have the rest. */
+/** Lays out names and producers on the left and groups on the right. The brokers share the remaining width. */
 export function mapColumns({
   width,
   brokers,
@@ -30,7 +30,7 @@ export function mapColumns({
   readonly width: number;
   readonly brokers: number;
   readonly groups: number;
-  /** Lanes are of several topics, and say of which. */
+  /** Rows show their topic name. */
   readonly hasTopics: boolean;
 }): MapColumns {
   const isNarrow = width < narrowPx;
@@ -54,15 +54,15 @@ export function mapColumns({
   };
 }
 
-/** Heights of a lane: with numbers, tight, and as low as a name can still be read. */
+/** Row heights: comfortable, compact, and the smallest legible. */
 const laneHeights = [26, 18, 13] as const;
 
-/** The tallest lanes of which all fit, else the lowest: crowns are watched best when all are in sight. */
+/** The largest height at which all rows fit, or else the smallest. */
 export function laneHeight(lanes: number, roomPx: number): number {
   return laneHeights.find((height) => height * lanes <= roomPx) ?? laneHeights[2];
 }
 
-/** The lanes in sight, `[first, end)`. */
+/** The range of visible rows, `[first, end)`. */
 export function lanesInSight({
   scrollTop,
   height,

@@ -46,7 +46,7 @@ export function BrokerHead({
   );
 }
 
-/** Head of a group's column; as long as it is there, the group's partitions are followed. */
+/** A group column's header. It subscribes to the group's view while it is mounted. */
 export function GroupHead({ group }: { group: string }) {
   const id = useClusterId();
   useLiveView(`group:${group}`);

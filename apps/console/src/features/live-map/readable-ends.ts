@@ -2,10 +2,10 @@ import { partitionColumns } from "@vitrine/api";
 import type { ClusterView } from "@vitrine/api";
 
 interface HeldEnd {
-  /** Leader epoch in which `end` was told. */
+  /** The leader epoch in which `end` was reported. */
   epoch: number;
   end: number;
-  /** The most that was told in any epoch before. */
+  /** The maximum of all earlier epochs. */
   before: number;
 }
 
@@ -17,7 +17,7 @@ export class ReadableEnds {
   readonly #ends = new Map<string, HeldEnd>();
   #seenVersion = -1;
 
-  /** Takes note of the rows that changed since the last call. */
+  /** Records the rows that changed since the last call. */
   note(view: Pick<ClusterView, "rows" | "version">): void {
     if (view.version < this.#seenVersion) this.#seenVersion = -1;
     for (const [key, { row, version }] of view.rows) {
@@ -39,7 +39,7 @@ export class ReadableEnds {
     this.#seenVersion = view.version;
   }
 
-  /** End of what could be read before a leader epoch began; null: nobody told while we looked. */
+  /** The high watermark before a leader epoch began; null if none was observed. */
   before(key: string, epoch: number): number | null {
     const held = this.#ends.get(key);
     if (held === undefined) return null;

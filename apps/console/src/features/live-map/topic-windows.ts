@@ -19,7 +19,7 @@ export function topicWindows(
     const range = ranges.get(topic) ?? { low: Infinity, high: -1 };
     ranges.set(topic, range);
     for (const offset of [partitionColumns.get(row, "hw"), ...partitionColumns.get(row, "leo")]) {
-      // Unknown positions are -1, or NaN in the past.
+      // Unknown positions are -1, or NaN in a historical view.
       if (!(offset >= 0)) continue;
       range.low = Math.min(range.low, offset);
       range.high = Math.max(range.high, offset);

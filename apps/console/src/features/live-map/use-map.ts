@@ -8,15 +8,15 @@ import { ReadableEnds } from "./readable-ends.ts";
 
 /** Which partitions the map shows. */
 export interface MapFilter {
-  /** What topics' names contain. */
+  /** A substring of the topic name. */
   readonly text: string;
   readonly internal: boolean;
 }
 
-/** Keys of the partitions, by topic and number. `topic`: all rows are of this one, and their keys are numbers. */
+/** Partition keys, sorted by topic and number. If `topic` is set, the keys are partition numbers. */
 export function useLaneKeys(view: string, topic: string | null, { text, internal }: MapFilter): readonly string[] {
   const keys = useRowKeys(view);
-  // A new object only when a topic came or went: whether one is internal never changes.
+  // The keys suffice as a dependency, because a topic's internal flag never changes.
   const topics = useRowKeys("topics");
   return useMemo(() => {
     if (topic !== null) return keys.toSorted((a, b) => Number(a) - Number(b));
@@ -39,13 +39,13 @@ export function topicOfKey(key: string): string {
   return key.slice(0, key.lastIndexOf("/"));
 }
 
-/** A list that is told as text, so that it is the same object while it says the same. */
+/** Compares the list as JSON, so that it keeps its identity until its contents change. */
 function useList(select: () => readonly (string | number)[]): readonly string[] {
   const text = useStore(liveStore, () => JSON.stringify(select()));
   return useMemo(() => (JSON.parse(text) as (string | number)[]).map(String), [text]);
 }
 
-/** Ids of the brokers, whether they run or not. */
+/** The ids of all brokers, including offline ones. */
 export function useBrokerIds(): readonly number[] {
   const ids = useList(() =>
     [...(liveStore.getState().views.get("cluster")?.rows.values() ?? [])]
@@ -56,7 +56,10 @@ export function useBrokerIds(): readonly number[] {
   return useMemo(() => ids.map(Number), [ids]);
 }
 
-/** Groups that read one of the topics; null: any. Those with most to read come first, as it was when the last one came or went: else columns would jump. */
+/**
+ * The groups that consume `topic` (null: any topic), highest lag first. They are sorted only when the set changes, so
+ * that columns do not jump.
+ */
 export function useReadingGroups(topic: string | null): readonly string[] {
   const groups = () =>
     [...(liveStore.getState().views.get("groups")?.rows.values() ?? [])].filter(({ row }) => {
@@ -90,7 +93,7 @@ export function useLeads(view: string, keys: readonly string[], brokers: readonl
   return useMemo(() => counts.map(Number), [counts]);
 }
 
-/** Writes down how far partitions can be read, as long as the map is looked at. */
+/** Tracks high watermarks while the map is mounted. */
 export function useReadableEnds(view: string): ReadableEnds {
   const ends = useMemo(() => new ReadableEnds(), [view]);
   useEffect(() => {
@@ -104,10 +107,10 @@ export function useReadableEnds(view: string): ReadableEnds {
   return ends;
 }
 
-const aroundPx = 330; // what stands above and below the lanes
+const aroundPx = 330; // page content above and below the rows
 const leastPx = 240;
 
-/** Width of the element, and the height that the window has for lanes. */
+/** The element's width, and the window height available for rows. */
 export function useRoom(ref: React.RefObject<HTMLElement | null>): { readonly width: number; readonly height: number } {
   const [room, setRoom] = useState({ width: 0, height: leastPx });
   useLayoutEffect(() => {

@@ -15,7 +15,7 @@ export function LeaderEpochsTable({
   topic: string;
   partition: number;
   epoch: number;
-  /** As far as the newest epoch has come; null: not known. */
+  /** The leader's log end offset; null if unknown. */
   logEnd: number | null;
 }) {
   const { data, error } = useQuery({

@@ -31,7 +31,7 @@ function partition({
   });
 }
 
-test("each offset is a cell: on disk, in the log, not there yet, deleted", () => {
+test("each offset is on disk, in the log, absent or deleted", () => {
   const { from, highWatermark, replicas } = offsetPicture(
     partition({ leo: [6, 5, -1], durable: [4, 5, -1], hw: 4, logStart: 2 }),
   );
@@ -46,14 +46,14 @@ test("each offset is a cell: on disk, in the log, not there yet, deleted", () =>
   expect(replicas[0]!.cells.slice(0, 3)).toEqual(["deleted", "deleted", "disk"]);
 });
 
-test("the picture stands still for ten records, then moves on, and always holds the next one", () => {
+test("the window advances in steps of ten and always includes the next offset", () => {
   const at = (end: number) => offsetPicture(partition({ leo: [end, end, 3], durable: [end, end, 3], hw: end }));
   expect([39, 40, 49, 50].map((end) => at(end).from)).toEqual([0, 10, 10, 20]);
   expect(at(1_000).replicas[0]!.cells).toContain("none");
   expect(at(1_000).replicas[2]!.cells.every((cell) => cell === "none")).toBe(true);
 });
 
-test("stages stand in the order of time, and a delivery names its group where only one can be meant", () => {
+test("stages are sorted by time, and a delivery names its group if that is unambiguous", () => {
   const stages: TraceStage[] = [
     { stage: "received", ms: 0 },
     { stage: "readable", ms: 2 },

@@ -12,13 +12,13 @@ export interface ReplicaCells {
 export interface OffsetPicture {
   /** Offset of the first cell. */
   readonly from: number;
-  /** Share of the width at which the high watermark stands; null: not known, or left of what is shown. */
+  /** The position as a fraction of the width; null if it is unknown or before the first cell. */
   readonly highWatermark: number | null;
   readonly replicas: readonly ReplicaCells[];
 }
 
 const cells = 40;
-/** The picture moves on by so many, so that one sees cells fill and not a ribbon run. */
+/** The window advances in steps, so that cells visibly fill instead of scrolling. */
 const step = 10;
 
 /** The last offsets of a partition, in each of its replicas. */

@@ -62,7 +62,7 @@ export function ReplicaCellLanes({ row }: { row: Row }) {
   );
 }
 
-/** What came into the log last: between two frames, which may be more than one fetch. */
+/** The number of offsets appended in the last view update, which can span several fetches. */
 function Landed({ end, verb }: { end: number | null; verb: string }) {
   const before = useRef(end);
   const [last, setLast] = useState<{ readonly count: number; readonly to: number } | null>(null);

@@ -1,6 +1,6 @@
 import type { TraceStage } from "../../rest/trace-record.ts";
 
-/** Stages that take the same time stand in the order in which one leads to the next. */
+/** Causal order, which breaks ties between stages with the same time. */
 const order = ["received", "appended", "sent", "stored", "readable", "answered", "delivered", "committed"];
 
 /** The stages sorted by time. */
@@ -9,8 +9,8 @@ export function inOrder(stages: readonly TraceStage[]): readonly TraceStage[] {
 }
 
 /**
- * The group that a delivery was for: a fetch does not name it, a commit does. Known only where one client of that name fetched and one group
- * committed by it.
+ * Infers a delivery's group, because only commits name it. Null unless the client id has exactly one delivery and one
+ * commit.
  */
 export function groupOf({ client_id: client }: TraceStage, stages: readonly TraceStage[]): string | null {
   const of = (stage: string) => stages.filter((one) => one.stage === stage && one.client_id === client);
@@ -18,7 +18,6 @@ export function groupOf({ client_id: client }: TraceStage, stages: readonly Trac
   return commits.length === 1 && deliveries.length === 1 ? (commits[0]?.group ?? null) : null;
 }
 
-/** A stage as a sentence. */
 export function describeStage(stage: TraceStage, stages: readonly TraceStage[], leader: number | null): string {
   switch (stage.stage) {
     case "received":

@@ -63,7 +63,7 @@ export default function Charts() {
   );
 }
 
-/** They move once a second, when the metrics view does. */
+/** Updates once a second, with the metrics view. */
 function LiveCharts() {
   const rows = useRows("metrics");
   const samples = useMemo(() => samplesOf(rows), [rows]);

@@ -19,7 +19,7 @@ export function IndicatorBand() {
   const now = samples.at(-1);
   const counts = info?.counts;
   const brokersAway = counts ? counts.brokers - counts.brokers_online : 0;
-  // Without a quorum no in-sync set shrinks and no leader is replaced, so a count of 0 does not mean that all is well.
+  // Without a quorum, no ISR shrinks and no leader is elected, so a count of 0 does not mean healthy.
   const isCurrent = info?.quorum.has === true && info.health_unknown !== true;
   const healthy = isCurrent ? "good" : undefined;
   const toneOf = (problems: number | undefined, tone: "bad" | "warn") => ((problems ?? 0) > 0 ? tone : healthy);

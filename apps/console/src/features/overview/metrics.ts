@@ -6,7 +6,6 @@ export function samplesOf(rows: readonly Row[]): MetricsFields[] {
   return rows.map((row) => metricsColumns.fields(row)).toSorted((a, b) => a.ts - b.ts);
 }
 
-/** One series as numbers. */
 export function seriesOf(samples: readonly MetricsFields[], name: keyof MetricsFields): number[] {
   return samples.map((sample) => sample[name]);
 }

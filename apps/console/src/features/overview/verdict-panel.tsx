@@ -14,7 +14,7 @@ export function VerdictPanel() {
   const worst = useWorstGroup();
   if (!info) return <VerdictPending>Waiting for the cluster status.</VerdictPending>;
   const { level, causes } = info.verdict;
-  // Not all is well where a group is not.
+  // Omits the "Healthy:" prefix if a group is unhealthy.
   const isAllWell = worst === null || worst.level === "ok";
   const text = isAllWell
     ? info.verdict.text
@@ -35,7 +35,7 @@ export function VerdictPanel() {
   );
 }
 
-/** Where a cause says what the verdict says already, a word is enough to lead there. */
+/** Link labels for causes whose text would repeat the health status. */
 const kindLabels: Record<VerdictCause["kind"], string> = {
   "no-quorum": "Quorum",
   offline: "Topics with offline partitions",
@@ -45,14 +45,14 @@ const kindLabels: Record<VerdictCause["kind"], string> = {
   "catching-up": "Show broker",
 };
 
-/** The verdict names pages by path; the router wants a route and its parameters. */
+/** Converts a cause's path to a route and its parameters. */
 function linkOf(path: string, id: string): LinkOptions {
   const [, page, name] = path.split("/");
   if (page === "quorum") return { to: "/c/$id/quorum", params: { id } };
   if (page === "topics" && name) return { to: "/c/$id/topics/$topic", params: { id, topic: decodeURIComponent(name) } };
   if (page === "brokers" && name) return { to: "/c/$id/brokers/$broker", params: { id, broker: name } };
   if (page === "brokers") return { to: "/c/$id/brokers", params: { id } };
-  // Those in trouble first; the cluster's own may be among them.
+  // Unhealthy topics first, including internal ones.
   return { to: "/c/$id/topics", params: { id }, search: { sort: "-isr", internal: "1" } };
 }
 

@@ -29,7 +29,7 @@ export function useWorstGroup(): GroupFields | null {
   }, [rows]);
 }
 
-/** The verdict on that group, with a link to it. */
+/** The least healthy group's status, with a link to the group. */
 export function WorstGroup({ worst }: { worst: GroupFields }) {
   const id = useClusterId();
   const rows = useRows("groups");

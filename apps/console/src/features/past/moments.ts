@@ -5,7 +5,7 @@ import { formatDuration } from "../../format/time.ts";
 
 /** A position of the time slider: a change of the metadata, or a loss of the quorum. */
 export interface Stop {
-  /** Position in the metadata log; a loss shares it with the change before. */
+  /** The metadata log offset. A quorum loss has the offset of the preceding change. */
   readonly at: number;
   readonly ts: number;
   /** The value of `?at=`. */
@@ -36,7 +36,7 @@ export function stopsOf(history: Pick<HistoryReply, "data" | "quorum_losses"> | 
   return [...changes, ...losses].toSorted((a, b) => a.at - b.at || a.ts - b.ts);
 }
 
-/** Index of the last stop that the moment has reached; -1: before all of them; their number: now. */
+/** The index of the last stop at or before the time: -1 before the first stop, `stops.length` for the live view. */
 export function placeOf(stops: readonly Stop[], moment: Moment | null): number {
   if (moment === null) return stops.length;
   const { offset, ts } = moment;
@@ -44,12 +44,11 @@ export function placeOf(stops: readonly Stop[], moment: Moment | null): number {
   return stops.findLastIndex((stop) => stop.at < offset || (stop.at === offset && stop.ts <= ts));
 }
 
-/** What `?at=` is at that index; beyond the last stop it is now. */
+/** The value of `?at=` for an index; `now` beyond the last stop. */
 export function addressOf(stops: readonly Stop[], place: number): string {
   return stops[Math.max(0, place)]?.address ?? "now";
 }
 
-/** What a step changed, in a sentence or two. */
 export function describeStep({ events, changes }: HistoryStep): string {
   const first = events[0]?.text ?? "";
   return changes === 1 ? first : `${first}, and ${plural(changes - 1, "more change")}`;

@@ -94,7 +94,7 @@ function When({ moment }: { moment: Moment }) {
   );
 }
 
-/** Arrows move the cursor of fields, tabs and tables first. */
+/** Fields, tabs and tables handle the arrow keys themselves. */
 function isPage(target: EventTarget | null): boolean {
   return target === document.body || (target instanceof HTMLElement && target.id === "main");
 }

@@ -17,7 +17,7 @@ const data: readonly HistoryStep[] = [10, 14, 20].map((at) => ({
 const steps = stopsOf({ data, quorum_losses: [] }, 0);
 const momentAt = (offset: number) => ({ at: String(offset), offset, ts: offset * 60_000, fault: null });
 
-test("from any moment the steps lead to the change before and after, and beyond the last one to now", () => {
+test("every point in time maps to a stop, and the live view follows the last stop", () => {
   expect([9, 10, 13, 14, 25].map((offset) => placeOf(steps, momentAt(offset)))).toEqual([-1, 0, 0, 1, 2]);
   expect(placeOf(steps, null)).toBe(3);
   expect([-1, 0, 1, 2, 3].map((place) => addressOf(steps, place))).toEqual(["10", "10", "14", "20", "now"]);
@@ -49,4 +49,4 @@ test.each([
   ["e:12@3~ab.4|1763631000000|broker|2", false],
   ["now", false],
   [undefined, false],
-])("?at=%s is a moment: %s", (at, is) => expect(isMoment(at)).toBe(is));
+])("?at=%s is a point in time: %s", (at, is) => expect(isMoment(at)).toBe(is));

@@ -2,7 +2,7 @@ import { curl } from "../../rest/curl.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { queuePath } from "./queue-http.ts";
 
-/** The curl lines for the life of one job. */
+/** The curl commands that produce and process one job. */
 export function WorkerCommands({ queue, topic }: { queue: string; topic: string }) {
   const path = queuePath(queue);
   return (

@@ -24,7 +24,7 @@ export function useAwayFromHome(topic?: string) {
   });
 }
 
-/** Gives leadership back to the first replicas, and says before whose. */
+/** Previews and runs a preferred leader election. */
 export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose: () => void }) {
   const servers = useBootstrapServers() || "127.0.0.1:9092";
   const away = useAwayFromHome(topic);

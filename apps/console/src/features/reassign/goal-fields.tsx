@@ -56,7 +56,7 @@ export function GoalFields({
           onChange={(event) => onChange({ factor: event.target.value })}
           data-testid="reassign-factor"
         >
-          {/* One from an address stays, also where there are fewer brokers. */}
+          {/* The URL's value stays selectable even if it exceeds the broker count. */}
           <Options of={new Set([...brokers.map((_, at) => String(at + 1)), form.factor])} />
         </SelectField>
       )}

@@ -15,13 +15,13 @@ test.each([
       spread: true,
     },
   ],
-])("the address ?%s asks for %j", (query, body) => {
+])("the query ?%s requests %j", (query, body) => {
   const form = goalOf(Object.fromEntries(new URLSearchParams(query)));
   expect(checkGoal(form)).toEqual({});
   expect(goalBody(form)).toEqual(body);
 });
 
-test("what cannot be planned names its field", () => {
+test("validation errors name their fields", () => {
   expect(Object.keys(checkGoal(goalOf({ goal: "empty" })))).toEqual(["broker"]);
   expect(Object.keys(checkGoal(goalOf({ topic: "t", partitions: "0,x", throttle: "fast" })))).toEqual([
     "partitions",
@@ -29,7 +29,7 @@ test("what cannot be planned names its field", () => {
   ]);
 });
 
-test("a throttle is read as people write it", () => {
+test("a throttle accepts units", () => {
   expect(["10 MB", "10MB/s", "1048576", "", "0", "quick"].map(throttleOf)).toEqual([
     10e6,
     10e6,
@@ -40,7 +40,7 @@ test("a throttle is read as people write it", () => {
   ]);
 });
 
-test("Kafka's tools get the plan in a file, and the partitions by their numbers", () => {
+test("the Kafka CLI commands pass the plan as a file and the partitions by number", () => {
   expect(reassignCommand("curl URL", { servers: "a:1", throttle: 5 })).toBe(
     "curl URL > plan.json\nkafka-reassign-partitions.sh --bootstrap-server a:1 --reassignment-json-file plan.json --throttle 5 --execute",
   );

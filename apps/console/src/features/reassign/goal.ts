@@ -8,19 +8,19 @@ import { oneOf, wholeNumber, type Search } from "../../url/search.ts";
 export const goals = ["spread", "empty", "replication"] as const;
 export type Goal = (typeof goals)[number];
 
-/** The form as it stands in the address. */
+/** The form state, which is stored in the URL. */
 export interface GoalForm {
   readonly goal: Goal;
-  /** "": every topic. */
+  /** Empty for all topics. */
   readonly topic: string;
-  /** `0, 2`; "": all of the topic. */
+  /** Such as `0, 2`; empty for all partitions of the topic. */
   readonly partitions: string;
-  /** The broker to empty. */
+  /** The broker to drain. */
   readonly broker: string;
   readonly factor: string;
-  /** Where too few brokers are left, partitions get fewer replicas. */
+  /** Reduces the replication factor if too few brokers remain. */
   readonly fewer: boolean;
-  /** `10 MB` a second; "": as fast as they come. */
+  /** Bytes per second, such as `10 MB`; empty for no limit. */
   readonly throttle: string;
 }
 
@@ -50,7 +50,7 @@ export function checkGoal(form: GoalForm): GoalErrors {
   return errors;
 }
 
-/** The body of `POST /reassignments` without the throttle; call it only where `checkGoal` found nothing. */
+/** The body of `POST /reassignments` without the throttle. The form must have passed `checkGoal`. */
 export function goalBody(form: GoalForm): ReassignBody {
   return { ...scopeOf(form), ...whatOf(form), ...(form.fewer ? { fewer_replicas: true } : {}) };
 }
@@ -72,13 +72,13 @@ function whatOf({ goal, broker, factor }: GoalForm): ReassignBody {
   }
 }
 
-/** Bytes per second; null: none, or none that is one. */
+/** Bytes per second; null if the text is empty or invalid. */
 export function throttleOf(text: string): number | null {
   const bytes = parseSize(text.replace(/\s*(?:\/\s*s|per second)$/i, ""));
   return bytes === null || bytes < 1 ? null : bytes;
 }
 
-/** How the throttle was understood. */
+/** Help text that shows the parsed throttle. */
 export function understoodThrottle(text: string): string {
   const bytes = throttleOf(text);
   return bytes === null ? "Leave empty for no limit" : `At most ${formatByteRate(bytes)} in and out per broker`;
@@ -92,7 +92,7 @@ function factorOf(text: string): number | null {
   return wholeNumber(text.trim(), { min: 1, max: 32_767 });
 }
 
-/** The line of Kafka's own tool; it takes the plan, in a file, as it came. */
+/** Commands that save the plan to a file and execute it with the Kafka CLI. */
 export function reassignCommand(planLine: string, { servers, throttle }: { servers: string; throttle: number | null }) {
   const options = [
     connectionOptions(servers),
@@ -103,7 +103,7 @@ export function reassignCommand(planLine: string, { servers, throttle }: { serve
   return `${planLine} > plan.json\nkafka-reassign-partitions.sh ${options.join(" ")}`;
 }
 
-/** The lines of Kafka's own tool that elect preferred leaders: everywhere, or in these partitions of one topic. */
+/** The Kafka CLI command that elects preferred leaders, for all topics or for these partitions of one topic. */
 export function electionCommand(
   servers: string,
   topic: string | undefined,

@@ -13,7 +13,7 @@ export function ClusterLeadersAway() {
   return <LeadersAway count={useAwayFromHome().data?.elected.length ?? 0} />;
 }
 
-/** The same of one topic, as its live view has it. */
+/** Offers an election for one topic, based on its live view. */
 export function TopicLeadersAway({ topic }: { topic: string }) {
   const count = useStore(liveStore, ({ views }) => {
     let away = 0;
@@ -26,7 +26,7 @@ export function TopicLeadersAway({ topic }: { topic: string }) {
   return <LeadersAway count={count} topic={topic} />;
 }
 
-/** The way home for leaderships; nothing where all are at home. */
+/** Hidden while `count` is 0. */
 function LeadersAway({ count, topic }: { count: number; topic?: string }) {
   const [open, setOpen] = useState(false);
   return (

@@ -36,7 +36,7 @@ export function ReassignPage() {
   const body = isReady ? goalBody(form) : null;
   const denial = useDenial(ADMINISTRATOR);
   const plan = useQuery({
-    // What has arrived changes what is left to plan.
+    // Each completed reassignment changes the plan.
     queryKey: ["reassignment-plan", body, moving],
     enabled: body !== null && denial === null,
     queryFn: () => http.reassign(body ?? {}, { dryRun: true }),
@@ -48,7 +48,7 @@ export function ReassignPage() {
   const preferred = throttle === null ? {} : { throttle };
   const start = useAct({
     refresh: ["reassignments"],
-    // The plan itself, so that what was shown is what is done, or nothing.
+    // Submits the displayed plan rather than the goal, so that the server cannot execute a different one.
     act: () => http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...preferred }, { dryRun: false }),
     done: ({ partitions }) => `Reassigning ${plural(partitions.length, "partition")}`,
     onDone: () => void plan.refetch(),

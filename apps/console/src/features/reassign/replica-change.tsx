@@ -31,7 +31,7 @@ function Replicas({
   ids: readonly number[];
   others: readonly number[];
   change: "goes" | "comes";
-  /** The first of these is not the partition's first. */
+  /** `ids` is a subset, so its first entry is not the preferred leader. */
   isRest?: boolean;
 }) {
   const Icon = change === "goes" ? Minus : Plus;

@@ -24,7 +24,7 @@ export function useUnderWay(): UseQueryResult<ReassignmentsUnderWay> {
   });
 }
 
-/** What moves, how far it is, and the way back. Nothing where nothing moves. */
+/** The progress of ongoing reassignments, with a button that cancels them or removes a leftover throttle. */
 export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnderWay> }) {
   const { data } = answer;
   const cancel = useAct({

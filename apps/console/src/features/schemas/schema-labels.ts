@@ -12,7 +12,7 @@ export function schemaText({ schema, schemaType = "AVRO" }: SchemaBody): string 
   return (schemaType === "PROTOBUF" ? schema : prettyJson(schema)).trimEnd();
 }
 
-/** The topic whose keys or values the subject is about, where it is called so. */
+/** The topic of a subject named `TOPIC-key` or `TOPIC-value`; otherwise null. */
 export function topicOf(subject: string): string | null {
   return /^([\w.-]+)-(?:key|value)$/.exec(subject)?.[1] ?? null;
 }

@@ -40,7 +40,7 @@ function isComplete({ user, type, name }: Question): boolean {
   return user.trim() !== "" && (type === "CLUSTER" || name !== "");
 }
 
-/** Asks the cluster whether a user may do something. The question is in the URL, so the result can be linked. */
+/** Checks whether a user may perform an operation. The input is in the URL, so the result can be linked. */
 export function CheckTab() {
   const [search, change] = useViewState();
   const asked = questionOf(search);

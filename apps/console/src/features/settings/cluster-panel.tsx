@@ -24,7 +24,7 @@ export function ClusterPanel() {
       {info === null ? (
         <p className="text-sm text-ink-3">Loading the cluster.</p>
       ) : (
-        // What somebody else saves meanwhile begins the form anew.
+        // The key resets the form when another user saves a change.
         <LabelForm key={`${info.name} ${info.colour}`} name={info.name} colour={info.colour} />
       )}
     </Panel>

@@ -25,7 +25,7 @@ export function isTimeColumn(column: SqlColumn): boolean {
   return isEpochColumn(column) || column.type === "TIMESTAMP" || column.type === "DATE";
 }
 
-/** Of a time column; null for NULL and for times that `Date` cannot hold. */
+/** The value of a time column; null for NULL and for times that `Date` cannot hold. */
 export function cellTimeMs(json: string): number | null {
   // Timestamps are in UTC, and have no zone.
   const timeMs = json.startsWith('"') ? Date.parse(json.slice(1, -1).replace(/T[\d:.]+$/, "$&Z")) : Number(json);

@@ -20,13 +20,13 @@ import { QueueTable } from "../queues/queue-table.tsx";
 import { topicLagOf } from "./topic-lag.ts";
 import type { TopicLag } from "./topic-lag.ts";
 
-/** Groups shown at most: each has its partitions in a view of its own, and one page holds 64 views. */
+/** Each group needs its own view, and a connection can subscribe to at most 64. */
 const shownMax = 20;
 
 /** A group with its lag on this topic alone. */
 interface TopicGroup {
   readonly group: GroupFields;
-  /** null: its partitions have not been told yet. */
+  /** Null until the group's view has loaded. */
   readonly lag: TopicLag | null;
 }
 

@@ -1,7 +1,7 @@
 import { groupPartitionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
 
-/** How far a group is behind on one topic. null: not known. */
+/** A group's lag on one topic. Null values are unknown. */
 export interface TopicLag {
   readonly partitions: number;
   readonly records: number | null;

@@ -35,7 +35,6 @@ import { MessagesTab } from "./messages/messages-tab.tsx";
 import { PartitionsTab } from "./partitions/partitions-tab.tsx";
 import { ProduceTab } from "./produce/produce-tab.tsx";
 
-/** The map is drawn by code of its own. */
 const TopicMap = lazy(async () => ({ default: (await import("../live-map/live-map-page.tsx")).TopicMap }));
 const ImportDialog = lazy(() => import("../import/import-dialog.tsx"));
 const TopicCharts = lazy(() => import("../charts/topic-charts.tsx"));
@@ -50,14 +49,14 @@ const tabs = [
   { id: "config", label: "Config" },
 ] as const;
 
-/** Tabs of which nothing is known in the past, and what is missing there. */
+/** Tabs that are unavailable in historical views, with the name of their data. */
 const unkept: ReadonlyMap<string, string> = new Map([
   ["messages", "records"],
   ["produce", "records"],
   ["groups", "consumer groups"],
 ]);
 
-/** A topic that was created a moment ago comes with the next second's frame; until then it is not missing. */
+/** A new topic appears only with the next view update, so it is not reported as missing immediately. */
 const absentAfterMs = 2_500;
 
 type Act = "add-partitions" | "delete-records" | "delete-topic";
@@ -171,7 +170,7 @@ export function TopicPage() {
         </>
       }
     >
-      {/* Where there is little room, records and forms come first. */}
+      {/* On narrow screens, only the Partitions tab has room for the summary. */}
       <section aria-label="Summary" className={classNames("panel px-4 py-3", tab !== "partitions" && "max-sm:hidden")}>
         <dl className="grid grid-cols-4 gap-x-4 gap-y-3 xl:grid-cols-[minmax(10.5rem,1.6fr)_repeat(7,minmax(0,1fr))]">
           <div className="min-w-0 max-sm:col-span-2">

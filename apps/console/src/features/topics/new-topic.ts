@@ -2,7 +2,7 @@ import { checkTopicName, metricTopicName } from "@vitrine/core";
 import { durationFault, parseDuration, parseSize } from "../../format/quantities.ts";
 import { leadingSetting, settingFault, settingValue } from "../../format/setting-labels.ts";
 
-/** What the form holds, as typed. */
+/** The raw form input. */
 export interface NewTopic {
   readonly name: string;
   readonly partitions: string;
@@ -48,7 +48,7 @@ export function checkNewTopic(form: NewTopic, known: { brokers: number; topics: 
   return errors;
 }
 
-/** What a setting will be, in a sentence: what was typed, else the default where that is known. */
+/** Describes the effect of the entered value, or of the default if the field is empty. */
 export function describeNewSetting(
   name: string,
   typed: string,

@@ -43,7 +43,7 @@ export function PickedTopics({
   const [open, setOpen] = useState<{ kind: TopicActKind; topics: readonly TopicFields[] } | null>(null);
   const close = (done: readonly string[]) => {
     setOpen(null);
-    // What was refused stays picked, to be tried again.
+    // Failed topics stay selected for a retry.
     if (done.length > 0) onPick(new Set(names.filter((name) => !done.includes(name))));
   };
   return (
@@ -80,7 +80,6 @@ export function PickedTopics({
   );
 }
 
-/** The rows as they are now. */
 function topicsOf(names: readonly string[]): TopicFields[] {
   const rows = liveStore.getState().views.get("topics")?.rows;
   return names.flatMap((name) => {

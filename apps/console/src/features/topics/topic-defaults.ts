@@ -6,7 +6,7 @@ import { useDenial } from "../../access/use-access.ts";
 import { useRows } from "../../live/selectors.ts";
 import { http } from "../../rest/http.ts";
 
-/** The settings of a broker that a topic's take their default from. */
+/** Maps broker configs to the topic settings whose defaults they provide. */
 const fromBroker: ReadonlyMap<string, string> = new Map([
   ["log.retention.ms", "retention.ms"],
   ["log.retention.bytes", "retention.bytes"],

@@ -39,7 +39,7 @@ export function TopicsPage() {
   const internal = search["internal"] === "1";
   const { keys: names, sort, total } = useTopicOrder({ text: useDeferredValue(text), internal });
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
-  // What the filter hides is not acted on.
+  // Actions exclude topics that the filter hides.
   const pickedNames = useMemo(() => names.filter((name) => picked.has(name)), [names, picked]);
   const noQuorum =
     info !== null && !info.quorum.has
@@ -110,7 +110,6 @@ export function TopicsPage() {
   );
 }
 
-/** The cluster's own topics are nobody's to change. */
 function canPick(topic: string): boolean {
   return !isInternalTopic(topic);
 }

@@ -8,7 +8,7 @@ import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-ro
 
 const get = (name: Exclude<keyof TopicFields, "topic_id" | "cleanup">) => (row: Row) => topicColumns.get(row, name);
 
-/** Trouble first: offline weighs more than refusing, refusing more than under-replicated. */
+/** Sort key: offline partitions, then those under min ISR, then under-replicated ones. */
 function troubleOf(row: Row): number {
   return (
     topicColumns.get(row, "offline") * 1e12 +
@@ -31,7 +31,7 @@ const columns: readonly SortableColumn<Row>[] = [
   { id: "retention", value: (row) => retentionRank(topicColumns.get(row, "retention_ms")) },
 ];
 
-/** For ever is longer than anything; the default is shown as what it is elsewhere, here it counts as shortest. */
+/** Unlimited retention sorts as the longest, and the default as the shortest. */
 function retentionRank(retentionMs: number | null): number {
   return retentionMs === null ? -1 : retentionMs < 0 ? Number.POSITIVE_INFINITY : retentionMs;
 }
@@ -43,7 +43,7 @@ export interface TopicFilter {
 
 const nameOf = get("name") as (row: Row) => string;
 
-/** Names of the topics that pass the filter, in the order asked for. Recomputed when the topics view moves (1 Hz). */
+/** The names of the topics that match the filter, sorted. Recomputed on each view update (1 Hz). */
 export function useTopicOrder({ text, internal }: TopicFilter): SortedRows & { total: number } {
   const rows = useRows("topics");
   const passing = useMemo(() => {

@@ -6,7 +6,7 @@ import { explain } from "../../rest/problem-error.ts";
 import { useAct } from "../../rest/use-act.ts";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
-/** What is ended: a transaction that a coordinator knows, or what hangs in one partition and nobody knows. */
+/** A transaction that a coordinator knows, or a hanging transaction in one partition. */
 export type Abortable =
   | { readonly kind: "transaction"; readonly id: string }
   | { readonly kind: "hanging"; readonly topic: string; readonly partition: number; readonly producer: number };

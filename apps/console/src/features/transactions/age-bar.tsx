@@ -1,7 +1,7 @@
 /** From this fraction of its timeout, a transaction is highlighted as close to being aborted. */
 const lateFrom = 0.8;
 
-/** Age as a length; the mark is where the coordinator aborts it. `scaleMs` is the full width, the same for all rows. */
+/** A transaction's age as a bar, with a marker at its timeout. `scaleMs` is the full width, shared by all rows. */
 export function AgeBar({
   ageMs,
   timeoutMs,

@@ -10,7 +10,7 @@ import type { Holder } from "./holders.ts";
 
 interface HeldCell extends HeldPartition {
   readonly holders: readonly Holder[];
-  /** Records held back where it is the most: the full length of the bars. */
+  /** The largest number of blocked records in any partition, which is the full length of the bar. */
   readonly most: number;
 }
 
@@ -46,7 +46,7 @@ export function HeldPartitions({
   );
 }
 
-/** Longer than two rounds of asking the coordinators. */
+/** Longer than two polls of the coordinators. */
 const lateMs = 4_000;
 
 const idOf = ({ topic, p }: HeldPartition) => `held-${topic}-${p}`;
@@ -72,7 +72,7 @@ function HeldBar({ partition: { lso, hw, most, holders } }: { partition: HeldCel
   );
 }
 
-/** News of a transaction may come a little after its records. What stays unknown hangs; the partition's leader knows whose it is. */
+/** A transaction can be reported shortly after its records. If it stays unknown, it is hanging. */
 function Unknown() {
   return useLasting(true, lateMs) ? (
     <Status tone="bad">

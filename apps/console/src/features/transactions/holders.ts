@@ -20,13 +20,13 @@ export function holdersOf(
     .toSorted((a, b) => a.firstOffset - b.firstOffset);
 }
 
-/** Records that wait for the end of a transaction, all its partitions together; null: no leader has told. */
+/** The records that a transaction blocks, summed over its partitions; null if no leader has reported them. */
 export function heldBackBy({ held_back: held }: Pick<TransactionFields, "held_back">): number | null {
   const known = held.filter((records) => records >= 0);
   return held.length > 0 && known.length === 0 ? null : known.reduce((sum, records) => sum + records, 0);
 }
 
-/** How long it has been open; null: not known. */
+/** The transaction's age; null if unknown. */
 export function openMs({ since }: Pick<TransactionFields, "since">, nowMs: number): number | null {
   return since === null ? null : Math.max(0, nowMs - since);
 }

@@ -10,7 +10,6 @@ import { AgeBar } from "./age-bar.tsx";
 import { heldBackBy, openMs, partitionText } from "./holders.ts";
 import { endsItself, TransactionState } from "./transaction-state.tsx";
 
-/** A transaction with what its cells share. */
 export interface TransactionCell extends TransactionFields {
   readonly nowMs: number;
   /** The full length of the bars. */

@@ -10,7 +10,6 @@ interface Look {
   readonly means: string;
 }
 
-/** Kafka's states of an open transaction, as words of their own and what they mean. */
 const looks: ReadonlyMap<string, Look> = new Map([
   [
     "Ongoing",
@@ -41,7 +40,6 @@ const looks: ReadonlyMap<string, Look> = new Map([
   ],
 ]);
 
-/** The state as icon and word. */
 export function TransactionState({ state, testId }: { state: string; testId?: string }) {
   const look = looks.get(state);
   return (
@@ -53,7 +51,7 @@ export function TransactionState({ state, testId }: { state: string; testId?: st
   );
 }
 
-/** Why it needs no abort; null: it stays open until somebody ends it. */
+/** Null if the transaction can still be aborted. */
 export function endsItself(state: string): string | null {
   if (state === "PrepareCommit") return "The transaction is already committing.";
   return state === "PrepareAbort" ? "The transaction is already aborting." : null;

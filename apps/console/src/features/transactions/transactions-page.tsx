@@ -125,7 +125,7 @@ function Summary({
   );
 }
 
-/** The full length of the age bars: the longest timeout, or whatever has been open for longer. */
+/** The full length of the age bars: the largest timeout or age. */
 function useScale(transactions: readonly TransactionFields[]): number {
   const nowMs = useServerSecond();
   return transactions.reduce(

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { heldBackBy, holdersOf, openMs, partitionText } from "./holders.ts";
 
-test("whose end lets a partition's readers go on stands first; who began behind the high watermark holds nobody back", () => {
+test("blocking transactions are sorted by first offset, excluding those at or above the high watermark", () => {
   const held = { topic: "orders", p: 1, lso: 5, hw: 20 };
   const open = [
     { id: "late", partitions: ["orders/1"], first_offsets: [20] },
@@ -16,7 +16,7 @@ test("whose end lets a partition's readers go on stands first; who began behind 
   ]);
 });
 
-test("what is not known is neither zero nor an age", () => {
+test("unknown counts and ages are null", () => {
   expect(heldBackBy({ held_back: [3, -1, 4] })).toBe(7);
   expect(heldBackBy({ held_back: [] })).toBe(0);
   expect(heldBackBy({ held_back: [-1] })).toBeNull();

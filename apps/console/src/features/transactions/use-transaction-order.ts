@@ -6,7 +6,7 @@ import { heldBackBy } from "./holders.ts";
 
 const columns: readonly SortableColumn<Row>[] = [
   { id: "id", value: (row) => transactionColumns.get(row, "id"), text: true },
-  // What was begun earlier is open for longer.
+  // An earlier start means a greater age.
   {
     id: "open",
     value: (row) => Number.MAX_SAFE_INTEGER - (transactionColumns.get(row, "since") ?? Number.MAX_SAFE_INTEGER),

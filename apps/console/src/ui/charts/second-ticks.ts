@@ -5,7 +5,7 @@ const steps = [1, 2, 5, 10, 20, 30].flatMap((step) => [step, step * 60]).toSorte
 const longSteps = [1, 2, 4, 8, 24, 48].map((hours) => hours * 3_600);
 const intervals = 3;
 
-/** From nothing to at least the most that is drawn. */
+/** Ticks from zero to at least the given maximum. */
 export function secondTicks(most: number): readonly number[] {
   let step = [...steps, ...longSteps].find((one) => one * intervals >= most) ?? 96 * 3_600;
   while (step * intervals < most) step *= 2;

@@ -1,7 +1,7 @@
 import { memo } from "react";
 import { sparklinePath } from "./sparkline-path.ts";
 
-/** The last minutes of one number as an SVG path; decoration beside the number itself, so hidden from assistive technology. */
+/** A small trend line. It is hidden from screen readers, because the value is shown next to it. */
 export const Sparkline = memo(function Sparkline({
   values,
   width = 96,

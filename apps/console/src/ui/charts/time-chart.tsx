@@ -19,7 +19,7 @@ import { secondTicks, secondTickText } from "./second-ticks.ts";
 import { summary } from "./series-summary.ts";
 import { TOOLTIP_STYLE } from "./tooltip-style.ts";
 
-/** One look at what a chart draws; null: not known then, so the line has a hole. */
+/** The values of all series at one time. Null leaves a gap in the line. */
 export type Sample<Name extends string> = { readonly ts: number } & { readonly [N in Name]: number | null };
 
 interface Series<Name extends string> {
@@ -42,7 +42,7 @@ export interface ChartSpec<Name extends string> {
   readonly minutes: number;
 }
 
-/** Something that happened; `at` is its position in the metadata log. */
+/** An event marker; `at` is its metadata log offset. */
 export interface ChartMark {
   readonly ts: number;
   readonly at: number;
@@ -55,9 +55,9 @@ interface TimeChartProps<Name extends string> {
   samples: readonly Sample<Name>[];
   marks?: readonly ChartMark[];
   onMark?: (mark: ChartMark) => void;
-  /** The moment that the page shows, where that has passed. */
+  /** The time of a historical view. */
   shownMs?: number | null;
-  /** The right edge, where the last sample is older than now. */
+  /** The time at the right edge; defaults to that of the last sample. */
   endMs?: number;
 }
 
@@ -122,7 +122,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
         {asTable ? (
           <SampleTable chart={chart} samples={samples} />
         ) : (
-          // A chart follows a new width a moment later; until then it must not widen the page.
+          // Resizing is debounced, so clip the chart to keep it from widening the page.
           <div aria-hidden className="h-full overflow-x-clip">
             <ResponsiveContainer width="100%" height="100%" debounce={100}>
               <ComposedChart
@@ -212,7 +212,7 @@ interface MarkLabel {
   readonly viewBox?: { readonly x?: number; readonly y?: number } | undefined;
 }
 
-/** The head of a mark: says what happened, and leads to the cluster as it was then. The list of events says the same to everybody. */
+/** A marker's handle, which shows the event and opens the historical view. Screen readers use the Events page. */
 function MarkSign({
   mark,
   viewBox,
@@ -231,7 +231,7 @@ function MarkSign({
   );
 }
 
-/** Four marks beside the one that says now. */
+/** Five ticks, in minutes before now. */
 function ticksOf(minutes: number): readonly number[] {
   const step = minutes <= 5 ? 1 : minutes < 60 ? Math.ceil(minutes / 5) : minutes / 4;
   return [4, 3, 2, 1, 0].map((at) => at * step);

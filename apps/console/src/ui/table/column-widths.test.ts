@@ -3,7 +3,7 @@ import { columnWidths } from "./column-widths.ts";
 
 const beside = 24 + 12; // padding, and one gap
 
-test("what nobody needs is shared by grow, or alike where none grows", () => {
+test("spare width is shared by grow, or equally if no column grows", () => {
   const columns = [
     { id: "name", min: 100, grow: 1 },
     { id: "verdict", min: 100, grow: 3 },
@@ -13,7 +13,7 @@ test("what nobody needs is shared by grow, or alike where none grows", () => {
   expect(columnWidths(fixed, 600 + beside, new Map())).toEqual([300, 300]);
 });
 
-test("a text that would be cut has its room before others grow", () => {
+test("truncated columns widen before others grow", () => {
   const columns = [
     { id: "name", min: 100 },
     { id: "verdict", min: 100, grow: 1 },
@@ -21,7 +21,7 @@ test("a text that would be cut has its room before others grow", () => {
   expect(columnWidths(columns, 600 + beside, new Map([["name", 180.4]]))).toEqual([181, 419]);
 });
 
-test("where room is short the short texts are whole, and the long one is cut", () => {
+test("in a narrow table, the longest text is truncated first", () => {
   const columns = [
     { id: "name", min: 100 },
     { id: "value", min: 100, grow: 1 },
@@ -34,7 +34,7 @@ test("where room is short the short texts are whole, and the long one is cut", (
   expect(columnWidths(columns, 150 + beside, textPx)).toEqual([50, 100]);
 });
 
-test("what a column wishes for comes before what others lack", () => {
+test("a preferred width takes precedence over the shortfall of other columns", () => {
   const columns = [
     { id: "what", min: 100, preferred: 300, grow: 1 },
     { id: "topic", min: 100 },

@@ -2,11 +2,11 @@ import { columnGapPx, tablePaddingPx } from "./visible-columns.ts";
 
 export interface ColumnShare {
   readonly id: string;
-  /** Pixels it has in any case. */
+  /** The minimum width in pixels. */
   readonly min: number;
-  /** Pixels that its text may take before others get what they lack. */
+  /** The width up to which this column takes precedence over others. */
   readonly preferred?: number;
-  /** Its share of what nobody needs. */
+  /** Its share of the spare width. */
   readonly grow?: number;
 }
 
@@ -42,7 +42,7 @@ export function columnWidths(
   giveUpTo(({ preferred = 0 }) => preferred);
   giveUpTo(() => Infinity);
   if (sparePx < 0) {
-    // The table is narrower than the columns that always stay: the widest gives way, and its text is cut.
+    // The table is narrower than its mandatory columns, so the widest one shrinks.
     const widest = widths.indexOf(Math.max(...widths));
     widths[widest] = Math.max(leastPx, widths[widest]! + sparePx);
   }

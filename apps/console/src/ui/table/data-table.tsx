@@ -17,14 +17,14 @@ import { visibleColumns } from "./visible-columns.ts";
 export interface Column<T> {
   readonly id: string;
   readonly header: ReactNode;
-  /** Pixels it needs; columns that do not fit are left out by `priority`. */
+  /** The minimum width in pixels. Columns that do not fit are hidden by `priority`. */
   readonly min: number;
-  /** Pixels in which it says all that it has to say; the least wanted columns leave for it. */
+  /** The preferred width in pixels. Low-priority columns are hidden to provide it. */
   readonly preferred?: number;
   /** Share of the spare width. */
   readonly grow?: number;
   readonly align?: "end";
-  /** 0 stays for ever; higher numbers leave first when the table gets narrow. */
+  /** In a narrow table, higher numbers are hidden first. 0 is never hidden. */
   readonly priority?: number;
   readonly hint?: string;
   cell(row: T): ReactNode;
@@ -33,14 +33,14 @@ export interface Column<T> {
 export interface DataTableProps<T> {
   label: string;
   columns: readonly Column<T>[];
-  /** Keys of the rows in order; one is rendered by `useRow`. */
+  /** The row keys in display order. */
   keys: readonly string[];
-  /** A hook with stable identity that subscribes one row and gives its present value. */
+  /** A hook that subscribes to one row. It must have a stable identity. */
   useRow: (key: string) => T | undefined;
   sort?: Sort;
   onActivate?: (key: string) => void;
   selected?: string | null;
-  /** Rows can be picked: by their boxes, with Shift from one to another, by keyboard with Space, Shift and the arrows, Ctrl A. */
+  /** Enables row selection with checkboxes, Shift-click, Space, Shift and the arrow keys, and Ctrl A. */
   picking?: Picking;
   rowTestId: (key: string) => string;
   testId?: string;
@@ -49,8 +49,8 @@ export interface DataTableProps<T> {
   empty?: ReactNode;
 }
 
-const boxWidth = 24 + 12; // with the gap behind it
-const virtualFrom = 50; // below that many rows the DOM is cheaper than the bookkeeping
+const boxWidth = 24 + 12; // including the gap
+const virtualFrom = 50; // virtualization does not pay off for fewer rows
 
 /**
  * The console's table. Rows have a fixed height and are virtualized beyond 50. Columns are hidden by priority instead
@@ -84,7 +84,7 @@ export function DataTable<T>(props: DataTableProps<T>) {
   const { pick, onPickKey } = usePicking(keys, picking);
   const focus = useRowFocus({ keys, rowHeight, scrollRef });
   const items = virtual ? virtualizer.getVirtualItems() : null;
-  // One row is in the tab order: the one last focused, else the first; where neither is rendered, the first that is.
+  // One row is in the tab order: the last focused one if it is rendered, otherwise the first rendered one.
   const rendered = items ? items.map((item) => keys[item.index] ?? "") : keys;
   const wanted = focus.tabbable ?? keys[0] ?? "";
   const tabStop = rendered.includes(wanted) ? wanted : rendered[0];
@@ -183,7 +183,9 @@ function HeaderCell<T>({ column, sort }: { column: Column<T>; sort: Sort | undef
   );
 }
 
-/** Numbers are sorted from the top first, names from A; a second press turns, a third gives the default order back. */
+/**
+ * The first click sorts numbers descending and text ascending. The second reverses the order, and the third resets it.
+ */
 function nextSorting<T>(sorted: Sorting | null, column: Column<T>): Sorting | null {
   const first = column.align === "end";
   if (sorted === null) return { id: column.id, desc: first };
@@ -196,7 +198,7 @@ function allState(keys: readonly string[], { picked, canPick }: Picking): "on" |
   return count === 0 ? "off" : count === able.length ? "on" : "some";
 }
 
-/** Picks rows; the last one that was picked by itself is where a range begins. */
+/** Handles row selection. A range starts at the last row that was toggled individually. */
 function usePicking(keys: readonly string[], picking: Picking | undefined) {
   const anchor = useRef<string | null>(null);
   const latest = useRef({ keys, picking });
@@ -235,7 +237,7 @@ interface TableRowProps<T> {
   tabbable: boolean;
   selected: boolean;
   onActivate: ((key: string) => void) | undefined;
-  /** null: this row cannot be. */
+  /** Null if the row cannot be selected. */
   picked: boolean | null;
   onPick: ((key: string, isRange: boolean) => void) | undefined;
   noun: string;
@@ -278,7 +280,7 @@ const TableRow = memo(function TableRow<T>({
         onActivate &&
         ((event) => {
           if (event.key !== "Enter" || event.target !== event.currentTarget) return;
-          // Else the same key presses what has the focus next: the button that closes a drawer.
+          // Otherwise the same keystroke would press the close button of the drawer that opens.
           event.preventDefault();
           onActivate(rowKey);
         })

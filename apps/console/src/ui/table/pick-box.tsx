@@ -1,6 +1,8 @@
 import { useEffect, useRef } from "react";
 
-/** The box that picks a row, or all of them. Rows are picked by keyboard with Space, so the boxes are not in the tab order. */
+/**
+ * A checkbox that selects one row or all rows. Row checkboxes are not in the tab order, because Space selects a row.
+ */
 export function PickBox({
   label,
   state,
@@ -20,7 +22,7 @@ export function PickBox({
     if (ref.current) ref.current.indeterminate = state === "some";
   }, [state]);
   return (
-    // As large as its cell: beside it a click opens the row.
+    // Fills the cell, because a click outside it opens the row.
     <label className="grid h-7 w-6 cursor-pointer place-items-center" onClick={(event) => event.stopPropagation()}>
       <input
         ref={ref}

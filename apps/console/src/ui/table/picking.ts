@@ -2,13 +2,13 @@
 export interface Picking {
   readonly picked: ReadonlySet<string>;
   readonly onPick: (picked: ReadonlySet<string>) => void;
-  /** What a row is, for whoever hears the boxes: "topic". */
+  /** The row's noun for screen readers, such as "topic". */
   readonly noun: string;
-  /** Rows that cannot be picked have no box. */
+  /** Unselectable rows have no checkbox. */
   readonly canPick: (key: string) => boolean;
 }
 
-/** `picked` with `key` turned over; with an anchor, everything between the two becomes as the anchor is. */
+/** Toggles `key`. With an anchor, sets the range between the two to the anchor's state. */
 export function pickRow(
   { picked, canPick }: Pick<Picking, "picked" | "canPick">,
   keys: readonly string[],
@@ -28,7 +28,7 @@ export function pickRow(
   return next;
 }
 
-/** All that can be picked, or none where all are. */
+/** Selects all selectable rows, or clears the selection if they are already selected. */
 export function pickAll({ picked, canPick }: Pick<Picking, "picked" | "canPick">, keys: readonly string[]) {
   const able = keys.filter(canPick);
   return able.every((key) => picked.has(key)) ? new Set<string>() : new Set(able);

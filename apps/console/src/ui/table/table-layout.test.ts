@@ -10,11 +10,11 @@ const cut = new Map([
   ["verdict", 150],
 ]);
 
-test("a narrow table breaks texts that would be cut, and shares its room by what they need then", () => {
+test("a narrow table wraps long text and sizes its columns for two lines", () => {
   expect(tableLayout(columns, 336, cut)).toEqual({ widths: [200, 100], lines: 2 });
 });
 
-test("one line is enough where nothing is cut, and where the rest can be pointed at", () => {
+test("a table uses one line if nothing is truncated or if it is wide", () => {
   expect(tableLayout(columns, 336, new Map([["name", 180]])).lines).toBe(1);
   expect(tableLayout(columns, 561, new Map([["name", 2_000]])).lines).toBe(1);
 });

@@ -3,16 +3,16 @@ import type { ColumnShare } from "./column-widths.ts";
 
 export interface TableLayout {
   readonly widths: readonly number[];
-  /** Lines that a text may take in its cell. */
+  /** Lines of text per cell. */
   readonly lines: 1 | 2;
 }
 
-/** Tables up to this width are those of telephones, where nobody can point at a cut text to read the rest. */
+/** Narrower tables are probably on phones, which cannot show truncated text on hover. */
 const narrowPx = 560;
-/** Words do not break where the half of a text is. */
+/** More than half, because lines wrap at word boundaries. */
 const halfOfText = 0.6;
 
-/** How wide the columns are; a narrow table breaks texts that would be cut into two lines. */
+/** Computes the column widths. A narrow table wraps text onto two lines instead of truncating it. */
 export function tableLayout(
   columns: readonly ColumnShare[],
   widthPx: number,

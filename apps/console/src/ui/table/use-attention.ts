@@ -1,7 +1,7 @@
 import type { FocusEvent, PointerEvent } from "react";
 import { useCallback, useState } from "react";
 
-/** Whether somebody attends to the rows of a live table, which then must not run away, and what tells of it. */
+/** Whether the user is interacting with a live table, whose rows must then stay still. */
 export interface Attention {
   readonly isAttended: boolean;
   /** For the element around the table. */
@@ -11,9 +11,9 @@ export interface Attention {
     onFocus(event: FocusEvent): void;
     onBlur(): void;
   };
-  /** The `ref` of that element where it comes and goes: nobody attends to what is gone. Has a stable identity. */
+  /** A stable `ref` callback for that element, which resets the state when it unmounts. */
   readonly watch: (element: HTMLElement | null) => () => void;
-  /** Whether the table is scrolled away from where new rows come. Has a stable identity. */
+  /** Reports whether the table is scrolled away from the newest rows. Has a stable identity. */
   readonly setScrolled: (isScrolled: boolean) => void;
 }
 
@@ -25,7 +25,7 @@ export function useAttention(): Attention {
   return {
     isAttended: isPointed || isFocused || isScrolled,
     handlers: {
-      // A finger that touches the list is about to scroll it.
+      // Touch input scrolls and does not count as hovering.
       onPointerMove: (event) => setPointed(event.pointerType === "mouse"),
       onPointerLeave: () => setPointed(false),
       onFocus: (event) => setFocused(event.target.matches(":focus-visible")),

@@ -12,12 +12,11 @@ import type { Sorting } from "../../url/search.ts";
 import { parseSorting, stringifySorting } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 
-/** Something that rows can be sorted by. */
 export interface SortableColumn<T> {
   readonly id: string;
-  /** null (not known) counts as less than anything. */
+  /** Null (unknown) sorts lowest. */
   readonly value: (row: T) => string | number | boolean | null;
-  /** Names: the numbers in them count as numbers. */
+  /** Sorts in natural order, comparing embedded numbers by value. */
   readonly text?: boolean;
 }
 
@@ -71,7 +70,7 @@ export function useSortedRows<T>(
   return { keys, sort: { sorting, columnIds, onChange: (next) => change({ sort: stringifySorting(next) }) } };
 }
 
-/** The array of the last render while its items are the same, so that rows below do not render again for nothing. */
+/** Returns the previous array while its items are equal, to avoid re-rendering rows. */
 function useStableList(list: readonly string[]): readonly string[] {
   const held = useRef(list);
   const same = held.current.length === list.length && held.current.every((item, at) => item === list[at]);

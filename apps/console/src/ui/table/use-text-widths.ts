@@ -1,14 +1,10 @@
 import { useLayoutEffect, useRef, useState } from "react";
 
-/** How often live values are looked at. */
 const lookEveryMs = 1_000;
-/** Rounded up to it, so that a number which grows by a digit does not move the columns each time. */
+/** Widths are rounded up, so that columns do not move with every added digit. */
 const stepPx = 8;
 
-/**
- * The pixel width of the longest text in each column that was cut. Widths only grow, so that columns do not jitter as
- * values change.
- */
+/** The pixel width of the longest truncated text in each column. Widths only grow, so that columns do not jitter. */
 export function useTextWidths(
   table: React.RefObject<HTMLElement | null>,
   columns: readonly unknown[],
@@ -30,13 +26,13 @@ export function useTextWidths(
   return known;
 }
 
-/** null: no text is cut that was not known to be so long. */
+/** Returns the updated widths; null if none grew. */
 function withCutTexts(table: HTMLElement, known: ReadonlyMap<string, number>): ReadonlyMap<string, number> | null {
   const longer = new Map(known);
   const range = document.createRange();
   for (const cell of table.querySelectorAll<HTMLElement>("[data-column]")) {
     range.selectNodeContents(cell);
-    // Of text its whole length, also where it is cut.
+    // A range measures the full text, including the truncated part.
     const { width } = range.getBoundingClientRect();
     const id = cell.dataset["column"]!;
     if (width > cell.clientWidth + 1 && width > (longer.get(id) ?? 0))

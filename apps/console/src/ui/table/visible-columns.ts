@@ -17,12 +17,12 @@ interface ColumnRoom {
   readonly priority?: number;
 }
 
-/** As `.grid-row` has them. */
+/** These must match `.grid-row` in theme.css. */
 export const columnGapPx = 12;
 export const tablePaddingPx = 24;
 const priorityBelowPreferredWidths = 6;
 
-/** Columns leave, one after the other, as long as there is too little room for all and one that may. */
+/** Hides columns by priority until the rest fit or no more may be hidden. */
 function without<C extends ColumnRoom>(
   columns: readonly C[],
   room: {

@@ -60,7 +60,7 @@ function Facts({ compaction }: { compaction: Compaction }) {
   );
 }
 
-/** The dirty share as a length; the mark is where a partition is due. */
+/** The dirty ratio as a bar, with a marker at the compaction threshold. */
 function DirtyBar({ ratio, due }: { ratio: number; due: number }) {
   return (
     <span aria-hidden className="relative block h-2.5 w-full max-w-80 overflow-hidden rounded-sm bg-hover">

@@ -38,7 +38,7 @@ export function ConfigTab({ topic }: { topic: string }) {
     rf: row === undefined ? null : topicColumns.get(row, "rf"),
     cleanup: entries.get("cleanup.policy")?.value ?? "delete",
   };
-  /** A link may ask for a change: `edit` names the setting, `to` its value, nothing the default. */
+  /** A link can propose a change: `edit` names the setting and `to` its value. Without `to`, it proposes a reset. */
   const linked = entries.get(search["edit"] ?? "");
   const text = (search["setting"] ?? "").toLowerCase();
   const own = search["own"] === "1";

@@ -25,7 +25,7 @@ export function EditConfigDialog({
   topic: string;
   facts: TopicFacts;
   entry: ConfigEntry;
-  /** What the field begins with, instead of the value in effect. */
+  /** The field's initial value, instead of the current one. */
   proposed?: string | undefined;
   reset: boolean;
   onClose: () => void;

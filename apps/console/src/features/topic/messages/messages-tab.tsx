@@ -59,7 +59,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   useEffect(() => setHeld(false), [session]);
   const isPaused = useFreshness() === "paused";
   const openKey = search["record"] ?? null;
-  // History comes when it is asked for, and is awaited.
+  // Only a live tail pauses automatically. The user requests history explicitly.
   const isWatched = state.status === "live" && (isAttended || openKey !== null);
   const standsStill = isHeld || isPaused || isWatched;
   const {
@@ -101,7 +101,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           className="flex min-w-0 grow basis-64 gap-2 sm:max-w-md"
           onSubmit={(event) => {
             event.preventDefault();
-            // The faults shown may be those of what stood there a moment ago.
+            // `parsed` is deferred and may be stale, so parse the current text.
             if (typed.trim() !== "" && parseRecordFilter(typed).ok && form.change !== null)
               change({ ...form.change, find: typed, record: undefined }, { push: true });
           }}

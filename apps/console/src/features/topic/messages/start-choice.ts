@@ -3,7 +3,7 @@ import { formatDateTime } from "../../../format/time.ts";
 import type { SearchRange } from "../../../rest/search-records.ts";
 import { wholeNumber } from "../../../url/search.ts";
 
-/** Where reading begins, as the URL holds it: `latest`, `last`, `earliest`, an offset (digits) or a time (ISO or epoch with `@`). */
+/** The start position. In the URL it is `latest`, `last`, `earliest`, an offset, or `@` and an ISO or epoch time. */
 export type Start =
   | { readonly kind: "latest" }
   | { readonly kind: "last" }
@@ -11,7 +11,7 @@ export type Start =
   | { readonly kind: "offset"; readonly offset: number }
   | { readonly kind: "time"; readonly timeMs: number };
 
-/** How many records per partition `last` begins before the end. */
+/** The number of records per partition that `last` shows. */
 export const lastCount = 50;
 
 /** Parses the `from` parameter. An invalid value selects the default, the last records. */
@@ -29,7 +29,7 @@ export function parseStart(text: string | undefined): Start {
   return { kind: "last" };
 }
 
-/** The inverse; the default leaves the URL clean. */
+/** The inverse of `parseStart`; undefined for the default. */
 export function startText(start: Start): string | undefined {
   switch (start.kind) {
     case "last":
@@ -59,7 +59,7 @@ export function cursorOf(start: Start, partition: number | null): string {
   }
 }
 
-/** What the start picker selects, for a search. `until` is written like a start time and counts only beside one. */
+/** The search range of the start picker. `until` has the format of a start time and applies only with one. */
 export function rangeOf(start: Start, until: string | undefined, partition: number | null): SearchRange {
   if (start.kind === "offset") return { partition, fromOffset: start.offset };
   if (start.kind !== "time") return { partition };

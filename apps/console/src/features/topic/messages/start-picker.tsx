@@ -55,7 +55,7 @@ export function useStartForm(start: Start, { partition, untilMs }: SearchRange) 
   return { fields, setFields, change, fault, understood, p };
 }
 
-/** Where to begin and in which partition. Offset and times are typed and then gone to. */
+/** Selects the start position and the partition. An offset or time applies when the form is submitted. */
 export function StartPicker({
   start,
   form: { fields, setFields, change, fault, understood, p },

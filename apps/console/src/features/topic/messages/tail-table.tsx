@@ -29,17 +29,17 @@ export function TailTable({
   records: readonly TailRecord[];
   follow: boolean;
   selected: string | null;
-  /** Goes to the newest record whenever it grows. */
+  /** Incrementing it scrolls to the newest record. */
   jumps: number;
   onOpen: (key: string) => void;
-  /** With a stable identity. */
+  /** Must have a stable identity. */
   onAttended: (isAttended: boolean) => void;
 }) {
   const byKey = useMemo(() => new Map(records.map((record) => [recordKey(record), record])), [records]);
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
-  /** `jumps` when the last was picked: who goes to the newest record afterwards lets the list move again. */
+  /** The value of `jumps` at the last selection. A later jump resumes the list despite the selection. */
   const [pickedAt, setPickedAt] = useState(0);
-  // What a filter hides is not acted on.
+  // Actions exclude records that the filter hides.
   const pickedRecords = useMemo(
     () => (picked.size === 0 ? [] : records.filter((record) => picked.has(recordKey(record)))),
     [records, picked],

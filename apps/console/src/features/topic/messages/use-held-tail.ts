@@ -2,9 +2,8 @@ import type { TailState } from "../../../live/tail-session.ts";
 import { useHeld } from "../../../ui/use-held.ts";
 
 export interface HeldTail {
-  /** What the list shows. */
   readonly shown: TailState;
-  /** Records that came since it stands still. */
+  /** The number of records received since the list was frozen. */
   readonly fresh: number;
 }
 

@@ -7,16 +7,16 @@ import { type Search, type SearchProgress, searchRecords } from "../../../rest/s
 export interface TopicSearchState {
   readonly records: readonly TailRecord[];
   readonly state: SearchProgress["state"] | "stopped";
-  /** Offsets looked at, and all there are. */
+  /** Offsets scanned so far, out of `total`. */
   readonly looked: number;
   readonly total: number;
-  /** Of those that cannot be read. */
+  /** Offsets skipped because of corrupt batches. */
   readonly skipped: number;
   /** Records whose decoding ran out of time. */
   readonly undecoded: number;
-  /** An index knew where the key is. */
+  /** The search used the key index. */
   readonly isIndexed: boolean;
-  /** Offsets a second. */
+  /** Offsets per second. */
   readonly rate: number;
   /** Where the searched range ends; null: not known yet. */
   readonly end: string | null;
@@ -44,7 +44,7 @@ const previewBytes = 16_384;
 export function useTopicSearch(question: Search) {
   const [search, setSearch] = useState<TopicSearchState>(nothing);
   const running = useRef<AbortController | null>(null);
-  /** Where the next part begins, and what was looked at before it. */
+  /** Where the search resumes, and the number of offsets scanned before that. */
   const place = useRef<{ cursor: string | null; looked: number }>({ cursor: null, looked: 0 });
 
   const goOn = useCallback(() => {
@@ -83,7 +83,7 @@ export function useTopicSearch(question: Search) {
     };
     const found = (records: readonly TailRecord[]) =>
       setSearch((known) => {
-        // Where it broke off between the records and the place behind them, they come again.
+        // A search that was interrupted between records and their cursor repeats those records.
         const seen = new Set(known.records.map(recordKey));
         return { ...known, records: [...known.records, ...records.filter((record) => !seen.has(recordKey(record)))] };
       });

@@ -10,12 +10,11 @@ import { ChangedMark } from "../../../ui/table/changed-mark.tsx";
 import type { Column } from "../../../ui/table/data-table.tsx";
 import { Status } from "../../../ui/status.tsx";
 
-/** A partition row with what its cells share. */
 export interface PartitionRow {
   readonly row: Row;
-  /** Its number; where several topics meet, the topic before it. */
+  /** The partition number, prefixed with the topic if the table has several topics. */
   readonly p: number | string;
-  /** The view that the row is of. */
+  /** The row's live view. */
   readonly view?: string;
 }
 
@@ -54,7 +53,7 @@ function Leader({ partition }: { partition: PartitionRow }) {
       {isGone ? `${leader} is offline` : "none"}
     </Status>
   ) : (
-    // The key makes the element anew when the leader changes, which plays the fade once.
+    // A new key remounts the element, which replays the highlight.
     <span key={leader} className="flash inline-flex items-center gap-1.5 rounded px-1 align-middle font-medium">
       <Crown aria-hidden size={13} className="text-g-orange" />
       <span data-testid={`partition-${partition.p}-leader`}>{leader}</span>
@@ -79,7 +78,7 @@ function Isr({ partition }: { partition: PartitionRow }) {
   );
 }
 
-/** Log end of the leader; -1 while nobody knows. */
+/** The leader's log end offset; -1 if unknown. */
 function logEnd(partition: PartitionRow): number {
   const at = get(partition, "replicas").indexOf(get(partition, "leader"));
   return get(partition, "leo")[at] ?? -1;
@@ -105,7 +104,6 @@ function Lags({ partition }: { partition: PartitionRow }) {
   );
 }
 
-/** The partition table. What is most telling stays longest when the window gets narrow. */
 export const partitionTableColumns: readonly Column<PartitionRow>[] = [
   { id: "p", header: "#", min: 24, align: "end", cell: ({ p }) => <span className="font-medium">{p}</span> },
   { id: "leader", header: "Leader", min: 48, cell: (partition) => <Leader partition={partition} /> },

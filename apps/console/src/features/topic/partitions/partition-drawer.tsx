@@ -95,7 +95,7 @@ export function PartitionFacts({ fields }: { fields: PartitionFields }) {
   );
 }
 
-/** The producers whose sequence numbers its leader remembers. */
+/** The producers whose sequence numbers the partition leader tracks. */
 export function Producers({
   topic,
   producers,

@@ -8,7 +8,7 @@ import { PartitionDrawer } from "./partition-drawer.tsx";
 import { partitionTableColumns } from "./partition-columns.tsx";
 import type { PartitionRow } from "./partition-columns.tsx";
 
-const smoothMax = 12; // lanes that glide at once, see theme.css
+const smoothMax = 12; // larger tables are not animated; see theme.css
 
 /** The live partition table. Enter or a click opens a partition. */
 export function PartitionsTab({ topic }: { topic: string }) {

@@ -22,7 +22,7 @@ interface Content {
 }
 
 export interface Part extends Content {
-  /** As it was read from a record; null: it is new. */
+  /** The content of the source record; null for a new part. */
   readonly original: (Content & { readonly base64: string | null; readonly warning: string | null }) | null;
 }
 
@@ -30,7 +30,7 @@ export function newPart(format: PartFormat, text = ""): Part {
   return { format, text, schema: null, original: null };
 }
 
-/** The most readable format that keeps the bytes. `decoded`: what `/decode` made of them. */
+/** Picks the most readable format that preserves the bytes. `decoded` is their result from `/decode`. */
 export function storedPart(base64: string | null, decoded: DecodeReply["items"][number] = null): Part {
   const stored = (content: Content, warning: string | null = null) => ({
     ...content,
@@ -69,7 +69,7 @@ export function isUntouched({ format, text, schema, original }: Part): boolean {
   return schema?.id === original.schema?.id && schema?.message === original.schema?.message;
 }
 
-/** Typed text stays. An untouched part switches between its two spellings, so it keeps its bytes. */
+/** Keeps edited text. An unedited part switches between its text and base64 forms, so its bytes are preserved. */
 export function withFormat(part: Part, format: PartFormat): Part {
   const { original } = part;
   if (original === null || original.base64 === null) return { ...part, format };
@@ -78,12 +78,12 @@ export function withFormat(part: Part, format: PartFormat): Part {
   return { ...part, format };
 }
 
-/** What a text area holds of a text: browsers turn CR LF and CR into LF. */
+/** The text as a text area reports it: browsers convert CR LF and CR to LF. */
 export function shownText(text: string): string {
   return text.replaceAll(/\r\n?/g, "\n");
 }
 
-/** Applies the change of a text area to the text behind it, so that line endings outside the change stay. */
+/** Applies a text area's edit to the original text, preserving the line endings outside the edit. */
 export function withTyped(part: Part, typed: string): Part {
   const { text } = part;
   if (!text.includes("\r")) return { ...part, text: typed };
@@ -103,14 +103,14 @@ export function withTyped(part: Part, typed: string): Part {
     typed.slice(head, typed.length - tail).replaceAll("\n", isCrLf ? "\r\n" : "\n"),
     text.slice(indexOf(shown.length - tail)),
   ];
-  // A lone CR that comes to stand before an LF would merge two line breaks into one.
+  // A lone CR that ends up before an LF would merge two line breaks into one.
   const joined = pieces.reduce(
     (all, piece) => all + (all.endsWith("\r") && piece.startsWith("\n") ? "\n" : "") + piece,
   );
   return { ...part, text: joined };
 }
 
-/** Why the part cannot be sent; null: it can. The server checks it against its schema. */
+/** The part's validation error, or null. The server validates it against its schema. */
 export function partFault(part: Part): string | null {
   const { format, text, schema } = part;
   if (isUntouched(part)) return null;
@@ -120,7 +120,7 @@ export function partFault(part: Part): string | null {
   return format === "json" || format === "schema" ? jsonFault(text) : null;
 }
 
-/** Why a text is not JSON; null when it is. */
+/** Null if the text is valid JSON. */
 export function jsonFault(text: string): string | null {
   if (text.trim() === "") return "An empty value is not valid JSON. Enter null for a JSON null.";
   try {

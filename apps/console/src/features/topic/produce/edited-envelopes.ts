@@ -3,7 +3,7 @@ export type EditedEnvelopes =
   | { readonly ok: true; readonly lines: readonly string[] }
   | { readonly ok: false; readonly fault: string };
 
-/** Reads them without changing them: every digit stays. Lines with nothing in them are left out. */
+/** Validates the lines without reformatting them, so numbers keep their precision. Skips blank lines. */
 export function readEnvelopes(text: string): EditedEnvelopes {
   const lines: string[] = [];
   for (const [at, line] of text.split(/\r?\n/).entries()) {

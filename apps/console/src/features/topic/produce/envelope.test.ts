@@ -22,7 +22,7 @@ test("writes key, headers and partition; headers keep their order, and repeated 
   expect(body({ key: text("7"), value: newPart("null") })).toBe('{"key":"7","value":null,"tombstone":true}');
 });
 
-test("the form names its mistakes, and accepts what was read from a record", () => {
+test("the form reports invalid input, and accepts any stored record", () => {
   expect(errors({ value: newPart("json", "{") }).value).toContain("Invalid JSON");
   expect(errors({ value: newPart("base64", "a b") }).value).toContain("base64");
   expect(errors({ value: newPart("schema", "{}") }).value).toContain("Select a schema");
@@ -39,7 +39,7 @@ function picker(seed: number) {
   return { below, some: <T>(of: readonly T[]) => Array.from({ length: below(7) }, () => of[below(of.length)]!) };
 }
 
-test("any bytes that are not edited are sent as they were, also after a look at their base64", () => {
+test("unedited bytes are sent unchanged, even after switching to base64 and back", () => {
   const { some } = picker(1);
   for (let run = 0; run < 2_000; run++) {
     const hex = some(["00", "0d", "0a", "20", "22", "61", "ff", "c3a9", "efbbbf", "eda080"]).join("");

@@ -1,6 +1,6 @@
 import { isUntouched, newPart, type Part, partFault } from "./draft-part.ts";
 
-/** What the produce form holds, as typed. */
+/** The raw input of the produce form. */
 export interface Draft {
   readonly key: Part;
   readonly headers: readonly { readonly name: string; readonly value: Part }[];
@@ -67,7 +67,7 @@ function base64Of(part: Part): string {
   return part.format === "schema" ? (part.original?.base64 ?? "") : part.text;
 }
 
-/** An object, as people write it; pairs where names repeat or a value is binary. */
+/** An object if possible; pairs if names repeat or a value is binary. */
 function headersText(headers: Draft["headers"]): string {
   const pairs = headers.map(({ name, value }) =>
     isBinary(value) ? [name, base64Of(value), "base64"] : [name, value.format === "null" ? null : value.text],

@@ -121,7 +121,7 @@ function nameOf({ subject, version }: SchemaChoice): string {
   return `${subject} v${version}`;
 }
 
-/** What editing a stored part would cost, or why it is not decoded. */
+/** Warns that an edit would change other bytes, or explains why the part is not decoded. */
 export function PartWarning({ part }: { part: Part }) {
   const warning = part.original?.warning ?? null;
   return warning === null ? null : <p className="text-xs text-warn">{warning}</p>;

@@ -23,10 +23,10 @@ import { type Receipt, Receipts } from "./produce-receipts.tsx";
 import { encodePart, withEncoded } from "./record-draft.ts";
 import { useEncodedPart } from "./use-encoded-part.ts";
 
-/** How long the cluster may try before it says why it could not: a person waits, so less than Kafka's 30 s. */
+/** Shorter than Kafka's 30 s, because a user is waiting for the result. */
 const ackTimeout = "10s";
 
-const receiptsKept = 50; // the page is a form, not a log; older ones fall off
+const receiptsKept = 50;
 
 const kinds: readonly { id: string; format: PartFormat; label: string }[] = [
   { id: "text", format: "text", label: "Text" },

@@ -46,7 +46,10 @@ export function partOf(draft: Draft, name: RecordPart): { readonly part: Part; r
   return { part: name === "key" ? draft.key : draft.value, isInHeader };
 }
 
-/** A part that was edited with a schema as its bytes, any other as it is. `fault`: it does not fit the schema. */
+/**
+ * Encodes an edited part with its schema, and returns other parts unchanged. Fails if the part does not match the
+ * schema.
+ */
 export async function encodePart(
   topic: string,
   draft: Draft,

@@ -48,7 +48,7 @@ export async function decodeEnvelopes(topic: string, lines: readonly string[], s
   return envelopes.map(lineOf);
 }
 
-/** The inverse. Rejects, before anything is sent, if a record does not fit its schema. */
+/** The inverse of `decodeEnvelopes`. Rejects before anything is sent if a record does not match its schema. */
 export async function encodeEnvelopes(topic: string, lines: readonly string[], signal: AbortSignal): Promise<string[]> {
   const envelopes = lines.map((line) => memberSlices(line, 0));
   const changed = new Set<Members>();
@@ -80,7 +80,7 @@ export async function encodeEnvelopes(topic: string, lines: readonly string[], s
   return envelopes.map((members, at) => (changed.has(members) ? lineOf(members) : lines[at]!));
 }
 
-/** Downloads have pairs; a person may have typed an object. */
+/** Downloads have pairs, but the user may have typed an object. */
 function headersOf(members: Members): readonly Header[] {
   const headers = JSON.parse(members.get("headers") ?? "[]") as
     | readonly Header[]

@@ -46,7 +46,7 @@ export function SendRecordsDialog({
   const scope = rangeText(matched, usePreference("zone"));
   const [run, setRun] = useState<Run>(ready);
   const [sent, setSent] = useState(none);
-  /** null: they go as they are. */
+  /** The edited records; null to send them unchanged. */
   const [text, setText] = useState<string | null>(null);
   const [editFault, setEditFault] = useState<string | null>(null);
   const edited = useMemo(() => (text === null ? null : readEnvelopes(text)), [text]);

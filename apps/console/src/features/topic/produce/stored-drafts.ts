@@ -8,7 +8,7 @@ export function keptDraft(topic: string): Draft {
   return drafts.get(topic) ?? blankDraft;
 }
 
-/** At the bound the one that was typed longest ago goes. */
+/** Evicts the least recently edited draft at the limit. */
 export function keepDraft(topic: string, draft: Draft): void {
   drafts.delete(topic);
   drafts.set(topic, draft);

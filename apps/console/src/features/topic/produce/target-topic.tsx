@@ -13,11 +13,10 @@ export function TargetTopic({
   className,
   testId,
 }: {
-  /** Always offered, also beyond the first thousand. */
+  /** The current topic, which is offered even beyond `topicsMax`. */
   here: string;
   value: string;
   onChange: (topic: string) => void;
-  /** It cannot be changed now. */
   isFixed?: boolean;
   className?: string;
   testId: string;

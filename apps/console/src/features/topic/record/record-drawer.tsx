@@ -23,7 +23,7 @@ import { ValueText } from "./value-text.tsx";
 
 const BytesView = lazy(() => import("./bytes-view.tsx"));
 
-const wholeMax = 262_144; // characters put into the page; the rest is a download
+const wholeMax = 262_144; // characters; longer values must be downloaded
 
 /** Details of one record. If the list does not hold it, it is read by its offset. */
 export function RecordDrawer({
@@ -37,7 +37,7 @@ export function RecordDrawer({
   record: TailRecord | null;
   onClose: () => void;
 }) {
-  // A list shows it as its schema reads it; here its bytes matter too.
+  // The list holds decoded values, so a record with a schema is read again for its raw bytes.
   const record = listed?.schema === null ? listed : null;
   const place = /^(\d+):(\d+)$/.exec(wanted ?? "");
   const partition = Number(place?.[1] ?? -1);
@@ -81,7 +81,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
   const whole = useQuery({
     queryKey: ["value", topic, record.partition, record.offset],
     enabled: false,
-    // What is no text comes in the form in which its beginning is shown.
+    // A binary value is loaded as base64, like its preview.
     queryFn: async ({ signal }) => {
       if (record.encoding !== "base64") return http.text("GET", path, { accept: "*/*", signal });
       const { partition, offset } = record;
@@ -89,7 +89,6 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
       return found?.value ?? "";
     },
   });
-  /** Also where the page has only its beginning. */
   const readWhole = async () => {
     const { data, error } = await whole.refetch();
     if (data === undefined) throw error ?? new Error("the value was not read");

@@ -4,7 +4,7 @@ import { Tag } from "../../../ui/status.tsx";
 import { SameKey } from "./same-key.tsx";
 import { SchemaName, useDecodedRecord } from "./schema-value.tsx";
 
-/** The key's rows in a record's facts: decoded if it names a schema, else as it is stored. */
+/** The key's rows in the record details, decoded if the key has a schema. */
 export function RecordKey({ topic, record }: { topic: string; record: TailRecord }) {
   const { schema = null, fault = null, text: json = "" } = useDecodedRecord(topic, record, "key").data ?? {};
   const text = schema === null ? record.key : json;

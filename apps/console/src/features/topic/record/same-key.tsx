@@ -7,7 +7,7 @@ import { nextOfKey } from "../../../rest/same-key.ts";
 import { Button } from "../../../ui/button.tsx";
 import { useViewState } from "../../../url/use-search.ts";
 
-/** Without an index a whole partition may have to be looked through. */
+/** Without a key index, the search may scan the whole partition. */
 const WAIT_TIMEOUT_MS = 60_000;
 
 const DIRECTIONS = {

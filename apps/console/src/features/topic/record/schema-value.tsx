@@ -10,7 +10,7 @@ import { CopyButton } from "../../../ui/command-line.tsx";
 import { JsonView } from "../../../ui/json-view.tsx";
 import { ValueText } from "./value-text.tsx";
 
-/** Whether a header names its schema, or it begins with the 0 or 1 of a prefix. Small ids make that look like text. */
+/** Whether the part has a schema id header or starts with magic byte 0 or 1. A prefix with a small id is valid text. */
 export function mayHaveSchema({ key, keyBase64, value, encoding, headers }: TailRecord, part: RecordPart): boolean {
   const [text, isBase64] = part === "key" ? [key, keyBase64] : [value, encoding === "base64"];
   if (text === null) return false;
@@ -30,7 +30,7 @@ export function useDecodedRecord(topic: string, record: TailRecord, part: Record
   });
 }
 
-/** A value as its schema decodes it, with the schema's name; or why it is not decoded, and its bytes. */
+/** A decoded value with its schema's name, or else the decoding error and the raw value. */
 export function SchemaValue({ topic, record, children }: { topic: string; record: TailRecord; children: ReactNode }) {
   const read = useDecodedRecord(topic, record, "value");
   if (read.isPending) return <p className="text-sm text-ink-2">Loading the schema.</p>;

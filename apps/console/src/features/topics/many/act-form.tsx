@@ -9,12 +9,12 @@ import type { TopicAct, TopicActKind } from "./topic-act.ts";
 
 const partitionsMax = 10_000;
 
-/** What was filled in so far. */
+/** The raw form input. */
 export interface ActDraft {
   readonly kind: TopicActKind;
   readonly setting: string;
   readonly value: string;
-  /** Back to the default, instead of a value. */
+  /** Resets the setting to its default. */
   readonly isReset: boolean;
   readonly partitions: string;
 }
@@ -33,7 +33,7 @@ export function draftOf(draft: ActDraft): TopicAct | null {
   return { kind: "config", name, value: draft.isReset ? null : settingValue(name, draft.value) };
 }
 
-/** What is missing or wrong, in a sentence; null: nothing. */
+/** The form's validation error, or null. */
 export function draftFault(draft: ActDraft): string | null {
   if (draft.kind === "partitions")
     return wholeNumber(draft.partitions, { min: 1, max: partitionsMax }) === null
@@ -45,7 +45,7 @@ export function draftFault(draft: ActDraft): string | null {
   return draft.value === "" ? "Enter a value." : settingFault(draft.setting, draft.value);
 }
 
-/** The fields of an act that has any. */
+/** The action's input fields, if it has any. */
 export function ActForm({ draft, onChange }: { draft: ActDraft; onChange: (draft: ActDraft) => void }) {
   if (draft.kind === "partitions")
     return (

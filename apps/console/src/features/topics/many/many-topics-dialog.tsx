@@ -18,7 +18,7 @@ import type { TopicActKind } from "./topic-act.ts";
 import { TopicList } from "./topic-list.tsx";
 import { useConfigLoss } from "./use-config-loss.ts";
 
-const atOnce = 4; // the controller does them one after another in any case
+const atOnce = 4; // the controller serializes the requests anyway
 
 /** Confirms a bulk action on topics, runs it and shows each topic's result. */
 export function ManyTopicsDialog({
@@ -27,9 +27,9 @@ export function ManyTopicsDialog({
   onClose,
 }: {
   kind: TopicActKind;
-  /** As they were when the dialog was opened: a deleted one keeps its line. */
+  /** A snapshot from when the dialog opened, so that deleted topics stay listed. */
   topics: readonly TopicFields[];
-  /** `done`: those that it was done to. */
+  /** `done` lists the topics for which the action succeeded. */
   onClose: (done: readonly string[]) => void;
 }) {
   const servers = useBootstrapServers();
@@ -40,7 +40,7 @@ export function ManyTopicsDialog({
   const [phase, setPhase] = useState<"asking" | "running" | "over">("asking");
   const [begun, setBegun] = useState<readonly TopicFields[] | null>(null);
   const rows = useRows("topics");
-  // What will be lost grows while somebody thinks about it.
+  // Record counts stay live until the action starts.
   const topics = begun ?? asTheyAre(opened, rows);
   const stop = useRef<AbortController | null>(null);
   useEffect(() => () => stop.current?.abort(), []);
@@ -82,7 +82,7 @@ export function ManyTopicsDialog({
   };
   const ended = [...outcomes].filter(([, { state }]) => state === "done");
   const failed = [...outcomes.values()].filter(({ state }) => state === "failed").length;
-  // Who closes it in the middle wants no more to be begun, and to know what was.
+  // Closing during a run stops it, but keeps the results visible.
   const close = () => (phase === "running" ? stop.current?.abort() : onClose(ended.map(([name]) => name)));
   const button = buttonText(kind, able.length, lost.records);
   return (
@@ -167,7 +167,7 @@ function buttonText(kind: TopicActKind, topics: number, records: number): string
   return records > 0 ? `Change ${count} and delete ${plural(records, "record")}` : `Change ${count}`;
 }
 
-/** One that is gone stays as it was. */
+/** A deleted topic keeps the values from the snapshot. */
 function asTheyAre(topics: readonly TopicFields[], rows: readonly Row[]): readonly TopicFields[] {
   const now = new Map(rows.map((row) => [topicColumns.get(row, "name"), row]));
   return topics.map((topic) => {

@@ -12,7 +12,7 @@ function topic(name: string, change: Partial<TopicFields> = {}): TopicFields {
   return { ...zeros, name, partitions: 2, cleanup: "delete", ...change };
 }
 
-test("rows are picked one by one, in a range from the last one, and all at once; what cannot be picked is left out", () => {
+test("rows are selected singly, by range or all at once, skipping unselectable rows", () => {
   const keys = ["a", "b", "c", "d", "e"];
   const canPick = (key: string) => key !== "c";
   const pick = (picked: ReadonlySet<string>, key: string, anchor: string | null) => [
@@ -27,7 +27,7 @@ test("rows are picked one by one, in a range from the last one, and all at once;
   expect([...pickAll({ picked: new Set(["a", "b", "d", "e"]), canPick }, keys)]).toEqual([]);
 });
 
-test("all are done, a few at a time; one that is refused stops no other, and nothing is begun after a stop", async () => {
+test("a bulk run limits concurrency, continues after a failure and starts nothing after a stop", async () => {
   const outcomes = new Map<number, Outcome>();
   const stop = new AbortController();
   let [running, most] = [0, 0];
@@ -54,7 +54,7 @@ test("all are done, a few at a time; one that is refused stops no other, and not
   expect([...outcomes.keys()]).toEqual([10, 11, 12]);
 });
 
-test("an act says to which topics it cannot be done", () => {
+test("an action reports the topics that it does not apply to", () => {
   const compacted = topic("c", { cleanup: "compact", partitions: 8 });
   expect(whyNot({ kind: "empty" }, compacted)).toContain("cleanup.policy is compact");
   expect(whyNot({ kind: "partitions", count: 4 }, compacted)).toContain("8");
@@ -62,7 +62,7 @@ test("an act says to which topics it cannot be done", () => {
   expect(whyNot({ kind: "delete" }, compacted)).toBeNull();
 });
 
-test("what is typed for a setting becomes Kafka's value, and a unit that is missing is asked for", () => {
+test("a setting is converted to Kafka's unit, and an invalid duration is rejected", () => {
   const draft = { ...blankDraft("config", [topic("a")]), value: "12h" };
   expect(draftOf(draft)).toEqual({ kind: "config", name: "retention.ms", value: "43200000" });
   expect(draftOf({ ...draft, isReset: true })).toEqual({ kind: "config", name: "retention.ms", value: null });
@@ -73,7 +73,7 @@ test("what is typed for a setting becomes Kafka's value, and a unit that is miss
   });
 });
 
-test("one line of a shell does it to all", () => {
+test("one shell command covers all topics", () => {
   const topics = [topic("orders.eu"), topic("payments", { partitions: 1 })];
   const change = { kind: "config", name: "cleanup.policy", value: "compact,delete" } as const;
   expect(curlForAll({ kind: "delete" }, topics)).toMatch(/^curl -X DELETE '.*\/topics\/\{orders\.eu,payments\}'$/);

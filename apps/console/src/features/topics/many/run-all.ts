@@ -1,21 +1,20 @@
 /** The outcome of one item of a bulk action. A `waiting` item has not started yet. */
 export interface Outcome {
   readonly state: "waiting" | "running" | "done" | "failed";
-  /** What happened, in a sentence. */
   readonly text: string;
 }
 
 interface Run<Item> {
-  /** Does one and says how it went; a rejection is a failure. */
+  /** Processes one item and returns its result message. Rejects on failure. */
   readonly act: (item: Item) => Promise<string>;
   readonly explain: (error: unknown) => string;
   readonly onOutcome: (item: Item, outcome: Outcome) => void;
   readonly atOnce: number;
-  /** Nothing more is begun; what is under way ends. */
+  /** Stops starting new items. Those in progress finish. */
   readonly signal: AbortSignal;
 }
 
-/** Does all, a few at a time, in order; one that fails stops no other. */
+/** Processes the items in order with limited concurrency. A failure does not stop the others. */
 export async function runAll<Item>(items: readonly Item[], run: Run<Item>): Promise<void> {
   const rest = items.values();
   const worker = async () => {

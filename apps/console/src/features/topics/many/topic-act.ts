@@ -4,7 +4,7 @@ import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { kafkaAddPartitions, kafkaConfigs, kafkaDeleteRecords, kafkaDeleteTopics } from "../../../rest/kafka-tools.ts";
 
-/** What is done to every topic that was picked. */
+/** A bulk action on the selected topics. */
 export type TopicAct =
   | { readonly kind: "delete" | "empty" }
   | { readonly kind: "config"; readonly name: string; readonly value: string | null }
@@ -29,7 +29,7 @@ export function whyNot(act: TopicAct, topic: TopicFields): string | null {
   return null;
 }
 
-/** Does it to one topic, and says what happened. */
+/** Applies the action to one topic and returns its result message. */
 export async function actOn(act: TopicAct, topic: TopicFields): Promise<string> {
   switch (act.kind) {
     case "delete":
@@ -48,7 +48,7 @@ export async function actOn(act: TopicAct, topic: TopicFields): Promise<string> 
   }
 }
 
-/** The one line of curl that does it to all: curl goes through the names in the braces. */
+/** One curl command for all topics, using curl's `{a,b}` URL globbing. */
 export function curlForAll(act: TopicAct, topics: readonly TopicFields[]): string {
   const names = topics.map(({ name }) => name);
   const path = `/topics/${names.length === 1 ? names[0] : `{${names.join(",")}}`}`;
@@ -64,7 +64,7 @@ export function curlForAll(act: TopicAct, topics: readonly TopicFields[]): strin
   }
 }
 
-/** The same with Kafka's tools, whose names of topics are patterns but in `kafka-configs.sh`, which takes one at a time. */
+/** The Kafka CLI command for all topics. `kafka-configs.sh` takes one topic at a time, so it runs in a loop. */
 export function kafkaForAll(act: TopicAct, topics: readonly TopicFields[], servers: string): string {
   const names = topics.map(({ name }) => name);
   switch (act.kind) {

@@ -9,12 +9,12 @@ import type { TopicAct } from "./topic-act.ts";
 const atOnce = 4;
 const unknownLoss = "cannot count the records to delete: a leader is not responding";
 
-/** What a setting would delete of a topic, or why it cannot be set. */
+/** The data that a config change would delete from a topic, or the error of its dry run. */
 export type ConfigLoss = { readonly records: number; readonly bytes: number | null } | { readonly refused: string };
 
 interface ConfigLosses {
   readonly isPending: boolean;
-  /** Of some topic it is not known, or the setting is refused. */
+  /** The dry run failed for at least one topic. */
   readonly isIncomplete: boolean;
   readonly records: number;
   readonly bytes: number | null;
