@@ -1,12 +1,12 @@
 import type { LiveEvent, ViewEvent } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
-import { actionsShown, whyNot } from "./features/brokers/process-actions.ts";
-import { clusterMarks } from "./features/events/cluster-marks.ts";
-import { passes } from "./features/events/event-facts.ts";
-import { foldEvents } from "./features/events/folded-events.ts";
+import { actionsShown, actionDisabledReason } from "./features/brokers/process-actions.ts";
+import { mergeMarkers } from "./features/events/cluster-marks.ts";
+import { matchesFilter } from "./features/events/event-facts.ts";
+import { collapseEvents } from "./features/events/folded-events.ts";
 import { samplesOf } from "./features/overview/metrics.ts";
 import { blankTopic, checkNewTopic, newTopicBody } from "./features/topics/new-topic.ts";
-import { laneWindow, laneX } from "./lanes/lane-window.ts";
+import { offsetWindow, offsetFraction } from "./lanes/lane-window.ts";
 import { replicaState } from "./lanes/replica-state.ts";
 import { defaultPreferences, parsePreferences } from "./prefs/preferences.ts";
 import { curl } from "./rest/curl.ts";
@@ -45,8 +45,8 @@ describe("the create topic form", () => {
     [{ name: "x", partitions: "0" }, "partitions", "from 1"],
     [{ name: "x", replication: "2", minIsr: "3" }, "minIsr", "always be rejected"],
     [{ name: "x", retention: "soon" }, "retention", "duration"],
-  ] as const)("%j has an error in %s", (change, field, words) =>
-    expect(checkNewTopic({ ...blankTopic, ...change }, known)[field]).toContain(words),
+  ] as const)("%j has an error in %s", (change, field, message) =>
+    expect(checkNewTopic({ ...blankTopic, ...change }, known)[field]).toContain(message),
   );
   test("sends only what was filled in", () => {
     expect(newTopicBody({ ...blankTopic, name: "x" })).toEqual({});
@@ -59,12 +59,18 @@ describe("the create topic form", () => {
 
 describe("process control", () => {
   test("a disabled action has a reason", () => {
-    expect(whyNot("kill", { state: "online", processControl: true, mayControl: true })).toBeNull();
-    expect(whyNot("kill", { state: "down", processControl: true, mayControl: true })).toContain("Restart");
-    expect(whyNot("restart", { state: "down", processControl: true, mayControl: true })).toBeNull();
-    expect(whyNot("stop", { state: "frozen", processControl: true, mayControl: true })).toContain("Unfreeze");
-    expect(whyNot("kill", { state: "online", processControl: false, mayControl: false })).toContain("does not manage");
-    expect(whyNot("kill", { state: "online", processControl: true, mayControl: false })).toContain(
+    expect(actionDisabledReason("kill", { state: "online", processControl: true, mayControl: true })).toBeNull();
+    expect(actionDisabledReason("kill", { state: "down", processControl: true, mayControl: true })).toContain(
+      "Restart",
+    );
+    expect(actionDisabledReason("restart", { state: "down", processControl: true, mayControl: true })).toBeNull();
+    expect(actionDisabledReason("stop", { state: "frozen", processControl: true, mayControl: true })).toContain(
+      "Unfreeze",
+    );
+    expect(actionDisabledReason("kill", { state: "online", processControl: false, mayControl: false })).toContain(
+      "does not manage",
+    );
+    expect(actionDisabledReason("kill", { state: "online", processControl: true, mayControl: false })).toContain(
       "Sign in to control brokers",
     );
   });
@@ -77,13 +83,13 @@ describe("process control", () => {
 
 describe("replica bars", () => {
   test("the window contains every offset and moves only in steps", () => {
-    const first = laneWindow({ ends: [1000, 995, 990], highWatermark: 990 });
-    const second = laneWindow({ ends: [1004, 999, 994], highWatermark: 994 });
+    const first = offsetWindow({ ends: [1000, 995, 990], highWatermark: 990 });
+    const second = offsetWindow({ ends: [1004, 999, 994], highWatermark: 994 });
     expect(first).toEqual(second);
     expect(first && first.from <= 990 && first.to > 1000).toBe(true);
-    expect(laneWindow({ ends: [], highWatermark: -1 })).toBeNull();
-    expect(laneX(5, { from: 10, to: 20 })).toBe(0);
-    expect(laneX(15, { from: 10, to: 20 })).toBe(0.5);
+    expect(offsetWindow({ ends: [], highWatermark: -1 })).toBeNull();
+    expect(offsetFraction(5, { from: 10, to: 20 })).toBe(0);
+    expect(offsetFraction(15, { from: 10, to: 20 })).toBe(0.5);
   });
   test("a replica's state follows from leadership, the ISR and liveness", () => {
     expect(replicaState({ isLeader: true, inIsr: true, offline: false })).toBe("leader");
@@ -182,15 +188,15 @@ describe("the timeline filter", () => {
       rf: 3,
     };
     const filter = { type: null, node: null, topic: "", internal: false };
-    expect(passes(e, filter)).toBe(false);
-    expect(passes(e, { ...filter, internal: true })).toBe(true);
-    expect(passes({ ...e, topic: "orders" }, filter)).toBe(true);
+    expect(matchesFilter(e, filter)).toBe(false);
+    expect(matchesFilter(e, { ...filter, internal: true })).toBe(true);
+    expect(matchesFilter({ ...e, topic: "orders" }, filter)).toBe(true);
   });
 
   test("matches partition names", () => {
     const e = { type: "isr", topic: "orders", p: 1, leader: 1, epoch: 0, partition_epoch: 0 } as const;
     const isr: LiveEvent = { ...e, isr: [1], replicas: [1, 2], added: [], removed: [2] };
-    const finds = (topic: string) => passes(isr, { type: null, node: null, topic, internal: false });
+    const finds = (topic: string) => matchesFilter(isr, { type: null, node: null, topic, internal: false });
     expect(["orders-1", "Orders/1", "order", "orders-0"].map(finds)).toEqual([true, true, true, false]);
   });
 });
@@ -201,8 +207,8 @@ test.each([
   [3_000, ["0 s", "20 min", "40 min", "1 h"]],
   [80_000, ["0 s", "8 h", "16 h", "1 d"]],
   [2_000_000, ["0 s", "8 d", "16 d", "24 d"]],
-])("an axis up to %i seconds has ticks at round durations", (most, texts) => {
-  expect(secondTicks(most).map(secondTickText)).toEqual(texts);
+])("an axis up to %i seconds has ticks at round durations", (max, texts) => {
+  expect(secondTicks(max).map(secondTickText)).toEqual(texts);
 });
 
 test("a burst of partition events collapses into one row, and isolated events do not", () => {
@@ -214,7 +220,7 @@ test("a burst of partition events collapses into one row, and isolated events do
     at(ts, { ...base, type: "isr", p, leader: 1, isr: [1, 2], added: [], removed: [3] });
   const many = Array.from({ length: 6 }, (_, p) => [moved(100 + 20 * p, p, 3), left(101 + 20 * p, p)]).flat();
   const later = moved(90_000, 0, 2);
-  const rows = foldEvents([...many, later]);
+  const rows = collapseEvents([...many, later]);
   expect(rows.map((row) => ("events" in row ? row.text : row))).toEqual([
     "6 partitions moved from broker 3: now led by brokers 1, 2 within 100 ms",
     "Broker 3 left the ISR of 6 partitions within 100 ms",
@@ -247,11 +253,11 @@ describe("the timeline chart", () => {
       next: "e:9@1",
       e: { type: "process", node: 2, state: "down", since: 1, from: "online", pid: 7, reason: "signal SIGKILL" },
     };
-    const marks = clusterMarks([isr(10, 2), down, isr(12, 2), isr(12, 3), isr(90, 2)], {
+    const marks = mergeMarkers([isr(10, 2), down, isr(12, 2), isr(12, 3), isr(90, 2)], {
       x: (ts) => ts,
       clusterPx: 20,
     });
-    expect(marks.map(({ lane, count, event }) => [lane, count, event.e.type])).toEqual([
+    expect(marks.map(({ row, count, event }) => [row, count, event.e.type])).toEqual([
       ["2", 3, "process"],
       ["3", 1, "isr"],
       ["2", 1, "isr"],

@@ -5,44 +5,44 @@ import { EventsPage } from "./features/events/events-page.tsx";
 import { GroupsPage } from "./features/groups/groups-page.tsx";
 import { OverviewPage } from "./features/overview/overview-page.tsx";
 import { QuorumPage } from "./features/quorum/quorum-page.tsx";
-import { ToTheCluster } from "./features/start/to-the-cluster.tsx";
+import { ClusterRedirect } from "./features/start/to-the-cluster.tsx";
 import { TopicsPage } from "./features/topics/topics-page.tsx";
 import { NotFound } from "./shell/not-found.tsx";
-import { laterPage, PageFault, PagePending } from "./shell/page-fault.tsx";
+import { lazyPage, PageError, PagePending } from "./shell/page-fault.tsx";
 import { Shell } from "./shell/shell.tsx";
-import { keepMoment } from "./shell/use-moment-of-address.ts";
+import { preservePointInTime } from "./shell/use-moment-of-address.ts";
 import { root as basepath } from "./url/root.ts";
-import { parseSearch, stringifySearch, textsOf } from "./url/search.ts";
+import { parseSearch, stringifySearch, nonEmptyStrings } from "./url/search.ts";
 import type { Search } from "./url/search.ts";
 
-const LiveMapPage = laterPage(() => import("./features/live-map/live-map-page.tsx"), "LiveMapPage");
-const TopicPage = laterPage(() => import("./features/topic/topic-page.tsx"), "TopicPage");
-const MicroscopePage = laterPage(() => import("./features/microscope/microscope-page.tsx"), "MicroscopePage");
-const GroupPage = laterPage(() => import("./features/group/group-page.tsx"), "GroupPage");
-const QueuesPage = laterPage(() => import("./features/queues/queues-page.tsx"), "QueuesPage");
-const QueuePage = laterPage(() => import("./features/queues/queue-page.tsx"), "QueuePage");
-const SchemasPage = laterPage(() => import("./features/schemas/schemas-page.tsx"), "SchemasPage");
-const SubjectPage = laterPage(() => import("./features/schemas/subject-page.tsx"), "SubjectPage");
-const TransactionsPage = laterPage(() => import("./features/transactions/transactions-page.tsx"), "TransactionsPage");
-const ConnectorsPage = laterPage(() => import("./features/connect/connectors-page.tsx"), "ConnectorsPage");
-const StreamsPage = laterPage(() => import("./features/streams/streams-page.tsx"), "StreamsPage");
-const ApplicationPage = laterPage(() => import("./features/streams/application-page.tsx"), "ApplicationPage");
-const SqlPage = laterPage(() => import("./features/sql/sql-page.tsx"), "SqlPage");
-const ReassignPage = laterPage(() => import("./features/reassign/reassign-page.tsx"), "ReassignPage");
-const LabPage = laterPage(() => import("./features/lab/lab-page.tsx"), "LabPage");
-const ActionsPage = laterPage(() => import("./features/actions/actions-page.tsx"), "ActionsPage");
-const SecurityPage = laterPage(() => import("./features/security/security-page.tsx"), "SecurityPage");
-const SettingsPage = laterPage(() => import("./features/settings/settings-page.tsx"), "SettingsPage");
+const LiveMapPage = lazyPage(() => import("./features/live-map/live-map-page.tsx"), "LiveMapPage");
+const TopicPage = lazyPage(() => import("./features/topic/topic-page.tsx"), "TopicPage");
+const PartitionPage = lazyPage(() => import("./features/microscope/microscope-page.tsx"), "PartitionPage");
+const GroupPage = lazyPage(() => import("./features/group/group-page.tsx"), "GroupPage");
+const QueuesPage = lazyPage(() => import("./features/queues/queues-page.tsx"), "QueuesPage");
+const QueuePage = lazyPage(() => import("./features/queues/queue-page.tsx"), "QueuePage");
+const SchemasPage = lazyPage(() => import("./features/schemas/schemas-page.tsx"), "SchemasPage");
+const SubjectPage = lazyPage(() => import("./features/schemas/subject-page.tsx"), "SubjectPage");
+const TransactionsPage = lazyPage(() => import("./features/transactions/transactions-page.tsx"), "TransactionsPage");
+const ConnectorsPage = lazyPage(() => import("./features/connect/connectors-page.tsx"), "ConnectorsPage");
+const StreamsPage = lazyPage(() => import("./features/streams/streams-page.tsx"), "StreamsPage");
+const ApplicationPage = lazyPage(() => import("./features/streams/application-page.tsx"), "ApplicationPage");
+const SqlPage = lazyPage(() => import("./features/sql/sql-page.tsx"), "SqlPage");
+const ReassignPage = lazyPage(() => import("./features/reassign/reassign-page.tsx"), "ReassignPage");
+const LabPage = lazyPage(() => import("./features/lab/lab-page.tsx"), "LabPage");
+const ActionsPage = lazyPage(() => import("./features/actions/actions-page.tsx"), "ActionsPage");
+const SecurityPage = lazyPage(() => import("./features/security/security-page.tsx"), "SecurityPage");
+const SettingsPage = lazyPage(() => import("./features/settings/settings-page.tsx"), "SettingsPage");
 
 /** All pages are under /c/:id, so that they cannot collide with API routes such as /topics. */
 const root = createRootRoute({ component: Outlet, notFoundComponent: NotFound });
-const start = createRoute({ getParentRoute: () => root, path: "/", component: ToTheCluster });
+const start = createRoute({ getParentRoute: () => root, path: "/", component: ClusterRedirect });
 const cluster = createRoute({
   getParentRoute: () => root,
   path: "/c/$id",
   component: Shell,
-  validateSearch: (search: Record<string, unknown>): Search => textsOf(search),
-  search: { middlewares: [keepMoment] },
+  validateSearch: (search: Record<string, unknown>): Search => nonEmptyStrings(search),
+  search: { middlewares: [preservePointInTime] },
 });
 
 function page<Path extends string>(path: Path, component: RouteComponent) {
@@ -57,7 +57,7 @@ export const router = createRouter({
       page("/live", LiveMapPage),
       page("/topics", TopicsPage),
       page("/topics/$topic", TopicPage),
-      page("/topics/$topic/p/$partition", MicroscopePage),
+      page("/topics/$topic/p/$partition", PartitionPage),
       page("/groups", GroupsPage),
       page("/groups/$group", GroupPage),
       page("/queues", QueuesPage),
@@ -87,7 +87,7 @@ export const router = createRouter({
   defaultPreload: "intent",
   defaultPendingComponent: PagePending,
   defaultPendingMs: 500,
-  defaultErrorComponent: PageFault,
+  defaultErrorComponent: PageError,
   scrollRestoration: false,
 });
 

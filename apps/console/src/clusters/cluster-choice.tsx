@@ -5,7 +5,7 @@ import { formatDuration } from "../format/time.ts";
 import { useServerSecond } from "../live/selectors.ts";
 import { colourShades } from "../prefs/cluster-colours.ts";
 import { classNames } from "../ui/class-names.ts";
-import { isHere, samePlace } from "./use-clusters.ts";
+import { isCurrentCluster, sameSectionUrl } from "./use-clusters.ts";
 
 /** Lists the clusters with their colour and state. Each link reloads the page, so no state carries over. */
 export default function ClusterChoice({ clusters }: { clusters: readonly ServedCluster[] }) {
@@ -14,8 +14,8 @@ export default function ClusterChoice({ clusters }: { clusters: readonly ServedC
       {clusters.map((cluster) => (
         <li key={cluster.path}>
           <a
-            href={samePlace(cluster, location.pathname)}
-            {...(isHere(cluster) ? { "aria-current": "true" } : {})}
+            href={sameSectionUrl(cluster, location.pathname)}
+            {...(isCurrentCluster(cluster) ? { "aria-current": "true" } : {})}
             data-testid={`cluster-${cluster.name}`}
             data-state={cluster.state}
             className="flex items-start gap-2.5 rounded-md px-2.5 py-2 hover:bg-hover aria-[current=true]:bg-selected"
@@ -29,7 +29,7 @@ export default function ClusterChoice({ clusters }: { clusters: readonly ServedC
                 <State cluster={cluster} />
               </span>
             </span>
-            {isHere(cluster) && (
+            {isCurrentCluster(cluster) && (
               <Check aria-label="current cluster" size={16} className="mt-0.5 shrink-0 text-accent" />
             )}
           </a>

@@ -1,7 +1,7 @@
 import { ChevronsUpDown } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
 import { lazy, type ReactNode, Suspense, useState } from "react";
-import { hasChoice, useClusters } from "./use-clusters.ts";
+import { hasSeveralClusters, useClusters } from "./use-clusters.ts";
 
 const ClusterChoice = lazy(() => import("./cluster-choice.tsx"));
 
@@ -9,7 +9,7 @@ const ClusterChoice = lazy(() => import("./cluster-choice.tsx"));
 export function ClusterSwitch({ children }: { children: ReactNode }) {
   const clusters = useClusters();
   const [isOpen, setOpen] = useState(false);
-  if (!hasChoice(clusters)) return children;
+  if (!hasSeveralClusters(clusters)) return children;
   return (
     <Radix.Root open={isOpen} onOpenChange={setOpen}>
       <Radix.Trigger

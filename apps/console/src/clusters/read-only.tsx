@@ -4,7 +4,7 @@ import { useEffect } from "react";
 import { useStore } from "zustand";
 import { createStore } from "zustand/vanilla";
 import { Tag } from "../ui/status.tsx";
-import { isHere, useClusters } from "./use-clusters.ts";
+import { isCurrentCluster, useClusters } from "./use-clusters.ts";
 
 const REASON = "This cluster is attached with --read-only, so it cannot be changed here.";
 
@@ -17,7 +17,7 @@ export function useReadOnlyReason(): string | null {
 }
 
 export function ReadOnlyBadge() {
-  const isReadOnly = useClusters().find(isHere)?.read_only === true;
+  const isReadOnly = useClusters().find(isCurrentCluster)?.read_only === true;
   useEffect(() => readOnlyStore.setState(isReadOnly, true), [isReadOnly]);
   if (!isReadOnly) return null;
   return (

@@ -11,27 +11,27 @@ export function useClusters(): readonly ServedCluster[] {
     queryKey: ["clusters"],
     queryFn: async () => (await liveHttp.clusters()).data,
     // The set of clusters is fixed at startup, but their state changes.
-    refetchInterval: ({ state }) => (hasChoice(state.data) ? 3_000 : false),
+    refetchInterval: ({ state }) => (hasSeveralClusters(state.data) ? 3_000 : false),
   });
   return data ?? none;
 }
 
 /** Whether this page's cluster is an Apache Kafka cluster served by `vitrine attach`. */
 export function useIsAttached(): boolean {
-  return useClusters().find(isHere)?.attached === true;
+  return useClusters().find(isCurrentCluster)?.attached === true;
 }
 
-export function hasChoice(clusters: readonly ServedCluster[] = none): boolean {
+export function hasSeveralClusters(clusters: readonly ServedCluster[] = none): boolean {
   return clusters.length > 1;
 }
 
 /** Whether this page belongs to the cluster. */
-export function isHere({ path }: Pick<ServedCluster, "path">): boolean {
+export function isCurrentCluster({ path }: Pick<ServedCluster, "path">): boolean {
   return path === `${root}/`;
 }
 
 /** The URL of the same section in another cluster, without cluster-specific parts such as a topic name. */
-export function samePlace(cluster: Pick<ServedCluster, "path" | "cluster_id">, pathname: string): string {
+export function sameSectionUrl(cluster: Pick<ServedCluster, "path" | "cluster_id">, pathname: string): string {
   const section = /\/c\/[^/]+\/([\w-]+)/.exec(pathname)?.[1];
   if (cluster.cluster_id === null) return cluster.path;
   return `${cluster.path}c/${cluster.cluster_id}${section === undefined ? "" : `/${section}`}`;

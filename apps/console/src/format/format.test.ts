@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { jsonLines, jsonParts } from "./json-lines.ts";
 import { formatByteRate, formatBytes, formatCompact, formatInteger, formatRate, plural, shownOf } from "./numbers.ts";
 import { prettyJson } from "./pretty-json.ts";
-import { describeMoment, parseMoment } from "./moment.ts";
-import { durationFault, parseDuration, parseSize } from "./quantities.ts";
+import { describeTime, parseTime } from "./moment.ts";
+import { durationError, parseDuration, parseSize } from "./quantities.ts";
 import { readableSetting } from "./settings.ts";
 import { formatAge, formatDateTime, formatDuration, formatRetention, formatTime } from "./time.ts";
 
@@ -56,18 +56,18 @@ describe("numbers", () => {
 });
 
 describe("time", () => {
-  const moment = Date.UTC(2026, 10, 21, 9, 14, 3, 120);
+  const timeMs = Date.UTC(2026, 10, 21, 9, 14, 3, 120);
   test("a time is shown in the chosen zone, to the millisecond", () => {
-    expect(formatTime(moment, "UTC", moment + 60_000)).toBe("09:14:03.120");
-    expect(formatTime(moment, "Asia/Kolkata", moment)).toBe("14:44:03.120");
-    expect(formatDateTime(moment, "UTC")).toBe("2026-11-21 09:14:03.120");
+    expect(formatTime(timeMs, "UTC", timeMs + 60_000)).toBe("09:14:03.120");
+    expect(formatTime(timeMs, "Asia/Kolkata", timeMs)).toBe("14:44:03.120");
+    expect(formatDateTime(timeMs, "UTC")).toBe("2026-11-21 09:14:03.120");
     expect(formatTime(-1, "UTC")).toBe("\u2013");
   });
   test("a time on another day in the chosen zone includes its date", () => {
     const nextDay = Date.UTC(2026, 10, 22, 0, 30);
-    expect(formatTime(moment, "UTC", nextDay)).toBe("11-21 09:14:03");
-    expect(formatTime(moment, "UTC", Date.UTC(2027, 0, 1))).toBe("2026-11-21 09:14");
-    expect(formatTime(moment, "America/New_York", nextDay)).toBe("04:14:03.120");
+    expect(formatTime(timeMs, "UTC", nextDay)).toBe("11-21 09:14:03");
+    expect(formatTime(timeMs, "UTC", Date.UTC(2027, 0, 1))).toBe("2026-11-21 09:14");
+    expect(formatTime(timeMs, "America/New_York", nextDay)).toBe("04:14:03.120");
   });
   test.each([
     [0, "0 s"],
@@ -134,17 +134,15 @@ describe("parsing times", () => {
     ["2026-07-01T09:00:00.120-05:30", "2026-07-01T14:30:00.120Z"],
     ["1763631000", "2025-11-20T09:30:00.000Z"],
     ["1763631000123", "2025-11-20T09:30:00.123Z"],
-  ])("%j", (text, iso) => expect(new Date(parseMoment(text, at)!).toISOString()).toBe(iso));
+  ])("%j", (text, iso) => expect(new Date(parseTime(text, at)!).toISOString()).toBe(iso));
   test.each(["", "soon", "123", "25:00", "9:60", "2026-13-40", "2026-02-30 9:00", "7 parsecs ago", "yesterday noon"])(
     "%j is invalid",
-    (text) => expect(parseMoment(text, at)).toBeNull(),
+    (text) => expect(parseTime(text, at)).toBeNull(),
   );
   test("a parsed time is described with its zone and age", () =>
-    expect(describeMoment(parseMoment("yesterday 9:00", at)!, at)).toBe(
-      "2026-11-20 09:00:00 Europe/Berlin, 1 d 1 h ago",
-    ));
+    expect(describeTime(parseTime("yesterday 9:00", at)!, at)).toBe("2026-11-20 09:00:00 Europe/Berlin, 1 d 1 h ago"));
   test("a duration without a unit is rejected", () =>
-    expect(durationFault("30")).toBe("Add a unit to 30: ms, s, min, h or d."));
+    expect(durationError("30")).toBe("Add a unit to 30: ms, s, min, h or d."));
 });
 
 describe("prettyJson", () => {

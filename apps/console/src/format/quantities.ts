@@ -1,5 +1,5 @@
 /** Accepted spellings of each duration unit. */
-const durationUnits: readonly (readonly [ms: number, words: string])[] = [
+const durationUnits: readonly (readonly [ms: number, spellings: string])[] = [
   [1, "ms msec millisecond milliseconds"],
   [1_000, "s sec secs second seconds"],
   [60_000, "m min mins minute minutes"],
@@ -7,7 +7,9 @@ const durationUnits: readonly (readonly [ms: number, words: string])[] = [
   [86_400_000, "d day days"],
   [604_800_000, "w week weeks"],
 ];
-const durationUnitsMs = new Map(durationUnits.flatMap(([ms, words]) => words.split(" ").map((word) => [word, ms])));
+const durationUnitsMs = new Map(
+  durationUnits.flatMap(([ms, spellings]) => spellings.split(" ").map((word) => [word, ms])),
+);
 
 /**
  * Parses `7d`, `3 days`, `1.5 h`, `1 d 12 h`, `forever` or -1 to milliseconds; null if the text is invalid. Other
@@ -29,7 +31,7 @@ export function parseDuration(text: string): number | null {
 }
 
 /** The error message for text that `parseDuration` rejects. */
-export function durationFault(text: string): string {
+export function durationError(text: string): string {
   const amount = text.trim();
   return /^\d+(\.\d+)?$/.test(amount)
     ? `Add a unit to ${amount}: ms, s, min, h or d.`

@@ -1,7 +1,7 @@
 import { gzipSync } from "node:zlib";
 import { encode } from "@msgpack/msgpack";
 import { expect, test } from "vitest";
-import { bytesOf, likelyReading, readBytes } from "./read-bytes.ts";
+import { bytesOf, detectBytesFormat, readBytes } from "./read-bytes.ts";
 
 const bytes = (data: Uint8Array | readonly number[]) => Uint8Array.from(data);
 
@@ -15,10 +15,10 @@ test("bytes are shown as a hex dump, and base64 round-trips", async () => {
 
 test.each(["hex", "base64", "text"] as const)(
   "a large value shown as %s is truncated with a warning",
-  async (reading) => {
-    const { text, fault } = await readBytes(new Uint8Array(1_000_000).fill(0x61), reading);
+  async (format) => {
+    const { text, error } = await readBytes(new Uint8Array(1_000_000).fill(0x61), format);
     expect(text).toHaveLength(262_144);
-    expect(fault).toContain("The output is truncated");
+    expect(error).toContain("The output is truncated");
   },
 );
 
@@ -26,17 +26,17 @@ test("numbers are decoded in the format of Kafka's serializers", async () => {
   expect((await readBytes(bytes([0xff, 0xff, 0xff, 0xfe]), "numbers")).text).toContain("integer -2");
   const long = bytes([0x7f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff]);
   expect((await readBytes(long, "numbers")).text).toContain("9223372036854775807");
-  expect((await readBytes(bytes([1, 2, 3]), "numbers")).fault).toContain("this value has 3");
+  expect((await readBytes(bytes([1, 2, 3]), "numbers")).error).toContain("this value has 3");
 });
 
 test("gzip is detected and decompressed up to the display limit", async () => {
   const compressed = bytes(gzipSync('{"total":7}'));
-  expect(likelyReading(compressed)).toBe("gzip");
-  expect(await readBytes(compressed, "gzip")).toEqual({ text: '{"total":7}', fault: null });
+  expect(detectBytesFormat(compressed)).toBe("gzip");
+  expect(await readBytes(compressed, "gzip")).toEqual({ text: '{"total":7}', error: null });
   const bomb = await readBytes(bytes(gzipSync(Buffer.alloc(50_000_000, "a"))), "gzip");
   expect(bomb.text).toHaveLength(262_144);
-  expect(bomb.fault).toContain("The output is truncated");
-  expect((await readBytes(bytes([1, 2, 3]), "gzip")).fault).toContain("not valid gzip");
+  expect(bomb.error).toContain("The output is truncated");
+  expect((await readBytes(bytes([1, 2, 3]), "gzip")).error).toContain("not valid gzip");
 });
 
 test("MessagePack preserves large integers and reports invalid input", async () => {
@@ -46,5 +46,5 @@ test("MessagePack preserves large integers and reports invalid input", async () 
     small: 5,
     raw: "AQ==",
   });
-  expect((await readBytes(bytes([0xc1]), "messagepack")).fault).toContain("not a single MessagePack value");
+  expect((await readBytes(bytes([0xc1]), "messagepack")).error).toContain("not a single MessagePack value");
 });

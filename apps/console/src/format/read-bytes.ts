@@ -1,37 +1,37 @@
 /** Renders binary values as hex, base64, text, numbers, gzip or MessagePack. */
 import { decode, ExtData } from "@msgpack/msgpack";
 
-export type BytesReading = "hex" | "base64" | "text" | "numbers" | "gzip" | "messagepack";
+export type BytesFormat = "hex" | "base64" | "text" | "numbers" | "gzip" | "messagepack";
 
 export interface BytesText {
   readonly text: string;
   /** A decoding error or truncation warning. */
-  readonly fault: string | null;
+  readonly error: string | null;
 }
 
 /** The display limit. A small compressed value can expand to gigabytes. */
 const textMax = 262_144;
 const rowBytes = 16;
 
-export function likelyReading(bytes: Uint8Array): BytesReading {
+export function detectBytesFormat(bytes: Uint8Array): BytesFormat {
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) return "gzip";
   return "hex";
 }
 
-export async function readBytes(bytes: Uint8Array<ArrayBuffer>, reading: BytesReading): Promise<BytesText> {
-  const { text, fault } = await readAs(bytes, reading);
-  if (text.length <= textMax) return { text, fault };
-  return { text: text.slice(0, textMax), fault: "The output is truncated." };
+export async function readBytes(bytes: Uint8Array<ArrayBuffer>, format: BytesFormat): Promise<BytesText> {
+  const { text, error } = await readAs(bytes, format);
+  if (text.length <= textMax) return { text, error };
+  return { text: text.slice(0, textMax), error: "The output is truncated." };
 }
 
-async function readAs(bytes: Uint8Array<ArrayBuffer>, reading: BytesReading): Promise<BytesText> {
-  switch (reading) {
+async function readAs(bytes: Uint8Array<ArrayBuffer>, format: BytesFormat): Promise<BytesText> {
+  switch (format) {
     case "hex":
-      return whole(hexRows(bytes.subarray(0, textMax / 4)));
+      return success(hexRows(bytes.subarray(0, textMax / 4)));
     case "base64":
-      return whole(base64Of(bytes.subarray(0, textMax)));
+      return success(base64Of(bytes.subarray(0, textMax)));
     case "text":
-      return whole(new TextDecoder().decode(bytes));
+      return success(new TextDecoder().decode(bytes));
     case "numbers":
       return numbers(bytes);
     case "gzip":
@@ -49,8 +49,8 @@ export function base64Of(bytes: Uint8Array): string {
   return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 }
 
-function whole(text: string): BytesText {
-  return { text, fault: null };
+function success(text: string): BytesText {
+  return { text, error: null };
 }
 
 /** A hex dump with offsets and ASCII. */
@@ -70,13 +70,13 @@ function numbers(bytes: Uint8Array<ArrayBuffer>): BytesText {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   switch (bytes.length) {
     case 2:
-      return whole(`short   ${view.getInt16(0)}`);
+      return success(`short   ${view.getInt16(0)}`);
     case 4:
-      return whole(`integer ${view.getInt32(0)}\nfloat   ${view.getFloat32(0)}`);
+      return success(`integer ${view.getInt32(0)}\nfloat   ${view.getFloat32(0)}`);
     case 8:
-      return whole(`long    ${view.getBigInt64(0)}\ndouble  ${view.getFloat64(0)}`);
+      return success(`long    ${view.getBigInt64(0)}\ndouble  ${view.getFloat64(0)}`);
     default:
-      return { text: "", fault: `A number has 2, 4 or 8 bytes; this value has ${bytes.length}.` };
+      return { text: "", error: `A number has 2, 4 or 8 bytes; this value has ${bytes.length}.` };
   }
 }
 
@@ -88,22 +88,22 @@ async function decompress(bytes: Uint8Array<ArrayBuffer>): Promise<BytesText> {
       text += decoder.decode(piece, { stream: true });
       if (text.length > textMax) break;
     }
-    return whole(text);
+    return success(text);
   } catch {
     return {
       text,
-      fault: text === "" ? "The value is not valid gzip." : "The gzip data is truncated or corrupt after this point.",
+      error: text === "" ? "The value is not valid gzip." : "The gzip data is truncated or corrupt after this point.",
     };
   }
 }
 
 function messagePack(bytes: Uint8Array): BytesText {
   try {
-    return whole(JSON.stringify(decode(bytes, { useBigInt64: true }), plain, 2));
+    return success(JSON.stringify(decode(bytes, { useBigInt64: true }), plain, 2));
   } catch (error) {
     return {
       text: "",
-      fault: `The value is not a single MessagePack value: ${error instanceof Error ? error.message : "unreadable"}.`,
+      error: `The value is not a single MessagePack value: ${error instanceof Error ? error.message : "unreadable"}.`,
     };
   }
 }

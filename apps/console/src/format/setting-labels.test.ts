@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { leadingSetting, settingFault, settingValue } from "./setting-labels.ts";
+import { commonSetting, settingError, settingValue } from "./setting-labels.ts";
 
 const topic = { rf: 3, cleanup: "delete" };
 
@@ -10,16 +10,16 @@ test.each([
   ["min.insync.replicas", "2", "Writes with acks=all are rejected unless at least 2 of 3 replicas are in sync."],
   ["min.insync.replicas", "4", "Exceeds the replication factor of 3: writes with acks=all are always rejected."],
   ["compression.type", "zstd", "Records are stored with zstd, regardless of the producer's codec."],
-])("%s %s: %s", (name, value, words) => expect(leadingSetting(name)!.words(value, topic)).toBe(words));
+])("%s %s: %s", (name, value, description) => expect(commonSetting(name)!.describe(value, topic)).toBe(description));
 
 test("retention is described as inapplicable to a compact-only topic", () =>
-  expect(leadingSetting("retention.ms")!.words("1", { rf: 1, cleanup: "compact" })).toContain("Applies only"));
+  expect(commonSetting("retention.ms")!.describe("1", { rf: 1, cleanup: "compact" })).toContain("Applies only"));
 
 test("durations and sizes are converted from their units, and other values are unchanged", () => {
   expect(settingValue("retention.ms", " 7d ")).toBe("604800000");
   expect(settingValue("max.message.bytes", "2MB")).toBe("2000000");
   expect(settingValue("retention.ms", "60000")).toBe("60000");
   expect(settingValue("cleanup.policy", "compact")).toBe("compact");
-  expect(settingFault("retention.ms", "7 moons")).toContain("duration");
-  expect(settingFault("compression.type", "lz4")).toBeNull();
+  expect(settingError("retention.ms", "7 moons")).toContain("duration");
+  expect(settingError("compression.type", "lz4")).toBeNull();
 });

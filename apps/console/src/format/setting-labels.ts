@@ -1,9 +1,9 @@
 import { formatBytes, plural } from "./numbers.ts";
-import { durationFault, parseDuration, parseSize } from "./quantities.ts";
+import { durationError, parseDuration, parseSize } from "./quantities.ts";
 import { formatRetention } from "./time.ts";
 
 /** A commonly changed topic setting. */
-export interface LeadingSetting {
+export interface CommonSetting {
   readonly name: string;
   readonly label: string;
   /** Example input for a text field. */
@@ -11,23 +11,23 @@ export interface LeadingSetting {
   /** The allowed values and their labels. */
   readonly choices?: readonly (readonly [value: string, text: string])[];
   /** Describes the effect of a value. */
-  readonly words: (value: string, topic: TopicFacts) => string;
+  readonly describe: (value: string, topic: TopicContext) => string;
 }
 
 /** The topic properties that setting descriptions depend on. */
-export interface TopicFacts {
+export interface TopicContext {
   readonly rf: number | null;
   readonly cleanup: string;
 }
 
-const isDeleting = ({ cleanup }: TopicFacts) => cleanup.includes("delete");
+const isDeleting = ({ cleanup }: TopicContext) => cleanup.includes("delete");
 
-export const leadingSettings: readonly LeadingSetting[] = [
+export const commonSettings: readonly CommonSetting[] = [
   {
     name: "retention.ms",
     label: "Retention time",
     example: "7d, 12 h, forever",
-    words: (value, topic) =>
+    describe: (value, topic) =>
       !isDeleting(topic)
         ? "Applies only if the cleanup policy includes delete."
         : Number(value) < 0
@@ -38,7 +38,7 @@ export const leadingSettings: readonly LeadingSetting[] = [
     name: "retention.bytes",
     label: "Retention size",
     example: "10GB, 500MB, -1 for no limit",
-    words: (value, topic) =>
+    describe: (value, topic) =>
       !isDeleting(topic)
         ? "Applies only if the cleanup policy includes delete."
         : Number(value) < 0
@@ -53,7 +53,7 @@ export const leadingSettings: readonly LeadingSetting[] = [
       ["compact", "retain the latest record per key"],
       ["compact,delete", "both"],
     ],
-    words: (value) =>
+    describe: (value) =>
       value === "delete"
         ? "Old records are deleted regardless of their key."
         : value === "compact"
@@ -64,7 +64,7 @@ export const leadingSettings: readonly LeadingSetting[] = [
     name: "min.insync.replicas",
     label: "Min in-sync replicas",
     example: "2",
-    words: (value, { rf }) => {
+    describe: (value, { rf }) => {
       const of = rf === null ? plural(Number(value), "replica") : `${value} of ${plural(rf, "replica")}`;
       if (rf !== null && Number(value) > rf)
         return `Exceeds the replication factor of ${rf}: writes with acks=all are always rejected.`;
@@ -75,7 +75,7 @@ export const leadingSettings: readonly LeadingSetting[] = [
     name: "max.message.bytes",
     label: "Max message size",
     example: "1MB",
-    words: (value) => `Record batches larger than ${formatBytes(Number(value))}, as sent, are rejected.`,
+    describe: (value) => `Record batches larger than ${formatBytes(Number(value))}, as sent, are rejected.`,
   },
   {
     name: "compression.type",
@@ -88,7 +88,7 @@ export const leadingSettings: readonly LeadingSetting[] = [
       ["lz4", "lz4"],
       ["zstd", "zstd"],
     ],
-    words: (value) =>
+    describe: (value) =>
       value === "producer"
         ? "Records are stored with the producer's compression."
         : value === "uncompressed"
@@ -97,9 +97,9 @@ export const leadingSettings: readonly LeadingSetting[] = [
   },
 ];
 
-const byName = new Map(leadingSettings.map((setting) => [setting.name, setting]));
+const byName = new Map(commonSettings.map((setting) => [setting.name, setting]));
 
-export function leadingSetting(name: string): LeadingSetting | undefined {
+export function commonSetting(name: string): CommonSetting | undefined {
   return byName.get(name);
 }
 
@@ -112,8 +112,8 @@ export function settingValue(name: string, typed: string): string {
 }
 
 /** The validation error of a duration or size setting, or null. Other settings are not checked. */
-export function settingFault(name: string, typed: string): string | null {
+export function settingError(name: string, typed: string): string | null {
   if (/^-?\d+$/.test(settingValue(name, typed))) return null;
-  if (name.endsWith(".ms")) return durationFault(typed);
+  if (name.endsWith(".ms")) return durationError(typed);
   return name.endsWith(".bytes") ? "Enter a size such as 1GB, 512kB or 1048588." : null;
 }

@@ -20,9 +20,9 @@ function formatterFor(zone: TimeZoneChoice): Intl.DateTimeFormat {
     hourCycle: "h23",
     ...(zone === "local" ? {} : { timeZone: zone }),
   };
-  const made = new Intl.DateTimeFormat("en-CA", options);
-  formatters.set(zone, made);
-  return made;
+  const created = new Intl.DateTimeFormat("en-CA", options);
+  formatters.set(zone, created);
+  return created;
 }
 
 /** `09:14:03.120` in the chosen zone, `11-20 09:14:03` for another day, or `2025-11-20 09:14` for another year. */

@@ -1,33 +1,33 @@
 /** The offset range that replica bars show, `[from, to)`. */
-export interface LaneWindow {
+export interface OffsetWindow {
   readonly from: number;
   readonly to: number;
 }
 
-const leastSpan = 40;
+const minSpan = 40;
 
 /**
  * An offset range that contains every known position of a partition. It advances by half its length at a time, so that
  * bars visibly grow between steps. Its length is rounded to prevent flicker.
  */
-export function laneWindow({
+export function offsetWindow({
   ends,
   highWatermark,
 }: {
   ends: readonly number[];
   highWatermark: number;
-}): LaneWindow | null {
+}): OffsetWindow | null {
   if (ends.length === 0) return null;
   const high = Math.max(...ends, highWatermark);
   const low = Math.min(...ends, highWatermark < 0 ? high : highWatermark);
-  const span = niceSpan(Math.max(leastSpan, (high - low) * 2.2));
+  const span = niceSpan(Math.max(minSpan, (high - low) * 2.2));
   const step = span / 2;
   const to = Math.max(span, Math.ceil((high + 1) / step) * step);
   return { from: to - span, to };
 }
 
 /** Where an offset lies in the window, 0 to 1. */
-export function laneX(offset: number, { from, to }: LaneWindow): number {
+export function offsetFraction(offset: number, { from, to }: OffsetWindow): number {
   return Math.min(1, Math.max(0, (offset - from) / (to - from)));
 }
 

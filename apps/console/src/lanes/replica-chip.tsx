@@ -4,7 +4,7 @@ import { classNames } from "../ui/class-names.ts";
 import { replicaState } from "./replica-state.ts";
 import type { ReplicaState } from "./replica-state.ts";
 
-export interface ReplicaLook {
+export interface ReplicaStatus {
   readonly node: number;
   readonly isLeader: boolean;
   readonly inIsr: boolean;
@@ -13,7 +13,7 @@ export interface ReplicaLook {
   readonly lag: number | null;
 }
 
-const words: Record<ReplicaState, string> = {
+const stateLabels: Record<ReplicaState, string> = {
   leader: "leader",
   "in-sync": "in sync",
   "catching-up": "out of sync, catching up",
@@ -28,12 +28,12 @@ const styles: Record<ReplicaState, string> = {
 };
 
 /** The role that an offline replica still has in the metadata. */
-function stillOf({ isLeader, inIsr }: ReplicaLook): string {
+function offlineSuffix({ isLeader, inIsr }: ReplicaStatus): string {
   return isLeader ? ", no new leader elected yet" : inIsr ? ", still in the ISR" : "";
 }
 
 /** A replica badge. Crown: leader. Check mark: in the ISR. Dashed, with its lag: catching up. Hatched: offline. */
-export function ReplicaChip({ replica, testId }: { replica: ReplicaLook; testId?: string }) {
+export function ReplicaChip({ replica, testId }: { replica: ReplicaStatus; testId?: string }) {
   const state = replicaState(replica);
   const lag =
     state === "catching-up" && replica.lag !== null && replica.lag > 0 ? `\u2212${formatInteger(replica.lag)}` : null;
@@ -42,7 +42,7 @@ export function ReplicaChip({ replica, testId }: { replica: ReplicaLook; testId?
       data-testid={testId}
       data-state={state}
       data-in-isr={replica.inIsr}
-      title={`Broker ${replica.node}: ${words[state]}${state === "offline" ? stillOf(replica) : ""}`}
+      title={`Broker ${replica.node}: ${stateLabels[state]}${state === "offline" ? offlineSuffix(replica) : ""}`}
       className={classNames(
         "inline-flex h-5 items-center gap-1 rounded-full border px-1.5 text-2xs font-semibold num",
         styles[state],
@@ -53,7 +53,7 @@ export function ReplicaChip({ replica, testId }: { replica: ReplicaLook; testId?
       {state === "in-sync" && <Check aria-hidden size={11} strokeWidth={3} className="text-good" />}
       {state === "offline" && <X aria-hidden size={11} strokeWidth={3} />}
       {lag}
-      <span className="sr-only">{words[state]}</span>
+      <span className="sr-only">{stateLabels[state]}</span>
     </span>
   );
 }

@@ -1,8 +1,8 @@
-import { laneWindow, laneX } from "./lane-window.ts";
-import type { ReplicaLook } from "./replica-chip.tsx";
+import { offsetWindow, offsetFraction } from "./lane-window.ts";
+import type { ReplicaStatus } from "./replica-chip.tsx";
 import { replicaColours, replicaState } from "./replica-state.ts";
 
-export interface LaneReplica extends ReplicaLook {
+export interface ReplicaPosition extends ReplicaStatus {
   readonly logEnd: number | null;
   readonly durableEnd: number | null;
 }
@@ -11,9 +11,15 @@ export interface LaneReplica extends ReplicaLook {
  * A partition's replicas as stacked bars: log end, the part on disk (solid) and the high watermark. It is hidden from
  * screen readers, because the adjacent cells have the numbers.
  */
-export function ReplicaLanes({ replicas, highWatermark }: { replicas: readonly LaneReplica[]; highWatermark: number }) {
+export function ReplicaBars({
+  replicas,
+  highWatermark,
+}: {
+  replicas: readonly ReplicaPosition[];
+  highWatermark: number;
+}) {
   const ends = replicas.flatMap(({ logEnd }) => (logEnd === null ? [] : [logEnd]));
-  const window = laneWindow({ ends, highWatermark });
+  const window = offsetWindow({ ends, highWatermark });
   if (window === null) return null;
   const gap = replicas.length > 3 ? 1 : 2;
   return (
@@ -25,11 +31,11 @@ export function ReplicaLanes({ replicas, highWatermark }: { replicas: readonly L
     >
       {replicas.map((replica) => {
         const state = replicaState(replica);
-        const end = replica.logEnd === null ? 0 : laneX(replica.logEnd, window);
+        const end = replica.logEnd === null ? 0 : offsetFraction(replica.logEnd, window);
         const durable =
           replica.durableEnd === null
             ? end
-            : laneX(Math.min(replica.durableEnd, replica.logEnd ?? replica.durableEnd), window);
+            : offsetFraction(Math.min(replica.durableEnd, replica.logEnd ?? replica.durableEnd), window);
         return (
           <span
             key={replica.node}
@@ -37,11 +43,11 @@ export function ReplicaLanes({ replicas, highWatermark }: { replicas: readonly L
             style={{ height: replicas.length > 3 ? 3 : 5 }}
           >
             <span
-              className="absolute inset-y-0 left-0 origin-left opacity-45 lane-moving"
+              className="absolute inset-y-0 left-0 origin-left opacity-45 animated-bar"
               style={{ width: "100%", transform: `scaleX(${end})`, background: replicaColours[state] }}
             />
             <span
-              className="absolute inset-y-0 left-0 origin-left lane-moving"
+              className="absolute inset-y-0 left-0 origin-left animated-bar"
               style={{ width: "100%", transform: `scaleX(${durable})`, background: replicaColours[state] }}
             />
           </span>
@@ -49,8 +55,8 @@ export function ReplicaLanes({ replicas, highWatermark }: { replicas: readonly L
       })}
       {highWatermark >= 0 && (
         <span
-          className="absolute inset-x-0 inset-y-[-2px] lane-moving"
-          style={{ transform: `translateX(${laneX(highWatermark, window) * 100}%)` }}
+          className="absolute inset-x-0 inset-y-[-2px] animated-bar"
+          style={{ transform: `translateX(${offsetFraction(highWatermark, window) * 100}%)` }}
         >
           <span className="absolute inset-y-0 -left-px w-[2px] rounded bg-ink" />
         </span>

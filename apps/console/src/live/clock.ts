@@ -5,7 +5,7 @@
 let skewMs = 0;
 
 /** Called with the server's time whenever a frame carries it. */
-export function noteServerTime(ts: number, now: number): void {
+export function recordServerTime(ts: number, now: number): void {
   skewMs = ts - now;
 }
 

@@ -8,9 +8,9 @@ import { LiveSocket } from "@vitrine/live-client";
 import type { LiveStatus, RecordsGap, RecordsHandle } from "@vitrine/live-client";
 import { currentUser, refreshSession } from "../access/session.ts";
 import { address } from "../url/root.ts";
-import { noteServerTime } from "./clock.ts";
-import { momentStore } from "./moment.ts";
-import { readPastView } from "./past-view.ts";
+import { recordServerTime } from "./clock.ts";
+import { pointInTimeStore } from "./moment.ts";
+import { readHistoricalView } from "./past-view.ts";
 import { startSampler } from "./sampler.ts";
 import { foldFrames, forgetView, liveStore, publish } from "./store.ts";
 import type { LinkState, TaggedFrame } from "./store.ts";
@@ -65,7 +65,7 @@ class Connection {
   start(): void {
     this.#socket.onStatus((status) => this.#onStatus(status));
     this.#socket.onClock((ts) => {
-      noteServerTime(ts, Date.now());
+      recordServerTime(ts, Date.now());
       if (!this.#paused) publish({ ages: this.#socket.ages() });
     });
     document.addEventListener("visibilitychange", () => this.#pauseOrResumeSocket());
@@ -108,10 +108,10 @@ class Connection {
    * Switches every view except the events to a point in time, or to live if `at` is null. Returns whether anything
    * changed.
    */
-  showMoment(at: string | null): boolean {
-    if (at === (momentStore.getState().moment?.at ?? null)) return false;
-    momentStore.setState({
-      moment: at === null ? null : { at, offset: null, ts: null, fault: null },
+  showPointInTime(at: string | null): boolean {
+    if (at === (pointInTimeStore.getState().pointInTime?.at ?? null)) return false;
+    pointInTimeStore.setState({
+      pointInTime: at === null ? null : { at, offset: null, ts: null, error: null },
       changes: new Map(),
     });
     if (this.#paused) this.togglePause();
@@ -193,9 +193,9 @@ class Connection {
 
   #subscribe(name: string): () => void {
     this.#denied.delete(name);
-    const { moment } = momentStore.getState();
-    if (moment !== null && name !== eventsView)
-      return readPastView(name, moment.at, (frame) => {
+    const { pointInTime } = pointInTimeStore.getState();
+    if (pointInTime !== null && name !== eventsView)
+      return readHistoricalView(name, pointInTime.at, (frame) => {
         foldFrames([
           { view: name, frame: { t: "restart" } },
           { view: name, frame },

@@ -55,7 +55,7 @@ describe("TailRing", () => {
     const ring = new TailRing();
     const other = { ...record(7), partition: 1 };
     ring.add([record(6), record(7), other]);
-    ring.undo(0, 7);
+    ring.truncate(0, 7);
     ring.add([{ ...record(7), value: "new" }]);
     expect(ring.items).toEqual([record(6), other, { ...record(7), value: "new" }]);
     expect(ring.get("0:7")?.value).toBe("new");

@@ -2,12 +2,12 @@
 import { foldFrame, newClusterView, parseView, type SnapFrame, unknownColumns, viewCols } from "@vitrine/api";
 import { liveHttp } from "../rest/http.ts";
 import { explain } from "../rest/problem-error.ts";
-import { momentStore } from "./moment.ts";
+import { pointInTimeStore } from "./moment.ts";
 
-type PastSnap = SnapFrame & { readonly at: number };
+type HistoricalSnap = SnapFrame & { readonly at: number };
 
 /** Delivers one snapshot, which is empty if the view has no history. Returns a function that cancels the request. */
-export function readPastView(name: string, at: string, onSnap: (snap: SnapFrame) => void): () => void {
+export function readHistoricalView(name: string, at: string, onSnap: (snap: SnapFrame) => void): () => void {
   const abort = new AbortController();
   const { signal } = abort;
   void read(name, at, signal).then((snap) => {
@@ -18,7 +18,7 @@ export function readPastView(name: string, at: string, onSnap: (snap: SnapFrame)
 
 async function read(name: string, at: string, signal: AbortSignal): Promise<SnapFrame> {
   const view = parseView(name);
-  const nothing: SnapFrame = {
+  const empty: SnapFrame = {
     t: "snap",
     seq: 1,
     ts: 0,
@@ -27,21 +27,26 @@ async function read(name: string, at: string, signal: AbortSignal): Promise<Snap
     rows: [],
   };
   const unknown = view === null ? null : unknownColumns(view);
-  if (unknown === null) return nothing;
+  if (unknown === null) return empty;
   try {
     const snap = await snapAt(name, at, unknown, signal);
-    found(at, { offset: snap.at, ts: snap.ts, fault: null });
+    updatePointInTime(at, { offset: snap.at, ts: snap.ts, error: null });
     void markChanges(name, snap, unknown, signal);
     return snap;
   } catch (error) {
-    if (!signal.aborted) found(at, { offset: null, ts: null, fault: explain(error).text });
-    return nothing;
+    if (!signal.aborted) updatePointInTime(at, { offset: null, ts: null, error: explain(error).text });
+    return empty;
   }
 }
 
-async function snapAt(name: string, at: string, unknown: ReadonlySet<string>, signal: AbortSignal): Promise<PastSnap> {
+async function snapAt(
+  name: string,
+  at: string,
+  unknown: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<HistoricalSnap> {
   const query = { view: name, at, accept: "application/json" };
-  const snap = JSON.parse(await liveHttp.text("GET", "/live", { query, signal })) as PastSnap;
+  const snap = JSON.parse(await liveHttp.text("GET", "/live", { query, signal })) as HistoricalSnap;
   const isUnknown = snap.cols.map((column) => unknown.has(column));
   // Node columns are nullable. Elsewhere unknown values become NaN, because sums would treat null as zero.
   if (name === "cluster") return { ...snap, t: "snap", seq: 1 };
@@ -52,18 +57,18 @@ async function snapAt(name: string, at: string, unknown: ReadonlySet<string>, si
 }
 
 /** Finds the changed rows by comparing with the snapshot at the previous offset. */
-async function markChanges(name: string, snap: PastSnap, unknown: ReadonlySet<string>, signal: AbortSignal) {
+async function markChanges(name: string, snap: HistoricalSnap, unknown: ReadonlySet<string>, signal: AbortSignal) {
   const view = newClusterView(name);
   try {
     if (view === null) return;
     foldFrame(view, await snapAt(name, String(snap.at - 1), unknown, signal));
     const changed = new Set(foldFrame(view, { ...snap, seq: 2 }).changed);
-    momentStore.setState(({ changes }) => ({ changes: new Map(changes).set(name, changed) }));
+    pointInTimeStore.setState(({ changes }) => ({ changes: new Map(changes).set(name, changed) }));
   } catch {
     // At the start of the history there is no previous snapshot.
   }
 }
 
-function found(at: string, what: { offset: number | null; ts: number | null; fault: string | null }): void {
-  if (momentStore.getState().moment?.at === at) momentStore.setState({ moment: { at, ...what } });
+function updatePointInTime(at: string, what: { offset: number | null; ts: number | null; error: string | null }): void {
+  if (pointInTimeStore.getState().pointInTime?.at === at) pointInTimeStore.setState({ pointInTime: { at, ...what } });
 }

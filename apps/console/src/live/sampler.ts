@@ -1,9 +1,9 @@
 import { groupColumns, nodeColumns } from "@vitrine/api";
 import { groupHistory, groupSeriesMax, history } from "./history.ts";
-import { momentStore } from "./moment.ts";
+import { pointInTimeStore } from "./moment.ts";
 import { liveStore } from "./store.ts";
 
-const everyMs = 1_000;
+const intervalMs = 1_000;
 const nodeSeries = ["in_msgs", "in_bytes", "out_msgs", "out_bytes", "disk_used", "cpu", "commit_ms"] as const;
 
 export type NodeSeries = (typeof nodeSeries)[number];
@@ -16,7 +16,7 @@ export function nodeSeriesName(node: number | string, series: NodeSeries): strin
 export function startSampler(now: () => number): () => void {
   const timer = setInterval(() => {
     const { paused, link, views } = liveStore.getState();
-    if (paused || link.state !== "open" || momentStore.getState().moment !== null) return;
+    if (paused || link.state !== "open" || pointInTimeStore.getState().pointInTime !== null) return;
     const at = now();
     for (const [key, { row }] of views.get("cluster")?.rows ?? [])
       for (const series of nodeSeries)
@@ -24,6 +24,6 @@ export function startSampler(now: () => number): () => void {
     const groups = views.get("groups")?.rows;
     if (groups === undefined || groups.size > groupSeriesMax) return;
     for (const [key, { row }] of groups) groupHistory.push(key, at, groupColumns.get(row, "lag") ?? Number.NaN);
-  }, everyMs);
+  }, intervalMs);
   return () => clearInterval(timer);
 }

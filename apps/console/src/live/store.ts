@@ -46,14 +46,14 @@ export interface TaggedFrame {
 export function viewState(name: string): ClusterView | null {
   const known = views.get(name);
   if (known) return known;
-  const made = newClusterView(name);
-  if (made === null) return null;
+  const created = newClusterView(name);
+  if (created === null) return null;
   if (views.size >= maxViews) {
     const oldest = views.keys().next();
     if (!oldest.done) views.delete(oldest.value);
   }
-  views.set(name, made);
-  return made;
+  views.set(name, created);
+  return created;
 }
 
 /** Drops the rows of a view that the user may no longer see. */

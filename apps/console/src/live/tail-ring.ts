@@ -58,7 +58,7 @@ export class TailRing {
   }
 
   /** Removes a partition's records from offset `from` on, after a log truncation. */
-  undo(partition: number, from: number): void {
+  truncate(partition: number, from: number): void {
     const gone = (record: TailRecord) => record.partition === partition && record.offset >= from;
     for (const record of this.#items) if (gone(record)) this.#byKey.delete(recordKey(record));
     this.#items = this.#items.filter((record) => !gone(record));

@@ -30,7 +30,7 @@ export interface TailState {
 /** Records per page of history. */
 const pageRecords = 500;
 const pageBytes = 4 * 1_048_576;
-const gapsKept = 20;
+const gapsMax = 20;
 const flushEveryMs = 250;
 
 /**
@@ -85,7 +85,7 @@ export class TailSession {
     if (signal.aborted) return;
     const [last] = reports;
     if (last !== undefined && last.skipped > 0)
-      this.#note(`${last.skipped} offsets were skipped because of a corrupt batch.`);
+      this.#addGap(`${last.skipped} offsets were skipped because of a corrupt batch.`);
     if (last?.state === "limit") this.#status = "full";
     else if (last?.state !== "done")
       this.#onPageFailed(last?.problem === undefined ? error : new ProblemError(last.problem));
@@ -98,7 +98,7 @@ export class TailSession {
   #onPageFailed(error: unknown): void {
     const { title, text: detail } = explain(error ?? new Error("The response ended early."));
     if (this.#request.range.untilMs === undefined) {
-      this.#note(`From here on, partitions are not merged by time: ${detail}`);
+      this.#addGap(`From here on, partitions are not merged by time: ${detail}`);
       return this.#follow();
     }
     this.#status = "failed";
@@ -176,13 +176,13 @@ export class TailSession {
     this.#schedule();
   }
 
-  #note(text: string): void {
-    this.#gaps = [...this.#gaps, text].slice(-gapsKept);
+  #addGap(text: string): void {
+    this.#gaps = [...this.#gaps, text].slice(-gapsMax);
   }
 
   #onGap(gap: RecordsGap): void {
-    this.#note(describeGap(gap));
-    if (gap.reason === "truncated" || gap.reason === "topic_recreated") this.#ring.undo(gap.partition, gap.to);
+    this.#addGap(describeGap(gap));
+    if (gap.reason === "truncated" || gap.reason === "topic_recreated") this.#ring.truncate(gap.partition, gap.to);
     this.#schedule();
   }
 

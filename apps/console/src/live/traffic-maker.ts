@@ -33,12 +33,12 @@ export interface TrafficState {
   readonly running: boolean;
   readonly written: number;
   /** The error that stopped the traffic. */
-  readonly fault: string | null;
+  readonly error: string | null;
 }
 
-export const trafficStore = createStore<TrafficState>(() => ({ running: false, written: 0, fault: null }));
+export const trafficStore = createStore<TrafficState>(() => ({ running: false, written: 0, error: null }));
 
-class TrafficMaker {
+class DemoTraffic {
   #socket: LiveSocket | null = null;
   #groups: readonly GroupHandle[] = [];
   #timer: ReturnType<typeof setInterval> | null = null;
@@ -48,7 +48,7 @@ class TrafficMaker {
 
   async start(): Promise<void> {
     if (trafficStore.getState().running) return;
-    trafficStore.setState({ running: true, written: 0, fault: null });
+    trafficStore.setState({ running: true, written: 0, error: null });
     try {
       await liveHttp.createTopic(trafficTopic, { partitions });
     } catch (error) {
@@ -106,7 +106,7 @@ class TrafficMaker {
 
   #end(error: unknown): void {
     this.stop();
-    trafficStore.setState({ fault: explain(error).text });
+    trafficStore.setState({ error: explain(error).text });
   }
 }
 
@@ -127,7 +127,7 @@ async function deleteDemoGroup(group: string): Promise<void> {
   }
 }
 
-export const trafficMaker = new TrafficMaker();
+export const demoTraffic = new DemoTraffic();
 
 const goods = ["tea", "coffee", "bread", "honey", "apples"];
 const cities = ["Amsterdam", "Lisbon", "Oslo", "Vienna"];

@@ -2,7 +2,7 @@ import { isGone, nodeColumns } from "@vitrine/api";
 import { useStore } from "zustand";
 import { liveStore } from "../live/store.ts";
 
-const named = 3; // enough for any client to find the others
+const serversMax = 3; // enough for any client to find the others
 
 /** A `bootstrap.servers` value for this cluster: up to three online brokers. */
 export function useBootstrapServers(): string {
@@ -12,7 +12,7 @@ export function useBootstrapServers(): string {
       .filter((node) => node.roles.includes("broker") && !isGone(node.state) && node.kafka_port > 0)
       .toSorted((a, b) => a.id - b.id);
     return brokers
-      .slice(0, named)
+      .slice(0, serversMax)
       .map((node) => `${node.host}:${node.kafka_port}`)
       .join(",");
   });

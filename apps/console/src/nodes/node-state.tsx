@@ -13,52 +13,57 @@ import type { LucideIcon } from "lucide-react";
 import { Status } from "../ui/status.tsx";
 import type { Tone } from "../ui/status.tsx";
 
-const looks: Record<NodeState, { tone: Tone; icon: LucideIcon; label: string; means: string }> = {
-  online: { tone: "good", icon: CircleCheck, label: "online", means: "The node is serving requests." },
+const styles: Record<NodeState, { tone: Tone; icon: LucideIcon; label: string; description: string }> = {
+  online: { tone: "good", icon: CircleCheck, label: "online", description: "The node is serving requests." },
   fenced: {
     tone: "warn",
     icon: ShieldAlert,
     label: "fenced",
-    means:
+    description:
       "The process is running, but the broker cannot lead partitions until the controller receives its heartbeats.",
   },
   starting: {
     tone: "accent",
     icon: LoaderCircle,
     label: "starting",
-    means: "The process is running but has not registered yet.",
+    description: "The process is running but has not registered yet.",
   },
   stopping: {
     tone: "warn",
     icon: CircleDashed,
     label: "stopping",
-    means: "Controlled shutdown: the broker is transferring partition leadership.",
+    description: "Controlled shutdown: the broker is transferring partition leadership.",
   },
   stopped: {
     tone: "quiet",
     icon: CirclePower,
     label: "stopped",
-    means: "The process shut down cleanly. Use Restart to start it.",
+    description: "The process shut down cleanly. Use Restart to start it.",
   },
-  down: { tone: "bad", icon: CircleX, label: "down", means: "The process is not running. Use Restart to start it." },
+  down: {
+    tone: "bad",
+    icon: CircleX,
+    label: "down",
+    description: "The process is not running. Use Restart to start it.",
+  },
   frozen: {
     tone: "note",
     icon: Snowflake,
     label: "frozen",
-    means: "The process is suspended (SIGSTOP). Use Unfreeze to resume it.",
+    description: "The process is suspended (SIGSTOP). Use Unfreeze to resume it.",
   },
   isolated: {
     tone: "note",
     icon: Unplug,
     label: "isolated",
-    means: "Disconnected from the other nodes; clients can still reach it. Use Rejoin to reconnect it.",
+    description: "Disconnected from the other nodes; clients can still reach it. Use Rejoin to reconnect it.",
   },
 };
 
 export function NodeStateBadge({ state, testId, soft = true }: { state: NodeState; testId?: string; soft?: boolean }) {
-  const { tone, icon, label, means } = looks[state];
+  const { tone, icon, label, description } = styles[state];
   return (
-    <span title={means} className="inline-flex min-w-0">
+    <span title={description} className="inline-flex min-w-0">
       <Status tone={tone} icon={icon} soft={soft} testId={testId}>
         {label}
       </Status>

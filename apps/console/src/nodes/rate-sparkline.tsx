@@ -1,6 +1,6 @@
 import { useStore } from "zustand";
 import { history } from "../live/history.ts";
-import { useMoment } from "../live/moment.ts";
+import { usePointInTime } from "../live/moment.ts";
 import { nodeSeriesName } from "../live/sampler.ts";
 import type { NodeSeries } from "../live/sampler.ts";
 import { liveStore } from "../live/store.ts";
@@ -18,6 +18,6 @@ export function RateSparkline({
 }) {
   useStore(liveStore, ({ views }) => views.get("cluster")?.version ?? 0);
   // The samples are live, so they do not belong in a historical view.
-  if (useMoment() !== null) return null;
+  if (usePointInTime() !== null) return null;
   return <Sparkline values={history.tail(nodeSeriesName(node, series), 120)} width={72} height={22} colour={colour} />;
 }

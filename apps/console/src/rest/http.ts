@@ -1,7 +1,7 @@
 import { httpProblem } from "@vitrine/api";
 import { HttpClient } from "@vitrine/live-client";
 import { sessionFetch } from "../access/session.ts";
-import { momentStore, pastReason } from "../live/moment.ts";
+import { pointInTimeStore, historicalReason } from "../live/moment.ts";
 import { root } from "../url/root.ts";
 
 /** Longer than the server's default timeout of 30 s, so that the server's error arrives first. */
@@ -11,22 +11,27 @@ const timeoutMs = 40_000;
 export const liveHttp = new HttpClient({ baseUrl: root, timeoutMs, fetch: sessionFetch });
 
 /** The REST client for pages. In a historical view, it reads at that time and rejects writes. */
-export const http = new HttpClient({ baseUrl: root, timeoutMs, fetch: fetchOfMoment });
+export const http = new HttpClient({ baseUrl: root, timeoutMs, fetch: fetchAtPointInTime });
 
 /** The routes that accept `at`. */
-const readsOfPast = /\/v1\/(cluster|brokers(\/\d+)?|topics(\/[^/?]+(\/config)?)?)(\?|$)/;
+const historicalRoutes = /\/v1\/(cluster|brokers(\/\d+)?|topics(\/[^/?]+(\/config)?)?)(\?|$)/;
 
-function fetchOfMoment(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
-  const { moment } = momentStore.getState();
-  if (moment === null) return sessionFetch(input, init);
-  if ((init?.method ?? "GET") !== "GET") return Promise.resolve(refusal());
+function fetchAtPointInTime(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
+  const { pointInTime } = pointInTimeStore.getState();
+  if (pointInTime === null) return sessionFetch(input, init);
+  if ((init?.method ?? "GET") !== "GET") return Promise.resolve(readOnlyResponse());
   const url = input instanceof Request ? input.url : String(input);
-  if (!readsOfPast.test(url)) return sessionFetch(input, init);
-  return sessionFetch(`${url}${url.includes("?") ? "&" : "?"}at=${encodeURIComponent(moment.at)}`, init);
+  if (!historicalRoutes.test(url)) return sessionFetch(input, init);
+  return sessionFetch(`${url}${url.includes("?") ? "&" : "?"}at=${encodeURIComponent(pointInTime.at)}`, init);
 }
 
-function refusal(): Response {
-  const problem = httpProblem({ status: 409, slug: "in-the-past", title: "Nothing was changed", detail: pastReason });
+function readOnlyResponse(): Response {
+  const problem = httpProblem({
+    status: 409,
+    slug: "in-the-past",
+    title: "Nothing was changed",
+    detail: historicalReason,
+  });
   return new Response(JSON.stringify(problem), {
     status: 409,
     headers: { "content-type": "application/problem+json" },

@@ -32,16 +32,16 @@ export function kafkaConfigs(
   changes: Readonly<Record<string, string | null>>,
 ): string {
   const set: string[] = [];
-  const taken: string[] = [];
+  const deleted: string[] = [];
   for (const [setting, value] of Object.entries(changes))
-    if (value === null) taken.push(setting);
+    if (value === null) deleted.push(setting);
     // A comma would begin the next setting.
     else set.push(`${setting}=${value.includes(",") ? `[${value}]` : value}`);
   return tool("configs", servers, [
     `--alter --entity-type ${type}`,
     name === undefined ? "--entity-default" : `--entity-name ${shellWord(name)}`,
     ...(set.length === 0 ? [] : [`--add-config ${shellWord(set.join(","))}`]),
-    ...(taken.length === 0 ? [] : [`--delete-config ${taken.join(",")}`]),
+    ...(deleted.length === 0 ? [] : [`--delete-config ${deleted.join(",")}`]),
   ]);
 }
 

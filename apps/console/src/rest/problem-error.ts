@@ -5,10 +5,10 @@ import { plural } from "../format/numbers.ts";
 /** A problem as one message: its detail, field errors, hint and side effects. */
 export function problemText(problem: Problem): string {
   const parts = [problem.detail];
-  const faults = problem.errors ?? [];
-  for (const fault of faults.slice(0, 3))
-    if (!problem.detail.includes(fault.detail)) parts.push(`${fault.pointer}: ${fault.detail}`);
-  if (faults.length > 3) parts.push(`and ${plural(faults.length - 3, "more error")}`);
+  const errors = problem.errors ?? [];
+  for (const error of errors.slice(0, 3))
+    if (!problem.detail.includes(error.detail)) parts.push(`${error.pointer}: ${error.detail}`);
+  if (errors.length > 3) parts.push(`and ${plural(errors.length - 3, "more error")}`);
   if (problem.hint !== undefined) parts.push(problem.hint);
   if (problem.side_effects === "possible") parts.push("The change may still have been applied");
   if (problem.side_effects === "applied") parts.push("The change was applied despite the error");

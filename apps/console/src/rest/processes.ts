@@ -6,6 +6,6 @@ export function processKind(node: Pick<NodeFields, "roles">): "broker" | "contro
 }
 
 /** The path of a process action, for the curl command. */
-export function processPath(node: Pick<NodeFields, "id" | "roles">, verb: ProcessAction): string {
-  return `/${processKind(node)}s/${node.id}/${verb}`;
+export function processPath(node: Pick<NodeFields, "id" | "roles">, action: ProcessAction): string {
+  return `/${processKind(node)}s/${node.id}/${action}`;
 }

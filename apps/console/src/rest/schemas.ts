@@ -70,7 +70,7 @@ export function registerSchema(subject: string, body: SchemaBody): Promise<{ rea
 export interface DecodedPart {
   /** Null if the part has no schema or could not be decoded. */
   readonly schema: NonNullable<ReadRecord["schema"]> | null;
-  readonly fault: string | null;
+  readonly error: string | null;
   /** JSON text, so that numbers keep their precision. */
   readonly text: string;
 }
@@ -85,7 +85,7 @@ export async function readDecoded(
   const members = memberSlices(await http.text("GET", path, { query, accept: "application/json", signal }), 0);
   const part = (json: string, schema: string): DecodedPart => ({
     schema: JSON.parse(members.get(schema) ?? "null") as DecodedPart["schema"],
-    fault: JSON.parse(members.get(`${schema}_fault`) ?? "null") as string | null,
+    error: JSON.parse(members.get(`${schema}_fault`) ?? "null") as string | null,
     text: members.get(json) ?? "",
   });
   return { key: part("key_json", "key_schema"), value: part("value", "schema") };

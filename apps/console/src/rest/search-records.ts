@@ -40,7 +40,7 @@ export interface Search extends SearchRange {
   readonly topic: string;
   readonly filter: string;
   /** Restricts the search to these offsets, in the format of the `records` parameter. */
-  readonly places?: string;
+  readonly positions?: string;
   /** `end` of the first response: records written since then do not match. */
   readonly end?: string;
   /** Envelopes name the partition that they were read from. */
@@ -61,7 +61,7 @@ export interface SearchListener {
 }
 
 /** A URL length that common proxies accept. */
-export const addressCharacters = 6_000;
+export const urlCharactersMax = 6_000;
 
 /** Parameters that are always short. */
 function queryOf({ partition, fromOffset, fromMs, untilMs, keepsPartition }: Search): string[] {
@@ -80,18 +80,18 @@ function pathOf({ topic }: Search, terms: readonly string[]): string {
 
 /** The URL of a search, for curl and links. It omits an `end` that is too long, as with hundreds of partitions. */
 export function searchPath(search: Search): string {
-  const { filter, places, end } = search;
+  const { filter, positions, end } = search;
   return pathOf(search, [
     // Not percent-encoded, which would double the length.
-    ...(places === undefined ? [] : [`records=${places}`]),
-    ...(filter === "" && places !== undefined ? [] : [String(new URLSearchParams({ filter }))]),
+    ...(positions === undefined ? [] : [`records=${positions}`]),
+    ...(filter === "" && positions !== undefined ? [] : [String(new URLSearchParams({ filter }))]),
     ...queryOf(search),
-    ...(end === undefined || end.length > addressCharacters ? [] : [`end=${end}`]),
+    ...(end === undefined || end.length > urlCharactersMax ? [] : [`end=${end}`]),
   ]);
 }
 
 /** The URL that downloads all matches, oldest first. CSV rows are decoded; NDJSON envelopes keep their bytes. */
-export function foundPath(search: Search, kind: "ndjson" | "csv"): string {
+export function downloadPath(search: Search, kind: "ndjson" | "csv"): string {
   return `${searchPath(search)}&order=oldest&download=${kind}${kind === "csv" ? "&value_format=schema" : ""}`;
 }
 
@@ -101,7 +101,7 @@ export async function* searchLines(
   { terms, cursor }: { readonly terms: string; readonly cursor: string | null },
   signal: AbortSignal,
 ): AsyncGenerator<readonly string[]> {
-  const { filter, places: records, end } = search;
+  const { filter, positions: records, end } = search;
   const response = await sessionFetch(`${root}/v1${pathOf(search, [...queryOf(search), terms])}`, {
     method: "POST",
     headers: { "content-type": "application/json" },

@@ -7,7 +7,7 @@ const batchCharacters = 1_000_000;
 
 export interface Sent {
   readonly written: number;
-  readonly refused: number;
+  readonly rejected: number;
   /** The error of the first rejected record. */
   readonly reason: string | null;
 }
@@ -27,7 +27,7 @@ export async function sendEnvelopes(
   progress: (sent: Sent) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  let sent: Sent = { written: 0, refused: 0, reason: null };
+  let sent: Sent = { written: 0, rejected: 0, reason: null };
   let batch: string[] = [];
   let characters = 0;
   const flush = async () => {
@@ -57,12 +57,12 @@ async function write(topic: string, lines: readonly string[], signal: AbortSigna
     .split("\n")
     .map((line) => JSON.parse(line) as Receipt);
   const count = (of: readonly Receipt[]) => of.reduce((all, { records }) => all + (records ?? 1), 0);
-  const refusals = receipts.filter(({ error }) => error !== undefined);
-  const problem = refusals[0]?.error;
-  const refused = count(refusals);
-  return { written: count(receipts) - refused, refused, reason: problem?.detail ?? problem?.title ?? null };
+  const rejections = receipts.filter(({ error }) => error !== undefined);
+  const problem = rejections[0]?.error;
+  const rejected = count(rejections);
+  return { written: count(receipts) - rejected, rejected, reason: problem?.detail ?? problem?.title ?? null };
 }
 
 function sum(a: Sent, b: Sent): Sent {
-  return { written: a.written + b.written, refused: a.refused + b.refused, reason: a.reason ?? b.reason };
+  return { written: a.written + b.written, rejected: a.rejected + b.rejected, reason: a.reason ?? b.reason };
 }

@@ -42,9 +42,9 @@ export async function traceRecord(
   if (!response.ok || response.body === null) throw new ProblemError((await response.json()) as Problem);
   for await (const lines of textLines(response.body)) {
     for (const line of lines) {
-      const said = JSON.parse(line) as { readonly trace: TraceState } | TraceStage;
-      if ("trace" in said) listener.state(said.trace);
-      else listener.stage(said);
+      const message = JSON.parse(line) as { readonly trace: TraceState } | TraceStage;
+      if ("trace" in message) listener.state(message.trace);
+      else listener.stage(message);
     }
   }
 }

@@ -3,15 +3,15 @@ import { toast } from "sonner";
 import { explain } from "./problem-error.ts";
 
 /** A dialog's mutation: shows the result in a toast, refetches the queries under `refresh` and calls `onDone`. */
-export function useAct<T>({
+export function useDialogMutation<T>({
   refresh,
-  act,
+  request,
   done,
   onDone,
   showsErrorInline = false,
 }: {
   refresh?: readonly unknown[];
-  act: () => Promise<T>;
+  request: () => Promise<T>;
   done: (result: T) => string;
   onDone: (result: T) => void;
   /** The form shows the error next to its field, so there is no toast that could cover its buttons. */
@@ -19,7 +19,7 @@ export function useAct<T>({
 }) {
   const queries = useQueryClient();
   return useMutation({
-    mutationFn: act,
+    mutationFn: request,
     onSuccess: (result) => {
       toast.success(done(result));
       if (refresh !== undefined) void queries.invalidateQueries({ queryKey: refresh });

@@ -3,7 +3,7 @@ import type { HistoryReply } from "@vitrine/api";
 import { liveHttp } from "./http.ts";
 
 const steps = 1_000;
-const everyMs = 5_000;
+const intervalMs = 5_000;
 
 /** The cluster's metadata changes, oldest first, refreshed while mounted. */
 export function useHistory(): HistoryReply | null {
@@ -11,7 +11,7 @@ export function useHistory(): HistoryReply | null {
     queryKey: ["history"],
     queryFn: async ({ signal }) =>
       JSON.parse(await liveHttp.text("GET", "/cluster/history", { query: { limit: steps }, signal })) as HistoryReply,
-    refetchInterval: everyMs,
+    refetchInterval: intervalMs,
   });
   return data ?? null;
 }

@@ -3,7 +3,7 @@ import { serverNow } from "../live/clock.ts";
 import { eventLog } from "../live/event-log.ts";
 import { summariseEvents } from "./announcement.ts";
 
-const everyMs = 5_000;
+const intervalMs = 5_000;
 
 /** An ARIA live region that announces elections and membership changes, at most every five seconds. */
 export function Announcer() {
@@ -16,9 +16,9 @@ export function Announcer() {
       seen = eventLog.total;
       // A new connection replays earlier events, which must not be announced.
       const openedTs = serverNow() - (performance.now() - openedAt);
-      const sentence = summariseEvents(fresh.filter(({ ts }) => ts >= openedTs).map(({ e }) => e));
-      if (sentence !== null) setText(sentence);
-    }, everyMs);
+      const text = summariseEvents(fresh.filter(({ ts }) => ts >= openedTs).map(({ e }) => e));
+      if (text !== null) setText(text);
+    }, intervalMs);
     return () => clearInterval(timer);
   }, []);
   return (

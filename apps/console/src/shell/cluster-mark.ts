@@ -1,13 +1,13 @@
 import { CLUSTER_COLOURS } from "@vitrine/core";
 import type { ClusterColour } from "@vitrine/core";
 import { useEffect } from "react";
-import { hasChoice, isHere, useClusters } from "../clusters/use-clusters.ts";
+import { hasSeveralClusters, isCurrentCluster, useClusters } from "../clusters/use-clusters.ts";
 import { useClusterInfo } from "../live/selectors.ts";
 import { colourShades } from "../prefs/cluster-colours.ts";
 import { usePreference } from "../prefs/preferences.ts";
 
 /** The name and colour that distinguish this cluster from others. */
-export interface ClusterMark {
+export interface ClusterLabel {
   /** null: the cluster has not been named. */
   readonly name: string | null;
   /** Shown if `name` is null. Empty until the gateway has reported whether the cluster is attached. */
@@ -20,12 +20,12 @@ export interface ClusterMark {
  * The cluster's shared name and colour. A colour chosen in this browser takes precedence, unless the gateway serves
  * several clusters: it would then apply to all of them.
  */
-export function useClusterMark(): ClusterMark {
+export function useClusterLabel(): ClusterLabel {
   const info = useClusterInfo();
   const own = usePreference("colour");
   const clusters = useClusters();
-  const served = clusters.find(isHere);
-  const here = hasChoice(clusters) ? served : undefined;
+  const served = clusters.find(isCurrentCluster);
+  const here = hasSeveralClusters(clusters) ? served : undefined;
   const shared = CLUSTER_COLOURS.find((colour) => colour === (info?.colour ?? here?.colour)) ?? null;
   // A single cluster's row is read once, so it may still have a name that was removed since.
   const defaultName = served === undefined ? "" : served.attached ? served.name : "local";
@@ -40,8 +40,8 @@ export function clusterIcon(colour: ClusterColour | null): string {
 }
 
 /** Sets the favicon to the cluster's colour. */
-export function useMarkedTab(): void {
-  const { colour } = useClusterMark();
+export function useClusterFavicon(): void {
+  const { colour } = useClusterLabel();
   useEffect(() => {
     const link = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
     if (link && colour !== null) link.href = clusterIcon(colour);

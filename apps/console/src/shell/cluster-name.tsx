@@ -1,9 +1,9 @@
 import { colourShades } from "../prefs/cluster-colours.ts";
-import { useClusterMark } from "./cluster-mark.ts";
+import { useClusterLabel } from "./cluster-mark.ts";
 
 /** Names the cluster in a dialog. Renders nothing for an unnamed cluster. */
 export function InCluster() {
-  const { name, colour } = useClusterMark();
+  const { name, colour } = useClusterLabel();
   if (name === null) return null;
   return (
     <p className="flex items-center gap-2 text-sm text-ink-2" data-testid="in-cluster">

@@ -26,7 +26,7 @@ import {
 import { root } from "../url/root.ts";
 import { useClusterId } from "./cluster-id.ts";
 
-interface Place {
+interface NavItem {
   readonly to:
     | "/c/$id"
     | "/c/$id/live"
@@ -59,7 +59,7 @@ interface Place {
 }
 
 /** The console's pages in navigation order. The command palette and the shortcuts use the same list. */
-export const places: readonly { readonly group: string; readonly items: readonly Place[] }[] = [
+export const navSections: readonly { readonly group: string; readonly items: readonly NavItem[] }[] = [
   {
     group: "Monitor",
     items: [
@@ -224,7 +224,7 @@ export const places: readonly { readonly group: string; readonly items: readonly
 ];
 
 /** Pages the gateway serves beside the console. */
-export const manuals: readonly (Pick<Place, "name" | "label" | "keywords" | "icon"> & { readonly href: string })[] = [
+export const manuals: readonly (Pick<NavItem, "name" | "label" | "keywords" | "icon"> & { readonly href: string })[] = [
   { href: `${root}/docs`, name: "manual", label: "Manual", keywords: "docs, documentation, help", icon: BookOpen },
   {
     href: `${root}/docs/api`,
@@ -243,11 +243,11 @@ export function Nav({ onNavigate }: { onNavigate?: () => void }) {
   const id = useClusterId();
   return (
     <nav aria-label="Console" className="flex h-full flex-col gap-4 overflow-y-auto p-3">
-      {places.map((place) => (
-        <div key={place.group}>
-          <h2 className="px-2.5 pb-1 text-2xs font-medium tracking-wide text-ink-3">{place.group}</h2>
+      {navSections.map((section) => (
+        <div key={section.group}>
+          <h2 className="px-2.5 pb-1 text-2xs font-medium tracking-wide text-ink-3">{section.group}</h2>
           <ul className="flex flex-col gap-px">
-            {place.items.map(({ to, name, label, icon: Icon, exact }) => (
+            {section.items.map(({ to, name, label, icon: Icon, exact }) => (
               <li key={to}>
                 <Link
                   to={to}

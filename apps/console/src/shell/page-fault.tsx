@@ -14,12 +14,12 @@ const reloadAfterMs = 10_000;
  * A lazily loaded page that shows an error if its script cannot be fetched. The router would reload the console
  * instead, and lose the last known data while the gateway is down.
  */
-export function laterPage<Name extends string>(load: () => Promise<Readonly<Record<Name, ComponentType>>>, name: Name) {
+export function lazyPage<Name extends string>(load: () => Promise<Readonly<Record<Name, ComponentType>>>, name: Name) {
   return lazyRouteComponent(
     async () => ({
       page: await load().then(
         (script) => script[name],
-        () => AbsentPage,
+        () => PageLoadError,
       ),
     }),
     "page",
@@ -37,7 +37,7 @@ export function PagePending() {
 }
 
 /** Shown if a page's script failed to load. Reloads automatically when the gateway responds. */
-function AbsentPage() {
+function PageLoadError() {
   const { state } = useLinkState();
   const wasLost = useRef(false);
   useEffect(() => {
@@ -59,7 +59,7 @@ function AbsentPage() {
 }
 
 /** Shown if a page throws while rendering. */
-export function PageFault({ error }: ErrorComponentProps) {
+export function PageError({ error }: ErrorComponentProps) {
   return (
     <EmptyState
       icon={TriangleAlert}
@@ -74,6 +74,6 @@ export function PageFault({ error }: ErrorComponentProps) {
 
 /** Reloading while the gateway is down would show the browser's error page. */
 async function reloadIfServed(): Promise<void> {
-  const answer = await fetch(location.href, { headers: { accept: "text/html" } }).catch(() => null);
-  if (answer?.ok === true) location.reload();
+  const response = await fetch(location.href, { headers: { accept: "text/html" } }).catch(() => null);
+  if (response?.ok === true) location.reload();
 }

@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { useEffect } from "react";
-import { useClusterMark } from "./cluster-mark.ts";
+import { useClusterLabel } from "./cluster-mark.ts";
 
 interface PageProps {
   title: ReactNode;
@@ -19,7 +19,7 @@ export function Page({
   actions,
   children,
 }: PageProps) {
-  const { name } = useClusterMark();
+  const { name } = useClusterLabel();
   useEffect(() => {
     document.title = [documentTitle, ...(name === null ? [] : [name]), "Vitrine"].join(" \u00b7 ");
   }, [documentTitle, name]);

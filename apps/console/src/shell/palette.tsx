@@ -9,16 +9,16 @@ import { toast } from "sonner";
 import { ADMINISTRATOR, denialReason, onTopic } from "../access/permission.ts";
 import { useAllows, useCreateTopicRequirement, useMayControl, useUser } from "../access/use-access.ts";
 import { useReadOnlyReason } from "../clusters/read-only.tsx";
-import { isHere, samePlace, useClusters } from "../clusters/use-clusters.ts";
-import { ProcessDialog, type ProcessAct } from "../features/brokers/process-dialog.tsx";
-import { actionButtons, actionsShown, whyNot } from "../features/brokers/process-actions.ts";
+import { isCurrentCluster, sameSectionUrl, useClusters } from "../clusters/use-clusters.ts";
+import { ProcessDialog, type ProcessRequest } from "../features/brokers/process-dialog.tsx";
+import { actionButtons, actionsShown, actionDisabledReason } from "../features/brokers/process-actions.ts";
 import { useQueueCommands } from "../features/queues/use-queue-commands.ts";
 import { topicQuerySearch } from "../features/sql/topic-query.ts";
-import { isBookkeeping } from "../features/topics/bookkeeping.ts";
+import { isServiceTopic } from "../features/topics/bookkeeping.ts";
 import { connection } from "../live/connection.ts";
 import { useClusterInfo, useRowKeys } from "../live/selectors.ts";
 import { liveStore } from "../live/store.ts";
-import { trafficMaker, trafficRequirement, trafficStore } from "../live/traffic-maker.ts";
+import { demoTraffic, trafficRequirement, trafficStore } from "../live/traffic-maker.ts";
 import { useBootstrapServers } from "../nodes/bootstrap-servers.ts";
 import { useBrokerIds } from "../nodes/broker-ids.ts";
 import { setPreferences } from "../prefs/preferences.ts";
@@ -29,11 +29,11 @@ import type { Search } from "../url/search.ts";
 import { useClusterId } from "./cluster-id.ts";
 import { rankCommands } from "./command-rank.ts";
 import type { Command } from "./command-rank.ts";
-import { manuals, places } from "./nav.tsx";
+import { manuals, navSections } from "./nav.tsx";
 
 /** The command palette (Ctrl/Cmd K): finds pages, topics, groups, queues, brokers and commands. */
 export function Palette({ open, onClose }: { open: boolean; onClose: () => void }) {
-  const [act, setAct] = useState<ProcessAct | null>(null);
+  const [request, setRequest] = useState<ProcessRequest | null>(null);
   return (
     <>
       <Radix.Root open={open} onOpenChange={(next) => !next && onClose()}>
@@ -45,26 +45,26 @@ export function Palette({ open, onClose }: { open: boolean; onClose: () => void 
             className="fixed top-[12vh] left-1/2 z-40 w-[calc(100vw-1.5rem)] max-w-xl -translate-x-1/2 overflow-hidden rounded-xl border border-line bg-surface shadow-[var(--shadow-lg)]"
           >
             <Radix.Title className="sr-only">Search and commands</Radix.Title>
-            <PaletteBody onClose={onClose} onAct={setAct} />
+            <PaletteBody onClose={onClose} onAction={setRequest} />
           </ModalContent>
         </Radix.Portal>
       </Radix.Root>
-      {act && <ProcessDialog act={act} onClose={() => setAct(null)} />}
+      {request && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
     </>
   );
 }
 
 const shownMax = 12;
 
-function PaletteBody({ onClose, onAct }: { onClose: () => void; onAct: (act: ProcessAct) => void }) {
+function PaletteBody({ onClose, onAction }: { onClose: () => void; onAction: (request: ProcessRequest) => void }) {
   const [text, setText] = useState("");
   const query = useDeferredValue(text);
   const [active, setActive] = useState(0);
   const listRef = useRef<HTMLUListElement>(null);
-  const pages = usePlaces();
-  const acts = useProcessCommands(onAct);
+  const pages = useNavigationCommands();
+  const processCommands = useProcessCommands(onAction);
   const queues = useQueueCommands();
-  const commands = useMemo(() => [...pages, ...queues, ...acts], [pages, queues, acts]);
+  const commands = useMemo(() => [...pages, ...queues, ...processCommands], [pages, queues, processCommands]);
   const found = useMemo(() => rankCommands(commands, query).slice(0, shownMax), [commands, query]);
   const at = Math.min(active, Math.max(0, found.length - 1));
   useEffect(() => {
@@ -140,7 +140,7 @@ function PaletteBody({ onClose, onAct }: { onClose: () => void; onAct: (act: Pro
 }
 
 /** The process actions available when the palette opens. Each opens the preflight dialog. */
-function useProcessCommands(onAct: (act: ProcessAct) => void): Command[] {
+function useProcessCommands(onAction: (request: ProcessRequest) => void): Command[] {
   const nodes = useRowKeys("cluster");
   const processControl = useClusterInfo()?.process_control ?? false;
   // On a secured cluster the commands stay listed, with the permission that they require.
@@ -153,19 +153,19 @@ function useProcessCommands(onAct: (act: ProcessAct) => void): Command[] {
       if (row === undefined) return [];
       const node = nodeColumns.fields(row);
       return actionsShown(node.state)
-        .filter((verb) => whyNot(verb, { state: node.state, processControl, mayControl }) === null)
-        .map((verb) => ({
-          id: `${verb}-${key}`,
-          label: `${actionButtons[verb].label} ${processKind(node)} ${node.id}`,
+        .filter((action) => actionDisabledReason(action, { state: node.state, processControl, mayControl }) === null)
+        .map((action) => ({
+          id: `${action}-${key}`,
+          label: `${actionButtons[action].label} ${processKind(node)} ${node.id}`,
           group: "process",
           requires: ADMINISTRATOR,
-          run: () => onAct({ node, verb }),
+          run: () => onAction({ node, action }),
         }));
     });
-  }, [nodes, processControl, mayControl, onAct]);
+  }, [nodes, processControl, mayControl, onAction]);
 }
 
-function usePlaces(): Command[] {
+function useNavigationCommands(): Command[] {
   const id = useClusterId();
   const navigate = useNavigate();
   const topics = useRowKeys("topics");
@@ -177,7 +177,7 @@ function usePlaces(): Command[] {
   const isReadOnly = useReadOnlyReason() !== null;
   const createTopic = useCreateTopicRequirement(null);
   return useMemo(() => {
-    const commands: Command[] = places.flatMap(({ items }) =>
+    const commands: Command[] = navSections.flatMap(({ items }) =>
       items.map(({ to, label, keywords, chord }) => ({
         id: to,
         label,
@@ -228,19 +228,19 @@ function usePlaces(): Command[] {
         keywords: "generate traffic, load, sample data",
         requires: trafficStore.getState().running ? undefined : trafficRequirement,
         group: "command",
-        run: () => (trafficStore.getState().running ? trafficMaker.stop() : void trafficMaker.start()),
+        run: () => (trafficStore.getState().running ? demoTraffic.stop() : void demoTraffic.start()),
       },
       { id: "pause", label: "Pause or resume live updates", group: "Space", run: () => connection.togglePause() },
     );
     for (const [key, label, change] of preferenceCommands)
       commands.push({ id: key, label, group: "command", run: () => setPreferences(change) });
     for (const cluster of clusters)
-      if (!isHere(cluster))
+      if (!isCurrentCluster(cluster))
         commands.push({
           id: `cluster-${cluster.path}`,
           label: `Switch to cluster ${cluster.name}`,
           group: "cluster",
-          run: () => location.assign(samePlace(cluster, location.pathname)),
+          run: () => location.assign(sameSectionUrl(cluster, location.pathname)),
         });
     for (const { href, label, keywords } of manuals)
       commands.push({ id: href, label, keywords, group: "manual", run: () => location.assign(href) });
@@ -268,7 +268,7 @@ function usePlaces(): Command[] {
         group: "topic",
         run: () => void navigate({ to: "/c/$id/topics/$topic", params: { id, topic } }),
       });
-    for (const topic of topics.filter((name) => !isBookkeeping(name, isInternalTopic(name)))) {
+    for (const topic of topics.filter((name) => !isServiceTopic(name, isInternalTopic(name)))) {
       for (const { action, keywords, search, operation } of topicCommands)
         commands.push({
           id: `${action} ${topic}`,

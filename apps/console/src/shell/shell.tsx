@@ -5,25 +5,25 @@ import { toast, Toaster } from "sonner";
 import { pageAccess } from "../access/page-access.ts";
 import { NotPermitted } from "../access/permitted.tsx";
 import { useDenial } from "../access/use-access.ts";
-import { NotKept } from "../features/past/not-kept.tsx";
+import { NoHistory } from "../features/past/not-kept.tsx";
 import { useClusterInfo, useLiveView } from "../live/selectors.ts";
 import { usePreference } from "../prefs/preferences.ts";
 import { ModalContent } from "../ui/modal-content.tsx";
 import { Announcer } from "./announcer.tsx";
 import { useClusterId } from "./cluster-id.ts";
 import { ConnectionBanner } from "./connection-banner.tsx";
-import { Nav, places } from "./nav.tsx";
+import { Nav, navSections } from "./nav.tsx";
 import { Page } from "./page.tsx";
 import { Palette } from "./palette.tsx";
-import { useMomentOfAddress } from "./use-moment-of-address.ts";
+import { useUrlPointInTime } from "./use-moment-of-address.ts";
 import { useShortcuts } from "./shortcuts.ts";
 import { TicketBanner } from "./ticket-banner.tsx";
 import { TopBar } from "./top-bar.tsx";
 
-const PastBand = lazy(() => import("../features/past/past-band.tsx"));
+const HistoryBanner = lazy(() => import("../features/past/past-band.tsx"));
 
 /** Pages that are unavailable in historical views, with the name of their data. */
-const unkeptPages: ReadonlyMap<string, string> = new Map([
+const liveOnlyPages: ReadonlyMap<string, string> = new Map([
   ["groups", "consumer groups"],
   ["queues", "queues"],
   ["transactions", "transactions"],
@@ -40,7 +40,7 @@ const unkeptPages: ReadonlyMap<string, string> = new Map([
 
 /** The frame around every page. It holds the subscriptions that the whole console needs: cluster, topics, groups and events. */
 export function Shell() {
-  const isPast = useMomentOfAddress() !== null;
+  const isHistorical = useUrlPointInTime() !== null;
   useLiveView("cluster");
   useLiveView("topics");
   useLiveView("groups");
@@ -50,11 +50,11 @@ export function Shell() {
   const openPalette = useCallback(() => setPaletteOpen(true), []);
   const theme = usePreference("theme");
   useShortcuts({ openPalette });
-  const unkept = useLocation({
-    select: ({ pathname }) => unkeptPages.get(pathname.split("/c/")[1]?.split("/")[1] ?? ""),
+  const liveOnlyName = useLocation({
+    select: ({ pathname }) => liveOnlyPages.get(pathname.split("/c/")[1]?.split("/")[1] ?? ""),
   });
   const mainRef = useFocusOnNavigation();
-  useRightCluster();
+  useClusterIdRedirect();
 
   return (
     <Tooltip.Provider>
@@ -72,14 +72,14 @@ export function Shell() {
         <main id="main" ref={mainRef} tabIndex={-1} className="min-w-0 flex-1 outline-none">
           <ConnectionBanner />
           <TicketBanner />
-          {isPast && (
+          {isHistorical && (
             <Suspense fallback={null}>
-              <PastBand />
+              <HistoryBanner />
             </Suspense>
           )}
           <div className="mx-auto w-full max-w-[1680px] px-3 py-4 sm:px-5">
             <Suspense fallback={null}>
-              {isPast && unkept !== undefined ? <NotKept what={unkept} /> : <PermittedPage />}
+              {isHistorical && liveOnlyName !== undefined ? <NoHistory what={liveOnlyName} /> : <PermittedPage />}
             </Suspense>
           </div>
         </main>
@@ -111,16 +111,16 @@ function PermittedPage() {
   const access = pageAccess(section, match?.params ?? {});
   const reason = useDenial(access?.requires);
   if (access === null || reason === null) return <Outlet />;
-  const place = places.flatMap(({ items }) => items).find(({ to }) => to === `/c/$id/${section}`);
+  const item = navSections.flatMap(({ items }) => items).find(({ to }) => to === `/c/$id/${section}`);
   return (
-    <Page title={place?.label ?? "No access"}>
+    <Page title={item?.label ?? "No access"}>
       <NotPermitted what={access.what} reason={reason} />
     </Page>
   );
 }
 
 /** Corrects a URL with another cluster's id, such as that of an old data directory, and notifies the user. */
-function useRightCluster(): void {
+function useClusterIdRedirect(): void {
   const id = useClusterId();
   const real = useClusterInfo()?.cluster_id;
   const navigate = useNavigate();

@@ -3,16 +3,18 @@ import { useEffect } from "react";
 import { connection } from "../live/connection.ts";
 import { usePreference } from "../prefs/preferences.ts";
 import { useClusterId } from "./cluster-id.ts";
-import { places } from "./nav.tsx";
+import { navSections } from "./nav.tsx";
 
 /** Listed on the Settings page. */
-export const shortcutList: readonly { keys: string; does: string }[] = [
-  { keys: "Ctrl K / \u2318 K", does: "Search and commands" },
-  { keys: "Space", does: "Pause or resume live updates" },
-  { keys: "/", does: "Focus the page's search field" },
-  ...places.flatMap(({ items }) => items.map(({ label, chord }) => ({ keys: `g ${chord}`, does: `Go to ${label}` }))),
-  { keys: "\u2191 \u2193 Home End", does: "Move between table rows; Enter opens a row" },
-  { keys: "Space, Shift \u2191 \u2193, Ctrl A", does: "Select topics or records" },
+export const shortcutList: readonly { keys: string; description: string }[] = [
+  { keys: "Ctrl K / \u2318 K", description: "Search and commands" },
+  { keys: "Space", description: "Pause or resume live updates" },
+  { keys: "/", description: "Focus the page's search field" },
+  ...navSections.flatMap(({ items }) =>
+    items.map(({ label, chord }) => ({ keys: `g ${chord}`, description: `Go to ${label}` })),
+  ),
+  { keys: "\u2191 \u2193 Home End", description: "Move between table rows; Enter opens a row" },
+  { keys: "Space, Shift \u2191 \u2193, Ctrl A", description: "Select topics or records" },
 ];
 
 const chordWindowMs = 1_200;
@@ -42,8 +44,8 @@ export function useShortcuts({ openPalette }: { openPalette: () => void }): void
       const now = event.timeStamp;
       if (now < chordUntil) {
         chordUntil = 0;
-        const place = places.flatMap(({ items }) => items).find(({ chord }) => chord === event.key);
-        if (place) void navigate({ to: place.to, params: { id } });
+        const item = navSections.flatMap(({ items }) => items).find(({ chord }) => chord === event.key);
+        if (item) void navigate({ to: item.to, params: { id } });
         return;
       }
       if (event.key === "g") chordUntil = now + chordWindowMs;

@@ -5,7 +5,7 @@ import { ClusterSwitch } from "../clusters/cluster-switch.tsx";
 import { ReadOnlyBadge } from "../clusters/read-only.tsx";
 import { formatAge } from "../format/time.ts";
 import { connection } from "../live/connection.ts";
-import { useMoment } from "../live/moment.ts";
+import { usePointInTime } from "../live/moment.ts";
 import { useFreshness } from "../live/selectors.ts";
 import { colourShades } from "../prefs/cluster-colours.ts";
 import { setPreferences, usePreference } from "../prefs/preferences.ts";
@@ -15,7 +15,7 @@ import { classNames } from "../ui/class-names.ts";
 import { Hint } from "../ui/hint.tsx";
 import { Options } from "../ui/options.tsx";
 import { useClusterId } from "./cluster-id.ts";
-import { clusterIcon, useClusterMark, useMarkedTab } from "./cluster-mark.ts";
+import { clusterIcon, useClusterLabel, useClusterFavicon } from "./cluster-mark.ts";
 import { TrafficChip } from "./traffic-chip.tsx";
 
 const UserMenu = lazy(() => import("../features/account/user-menu.tsx"));
@@ -63,8 +63,8 @@ function isMac(): boolean {
 
 function ClusterTag() {
   const id = useClusterId();
-  const { name, defaultName, colour } = useClusterMark();
-  useMarkedTab();
+  const { name, defaultName, colour } = useClusterLabel();
+  useClusterFavicon();
   const shade = colourShades[colour ?? "blue"].token;
   return (
     <div className="flex min-w-0 items-center gap-2.5">
@@ -100,10 +100,10 @@ function DataAge() {
     const timer = setInterval(() => setTick((tick) => tick + 1), 500);
     return () => clearInterval(timer);
   }, []);
-  const isPast = useMoment() !== null;
+  const isHistorical = usePointInTime() !== null;
   const age = connection.ageMs();
   const link = freshness === "live" && (age === null || age > connection.staleAfterMs) ? "stale" : freshness;
-  const state = isPast && link === "live" ? "past" : link;
+  const state = isHistorical && link === "live" ? "past" : link;
   const text =
     state === "connecting"
       ? "connecting"

@@ -2,7 +2,7 @@ import { Link } from "@tanstack/react-router";
 import { Square } from "lucide-react";
 import { useStore } from "zustand";
 import { formatCompact } from "../format/numbers.ts";
-import { trafficMaker, trafficStore, trafficTopic } from "../live/traffic-maker.ts";
+import { demoTraffic, trafficStore, trafficTopic } from "../live/traffic-maker.ts";
 import { Button } from "../ui/button.tsx";
 import { useClusterId } from "./cluster-id.ts";
 
@@ -24,7 +24,7 @@ export function TrafficChip() {
       <Button
         size="small"
         icon={<Square aria-hidden size={11} />}
-        onClick={() => trafficMaker.stop()}
+        onClick={() => demoTraffic.stop()}
         data-testid="traffic-stop"
       >
         Stop traffic

@@ -2,7 +2,7 @@ import type { ButtonHTMLAttributes, MouseEvent, ReactNode } from "react";
 import { type Requirement } from "../access/permission.ts";
 import { useDenial } from "../access/use-access.ts";
 import { useReadOnlyReason } from "../clusters/read-only.tsx";
-import { usePastReason } from "../live/moment.ts";
+import { useHistoricalReason } from "../live/moment.ts";
 import { classNames } from "./class-names.ts";
 import { Hint } from "./hint.tsx";
 
@@ -22,7 +22,7 @@ export interface ButtonProps extends Omit<ButtonHTMLAttributes<HTMLButtonElement
   /** Why the button cannot be used now. It stays reachable by keyboard so that the reason can be read. */
   disabledReason?: string | null | undefined;
   /** The button changes the cluster or opens a dialog that does. Disabled in historical views and read-only mode. */
-  act?: boolean;
+  mutates?: boolean;
   /** The permissions that the action needs. Without them, the button is disabled and names the missing one. */
   requires?: Requirement | undefined;
   "data-testid"?: string | undefined;
@@ -39,17 +39,17 @@ export function Button({
   size = "normal",
   icon,
   disabledReason: ownReason,
-  act = false,
+  mutates = false,
   requires,
   children,
   className,
   onClick,
   ...rest
 }: ButtonProps) {
-  const pastReason = usePastReason();
+  const historicalReason = useHistoricalReason();
   const readOnlyReason = useReadOnlyReason();
   const denial = useDenial(requires);
-  const disabledReason = (act ? (readOnlyReason ?? pastReason) : null) ?? denial ?? ownReason;
+  const disabledReason = (mutates ? (readOnlyReason ?? historicalReason) : null) ?? denial ?? ownReason;
   const disabled = disabledReason !== undefined && disabledReason !== null && disabledReason !== "";
   const button = (
     <button

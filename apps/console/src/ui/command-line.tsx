@@ -52,16 +52,16 @@ export function CopyButton({
     setTimeout(() => setOutcome(null), 1_500);
   };
   const Icon = outcome === null ? Copy : outcome === "copied" ? Check : X;
-  const words = outcome === null ? label : outcome === "copied" ? "Copied" : "Copy failed";
+  const description = outcome === null ? label : outcome === "copied" ? "Copied" : "Copy failed";
   return isLabelShown ? (
     <Button size="small" icon={<Icon aria-hidden size={13} />} onClick={() => void copy()} data-testid={testId}>
-      {words}
+      {description}
     </Button>
   ) : (
     <Button
       tone="ghost"
       size="small"
-      aria-label={words}
+      aria-label={description}
       icon={<Icon aria-hidden size={14} />}
       onClick={() => void copy()}
       data-testid={testId}

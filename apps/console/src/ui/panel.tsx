@@ -39,7 +39,7 @@ export function Panel({
 }
 
 /** A label and its value, one of a few in a row. */
-export function Fact({
+export function Stat({
   label,
   children,
   testId,

@@ -1,5 +1,5 @@
-import { leadingSetting, settingFault, settingValue } from "../format/setting-labels.ts";
-import type { TopicFacts } from "../format/setting-labels.ts";
+import { commonSetting, settingError, settingValue } from "../format/setting-labels.ts";
+import type { TopicContext } from "../format/setting-labels.ts";
 import { readableSetting } from "../format/settings.ts";
 import { Field } from "./field.tsx";
 import { Options } from "./options.tsx";
@@ -18,21 +18,21 @@ export function SettingInput({
   type: string;
   value: string;
   /** Needed to describe the value's effect. */
-  topic?: TopicFacts | undefined;
+  topic?: TopicContext | undefined;
   onChange: (value: string) => void;
   testId: string;
 }) {
-  const leading = leadingSetting(name);
+  const common = commonSetting(name);
   const kafka = settingValue(name, value);
-  const choices = leading?.choices ?? (type.toLowerCase() === "boolean" ? booleans : undefined);
-  const words =
-    leading && topic && kafka !== "" && settingFault(name, value) === null ? leading.words(kafka, topic) : "";
-  const help = words || readableSetting(name, kafka) || (leading?.example ?? undefined);
+  const choices = common?.choices ?? (type.toLowerCase() === "boolean" ? booleans : undefined);
+  const description =
+    common && topic && kafka !== "" && settingError(name, value) === null ? common.describe(kafka, topic) : "";
+  const help = description || readableSetting(name, kafka) || (common?.example ?? undefined);
   return (
     <Field
-      label={leading?.label ?? `Value (${type})`}
+      label={common?.label ?? `Value (${type})`}
       help={help}
-      error={value === "" ? null : settingFault(name, value)}
+      error={value === "" ? null : settingError(name, value)}
     >
       {(aria) =>
         choices ? (
@@ -55,7 +55,7 @@ export function SettingInput({
             autoComplete="off"
             value={value}
             onChange={(event) => onChange(event.target.value)}
-            placeholder={leading?.example}
+            placeholder={common?.example}
             data-testid={testId}
           />
         )

@@ -1,7 +1,7 @@
 import { CommandLine } from "./command-line.tsx";
 
 /** A dialog's equivalent curl command and, if there is one, its Kafka CLI command. */
-export function ShellLines({
+export function ShellCommands({
   curl,
   kafka,
   testId = "curl",

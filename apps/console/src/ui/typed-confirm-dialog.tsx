@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { useState } from "react";
 import { FormDialog } from "./dialog.tsx";
 import { InputField } from "./field.tsx";
-import { ShellLines } from "./shell-lines.tsx";
+import { ShellCommands } from "./shell-lines.tsx";
 
 interface TypedConfirmDialogProps {
   /** The name that the user must type; `noun` is its kind, such as "topic". */
@@ -14,7 +14,7 @@ interface TypedConfirmDialogProps {
   confirm: string;
   /** Disables the confirm button with this reason, regardless of the input. */
   blocked?: string | null;
-  act: { readonly isPending: boolean; mutate: () => void };
+  mutation: { readonly isPending: boolean; mutate: () => void };
   /** The equivalent curl command. */
   command: string;
   /** The equivalent Kafka CLI command. */
@@ -29,11 +29,27 @@ interface TypedConfirmDialogProps {
 
 /** Confirms an irreversible action: the user must type the resource's name. */
 export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
-  const { name, noun, title, description, confirm, blocked = null, act, command, testId, children, onClose } = props;
+  const {
+    name,
+    noun,
+    title,
+    description,
+    confirm,
+    blocked = null,
+    mutation,
+    command,
+    testId,
+    children,
+    onClose,
+  } = props;
   const [typed, setTyped] = useState("");
   const reason =
     blocked ??
-    (typed !== name ? `Type the name of the ${noun} first.` : act.isPending ? "The request is in progress." : null);
+    (typed !== name
+      ? `Type the name of the ${noun} first.`
+      : mutation.isPending
+        ? "The request is in progress."
+        : null);
   return (
     <FormDialog
       onClose={onClose}
@@ -42,7 +58,7 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
       testId={`${testId}-dialog`}
       formId={`${testId}-form`}
       submit={{ children: confirm, tone: "danger", disabledReason: reason, "data-testid": `${testId}-confirm` }}
-      onSubmit={() => act.mutate()}
+      onSubmit={() => mutation.mutate()}
     >
       {children}
       <InputField
@@ -54,7 +70,7 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
         onChange={(event) => setTyped(event.target.value)}
         data-testid={`${testId}-typed`}
       />
-      <ShellLines curl={command} kafka={props.kafka} />
+      <ShellCommands curl={command} kafka={props.kafka} />
     </FormDialog>
   );
 }

@@ -1,15 +1,15 @@
 import { useEffect, useState } from "react";
 
 /** True once `condition` has held for `afterMs`, so that transient states do not flash. */
-export function useLasting(condition: boolean, afterMs: number): boolean {
-  const [lasting, setLasting] = useState(false);
+export function useDelayedFlag(condition: boolean, afterMs: number): boolean {
+  const [hasElapsed, setElapsed] = useState(false);
   useEffect(() => {
     if (!condition) {
-      setLasting(false);
+      setElapsed(false);
       return undefined;
     }
-    const timer = setTimeout(() => setLasting(true), afterMs);
+    const timer = setTimeout(() => setElapsed(true), afterMs);
     return () => clearTimeout(timer);
   }, [condition, afterMs]);
-  return condition && lasting;
+  return condition && hasElapsed;
 }

@@ -1,8 +1,8 @@
 import type { RefObject } from "react";
 import { useLayoutEffect, useRef } from "react";
 
-interface Place {
-  readonly lane: string | undefined;
+interface Position {
+  readonly row: string | undefined;
   readonly left: number;
   readonly top: number;
 }
@@ -14,23 +14,23 @@ const slideMs = 700;
  * the user prefers reduced motion. No element between the box and them may be positioned.
  */
 export function useSliding(box: RefObject<HTMLElement | null>, content: unknown): void {
-  const places = useRef<ReadonlyMap<string, Place>>(new Map());
+  const positions = useRef<ReadonlyMap<string, Position>>(new Map());
   useLayoutEffect(() => {
     const elements = [...(box.current?.querySelectorAll<HTMLElement>("[data-slides]") ?? [])];
-    const before = places.current;
+    const before = positions.current;
     // Measure all elements before animating any.
     const now = new Map(
-      elements.map((element): [string, Place] => [
+      elements.map((element): [string, Position] => [
         element.dataset["slides"] ?? "",
-        { lane: element.dataset["lane"], left: element.offsetLeft, top: element.offsetTop },
+        { row: element.dataset["lane"], left: element.offsetLeft, top: element.offsetTop },
       ]),
     );
-    places.current = now;
+    positions.current = now;
     if (matchMedia("(prefers-reduced-motion: reduce)").matches) return;
     for (const element of elements) {
       const key = element.dataset["slides"] ?? "";
       const [from, to] = [before.get(key), now.get(key)];
-      if (from === undefined || to === undefined || from.lane === to.lane) continue;
+      if (from === undefined || to === undefined || from.row === to.row) continue;
       const offset = `translate(${from.left - to.left}px, ${from.top - to.top}px)`;
       element.animate(
         [

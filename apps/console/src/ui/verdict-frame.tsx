@@ -3,7 +3,7 @@ import { CircleCheck, CircleDashed, CircleX, LoaderCircle, TriangleAlert } from 
 import type { ReactNode } from "react";
 import { classNames } from "./class-names.ts";
 
-const looks: Record<VerdictLevel | "unknown", { icon: typeof CircleCheck; text: string; edge: string; word: string }> =
+const styles: Record<VerdictLevel | "unknown", { icon: typeof CircleCheck; text: string; edge: string; word: string }> =
   {
     ok: { icon: CircleCheck, text: "text-good", edge: "border-l-g-green", word: "Healthy" },
     unknown: { icon: CircleDashed, text: "text-ink-3", edge: "", word: "Unknown" },
@@ -12,7 +12,7 @@ const looks: Record<VerdictLevel | "unknown", { icon: typeof CircleCheck; text: 
   };
 
 /** A health status with its severity as icon, colour and screen reader text, and its details below. */
-export function VerdictFrame({
+export function HealthFrame({
   label,
   level,
   text,
@@ -25,7 +25,7 @@ export function VerdictFrame({
   testId: string;
   children?: ReactNode;
 }) {
-  const { icon: Icon, text: colour, edge, word } = looks[level];
+  const { icon: Icon, text: colour, edge, word } = styles[level];
   return (
     <section
       aria-label={label}
@@ -46,7 +46,7 @@ export function VerdictFrame({
 }
 
 /** Shown while the health status loads. */
-export function VerdictPending({ children }: { children: ReactNode }) {
+export function HealthPending({ children }: { children: ReactNode }) {
   return (
     <section className="panel flex items-center gap-3 border-l-4 px-4 py-4 text-ink-3">
       <LoaderCircle aria-hidden size={20} className="motion-safe:animate-spin" />

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { cursorOf, parseStart, startText } from "../features/topic/messages/start-choice.ts";
-import { oneOf, parseSearch, parseSorting, stringifySearch, stringifySorting, wholeNumber } from "./search.ts";
+import { oneOf, parseSearch, parseSorting, stringifySearch, stringifySorting, parseInteger } from "./search.ts";
 
 test("view state round-trips through the URL", () => {
   const state = { q: "or ders&=", sort: "-size", internal: "1" };
@@ -22,11 +22,11 @@ test("a sort order is a signed column name, and unknown columns are ignored", ()
 
 test("invalid values fall back to defaults", () => {
   expect(oneOf("nonsense", ["partitions", "messages"])).toBe("partitions");
-  expect(wholeNumber("12", { min: 0, max: 20 })).toBe(12);
+  expect(parseInteger("12", { min: 0, max: 20 })).toBe(12);
   expect([
-    wholeNumber("-1", { min: 0, max: 20 }),
-    wholeNumber("1e3", { min: 0, max: 2000 }),
-    wholeNumber("21", { min: 0, max: 20 }),
+    parseInteger("-1", { min: 0, max: 20 }),
+    parseInteger("1e3", { min: 0, max: 2000 }),
+    parseInteger("21", { min: 0, max: 20 }),
   ]).toEqual([null, null, null]);
 });
 

@@ -10,7 +10,7 @@ export function parseSearch(text: string): Search {
 }
 
 /** Keeps only non-empty strings. */
-export function textsOf(values: Readonly<Record<string, unknown>>): Search {
+export function nonEmptyStrings(values: Readonly<Record<string, unknown>>): Search {
   return Object.fromEntries(
     Object.entries(values).filter(
       (entry): entry is [string, string] => typeof entry[1] === "string" && entry[1] !== "",
@@ -53,7 +53,7 @@ export function oneOf<const T extends string>(text: string | undefined, allowed:
 }
 
 /** Null unless the text is an integer within the bounds. */
-export function wholeNumber(text: string | undefined, bounds: { min: number; max: number }): number | null {
+export function parseInteger(text: string | undefined, bounds: { min: number; max: number }): number | null {
   if (text === undefined || !/^\d{1,16}$/.test(text)) return null;
   const value = Number(text);
   return value >= bounds.min && value <= bounds.max ? value : null;

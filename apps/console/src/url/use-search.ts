@@ -1,6 +1,6 @@
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useCallback } from "react";
-import { textsOf, type Search } from "./search.ts";
+import { nonEmptyStrings, type Search } from "./search.ts";
 
 /**
  * The page's query parameters and a function that updates them; undefined removes one. An update replaces the history
@@ -18,7 +18,7 @@ export function useViewState(): [
         to: ".",
         replace: options?.push !== true,
         resetScroll: false,
-        search: (before) => textsOf({ ...before, ...changed }),
+        search: (before) => nonEmptyStrings({ ...before, ...changed }),
       });
     },
     [navigate],

@@ -3,7 +3,7 @@ import { changeSession, refreshSession } from "../../access/session.ts";
 import { connection } from "../../live/connection.ts";
 import { liveHttp } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -13,8 +13,8 @@ import { PASSWORD_RULE, passwordError } from "./password.ts";
 export function ChangePasswordDialog({ name, onClose }: { name: string; onClose: () => void }) {
   const [form, setForm] = useState({ current: "", password: "", repeated: "" });
   const json = { current_password: form.current, password: form.password };
-  const change = useAct({
-    act: () => changeSession(() => liveHttp.text("PUT", "/session/password", { json })),
+  const change = useDialogMutation({
+    request: () => changeSession(() => liveHttp.text("PUT", "/session/password", { json })),
     done: () => "Password changed",
     onDone: () => {
       onClose();

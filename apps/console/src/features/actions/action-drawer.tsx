@@ -8,16 +8,16 @@ import { curl } from "../../rest/curl.ts";
 import { kafkaCreateTopic } from "../../rest/kafka-tools.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Drawer } from "../../ui/dialog.tsx";
-import { ShellLines } from "../../ui/shell-lines.tsx";
-import { actionTitle, asItWas, canPutBack } from "./action-labels.ts";
+import { ShellCommands } from "../../ui/shell-lines.tsx";
+import { actionTitle, recreateTopicBody, canRevert } from "./action-labels.ts";
 
-const recreatable = 3; // more commands would fill the drawer
+const recreateCommandsMax = 3; // more commands would fill the drawer
 
 /** Details of an audit log entry: principal, source, old and new values, and how to revert it. */
 export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: () => void }) {
   const zone = usePreference("zone");
   const id = useClusterId();
-  const facts = [
+  const details = [
     ["Time", formatDateTime(action.time_ms, zone)],
     ["Principal", action.principal],
     ["Source", [action.address ?? "internal", `via ${via(action.via)}`].join(", ")],
@@ -26,7 +26,7 @@ export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: 
   return (
     <Drawer onClose={onClose} title={actionTitle(action)} testId="action-drawer">
       <dl className="grid grid-cols-[6rem_1fr] gap-x-3 gap-y-1.5 text-sm">
-        {facts.map(([label, text]) => (
+        {details.map(([label, text]) => (
           <div key={label} className="contents">
             <dt className="text-ink-3">{label}</dt>
             <dd className="break-words">{text}</dd>
@@ -46,7 +46,7 @@ export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: 
                 <ins className="no-underline">{change.after ?? "none"}</ins>
               </p>
             </div>
-            {canPutBack(action.action, change) && (
+            {canRevert(action.action, change) && (
               <Link
                 to="/c/$id/topics/$topic"
                 params={{ id, topic: change.name }}
@@ -61,23 +61,23 @@ export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: 
         ))}
       </ul>
       {action.more > 0 && <p className="mt-2 text-sm text-ink-3">and {formatInteger(action.more)} more changes</p>}
-      {action.action === "delete-topics" && <AgainLines action={action} />}
+      {action.action === "delete-topics" && <RecreateCommands action={action} />}
     </Drawer>
   );
 }
 
-function AgainLines({ action }: { action: ActionRow }) {
+function RecreateCommands({ action }: { action: ActionRow }) {
   const servers = useBootstrapServers();
-  const topics = [...new Set(action.changes.map(({ name }) => name))].slice(0, recreatable);
+  const topics = [...new Set(action.changes.map(({ name }) => name))].slice(0, recreateCommandsMax);
   return topics.map((topic) => {
-    const body = asItWas(action.changes, topic);
+    const body = recreateTopicBody(action.changes, topic);
     return (
       body && (
         <section key={topic} className="mt-5">
           <h3 className="mb-2 text-sm font-medium">
             Recreate {topic} with the same configuration (records are not restored)
           </h3>
-          <ShellLines
+          <ShellCommands
             curl={curl({ method: "PUT", path: `/topics/${topic}`, json: body })}
             kafka={kafkaCreateTopic(servers, topic, body)}
           />

@@ -35,10 +35,10 @@ export function actionTitle({ action }: Pick<ActionRow, "action">): string {
 }
 
 /** One-line summary of an audit log entry: its resources, and the old and new value of a single change. */
-export function actionSentence({ action, changes, more }: Pick<ActionRow, "action" | "changes" | "more">): string {
+export function actionSummary({ action, changes, more }: Pick<ActionRow, "action" | "changes" | "more">): string {
   const [first] = changes;
   if (!first) return "";
-  const names = [...new Set(changes.map(thingOf))];
+  const names = [...new Set(changes.map(resourceName))];
   const others = names.length - 1;
   if (action === "delete-records" && others === 0) {
     const sum = changes.reduce((total, { before, after }) => total + (Number(after) - Number(before) || 0), 0);
@@ -52,25 +52,25 @@ export function actionSentence({ action, changes, more }: Pick<ActionRow, "actio
   }
   if (action === "http-request") return first.name;
   if ((action === "alter-sql" || action === "alter-connectors") && first.field === "state")
-    return `${thingOf(first)} ${first.after}${others === 0 ? "" : ` and ${formatInteger(others + more)} more`}`;
-  if (changes.length === 1 && more === 0) return `${thingOf(first)}: ${changeSentence(first)}`;
-  if (others === 0) return `${thingOf(first)}: ${changes.map(({ field }) => field).join(", ")}`;
+    return `${resourceName(first)} ${first.after}${others === 0 ? "" : ` and ${formatInteger(others + more)} more`}`;
+  if (changes.length === 1 && more === 0) return `${resourceName(first)}: ${changeSummary(first)}`;
+  if (others === 0) return `${resourceName(first)}: ${changes.map(({ field }) => field).join(", ")}`;
   const shown = names.slice(0, 3).join(", ");
   return others < 3 && more === 0 ? shown : `${shown} and ${formatInteger(names.length - 3 + more)} more`;
 }
 
 /** `retention.ms 604800000 → 60000`. */
-export function changeSentence({ field, before, after }: ActionChangeRow): string {
+export function changeSummary({ field, before, after }: ActionChangeRow): string {
   return `${field} ${before ?? "(none)"} \u2192 ${after ?? "(none)"}`;
 }
 
-function thingOf({ of, name }: ActionChangeRow): string {
+function resourceName({ of, name }: ActionChangeRow): string {
   if (of === "cluster") return "all brokers";
   return of === "topic" ? name : `${of} ${name}`;
 }
 
 /** Shortens a known browser's user agent to its name and major version. */
-export function softwareInShort(software: string | null): string {
+export function shortSoftwareName(software: string | null): string {
   if (software === null) return "";
   if (!software.startsWith("Mozilla/")) return software;
   for (const [mark, name] of browsers) {
@@ -90,22 +90,24 @@ const browsers = [
 ] as const;
 
 /** Whether the change is to a topic config whose previous value was recorded in full. */
-export function canPutBack(action: string, { of, is_cut: isCut }: ActionChangeRow): boolean {
-  return action === "alter-configs" && of === "topic" && !isCut;
+export function canRevert(action: string, { of, is_cut: isTruncated }: ActionChangeRow): boolean {
+  return action === "alter-configs" && of === "topic" && !isTruncated;
 }
 
 /** The request body that recreates a deleted topic with the same configuration; null if the entry is incomplete. */
-export function asItWas(
+export function recreateTopicBody(
   changes: readonly ActionChangeRow[],
   topic: string,
 ): { partitions: number; replication: number; config: Record<string, string> } | null {
-  const was = new Map(
+  const changesByField = new Map(
     changes.filter((change) => change.of === "topic" && change.name === topic).map((one) => [one.field, one]),
   );
-  const partitions = Number(was.get("partitions")?.before);
-  const replication = Number(was.get("replication factor")?.before);
+  const partitions = Number(changesByField.get("partitions")?.before);
+  const replication = Number(changesByField.get("replication factor")?.before);
   if (!(partitions > 0) || !(replication > 0)) return null;
-  const settings = [...was.values()].filter(({ field }) => field !== "partitions" && field !== "replication factor");
+  const settings = [...changesByField.values()].filter(
+    ({ field }) => field !== "partitions" && field !== "replication factor",
+  );
   if (settings.some((one) => one.is_cut)) return null;
   return { partitions, replication, config: Object.fromEntries(settings.map((one) => [one.field, one.before ?? ""])) };
 }

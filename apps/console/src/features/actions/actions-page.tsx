@@ -17,9 +17,9 @@ import { Panel } from "../../ui/panel.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { ActionDrawer } from "./action-drawer.tsx";
-import { actionSentence, actionTitle, actionLabels, softwareInShort } from "./action-labels.ts";
+import { actionSummary, actionTitle, actionLabels, shortSoftwareName } from "./action-labels.ts";
 
-const readAgainMs = 3_000;
+const refetchMs = 3_000;
 
 /** The audit log page, newest entry first. */
 export function ActionsPage() {
@@ -27,14 +27,14 @@ export function ActionsPage() {
   const log = useQuery({
     queryKey: ["actions"],
     queryFn: () => http.actions(),
-    refetchInterval: readAgainMs,
+    refetchInterval: refetchMs,
     staleTime: 0,
   });
   const all = useMemo(() => log.data?.data ?? [], [log.data]);
   const name = useDeferredValue(search["name"] ?? "");
   const by = useDeferredValue(search["by"] ?? "");
   const type = search["action"] ?? "";
-  const shown = useMemo(() => all.filter((row) => passes(row, { type, name, by })), [all, type, name, by]);
+  const shown = useMemo(() => all.filter((row) => matchesFilter(row, { type, name, by })), [all, type, name, by]);
   const rows = useMemo(() => new Map(shown.map((row) => [String(row.id), row])), [shown]);
   const isRestricted = useIsRestricted();
   const open = all.find((row) => String(row.id) === search["entry"]);
@@ -121,7 +121,7 @@ function titleOf(
   return isRestricted ? "No changes to resources that you can access" : "No changes recorded yet";
 }
 
-function passes(row: ActionRow, { type, name, by }: { type: string; name: string; by: string }): boolean {
+function matchesFilter(row: ActionRow, { type, name, by }: { type: string; name: string; by: string }): boolean {
   const who = [row.principal, row.via, row.address ?? "", row.software ?? ""].join(" ").toLowerCase();
   return (
     (type === "" || row.action === type) &&
@@ -142,7 +142,7 @@ const columns: readonly Column<ActionRow>[] = [
     header: "Change",
     min: 140,
     grow: 3,
-    cell: (row) => <span title={actionSentence(row)}>{actionSentence(row)}</span>,
+    cell: (row) => <span title={actionSummary(row)}>{actionSummary(row)}</span>,
   },
   {
     id: "by",
@@ -160,6 +160,6 @@ const columns: readonly Column<ActionRow>[] = [
     min: 110,
     grow: 1,
     priority: 5,
-    cell: (row) => <span title={row.software ?? ""}>{softwareInShort(row.software)}</span>,
+    cell: (row) => <span title={row.software ?? ""}>{shortSoftwareName(row.software)}</span>,
   },
 ];

@@ -15,14 +15,14 @@ import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { NodeCard } from "./node-card.tsx";
 import { ProcessDialog } from "./process-dialog.tsx";
-import type { ProcessAct } from "./process-dialog.tsx";
+import type { ProcessRequest } from "./process-dialog.tsx";
 
 /** The Brokers page: state, load and process controls of every node. */
 export function BrokersPage() {
   const keys = useRowKeys("cluster");
   const info = useClusterInfo();
   const { broker } = useParams({ strict: false });
-  const [act, setAct] = useState<ProcessAct | null>(null);
+  const [request, setRequest] = useState<ProcessRequest | null>(null);
   const brokers = useBrokerIds();
   const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
   const controllers = keys.filter((key) => !brokers.includes(key)).toSorted((a, b) => Number(a) - Number(b));
@@ -54,18 +54,18 @@ export function BrokersPage() {
         </Panel>
       ) : (
         <>
-          <NodeList label="Brokers" nodes={brokers} focus={broker} onAct={setAct} />
+          <NodeList label="Brokers" nodes={brokers} focus={broker} onAction={setRequest} />
           {controllers.length > 0 && (
             <section aria-labelledby="controllers">
               <h2 id="controllers" className="mb-2 text-base font-semibold">
                 Controllers
               </h2>
-              <NodeList label="Controllers" nodes={controllers} focus={broker} onAct={setAct} />
+              <NodeList label="Controllers" nodes={controllers} focus={broker} onAction={setRequest} />
             </section>
           )}
         </>
       )}
-      {act && <ProcessDialog act={act} onClose={() => setAct(null)} />}
+      {request && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
     </Page>
   );
 }
@@ -96,18 +96,18 @@ function NodeList({
   label,
   nodes,
   focus,
-  onAct,
+  onAction,
 }: {
   label: string;
   nodes: readonly string[];
   focus: string | undefined;
-  onAct: (act: ProcessAct) => void;
+  onAction: (request: ProcessRequest) => void;
 }) {
   return (
     <ul aria-label={label} className="grid gap-3 2xl:grid-cols-2">
       {nodes.map((key) => (
         <li key={key}>
-          <NodeCard nodeKey={key} focused={focus === key} onAct={onAct} />
+          <NodeCard nodeKey={key} focused={focus === key} onAction={onAction} />
         </li>
       ))}
     </ul>

@@ -43,7 +43,7 @@ export function MovesTable({ moves, below }: { moves: readonly LeaderMove[]; bel
  * Why acks=all writes would fail. If the ISR cannot shrink, it still meets min ISR, but the leader waits for the failed
  * replica until the write times out.
  */
-function writesLost(loss: PartitionLoss, move: LeaderMove | null): string {
+function writeFailureReason(loss: PartitionLoss, move: LeaderMove | null): string {
   if (move !== null && move.to < 0) return "fails: no leader";
   const members = loss.isr.length;
   return members < loss.min_insync_replicas
@@ -91,7 +91,7 @@ const columns: readonly Column<Change>[] = [
     priority: 1,
     cell: ({ loss, move }) =>
       loss ? (
-        <span className="text-bad">{writesLost(loss, move)}</span>
+        <span className="text-bad">{writeFailureReason(loss, move)}</span>
       ) : move !== null && move.to < 0 ? (
         <span className="text-bad">fails: no leader</span>
       ) : (

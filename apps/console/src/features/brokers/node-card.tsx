@@ -8,7 +8,7 @@ import { useDenial } from "../../access/use-access.ts";
 import { formatByteRate, formatBytes, formatInteger, formatRate, plural, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration } from "../../format/time.ts";
 import { useNodeAge, useRow } from "../../live/selectors.ts";
-import { useMoment } from "../../live/moment.ts";
+import { usePointInTime } from "../../live/moment.ts";
 import { serverNow } from "../../live/clock.ts";
 import { NodeStateBadge } from "../../nodes/node-state.tsx";
 import { RateSparkline } from "../../nodes/rate-sparkline.tsx";
@@ -16,21 +16,21 @@ import type { NodeSeries } from "../../live/sampler.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { ChangedMark } from "../../ui/table/changed-mark.tsx";
 import { classNames } from "../../ui/class-names.ts";
-import { Fact } from "../../ui/panel.tsx";
+import { Stat } from "../../ui/panel.tsx";
 import { Tag } from "../../ui/status.tsx";
 import { NodeControls } from "./node-controls.tsx";
-import type { ProcessAct } from "./process-dialog.tsx";
+import type { ProcessRequest } from "./process-dialog.tsx";
 import { WritePath } from "./write-path.tsx";
 
 /** One node's state, roles, partitions, rates and process controls. */
 export const NodeCard = memo(function NodeCard({
   nodeKey,
   focused,
-  onAct,
+  onAction,
 }: {
   nodeKey: string;
   focused: boolean;
-  onAct: (act: ProcessAct) => void;
+  onAction: (request: ProcessRequest) => void;
 }) {
   const id = useClusterId();
   const row = useRow("cluster", nodeKey);
@@ -44,7 +44,7 @@ export const NodeCard = memo(function NodeCard({
   const name = `${isBroker ? "broker" : "controller"}-${node.id}`;
   const gone = node.state === "down" || node.state === "stopped";
   const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
-  const isPast = useMoment() !== null;
+  const isHistorical = usePointInTime() !== null;
   return (
     <article
       ref={ref}
@@ -83,16 +83,21 @@ export const NodeCard = memo(function NodeCard({
             Drain broker
           </Link>
         )}
-        <NodeControls node={node} name={name} onAct={onAct} {...(node.replicas > 0 ? {} : { className: "ml-auto" })} />
+        <NodeControls
+          node={node}
+          name={name}
+          onAction={onAction}
+          {...(node.replicas > 0 ? {} : { className: "ml-auto" })}
+        />
       </header>
       <div className="rounded-b-lg bg-surface px-4 pt-3 pb-2.5">
         {isBroker && (
           <>
             <dl className="grid grid-cols-2 gap-x-4 gap-y-3 sm:grid-cols-3 lg:grid-cols-6">
-              <BrokerFacts node={node} name={name} />
-              <Fact label="Uptime" testId={`${name}-uptime`}>
+              <BrokerStats node={node} name={name} />
+              <Stat label="Uptime" testId={`${name}-uptime`}>
                 {node.up_since === null || gone ? unknown : formatDuration(serverNow() - node.up_since)}
-              </Fact>
+              </Stat>
             </dl>
             <div className="mt-3 grid grid-cols-2 gap-x-4 gap-y-2 border-t border-line pt-2.5 lg:grid-cols-4">
               <Rate
@@ -135,13 +140,13 @@ export const NodeCard = memo(function NodeCard({
             isBroker && "mt-2.5 border-t border-line pt-2",
           )}
         >
-          {!isPast && (
+          {!isHistorical && (
             <>
               {seesCluster && (
                 <span data-testid={`${name}-pid`}>{node.pid === null || gone ? "no process" : `pid ${node.pid}`}</span>
               )}
               <span data-testid={`${name}-heard`}>
-                <Heard node={node.id} />
+                <LastSeen node={node.id} />
               </span>
             </>
           )}
@@ -187,30 +192,30 @@ function edgeOf(state: NodeFields["state"]): string {
   }
 }
 
-function BrokerFacts({ node, name }: { node: NodeFields; name: string }) {
+function BrokerStats({ node, name }: { node: NodeFields; name: string }) {
   return (
     <>
-      <Fact label="Broker epoch" testId={`${name}-epoch`} hint="Metadata log offset of the broker's registration">
+      <Stat label="Broker epoch" testId={`${name}-epoch`} hint="Metadata log offset of the broker's registration">
         {node.epoch < 0 ? unknown : formatInteger(node.epoch)}
-      </Fact>
-      <Fact label="Leaders" testId={`${name}-leaders`}>
+      </Stat>
+      <Stat label="Leaders" testId={`${name}-leaders`}>
         {formatInteger(node.leaders)}
-      </Fact>
-      <Fact label="Replicas" testId={`${name}-replicas`}>
+      </Stat>
+      <Stat label="Replicas" testId={`${name}-replicas`}>
         {formatInteger(node.replicas)}
-      </Fact>
-      <Fact
+      </Stat>
+      <Stat
         label="Under-replicated"
         testId={`${name}-urp`}
         hint="Under-replicated partitions that have a replica on this broker"
       >
         <span className={node.urp > 0 ? "text-warn" : ""}>{formatInteger(node.urp)}</span>
-      </Fact>
-      <Fact label="Disk used, free" testId={`${name}-disk`}>
+      </Stat>
+      <Stat label="Disk used, free" testId={`${name}-disk`}>
         {node.disk_used === null
           ? unknown
           : `${formatBytes(node.disk_used)}${node.disk_free === null ? "" : `, ${formatBytes(node.disk_free)}`}`}
-      </Fact>
+      </Stat>
     </>
   );
 }
@@ -248,7 +253,7 @@ function Since({ since }: { since: number | null }) {
 }
 
 /** Time since the gateway's last contact with the node. */
-function Heard({ node }: { node: number }) {
+function LastSeen({ node }: { node: number }) {
   const age = useNodeAge(node);
   return age === null ? (
     <>not seen yet</>

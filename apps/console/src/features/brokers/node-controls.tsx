@@ -5,20 +5,20 @@ import { useClusterInfo } from "../../live/selectors.ts";
 import { processKind } from "../../rest/processes.ts";
 import { Button } from "../../ui/button.tsx";
 import { classNames } from "../../ui/class-names.ts";
-import type { ProcessAct } from "./process-dialog.tsx";
-import { actionButtons, primaryActions, actionsShown, whyNot } from "./process-actions.ts";
+import type { ProcessRequest } from "./process-dialog.tsx";
+import { actionButtons, primaryActions, actionsShown, actionDisabledReason } from "./process-actions.ts";
 
 /** Process control buttons. Each opens the preflight dialog. Test ids are `NAME-ACTION`. */
 export function NodeControls({
   node,
   name,
-  onAct,
+  onAction,
   className,
   isCompact = false,
 }: {
   node: NodeFields;
   name: string;
-  onAct: (act: ProcessAct) => void;
+  onAction: (request: ProcessRequest) => void;
   className?: string;
   /** Shows only the primary actions, as icons. */
   isCompact?: boolean;
@@ -28,20 +28,20 @@ export function NodeControls({
   const noun = processKind(node);
   return (
     <div className={classNames("flex flex-wrap", isCompact ? "gap-1" : "gap-1.5", className)}>
-      {(isCompact ? primaryActions(node.state) : actionsShown(node.state)).map((verb) => {
-        const { label, icon: Icon } = actionButtons[verb];
+      {(isCompact ? primaryActions(node.state) : actionsShown(node.state)).map((action) => {
+        const { label, icon: Icon } = actionButtons[action];
         return (
           <Button
-            key={verb}
+            key={action}
             size="small"
-            act
+            mutates
             requires={ADMINISTRATOR}
-            data-testid={`${name}-${verb}`}
+            data-testid={`${name}-${action}`}
             aria-label={`${label} ${noun} ${node.id}`}
             title={isCompact ? label : undefined}
-            icon={<Icon aria-hidden size={13} className={verb === "kill" ? "text-bad" : ""} />}
-            disabledReason={whyNot(verb, { state: node.state, processControl, mayControl })}
-            onClick={() => onAct({ node, verb })}
+            icon={<Icon aria-hidden size={13} className={action === "kill" ? "text-bad" : ""} />}
+            disabledReason={actionDisabledReason(action, { state: node.state, processControl, mayControl })}
+            onClick={() => onAction({ node, action })}
           >
             {isCompact ? undefined : label}
           </Button>

@@ -3,11 +3,11 @@ import type { LucideIcon } from "lucide-react";
 import { CirclePower, Link2, Play, RotateCcw, Skull, Snowflake, Unplug } from "lucide-react";
 
 export interface ActionButton {
-  readonly verb: ProcessAction;
+  readonly action: ProcessAction;
   readonly label: string;
   readonly icon: LucideIcon;
   /** The effect on the process, shown in the dialog. */
-  readonly does: string;
+  readonly description: string;
   /** The result, shown in the toast. */
   readonly done: string;
   readonly danger?: boolean;
@@ -15,53 +15,53 @@ export interface ActionButton {
 
 export const actionButtons: Record<ProcessAction, ActionButton> = {
   stop: {
-    verb: "stop",
+    action: "stop",
     label: "Stop",
     icon: CirclePower,
-    does: "SIGTERM: controlled shutdown. The node transfers partition leadership, then exits.",
+    description: "SIGTERM: controlled shutdown. The node transfers partition leadership, then exits.",
     done: "is stopping",
   },
   kill: {
-    verb: "kill",
+    action: "kill",
     label: "Kill",
     icon: Skull,
-    does: "SIGKILL: the process exits immediately, as in a crash.",
+    description: "SIGKILL: the process exits immediately, as in a crash.",
     done: "was killed",
     danger: true,
   },
   restart: {
-    verb: "restart",
+    action: "restart",
     label: "Restart",
     icon: RotateCcw,
-    does: "Starts the process again. A running process gets a controlled shutdown first.",
+    description: "Starts the process again. A running process gets a controlled shutdown first.",
     done: "is restarting",
   },
   freeze: {
-    verb: "freeze",
+    action: "freeze",
     label: "Freeze",
     icon: Snowflake,
-    does: "SIGSTOP: the process is suspended and stops responding. Its connections stay open.",
+    description: "SIGSTOP: the process is suspended and stops responding. Its connections stay open.",
     done: "is frozen",
   },
   unfreeze: {
-    verb: "unfreeze",
+    action: "unfreeze",
     label: "Unfreeze",
     icon: Play,
-    does: "SIGCONT: the suspended process resumes.",
+    description: "SIGCONT: the suspended process resumes.",
     done: "has resumed",
   },
   isolate: {
-    verb: "isolate",
+    action: "isolate",
     label: "Isolate",
     icon: Unplug,
-    does: "Network partition: the node is disconnected from the other nodes. Clients can still reach it.",
+    description: "Network partition: the node is disconnected from the other nodes. Clients can still reach it.",
     done: "is isolated from the other nodes",
   },
   rejoin: {
-    verb: "rejoin",
+    action: "rejoin",
     label: "Rejoin",
     icon: Link2,
-    does: "Ends the network partition: the node reconnects to the other nodes.",
+    description: "Ends the network partition: the node reconnects to the other nodes.",
     done: "has rejoined the cluster",
   },
 };
@@ -79,22 +79,22 @@ export function actionsShown(state: NodeState): readonly ProcessAction[] {
 
 /** The subset of actions that fits a column header of the live map. */
 export function primaryActions(state: NodeState): readonly ProcessAction[] {
-  return actionsShown(state).filter((verb) => verb !== "stop" && verb !== "isolate");
+  return actionsShown(state).filter((action) => action !== "stop" && action !== "isolate");
 }
 
 /** Why the action is disabled; null if it is available. */
-export function whyNot(
-  verb: ProcessAction,
+export function actionDisabledReason(
+  action: ProcessAction,
   { state, processControl, mayControl }: { state: NodeState; processControl: boolean; mayControl: boolean },
 ): string | null {
   if (!processControl) return "Process control is unavailable: this gateway does not manage the cluster's processes.";
   if (!mayControl)
     return "Sign in to control brokers. The link printed at startup works once; POST /v1/tickets issues another.";
   const gone = state === "down" || state === "stopped";
-  if (gone) return verb === "restart" ? null : "The process is not running. Use Restart to start it.";
-  if (state === "stopping" && verb !== "kill") return "The process is shutting down. Wait, or kill it.";
-  if (state === "frozen" && (verb === "stop" || verb === "isolate"))
+  if (gone) return action === "restart" ? null : "The process is not running. Use Restart to start it.";
+  if (state === "stopping" && action !== "kill") return "The process is shutting down. Wait, or kill it.";
+  if (state === "frozen" && (action === "stop" || action === "isolate"))
     return "The process is frozen. Unfreeze it first, or kill it.";
-  if (state === "isolated" && verb === "freeze") return "The node is isolated. Use Rejoin first.";
+  if (state === "isolated" && action === "freeze") return "The node is isolated. Use Rejoin first.";
   return null;
 }

@@ -17,28 +17,28 @@ import type { Tone } from "../../ui/status.tsx";
 import { MovesTable } from "./moves-table.tsx";
 import { actionButtons } from "./process-actions.ts";
 
-export interface ProcessAct {
+export interface ProcessRequest {
   readonly node: NodeFields;
-  readonly verb: ProcessAction;
+  readonly action: ProcessAction;
 }
 
 /** Confirms a process action and shows its impact on leaders, writes and the quorum. */
-export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () => void }) {
-  const { node, verb } = act;
-  const { label, does, done, danger } = actionButtons[verb];
+export function ProcessDialog({ request, onClose }: { request: ProcessRequest; onClose: () => void }) {
+  const { node, action } = request;
+  const { label, description, done, danger } = actionButtons[action];
   const noun = processKind(node);
   const [typed, setTyped] = useState("");
   // Starting a stopped process cannot reduce availability, so it needs no preflight check.
-  const returns = verb === "restart" && (node.state === "down" || node.state === "stopped");
+  const isStart = action === "restart" && (node.state === "down" || node.state === "stopped");
   const report = useQuery({
-    queryKey: ["preflight", node.id, verb],
-    enabled: !returns,
-    queryFn: () => http.preflight(noun, node.id, verb),
+    queryKey: ["preflight", node.id, action],
+    enabled: !isStart,
+    queryFn: () => http.preflight(noun, node.id, action),
     staleTime: 0,
     gcTime: 0,
   });
-  const doIt = useMutation({
-    mutationFn: () => http.control(noun, node.id, verb),
+  const mutation = useMutation({
+    mutationFn: () => http.control(noun, node.id, action),
     onSuccess: () => toast.success(`${noun === "broker" ? "Broker" : "Controller"} ${node.id} ${done}`),
     onError: (error) => {
       const { title, text } = explain(error);
@@ -48,12 +48,12 @@ export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () =
   });
   // If the preflight check failed, the impact is unknown, so typed confirmation is required too.
   const mustType = report.data?.confirm === true || report.isError;
-  const typedWell = typed.trim() === String(node.id);
+  const isConfirmed = typed.trim() === String(node.id);
   const reason = report.isLoading
     ? "The preflight check is still running."
-    : mustType && !typedWell
+    : mustType && !isConfirmed
       ? `Type ${node.id} to confirm.`
-      : doIt.isPending
+      : mutation.isPending
         ? "The request is in progress."
         : null;
 
@@ -63,7 +63,7 @@ export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () =
       width="wide"
       testId="process-dialog"
       title={`${label} ${noun} ${node.id}`}
-      description={does}
+      description={description}
       footer={
         <>
           {mustType && (
@@ -90,10 +90,10 @@ export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () =
           <Button
             tone={danger || report.data?.severity === "danger" ? "danger" : "primary"}
             disabledReason={reason}
-            onClick={() => doIt.mutate()}
+            onClick={() => mutation.mutate()}
             data-testid="process-confirm"
           >
-            {doIt.isPending ? "Working" : `${label} ${noun} ${node.id}`}
+            {mutation.isPending ? "Working" : `${label} ${noun} ${node.id}`}
           </Button>
         </>
       }
@@ -112,13 +112,13 @@ export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () =
           </div>
         )}
         {report.data && <Preflight report={report.data} />}
-        {returns && (
+        {isStart && (
           <p className="rounded-md bg-good-soft px-3 py-2.5 text-sm" data-testid="preflight-returns">
             The node starts, registers, catches up with the leaders and rejoins the ISRs. No partitions move.
           </p>
         )}
         <CommandLine
-          command={curl({ method: "POST", path: processPath(node, verb), token: true })}
+          command={curl({ method: "POST", path: processPath(node, action), token: true })}
           label="Equivalent command (T is the token printed at startup)"
         />
       </div>
@@ -132,7 +132,7 @@ const severityTone: Record<PreflightSeverity, Tone> = {
   warning: "warn",
   danger: "bad",
 };
-const severityGround: Record<PreflightSeverity, string> = {
+const severityBackground: Record<PreflightSeverity, string> = {
   none: "bg-good-soft",
   notice: "bg-accent-soft",
   warning: "bg-warn-soft",
@@ -144,15 +144,15 @@ function Preflight({ report }: { report: PreflightReport }) {
   const { quorum } = report;
   return (
     <div className="flex flex-col gap-4" data-testid="preflight" data-severity={report.severity}>
-      <div className={`flex items-start gap-2.5 rounded-md px-3 py-2.5 ${severityGround[report.severity]}`}>
+      <div className={`flex items-start gap-2.5 rounded-md px-3 py-2.5 ${severityBackground[report.severity]}`}>
         <Icon aria-hidden size={18} className={`mt-px shrink-0 ${toneText[severityTone[report.severity]]}`} />
         <div className="min-w-0 text-sm">
           <p className="font-semibold" data-testid="preflight-verdict">
             {report.verdict}
           </p>
-          {report.sentences.slice(1).map((sentence) => (
-            <p key={sentence} className="mt-1 text-ink-2">
-              {sentence}
+          {report.sentences.slice(1).map((text) => (
+            <p key={text} className="mt-1 text-ink-2">
+              {text}
             </p>
           ))}
         </div>

@@ -7,7 +7,7 @@ export interface WriteSpan {
   readonly ms: number;
 }
 
-export interface WriteLanes {
+export interface WriteTimeline {
   readonly totalMs: number;
   /** The leader's stages, ending with the response. */
   readonly leader: readonly WriteSpan[];
@@ -21,12 +21,12 @@ const LEADER = ["leader_commit_wait", "leader_commit", "leader_commit_told"] as 
 const FOLLOWER = ["fetch_wait", "replication"] as const;
 
 /** Splits `write_ms` into leader and follower stages, which run concurrently. Null if there were no recent writes. */
-export function writeLanes(means: readonly number[] | null): WriteLanes | null {
-  if (means === null) return null;
-  const meanOf = (part: WritePart) => means[WRITE_PARTS.indexOf(part)] ?? -1;
+export function writeTimeline(description: readonly number[] | null): WriteTimeline | null {
+  if (description === null) return null;
+  const meanOf = (part: WritePart) => description[WRITE_PARTS.indexOf(part)] ?? -1;
   const totalMs = meanOf("total");
   const queueMs = Math.max(0, meanOf("queue"));
-  const lane = (parts: readonly WriteSpan["part"][]) => {
+  const spans = (parts: readonly WriteSpan["part"][]) => {
     let fromMs = queueMs;
     return parts.flatMap((part): WriteSpan[] => {
       const ms = meanOf(part);
@@ -35,22 +35,26 @@ export function writeLanes(means: readonly number[] | null): WriteLanes | null {
       return [{ part, fromMs: fromMs - ms, ms }];
     });
   };
-  const [leader, follower] = [lane(LEADER), lane(FOLLOWER)];
-  const answerMs = Math.max(0, meanOf("answer"));
-  const waitedMs = Math.max(queueMs, totalMs - answerMs, endOf(leader), endOf(follower));
+  const [leader, follower] = [spans(LEADER), spans(FOLLOWER)];
+  const responseMs = Math.max(0, meanOf("answer"));
+  const waitedMs = Math.max(queueMs, totalMs - responseMs, endOf(leader), endOf(follower));
   return {
     totalMs,
-    leader: [{ part: "queue", fromMs: 0, ms: queueMs }, ...leader, { part: "answer", fromMs: waitedMs, ms: answerMs }],
+    leader: [
+      { part: "queue", fromMs: 0, ms: queueMs },
+      ...leader,
+      { part: "answer", fromMs: waitedMs, ms: responseMs },
+    ],
     follower,
-    endMs: waitedMs + answerMs,
+    endMs: waitedMs + responseMs,
   };
 }
 
-export function longestOf({ leader, follower }: WriteLanes): WriteSpan {
+export function longestStage({ leader, follower }: WriteTimeline): WriteSpan {
   return [...leader, ...follower].reduce((longest, span) => (span.ms > longest.ms ? span : longest));
 }
 
-function endOf(lane: readonly WriteSpan[]): number {
-  const last = lane.at(-1);
+function endOf(spans: readonly WriteSpan[]): number {
+  const last = spans.at(-1);
   return last === undefined ? 0 : last.fromMs + last.ms;
 }

@@ -1,50 +1,50 @@
 import type { NodeFields } from "@vitrine/api";
 import { classNames } from "../../ui/class-names.ts";
-import { longestOf, type WriteLanes, writeLanes, type WriteSpan } from "./write-lanes.ts";
+import { longestStage, type WriteTimeline, writeTimeline, type WriteSpan } from "./write-lanes.ts";
 
 /** A waiting stage has a lighter shade of the stage that it waits for. */
-const looks: Record<WriteSpan["part"], { readonly words: string; readonly colour: string }> = {
-  queue: { words: "request queue", colour: "bg-g-muted" },
-  leader_commit_wait: { words: "waiting for the leader's disk", colour: "bg-g-purple/45" },
-  leader_commit: { words: "leader disk write", colour: "bg-g-purple" },
-  leader_commit_told: { words: "disk write notification", colour: "bg-g-purple/45" },
-  fetch_wait: { words: "waiting for a follower fetch", colour: "bg-g-orange/45" },
-  replication: { words: "replication to a follower's disk", colour: "bg-g-orange" },
-  answer: { words: "sending the response", colour: "bg-g-muted" },
+const styles: Record<WriteSpan["part"], { readonly label: string; readonly colour: string }> = {
+  queue: { label: "request queue", colour: "bg-g-muted" },
+  leader_commit_wait: { label: "waiting for the leader's disk", colour: "bg-g-purple/45" },
+  leader_commit: { label: "leader disk write", colour: "bg-g-purple" },
+  leader_commit_told: { label: "disk write notification", colour: "bg-g-purple/45" },
+  fetch_wait: { label: "waiting for a follower fetch", colour: "bg-g-orange/45" },
+  replication: { label: "replication to a follower's disk", colour: "bg-g-orange" },
+  answer: { label: "sending the response", colour: "bg-g-muted" },
 };
 
 /** A leader's write latency by stage, averaged over ten seconds. It keeps its height when there are no writes. */
 export function WritePath({ node, name }: { node: NodeFields; name: string }) {
   // Apache Kafka reports neither its durability mode nor write latency by stage.
   if (node.durability === null) return null;
-  const lanes = writeLanes(node.write_ms);
+  const timeline = writeTimeline(node.write_ms);
   return (
     <div className="mt-3 border-t border-line pt-2.5 text-xs" data-testid={`${name}-write`}>
       <p className="flex min-h-5 flex-wrap items-baseline gap-x-2 text-ink-3">
-        {lanes === null ? "No writes in the last 10 seconds" : <InWords lanes={lanes} />}
+        {timeline === null ? "No writes in the last 10 seconds" : <LatencySummary timeline={timeline} />}
       </p>
       <div className="mt-1.5 grid grid-cols-[auto_minmax(0,1fr)] items-center gap-x-2 gap-y-1 text-ink-3">
-        <Lane label="Leader" spans={lanes?.leader ?? []} endMs={lanes?.endMs ?? 0} />
-        <Lane label="Follower" spans={lanes?.follower ?? []} endMs={lanes?.endMs ?? 0} />
+        <StageBar label="Leader" spans={timeline?.leader ?? []} endMs={timeline?.endMs ?? 0} />
+        <StageBar label="Follower" spans={timeline?.follower ?? []} endMs={timeline?.endMs ?? 0} />
       </div>
     </div>
   );
 }
 
-function InWords({ lanes }: { lanes: WriteLanes }) {
-  const longest = longestOf(lanes);
+function LatencySummary({ timeline }: { timeline: WriteTimeline }) {
+  const longest = longestStage(timeline);
   return (
     <>
       <span>
-        Mean write latency <span className="text-sm font-medium text-ink num">{inMs(lanes.totalMs)}</span>
+        Mean write latency <span className="text-sm font-medium text-ink num">{inMs(timeline.totalMs)}</span>
       </span>
-      <span>{`longest stage: ${looks[longest.part].words}, ${inMs(longest.ms)}`}</span>
+      <span>{`longest stage: ${styles[longest.part].label}, ${inMs(longest.ms)}`}</span>
       <span className="ml-auto">light bars: waiting</span>
     </>
   );
 }
 
-function Lane({ label, spans, endMs }: { label: string; spans: readonly WriteSpan[]; endMs: number }) {
+function StageBar({ label, spans, endMs }: { label: string; spans: readonly WriteSpan[]; endMs: number }) {
   const share = (ms: number) => `${endMs === 0 ? 0 : (ms / endMs) * 100}%`;
   return (
     <>
@@ -58,7 +58,7 @@ function Lane({ label, spans, endMs }: { label: string; spans: readonly WriteSpa
           <span
             key={span.part}
             title={titleOf(span)}
-            className={classNames("absolute inset-y-0", looks[span.part].colour)}
+            className={classNames("absolute inset-y-0", styles[span.part].colour)}
             style={{ left: share(span.fromMs), width: share(span.ms) }}
           />
         ))}
@@ -68,7 +68,7 @@ function Lane({ label, spans, endMs }: { label: string; spans: readonly WriteSpa
 }
 
 function titleOf({ part, ms }: WriteSpan): string {
-  return `${looks[part].words}, ${inMs(ms)}`;
+  return `${styles[part].label}, ${inMs(ms)}`;
 }
 
 function inMs(ms: number): string {

@@ -1,19 +1,19 @@
 import { useQuery } from "@tanstack/react-query";
 import { useMemo } from "react";
 import { serverNow } from "../../live/clock.ts";
-import { useMoment } from "../../live/moment.ts";
+import { usePointInTime } from "../../live/moment.ts";
 import { liveHttp } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { useHistory } from "../../rest/use-history.ts";
 import { TimeChart, type ChartSpec } from "../../ui/charts/time-chart.tsx";
 import { useViewState } from "../../url/use-search.ts";
-import { type KeptFigures, marksOf, withHoles } from "./kept-samples.ts";
+import { type MetricHistory, marksOf, withGaps } from "./kept-samples.ts";
 import { spanMinutes } from "./span-picker.tsx";
 
-const everyMs = 20_000; // the gateway adds a sample every minute
+const intervalMs = 20_000; // the gateway adds a sample every minute
 
 /** One-hour or one-day charts from the gateway's stored metrics, with event markers. */
-export function KeptCharts<Name extends string>({
+export function HistoryCharts<Name extends string>({
   path,
   span,
   charts,
@@ -26,16 +26,16 @@ export function KeptCharts<Name extends string>({
   topic?: string | null;
 }) {
   const minutes = spanMinutes[span];
-  const moment = useMoment();
+  const pointInTime = usePointInTime();
   const [, change] = useViewState();
   const steps = useHistory()?.data;
-  const kept = useQuery({
+  const history = useQuery({
     queryKey: ["charts", path, span],
     queryFn: async ({ signal }) =>
       JSON.parse(
         await liveHttp.text("GET", path, { query: { last: span, accept: "application/json" }, signal }),
-      ) as KeptFigures<Name>,
-    refetchInterval: everyMs,
+      ) as MetricHistory<Name>,
+    refetchInterval: intervalMs,
   });
   const { nowMs, samples, marks } = useMemo(() => {
     const nowMs = serverNow();
@@ -43,20 +43,20 @@ export function KeptCharts<Name extends string>({
     const names = charts.flatMap(({ series }) => series.map(({ name }) => name));
     return {
       nowMs,
-      samples: kept.data === undefined ? [] : withHoles(kept.data, names, { fromMs, nowMs }),
+      samples: history.data === undefined ? [] : withGaps(history.data, names, { fromMs, nowMs }),
       marks: marksOf(steps ?? [], fromMs, topic),
     };
-  }, [kept.data, steps, charts, minutes, topic]);
-  if (kept.isError) return <p className="text-sm text-ink-2">{explain(kept.error).text}</p>;
+  }, [history.data, steps, charts, minutes, topic]);
+  if (history.isError) return <p className="text-sm text-ink-2">{explain(history.error).text}</p>;
   return (
-    <div className="grid gap-3 md:grid-cols-2" data-testid="kept-charts" data-steps={kept.data?.data.length ?? 0}>
+    <div className="grid gap-3 md:grid-cols-2" data-testid="kept-charts" data-steps={history.data?.data.length ?? 0}>
       {charts.map((chart) => (
         <TimeChart
           key={chart.testId}
           chart={{ ...chart, minutes }}
           samples={samples}
           marks={marks}
-          shownMs={moment?.ts ?? null}
+          shownMs={pointInTime?.ts ?? null}
           endMs={nowMs}
           onMark={(mark) => change({ at: String(mark.at) }, { push: true })}
         />

@@ -1,6 +1,6 @@
 import type { HistoryStep } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { marksOf, withHoles } from "./kept-samples.ts";
+import { marksOf, withGaps } from "./kept-samples.ts";
 
 const text = "Topic a was created: 1 partition, replication factor 1";
 const created = {
@@ -16,9 +16,9 @@ const steps: readonly HistoryStep[] = [10, 14, 20].map((at) => ({
 
 test("a missing minute is a gap, and the line ends at the last sample if that is recent", () => {
   const minute = 60_000;
-  const figures = { step_ms: minute, data: [1, 2, 5].map((at) => ({ ts: at * minute, in_msgs: at })) };
+  const history = { step_ms: minute, data: [1, 2, 5].map((at) => ({ ts: at * minute, in_msgs: at })) };
   const values = (nowMs: number) =>
-    withHoles(figures, ["in_msgs"], { fromMs: 0, nowMs }).map((sample) => sample.in_msgs);
+    withGaps(history, ["in_msgs"], { fromMs: 0, nowMs }).map((sample) => sample.in_msgs);
   expect(values(6.5 * minute)).toEqual([null, 1, 2, null, null, 5]);
   expect(values(9 * minute)).toEqual([null, 1, 2, null, null, 5, null, null, null, null]);
 });

@@ -4,7 +4,7 @@ import { topicOf } from "@vitrine/api";
 import type { ChartMark, Sample } from "../../ui/charts/time-chart.tsx";
 
 /** The response of the `/metrics` routes of the cluster, topics and groups. */
-export interface KeptFigures<Name extends string> {
+export interface MetricHistory<Name extends string> {
   readonly step_ms: number;
   readonly data: readonly Sample<Name>[];
 }
@@ -13,8 +13,8 @@ export interface KeptFigures<Name extends string> {
  * One sample per step from `fromMs` to now, with nulls for missing steps. If the last stored sample is recent, the
  * series ends there.
  */
-export function withHoles<Name extends string>(
-  { step_ms: stepMs, data }: KeptFigures<Name>,
+export function withGaps<Name extends string>(
+  { step_ms: stepMs, data }: MetricHistory<Name>,
   names: readonly Name[],
   { fromMs, nowMs }: { readonly fromMs: number; readonly nowMs: number },
 ): readonly Sample<Name>[] {
@@ -23,10 +23,10 @@ export function withHoles<Name extends string>(
   const last = data.at(-1)?.ts ?? 0;
   // The current step is not stored yet, and the previous one may still be pending.
   const end = thisStep - last <= 2 * stepMs ? last : thisStep;
-  const hole = Object.fromEntries(names.map((name) => [name, null]));
+  const gap = Object.fromEntries(names.map((name) => [name, null]));
   const samples: Sample<Name>[] = [];
   for (let ts = Math.ceil(fromMs / stepMs) * stepMs; ts <= end; ts += stepMs)
-    samples.push(known.get(ts) ?? ({ ...hole, ts } as Sample<Name>));
+    samples.push(known.get(ts) ?? ({ ...gap, ts } as Sample<Name>));
   return samples;
 }
 
@@ -37,11 +37,11 @@ export function marksOf(steps: readonly HistoryStep[], fromMs: number, topic: st
   const marks = new Map<number, ChartMark>();
   for (const { at, ts, events } of steps) {
     if (ts < fromMs) continue;
-    const told = events.filter(({ e }) => isTelling(e, topic));
-    if (told.length === 0) continue;
+    const relevant = events.filter(({ e }) => isRelevant(e, topic));
+    if (relevant.length === 0) continue;
     const minute = Math.floor(ts / 60_000);
     const before = marks.get(minute);
-    const text = [...(before === undefined ? [] : [before.text]), ...told.map((event) => event.text)]
+    const text = [...(before === undefined ? [] : [before.text]), ...relevant.map((event) => event.text)]
       .slice(0, 4)
       .join("\n");
     marks.set(minute, { ts, at, text });
@@ -49,7 +49,7 @@ export function marksOf(steps: readonly HistoryStep[], fromMs: number, topic: st
   return [...marks.values()].slice(-marksMax);
 }
 
-function isTelling(e: LiveEvent, topic: string | null): boolean {
+function isRelevant(e: LiveEvent, topic: string | null): boolean {
   if (e.type === "broker" || e.type === "controller") return true;
   return topic === null ? e.type === "admin" && !e.topic.startsWith("__") : topicOf(e) === topic && e.type !== "isr";
 }

@@ -1,4 +1,4 @@
-import { useMoment } from "../../live/moment.ts";
+import { usePointInTime } from "../../live/moment.ts";
 import { serverNow } from "../../live/clock.ts";
 import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
@@ -11,19 +11,19 @@ export const spanMinutes = { "1h": 60, "24h": 1_440 } as const;
 /** The chart time range in the URL. A historical view uses the shortest range that includes its time. */
 export function useSpan(least: "minutes" | "1h" = "minutes"): Span {
   const [search] = useViewState();
-  const moment = useMoment();
+  const pointInTime = usePointInTime();
   const span = oneOf(search["span"], [least, "1h", "24h"]);
-  if (moment === null || span === "24h") return span;
-  return moment.ts !== null && serverNow() - moment.ts < spanMinutes["1h"] * 60_000 ? "1h" : "24h";
+  if (pointInTime === null || span === "24h") return span;
+  return pointInTime.ts !== null && serverNow() - pointInTime.ts < spanMinutes["1h"] * 60_000 ? "1h" : "24h";
 }
 
 /** Selects the time range. `minutes` is the length of the live range; null if there is none. */
 export function SpanPicker({ minutes }: { minutes: number | null }) {
   const span = useSpan(minutes === null ? "1h" : "minutes");
   const [, change] = useViewState();
-  const isPast = useMoment() !== null;
+  const isHistorical = usePointInTime() !== null;
   const choices: readonly (readonly [Span, string])[] = [
-    ...(minutes === null || isPast ? [] : [["minutes", `${minutes} minutes`] as const]),
+    ...(minutes === null || isHistorical ? [] : [["minutes", `${minutes} minutes`] as const]),
     ["1h", "1 hour"],
     ["24h", "1 day"],
   ];

@@ -1,6 +1,6 @@
 import { formatByteRate, formatRate } from "../../format/numbers.ts";
 import type { ChartSpec } from "../../ui/charts/time-chart.tsx";
-import { KeptCharts } from "./kept-charts.tsx";
+import { HistoryCharts } from "./kept-charts.tsx";
 import { SpanPicker, useSpan } from "./span-picker.tsx";
 
 const charts: readonly ChartSpec<"in_msgs" | "in_bytes">[] = [
@@ -26,7 +26,7 @@ export default function TopicCharts({ topic }: { topic: string }) {
   return (
     <div className="flex flex-col gap-3">
       <SpanPicker minutes={null} />
-      <KeptCharts
+      <HistoryCharts
         path={`/topics/${encodeURIComponent(topic)}/metrics`}
         span={span === "24h" ? "24h" : "1h"}
         charts={charts}

@@ -28,17 +28,17 @@ export function ClientDrawer({ wanted, onClose }: { wanted: string | null; onClo
           The connection was closed, or its broker is unreachable. A client that reconnects appears as a new connection.
         </p>
       ) : (
-        <ClientFacts client={client} />
+        <ClientDetails client={client} />
       )}
     </Drawer>
   );
 }
 
-function ClientFacts({ client }: { client: ClientFields }) {
+function ClientDetails({ client }: { client: ClientFields }) {
   const zone = usePreference("zone");
   const id = useClusterId();
   const now = serverNow();
-  const facts: readonly (readonly [label: string, value: ReactNode])[] = [
+  const details: readonly (readonly [label: string, value: ReactNode])[] = [
     ["Client ID", client.client_id === "" ? "none" : client.client_id],
     ["Software", softwareText(client)],
     ["Address", client.remote],
@@ -69,7 +69,7 @@ function ClientFacts({ client }: { client: ClientFields }) {
         </p>
       )}
       <dl className="grid grid-cols-[7rem_1fr] gap-x-3 gap-y-1.5 text-sm">
-        {facts.map(([label, value]) => (
+        {details.map(([label, value]) => (
           <div key={label} className="contents">
             <dt className="text-ink-3">{label}</dt>
             <dd className="min-w-0 break-words num whitespace-normal">{value}</dd>

@@ -11,9 +11,9 @@ import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { attributeLabel, metricLabel, type MetricLabel } from "./metric-labels.ts";
 import { ownReport } from "./own-report.ts";
 
-interface Told {
+interface LabelledMetric {
   readonly metric: ClientMetricFields;
-  readonly words: MetricLabel;
+  readonly label: MetricLabel;
 }
 
 /** The metrics that a client pushes (KIP-714), or the command that subscribes to them. */
@@ -22,56 +22,56 @@ export function ClientMetrics({ client }: { client: ClientFields }) {
   const ready = useLiveView(view);
   const rows = useRows(view ?? "");
   if (!ready) return null;
-  const told = ownReport(
+  const metrics = ownReport(
     client,
     rows.map((row) => clientMetricColumns.fields(row)),
   )
-    .map((metric) => ({ metric, words: metricLabel(metric.metric) }))
+    .map((metric) => ({ metric, label: metricLabel(metric.metric) }))
     .toSorted(
-      (a, b) => a.words.text.localeCompare(b.words.text) || a.metric.attributes.localeCompare(b.metric.attributes),
+      (a, b) => a.label.text.localeCompare(b.label.text) || a.metric.attributes.localeCompare(b.metric.attributes),
     );
-  const others = told.filter(({ words }) => !words.isStandard);
+  const others = metrics.filter(({ label }) => !label.isStandard);
   return (
     <section className="mt-6" data-testid="client-metrics">
       <h3 className="text-sm font-medium">Client metrics</h3>
-      {told.length === 0 ? (
-        <HowToAsk />
+      {metrics.length === 0 ? (
+        <SubscriptionHint />
       ) : (
         <p className="mt-1 text-sm text-ink-3">
-          Reported {formatAge(Math.max(0, serverNow() - told[0]!.metric.pushed))} ago.
+          Reported {formatAge(Math.max(0, serverNow() - metrics[0]!.metric.pushed))} ago.
         </p>
       )}
-      <MetricList told={told.filter(({ words }) => words.isStandard)} />
+      <MetricList metrics={metrics.filter(({ label }) => label.isStandard)} />
       {others.length > 0 && (
         <details className="mt-2">
           <summary className="cursor-pointer py-1 text-sm text-ink-2">{plural(others.length, "more metric")}</summary>
-          <MetricList told={others} />
+          <MetricList metrics={others} />
         </details>
       )}
     </section>
   );
 }
 
-function MetricList({ told }: { told: readonly Told[] }) {
+function MetricList({ metrics }: { metrics: readonly LabelledMetric[] }) {
   return (
     <ul className="mt-2 divide-y divide-line">
-      {told.map(({ metric, words }) => (
+      {metrics.map(({ metric, label }) => (
         <li key={metric.id} className="flex items-center gap-3 py-1.5 text-sm" title={metric.metric}>
           <span className="min-w-0 grow break-words">
-            {words.text}
+            {label.text}
             {metric.attributes !== "" && (
               <span className="text-ink-3">{` (${attributeLabel(metric.attributes)})`}</span>
             )}
           </span>
           <Sparkline values={metric.points} width={72} height={18} />
-          <span className="num w-20 shrink-0 text-end">{valueText(metric, words.isTime)}</span>
+          <span className="num w-20 shrink-0 text-end">{valueText(metric, label.isTime)}</span>
         </li>
       ))}
     </ul>
   );
 }
 
-function HowToAsk() {
+function SubscriptionHint() {
   const servers = useBootstrapServers() || "127.0.0.1:9092";
   return (
     <>

@@ -11,7 +11,7 @@ import { DataTable } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch, FilterSelect, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { wholeNumber } from "../../url/search.ts";
+import { parseInteger } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { ClientDrawer } from "./client-drawer.tsx";
 import { clientTableColumns, clientTestId, principalColumn, softwareText } from "./client-columns.tsx";
@@ -26,9 +26,9 @@ export function ClientsPage() {
   const nodes = useRowKeys("cluster");
   const [search, change] = useViewState();
   const text = search["q"] ?? "";
-  const broker = wholeNumber(search["broker"], { min: 0, max: 2_147_483_647 });
-  const refused = search["refused"] === "1";
-  const { keys: ids, sort, total } = useClientOrder({ text: useDeferredValue(text), broker, refused });
+  const broker = parseInteger(search["broker"], { min: 0, max: 2_147_483_647 });
+  const rejectedOnly = search["refused"] === "1";
+  const { keys: ids, sort, total } = useClientOrder({ text: useDeferredValue(text), broker, rejectedOnly });
   const selected = search["client"] ?? null;
   return (
     <Page
@@ -40,10 +40,10 @@ export function ClientsPage() {
         </span>
       }
     >
-      <Refusals />
+      <Rejections />
       <FilterBar
         onClear={
-          text !== "" || broker !== null || refused
+          text !== "" || broker !== null || rejectedOnly
             ? () => change({ q: undefined, broker: undefined, refused: undefined })
             : null
         }
@@ -65,7 +65,7 @@ export function ClientsPage() {
         />
         <FilterSwitch
           label="Rejected only"
-          value={refused}
+          value={rejectedOnly}
           onChange={(only) => change({ refused: only ? "1" : undefined })}
           testId="client-filter-refused"
         />
@@ -104,12 +104,12 @@ const securedColumns = clientTableColumns.toSpliced(1, 0, principalColumn);
 
 const useClientRow = fieldsHook("clients", clientColumns);
 
-const refusalsShown = 5;
+const rejectionsShown = 5;
 
 /** Lists the latest rejections above the table, where a user who is debugging a client sees them first. */
-function Refusals() {
+function Rejections() {
   const rows = useRows("clients");
-  const refused = useMemo(
+  const rejected = useMemo(
     () =>
       rows
         .map((row) => clientColumns.fields(row))
@@ -117,11 +117,11 @@ function Refusals() {
         .toSorted((a, b) => (b.last_request ?? b.since) - (a.last_request ?? a.since)),
     [rows],
   );
-  if (refused.length === 0) return null;
+  if (rejected.length === 0) return null;
   return (
-    <Panel title="Rejected" aside={plural(refused.length, "connection")} testId="client-refusals" flush>
+    <Panel title="Rejected" aside={plural(rejected.length, "connection")} testId="client-refusals" flush>
       <ul className="divide-y divide-line">
-        {refused.slice(0, refusalsShown).map((client) => (
+        {rejected.slice(0, rejectionsShown).map((client) => (
           <li key={client.id} className="px-4 py-2 text-sm">
             <span className="font-medium">{client.client_id === "" ? "(no client ID)" : client.client_id}</span>
             <span className="text-ink-2">{` (${softwareText(client)}) from ${client.remote} at broker ${client.broker}: `}</span>

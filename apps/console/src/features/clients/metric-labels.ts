@@ -1,6 +1,6 @@
 /** Display names of the standard client metrics of KIP-714. Other metrics keep their own names. */
 
-const words: readonly (readonly [part: string, words: string])[] = [
+const standardLabels: readonly (readonly [part: string, standardLabels: string])[] = [
   ["node.request.latency", "Request latency"],
   ["connection.creation", "Connections created"],
   ["produce.throttle.time", "Produce throttle time"],
@@ -12,7 +12,7 @@ const words: readonly (readonly [part: string, words: string])[] = [
   ["fetch.manager.fetch.latency", "Fetch latency"],
 ];
 
-const endings: readonly (readonly [ending: string, words: string])[] = [
+const endings: readonly (readonly [ending: string, standardLabels: string])[] = [
   [".avg", "average"],
   [".max", "maximum"],
   [".rate", "per second"],
@@ -29,7 +29,7 @@ export interface MetricLabel {
 
 export function metricLabel(metric: string): MetricLabel {
   const name = metric.replace(/^org\.apache\.kafka\.(?:producer|consumer|admin)\./, "");
-  const known = words.find(([part]) => name.startsWith(part));
+  const known = standardLabels.find(([part]) => name.startsWith(part));
   const ending = endings.find(([end]) => name.endsWith(end));
   const isTime = /\b(?:latency|time)\b/.test(name) && ending !== undefined && ending[0] !== ".rate";
   if (known === undefined) return { text: name.replaceAll(".", " "), isTime, isStandard: false };

@@ -24,25 +24,25 @@ const columns: readonly SortableColumn<Row>[] = [
 export interface ClientFilter {
   readonly text: string;
   readonly broker: number | null;
-  readonly refused: boolean;
+  readonly rejectedOnly: boolean;
 }
 
 const idOf = get("id") as (row: Row) => string;
 
 /** The connections that match the filter, sorted. */
-export function useClientOrder({ text, broker, refused }: ClientFilter): SortedRows & { total: number } {
+export function useClientOrder({ text, broker, rejectedOnly }: ClientFilter): SortedRows & { total: number } {
   const rows = useRows("clients");
-  const passing = useMemo(() => {
+  const matching = useMemo(() => {
     const wanted = text.trim().toLowerCase();
     return rows.filter((row) => {
       if (broker !== null && clientColumns.get(row, "broker") !== broker) return false;
-      if (refused && clientColumns.get(row, "refusal") === null) return false;
+      if (rejectedOnly && clientColumns.get(row, "refusal") === null) return false;
       return (
         wanted === "" || searched.some((name) => (clientColumns.get(row, name) ?? "").toLowerCase().includes(wanted))
       );
     });
-  }, [rows, text, broker, refused]);
-  return { ...useSortedRows(passing, columns, idOf, { id: "client", desc: false }), total: rows.length };
+  }, [rows, text, broker, rejectedOnly]);
+  return { ...useSortedRows(matching, columns, idOf, { id: "client", desc: false }), total: rows.length };
 }
 
 const searched = ["client_id", "principal", "software", "software_version", "remote"] as const;

@@ -60,12 +60,12 @@ export interface ValidatedSetting {
 const path = "/services/connect";
 
 /** The curl command for a Kafka Connect request. */
-export function connectLine(method: string, at: string, json?: unknown): string {
+export function connectCommand(method: string, at: string, json?: unknown): string {
   return curl({ method, path: `${path}${at}`, json });
 }
 
 /** The first request starts Kafka Connect and can take several seconds. */
-export function askConnect<Answer>(method: string, at: string, body?: unknown): Promise<Answer> {
+export function requestConnect<Reply>(method: string, at: string, body?: unknown): Promise<Reply> {
   return http.json(method, `${path}${at}`, body === undefined ? {} : { json: body });
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { ExpandedConnector } from "./connect-http.ts";
 import { connectorRow, stateAfter } from "./connector-row.ts";
-import { deadLetter, inSourcePartition, withoutReasons } from "./read-dead-letters.ts";
+import { deadLetter, inSourcePartition, withoutErrorHeaders } from "./read-dead-letters.ts";
 
 const connector = (written: number, states: readonly string[]): ExpandedConnector =>
   ({
@@ -48,13 +48,13 @@ test("the state after an action is predicted for the connector and each task", (
 });
 
 test("a dead letter shows its error and origin, and is resent verbatim without the error headers", () => {
-  const why = [
+  const errorHeaders = [
     ["__connect.errors.topic", "orders"],
     ["__connect.errors.partition", "2"],
     ["__connect.errors.offset", "17"],
     ["__connect.errors.exception.message", 'no "[" here'],
   ];
-  const read = JSON.stringify({ p: 0, o: 5, ts: 1, k: null, h: why, v: { a: 1 } });
+  const read = JSON.stringify({ p: 0, o: 5, ts: 1, k: null, h: errorHeaders, v: { a: 1 } });
   expect(deadLetter("dead", read)).toEqual({
     topic: "dead",
     partition: 0,
@@ -64,11 +64,11 @@ test("a dead letter shows its error and origin, and is resent verbatim without t
     value: '{"a":1}',
   });
   const end = '"value":{"id":12345678901234567890,"headers":[1]}}';
-  expect(withoutReasons(`{"key":"\\"headers\\":","headers":${JSON.stringify([...why, ["mine", "]"]])},${end}`)).toBe(
-    `{"key":"\\"headers\\":","headers":[["mine","]"]],${end}`,
-  );
-  expect(withoutReasons(`{"headers":${JSON.stringify(why)},${end}`)).toBe(`{${end}`);
-  expect(withoutReasons(`{${end}`)).toBe(`{${end}`);
+  expect(
+    withoutErrorHeaders(`{"key":"\\"headers\\":","headers":${JSON.stringify([...errorHeaders, ["mine", "]"]])},${end}`),
+  ).toBe(`{"key":"\\"headers\\":","headers":[["mine","]"]],${end}`);
+  expect(withoutErrorHeaders(`{"headers":${JSON.stringify(errorHeaders)},${end}`)).toBe(`{${end}`);
+  expect(withoutErrorHeaders(`{${end}`)).toBe(`{${end}`);
 });
 
 test("a dead letter goes back to the partition that it was read from", () => {

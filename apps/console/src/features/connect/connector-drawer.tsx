@@ -2,15 +2,15 @@ import { Link } from "@tanstack/react-router";
 import { Pause, Pencil, Play, RotateCw, Square, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Button } from "../../ui/button.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { Tag } from "../../ui/status.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
-import { ActDialog } from "./act-dialog.tsx";
-import { askConnect, connectLine, pathOf } from "./connect-http.ts";
-import { type Act, type ConnectorRow, firstLine, isSecret } from "./connector-row.ts";
+import { ActionDialog } from "./act-dialog.tsx";
+import { requestConnect, connectCommand, pathOf } from "./connect-http.ts";
+import { type ConnectorAction, type ConnectorRow, firstLine, isSecret } from "./connector-row.ts";
 import { ConnectorState } from "./connector-state.tsx";
 import { DeadLetters } from "./dead-letters.tsx";
 import { connectorsKey } from "./use-connectors.ts";
@@ -25,12 +25,12 @@ export function ConnectorDrawer({
   onEdit: () => void;
   onClose: () => void;
 }) {
-  const [act, setAct] = useState<Act | null>(null);
+  const [action, setAction] = useState<ConnectorAction | null>(null);
   const [removing, setRemoving] = useState(false);
   const { config } = row.connector.info;
-  const aim = row.connector.status.connector.state;
+  const connectorState = row.connector.status.connector.state;
   const deadTopic = config["errors.deadletterqueue.topic.name"] ?? "";
-  const idle = aim === "PAUSED" || aim === "STOPPED";
+  const idle = connectorState === "PAUSED" || connectorState === "STOPPED";
   return (
     <Drawer
       onClose={onClose}
@@ -44,45 +44,45 @@ export function ConnectorDrawer({
           <span className="grow" />
           {idle ? (
             <Button
-              act
+              mutates
               icon={<Play aria-hidden size={14} />}
-              onClick={() => setAct("resume")}
+              onClick={() => setAction("resume")}
               data-testid="connector-resume"
             >
               Resume
             </Button>
           ) : (
             <Button
-              act
+              mutates
               icon={<Pause aria-hidden size={14} />}
-              onClick={() => setAct("pause")}
+              onClick={() => setAction("pause")}
               data-testid="connector-pause"
             >
               Pause
             </Button>
           )}
           <Button
-            act
+            mutates
             icon={<RotateCw aria-hidden size={14} />}
-            onClick={() => setAct("restart")}
+            onClick={() => setAction("restart")}
             data-testid="connector-restart"
           >
             Restart
           </Button>
           <Button
-            act
+            mutates
             icon={<Square aria-hidden size={14} />}
-            onClick={() => setAct("stop")}
-            disabledReason={aim === "STOPPED" ? "The connector is already stopped." : null}
+            onClick={() => setAction("stop")}
+            disabledReason={connectorState === "STOPPED" ? "The connector is already stopped." : null}
             data-testid="connector-stop"
           >
             Stop
           </Button>
-          <Button act icon={<Pencil aria-hidden size={14} />} onClick={onEdit} data-testid="connector-edit">
+          <Button mutates icon={<Pencil aria-hidden size={14} />} onClick={onEdit} data-testid="connector-edit">
             Edit
           </Button>
           <Button
-            act
+            mutates
             aria-label="Delete"
             icon={<Trash2 aria-hidden size={14} />}
             onClick={() => setRemoving(true)}
@@ -93,21 +93,21 @@ export function ConnectorDrawer({
         {deadTopic !== "" && <DeadLetters topic={deadTopic} />}
         <Settings config={config} />
       </div>
-      {act !== null && <ActDialog act={act} row={row} onClose={() => setAct(null)} />}
+      {action !== null && <ActionDialog action={action} row={row} onClose={() => setAction(null)} />}
       {removing && <RemoveDialog name={row.name} onClose={() => setRemoving(false)} onDone={onClose} />}
     </Drawer>
   );
 }
 
 function Tasks({ row: { name, type, connector } }: { row: ConnectorRow }) {
-  const { tasks, connector: itself } = connector.status;
-  const trouble = firstLine(itself.trace);
+  const { tasks, connector: connectorStatus } = connector.status;
+  const connectorError = firstLine(connectorStatus.trace);
   return (
     <section aria-labelledby="connector-tasks" className="flex flex-col gap-2">
       <h3 id="connector-tasks" className="text-sm font-semibold">
         Tasks
       </h3>
-      {trouble !== null && <p className="text-sm text-bad">{trouble}</p>}
+      {connectorError !== null && <p className="text-sm text-bad">{connectorError}</p>}
       {tasks.length === 0 && <p className="text-sm text-ink-2">No tasks are running.</p>}
       <ul className="flex flex-col divide-y divide-line">
         {tasks.map((task) => {
@@ -176,9 +176,9 @@ function Settings({ config }: { config: Readonly<Record<string, string>> }) {
 }
 
 function RemoveDialog({ name, onClose, onDone }: { name: string; onClose: () => void; onDone: () => void }) {
-  const remove = useAct({
+  const remove = useDialogMutation({
     refresh: connectorsKey,
-    act: () => askConnect("DELETE", pathOf(name)),
+    request: () => requestConnect("DELETE", pathOf(name)),
     done: () => `Deleted ${name}`,
     onDone,
   });
@@ -189,8 +189,8 @@ function RemoveDialog({ name, onClose, onDone }: { name: string; onClose: () => 
       title={`Delete ${name}?`}
       description="Shuts down the tasks. Written data is not deleted. A new connector with the same name resumes from the stored offsets."
       confirm="Delete connector"
-      act={{ isPending: remove.isPending, mutate: () => remove.mutate() }}
-      command={connectLine("DELETE", pathOf(name))}
+      mutation={{ isPending: remove.isPending, mutate: () => remove.mutate() }}
+      command={connectCommand("DELETE", pathOf(name))}
       testId="delete-connector"
       onClose={onClose}
     />

@@ -1,12 +1,12 @@
 import { useQuery } from "@tanstack/react-query";
 import { useDeferredValue, useMemo, useState } from "react";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { Field, InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
-import { askConnect, connectLine, type ConnectorPlugin, pathOf, type ValidatedSetting } from "./connect-http.ts";
+import { requestConnect, connectCommand, type ConnectorPlugin, pathOf, type ValidatedSetting } from "./connect-http.ts";
 import { isSecret } from "./connector-row.ts";
 import { connectorsKey } from "./use-connectors.ts";
 
@@ -32,7 +32,7 @@ export function ConnectorForm({
   const [showsAll, setShowsAll] = useState(false);
   const plugins = useQuery({
     queryKey: ["connect", "plugins"],
-    queryFn: () => askConnect<readonly ConnectorPlugin[]>("GET", "/connector-plugins"),
+    queryFn: () => requestConnect<readonly ConnectorPlugin[]>("GET", "/connector-plugins"),
     retry: false,
   });
   const className = values.get("connector.class") ?? "";
@@ -40,20 +40,20 @@ export function ConnectorForm({
     () => Object.fromEntries([...values, ["name", name]].filter(([, value]) => value !== "")),
     [values, name],
   );
-  const asked = useDeferredValue(JSON.stringify(given));
+  const deferred = useDeferredValue(JSON.stringify(given));
   const validation = useQuery({
-    queryKey: ["connect", "validate", className, asked],
+    queryKey: ["connect", "validate", className, deferred],
     queryFn: () =>
-      askConnect<Validation>(
+      requestConnect<Validation>(
         "PUT",
         `/connector-plugins/${encodeURIComponent(className)}/config/validate`,
-        JSON.parse(asked),
+        JSON.parse(deferred),
       ),
     enabled: className !== "",
     placeholderData: (previous) => previous,
     retry: false,
   });
-  const settings = (validation.data?.configs ?? []).filter(({ definition }) => !own.has(definition.name));
+  const settings = (validation.data?.configs ?? []).filter(({ definition }) => !dedicatedFields.has(definition.name));
   const shown = settings.filter(
     ({ definition, value }) =>
       showsAll ||
@@ -62,19 +62,19 @@ export function ConnectorForm({
       value.errors.length > 0 ||
       values.has(definition.name),
   );
-  const save = useAct({
+  const save = useDialogMutation({
     refresh: connectorsKey,
-    act: () => askConnect("PUT", `${pathOf(name)}/config`, given),
+    request: () => requestConnect("PUT", `${pathOf(name)}/config`, given),
     done: () => (before === null ? `Created ${name}` : `Updated ${name}`),
     onDone: () => onDone(name),
   });
-  const faults = validation.data?.error_count ?? 0;
+  const errorCount = validation.data?.error_count ?? 0;
   const reason =
     name === ""
       ? "Enter a name."
       : className === ""
         ? "Select a connector class."
-        : faults > 0
+        : errorCount > 0
           ? "Fix the invalid settings first."
           : save.isPending
             ? "The request is in progress."
@@ -146,7 +146,7 @@ export function ConnectorForm({
       )}
       {className !== "" && (
         <CommandLine
-          command={connectLine("PUT", `${pathOf(name || "NAME")}/config`, hidden(given, settings))}
+          command={connectCommand("PUT", `${pathOf(name || "NAME")}/config`, maskSecrets(given, settings))}
           testId="connector-curl"
         />
       )}
@@ -155,7 +155,7 @@ export function ConnectorForm({
 }
 
 /** Settings with dedicated form fields. */
-const own: ReadonlySet<string> = new Set(["name", "connector.class"]);
+const dedicatedFields: ReadonlySet<string> = new Set(["name", "connector.class"]);
 
 function SettingField({
   setting: { definition, value },
@@ -210,7 +210,7 @@ function changed(values: Values, name: string, value: string): Values {
 }
 
 /** Masks secrets for the curl command. */
-function hidden(
+function maskSecrets(
   config: Readonly<Record<string, string>>,
   settings: readonly ValidatedSetting[],
 ): Readonly<Record<string, string>> {

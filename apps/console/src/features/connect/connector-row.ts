@@ -74,11 +74,11 @@ export const stateLabels: Readonly<Record<UnitState, readonly [word: string, ton
   RESTARTING: ["Restarting", "warn"],
 };
 
-export type Act = "pause" | "resume" | "stop" | "restart";
+export type ConnectorAction = "pause" | "resume" | "stop" | "restart";
 
 /** The state of a connector or task after the action; null if it is unchanged. */
-export function stateAfter(act: Act, state: UnitState): UnitState | null {
-  switch (act) {
+export function stateAfter(action: ConnectorAction, state: UnitState): UnitState | null {
+  switch (action) {
     case "pause":
       return state === "PAUSED" || state === "FAILED" ? null : "PAUSED";
     case "resume":

@@ -10,7 +10,7 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { useViewState } from "../../url/use-search.ts";
-import { connectLine } from "./connect-http.ts";
+import { connectCommand } from "./connect-http.ts";
 import { ConnectorDrawer } from "./connector-drawer.tsx";
 import { ConnectorForm } from "./connector-form.tsx";
 import type { ConnectorRow } from "./connector-row.ts";
@@ -31,7 +31,7 @@ export function ConnectorsPage() {
       meta={<span data-testid="connector-count">{summary(rows)}</span>}
       actions={
         <Button
-          act
+          mutates
           tone="primary"
           icon={<Plus aria-hidden size={15} />}
           onClick={() => setEdited("new")}
@@ -92,7 +92,7 @@ function titleOf({ isError, isPending }: { isError: boolean; isPending: boolean 
 
 function example(): string {
   const config = { "connector.class": "FileStreamSource", file: "/var/log/syslog", topic: "syslog" };
-  return connectLine("PUT", "/connectors/syslog/config", config);
+  return connectCommand("PUT", "/connectors/syslog/config", config);
 }
 
 function summary(rows: ReadonlyMap<string, ConnectorRow> | undefined): string {

@@ -5,7 +5,7 @@ import { useState } from "react";
 import { plural } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { sendEnvelopes, type Sent } from "../../rest/send-envelopes.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { type DeadLetter, envelopesOf, readDeadLetters } from "./read-dead-letters.ts";
 
@@ -19,8 +19,8 @@ export function DeadLetters({ topic }: { topic: string }) {
   });
   const [sent, setSent] = useState<ReadonlySet<string>>(new Set());
   const rows = letters.data ?? [];
-  const open = rows.filter((letter) => letter.from !== null && !sent.has(placeOf(letter)));
-  const remember = (done: readonly DeadLetter[]) => setSent(new Set([...sent, ...done.map(placeOf)]));
+  const open = rows.filter((letter) => letter.from !== null && !sent.has(positionOf(letter)));
+  const remember = (done: readonly DeadLetter[]) => setSent(new Set([...sent, ...done.map(positionOf)]));
   return (
     <section aria-labelledby="dead-letters" className="flex flex-col gap-2" data-testid="dead-letters">
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1">
@@ -30,7 +30,7 @@ export function DeadLetters({ topic }: { topic: string }) {
         <span className="text-xs text-ink-3">{topic}</span>
         {open.length > 1 && (
           <span className="ml-auto">
-            <SendAgain letters={open} onSent={remember} />
+            <ResendButton letters={open} onSent={remember} />
           </span>
         )}
       </div>
@@ -42,7 +42,7 @@ export function DeadLetters({ topic }: { topic: string }) {
       )}
       <ul className="flex flex-col divide-y divide-line">
         {rows.map((letter) => (
-          <li key={placeOf(letter)} className="flex items-start gap-3 py-2 text-sm" data-testid="dead-letter">
+          <li key={positionOf(letter)} className="flex items-start gap-3 py-2 text-sm" data-testid="dead-letter">
             <div className="min-w-0 flex-1">
               <p className="break-words text-ink" data-testid="dead-letter-reason">
                 {letter.reason ?? "No error details: errors.deadletterqueue.context.headers.enable is false."}
@@ -52,10 +52,10 @@ export function DeadLetters({ topic }: { topic: string }) {
                 {letter.value}
               </p>
             </div>
-            {sent.has(placeOf(letter)) ? (
+            {sent.has(positionOf(letter)) ? (
               <span className="text-xs text-ink-3">resent</span>
             ) : (
-              <SendAgain letters={[letter]} onSent={remember} />
+              <ResendButton letters={[letter]} onSent={remember} />
             )}
           </li>
         ))}
@@ -64,7 +64,7 @@ export function DeadLetters({ topic }: { topic: string }) {
   );
 }
 
-function SendAgain({
+function ResendButton({
   letters,
   onSent,
 }: {
@@ -72,15 +72,15 @@ function SendAgain({
   onSent: (letters: readonly DeadLetter[]) => void;
 }) {
   const isOne = letters.length === 1;
-  const send = useAct({
-    act: () => sendAll(letters),
+  const send = useDialogMutation({
+    request: () => sendAll(letters),
     done: () => `${plural(letters.length, "record")} resent`,
     onDone: () => onSent(letters),
   });
   const unknownTopic = letters[0]?.from === null ? "The record has no header that names its original topic." : null;
   return (
     <Button
-      act
+      mutates
       size="small"
       icon={<Send aria-hidden size={13} />}
       disabledReason={unknownTopic ?? (send.isPending ? "The request is in progress." : null)}
@@ -100,12 +100,12 @@ async function sendAll(letters: readonly DeadLetter[]): Promise<void> {
     const sums: Sent[] = [];
     await sendEnvelopes(envelopesOf(group, signal), target, (sent) => void sums.push(sent), signal);
     const last = sums.at(-1);
-    if (last !== undefined && last.refused > 0)
-      throw new Error(`${plural(last.refused, "record")} rejected: ${last.reason}`);
+    if (last !== undefined && last.rejected > 0)
+      throw new Error(`${plural(last.rejected, "record")} rejected: ${last.reason}`);
   }
 }
 
-function placeOf({ partition, offset }: DeadLetter): string {
+function positionOf({ partition, offset }: DeadLetter): string {
   return `${partition}:${offset}`;
 }
 

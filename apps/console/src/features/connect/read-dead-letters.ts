@@ -1,5 +1,5 @@
 import { memberSlices } from "@vitrine/live-client";
-import { foundEnvelopes } from "../../rest/found-envelopes.ts";
+import { searchEnvelopes } from "../../rest/found-envelopes.ts";
 import { http } from "../../rest/http.ts";
 import type { Header } from "../topic/record/stored-headers.ts";
 
@@ -17,7 +17,7 @@ export interface DeadLetter {
 
 const shownMax = 50;
 const valueShownMax = 300;
-const beginning = "__connect.errors.";
+const errorHeaderPrefix = "__connect.errors.";
 
 /** Reads the latest dead letters, newest first. */
 export async function readDeadLetters(topic: string, signal: AbortSignal): Promise<readonly DeadLetter[]> {
@@ -37,9 +37,9 @@ export function deadLetter(topic: string, line: string): DeadLetter {
     readonly h?: readonly Header[];
     readonly v?: unknown;
   };
-  const why = new Map((record.h ?? []).map(([name, value]) => [name, value ?? ""]));
-  const told = (name: string) => why.get(beginning + name);
-  const [from, partition, offset] = [told("topic"), told("partition"), told("offset")];
+  const errorHeaders = new Map((record.h ?? []).map(([name, value]) => [name, value ?? ""]));
+  const errorHeader = (name: string) => errorHeaders.get(errorHeaderPrefix + name);
+  const [from, partition, offset] = [errorHeader("topic"), errorHeader("partition"), errorHeader("offset")];
   const value = typeof record.v === "string" ? record.v : JSON.stringify(record.v ?? null);
   return {
     topic,
@@ -47,7 +47,7 @@ export function deadLetter(topic: string, line: string): DeadLetter {
     offset: record.o,
     from:
       from === undefined || partition === undefined || offset === undefined ? null : { topic: from, partition, offset },
-    reason: told("exception.message") ?? null,
+    reason: errorHeader("exception.message") ?? null,
     value: value.slice(0, valueShownMax),
   };
 }
@@ -59,28 +59,30 @@ export async function* envelopesOf(
 ): AsyncGenerator<readonly string[]> {
   const [first] = letters;
   if (first === undefined) return;
-  const places = letters.map(({ partition, offset }) => `${partition}:${offset}`).join(",");
-  for await (const lines of foundEnvelopes({ topic: first.topic, filter: "", partition: null, places }, signal))
-    yield lines.map((line) => withoutReasons(inSourcePartition(line)));
+  const positions = letters.map(({ partition, offset }) => `${partition}:${offset}`).join(",");
+  for await (const lines of searchEnvelopes({ topic: first.topic, filter: "", partition: null, positions }, signal))
+    yield lines.map((line) => withoutErrorHeaders(inSourcePartition(line)));
 }
 
 /** Sends a dead letter back to the partition that the connector read it from, which its key may not choose. */
 export function inSourcePartition(line: string): string {
   const headers = JSON.parse(memberSlices(line, 0).get("headers") ?? "[]") as readonly Header[];
-  const partition = headers.findLast(([name]) => name === `${beginning}partition`)?.[1] ?? "";
+  const partition = headers.findLast(([name]) => name === `${errorHeaderPrefix}partition`)?.[1] ?? "";
   return /^\d{1,9}$/.test(partition) ? `{"partition":${Number(partition)},${line.slice(1)}` : line;
 }
 
 /** Removes Connect's error headers. The rest of the line is copied verbatim, so numbers keep their precision. */
-export function withoutReasons(line: string): string {
+export function withoutErrorHeaders(line: string): string {
   const name = '"headers":';
   // The first match is the member itself: quotes in the key are escaped, and the value follows the headers.
   const at = line.indexOf(name);
-  if (at === -1 || !line.includes(`"${beginning}`)) return line;
+  if (at === -1 || !line.includes(`"${errorHeaderPrefix}`)) return line;
   const from = at + name.length;
   const until = endOfList(line, from);
-  const kept = (JSON.parse(line.slice(from, until)) as readonly Header[]).filter(([key]) => !key.startsWith(beginning));
-  if (kept.length > 0) return line.slice(0, from) + JSON.stringify(kept) + line.slice(until);
+  const remaining = (JSON.parse(line.slice(from, until)) as readonly Header[]).filter(
+    ([key]) => !key.startsWith(errorHeaderPrefix),
+  );
+  if (remaining.length > 0) return line.slice(0, from) + JSON.stringify(remaining) + line.slice(until);
   return line.slice(0, at) + line.slice(until).replace(/^,/, "");
 }
 

@@ -1,11 +1,11 @@
 import { useQuery } from "@tanstack/react-query";
 import { useRef } from "react";
-import { askConnect, type ExpandedConnector } from "./connect-http.ts";
+import { requestConnect, type ExpandedConnector } from "./connect-http.ts";
 import { type ConnectorRow, connectorRow, type Sample } from "./connector-row.ts";
 
 export const connectorsKey = ["connect", "connectors"] as const;
 
-const everyMs = 2_000;
+const intervalMs = 2_000;
 
 /** All connectors by name, with their rates since the previous poll. */
 export function useConnectors() {
@@ -13,7 +13,7 @@ export function useConnectors() {
   return useQuery({
     queryKey: connectorsKey,
     queryFn: async () => {
-      const all = await askConnect<Record<string, ExpandedConnector>>(
+      const all = await requestConnect<Record<string, ExpandedConnector>>(
         "GET",
         "/connectors?expand=info&expand=status&expand=progress",
       );
@@ -24,7 +24,7 @@ export function useConnectors() {
         rows.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map((row) => [row.name, row]),
       );
     },
-    refetchInterval: everyMs,
+    refetchInterval: intervalMs,
     staleTime: 0,
     retry: false,
   });

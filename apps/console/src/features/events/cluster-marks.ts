@@ -5,34 +5,34 @@ import { nodesOf, toneOf } from "./event-facts.ts";
 const weight: Record<Tone, number> = { bad: 5, note: 4, warn: 3, accent: 2, good: 1, quiet: 0 };
 
 /** A timeline marker: one event, or several that would overlap. */
-export interface LaneMark {
+export interface TimelineMarker {
   /** The most severe event; the newest one if several are equally severe. */
   readonly event: ViewEvent;
   /** A node id, or `cluster`. */
-  readonly lane: string;
+  readonly row: string;
   readonly x: number;
   readonly count: number;
 }
 
 /** Places events in the rows of their nodes, merging nearby events into one marker with a count. */
-export function clusterMarks(
+export function mergeMarkers(
   events: readonly ViewEvent[],
   { x, clusterPx }: { x: (ts: number) => number; clusterPx: number },
-): LaneMark[] {
-  const marks: { event: ViewEvent; lane: string; x: number; count: number }[] = [];
+): TimelineMarker[] {
+  const marks: { event: ViewEvent; row: string; x: number; count: number }[] = [];
   const open = new Map<string, (typeof marks)[number]>();
   for (const event of events) {
     const own = nodesOf(event.e);
     const at = x(event.ts);
-    for (const lane of own.length === 0 ? ["cluster"] : own.map(String)) {
-      const neighbour = open.get(lane);
+    for (const row of own.length === 0 ? ["cluster"] : own.map(String)) {
+      const neighbour = open.get(row);
       if (neighbour && at - neighbour.x < clusterPx) {
         neighbour.count += 1;
         if (weight[toneOf(event.e)] >= weight[toneOf(neighbour.event.e)]) neighbour.event = event;
         continue;
       }
-      const mark = { event, lane, x: at, count: 1 };
-      open.set(lane, mark);
+      const mark = { event, row, x: at, count: 1 };
+      open.set(row, mark);
       marks.push(mark);
     }
   }

@@ -32,7 +32,7 @@ export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; 
       </Drawer>
     );
   const topic = topicOf(event.e);
-  const moment = parseEventCursor(event.next)?.offset ?? null;
+  const offset = parseEventCursor(event.next)?.offset ?? null;
   return (
     <Drawer
       onClose={onClose}
@@ -43,14 +43,14 @@ export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; 
       <dl className="grid grid-cols-[7rem_1fr] gap-x-3 gap-y-1.5 text-sm">
         <dt className="text-ink-3">Time</dt>
         <dd className="mono">{formatDateTime(event.ts, zone)}</dd>
-        {moment !== null && (
+        {offset !== null && (
           <>
             <dt className="text-ink-3">Cluster</dt>
             <dd>
               <Link
                 to="/c/$id"
                 params={{ id }}
-                search={{ at: String(moment) }}
+                search={{ at: String(offset) }}
                 className="link"
                 data-testid="event-moment"
               >

@@ -1,7 +1,7 @@
 import { topicOf } from "@vitrine/api";
 import type { LiveEvent, LiveEventType } from "@vitrine/api";
 import type { Tone } from "../../ui/status.tsx";
-import { isBookkeeping } from "../topics/bookkeeping.ts";
+import { isServiceTopic } from "../topics/bookkeeping.ts";
 
 /** The nodes that an event concerns, for the timeline's rows and the node filter. */
 export function nodesOf(e: LiveEvent): readonly number[] {
@@ -93,10 +93,10 @@ export function isInternal(e: LiveEvent): boolean {
   // Damage needs attention in any topic.
   if (e.type === "repair") return false;
   const topic = topicOf(e);
-  return topic !== null && isBookkeeping(topic, topic.startsWith("__"));
+  return topic !== null && isServiceTopic(topic, topic.startsWith("__"));
 }
 
-export function passes(e: LiveEvent, filter: EventFilter): boolean {
+export function matchesFilter(e: LiveEvent, filter: EventFilter): boolean {
   if (!filter.internal && isInternal(e)) return false;
   if (filter.type !== null && e.type !== filter.type) return false;
   if (filter.node !== null && !nodesOf(e).includes(filter.node)) return false;

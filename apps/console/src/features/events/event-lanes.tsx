@@ -7,14 +7,14 @@ import { useRowKeys } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import type { Tone } from "../../ui/status.tsx";
 import { useWidth } from "../../ui/use-width.ts";
-import { clusterMarks } from "./cluster-marks.ts";
+import { mergeMarkers } from "./cluster-marks.ts";
 import { toneOf } from "./event-facts.ts";
 
-const laneHeight = 26;
+const rowHeight = 26;
 const labelWidth = 76;
 const footHeight = 20;
 const drawnMax = 2_000; // older events appear only in the list
-const leastSpanMs = 60_000;
+const minSpanMs = 60_000;
 const spanLabelPx = 220; // a narrower chart has no room for the duration label
 const clusterPx = 26; // closer markers are merged
 
@@ -28,7 +28,7 @@ const toneColour: Record<Tone, string> = {
 };
 
 /** A timeline chart with one row per node. Screen readers use the list below it. */
-export function EventLanes({
+export function EventTimeline({
   events,
   selected,
   onSelect,
@@ -42,42 +42,42 @@ export function EventLanes({
   const boxRef = useRef<HTMLDivElement>(null);
   const width = useWidth(boxRef, 800);
   const drawn = useMemo(() => events.slice(-drawnMax), [events]);
-  const lanes = useMemo(() => ["cluster", ...nodes.toSorted((a, b) => Number(a) - Number(b))], [nodes]);
+  const rows = useMemo(() => ["cluster", ...nodes.toSorted((a, b) => Number(a) - Number(b))], [nodes]);
   const last = drawn.at(-1)?.ts ?? 1;
-  const span = Math.max(leastSpanMs, last - (drawn[0]?.ts ?? 0));
+  const span = Math.max(minSpanMs, last - (drawn[0]?.ts ?? 0));
   const first = last - span;
   const inner = Math.max(50, width - labelWidth - 48);
   const marks = useMemo(
-    () => clusterMarks(drawn, { x: (ts) => labelWidth + 12 + ((ts - first) / span) * inner, clusterPx }),
+    () => mergeMarkers(drawn, { x: (ts) => labelWidth + 12 + ((ts - first) / span) * inner, clusterPx }),
     [drawn, first, span, inner],
   );
-  const height = lanes.length * laneHeight + footHeight;
+  const height = rows.length * rowHeight + footHeight;
   return (
     <div ref={boxRef} className="overflow-hidden">
       <svg aria-hidden width={width} height={height} className="block">
-        {lanes.map((lane, at) => (
-          <g key={lane}>
-            {at > 0 && <line x1={0} x2={width} y1={at * laneHeight} y2={at * laneHeight} stroke="var(--line)" />}
-            <text x={14} y={at * laneHeight + laneHeight / 2 + 4} fontSize={11} fill="var(--ink-3)">
-              {lane === "cluster" ? "cluster" : `node ${lane}`}
+        {rows.map((row, at) => (
+          <g key={row}>
+            {at > 0 && <line x1={0} x2={width} y1={at * rowHeight} y2={at * rowHeight} stroke="var(--line)" />}
+            <text x={14} y={at * rowHeight + rowHeight / 2 + 4} fontSize={11} fill="var(--ink-3)">
+              {row === "cluster" ? "cluster" : `node ${row}`}
             </text>
           </g>
         ))}
-        {marks.map(({ event, lane, x, count }) => {
-          const at = lanes.indexOf(lane);
+        {marks.map(({ event, row, x, count }) => {
+          const at = rows.indexOf(row);
           if (at < 0) return null;
           const id = eventKey(event);
           return (
             <g
-              key={`${id}-${lane}`}
-              transform={`translate(${x.toFixed(1)} ${at * laneHeight + laneHeight / 2})`}
+              key={`${id}-${row}`}
+              transform={`translate(${x.toFixed(1)} ${at * rowHeight + rowHeight / 2})`}
               onClick={() => onSelect(event)}
               className="cursor-pointer"
             >
               <title>{`${formatTime(event.ts, zone)}  ${describeEvent(event.e)}${count > 1 ? `, and ${count - 1} more` : ""}`}</title>
               <rect x={-7} y={-12} width={14} height={24} fill="transparent" />
               {id === selected && <circle r={9} fill="none" stroke="var(--ink)" strokeWidth={1.5} />}
-              <Mark event={event} lane={lane} />
+              <Mark event={event} row={row} />
               {count > 1 && (
                 <text y={3.5} x={8} fontSize={10} fontWeight={600} fill="var(--ink-2)">
                   {count}
@@ -108,10 +108,10 @@ export function EventLanes({
  * The shape shows the event type. Crown: leadership gained (hollow: lost). Triangle up or down: joined or left the ISR.
  * Square: process. Diamond: controller. Circle: other.
  */
-function Mark({ event: { e }, lane }: { event: ViewEvent; lane: string }) {
+function Mark({ event: { e }, row }: { event: ViewEvent; row: string }) {
   const fill = toneColour[toneOf(e)];
   if (e.type === "leader") {
-    const gained = String(e.leader) === lane;
+    const gained = String(e.leader) === row;
     return (
       <path
         d="M-5 4V-4L-2.2 -0.5L0 -5L2.2 -0.5L5 -4V4Z"
@@ -121,7 +121,7 @@ function Mark({ event: { e }, lane }: { event: ViewEvent; lane: string }) {
     );
   }
   if (e.type === "isr") {
-    const joined = e.added.map(String).includes(lane);
+    const joined = e.added.map(String).includes(row);
     return (
       <path d={joined ? "M-5 4L0 -5L5 4Z" : "M-5 -4L0 5L5 -4Z"} fill={joined ? "var(--g-green)" : "var(--g-orange)"} />
     );

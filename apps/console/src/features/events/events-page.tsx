@@ -5,7 +5,7 @@ import { lazy, Suspense, useDeferredValue, useMemo, useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatTime } from "../../format/time.ts";
 import { eventKey, eventLog } from "../../live/event-log.ts";
-import { isMoment } from "../../live/moment.ts";
+import { isPointInTime } from "../../live/moment.ts";
 import { useEvents, useRowKeys } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
@@ -14,46 +14,46 @@ import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch, FilterSelect, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { useAttention } from "../../ui/table/use-attention.ts";
-import { useHeld } from "../../ui/use-held.ts";
-import { wholeNumber } from "../../url/search.ts";
+import { useInteraction } from "../../ui/table/use-attention.ts";
+import { useFrozen } from "../../ui/use-held.ts";
+import { parseInteger } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { EventDrawer } from "./event-drawer.tsx";
-import { nodesOf, passes, subjectOf, typeLabels } from "./event-facts.ts";
-import { EventLanes } from "./event-lanes.tsx";
+import { nodesOf, matchesFilter, subjectOf, typeLabels } from "./event-facts.ts";
+import { EventTimeline } from "./event-lanes.tsx";
 import { EventIcon } from "./event-line.tsx";
-import { foldEvents, type FoldedEvents } from "./folded-events.ts";
+import { collapseEvents, type CollapsedEvents } from "./folded-events.ts";
 
-const MomentSlider = lazy(() => import("../past/moment-slider.tsx"));
+const TimeSlider = lazy(() => import("../past/moment-slider.tsx"));
 
 /** The Events page, newest event first. */
 export function EventsPage() {
   const [search, change] = useViewState();
-  const { isAttended, handlers, watch, setScrolled } = useAttention();
+  const { isInteracting, handlers, watch, setScrolled } = useInteraction();
   const live = useEvents();
-  const { events, total } = useHeld(
+  const { events, total } = useFrozen(
     useMemo(() => ({ events: live, total: eventLog.total }), [live]),
-    isAttended,
+    isInteracting,
   );
   const fresh = eventLog.total - total;
   const brokers = useRowKeys("cluster");
   const type = LIVE_EVENT_TYPES.find((known) => known === search["type"]) ?? null;
-  const node = wholeNumber(search["node"], { min: 0, max: 2_147_483_647 });
+  const node = parseInteger(search["node"], { min: 0, max: 2_147_483_647 });
   const topic = useDeferredValue(search["topic"] ?? "");
   const internal = search["internal"] === "1";
   // Older links name the event in `at`, which now selects a point in time.
-  const selected = search["event"] ?? (isMoment(search["at"]) ? null : (search["at"] ?? null));
+  const selected = search["event"] ?? (isPointInTime(search["at"]) ? null : (search["at"] ?? null));
   const found = useMemo(
-    () => events.filter(({ e }) => passes(e, { type, node, topic, internal })),
+    () => events.filter(({ e }) => matchesFilter(e, { type, node, topic, internal })),
     [events, type, node, topic, internal],
   );
-  const [unfolded, setUnfolded] = useState<ReadonlySet<string>>(new Set());
-  const keys = useMemo(() => rowsOf(found, unfolded).toReversed(), [found, unfolded]);
+  const [expanded, setExpanded] = useState<ReadonlySet<string>>(new Set());
+  const keys = useMemo(() => rowsOf(found, expanded).toReversed(), [found, expanded]);
   const activate = (key: string) => {
-    if (!folded.has(key)) return change({ event: key }, { push: true });
-    const next = new Set(unfolded);
+    if (!collapsed.has(key)) return change({ event: key }, { push: true });
+    const next = new Set(expanded);
     if (!next.delete(key)) next.add(key);
-    setUnfolded(next);
+    setExpanded(next);
   };
 
   return (
@@ -109,11 +109,11 @@ export function EventsPage() {
         />
       </FilterBar>
       <Suspense fallback={null}>
-        <MomentSlider />
+        <TimeSlider />
       </Suspense>
       {found.length > 0 && (
         <Panel flush>
-          <EventLanes events={found} selected={selected} onSelect={(event) => change({ event: rowId(event) })} />
+          <EventTimeline events={found} selected={selected} onSelect={(event) => change({ event: rowId(event) })} />
         </Panel>
       )}
       <Panel flush>
@@ -155,7 +155,7 @@ export function EventsPage() {
       {selected !== null && (
         <EventDrawer
           event={findEvent(selected)}
-          onClose={() => change({ event: undefined, ...(isMoment(search["at"]) ? {} : { at: undefined }) })}
+          onClose={() => change({ event: undefined, ...(isPointInTime(search["at"]) ? {} : { at: undefined }) })}
         />
       )}
     </Page>
@@ -163,16 +163,16 @@ export function EventsPage() {
 }
 
 /** Collapsed event groups by row key. */
-const folded = new Map<string, FoldedEvents>();
+const collapsed = new Map<string, CollapsedEvents>();
 
 /** Row keys, oldest first. The list is shown in reverse, so an expanded group's events appear below its summary. */
-function rowsOf(events: readonly ViewEvent[], unfolded: ReadonlySet<string>): string[] {
-  folded.clear();
-  return foldEvents(events).flatMap((row) => {
+function rowsOf(events: readonly ViewEvent[], expanded: ReadonlySet<string>): string[] {
+  collapsed.clear();
+  return collapseEvents(events).flatMap((row) => {
     if (!("events" in row)) return [rowId(row)];
     const key = `many:${rowId(row.events[0]!)}`;
-    folded.set(key, row);
-    return unfolded.has(key) ? [...row.events.map(rowId), key] : [key];
+    collapsed.set(key, row);
+    return expanded.has(key) ? [...row.events.map(rowId), key] : [key];
   });
 }
 
@@ -192,12 +192,12 @@ function findEvent(id: string): ViewEvent | undefined {
 
 /** An event, or the last event of a collapsed group. */
 interface EventRow extends ViewEvent {
-  readonly folded?: FoldedEvents;
+  readonly collapsed?: CollapsedEvents;
 }
 
 function useEventRow(key: string): EventRow | undefined {
-  const many = folded.get(key);
-  return many === undefined ? findEvent(key) : { ...many.events.at(-1)!, folded: many };
+  const many = collapsed.get(key);
+  return many === undefined ? findEvent(key) : { ...many.events.at(-1)!, collapsed: many };
 }
 
 function TimeCell({ ts }: { ts: number }) {
@@ -225,7 +225,7 @@ const columns: readonly Column<EventRow>[] = [
     min: 150,
     preferred: 560,
     grow: 1,
-    cell: ({ e, folded: many }) =>
+    cell: ({ e, collapsed: many }) =>
       many === undefined ? (
         <span title={describeEvent(e)}>{describeEvent(e)}</span>
       ) : (
@@ -240,7 +240,7 @@ const columns: readonly Column<EventRow>[] = [
     header: "Topic or group",
     min: 140,
     priority: 6,
-    cell: ({ e, folded: many }) => (
+    cell: ({ e, collapsed: many }) => (
       <span className="text-ink-2">{many === undefined ? (subjectOf(e) ?? "") : topicsOf(many)}</span>
     ),
   },
@@ -253,7 +253,7 @@ const columns: readonly Column<EventRow>[] = [
   },
 ];
 
-function topicsOf({ events }: FoldedEvents): string {
+function topicsOf({ events }: CollapsedEvents): string {
   const topics = [...new Set(events.map(({ e }) => subjectOf(e)))];
   return topics.length === 1 ? (topics[0] ?? "") : plural(topics.length, "topic");
 }

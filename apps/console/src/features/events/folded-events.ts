@@ -2,32 +2,32 @@ import type { LiveEvent, ViewEvent } from "@vitrine/api";
 import { plural } from "../../format/numbers.ts";
 
 /** Events with a common cause, shown as one row. */
-export interface FoldedEvents {
-  /** In order; at least `foldedMin`. */
+export interface CollapsedEvents {
+  /** In order; at least `groupSizeMin`. */
   readonly events: readonly ViewEvent[];
   readonly text: string;
 }
 
 /** Smaller groups are listed individually. */
-const foldedMin = 5;
+const groupSizeMin = 5;
 /** The largest gap between consecutive events of a group. */
-const togetherMs = 2_000;
+const groupGapMs = 2_000;
 
 /** Collapses the partition events caused by one broker change into one row, at the position of the last of them. */
-export function foldEvents(events: readonly ViewEvent[]): readonly (ViewEvent | FoldedEvents)[] {
+export function collapseEvents(events: readonly ViewEvent[]): readonly (ViewEvent | CollapsedEvents)[] {
   const groups = new Map<ViewEvent, ViewEvent[]>();
   const open = new Map<string, ViewEvent[]>();
   for (const event of events) {
     const cause = causeOf(event.e);
     if (cause === null) continue;
     let group = open.get(cause);
-    if (group === undefined || event.ts - group.at(-1)!.ts > togetherMs) open.set(cause, (group = []));
+    if (group === undefined || event.ts - group.at(-1)!.ts > groupGapMs) open.set(cause, (group = []));
     group.push(event);
     groups.set(event, group);
   }
-  return events.flatMap((event): (ViewEvent | FoldedEvents)[] => {
+  return events.flatMap((event): (ViewEvent | CollapsedEvents)[] => {
     const group = groups.get(event);
-    if (group === undefined || group.length < foldedMin) return [event];
+    if (group === undefined || group.length < groupSizeMin) return [event];
     return event === group.at(-1) ? [{ events: group, text: textOf(group) }] : [];
   });
 }

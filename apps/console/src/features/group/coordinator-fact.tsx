@@ -10,10 +10,10 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { Status } from "../../ui/status.tsx";
 import { groupEventsOf } from "./rebalances.ts";
 
-const newsMs = 300_000; // how long a coordinator change is shown
+const recentMoveMs = 300_000; // how long a coordinator change is shown
 
 /** The group's coordinator, with a note if it is offline or moved recently. */
-export function CoordinatorFact({ summary, partition }: { summary: GroupFields; partition: number | null }) {
+export function CoordinatorStat({ summary, partition }: { summary: GroupFields; partition: number | null }) {
   const id = useClusterId();
   const { coordinator } = summary;
   const row = useRow("cluster", String(coordinator));
@@ -62,7 +62,7 @@ function Moved({ group }: { group: string }) {
     [events, group],
   );
   const agoMs = move === undefined ? null : serverNow() - move.ts;
-  return agoMs === null || agoMs > newsMs ? null : (
+  return agoMs === null || agoMs > recentMoveMs ? null : (
     <span className="block truncate text-xs font-normal text-note" data-testid="group-coordinator-moved">
       moved {formatAge(agoMs)} ago
     </span>

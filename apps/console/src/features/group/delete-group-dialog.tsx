@@ -5,7 +5,7 @@ import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { kafkaDeleteGroup } from "../../rest/kafka-tools.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
@@ -22,13 +22,13 @@ export function DeleteGroupDialog({
   const id = useClusterId();
   const navigate = useNavigate();
   const servers = useBootstrapServers();
-  const act = useAct({
-    act: () => http.deleteGroup(group),
+  const mutation = useDialogMutation({
+    request: () => http.deleteGroup(group),
     done: () => `Group ${group} was deleted`,
     onDone: () => void navigate({ to: "/c/$id/groups", params: { id } }),
   });
   const members = summary?.members ?? 0;
-  const occupied =
+  const notEmptyReason =
     members > 0
       ? `${group} has ${plural(members, "member")}. Only an empty group can be deleted; stop its consumers first.`
       : null;
@@ -42,16 +42,16 @@ export function DeleteGroupDialog({
         "The next consumer in this group starts according to auto.offset.reset."
       }
       confirm="Delete group"
-      blocked={occupied}
-      act={act}
+      blocked={notEmptyReason}
+      mutation={mutation}
       command={curl({ method: "DELETE", path: `/groups/${encodeURIComponent(group)}` })}
       kafka={kafkaDeleteGroup(servers, group)}
       testId="delete-group"
       onClose={onClose}
     >
-      {occupied !== null && (
+      {notEmptyReason !== null && (
         <p role="alert" className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="delete-group-refused">
-          {occupied}
+          {notEmptyReason}
         </p>
       )}
     </TypedConfirmDialog>

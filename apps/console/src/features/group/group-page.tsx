@@ -10,23 +10,23 @@ import { useGroupInfo, useLiveView, useRows } from "../../live/selectors.ts";
 import { Breadcrumb } from "../../shell/breadcrumb.tsx";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
-import { Fact, Panel } from "../../ui/panel.tsx";
-import { useLasting } from "../../ui/use-lasting.ts";
-import { VerdictFrame, VerdictPending } from "../../ui/verdict-frame.tsx";
+import { Stat, Panel } from "../../ui/panel.tsx";
+import { useDelayedFlag } from "../../ui/use-lasting.ts";
+import { HealthFrame, HealthPending } from "../../ui/verdict-frame.tsx";
 import { GroupStateBadge } from "../groups/group-state.tsx";
 import { hasHiddenTotals } from "../groups/hidden-totals.ts";
 import { NoGroups } from "../groups/no-groups.tsx";
 import { RedriveGroupNote, ShareGroupRedirect } from "../queues/queue-links.tsx";
-import { CoordinatorFact } from "./coordinator-fact.tsx";
+import { CoordinatorStat } from "./coordinator-fact.tsx";
 import { DeleteGroupDialog } from "./delete-group-dialog.tsx";
 import { GroupPartitions } from "./group-partitions.tsx";
-import { HeldBackNote } from "./held-back-note.tsx";
+import { BlockedNote } from "./held-back-note.tsx";
 import { MembersList } from "./members-list.tsx";
 import { nextOwners } from "./ownership.ts";
 import { RebalanceTimeline } from "./rebalance-timeline.tsx";
 import { ResetOffsetsDialog } from "./reset-offsets-dialog.tsx";
 import { useMemberNumbers } from "./use-member-numbers.ts";
-import { WhoReadsWhat } from "./who-reads-what.tsx";
+import { AssignmentPanel } from "./who-reads-what.tsx";
 
 const LagCharts = lazy(() => import("./lag-charts.tsx"));
 
@@ -42,12 +42,12 @@ export function GroupPage() {
   const ready = useLiveView(view);
   const rows = useRows(view);
   const info = useGroupInfo(group);
-  const [act, setAct] = useState<"reset" | "delete" | null>(null);
+  const [dialog, setDialog] = useState<"reset" | "delete" | null>(null);
   const summary = info?.summary ?? null;
   const members = info?.members ?? noMembers;
   const numbers = useMemberNumbers(group, members);
   const next = useMemo(() => nextOwners(members), [members]);
-  const absent = useLasting(ready && summary === null, absentAfterMs);
+  const absent = useDelayedFlag(ready && summary === null, absentAfterMs);
   const title = (
     <Breadcrumb to="/c/$id/groups" list="Consumer groups" name={group} copyLabel="Copy group ID" testId="group-name" />
   );
@@ -68,10 +68,10 @@ export function GroupPage() {
       actions={
         <>
           <Button
-            act
+            mutates
             size="small"
             icon={<RotateCcw aria-hidden size={13} />}
-            onClick={() => setAct("reset")}
+            onClick={() => setDialog("reset")}
             disabledReason={waiting}
             requires={onGroup("READ", group)}
             data-testid="reset-offsets"
@@ -79,10 +79,10 @@ export function GroupPage() {
             Reset offsets
           </Button>
           <Button
-            act
+            mutates
             size="small"
             icon={<Trash2 aria-hidden size={13} className="text-bad" />}
-            onClick={() => setAct("delete")}
+            onClick={() => setDialog("delete")}
             disabledReason={waiting}
             requires={onGroup("DELETE", group)}
             data-testid="delete-group"
@@ -95,18 +95,18 @@ export function GroupPage() {
       {ready && summary === null && <ShareGroupRedirect group={group} />}
       {group.endsWith(".redrive") && <RedriveGroupNote queue={group.replace(/\.redrive$/, "")} />}
       {summary === null ? (
-        <VerdictPending>Waiting for the group coordinator.</VerdictPending>
+        <HealthPending>Waiting for the group coordinator.</HealthPending>
       ) : (
         <>
-          <VerdictFrame
+          <HealthFrame
             label="Health"
             level={summary.coordinator < 0 ? "warning" : hasHiddenTotals(summary) ? "unknown" : summary.level}
             text={summary.verdict_text}
             testId="group-verdict"
           >
-            {summary.level !== "ok" && <HeldBackNote rows={rows} />}
-          </VerdictFrame>
-          <GroupFacts summary={summary} coordinatorPartition={info?.coordinator_partition ?? null} />
+            {summary.level !== "ok" && <BlockedNote rows={rows} />}
+          </HealthFrame>
+          <GroupStats summary={summary} coordinatorPartition={info?.coordinator_partition ?? null} />
         </>
       )}
       <div className="grid grid-cols-1 items-start gap-4 lg:grid-cols-2">
@@ -122,9 +122,9 @@ export function GroupPage() {
             type={summary?.type ?? "classic"}
           />
         </Panel>
-        <WhoReadsWhat group={group} summary={summary} rows={rows} members={members} next={next} numbers={numbers} />
+        <AssignmentPanel group={group} summary={summary} rows={rows} members={members} next={next} numbers={numbers} />
       </div>
-      <Panel title="Partitions" flush className="lanes-smooth">
+      <Panel title="Partitions" flush className="animated-bars">
         <GroupPartitions group={group} next={next} numbers={numbers} />
       </Panel>
       <Suspense fallback={<div className="panel h-[230px]" />}>
@@ -133,20 +133,20 @@ export function GroupPage() {
       <Panel title="Rebalances" flush testId="rebalances">
         <RebalanceTimeline group={group} />
       </Panel>
-      {act === "reset" && (
+      {dialog === "reset" && (
         <ResetOffsetsDialog
           group={group}
           summary={summary}
           topics={summary?.topics ?? []}
-          onClose={() => setAct(null)}
+          onClose={() => setDialog(null)}
         />
       )}
-      {act === "delete" && <DeleteGroupDialog group={group} summary={summary} onClose={() => setAct(null)} />}
+      {dialog === "delete" && <DeleteGroupDialog group={group} summary={summary} onClose={() => setDialog(null)} />}
     </Page>
   );
 }
 
-function GroupFacts({ summary, coordinatorPartition }: { summary: GroupFields; coordinatorPartition: number | null }) {
+function GroupStats({ summary, coordinatorPartition }: { summary: GroupFields; coordinatorPartition: number | null }) {
   const now = serverNow();
   const isHidden = hasHiddenTotals(summary);
   const isClassic = summary.type === "classic";
@@ -164,8 +164,8 @@ function GroupFacts({ summary, coordinatorPartition }: { summary: GroupFields; c
             )}
           </dd>
         </div>
-        <CoordinatorFact summary={summary} partition={coordinatorPartition} />
-        <Fact
+        <CoordinatorStat summary={summary} partition={coordinatorPartition} />
+        <Stat
           label={isClassic ? "Generation" : "Group epoch"}
           testId="group-generation"
           hint={
@@ -175,7 +175,7 @@ function GroupFacts({ summary, coordinatorPartition }: { summary: GroupFields; c
           }
         >
           {formatInteger(summary.generation)}
-        </Fact>
+        </Stat>
         <div
           className="min-w-0"
           title={
@@ -194,18 +194,18 @@ function GroupFacts({ summary, coordinatorPartition }: { summary: GroupFields; c
             </span>
           </dd>
         </div>
-        <Fact label="Lag" testId="group-lag" hint="Consumer lag in records, summed over all partitions">
+        <Stat label="Lag" testId="group-lag" hint="Consumer lag in records, summed over all partitions">
           {formatInteger(summary.lag)}
-        </Fact>
-        <Fact label="Time lag" testId="group-lag-seconds" hint="Age of the oldest uncommitted record">
+        </Stat>
+        <Stat label="Time lag" testId="group-lag-seconds" hint="Age of the oldest uncommitted record">
           {formatLagSeconds(summary.lag_s)}
-        </Fact>
-        <Fact label="Partitions" testId="group-partitions">
+        </Stat>
+        <Stat label="Partitions" testId="group-partitions">
           {isHidden ? unknown : `${formatInteger(summary.partitions)} in ${plural(summary.topics_count, "topic")}`}
-        </Fact>
-        <Fact label="Last commit" testId="group-commit">
+        </Stat>
+        <Stat label="Last commit" testId="group-commit">
           {isHidden ? unknown : summary.commit_ts === null ? "never" : `${formatAge(now - summary.commit_ts)} ago`}
-        </Fact>
+        </Stat>
       </dl>
     </section>
   );

@@ -11,8 +11,8 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
-import { verdictTones, verdictLabels } from "../groups/group-state.tsx";
-import { behindOf, lagShare } from "./lag-share.ts";
+import { healthTones, healthLabels } from "../groups/group-state.tsx";
+import { displayedLag, lagShare } from "./lag-share.ts";
 import { MemberMark } from "./member-mark.tsx";
 
 /** A partition with the derived values that its cells need. */
@@ -22,7 +22,7 @@ interface PartitionCell extends GroupPartitionFields {
   /** The next owner's member number; null if the partition is not moving. */
   readonly next: number | null;
   /** The group's largest partition lag, which is the full length of the bar. */
-  readonly mostBehind: number;
+  readonly maxLag: number;
 }
 
 const get = (name: Exclude<keyof GroupPartitionFields, "metadata">) => (row: Row) =>
@@ -55,8 +55,8 @@ export function GroupPartitions({
   const view = `group:${group}`;
   const rows = useRows(view);
   const { keys, sort } = useSortedRows(rows, sortable, nameOf, { id: "topic", desc: false });
-  const mostBehind = rows.reduce((most, row) => Math.max(most, behindOf(groupPartitionColumns.fields(row))), 0);
-  const usePartition = useMemo(() => rowHook({ view, next, numbers, mostBehind }), [view, next, numbers, mostBehind]);
+  const maxLag = rows.reduce((max, row) => Math.max(max, displayedLag(groupPartitionColumns.fields(row))), 0);
+  const usePartition = useMemo(() => rowHook({ view, next, numbers, maxLag }), [view, next, numbers, maxLag]);
   return (
     <DataTable
       label={`Partitions of ${group}`}
@@ -76,19 +76,19 @@ function rowHook({
   view,
   next,
   numbers,
-  mostBehind,
+  maxLag,
 }: {
   view: string;
   next: ReadonlyMap<string, string>;
   numbers: ReadonlyMap<string, number>;
-  mostBehind: number;
+  maxLag: number;
 }) {
   const numberOf = (member: string | null) => (member === null ? null : (numbers.get(member) ?? 0));
   return function usePartition(key: string): PartitionCell | undefined {
     const row = useRow(view, key);
     if (row === undefined) return undefined;
     const fields = groupPartitionColumns.fields(row);
-    return { ...fields, owner: numberOf(fields.member), next: numberOf(next.get(key) ?? null), mostBehind };
+    return { ...fields, owner: numberOf(fields.member), next: numberOf(next.get(key) ?? null), maxLag };
   };
 }
 
@@ -113,8 +113,8 @@ function LagBar({ partition }: { partition: PartitionCell }) {
   return (
     <span aria-hidden className="block h-2.5 w-full overflow-hidden rounded-sm bg-hover">
       <span
-        className="lane-moving block h-full origin-left rounded-sm bg-g-purple"
-        style={{ transform: `scaleX(${lagShare(partition, partition.mostBehind)})` }}
+        className="animated-bar block h-full origin-left rounded-sm bg-g-purple"
+        style={{ transform: `scaleX(${lagShare(partition, partition.maxLag)})` }}
       />
     </span>
   );
@@ -255,7 +255,7 @@ const columns: readonly Column<PartitionCell>[] = [
     priority: 2,
     cell: (partition) => (
       <span data-testid={`${idOf(partition)}-verdict`} data-verdict={partition.verdict}>
-        <Status tone={verdictTones[partition.verdict]}>{verdictLabels[partition.verdict]}</Status>
+        <Status tone={healthTones[partition.verdict]}>{healthLabels[partition.verdict]}</Status>
       </span>
     ),
   },

@@ -3,16 +3,16 @@ import type { GroupEvent, GroupFields, GroupPartitionFields, LiveEvent, SnapFram
 import { describe, expect, test } from "vitest";
 import { eventKey } from "../../live/event-log.ts";
 import { foldFrames, viewState } from "../../live/store.ts";
-import { passes } from "../events/event-facts.ts";
-import { shortVerdict } from "../groups/short-verdict.ts";
-import { troubleOf } from "../groups/use-group-order.ts";
+import { matchesFilter } from "../events/event-facts.ts";
+import { shortHealthText } from "../groups/short-verdict.ts";
+import { severityRank } from "../groups/use-group-order.ts";
 import { topicLagOf } from "../topic/topic-lag.ts";
-import { HandOvers } from "./hand-overs.ts";
-import { behindOf, lagShare } from "./lag-share.ts";
-import { lanesOf } from "./member-lanes.ts";
+import { PartitionMoveTracker } from "./hand-overs.ts";
+import { displayedLag, lagShare } from "./lag-share.ts";
+import { memberRowsOf } from "./member-lanes.ts";
 import { MemberNumbers, memberColour } from "./member-numbers.ts";
 import { awaitedBy, drawnPartitions, nextOwners, ownershipOf, partitionsText } from "./ownership.ts";
-import { describeRebalance, groupEventsOf, rebalancesOf, stretchesOf } from "./rebalances.ts";
+import { describeRebalance, groupEventsOf, rebalancesOf, stateIntervals } from "./rebalances.ts";
 import { blankReset, checkReset, resetBody, resetCommand } from "./reset-request.ts";
 import type { ResetForm } from "./reset-request.ts";
 
@@ -114,9 +114,9 @@ test("every member has a row, including idle members, and unassigned partitions 
     new Map(),
   );
   const members = ["n", "m"].map((id) => ({ member_id: id, client_id: `client-${id}` }));
-  const { lanes } = lanesOf(topics, members);
+  const { memberRows } = memberRowsOf(topics, members);
   expect(
-    lanes.map(({ member, clientId, topics: share }) => [
+    memberRows.map(({ member, clientId, topics: share }) => [
       member,
       clientId,
       share.map(({ topic, partitions }) => `${topic} ${partitions.map(({ p }) => p).join()}`),
@@ -135,19 +135,19 @@ describe("partition moves", () => {
     found.map(({ key, from, to }) => `${key} ${from ?? "-"}${to ?? "-"}`);
 
   test("are relative to the last stable assignment, during and after a rebalance", () => {
-    const seen = new HandOvers();
-    expect(seen.see(owners("aabb"), 1, true)).toEqual([]);
-    expect(moves(seen.see(owners("aa--"), 1, false))).toEqual(["t/2 b-", "t/3 b-"]);
-    expect(moves(seen.see(owners("aaac"), 2, true))).toEqual(["t/2 ba", "t/3 bc"]);
-    expect(moves(seen.see(owners("aaac"), 2, true))).toEqual(["t/2 ba", "t/3 bc"]);
-    expect(seen.see(owners("aaac"), 3, true)).toEqual([]);
+    const tracker = new PartitionMoveTracker();
+    expect(tracker.update(owners("aabb"), 1, true)).toEqual([]);
+    expect(moves(tracker.update(owners("aa--"), 1, false))).toEqual(["t/2 b-", "t/3 b-"]);
+    expect(moves(tracker.update(owners("aaac"), 2, true))).toEqual(["t/2 ba", "t/3 bc"]);
+    expect(moves(tracker.update(owners("aaac"), 2, true))).toEqual(["t/2 ba", "t/3 bc"]);
+    expect(tracker.update(owners("aaac"), 3, true)).toEqual([]);
   });
   test("are merged across updates of one generation", () => {
-    const seen = new HandOvers();
-    seen.see(owners("aabb"), 1, true);
-    seen.see(owners("aa-b"), 2, true);
-    expect(moves(seen.see(owners("ac-b"), 2, true))).toEqual(["t/2 b-", "t/1 ac"]);
-    expect(moves(seen.see(owners("acbb"), 2, true))).toEqual(["t/1 ac"]);
+    const tracker = new PartitionMoveTracker();
+    tracker.update(owners("aabb"), 1, true);
+    tracker.update(owners("aa-b"), 2, true);
+    expect(moves(tracker.update(owners("ac-b"), 2, true))).toEqual(["t/2 b-", "t/1 ac"]);
+    expect(moves(tracker.update(owners("acbb"), 2, true))).toEqual(["t/1 ac"]);
   });
 });
 
@@ -202,14 +202,16 @@ describe("the rebalances of a group", () => {
     );
   });
   test("placeholder and routine reasons are omitted", () => {
-    const why = (reason: string) => [
+    const eventsWithReason = (reason: string) => [
       { ...joined, e: { ...joined.e, reason: "not provided" } },
       { ...preparing, e: { ...preparing.e, reason } },
       { ...completing, e: { ...completing.e, reason: "generation 2" } },
       { ...stable, e: { ...stable.e, reason: "the leader's assignment for generation 2 is committed" } },
     ];
-    expect(rebalancesOf(why("new member m3; client reason: not provided"))[0]?.reasons).toEqual(["new member m3"]);
-    expect(rebalancesOf(why("not provided"))[0]?.reasons).toEqual([]);
+    expect(rebalancesOf(eventsWithReason("new member m3; client reason: not provided"))[0]?.reasons).toEqual([
+      "new member m3",
+    ]);
+    expect(rebalancesOf(eventsWithReason("not provided"))[0]?.reasons).toEqual([]);
   });
   test("a rebalance in progress has no end time", () => {
     const [round] = rebalancesOf([preparing, completing]);
@@ -223,7 +225,7 @@ describe("the rebalances of a group", () => {
     expect(round).toMatchObject({ left: 0, reasons: [] });
   });
   test("state intervals extend to the current time", () =>
-    expect(stretchesOf([preparing, completing, stable], 100)).toEqual([
+    expect(stateIntervals([preparing, completing, stable], 100)).toEqual([
       { state: "PreparingRebalance", fromTs: 11, toTs: 30 },
       { state: "CompletingRebalance", fromTs: 30, toTs: 41 },
       { state: "Stable", fromTs: 41, toTs: 100 },
@@ -241,8 +243,8 @@ describe("the rebalances of a group", () => {
   test("the timeline filter matches the group id", () => {
     const e: LiveEvent = stable.e;
     const all = { type: null, node: null, topic: "", internal: false };
-    expect(passes(e, { ...all, topic: "bill" })).toBe(true);
-    expect(passes(e, { ...all, node: 2 })).toBe(false);
+    expect(matchesFilter(e, { ...all, topic: "bill" })).toBe(true);
+    expect(matchesFilter(e, { ...all, node: 2 })).toBe(false);
   });
 });
 
@@ -313,7 +315,7 @@ describe("sorting groups by health", () => {
       { level: "ok", lag_s: 0, lag: 10 },
       { level: "ok", lag_s: null, lag: null },
     ] as const;
-    expect(order.toSorted((a, b) => troubleOf(b) - troubleOf(a))).toEqual(order);
+    expect(order.toSorted((a, b) => severityRank(b) - severityRank(a))).toEqual(order);
   });
 });
 
@@ -381,7 +383,7 @@ describe("the groups view", () => {
 test("the lag bar is empty for a caught-up partition", () => {
   const onTheWay = { lag: 3, verdict: "caught_up" } as const;
   const stalled = { lag: 400, verdict: "stalled" } as const;
-  expect(lagShare(onTheWay, behindOf(onTheWay))).toBe(0);
+  expect(lagShare(onTheWay, displayedLag(onTheWay))).toBe(0);
   expect([onTheWay, stalled, { lag: 100, verdict: "growing" } as const].map((at) => lagShare(at, 400))).toEqual([
     0, 1, 0.25,
   ]);
@@ -391,6 +393,6 @@ test.each([
   ["Stopped: lag of 1,530 records on 3 partitions, and the group has no members", "Stopped"],
   ["Behind: steady lag of 5 records on orders/0", "Behind"],
   ["No members and no committed offsets", "No members and no committed offsets"],
-])("lists show the first clause of a health status: %s", (verdict, word) => {
-  expect(shortVerdict(verdict)).toBe(word);
+])("lists show the first clause of a health status: %s", (text, word) => {
+  expect(shortHealthText(text)).toBe(word);
 });

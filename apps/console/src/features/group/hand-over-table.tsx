@@ -1,10 +1,10 @@
 import { plural } from "../../format/numbers.ts";
-import type { HandOver } from "./hand-overs.ts";
+import type { PartitionMove } from "./hand-overs.ts";
 
 const rowsMax = 600;
 
 /** The partitions that a rebalance moved, with their old and new owners. */
-export function HandOverTable({ moves }: { moves: readonly HandOver[] }) {
+export function PartitionMoveTable({ moves }: { moves: readonly PartitionMove[] }) {
   if (moves.length === 0)
     return (
       <p className="text-sm text-ink-3" data-testid="hand-over-none">

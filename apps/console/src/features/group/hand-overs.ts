@@ -2,21 +2,21 @@
 export type Owner = string | null;
 
 /** A partition (`orders/3`) whose owner changed. */
-export interface HandOver {
+export interface PartitionMove {
   readonly key: string;
   readonly from: Owner;
   readonly to: Owner;
 }
 
 /** Tracks partition owners, to list the partitions that a rebalance moved. */
-export class HandOvers {
+export class PartitionMoveTracker {
   /** The last stable assignment. */
   #settled: ReadonlyMap<string, Owner> | null = null;
   #generation: number | null = null;
-  #moves: readonly HandOver[] = [];
+  #moves: readonly PartitionMove[] = [];
 
   /** Returns the moves of the current rebalance so far, or else those of the last observed rebalance. */
-  see(owners: ReadonlyMap<string, Owner>, generation: number, isSettled: boolean): readonly HandOver[] {
+  update(owners: ReadonlyMap<string, Owner>, generation: number, isSettled: boolean): readonly PartitionMove[] {
     const before = this.#settled;
     if (before === null) {
       this.#settled = owners;
@@ -33,13 +33,13 @@ export class HandOvers {
   }
 }
 
-function movesBetween(before: ReadonlyMap<string, Owner>, now: ReadonlyMap<string, Owner>): readonly HandOver[] {
+function movesBetween(before: ReadonlyMap<string, Owner>, now: ReadonlyMap<string, Owner>): readonly PartitionMove[] {
   return [...new Set([...before.keys(), ...now.keys()])]
     .map((key) => ({ key, from: before.get(key) ?? null, to: now.get(key) ?? null }))
     .filter(({ from, to }) => from !== to);
 }
 
-function joined(earlier: readonly HandOver[], later: readonly HandOver[]): readonly HandOver[] {
+function joined(earlier: readonly PartitionMove[], later: readonly PartitionMove[]): readonly PartitionMove[] {
   if (later.length === 0) return earlier;
   const moves = new Map(earlier.map((move) => [move.key, move]));
   for (const { key, from, to } of later) moves.set(key, { key, from: moves.get(key)?.from ?? from, to });

@@ -5,14 +5,14 @@ import { ArrowRight } from "lucide-react";
 import { plural } from "../../format/numbers.ts";
 import { useLiveView, useTransactionsInfo } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
-import { heldBack } from "./held-back.ts";
+import { blockedPartitions } from "./held-back.ts";
 
 /** Links to the open transaction that is causing a group's lag, if there is one. */
-export function HeldBackNote({ rows }: { rows: readonly Row[] }) {
+export function BlockedNote({ rows }: { rows: readonly Row[] }) {
   const id = useClusterId();
   useLiveView("transactions");
   const info = useTransactionsInfo();
-  const held = heldBack(
+  const held = blockedPartitions(
     rows.map((row) => groupPartitionColumns.fields(row)),
     info?.held ?? [],
   );

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { heldBack } from "./held-back.ts";
+import { blockedPartitions } from "./held-back.ts";
 
 test("a transaction blocks a group only where the group has reached the last stable offset", () => {
   const held = [0, 1, 2, 3].map((p) => ({ topic: "orders", p, lso: p === 0 ? 0 : 10, hw: 50 }));
@@ -9,5 +9,5 @@ test("a transaction blocks a group only where the group has reached the last sta
     { topic: "orders", p: 2, committed: 4 },
     { topic: "payments", p: 3, committed: 10 },
   ];
-  expect(heldBack(partitions, held).map(({ p }) => p)).toEqual([0, 1]);
+  expect(blockedPartitions(partitions, held).map(({ p }) => p)).toEqual([0, 1]);
 });

@@ -1,7 +1,7 @@
 import type { GroupPartitionFields, HeldPartition } from "@vitrine/api";
 
 /** The partitions where a group has reached the last stable offset and is blocked by an open transaction. */
-export function heldBack(
+export function blockedPartitions(
   partitions: readonly Pick<GroupPartitionFields, "topic" | "p" | "committed">[],
   held: readonly HeldPartition[],
 ): readonly HeldPartition[] {

@@ -2,7 +2,7 @@ import { useMemo } from "react";
 import { formatInteger } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
 import { useGroupInfo } from "../../live/selectors.ts";
-import { KeptCharts } from "../charts/kept-charts.tsx";
+import { HistoryCharts } from "../charts/kept-charts.tsx";
 import { SpanPicker, useSpan } from "../charts/span-picker.tsx";
 import { TimeChart, type ChartSpec } from "../../ui/charts/time-chart.tsx";
 
@@ -14,7 +14,7 @@ const charts: readonly ChartSpec<"lag" | "seconds">[] = [
     testId: "chart-group-lag",
     minutes,
     format: formatInteger,
-    whole: true,
+    integer: true,
     series: [{ name: "lag", label: "all partitions", colour: "var(--g-purple)" }],
   },
   {
@@ -28,9 +28,9 @@ const charts: readonly ChartSpec<"lag" | "seconds">[] = [
 ];
 
 /** The same charts, with the series names of the stored metrics. */
-const keptCharts: readonly ChartSpec<"lag" | "lag_s">[] = charts.map(({ series, ...chart }) => ({
+const historyCharts: readonly ChartSpec<"lag" | "lag_s">[] = charts.map(({ series, ...chart }) => ({
   ...chart,
-  series: series.map(({ name, ...look }) => ({ ...look, name: name === "seconds" ? ("lag_s" as const) : name })),
+  series: series.map(({ name, ...style }) => ({ ...style, name: name === "seconds" ? ("lag_s" as const) : name })),
 }));
 
 /** Charts of a group's lag, as sampled by the gateway. */
@@ -42,7 +42,7 @@ export default function LagCharts({ group }: { group: string }) {
       {span === "minutes" ? (
         <RecentLag group={group} />
       ) : (
-        <KeptCharts path={`/groups/${encodeURIComponent(group)}/metrics`} span={span} charts={keptCharts} />
+        <HistoryCharts path={`/groups/${encodeURIComponent(group)}/metrics`} span={span} charts={historyCharts} />
       )}
     </div>
   );

@@ -2,7 +2,7 @@ import { useMemo } from "react";
 import { formatAge } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { useEvents } from "../../live/selectors.ts";
-import { stateLooks } from "../groups/group-state.tsx";
+import { stateStyles } from "../groups/group-state.tsx";
 import { describeRebalance, groupEventsOf, rebalancesOf } from "./rebalances.ts";
 
 /** The current or last rebalance, with its reason. */
@@ -11,7 +11,7 @@ export function LastRebalance({ group }: { group: string }) {
   const last = useMemo(() => rebalancesOf(groupEventsOf(events, group)).at(-1), [events, group]);
   if (last === undefined) return null;
   const now = serverNow();
-  const { icon: Icon } = stateLooks[last.ended ?? "PreparingRebalance"];
+  const { icon: Icon } = stateStyles[last.ended ?? "PreparingRebalance"];
   return (
     <p
       className="mb-2 flex items-start gap-2 text-sm"

@@ -2,7 +2,7 @@ import type { GroupMemberInfo } from "@vitrine/api";
 import type { OwnedPartition, TopicOwnership } from "./ownership.ts";
 
 /** One member's partitions, by topic. */
-export interface MemberLane {
+export interface MemberRow {
   /** Null for the row of unassigned partitions. */
   readonly member: string | null;
   readonly clientId: string;
@@ -10,13 +10,13 @@ export interface MemberLane {
 }
 
 /** The chart's row limit. The member list shows the rest. */
-const drawnLanes = 60;
+const drawnRows = 60;
 
 /** One row per member, including idle members, and a last row for unassigned partitions. */
-export function lanesOf(
+export function memberRowsOf(
   topics: readonly TopicOwnership[],
   members: readonly Pick<GroupMemberInfo, "member_id" | "client_id">[],
-): { lanes: readonly MemberLane[]; omitted: number } {
+): { memberRows: readonly MemberRow[]; omitted: number } {
   const shares = new Map<string | null, TopicOwnership[]>(members.map(({ member_id: id }) => [id, []]));
   for (const { topic, partitions } of topics)
     for (const [member, owned] of Map.groupBy(partitions, (partition: OwnedPartition) => partition.member)) {
@@ -25,7 +25,7 @@ export function lanesOf(
       if (known) known.push(share);
       else shares.set(member, [share]);
     }
-  const nobodys = shares.get(null);
+  const unassigned = shares.get(null);
   shares.delete(null);
   const clients = new Map(members.map(({ member_id: id, client_id: client }) => [id, client]));
   const all = Array.from(shares, ([member, share]) => ({
@@ -34,10 +34,10 @@ export function lanesOf(
     topics: share,
   }));
   return {
-    lanes: [
-      ...all.slice(0, drawnLanes),
-      ...(nobodys === undefined ? [] : [{ member: null, clientId: "", topics: nobodys }]),
+    memberRows: [
+      ...all.slice(0, drawnRows),
+      ...(unassigned === undefined ? [] : [{ member: null, clientId: "", topics: unassigned }]),
     ],
-    omitted: Math.max(0, all.length - drawnLanes),
+    omitted: Math.max(0, all.length - drawnRows),
   };
 }

@@ -4,8 +4,8 @@ import { MoveRight } from "lucide-react";
 import { useMemo, useRef } from "react";
 import { formatInteger } from "../../format/numbers.ts";
 import { useSliding } from "../../ui/use-sliding.ts";
-import { lanesOf } from "./member-lanes.ts";
-import type { MemberLane } from "./member-lanes.ts";
+import { memberRowsOf } from "./member-lanes.ts";
+import type { MemberRow } from "./member-lanes.ts";
 import { MemberMark } from "./member-mark.tsx";
 import { memberColour } from "./member-numbers.ts";
 import { ownershipOf } from "./ownership.ts";
@@ -21,7 +21,7 @@ interface Numbers {
  * One row of partitions per member; a reassigned partition slides to its new owner. It is hidden from screen readers,
  * because the member list and the partition table have the same data.
  */
-export function OwnershipLanes({
+export function AssignmentChart({
   rows,
   members,
   next,
@@ -29,15 +29,15 @@ export function OwnershipLanes({
 }: Numbers & { rows: readonly Row[]; members: readonly GroupMemberInfo[]; next: ReadonlyMap<string, string> }) {
   const box = useRef<HTMLDivElement>(null);
   const ownership = useMemo(() => ownershipOf(rows, next), [rows, next]);
-  const { lanes, omitted } = useMemo(() => lanesOf(ownership.topics, members), [ownership, members]);
-  useSliding(box, lanes);
-  if (lanes.length === 0) return <p className="text-sm text-ink-3">The group has no partitions yet.</p>;
+  const { memberRows, omitted } = useMemo(() => memberRowsOf(ownership.topics, members), [ownership, members]);
+  useSliding(box, memberRows);
+  if (memberRows.length === 0) return <p className="text-sm text-ink-3">The group has no partitions yet.</p>;
   const hasSeveral = ownership.topics.length > 1;
   return (
     <>
       <div ref={box} aria-hidden className="relative divide-y divide-line" data-testid="ownership">
-        {lanes.map((lane) => (
-          <Lane key={lane.member} lane={lane} hasSeveral={hasSeveral} {...marks} />
+        {memberRows.map((memberRow) => (
+          <AssignmentRow key={memberRow.member} memberRow={memberRow} hasSeveral={hasSeveral} {...marks} />
         ))}
       </div>
       <p className="mt-2 text-xs text-ink-3">
@@ -50,8 +50,13 @@ export function OwnershipLanes({
   );
 }
 
-function Lane({ lane, hasSeveral, numbers, moved }: Numbers & { lane: MemberLane; hasSeveral: boolean }) {
-  const { member, clientId, topics } = lane;
+function AssignmentRow({
+  memberRow,
+  hasSeveral,
+  numbers,
+  moved,
+}: Numbers & { memberRow: MemberRow; hasSeveral: boolean }) {
+  const { member, clientId, topics } = memberRow;
   const number = member === null ? null : (numbers.get(member) ?? 0);
   return (
     <div className="flex items-start gap-3 py-1.5" data-testid="ownership-lane" data-member={number ?? ""}>

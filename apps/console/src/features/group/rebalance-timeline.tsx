@@ -6,9 +6,9 @@ import { serverNow } from "../../live/clock.ts";
 import { useEvents } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { EventLine } from "../events/event-line.tsx";
-import { stateLooks } from "../groups/group-state.tsx";
-import { describeRebalance, groupEventsOf, rebalancesOf, stretchesOf } from "./rebalances.ts";
-import type { Rebalance, StateStretch } from "./rebalances.ts";
+import { stateStyles } from "../groups/group-state.tsx";
+import { describeRebalance, groupEventsOf, rebalancesOf, stateIntervals } from "./rebalances.ts";
+import type { Rebalance, StateInterval } from "./rebalances.ts";
 
 const shownRounds = 20;
 const shownEvents = 50;
@@ -40,7 +40,7 @@ export function RebalanceTimeline({ group }: { group: string }) {
   return (
     <div>
       <div className="px-4 py-3">
-        <StateBand stretches={stretchesOf(own, now)} />
+        <StateBand intervals={stateIntervals(own, now)} />
       </div>
       <ol aria-label="Rebalances, newest first" className="divide-y divide-line border-t border-line">
         {rounds
@@ -70,23 +70,23 @@ export function RebalanceTimeline({ group }: { group: string }) {
 }
 
 /** The group's states over time, as coloured segments. */
-function StateBand({ stretches }: { stretches: readonly StateStretch[] }) {
+function StateBand({ intervals }: { intervals: readonly StateInterval[] }) {
   const zone = usePreference("zone");
-  const first = stretches[0]?.fromTs;
-  const last = stretches.at(-1)?.toTs;
+  const first = intervals[0]?.fromTs;
+  const last = intervals.at(-1)?.toTs;
   if (first === undefined || last === undefined) return null;
   const span = Math.max(1, last - first);
   return (
     <div aria-hidden data-testid="rebalance-band">
       <div className="flex h-6 w-full gap-px overflow-hidden rounded">
-        {stretches.map(({ state, fromTs, toTs }) => (
+        {intervals.map(({ state, fromTs, toTs }) => (
           <span
             key={fromTs}
-            title={`${stateLooks[state].label} for ${formatDuration(toTs - fromTs)} from ${formatTime(fromTs, zone)}`}
+            title={`${stateStyles[state].label} for ${formatDuration(toTs - fromTs)} from ${formatTime(fromTs, zone)}`}
             className="min-w-[3px] overflow-hidden border-t-4 bg-raised px-1 text-2xs leading-5 text-ellipsis whitespace-nowrap text-ink-2"
             style={{ flexGrow: (toTs - fromTs) / span, flexBasis: 0, borderColor: stateColours[state] }}
           >
-            {(toTs - fromTs) / span > labelShare && stateLooks[state].label}
+            {(toTs - fromTs) / span > labelShare && stateStyles[state].label}
           </span>
         ))}
       </div>
@@ -101,7 +101,7 @@ function StateBand({ stretches }: { stretches: readonly StateStretch[] }) {
 
 function Round({ round, now }: { round: Rebalance; now: number }) {
   const zone = usePreference("zone");
-  const { icon: Icon } = stateLooks[round.ended ?? "PreparingRebalance"];
+  const { icon: Icon } = stateStyles[round.ended ?? "PreparingRebalance"];
   return (
     <div
       className="flex items-start gap-3 px-4 py-1.5 text-sm"

@@ -19,13 +19,13 @@ export interface Rebalance {
   readonly left: number;
 }
 
-export interface StateStretch {
+export interface StateInterval {
   readonly state: GroupState;
   readonly fromTs: number;
   readonly toTs: number;
 }
 
-const reasonsKept = 4;
+const reasonsMax = 4;
 
 type Open = { -readonly [K in keyof Rebalance]: Rebalance[K] } & { reasons: string[] };
 
@@ -45,7 +45,7 @@ export function rebalancesOf(events: readonly { readonly ts: number; readonly e:
   let reasons: string[] = [];
   for (const { ts, e } of events) {
     const reason = reasonOf(e, left);
-    if (reason !== null && !reasons.includes(reason) && reasons.length < reasonsKept) reasons.push(reason);
+    if (reason !== null && !reasons.includes(reason) && reasons.length < reasonsMax) reasons.push(reason);
     if (e.change === "member-joined") joined += 1;
     if (e.change === "member-left") left += 1;
     if (open === null && e.change === "state" && isRebalancing(e.state))
@@ -73,8 +73,8 @@ function reasonOf(e: GroupEvent, left: number): string | null {
   const because =
     e.change === "member-left" || (e.change === "state" && e.state === "PreparingRebalance" && left === 0);
   if (!because || e.reason === null) return null;
-  const said = e.reason.replace(/;? ?client reason: not provided$/, "");
-  return said === "" || said === "not provided" ? null : said;
+  const reason = e.reason.replace(/;? ?client reason: not provided$/, "");
+  return reason === "" || reason === "not provided" ? null : reason;
 }
 
 function nothingYet(): { joined: number; left: number; reasons: string[] } {
@@ -82,21 +82,21 @@ function nothingYet(): { joined: number; left: number; reasons: string[] } {
 }
 
 /** The group's states from the first event to `nowTs`. */
-export function stretchesOf(
+export function stateIntervals(
   events: readonly { readonly ts: number; readonly e: GroupEvent }[],
   nowTs: number,
-): StateStretch[] {
-  const stretches: StateStretch[] = [];
+): StateInterval[] {
+  const intervals: StateInterval[] = [];
   let state: GroupState | null = events[0]?.e.from ?? null;
   let fromTs = events[0]?.ts ?? nowTs;
   for (const { ts, e } of events) {
     if (e.state === state) continue;
-    if (state !== null && ts > fromTs) stretches.push({ state, fromTs, toTs: ts });
+    if (state !== null && ts > fromTs) intervals.push({ state, fromTs, toTs: ts });
     state = e.state;
     fromTs = ts;
   }
-  if (state !== null && nowTs > fromTs) stretches.push({ state, fromTs, toTs: nowTs });
-  return stretches;
+  if (state !== null && nowTs > fromTs) intervals.push({ state, fromTs, toTs: nowTs });
+  return intervals;
 }
 
 export function describeRebalance(round: Rebalance, now: number): string {
@@ -106,11 +106,11 @@ export function describeRebalance(round: Rebalance, now: number): string {
     round.left > 0 ? `${plural(round.left, "member")} left` : "",
   ].filter((part) => part !== "");
   const what = changes.length > 0 ? `: ${changes.join(", ")}` : "";
-  const why = round.reasons.length > 0 ? ` (${round.reasons.join("; ")})` : "";
-  if (round.endTs === null) return `Rebalancing for ${took}${what}${why}`;
+  const reasons = round.reasons.length > 0 ? ` (${round.reasons.join("; ")})` : "";
+  if (round.endTs === null) return `Rebalancing for ${took}${what}${reasons}`;
   if (round.ended === "Stable")
-    return `Generation ${formatInteger(round.generation)} with ${plural(round.members, "member")} after ${took}${what}${why}`;
-  return `Empty after ${took}${what}${why}`;
+    return `Generation ${formatInteger(round.generation)} with ${plural(round.members, "member")} after ${took}${what}${reasons}`;
+  return `Empty after ${took}${what}${reasons}`;
 }
 
 function lengthText(ms: number): string {

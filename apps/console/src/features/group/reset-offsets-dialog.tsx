@@ -10,7 +10,7 @@ import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Options } from "../../ui/options.tsx";
@@ -21,7 +21,7 @@ import { Status } from "../../ui/status.tsx";
 import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.tsx";
 import { TopicScopeFields } from "../../ui/topic-scope-fields.tsx";
 import { oneOf } from "../../url/search.ts";
-import { blankReset, checkReset, resetBody, resetCommand, resetTargets, understoodReset } from "./reset-request.ts";
+import { blankReset, checkReset, resetBody, resetCommand, resetTargets, describeResetValue } from "./reset-request.ts";
 import type { ResetForm, ResetTarget } from "./reset-request.ts";
 
 const targetLabels: Record<ResetTarget, { readonly option: string; readonly label: string; readonly example: string }> =
@@ -67,8 +67,8 @@ export function ResetOffsetsDialog({
     mutationFn: (request: ResetOffsetsBody) => http.resetOffsets(group, request, { dryRun: true }),
     onSuccess: ({ etag, partitions }, request) => setPreview({ key: JSON.stringify(request), etag, partitions }),
   });
-  const apply = useAct({
-    act: async () => {
+  const apply = useDialogMutation({
+    request: async () => {
       const shown = fresh === null ? {} : { ifMatch: fresh.etag };
       try {
         return await http.resetOffsets(group, body ?? {}, { dryRun: false, ...shown });
@@ -82,17 +82,17 @@ export function ResetOffsetsDialog({
     onDone: onClose,
   });
   const members = summary?.members ?? 0;
-  const occupied = members > 0 ? occupiedText(group, members) : null;
+  const notEmptyReason = members > 0 ? notEmptyMessage(group, members) : null;
   const set = (change: Partial<ResetForm>) => {
     dryRun.reset();
     setForm({ ...form, ...change });
   };
-  const look = (event: FormEvent) => {
+  const submitPreview = (event: FormEvent) => {
     event.preventDefault();
     if (body !== null && !dryRun.isPending) dryRun.mutate(body);
   };
   const reason =
-    occupied ??
+    notEmptyReason ??
     (fresh === null
       ? "Preview the changes first."
       : moving === 0
@@ -112,7 +112,7 @@ export function ResetOffsetsDialog({
         <>
           <Button onClick={onClose}>Cancel</Button>
           <Button
-            act
+            mutates
             type="submit"
             form="reset-offsets-form"
             disabledReason={errors.value ?? errors.partitions ?? (dryRun.isPending ? "The preview is loading." : null)}
@@ -133,12 +133,12 @@ export function ResetOffsetsDialog({
       }
     >
       <div className="flex flex-col gap-4">
-        {occupied !== null && (
+        {notEmptyReason !== null && (
           <p role="alert" className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="reset-offsets-refused">
-            {occupied}
+            {notEmptyReason}
           </p>
         )}
-        <form id="reset-offsets-form" onSubmit={look} className="grid gap-4 sm:grid-cols-2" noValidate>
+        <form id="reset-offsets-form" onSubmit={submitPreview} className="grid gap-4 sm:grid-cols-2" noValidate>
           <SelectField
             label="Reset to"
             value={form.target}
@@ -153,7 +153,7 @@ export function ResetOffsetsDialog({
             <InputField
               label={value.label}
               error={form.value === "" ? null : errors.value}
-              help={understoodReset(form) ?? `For example, ${value.example}`}
+              help={describeResetValue(form) ?? `For example, ${value.example}`}
               value={form.value}
               onChange={(event) => set({ value: event.target.value, at: { zone, nowMs: Date.now() } })}
               placeholder={value.example}
@@ -200,7 +200,7 @@ export function ResetOffsetsDialog({
 }
 
 /** Explains why a group with members cannot be reset. */
-export function occupiedText(group: string, members: number): string {
+export function notEmptyMessage(group: string, members: number): string {
   return (
     `${group} has ${plural(members, "member")}, and active consumers would overwrite the new offsets. ` +
     "Stop the consumers first; offsets can be reset once the group is empty."

@@ -1,10 +1,10 @@
 import type { ResetOffsetsBody } from "@vitrine/api";
-import { MOMENT_EXAMPLES, describeMoment, parseMoment, type TypedAt } from "../../format/moment.ts";
+import { TIME_EXAMPLES, describeTime, parseTime, type TimeContext } from "../../format/moment.ts";
 import { parsePartitions } from "../../format/partition-numbers.ts";
-import { durationFault, parseDuration } from "../../format/quantities.ts";
+import { durationError, parseDuration } from "../../format/quantities.ts";
 import { formatDuration } from "../../format/time.ts";
 import { connectionOptions } from "../../rest/kafka-tools.ts";
-import { wholeNumber } from "../../url/search.ts";
+import { parseInteger } from "../../url/search.ts";
 
 export const resetTargets = ["earliest", "latest", "offset", "time", "back", "shift"] as const;
 export type ResetTarget = (typeof resetTargets)[number];
@@ -15,7 +15,7 @@ export interface ResetForm {
   /** An offset, a time, a duration or a record count, depending on `target`. */
   readonly value: string;
   /** The time and zone of the input, so that `2 h ago` stays fixed. */
-  readonly at: TypedAt;
+  readonly at: TimeContext;
   /** Empty for all topics with committed offsets. */
   readonly topic: string;
   /** Such as `0, 2`; empty for all partitions of the topic. */
@@ -35,41 +35,41 @@ export type ResetErrors = Partial<Record<"value" | "partitions", string>>;
 /** Validation errors by field; empty if the form is valid. */
 export function checkReset(form: ResetForm): ResetErrors {
   const errors: ResetErrors = {};
-  const fault = valueFault(form);
-  if (fault !== null) errors.value = fault;
+  const error = valueError(form);
+  if (error !== null) errors.value = error;
   if (form.topic !== "" && form.partitions.trim() !== "" && parsePartitions(form.partitions) === null)
     errors.partitions = "Enter partition numbers separated by commas, such as 0, 2, 10-19.";
   return errors;
 }
 
-function valueFault({ target, value, at }: ResetForm): string | null {
+function valueError({ target, value, at }: ResetForm): string | null {
   switch (target) {
     case "earliest":
     case "latest":
       return null;
     case "offset":
-      return wholeNumber(value.trim(), { min: 0, max: Number.MAX_SAFE_INTEGER }) === null
+      return parseInteger(value.trim(), { min: 0, max: Number.MAX_SAFE_INTEGER }) === null
         ? "Enter the next offset to consume, as an integer."
         : null;
     case "time":
-      return timeOf(value, at) === null ? `Enter a time such as ${MOMENT_EXAMPLES}, or epoch milliseconds.` : null;
+      return timeOf(value, at) === null ? `Enter a time such as ${TIME_EXAMPLES}, or epoch milliseconds.` : null;
     case "back":
-      return durationOf(value) === null ? durationFault(value) : null;
+      return durationOf(value) === null ? durationError(value) : null;
     case "shift":
       return shiftOf(value) === null ? "Enter the number of records to shift by, such as 100 or -100." : null;
   }
 }
 
 /** Shows how a time or duration was parsed; null for other targets and invalid input. */
-export function understoodReset({ target, value, at }: ResetForm): string | null {
-  const timeMs = target === "time" ? parseMoment(value, at) : null;
-  if (timeMs !== null) return describeMoment(timeMs, at);
+export function describeResetValue({ target, value, at }: ResetForm): string | null {
+  const timeMs = target === "time" ? parseTime(value, at) : null;
+  if (timeMs !== null) return describeTime(timeMs, at);
   const backMs = target === "back" ? parseDuration(value) : null;
   return backMs === null || backMs <= 0 ? null : `${formatDuration(backMs)} ago`;
 }
 
-function timeOf(text: string, at: TypedAt): string | null {
-  const timeMs = parseMoment(text, at);
+function timeOf(text: string, at: TimeContext): string | null {
+  const timeMs = parseTime(text, at);
   return timeMs === null || Math.abs(timeMs) > 8.64e15 ? null : new Date(timeMs).toISOString();
 }
 

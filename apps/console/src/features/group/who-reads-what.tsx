@@ -3,13 +3,13 @@ import { Kanban, Table2 } from "lucide-react";
 import { useMemo, useState } from "react";
 import { Button } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { HandOverTable } from "./hand-over-table.tsx";
+import { PartitionMoveTable } from "./hand-over-table.tsx";
 import { LastRebalance } from "./last-rebalance.tsx";
-import { OwnershipLanes } from "./ownership-lanes.tsx";
-import { useHandOvers } from "./use-hand-overs.ts";
+import { AssignmentChart } from "./ownership-lanes.tsx";
+import { usePartitionMoves } from "./use-hand-overs.ts";
 
 /** The partition assignment panel, with the reason for the last rebalance. */
-export function WhoReadsWhat({
+export function AssignmentPanel({
   group,
   summary,
   rows,
@@ -26,7 +26,7 @@ export function WhoReadsWhat({
   numbers: ReadonlyMap<string, number>;
 }) {
   const [isTable, setTable] = useState(false);
-  const moves = useHandOvers(group, summary, rows, numbers);
+  const moves = usePartitionMoves(group, summary, rows, numbers);
   const moved = useMemo(() => new Set(moves.map(({ key }) => key)), [moves]);
   return (
     <Panel
@@ -45,9 +45,9 @@ export function WhoReadsWhat({
     >
       <LastRebalance group={group} />
       {isTable ? (
-        <HandOverTable moves={moves} />
+        <PartitionMoveTable moves={moves} />
       ) : (
-        <OwnershipLanes rows={rows} members={members} next={next} numbers={numbers} moved={moved} />
+        <AssignmentChart rows={rows} members={members} next={next} numbers={numbers} moved={moved} />
       )}
     </Panel>
   );

@@ -11,7 +11,7 @@ import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { Status } from "../../ui/status.tsx";
 import { GroupStateBadge, levelTones } from "./group-state.tsx";
 import { hasHiddenTotals } from "./hidden-totals.ts";
-import { shortVerdict } from "./short-verdict.ts";
+import { shortHealthText } from "./short-verdict.ts";
 
 export function NameCell({ group }: { group: GroupFields }) {
   const id = useClusterId();
@@ -36,7 +36,7 @@ function LagSparkline({ group }: { group: string }) {
 }
 
 /** A group's health status, with the full text in a tooltip. */
-function Verdict({ group }: { group: GroupFields }) {
+function Health({ group }: { group: GroupFields }) {
   return (
     <span
       title={group.verdict_text}
@@ -46,7 +46,7 @@ function Verdict({ group }: { group: GroupFields }) {
       className="block truncate"
     >
       <Status tone={group.coordinator < 0 ? "warn" : hasHiddenTotals(group) ? "quiet" : levelTones[group.level]}>
-        <span className="font-normal text-ink">{shortVerdict(group.verdict_text)}</span>
+        <span className="font-normal text-ink">{shortHealthText(group.verdict_text)}</span>
       </Status>
     </span>
   );
@@ -173,7 +173,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     min: 140,
     preferred: 300,
     grow: 3,
-    cell: (group) => <Verdict group={group} />,
+    cell: (group) => <Health group={group} />,
   },
 ];
 

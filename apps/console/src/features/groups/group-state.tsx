@@ -4,47 +4,47 @@ import type { LucideIcon } from "lucide-react";
 import { Status } from "../../ui/status.tsx";
 import type { Tone } from "../../ui/status.tsx";
 
-export const stateLooks: Record<
+export const stateStyles: Record<
   GroupState,
-  { readonly tone: Tone; readonly icon: LucideIcon; readonly label: string; readonly means: string }
+  { readonly tone: Tone; readonly icon: LucideIcon; readonly label: string; readonly description: string }
 > = {
   Stable: {
     tone: "good",
     icon: CircleCheck,
     label: "Stable",
-    means: "Every member has its assignment and is consuming.",
+    description: "Every member has its assignment and is consuming.",
   },
   PreparingRebalance: {
     tone: "note",
     icon: RefreshCw,
     label: "Preparing rebalance",
-    means: "The coordinator is waiting for the members to rejoin.",
+    description: "The coordinator is waiting for the members to rejoin.",
   },
   CompletingRebalance: {
     tone: "note",
     icon: LoaderCircle,
     label: "Completing rebalance",
-    means: "All members have joined; the coordinator is waiting for the group leader's assignment.",
+    description: "All members have joined; the coordinator is waiting for the group leader's assignment.",
   },
   Assigning: {
     tone: "note",
     icon: RefreshCw,
     label: "Assigning",
-    means: "The members or topics changed; the coordinator will compute a new assignment.",
+    description: "The members or topics changed; the coordinator will compute a new assignment.",
   },
   Reconciling: {
     tone: "note",
     icon: LoaderCircle,
     label: "Reconciling",
-    means: "Members revoke and acquire partitions independently; unaffected members keep consuming.",
+    description: "Members revoke and acquire partitions independently; unaffected members keep consuming.",
   },
   Empty: {
     tone: "quiet",
     icon: CircleDashed,
     label: "Empty",
-    means: "The group has no members. Its committed offsets are retained.",
+    description: "The group has no members. Its committed offsets are retained.",
   },
-  Dead: { tone: "bad", icon: CircleOff, label: "Dead", means: "The group is being removed." },
+  Dead: { tone: "bad", icon: CircleOff, label: "Dead", description: "The group is being removed." },
 };
 
 export function GroupStateBadge({
@@ -56,9 +56,9 @@ export function GroupStateBadge({
   testId?: string;
   soft?: boolean;
 }) {
-  const { tone, icon, label, means } = stateLooks[state];
+  const { tone, icon, label, description } = stateStyles[state];
   return (
-    <span title={means} className="inline-flex max-w-full min-w-0 align-middle">
+    <span title={description} className="inline-flex max-w-full min-w-0 align-middle">
       <Status tone={tone} icon={icon} soft={soft} testId={testId}>
         {label}
       </Status>
@@ -69,7 +69,7 @@ export function GroupStateBadge({
 export const levelTones: Record<VerdictLevel, Tone> = { ok: "good", warning: "warn", critical: "bad" };
 
 /** Short health labels for table cells. */
-export const verdictLabels: Record<GroupVerdictKind, string> = {
+export const healthLabels: Record<GroupVerdictKind, string> = {
   caught_up: "caught up",
   idle: "idle",
   draining: "draining",
@@ -83,7 +83,7 @@ export const verdictLabels: Record<GroupVerdictKind, string> = {
 };
 
 /** The severity of a partition's health status. The server reports the severity of the whole group. */
-export const verdictTones: Record<GroupVerdictKind, Tone> = {
+export const healthTones: Record<GroupVerdictKind, Tone> = {
   caught_up: "good",
   idle: "quiet",
   draining: "accent",

@@ -12,7 +12,7 @@ import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { QueueLinks } from "../queues/queue-links.tsx";
 import { groupTableColumns } from "./group-columns.tsx";
-import { stateLooks } from "./group-state.tsx";
+import { stateStyles } from "./group-state.tsx";
 import { NoGroups } from "./no-groups.tsx";
 import { useGroupOrder } from "./use-group-order.ts";
 
@@ -41,7 +41,7 @@ export function GroupsPage() {
         <FilterSelect
           label="State"
           all="All states"
-          options={GROUP_STATES.map((known) => [known, stateLooks[known].label])}
+          options={GROUP_STATES.map((known) => [known, stateStyles[known].label])}
           value={state ?? ""}
           onChange={(wanted) => change({ state: wanted })}
           testId="group-filter-state"

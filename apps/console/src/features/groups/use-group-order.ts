@@ -11,7 +11,7 @@ const get = (name: Exclude<keyof GroupFields, "topics">) => (row: Row) => groupC
 const levelRanks: Record<VerdictLevel, number> = { ok: 0, warning: 1, critical: 2 };
 
 /** Sort key for a group's health: severity, then time lag, then lag in records. */
-export function troubleOf(group: Pick<GroupFields, "level" | "lag_s" | "lag">): number {
+export function severityRank(group: Pick<GroupFields, "level" | "lag_s" | "lag">): number {
   const waited = Math.min(group.lag_s ?? 0, 1e8);
   return levelRanks[group.level] * 1e9 + waited + Math.min(group.lag ?? 0, 1e15) / 1e16;
 }
@@ -26,10 +26,10 @@ const columns: readonly SortableColumn<Row>[] = [
   { id: "lag", value: get("lag") },
   { id: "worst_lag", value: get("worst_lag") },
   { id: "lag_s", value: get("lag_s") },
-  { id: "verdict", value: (row) => troubleOf(groupColumns.fields(row)) },
+  { id: "verdict", value: (row) => severityRank(groupColumns.fields(row)) },
 ];
 
-const troubleFirst: Sorting = { id: "verdict", desc: true };
+const leastHealthyFirst: Sorting = { id: "verdict", desc: true };
 const idOf = get("id") as (row: Row) => string;
 
 /** The ids of the groups that match the filter, sorted. */
@@ -41,7 +41,7 @@ export function useGroupOrder({
   readonly state: GroupState | null;
 }): SortedRows & { total: number } {
   const rows = useRows("groups");
-  const passing = useMemo(() => {
+  const matching = useMemo(() => {
     const wanted = text.trim().toLowerCase();
     return rows.filter(
       (row) =>
@@ -51,5 +51,5 @@ export function useGroupOrder({
           groupColumns.get(row, "topics").some((topic) => topic.toLowerCase().includes(wanted))),
     );
   }, [rows, text, state]);
-  return { ...useSortedRows(passing, columns, idOf, troubleFirst), total: rows.length };
+  return { ...useSortedRows(matching, columns, idOf, leastHealthyFirst), total: rows.length };
 }

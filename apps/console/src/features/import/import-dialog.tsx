@@ -33,7 +33,7 @@ export default function ImportDialog({
     footer = (
       <CancelOrConfirm
         onCancel={onClose}
-        act
+        mutates
         key="start"
         type="submit"
         form={FORM_ID}

@@ -1,7 +1,7 @@
 import { useMemo } from "react";
-import { beatsOf, lastBeatMs } from "./beats.ts";
-import type { Beat } from "./beats.ts";
-import type { LabMoment, LabStep } from "./lab-player.ts";
+import { activityOf, lastActivityMs } from "./beats.ts";
+import type { ActivitySample } from "./beats.ts";
+import type { LabSample, LabStep } from "./lab-player.ts";
 
 /** The minimum length of the time axis while a scenario runs. */
 const shortestMs = 8_000;
@@ -13,21 +13,21 @@ const width = 1_000;
  * Each client's progress (upward) and failures (downward) over time. Vertical lines mark the scenario's steps. It is
  * hidden from screen readers, because the results table has the totals.
  */
-export function ClientBeats({
-  moments,
+export function ActivityChart({
+  samples,
   steps,
-  isOver,
+  isFinished,
 }: {
-  moments: readonly LabMoment[];
+  samples: readonly LabSample[];
   steps: readonly LabStep[];
-  isOver: boolean;
+  isFinished: boolean;
 }) {
-  const clients = useMemo(() => beatsOf(moments), [moments]);
-  const untilMs = isOver ? lastBeatMs(clients) + 500 : Math.max(shortestMs, moments.at(-1)?.atMs ?? 0);
+  const clients = useMemo(() => activityOf(samples), [samples]);
+  const untilMs = isFinished ? lastActivityMs(clients) + 500 : Math.max(shortestMs, samples.at(-1)?.atMs ?? 0);
   const x = (atMs: number) => (atMs / untilMs) * width;
   return (
     <div aria-hidden className="flex flex-col gap-2" data-testid="lab-beats">
-      {clients.map(({ name, beats }) => (
+      {clients.map(({ name, activity }) => (
         <div key={name} className="grid grid-cols-1 items-center gap-x-3 sm:grid-cols-[11rem_minmax(0,1fr)]">
           <span className="truncate text-xs font-medium text-ink-2">{name}</span>
           <svg viewBox={`0 0 ${width} ${height}`} preserveAspectRatio="none" className="h-9 w-full rounded bg-hover">
@@ -42,8 +42,8 @@ export function ClientBeats({
                 strokeWidth={1.5}
               />
             ))}
-            <path d={barsPath(beats, x, "good")} fill="var(--g-blue)" />
-            <path d={barsPath(beats, x, "bad")} fill="var(--g-red)" />
+            <path d={barsPath(activity, x, "good")} fill="var(--g-blue)" />
+            <path d={barsPath(activity, x, "bad")} fill="var(--g-red)" />
           </svg>
         </div>
       ))}
@@ -56,14 +56,14 @@ export function ClientBeats({
 }
 
 /** One path for all bars of a kind: a long scenario has hundreds. */
-function barsPath(beats: readonly Beat[], x: (atMs: number) => number, kind: "good" | "bad"): string {
+function barsPath(activity: readonly ActivitySample[], x: (atMs: number) => number, kind: "good" | "bad"): string {
   const room = kind === "good" ? middle - 2 : height - middle - 2;
-  return beats
-    .flatMap((beat, at) => {
-      const share = beat[kind];
+  return activity
+    .flatMap((sample, at) => {
+      const share = sample[kind];
       if (share === 0) return [];
-      const from = x(beats[at - 1]?.atMs ?? beat.atMs - 250);
-      const to = x(beat.atMs);
+      const from = x(activity[at - 1]?.atMs ?? sample.atMs - 250);
+      const to = x(sample.atMs);
       const size = Math.max(2, share * room);
       const top = kind === "good" ? middle - size : middle + 1;
       return [`M${from.toFixed(1)} ${top.toFixed(1)}H${(to - 0.8).toFixed(1)}v${size.toFixed(1)}H${from.toFixed(1)}z`];

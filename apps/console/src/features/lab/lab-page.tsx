@@ -6,16 +6,16 @@ import { classNames } from "../../ui/class-names.ts";
 import { Status } from "../../ui/status.tsx";
 import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
-import { isPlaying, labStore } from "./lab-player.ts";
+import { isRunActive, labStore } from "./lab-player.ts";
 import { ScenarioPanel } from "./scenario-panel.tsx";
-import { Story } from "./story.tsx";
+import { RunProgress } from "./story.tsx";
 
 /** The Lab page: failure scenarios with their expected and measured results. */
 export function LabPage() {
   const [search, change] = useViewState();
-  const play = useStore(labStore, (state) => state.play);
-  const chosen = oneOf(search["scenario"] ?? play?.scenario, LAB_SCENARIO_NAMES);
-  const running = isPlaying(play) ? play?.scenario : undefined;
+  const run = useStore(labStore, (state) => state.run);
+  const chosen = oneOf(search["scenario"] ?? run?.scenario, LAB_SCENARIO_NAMES);
+  const running = isRunActive(run) ? run?.scenario : undefined;
   return (
     <Page
       title="Lab"
@@ -36,7 +36,7 @@ export function LabPage() {
         </ul>
         <div className="flex min-w-0 flex-col gap-4">
           <ScenarioPanel key={chosen} scenario={labScenario(chosen)} />
-          {play?.scenario === chosen && <Story play={play} />}
+          {run?.scenario === chosen && <RunProgress run={run} />}
         </div>
       </div>
     </Page>

@@ -17,81 +17,81 @@ export interface LabStep {
   readonly text: string;
 }
 
-export interface LabMoment {
+export interface LabSample {
   readonly atMs: number;
   readonly clients: readonly LabClient[];
 }
 
-export interface LabPlay {
+export interface LabRun {
   readonly scenario: LabScenarioName;
   readonly topics: readonly string[];
   readonly groups: readonly string[];
   readonly steps: readonly LabStep[];
   /** Client counts, sampled four times a second. */
-  readonly moments: readonly LabMoment[];
+  readonly samples: readonly LabSample[];
   /** Null while the scenario runs. */
   readonly end: (LabLine & { lab: "ends" }) | null;
   /** Why the scenario failed to start or was interrupted. */
-  readonly fault: { readonly title: string; readonly text: string } | null;
+  readonly error: { readonly title: string; readonly text: string } | null;
   readonly stopping: boolean;
 }
 
 /** A scenario has a few hundred samples. Beyond this limit, the oldest are dropped. */
-const momentsMax = 1_000;
+const samplesMax = 1_000;
 
-export const labStore = createStore<{ readonly play: LabPlay | null }>(() => ({ play: null }));
+export const labStore = createStore<{ readonly run: LabRun | null }>(() => ({ run: null }));
 
-export function isPlaying(play: LabPlay | null): boolean {
-  return play !== null && play.end === null && play.fault === null;
+export function isRunActive(run: LabRun | null): boolean {
+  return run !== null && run.end === null && run.error === null;
 }
 
 /** Resolves when the scenario has finished or failed. */
-export async function playScenario(
+export async function runScenario(
   scenario: LabScenarioName,
   { disturb }: { readonly disturb: boolean },
 ): Promise<void> {
-  if (isPlaying(labStore.getState().play)) return;
+  if (isRunActive(labStore.getState().run)) return;
   labStore.setState({
-    play: { scenario, topics: [], groups: [], steps: [], moments: [], end: null, fault: null, stopping: false },
+    run: { scenario, topics: [], groups: [], steps: [], samples: [], end: null, error: null, stopping: false },
   });
   try {
     const response = await sessionFetch(`${root}/v1/lab/${scenario}${disturb ? "?disturb=1" : ""}`, { method: "POST" });
     if (!response.ok || response.body === null) throw new ProblemError((await response.json()) as Problem);
     for await (const lines of textLines(response.body))
-      for (const line of lines) change((play) => withLine(play, JSON.parse(line) as LabLine));
-    change((play) => (play.end === null ? { ...play, fault: brokenOff } : play));
+      for (const line of lines) change((run) => withLine(run, JSON.parse(line) as LabLine));
+    change((run) => (run.end === null ? { ...run, error: connectionLost } : run));
   } catch (error) {
-    change((play) => ({ ...play, fault: explain(error) }));
+    change((run) => ({ ...run, error: explain(error) }));
   }
 }
 
 /** Stops the scenario early. Its stream continues until the cluster has recovered. */
 export async function stopScenario(): Promise<void> {
-  change((play) => ({ ...play, stopping: true }));
+  change((run) => ({ ...run, stopping: true }));
   await http.text("DELETE", "/lab");
 }
 
-const brokenOff = {
+const connectionLost = {
   title: "Connection to the gateway lost",
   text: "The stream ended before the scenario finished. The supervisor restores the brokers that the scenario affected.",
 };
 
-function change(next: (play: LabPlay) => LabPlay): void {
-  labStore.setState(({ play }) => ({ play: play === null ? null : next(play) }));
+function change(next: (run: LabRun) => LabRun): void {
+  labStore.setState(({ run }) => ({ run: run === null ? null : next(run) }));
 }
 
-export function withLine(play: LabPlay, line: LabLine): LabPlay {
+export function withLine(run: LabRun, line: LabLine): LabRun {
   switch (line.lab) {
     case "begins":
-      return { ...play, topics: line.topics, groups: line.groups };
+      return { ...run, topics: line.topics, groups: line.groups };
     case "step":
-      return { ...play, steps: [...play.steps, { atMs: line.at_ms, text: line.text }] };
+      return { ...run, steps: [...run.steps, { atMs: line.at_ms, text: line.text }] };
     case "counts":
       return {
-        ...play,
-        moments: [...play.moments, { atMs: line.at_ms, clients: line.clients }].slice(-momentsMax),
+        ...run,
+        samples: [...run.samples, { atMs: line.at_ms, clients: line.clients }].slice(-samplesMax),
       };
     case "ends":
-      return { ...play, end: line };
+      return { ...run, end: line };
   }
 }

@@ -1,30 +1,30 @@
 import { expect, test } from "vitest";
-import { beatsOf, lastBeatMs } from "./beats.ts";
-import { isPlaying, withLine } from "./lab-player.ts";
-import type { LabPlay } from "./lab-player.ts";
-import { whyNotNow } from "./why-not-now.ts";
+import { activityOf, lastActivityMs } from "./beats.ts";
+import { isRunActive, withLine } from "./lab-player.ts";
+import type { LabRun } from "./lab-player.ts";
+import { runDisabledReason } from "./why-not-now.ts";
 
-const play: LabPlay = {
+const run: LabRun = {
   scenario: "split",
   topics: [],
   groups: [],
   steps: [],
-  moments: [],
+  samples: [],
   end: null,
-  fault: null,
+  error: null,
   stopping: false,
 };
 
 test("a run is updated line by line and is active until its final line", () => {
-  const told = withLine(withLine(play, { lab: "begins", scenario: "split", topics: ["lab-split"], groups: [] }), {
+  const updated = withLine(withLine(run, { lab: "begins", scenario: "split", topics: ["lab-split"], groups: [] }), {
     lab: "step",
     at_ms: 20,
     text: "Broker 1 leads.",
   });
-  expect(told).toMatchObject({ topics: ["lab-split"], steps: [{ atMs: 20, text: "Broker 1 leads." }] });
-  expect(isPlaying(told)).toBe(true);
-  const ended = withLine(told, { lab: "ends", at_ms: 90, outcome: "done", healthy: true, clients: [], seen: [] });
-  expect(isPlaying(ended)).toBe(false);
+  expect(updated).toMatchObject({ topics: ["lab-split"], steps: [{ atMs: 20, text: "Broker 1 leads." }] });
+  expect(isRunActive(updated)).toBe(true);
+  const ended = withLine(updated, { lab: "ends", at_ms: 90, outcome: "done", healthy: true, clients: [], seen: [] });
+  expect(isRunActive(ended)).toBe(false);
 });
 
 test("activity is the normalized difference between samples, starting at each client's first sample", () => {
@@ -33,28 +33,28 @@ test("activity is the normalized difference between samples, starting at each cl
     about: "",
     counts: { acknowledged, refused },
   });
-  const beats = beatsOf([
+  const activity = activityOf([
     { atMs: 250, clients: [of("a", 10)] },
     { atMs: 500, clients: [of("a", 30), of("b", 0)] },
     { atMs: 750, clients: [of("a", 40, 5), of("b", 0, 1)] },
   ]);
-  expect(beats).toEqual([
+  expect(activity).toEqual([
     {
       name: "a",
-      beats: [
+      activity: [
         { atMs: 500, good: 1, bad: 0 },
         { atMs: 750, good: 0.5, bad: 1 },
       ],
     },
-    { name: "b", beats: [{ atMs: 750, good: 0, bad: 0.2 }] },
+    { name: "b", activity: [{ atMs: 750, good: 0, bad: 0.2 }] },
   ]);
-  expect(lastBeatMs(beats)).toBe(750);
+  expect(lastActivityMs(activity)).toBe(750);
 });
 
 test("the Run button reports a missing sign-in before any other obstacle", () => {
-  const ready = { mayControl: true, fault: null, hindrance: null, needsWord: false };
-  expect(whyNotNow(ready)).toBeNull();
-  expect(whyNotNow({ ...ready, mayControl: false, hindrance: "x" })).toContain("Sign in to run scenarios");
-  expect(whyNotNow({ ...ready, hindrance: "the cluster is not whole" })).toBe("The cluster is not whole.");
-  expect(whyNotNow({ ...ready, needsWord: true })).toContain("Run anyway");
+  const ready = { mayControl: true, error: null, hindrance: null, needsConsent: false };
+  expect(runDisabledReason(ready)).toBeNull();
+  expect(runDisabledReason({ ...ready, mayControl: false, hindrance: "x" })).toContain("Sign in to run scenarios");
+  expect(runDisabledReason({ ...ready, hindrance: "the cluster is not whole" })).toBe("The cluster is not whole.");
+  expect(runDisabledReason({ ...ready, needsConsent: true })).toContain("Run anyway");
 });

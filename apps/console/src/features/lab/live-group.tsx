@@ -4,7 +4,7 @@ import { useMemo } from "react";
 import { useGroupInfo, useLiveView, useRows } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { nextOwners } from "../group/ownership.ts";
-import { OwnershipLanes } from "../group/ownership-lanes.tsx";
+import { AssignmentChart } from "../group/ownership-lanes.tsx";
 import { useMemberNumbers } from "../group/use-member-numbers.ts";
 
 const noMembers: readonly GroupMemberInfo[] = [];
@@ -24,7 +24,7 @@ export function LiveGroup({ group }: { group: string }) {
       <Link to="/c/$id/groups/$group" params={{ id, group }} className="link text-xs font-medium">
         {group}
       </Link>
-      <OwnershipLanes rows={rows} members={members} next={next} numbers={numbers} moved={nothingMoved} />
+      <AssignmentChart rows={rows} members={members} next={next} numbers={numbers} moved={nothingMoved} />
     </div>
   );
 }

@@ -2,7 +2,7 @@ import { partitionColumns, replicasOf } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { ReplicaChip } from "../../lanes/replica-chip.tsx";
-import { ReplicaLanes } from "../../lanes/replica-lanes.tsx";
+import { ReplicaBars } from "../../lanes/replica-lanes.tsx";
 import { useLiveView, useRows } from "../../live/selectors.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
@@ -15,7 +15,7 @@ export function LiveTopic({ topic }: { topic: string }) {
   const rows = useRows(view).toSorted((a, b) => partitionColumns.get(a, "p") - partitionColumns.get(b, "p"));
   if (rows.length === 0) return null;
   return (
-    <div className="lanes-smooth min-w-0">
+    <div className="animated-bars min-w-0">
       <Link to="/c/$id/topics/$topic" params={{ id, topic }} className="link text-xs font-medium">
         {topic}
       </Link>
@@ -39,7 +39,7 @@ function LivePartition({ row }: { row: Row }) {
           <ReplicaChip key={replica.node} replica={replica} />
         ))}
       </span>
-      <ReplicaLanes replicas={replicas} highWatermark={partitionColumns.get(row, "hw")} />
+      <ReplicaBars replicas={replicas} highWatermark={partitionColumns.get(row, "hw")} />
     </li>
   );
 }

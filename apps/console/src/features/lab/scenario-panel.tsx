@@ -13,35 +13,35 @@ import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
-import { isPlaying, labStore, playScenario, stopScenario } from "./lab-player.ts";
-import { whyNotNow } from "./why-not-now.ts";
+import { isRunActive, labStore, runScenario, stopScenario } from "./lab-player.ts";
+import { runDisabledReason } from "./why-not-now.ts";
 
 /** The dry run is repeated, because brokers may recover and producers may stop. */
-const lookAgainMs = 4_000;
+const refetchMs = 4_000;
 
 /** A scenario's description, expected results, impact and Run button. */
 export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
   const { name, title, question, expect, seconds } = scenario;
-  const play = useStore(labStore, (state) => state.play);
-  const playing = isPlaying(play);
+  const run = useStore(labStore, (state) => state.run);
+  const isActive = isRunActive(run);
   const mayControl = useMayControl();
   const denial = useDenial(ADMINISTRATOR);
   const [disturb, setDisturb] = useState(false);
-  const outlook = useQuery({
+  const preview = useQuery({
     queryKey: ["lab", name],
     queryFn: ({ signal }) => http.json<LabOutlook>("POST", `/lab/${name}`, { query: { dry_run: 1 }, signal }),
-    refetchInterval: playing ? false : lookAgainMs,
-    enabled: !playing && denial === null,
+    refetchInterval: isActive ? false : refetchMs,
+    enabled: !isActive && denial === null,
     staleTime: 0,
   });
-  const underLoad = outlook.data?.under_load ?? [];
+  const underLoad = preview.data?.under_load ?? [];
   const reason =
     denial ??
-    whyNotNow({
+    runDisabledReason({
       mayControl,
-      fault: outlook.isError ? explain(outlook.error).text : null,
-      hindrance: outlook.data === undefined ? "Checking the cluster." : outlook.data.hindrance,
-      needsWord: underLoad.length > 0 && !disturb,
+      error: preview.isError ? explain(preview.error).text : null,
+      hindrance: preview.data === undefined ? "Checking the cluster." : preview.data.hindrance,
+      needsConsent: underLoad.length > 0 && !disturb,
     });
   const stop = () =>
     void stopScenario().catch((error: unknown) =>
@@ -54,13 +54,13 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
         <div>
           <h3 className="text-xs font-medium text-ink-3">What to expect</h3>
           <ul className="mt-1 list-disc space-y-1 pl-5 text-ink-2">
-            {expect.map((sentence) => (
-              <li key={sentence}>{sentence}</li>
+            {expect.map((text) => (
+              <li key={text}>{text}</li>
             ))}
           </ul>
         </div>
-        {!playing && outlook.data !== undefined && <Acts outlook={outlook.data} />}
-        {!playing && underLoad.length > 0 && (
+        {!isActive && preview.data !== undefined && <Impact preview={preview.data} />}
+        {!isActive && underLoad.length > 0 && (
           <div className="rounded-md bg-warn-soft px-3 py-2.5" data-testid="lab-under-load">
             <p className="font-medium">
               This scenario would disrupt active producers on{" "}
@@ -82,28 +82,28 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
           </div>
         )}
         <div className="flex flex-wrap items-center gap-3">
-          {playing ? (
+          {isActive ? (
             <Button
               icon={<Square aria-hidden size={13} />}
-              disabledReason={play?.stopping === true ? "The scenario stops once the cluster has recovered." : null}
+              disabledReason={run?.stopping === true ? "The scenario stops once the cluster has recovered." : null}
               onClick={stop}
               data-testid="lab-stop"
             >
-              {play?.stopping === true ? "Stopping" : "Stop"}
+              {run?.stopping === true ? "Stopping" : "Stop"}
             </Button>
           ) : (
             <Button
-              act
+              mutates
               tone="primary"
               icon={<Play aria-hidden size={14} />}
               disabledReason={reason}
-              onClick={() => void playScenario(name, { disturb })}
+              onClick={() => void runScenario(name, { disturb })}
               data-testid="lab-play"
             >
               Run
             </Button>
           )}
-          {!playing && reason !== null && (
+          {!isActive && reason !== null && (
             <p className="min-w-0 flex-1 text-ink-2" data-testid="lab-reason">
               {reason}
             </p>
@@ -115,7 +115,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
   );
 }
 
-function Acts({ outlook: { acts } }: { outlook: LabOutlook }) {
+function Impact({ preview: { acts } }: { preview: LabOutlook }) {
   if (acts.length === 0)
     return <Status tone="good">This scenario stops no processes and uses its own topics and groups.</Status>;
   return (

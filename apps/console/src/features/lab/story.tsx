@@ -2,30 +2,30 @@ import { labCell, labColumns } from "@vitrine/api";
 import type { LabClient } from "@vitrine/api";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
-import { ClientBeats } from "./client-beats.tsx";
-import { isPlaying } from "./lab-player.ts";
-import type { LabPlay } from "./lab-player.ts";
+import { ActivityChart } from "./client-beats.tsx";
+import { isRunActive } from "./lab-player.ts";
+import type { LabRun } from "./lab-player.ts";
 import { LiveGroup } from "./live-group.tsx";
 import { LiveTopic } from "./live-topic.tsx";
 
 /** A scenario's progress and results. */
-export function Story({ play }: { play: LabPlay }) {
-  const { steps, moments, topics, groups, end, fault } = play;
-  const playing = isPlaying(play);
-  if (fault !== null)
+export function RunProgress({ run }: { run: LabRun }) {
+  const { steps, samples, topics, groups, end, error } = run;
+  const isActive = isRunActive(run);
+  if (error !== null)
     return (
       <div role="alert" className="rounded-md bg-bad-soft px-3 py-2.5" data-testid="lab-fault">
-        <p className="font-medium text-bad">{fault.title}</p>
-        <p className="mt-0.5">{fault.text}</p>
+        <p className="font-medium text-bad">{error.title}</p>
+        <p className="mt-0.5">{error.text}</p>
       </div>
     );
   return (
     <>
-      {end !== null && <Seen end={end} />}
-      <Panel title="Progress" testId="lab-story" aside={playing ? <Status tone="accent">running</Status> : undefined}>
+      {end !== null && <Results end={end} />}
+      <Panel title="Progress" testId="lab-story" aside={isActive ? <Status tone="accent">running</Status> : undefined}>
         <div className="flex flex-col gap-5">
-          <ClientBeats moments={moments} steps={steps} isOver={!playing} />
-          {playing && (
+          <ActivityChart samples={samples} steps={steps} isFinished={!isActive} />
+          {isActive && (
             <div className="grid grid-cols-1 gap-4 xl:grid-cols-2">
               {groups.length > 0
                 ? groups.map((group) => <LiveGroup key={group} group={group} />)
@@ -46,7 +46,7 @@ export function Story({ play }: { play: LabPlay }) {
   );
 }
 
-function Seen({ end: { clients, seen, healthy, outcome, problem } }: { end: NonNullable<LabPlay["end"]> }) {
+function Results({ end: { clients, seen, healthy, outcome, problem } }: { end: NonNullable<LabRun["end"]> }) {
   return (
     <Panel
       title="Results"
@@ -66,8 +66,8 @@ function Seen({ end: { clients, seen, healthy, outcome, problem } }: { end: NonN
         )}
         {seen.length > 0 && (
           <ul className="list-disc space-y-1.5 pl-5 text-base">
-            {seen.map((sentence) => (
-              <li key={sentence}>{sentence}</li>
+            {seen.map((text) => (
+              <li key={text}>{text}</li>
             ))}
           </ul>
         )}
@@ -91,9 +91,9 @@ function CountTable({ clients }: { clients: readonly LabClient[] }) {
             <th scope="col" className="py-1.5 pr-3 text-left font-medium">
               Client
             </th>
-            {columns.map(({ count, words }) => (
+            {columns.map(({ count, words: label }) => (
               <th key={count} scope="col" className="px-3 py-1.5 text-right font-medium">
-                {words}
+                {label}
               </th>
             ))}
           </tr>

@@ -1,18 +1,18 @@
 /** Why the Run button is disabled; null if it is enabled. */
-export function whyNotNow({
+export function runDisabledReason({
   mayControl,
-  fault,
+  error,
   hindrance,
-  needsWord,
+  needsConsent,
 }: {
   mayControl: boolean;
-  fault: string | null;
+  error: string | null;
   hindrance: string | null;
-  needsWord: boolean;
+  needsConsent: boolean;
 }): string | null {
   if (!mayControl)
     return "Sign in to run scenarios. The link printed at startup works once; POST /v1/tickets issues another.";
-  if (fault !== null) return fault;
+  if (error !== null) return error;
   if (hindrance !== null) return `${hindrance.charAt(0).toUpperCase()}${hindrance.slice(1).replace(/\.$/, "")}.`;
-  return needsWord ? "Other topics have active producers. Select Run anyway to accept the disruption." : null;
+  return needsConsent ? "Other topics have active producers. Select Run anyway to accept the disruption." : null;
 }

@@ -7,53 +7,54 @@ import { formatTime } from "../../format/time.ts";
 import { useEvents } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { http } from "../../rest/http.ts";
-import { describeDeparture, lastDeparture } from "./leader-moves.ts";
+import { describeOutage, lastOutage } from "./leader-moves.ts";
 import { lostRecords } from "./lost-records.ts";
 
 /** Lost records are not counted if more topics are affected. */
 const topicsMax = 40;
 /** A new leader may not respond immediately. */
-const tries = 8;
-const againMs = 500;
+const retriesMax = 8;
+const retryDelayMs = 500;
 
 /** Summarizes the leader changes and lost records after the latest broker failure or shutdown. */
-export function DepartureLine({
+export function OutageSummary({
   topic,
-  readableBefore,
+  highWatermarkBefore,
 }: {
   /** Null for all topics. */
   topic: string | null;
-  readableBefore: (move: LeaderEvent) => number | null;
+  highWatermarkBefore: (move: LeaderEvent) => number | null;
 }) {
   const events = useEvents();
   const zone = usePreference("zone");
-  const departure = useMemo(() => {
-    const last = lastDeparture(events);
+  const outage = useMemo(() => {
+    const last = lastOutage(events);
     if (last === null || topic === null) return last;
     return { ...last, moves: last.moves.filter((move) => move.topic === topic) };
   }, [events, topic]);
-  const moves = departure?.moves ?? [];
+  const moves = outage?.moves ?? [];
   const topics = [...new Set(moves.map((move) => move.topic))];
   const isAdministrator = useDenial(ADMINISTRATOR) === null;
   const lost = useQuery({
-    queryKey: ["lost-records", departure?.node, departure?.sinceMs, topic, moves.length],
-    enabled: moves.length > 0 && topics.length <= topicsMax && moves.every((move) => readableBefore(move) !== null),
+    queryKey: ["lost-records", outage?.node, outage?.sinceMs, topic, moves.length],
+    enabled:
+      moves.length > 0 && topics.length <= topicsMax && moves.every((move) => highWatermarkBefore(move) !== null),
     queryFn: async () => {
-      const told = await epochsOf(moves, topics);
+      const epochsByTopic = await epochsOf(moves, topics);
       const count = lostRecords(moves, {
-        readableBefore,
-        epochsOf: (move) => told.get(move.topic)?.find(({ partition }) => partition === move.p),
+        highWatermarkBefore,
+        epochsOf: (move) => epochsByTopic.get(move.topic)?.find(({ partition }) => partition === move.p),
       });
       if (count === null) throw new Error("a new leader is not responding yet");
       return count;
     },
-    retry: tries,
-    retryDelay: againMs,
+    retry: retriesMax,
+    retryDelay: retryDelayMs,
     staleTime: Infinity,
   });
   return (
     <p role="status" className="flex min-h-6 flex-wrap items-baseline gap-x-2 text-sm" data-testid="live-map-departure">
-      {departure === null ? (
+      {outage === null ? (
         <span className="text-ink-3">
           {isAdministrator
             ? "Use the buttons above a column to kill, freeze or restart a broker, and watch partition leadership move."
@@ -62,9 +63,9 @@ export function DepartureLine({
       ) : (
         <>
           <span className="font-medium" data-lost={lost.data ?? ""}>
-            {describeDeparture(departure, lost.data ?? null)}
+            {describeOutage(outage, lost.data ?? null)}
           </span>
-          <span className="text-xs text-ink-3 num">{formatTime(departure.sinceMs, zone)}</span>
+          <span className="text-xs text-ink-3 num">{formatTime(outage.sinceMs, zone)}</span>
           {lost.data !== undefined && (
             <span className="text-xs text-ink-3">
               Based on each new leader&rsquo;s first offset and the last observed high watermark.
@@ -80,11 +81,11 @@ async function epochsOf(
   moves: readonly LeaderEvent[],
   topics: readonly string[],
 ): Promise<ReadonlyMap<string, readonly LeaderEpochs[]>> {
-  const told = await Promise.all(
+  const epochsByTopic = await Promise.all(
     topics.map(async (name) => {
       const partitions = moves.filter((move) => move.topic === name).map(({ p }) => p);
       return [name, (await http.leaderEpochs(name, { partitions, last: 3 })).data] as const;
     }),
   );
-  return new Map(told);
+  return new Map(epochsByTopic);
 }

@@ -1,6 +1,6 @@
-import { laneX } from "../../lanes/lane-window.ts";
+import { offsetFraction } from "../../lanes/lane-window.ts";
 import type { ReplicaState } from "../../lanes/replica-state.ts";
-import type { LanePositions } from "./lane-positions.ts";
+import type { RowPositions } from "./lane-positions.ts";
 import type { MapColours } from "./map-colours.ts";
 import type { MapColumns, Span } from "./map-columns.ts";
 
@@ -13,11 +13,11 @@ export interface GroupMark {
 }
 
 /** A partition row, ready to draw. Labels are formatted when they change, not in every frame. */
-export interface DrawnLane {
+export interface DrawnRow {
   /** Empty if the map shows a single topic. */
   readonly topic: string;
   readonly partition: string;
-  readonly positions: LanePositions;
+  readonly positions: RowPositions;
   readonly states: readonly (ReplicaState | null)[];
   /** Log end by column. */
   readonly endTexts: readonly string[];
@@ -29,10 +29,10 @@ export interface DrawnLane {
 
 export interface DrawnMap {
   readonly columns: MapColumns;
-  readonly laneHeight: number;
+  readonly rowHeight: number;
   /** The y coordinate of the first row. */
   readonly top: number;
-  readonly lanes: readonly DrawnLane[];
+  readonly rows: readonly DrawnRow[];
   readonly colours: MapColours;
   /** The phase of the producer animation, from 0 to 1; null if animation is off. */
   readonly phase: number | null;
@@ -45,48 +45,48 @@ const partitionPx = 32; // the partition number
 const numbersFromPx = 150; // narrower columns show only bars
 
 /** Draws the visible partition rows. The table view has the same data as text. */
-export function drawLanes(context: CanvasRenderingContext2D, map: DrawnMap): void {
-  const { columns, laneHeight, colours } = map;
-  const textPx = laneHeight >= 18 ? 12 : 10;
+export function drawRows(context: CanvasRenderingContext2D, map: DrawnMap): void {
+  const { columns, rowHeight, colours } = map;
+  const textPx = rowHeight >= 18 ? 12 : 10;
   context.font = `${textPx}px ${colours.font}`;
   context.textBaseline = "middle";
   drawNames(context, map);
-  map.lanes.forEach((lane, at) => {
-    const top = map.top + at * laneHeight;
-    const middle = top + laneHeight / 2;
-    if (laneHeight >= 18) {
+  map.rows.forEach((row, at) => {
+    const top = map.top + at * rowHeight;
+    const middle = top + rowHeight / 2;
+    if (rowHeight >= 18) {
       context.fillStyle = colours.line;
-      context.fillRect(0, top + laneHeight - 1, columns.width, 1);
+      context.fillRect(0, top + rowHeight - 1, columns.width, 1);
     }
-    if (columns.producers !== null) drawProducers(context, map, { lane, span: columns.producers, middle });
-    columns.brokers.forEach((span, column) => drawReplica(context, map, { lane, span, column, middle }));
-    drawCrown(context, map, lane, middle);
+    if (columns.producers !== null) drawProducers(context, map, { row, span: columns.producers, middle });
+    columns.brokers.forEach((span, column) => drawReplica(context, map, { row, span, column, middle }));
+    drawCrown(context, map, row, middle);
     columns.groups.forEach((span, column) => {
-      const group = lane.groups[column] ?? null;
-      if (group !== null) drawGroup(context, map, { lane, span, middle, group });
+      const group = row.groups[column] ?? null;
+      if (group !== null) drawGroup(context, map, { row, span, middle, group });
     });
   });
 }
 
 /** Draws topic names, clipped if necessary, and partition numbers. */
-function drawNames(context: CanvasRenderingContext2D, { columns, laneHeight, top, lanes, colours }: DrawnMap): void {
+function drawNames(context: CanvasRenderingContext2D, { columns, rowHeight, top, rows, colours }: DrawnMap): void {
   const { x, width } = columns.name;
-  const middleOf = (at: number) => top + (at + 0.5) * laneHeight;
+  const middleOf = (at: number) => top + (at + 0.5) * rowHeight;
   context.fillStyle = colours.ink;
   context.textAlign = "right";
-  lanes.forEach(({ partition }, at) => context.fillText(partition, x + width - padPx, middleOf(at)));
+  rows.forEach(({ partition }, at) => context.fillText(partition, x + width - padPx, middleOf(at)));
   context.save();
   context.beginPath();
-  context.rect(x, 0, width - padPx - partitionPx, top + lanes.length * laneHeight);
+  context.rect(x, 0, width - padPx - partitionPx, top + rows.length * rowHeight);
   context.clip();
   context.fillStyle = colours.quiet;
   context.textAlign = "left";
-  lanes.forEach(({ topic }, at) => context.fillText(topic, x + padPx + 4, middleOf(at)));
+  rows.forEach(({ topic }, at) => context.fillText(topic, x + padPx + 4, middleOf(at)));
   context.restore();
 }
 
 interface Cell {
-  readonly lane: DrawnLane;
+  readonly row: DrawnRow;
   readonly span: Span;
   readonly middle: number;
 }
@@ -94,16 +94,16 @@ interface Cell {
 /** Draws the produce rate, and moving dots while records arrive. */
 function drawProducers(
   context: CanvasRenderingContext2D,
-  { colours, phase, laneHeight }: DrawnMap,
-  { lane, span, middle }: Cell,
+  { colours, phase, rowHeight }: DrawnMap,
+  { row, span, middle }: Cell,
 ): void {
-  if (!lane.isWritten) return;
+  if (!row.isWritten) return;
   context.textAlign = "right";
   context.fillStyle = colours.quiet;
-  context.fillText(lane.rateText, span.x + 46, middle);
+  context.fillText(row.rateText, span.x + 46, middle);
   context.fillStyle = colours.dot;
   const [from, to] = [span.x + 52, span.x + span.width - 2];
-  const radius = laneHeight >= 18 ? 2 : 1.5;
+  const radius = rowHeight >= 18 ? 2 : 1.5;
   for (let dot = 0; dot < 3; dot++) {
     const share = ((phase ?? 0.5) + dot / 3) % 1;
     context.beginPath();
@@ -112,23 +112,23 @@ function drawProducers(
   }
 }
 
-function barHeight(laneHeight: number): number {
-  return laneHeight >= 26 ? 10 : laneHeight >= 18 ? 8 : 6;
+function barHeight(rowHeight: number): number {
+  return rowHeight >= 26 ? 10 : rowHeight >= 18 ? 8 : 6;
 }
 
 /** Draws the log as a bar, solid where it is on disk, and the high watermark as a vertical line. */
 function drawReplica(
   context: CanvasRenderingContext2D,
-  { colours, laneHeight }: DrawnMap,
-  { lane, span, column, middle }: Cell & { readonly column: number },
+  { colours, rowHeight }: DrawnMap,
+  { row, span, column, middle }: Cell & { readonly column: number },
 ): void {
-  const state = lane.states[column] ?? null;
+  const state = row.states[column] ?? null;
   if (state === null) return;
-  const { positions } = lane;
-  const hasNumber = span.width >= numbersFromPx && laneHeight >= 18;
+  const { positions } = row;
+  const hasNumber = span.width >= numbersFromPx && rowHeight >= 18;
   const x = span.x + padPx + markPx;
   const width = span.width - markPx - 2 * padPx - (hasNumber ? endPx : 0);
-  const height = barHeight(laneHeight);
+  const height = barHeight(rowHeight);
   const top = middle - height / 2;
   context.fillStyle = colours.track;
   context.fillRect(x, top, width, height);
@@ -136,9 +136,9 @@ function drawReplica(
   const end = positions.ends[column] ?? -1;
   if (end >= 0) {
     context.globalAlpha = 0.45;
-    context.fillRect(x, top, width * laneX(end, positions), height);
+    context.fillRect(x, top, width * offsetFraction(end, positions), height);
     context.globalAlpha = 1;
-    context.fillRect(x, top, width * laneX(positions.durable[column] ?? end, positions), height);
+    context.fillRect(x, top, width * offsetFraction(positions.durable[column] ?? end, positions), height);
   }
   if (state === "catching-up") {
     context.strokeStyle = colours.bars[state];
@@ -148,13 +148,13 @@ function drawReplica(
   }
   if (positions.highWatermark >= 0) {
     context.fillStyle = colours.ink;
-    context.fillRect(x + width * laneX(positions.highWatermark, positions) - 1, top - 2, 2, height + 4);
+    context.fillRect(x + width * offsetFraction(positions.highWatermark, positions) - 1, top - 2, 2, height + 4);
   }
   drawMark(context, colours, { state, x: span.x + padPx + 5, middle });
   if (!hasNumber) return;
   context.textAlign = "right";
   context.fillStyle = state === "offline" ? colours.quiet : colours.ink;
-  context.fillText(lane.endTexts[column] ?? "", span.x + span.width - padPx, middle);
+  context.fillText(row.endTexts[column] ?? "", span.x + span.width - padPx, middle);
 }
 
 /** Check mark: in the ISR. Circle: out of sync. Cross: offline. `drawCrown` marks the leader. */
@@ -184,17 +184,17 @@ function drawMark(
 /** During a leader change, the crown moves between the two brokers' columns. */
 function drawCrown(
   context: CanvasRenderingContext2D,
-  { columns, colours, laneHeight }: DrawnMap,
-  { positions: { crown } }: DrawnLane,
+  { columns, colours, rowHeight }: DrawnMap,
+  { positions: { leader } }: DrawnRow,
   middle: number,
 ): void {
-  if (crown < 0) return;
-  const [left, right] = [columns.brokers[Math.floor(crown)], columns.brokers[Math.ceil(crown)]];
+  if (leader < 0) return;
+  const [left, right] = [columns.brokers[Math.floor(leader)], columns.brokers[Math.ceil(leader)]];
   if (left === undefined || right === undefined) return;
-  const x = left.x + (right.x - left.x) * (crown - Math.floor(crown)) + padPx + 5;
-  const size = laneHeight >= 18 ? 5.5 : 4.5;
+  const x = left.x + (right.x - left.x) * (leader - Math.floor(leader)) + padPx + 5;
+  const size = rowHeight >= 18 ? 5.5 : 4.5;
   const low = middle + size * 0.75;
-  context.fillStyle = colours.crown;
+  context.fillStyle = colours.leader;
   context.beginPath();
   context.moveTo(x - size, low);
   context.lineTo(x - size, middle - size * 0.6);
@@ -210,15 +210,16 @@ function drawCrown(
 /** Draws a group's committed offset, on the partition's scale, and its lag. */
 function drawGroup(
   context: CanvasRenderingContext2D,
-  { colours, laneHeight }: DrawnMap,
-  { lane: { positions }, span, middle, group }: Cell & { readonly group: GroupMark },
+  { colours, rowHeight }: DrawnMap,
+  { row: { positions }, span, middle, group }: Cell & { readonly group: GroupMark },
 ): void {
-  const height = barHeight(laneHeight) / 2;
+  const height = barHeight(rowHeight) / 2;
   const [x, width] = [span.x + padPx, span.width - 2 * padPx - 46];
   context.fillStyle = colours.track;
   context.fillRect(x, middle - height / 2, width, height);
   context.fillStyle = colours.group;
-  if (group.committed >= 0) context.fillRect(x, middle - height / 2, width * laneX(group.committed, positions), height);
+  if (group.committed >= 0)
+    context.fillRect(x, middle - height / 2, width * offsetFraction(group.committed, positions), height);
   context.textAlign = "right";
   context.fillStyle = group.isBehind ? colours.ink : colours.quiet;
   context.fillText(group.text, span.x + span.width - padPx, middle);

@@ -3,7 +3,7 @@ import { MapAnimation } from "./map-animation.ts";
 import type { MapScene } from "./map-animation.ts";
 
 /** A scrollable canvas of partition rows. A click opens the partition. */
-export function LaneCanvas({
+export function MapCanvas({
   scene,
   label,
   heightPx,
@@ -19,16 +19,16 @@ export function LaneCanvas({
   const [animation, setAnimation] = useState<MapAnimation | null>(null);
   useLayoutEffect(() => {
     if (!canvasRef.current || !scrollRef.current) return undefined;
-    const made = new MapAnimation(canvasRef.current, scrollRef.current);
-    setAnimation(made);
-    return () => made.stop();
+    const created = new MapAnimation(canvasRef.current, scrollRef.current);
+    setAnimation(created);
+    return () => created.stop();
   }, []);
   useEffect(() => animation?.show(scene), [animation, scene]);
-  const totalPx = scene.keys.length * scene.laneHeight;
+  const totalPx = scene.keys.length * scene.rowHeight;
   const shownPx = Math.min(totalPx, heightPx);
   const keyAt = (event: React.MouseEvent) => {
     const y = event.clientY - event.currentTarget.getBoundingClientRect().top + (scrollRef.current?.scrollTop ?? 0);
-    return scene.keys[Math.floor(y / scene.laneHeight)];
+    return scene.keys[Math.floor(y / scene.rowHeight)];
   };
   return (
     <div

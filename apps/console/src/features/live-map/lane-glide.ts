@@ -1,29 +1,29 @@
-import type { LanePositions } from "./lane-positions.ts";
+import type { RowPositions } from "./lane-positions.ts";
 
 /** The interval between view updates. */
 const barMs = 250;
 const crownMs = 300;
 
 /** Interpolates one partition's positions from the displayed values to the current ones. */
-export class LaneGlide {
-  #from: LanePositions;
-  #to: LanePositions;
+export class RowTween {
+  #from: RowPositions;
+  #to: RowPositions;
   #sinceMs = -Infinity;
 
-  constructor(at: LanePositions) {
+  constructor(at: RowPositions) {
     this.#from = at;
     this.#to = at;
   }
 
   /** Starts from the currently displayed positions. */
-  moveTo(target: LanePositions, nowMs: number): void {
+  moveTo(target: RowPositions, nowMs: number): void {
     this.#from = this.at(nowMs);
     this.#to = target;
     this.#sinceMs = nowMs;
   }
 
   /** Skips the animation, for reduced motion. */
-  jumpTo(target: LanePositions): void {
+  jumpTo(target: RowPositions): void {
     this.#from = target;
     this.#to = target;
     this.#sinceMs = -Infinity;
@@ -33,7 +33,7 @@ export class LaneGlide {
     return nowMs - this.#sinceMs < crownMs;
   }
 
-  at(nowMs: number): LanePositions {
+  at(nowMs: number): RowPositions {
     if (!this.isMoving(nowMs)) return this.#to;
     const [from, to] = [this.#from, this.#to];
     const passedMs = Math.max(0, nowMs - this.#sinceMs);
@@ -44,7 +44,7 @@ export class LaneGlide {
       ends: each(from.ends, to.ends),
       durable: each(from.durable, to.durable),
       highWatermark: between(from.highWatermark, to.highWatermark, share),
-      crown: between(from.crown, to.crown, eased(passedMs / crownMs)),
+      leader: between(from.leader, to.leader, eased(passedMs / crownMs)),
       from: from.from + (to.from - from.from) * share,
       to: from.to + (to.to - from.to) * share,
     };

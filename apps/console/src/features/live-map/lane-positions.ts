@@ -1,11 +1,11 @@
 import { replicasOf, partitionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
-import type { LaneWindow } from "../../lanes/lane-window.ts";
+import type { OffsetWindow } from "../../lanes/lane-window.ts";
 import { replicaState } from "../../lanes/replica-state.ts";
 import type { ReplicaState } from "../../lanes/replica-state.ts";
 
 /** A partition's replica positions by column. All fields are numeric, so that they can be interpolated. */
-export interface LanePositions {
+export interface RowPositions {
   /** The log end offset per column; -1 if there is no replica or its offset is unknown. */
   readonly ends: readonly number[];
   /** The durable end offset per column. */
@@ -13,21 +13,26 @@ export interface LanePositions {
   /** -1 if unknown. */
   readonly highWatermark: number;
   /** Column of the leader; -1: none. */
-  readonly crown: number;
+  readonly leader: number;
   /** The displayed offset range, `[from, to)`. */
   readonly from: number;
   readonly to: number;
 }
 
 /** A partition as the map shows it. */
-export interface Lane {
-  readonly positions: LanePositions;
+export interface MapRow {
+  readonly positions: RowPositions;
   /** By column; null: no replica there. */
   readonly states: readonly (ReplicaState | null)[];
 }
 
 /** Reads a row of `topic:*` or `topic:NAME` into the columns of these brokers, on the scale of its topic. */
-export function laneOf(row: Row, brokers: readonly number[], offline: ReadonlySet<number>, window: LaneWindow): Lane {
+export function mapRowOf(
+  row: Row,
+  brokers: readonly number[],
+  offline: ReadonlySet<number>,
+  window: OffsetWindow,
+): MapRow {
   const ends = brokers.map(() => -1);
   const durable = brokers.map(() => -1);
   const states = brokers.map((): ReplicaState | null => null);
@@ -39,6 +44,6 @@ export function laneOf(row: Row, brokers: readonly number[], offline: ReadonlySe
     states[column] = replicaState({ ...replica, offline: offline.has(replica.node) });
   }
   const highWatermark = partitionColumns.get(row, "hw");
-  const crown = brokers.indexOf(partitionColumns.get(row, "leader"));
-  return { positions: { ends, durable, highWatermark, crown, ...window }, states };
+  const leader = brokers.indexOf(partitionColumns.get(row, "leader"));
+  return { positions: { ends, durable, highWatermark, leader, ...window }, states };
 }

@@ -2,7 +2,7 @@ import type { LeaderEvent, NodeState, ProcessEvent, ViewEvent } from "@vitrine/a
 import { formatInteger, plural } from "../../format/numbers.ts";
 
 /** A broker failure or shutdown, and the leader changes that it caused. */
-export interface Departure {
+export interface Outage {
   readonly node: number;
   readonly state: NodeState;
   readonly sinceMs: number;
@@ -13,27 +13,27 @@ export interface Departure {
 }
 
 /** States in which a broker loses its leaderships. */
-const away: ReadonlySet<NodeState> = new Set(["stopping", "stopped", "down", "frozen", "isolated"]);
+const offlineStates: ReadonlySet<NodeState> = new Set(["stopping", "stopped", "down", "frozen", "isolated"]);
 
 /** Leaders can move before the supervisor notices the exit, because the connections close first. */
-const toldBeforeMs = 1_000;
+const reportDelayMs = 1_000;
 
 /** The latest broker failure or shutdown in the events; null if there is none. */
-export function lastDeparture(events: readonly ViewEvent[]): Departure | null {
-  const at = events.findLastIndex(({ e }) => e.type === "process" && away.has(e.state));
+export function lastOutage(events: readonly ViewEvent[]): Outage | null {
+  const at = events.findLastIndex(({ e }) => e.type === "process" && offlineStates.has(e.state));
   const last = events[at]?.e;
   if (last?.type !== "process") return null;
   // "stopping" and "stopped" are one shutdown, which starts at the earlier event.
   let sinceMs = beganMs(last, events[at]!.ts);
   for (const { e, ts } of events.slice(0, at).toReversed()) {
     if (e.type !== "process" || e.node !== last.node) continue;
-    if (!away.has(e.state)) break;
+    if (!offlineStates.has(e.state)) break;
     sinceMs = beganMs(e, ts);
   }
   const moves = new Map<string, LeaderEvent>();
   let lastMs = sinceMs;
   for (const { e, ts } of events) {
-    if (e.type !== "leader" || e.from !== last.node || ts < sinceMs - toldBeforeMs) continue;
+    if (e.type !== "leader" || e.from !== last.node || ts < sinceMs - reportDelayMs) continue;
     moves.set(`${e.topic}/${e.p}`, e);
     lastMs = Math.max(lastMs, ts);
   }
@@ -41,14 +41,14 @@ export function lastDeparture(events: readonly ViewEvent[]): Departure | null {
 }
 
 /** Prefers the time at which the supervisor observed the change to the event's timestamp. */
-function beganMs({ since }: ProcessEvent, toldMs: number): number {
-  return Math.min(since, toldMs);
+function beganMs({ since }: ProcessEvent, eventMs: number): number {
+  return Math.min(since, eventMs);
 }
 
 /** The number of records lost below the high watermark; null if any partition could not be checked. */
 export type LostRecords = number | null;
 
-const whatHappened: Partial<Record<NodeState, string>> = {
+const stateLabels: Partial<Record<NodeState, string>> = {
   stopping: "is stopping",
   stopped: "stopped",
   down: "went down",
@@ -57,7 +57,7 @@ const whatHappened: Partial<Record<NodeState, string>> = {
 };
 
 /** A one-line summary. It mentions data loss only if that was measured. */
-export function describeDeparture({ node, state, moves, tookMs }: Departure, lost: LostRecords): string {
+export function describeOutage({ node, state, moves, tookMs }: Outage, lost: LostRecords): string {
   const moved = moves.filter(({ leader }) => leader >= 0).length;
   const leaderless = moves.length - moved;
   const parts: string[] = [];
@@ -68,7 +68,7 @@ export function describeDeparture({ node, state, moves, tookMs }: Departure, los
   if (leaderless > 0) parts.push(`${plural(leaderless, "partition")} without a leader`);
   if (parts.length === 0) parts.push("no leaders moved");
   if (moved > 0 && lost !== null) parts.push(describeLoss(lost));
-  return `Broker ${node} ${whatHappened[state] ?? state}: ${parts.join(", ")}`;
+  return `Broker ${node} ${stateLabels[state] ?? state}: ${parts.join(", ")}`;
 }
 
 /** Only offsets below the high watermark are compared. The old leader may have acknowledged more with acks=1. */

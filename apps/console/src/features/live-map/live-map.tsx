@@ -1,29 +1,29 @@
 import { useNavigate } from "@tanstack/react-router";
 import { useMemo, useRef, useState } from "react";
 import { plural } from "../../format/numbers.ts";
-import { useMoment } from "../../live/moment.ts";
+import { usePointInTime } from "../../live/moment.ts";
 import { useLiveView, useRow } from "../../live/selectors.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { ProcessDialog } from "../brokers/process-dialog.tsx";
-import type { ProcessAct } from "../brokers/process-dialog.tsx";
+import type { ProcessRequest } from "../brokers/process-dialog.tsx";
 import { QueueLinks } from "../queues/queue-links.tsx";
 import { partitionTableColumns, type PartitionRow } from "../topic/partitions/partition-columns.tsx";
-import { DepartureLine } from "./departure-line.tsx";
-import { LaneCanvas } from "./lane-canvas.tsx";
+import { OutageSummary } from "./departure-line.tsx";
+import { MapCanvas } from "./lane-canvas.tsx";
 import type { MapScene } from "./map-animation.ts";
-import { laneHeight, mapColumns } from "./map-columns.ts";
-import { BrokerHead, GroupHead } from "./map-heads.tsx";
+import { rowHeight, mapColumns } from "./map-columns.ts";
+import { BrokerHeader, GroupHeader } from "./map-heads.tsx";
 import {
   topicOfKey,
   useBrokerIds,
-  useLaneKeys,
+  usePartitionKeys,
   useLeads,
-  useReadableEnds,
+  useHighWatermarks,
   useReadingGroups,
-  useRoom,
+  useAvailableSize,
 } from "./use-map.ts";
 import type { MapFilter } from "./use-map.ts";
 
@@ -42,29 +42,29 @@ export function LiveMap({
 }) {
   const view = topic === null ? "topic:*" : `topic:${topic}`;
   const ready = useLiveView(view);
-  const keys = useLaneKeys(view, topic, filter);
+  const keys = usePartitionKeys(view, topic, filter);
   const id = useClusterId();
   const navigate = useNavigate();
-  const isPast = useMoment() !== null;
+  const isHistorical = usePointInTime() !== null;
   const boxRef = useRef<HTMLDivElement>(null);
-  const room = useRoom(boxRef);
+  const size = useAvailableSize(boxRef);
   const brokers = useBrokerIds();
   const offline = useOfflineNodes();
   const leads = useLeads(view, keys, brokers);
-  const readable = useReadableEnds(view);
+  const readable = useHighWatermarks(view);
   const reading = useReadingGroups(topic);
   const columns = useMemo(
     () =>
       mapColumns({
-        width: room.width,
+        width: size.width,
         brokers: brokers.length,
         groups: reading.length,
         hasTopics: topic === null,
       }),
-    [room.width, brokers.length, reading.length, topic],
+    [size.width, brokers.length, reading.length, topic],
   );
   const groups = useMemo(() => reading.slice(0, columns.groups.length), [reading, columns.groups.length]);
-  const [act, setAct] = useState<ProcessAct | null>(null);
+  const [request, setRequest] = useState<ProcessRequest | null>(null);
   const scene = useMemo(
     (): MapScene => ({
       view,
@@ -74,24 +74,24 @@ export function LiveMap({
       groups,
       offline,
       columns,
-      laneHeight: laneHeight(keys.length, room.height),
+      rowHeight: rowHeight(keys.length, size.height),
     }),
-    [view, keys, topic, brokers, groups, offline, columns, room.height],
+    [view, keys, topic, brokers, groups, offline, columns, size.height],
   );
   const open = (key: string) =>
     void navigate({
       to: "/c/$id/topics/$topic/p/$partition",
       params: { id, topic: topic ?? topicOfKey(key), partition: key.slice(key.lastIndexOf("/") + 1) },
     });
-  const useLane = useMemo(() => laneHook(view), [view]);
+  const usePartitionRow = useMemo(() => rowHook(view), [view]);
   const template = [columns.name, columns.producers, ...columns.brokers, ...columns.groups]
     .flatMap((span) => (span === null ? [] : `${span.width}px`))
     .join(" ");
   return (
     <>
-      <DepartureLine
+      <OutageSummary
         topic={topic}
-        readableBefore={(move) =>
+        highWatermarkBefore={(move) =>
           readable.before(topic === null ? `${move.topic}/${move.p}` : String(move.p), move.epoch)
         }
       />
@@ -106,10 +106,10 @@ export function LiveMap({
             </p>
             {columns.producers !== null && <p className="px-1.5 py-2 text-xs text-ink-3">Records / s</p>}
             {brokers.map((broker, at) => (
-              <BrokerHead key={broker} broker={broker} leads={leads[at] ?? 0} onAct={setAct} />
+              <BrokerHeader key={broker} broker={broker} leads={leads[at] ?? 0} onAction={setRequest} />
             ))}
             {groups.map((group) => (
-              <GroupHead key={group} group={group} />
+              <GroupHeader key={group} group={group} />
             ))}
           </div>
           {asTable ? (
@@ -118,19 +118,19 @@ export function LiveMap({
               testId="live-map-table"
               columns={tableColumns}
               keys={keys}
-              useRow={useLane}
+              useRow={usePartitionRow}
               rowTestId={(key) => `lane-${key}`}
               onActivate={open}
-              height={`${room.height}px`}
+              height={`${size.height}px`}
             />
           ) : keys.length === 0 ? (
             <p className="px-4 py-8 text-center text-sm text-ink-3">
               {ready ? "No partitions match this filter." : "Loading partitions."}
             </p>
           ) : (
-            <LaneCanvas
+            <MapCanvas
               scene={scene}
-              heightPx={room.height}
+              heightPx={size.height}
               label={`Live replica positions of ${plural(keys.length, "partition")}; the table view has the same data as text`}
               onOpen={open}
             />
@@ -138,14 +138,14 @@ export function LiveMap({
         </div>
         <Legend more={reading.length - groups.length} />
       </Panel>
-      {!isPast && <QueueLinks topic={topic} />}
-      {act !== null && <ProcessDialog act={act} onClose={() => setAct(null)} />}
+      {!isHistorical && <QueueLinks topic={topic} />}
+      {request !== null && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
     </>
   );
 }
 
-function laneHook(view: string) {
-  return function useLane(key: string): PartitionRow | undefined {
+function rowHook(view: string) {
+  return function usePartitionRow(key: string): PartitionRow | undefined {
     const row = useRow(view, key);
     return row === undefined ? undefined : { row, p: key.replace("/", "-") };
   };

@@ -16,18 +16,18 @@ export function startOfEpoch({ epochs }: LeaderEpochs, epoch: number): number | 
  */
 export function lostRecords(
   moves: readonly LeaderEvent[],
-  told: {
+  lookup: {
     /** The partition's high watermark before the leader change. */
-    readonly readableBefore: (move: LeaderEvent) => number | null;
+    readonly highWatermarkBefore: (move: LeaderEvent) => number | null;
     readonly epochsOf: (move: LeaderEvent) => LeaderEpochs | undefined;
   },
 ): LostRecords {
   let lost = 0;
   for (const move of moves) {
     if (move.leader < 0) continue;
-    const readable = told.readableBefore(move);
+    const readable = lookup.highWatermarkBefore(move);
     if (readable === 0) continue;
-    const epochs = told.epochsOf(move);
+    const epochs = lookup.epochsOf(move);
     const start = epochs === undefined ? null : startOfEpoch(epochs, move.epoch);
     if (readable === null || start === null) return null;
     lost += Math.max(0, readable - start);

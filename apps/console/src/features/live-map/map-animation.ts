@@ -1,15 +1,15 @@
 import { groupPartitionColumns, partitionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
 import { formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
-import type { LaneWindow } from "../../lanes/lane-window.ts";
+import type { OffsetWindow } from "../../lanes/lane-window.ts";
 import { liveStore } from "../../live/store.ts";
-import { drawLanes } from "./draw-lanes.ts";
-import type { DrawnLane, GroupMark } from "./draw-lanes.ts";
-import { LaneGlide } from "./lane-glide.ts";
-import { laneOf } from "./lane-positions.ts";
-import type { Lane } from "./lane-positions.ts";
+import { drawRows } from "./draw-lanes.ts";
+import type { DrawnRow, GroupMark } from "./draw-lanes.ts";
+import { RowTween } from "./lane-glide.ts";
+import { mapRowOf } from "./lane-positions.ts";
+import type { MapRow } from "./lane-positions.ts";
 import { readMapColours } from "./map-colours.ts";
-import { lanesInSight } from "./map-columns.ts";
+import { visibleRows } from "./map-columns.ts";
 import type { MapColumns } from "./map-columns.ts";
 import { emptyWindow, topicWindows } from "./topic-windows.ts";
 import { topicOfKey } from "./use-map.ts";
@@ -25,14 +25,14 @@ export interface MapScene {
   readonly groups: readonly string[];
   readonly offline: ReadonlySet<number>;
   readonly columns: MapColumns;
-  readonly laneHeight: number;
+  readonly rowHeight: number;
 }
 
-interface HeldLane {
+interface CachedRow {
   readonly row: Row;
-  readonly lane: Lane;
-  readonly glide: LaneGlide;
-  readonly texts: Pick<DrawnLane, "topic" | "partition" | "endTexts" | "rateText" | "isWritten">;
+  readonly mapRow: MapRow;
+  readonly tween: RowTween;
+  readonly texts: Pick<DrawnRow, "topic" | "partition" | "endTexts" | "rateText" | "isWritten">;
   /** `topic/partition`, the row key in group views. */
   readonly groupKey: string;
   readonly offline: ReadonlySet<number>;
@@ -40,7 +40,7 @@ interface HeldLane {
 
 const dotsEveryMs = 1_400;
 /** 30 frames per second look the same here as 60, at half the cost. */
-const pictureMs = 30;
+const frameIntervalMs = 30;
 
 /**
  * Draws the visible partition rows when a view changes, and animates between updates. With reduced motion or a paused
@@ -52,9 +52,9 @@ export class MapAnimation {
   readonly #reduced = matchMedia("(prefers-reduced-motion: reduce)");
   readonly #stops: (() => void)[] = [];
   /** Only the visible rows. */
-  #lanes = new Map<string, HeldLane>();
+  #rows = new Map<string, CachedRow>();
   #scene: MapScene | null = null;
-  #windows: ReadonlyMap<string, LaneWindow> = new Map();
+  #windows: ReadonlyMap<string, OffsetWindow> = new Map();
   /** Version of the view that the windows were computed from. */
   #windowsVersion = -1;
   #frame = 0;
@@ -77,7 +77,7 @@ export class MapAnimation {
 
   show(scene: MapScene): void {
     // The columns may now belong to other brokers.
-    if (this.#scene?.brokers !== scene.brokers || this.#scene.view !== scene.view) this.#lanes.clear();
+    if (this.#scene?.brokers !== scene.brokers || this.#scene.view !== scene.view) this.#rows.clear();
     this.#scene = scene;
     this.#windowsVersion = -1;
     this.#schedule();
@@ -94,58 +94,58 @@ export class MapAnimation {
 
   #draw(nowMs: number): void {
     this.#frame = 0;
-    if (nowMs - this.#drawnMs < pictureMs) return this.#schedule();
+    if (nowMs - this.#drawnMs < frameIntervalMs) return this.#schedule();
     this.#drawnMs = nowMs;
     const scene = this.#scene;
     const context = this.#canvas.getContext("2d");
     if (scene === null || context === null) return;
     const { scrollTop, clientHeight: height } = this.#scroller;
     this.#resize(context, scene.columns.width, height);
-    const { laneHeight } = scene;
-    const { first, end } = lanesInSight({ scrollTop, height, laneHeight, lanes: scene.keys.length });
+    const { rowHeight } = scene;
+    const { first, end } = visibleRows({ scrollTop, height, rowHeight, rows: scene.keys.length });
     const isStill = this.#reduced.matches || liveStore.getState().paused;
-    const lanes = this.#lanesOf(scene, scene.keys.slice(first, end), { nowMs, isStill });
-    drawLanes(context, {
+    const rows = this.#rowsOf(scene, scene.keys.slice(first, end), { nowMs, isStill });
+    drawRows(context, {
       columns: scene.columns,
-      laneHeight,
-      top: first * laneHeight - scrollTop,
-      lanes: lanes.map(({ texts, glide, lane: { states }, groupKey }) => ({
+      rowHeight,
+      top: first * rowHeight - scrollTop,
+      rows: rows.map(({ texts, tween, mapRow: { states }, groupKey }) => ({
         ...texts,
-        positions: glide.at(nowMs),
+        positions: tween.at(nowMs),
         states,
         groups: scene.groups.map((group) => groupMark(group, groupKey)),
       })),
       colours: this.#colours,
       phase: isStill ? null : (nowMs % dotsEveryMs) / dotsEveryMs,
     });
-    if (!isStill && lanes.some(({ glide, texts }) => texts.isWritten || glide.isMoving(nowMs))) this.#schedule();
+    if (!isStill && rows.some(({ tween, texts }) => texts.isWritten || tween.isMoving(nowMs))) this.#schedule();
   }
 
-  #lanesOf(
+  #rowsOf(
     scene: MapScene,
     keys: readonly string[],
     { nowMs, isStill }: { readonly nowMs: number; readonly isStill: boolean },
-  ): HeldLane[] {
+  ): CachedRow[] {
     const view = liveStore.getState().views.get(scene.view);
     const topicOf = (key: string) => scene.topic ?? topicOfKey(key);
     if (view !== undefined && view.version !== this.#windowsVersion) {
       this.#windows = topicWindows(view.rows, topicOf);
       this.#windowsVersion = view.version;
     }
-    const held = new Map<string, HeldLane>();
+    const cached = new Map<string, CachedRow>();
     for (const key of keys) {
       const row = view?.rows.get(key)?.row;
       if (row === undefined) continue;
       const window = this.#windows.get(topicOf(key)) ?? emptyWindow;
-      const before = this.#lanes.get(key);
-      const { from, to } = before?.lane.positions ?? window;
+      const before = this.#rows.get(key);
+      const { from, to } = before?.mapRow.positions ?? window;
       const isSame =
         before?.row === row && before.offline === scene.offline && from === window.from && to === window.to;
-      if (isSame && isStill) before.glide.jumpTo(before.lane.positions);
-      held.set(key, isSame ? before : nextLane(scene, { key, row, window, before, nowMs, isStill }));
+      if (isSame && isStill) before.tween.jumpTo(before.mapRow.positions);
+      cached.set(key, isSame ? before : nextRow(scene, { key, row, window, before, nowMs, isStill }));
     }
-    this.#lanes = held;
-    return [...held.values()];
+    this.#rows = cached;
+    return [...cached.values()];
   }
 
   /** Matches the canvas to the device's pixel ratio and the theme, and clears it. */
@@ -164,7 +164,7 @@ export class MapAnimation {
   }
 }
 
-function nextLane(
+function nextRow(
   { brokers, offline, topic }: MapScene,
   {
     key,
@@ -176,26 +176,26 @@ function nextLane(
   }: {
     readonly key: string;
     readonly row: Row;
-    readonly window: LaneWindow;
-    readonly before: HeldLane | undefined;
+    readonly window: OffsetWindow;
+    readonly before: CachedRow | undefined;
     readonly nowMs: number;
     readonly isStill: boolean;
   },
-): HeldLane {
-  const lane = laneOf(row, brokers, offline, window);
-  const glide = before?.glide ?? new LaneGlide(lane.positions);
-  if (isStill) glide.jumpTo(lane.positions);
-  else if (before !== undefined) glide.moveTo(lane.positions, nowMs);
+): CachedRow {
+  const mapRow = mapRowOf(row, brokers, offline, window);
+  const tween = before?.tween ?? new RowTween(mapRow.positions);
+  if (isStill) tween.jumpTo(mapRow.positions);
+  else if (before !== undefined) tween.moveTo(mapRow.positions, nowMs);
   const rate = partitionColumns.get(row, "in_msgs");
   const slash = key.lastIndexOf("/");
   const texts = {
     topic: topic === null ? key.slice(0, slash) : "",
     partition: key.slice(slash + 1),
-    endTexts: lane.positions.ends.map((end) => formatInteger(end < 0 ? null : end)),
+    endTexts: mapRow.positions.ends.map((end) => formatInteger(end < 0 ? null : end)),
     rateText: formatRate(rate),
     isWritten: rate > 0,
   };
-  return { row, lane, glide, texts, groupKey: topic === null ? key : `${topic}/${key}`, offline };
+  return { row, mapRow, tween, texts, groupKey: topic === null ? key : `${topic}/${key}`, offline };
 }
 
 /** Rows are immutable, so they can be cache keys. */

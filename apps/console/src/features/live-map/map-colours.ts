@@ -6,7 +6,7 @@ export interface MapColours {
   readonly quiet: string;
   readonly line: string;
   readonly track: string;
-  readonly crown: string;
+  readonly leader: string;
   readonly dot: string;
   readonly group: string;
   readonly bars: Readonly<Record<ReplicaState, string>>;
@@ -22,7 +22,7 @@ export function readMapColours(): MapColours {
     quiet: colour("--ink-3"),
     line: colour("--line"),
     track: colour("--hover"),
-    crown: colour("--g-orange"),
+    leader: colour("--g-orange"),
     dot: colour("--g-sky"),
     group: colour("--g-purple"),
     bars: {

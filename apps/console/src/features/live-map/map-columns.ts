@@ -18,7 +18,7 @@ const narrowPx = 560;
 const producersPx = 88;
 const groupPx = 104;
 const groupsShare = 0.3; // the maximum share of the width
-const leastBrokerPx = 44;
+const minBrokerPx = 44;
 
 /** Lays out names and producers on the left and groups on the right. The brokers share the remaining width. */
 export function mapColumns({
@@ -38,7 +38,7 @@ export function mapColumns({
   const namePx = !hasTopics ? 84 : isNarrow ? narrowNamePx : Math.min(220, Math.round(width * 0.16));
   const shownGroups = isNarrow ? 0 : Math.min(groups, Math.floor((width * groupsShare) / groupPx));
   const sidesPx = namePx + (isNarrow ? 0 : producersPx) + shownGroups * groupPx;
-  const brokerPx = brokers === 0 ? 0 : Math.max(leastBrokerPx, Math.floor((width - sidesPx) / brokers));
+  const brokerPx = brokers === 0 ? 0 : Math.max(minBrokerPx, Math.floor((width - sidesPx) / brokers));
   let x = 0;
   const next = (px: number): Span => {
     const span = { x, width: px };
@@ -55,25 +55,25 @@ export function mapColumns({
 }
 
 /** Row heights: comfortable, compact, and the smallest legible. */
-const laneHeights = [26, 18, 13] as const;
+const rowHeights = [26, 18, 13] as const;
 
 /** The largest height at which all rows fit, or else the smallest. */
-export function laneHeight(lanes: number, roomPx: number): number {
-  return laneHeights.find((height) => height * lanes <= roomPx) ?? laneHeights[2];
+export function rowHeight(rows: number, roomPx: number): number {
+  return rowHeights.find((height) => height * rows <= roomPx) ?? rowHeights[2];
 }
 
 /** The range of visible rows, `[first, end)`. */
-export function lanesInSight({
+export function visibleRows({
   scrollTop,
   height,
-  laneHeight: each,
-  lanes,
+  rowHeight: each,
+  rows,
 }: {
   readonly scrollTop: number;
   readonly height: number;
-  readonly laneHeight: number;
-  readonly lanes: number;
+  readonly rowHeight: number;
+  readonly rows: number;
 }): { readonly first: number; readonly end: number } {
-  const first = Math.min(lanes, Math.max(0, Math.floor(scrollTop / each)));
-  return { first, end: Math.min(lanes, Math.ceil((scrollTop + height) / each)) };
+  const first = Math.min(rows, Math.max(0, Math.floor(scrollTop / each)));
+  return { first, end: Math.min(rows, Math.ceil((scrollTop + height) / each)) };
 }

@@ -6,17 +6,17 @@ import { useLiveView, useRow } from "../../live/selectors.ts";
 import { NodeStateBadge } from "../../nodes/node-state.tsx";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { NodeControls } from "../brokers/node-controls.tsx";
-import type { ProcessAct } from "../brokers/process-dialog.tsx";
+import type { ProcessRequest } from "../brokers/process-dialog.tsx";
 
 /** A broker column's header: state, leader count and process controls. */
-export function BrokerHead({
+export function BrokerHeader({
   broker,
   leads,
-  onAct,
+  onAction,
 }: {
   broker: number;
   leads: number;
-  onAct: (act: ProcessAct) => void;
+  onAction: (request: ProcessRequest) => void;
 }) {
   const row = useRow("cluster", String(broker));
   const node = row === undefined ? null : nodeColumns.fields(row);
@@ -41,13 +41,13 @@ export function BrokerHead({
         </span>
         <span className="sr-only">{leads === 1 ? "leader" : "leaders"}</span>
       </p>
-      {node !== null && <NodeControls node={node} name={name} onAct={onAct} isCompact />}
+      {node !== null && <NodeControls node={node} name={name} onAction={onAction} isCompact />}
     </div>
   );
 }
 
 /** A group column's header. It subscribes to the group's view while it is mounted. */
-export function GroupHead({ group }: { group: string }) {
+export function GroupHeader({ group }: { group: string }) {
   const id = useClusterId();
   useLiveView(`group:${group}`);
   const row = useRow("groups", group);

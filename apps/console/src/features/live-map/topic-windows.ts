@@ -1,9 +1,9 @@
 import { partitionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
-import { laneWindow } from "../../lanes/lane-window.ts";
-import type { LaneWindow } from "../../lanes/lane-window.ts";
+import { offsetWindow } from "../../lanes/lane-window.ts";
+import type { OffsetWindow } from "../../lanes/lane-window.ts";
 
-export const emptyWindow: LaneWindow = { from: 0, to: 40 };
+export const emptyWindow: OffsetWindow = { from: 0, to: 40 };
 
 /**
  * One range of offsets per topic that contains all its known positions, so that a longer bar is a longer log.
@@ -12,7 +12,7 @@ export const emptyWindow: LaneWindow = { from: 0, to: 40 };
 export function topicWindows(
   rows: ReadonlyMap<string, { readonly row: Row }>,
   topicOf: (key: string) => string,
-): ReadonlyMap<string, LaneWindow> {
+): ReadonlyMap<string, OffsetWindow> {
   const ranges = new Map<string, { low: number; high: number }>();
   for (const [key, { row }] of rows) {
     const topic = topicOf(key);
@@ -28,8 +28,8 @@ export function topicWindows(
   return new Map(Array.from(ranges, ([topic, { low, high }]) => [topic, high < 0 ? emptyWindow : windowOf(low, high)]));
 }
 
-function windowOf(low: number, high: number): LaneWindow {
-  const window = laneWindow({ ends: [low, high], highWatermark: -1 }) ?? emptyWindow;
+function windowOf(low: number, high: number): OffsetWindow {
+  const window = offsetWindow({ ends: [low, high], highWatermark: -1 }) ?? emptyWindow;
   if (window.from > 0) return window;
   // Uneven partitions would otherwise leave most of the track empty.
   const step = 10 ** Math.floor(Math.log10(high + 1));

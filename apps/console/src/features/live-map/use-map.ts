@@ -3,8 +3,8 @@ import { useEffect, useLayoutEffect, useMemo, useState } from "react";
 import { useStore } from "zustand";
 import { useRowKeys } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
-import { isBookkeeping } from "../topics/bookkeeping.ts";
-import { ReadableEnds } from "./readable-ends.ts";
+import { isServiceTopic } from "../topics/bookkeeping.ts";
+import { HighWatermarkTracker } from "./readable-ends.ts";
 
 /** Which partitions the map shows. */
 export interface MapFilter {
@@ -14,7 +14,7 @@ export interface MapFilter {
 }
 
 /** Partition keys, sorted by topic and number. If `topic` is set, the keys are partition numbers. */
-export function useLaneKeys(view: string, topic: string | null, { text, internal }: MapFilter): readonly string[] {
+export function usePartitionKeys(view: string, topic: string | null, { text, internal }: MapFilter): readonly string[] {
   const keys = useRowKeys(view);
   // The keys suffice as a dependency, because a topic's internal flag never changes.
   const topics = useRowKeys("topics");
@@ -23,13 +23,13 @@ export function useLaneKeys(view: string, topic: string | null, { text, internal
     const rows = liveStore.getState().views.get("topics")?.rows;
     const isInternal = (name: string) => {
       const row = rows?.get(name)?.row;
-      return row !== undefined && isBookkeeping(name, topicColumns.get(row, "internal"));
+      return row !== undefined && isServiceTopic(name, topicColumns.get(row, "internal"));
     };
     const hidden = new Set(internal ? [] : topics.filter(isInternal));
     const wanted = text.trim().toLowerCase();
     return keys
       .map((key) => ({ key, topic: topicOfKey(key), partition: Number(key.slice(key.lastIndexOf("/") + 1)) }))
-      .filter((lane) => !hidden.has(lane.topic) && lane.topic.toLowerCase().includes(wanted))
+      .filter((mapRow) => !hidden.has(mapRow.topic) && mapRow.topic.toLowerCase().includes(wanted))
       .toSorted((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
       .map(({ key }) => key);
   }, [keys, topics, topic, text, internal]);
@@ -94,30 +94,33 @@ export function useLeads(view: string, keys: readonly string[], brokers: readonl
 }
 
 /** Tracks high watermarks while the map is mounted. */
-export function useReadableEnds(view: string): ReadableEnds {
-  const ends = useMemo(() => new ReadableEnds(), [view]);
+export function useHighWatermarks(view: string): HighWatermarkTracker {
+  const ends = useMemo(() => new HighWatermarkTracker(), [view]);
   useEffect(() => {
-    const note = () => {
+    const update = () => {
       const state = liveStore.getState().views.get(view);
-      if (state !== undefined) ends.note(state);
+      if (state !== undefined) ends.update(state);
     };
-    note();
-    return liveStore.subscribe(note);
+    update();
+    return liveStore.subscribe(update);
   }, [view, ends]);
   return ends;
 }
 
 const aroundPx = 330; // page content above and below the rows
-const leastPx = 240;
+const minPx = 240;
 
 /** The element's width, and the window height available for rows. */
-export function useRoom(ref: React.RefObject<HTMLElement | null>): { readonly width: number; readonly height: number } {
-  const [room, setRoom] = useState({ width: 0, height: leastPx });
+export function useAvailableSize(ref: React.RefObject<HTMLElement | null>): {
+  readonly width: number;
+  readonly height: number;
+} {
+  const [size, setSize] = useState({ width: 0, height: minPx });
   useLayoutEffect(() => {
     const element = ref.current;
     if (!element) return undefined;
     const measure = () =>
-      setRoom({ width: element.clientWidth, height: Math.max(leastPx, globalThis.innerHeight - aroundPx) });
+      setSize({ width: element.clientWidth, height: Math.max(minPx, globalThis.innerHeight - aroundPx) });
     const observer = new ResizeObserver(measure);
     observer.observe(element);
     addEventListener("resize", measure);
@@ -127,5 +130,5 @@ export function useRoom(ref: React.RefObject<HTMLElement | null>): { readonly wi
       removeEventListener("resize", measure);
     };
   }, [ref]);
-  return room;
+  return size;
 }

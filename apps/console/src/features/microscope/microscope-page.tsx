@@ -6,26 +6,26 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { useLasting } from "../../ui/use-lasting.ts";
-import { wholeNumber } from "../../url/search.ts";
-import { PartitionFacts, Producers } from "../topic/partitions/partition-drawer.tsx";
+import { useDelayedFlag } from "../../ui/use-lasting.ts";
+import { parseInteger } from "../../url/search.ts";
+import { PartitionDetails, Producers } from "../topic/partitions/partition-drawer.tsx";
 import { LeaderEpochsTable } from "./leader-epochs.tsx";
-import { ReplicaCellLanes } from "./replica-cells.tsx";
+import { ReplicaCellGrid } from "./replica-cells.tsx";
 import { TracePanel } from "./trace-panel.tsx";
 
 const absentAfterMs = 2_500;
 
 /** The partition detail page: the latest offsets of each replica, and the record trace. */
-export function MicroscopePage() {
+export function PartitionPage() {
   const params = useParams({ from: "/c/$id/topics/$topic/p/$partition" });
   const { topic } = params;
-  const partition = wholeNumber(params.partition, { min: 0, max: 999_999_999 }) ?? -1;
+  const partition = parseInteger(params.partition, { min: 0, max: 999_999_999 }) ?? -1;
   const id = useClusterId();
   const view = partition < 0 ? null : `partition:${topic}/${partition}`;
   const ready = useLiveView(view);
   const row = useRow(view ?? "", String(partition));
   const info = usePartitionInfo(topic, partition);
-  const isAbsent = useLasting((ready || view === null) && row === undefined, absentAfterMs);
+  const isAbsent = useDelayedFlag((ready || view === null) && row === undefined, absentAfterMs);
   const fields = row === undefined ? null : partitionColumns.fields(row);
   const logEnd = fields === null ? null : (fields.leo[fields.replicas.indexOf(fields.leader)] ?? null);
   return (
@@ -49,7 +49,7 @@ export function MicroscopePage() {
         <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,2fr)_minmax(0,1fr)]">
           <div className="flex min-w-0 flex-col gap-4">
             <Panel title="Latest offsets per replica">
-              <ReplicaCellLanes row={row} />
+              <ReplicaCellGrid row={row} />
               <p className="mt-3 text-xs text-ink-3">
                 Each cell is an offset. Solid: on the replica&rsquo;s disk. Light: in its log but not yet on disk. The
                 vertical line is the high watermark, up to which consumers can read.
@@ -59,7 +59,7 @@ export function MicroscopePage() {
           </div>
           <div className="flex min-w-0 flex-col gap-4">
             <Panel title="Current state">
-              <PartitionFacts fields={fields} />
+              <PartitionDetails fields={fields} />
             </Panel>
             <Panel title="Leader epochs">
               <LeaderEpochsTable topic={topic} partition={partition} epoch={fields.epoch} logEnd={logEnd} />

@@ -1,7 +1,7 @@
 import { maskOf, partitionColumns } from "@vitrine/api";
 import { expect, test } from "vitest";
 import type { TraceStage } from "../../rest/trace-record.ts";
-import { offsetPicture } from "./offset-cells.ts";
+import { offsetGrid } from "./offset-cells.ts";
 import { inOrder, describeStage } from "./trace-stages.ts";
 
 function partition({
@@ -32,7 +32,7 @@ function partition({
 }
 
 test("each offset is on disk, in the log, absent or deleted", () => {
-  const { from, highWatermark, replicas } = offsetPicture(
+  const { from, highWatermark, replicas } = offsetGrid(
     partition({ leo: [6, 5, -1], durable: [4, 5, -1], hw: 4, logStart: 2 }),
   );
   expect([from, highWatermark]).toEqual([0, 0.1]);
@@ -47,7 +47,7 @@ test("each offset is on disk, in the log, absent or deleted", () => {
 });
 
 test("the window advances in steps of ten and always includes the next offset", () => {
-  const at = (end: number) => offsetPicture(partition({ leo: [end, end, 3], durable: [end, end, 3], hw: end }));
+  const at = (end: number) => offsetGrid(partition({ leo: [end, end, 3], durable: [end, end, 3], hw: end }));
   expect([39, 40, 49, 50].map((end) => at(end).from)).toEqual([0, 10, 10, 20]);
   expect(at(1_000).replicas[0]!.cells).toContain("none");
   expect(at(1_000).replicas[2]!.cells.every((cell) => cell === "none")).toBe(true);
@@ -65,13 +65,13 @@ test("stages are sorted by time, and a delivery names its group if that is unamb
     { stage: "committed", ms: 10, client_id: "b", group: "x" },
     { stage: "committed", ms: 11, client_id: "b", group: "y" },
   ];
-  const words = inOrder(stages.toReversed()).map((stage) => describeStage(stage, stages, 1));
-  expect(words.slice(1, 4)).toEqual([
+  const labels = inOrder(stages.toReversed()).map((stage) => describeStage(stage, stages, 1));
+  expect(labels.slice(1, 4)).toEqual([
     "Written to disk on broker 2",
     "High watermark advanced",
     "Acknowledged to the producer",
   ]);
-  expect(words.slice(4, 7)).toEqual([
+  expect(labels.slice(4, 7)).toEqual([
     "Delivered to a in group billing",
     "Delivered to b (h:2)",
     "Committed by group billing",

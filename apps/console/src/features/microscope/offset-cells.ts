@@ -9,7 +9,7 @@ export interface ReplicaCells {
   readonly cells: readonly OffsetCell[];
 }
 
-export interface OffsetPicture {
+export interface OffsetGrid {
   /** Offset of the first cell. */
   readonly from: number;
   /** The position as a fraction of the width; null if it is unknown or before the first cell. */
@@ -22,7 +22,7 @@ const cells = 40;
 const step = 10;
 
 /** The last offsets of a partition, in each of its replicas. */
-export function offsetPicture(row: Row): OffsetPicture {
+export function offsetGrid(row: Row): OffsetGrid {
   const replicas = replicasOf(row);
   const logStart = partitionColumns.get(row, "log_start");
   const hw = partitionColumns.get(row, "hw");

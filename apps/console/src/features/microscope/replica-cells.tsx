@@ -4,7 +4,7 @@ import { formatInteger } from "../../format/numbers.ts";
 import { ReplicaChip } from "../../lanes/replica-chip.tsx";
 import { replicaColours, replicaState } from "../../lanes/replica-state.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
-import { offsetPicture } from "./offset-cells.ts";
+import { offsetGrid } from "./offset-cells.ts";
 import type { OffsetCell } from "./offset-cells.ts";
 
 function fillOf(cell: OffsetCell, colour: string): React.CSSProperties {
@@ -14,17 +14,17 @@ function fillOf(cell: OffsetCell, colour: string): React.CSSProperties {
 }
 
 /** One row per replica and one cell per offset, with the same data as numbers. */
-export function ReplicaCellLanes({ row }: { row: Row }) {
+export function ReplicaCellGrid({ row }: { row: Row }) {
   const offline = useOfflineNodes();
-  const { from, highWatermark, replicas } = offsetPicture(row);
+  const { from, highWatermark, replicas } = offsetGrid(row);
   return (
     <div className="flex flex-col gap-3" data-testid="replica-cells">
       {replicas.map(({ replica, cells }) => {
-        const look = { ...replica, offline: offline.has(replica.node) };
+        const status = { ...replica, offline: offline.has(replica.node) };
         return (
           <div key={replica.node} data-testid={`replica-cells-${replica.node}`}>
             <p className="mb-1 flex flex-wrap items-center gap-x-3 gap-y-0.5 text-xs text-ink-2 num">
-              <ReplicaChip replica={look} />
+              <ReplicaChip replica={status} />
               <span>
                 log end{" "}
                 <span className="font-medium text-ink" data-testid={`replica-cells-${replica.node}-end`}>
@@ -33,14 +33,14 @@ export function ReplicaCellLanes({ row }: { row: Row }) {
               </span>
               <span>on disk {formatInteger(replica.durableEnd)}</span>
               {!replica.isLeader && <span>lag {formatInteger(replica.lag)}</span>}
-              <Landed end={replica.logEnd} verb={replica.isLeader ? "written" : "fetched"} />
+              <LastAppend end={replica.logEnd} label={replica.isLeader ? "written" : "fetched"} />
             </p>
             <div aria-hidden className="relative grid auto-cols-fr grid-flow-col gap-px">
               {cells.map((cell, at) => (
                 <span
                   key={from + at}
                   className="h-5 rounded-[2px] bg-hover"
-                  style={fillOf(cell, replicaColours[replicaState(look)])}
+                  style={fillOf(cell, replicaColours[replicaState(status)])}
                 />
               ))}
               {highWatermark !== null && (
@@ -63,7 +63,7 @@ export function ReplicaCellLanes({ row }: { row: Row }) {
 }
 
 /** The number of offsets appended in the last view update, which can span several fetches. */
-function Landed({ end, verb }: { end: number | null; verb: string }) {
+function LastAppend({ end, label }: { end: number | null; label: string }) {
   const before = useRef(end);
   const [last, setLast] = useState<{ readonly count: number; readonly to: number } | null>(null);
   useEffect(() => {
@@ -73,7 +73,7 @@ function Landed({ end, verb }: { end: number | null; verb: string }) {
   }, [end]);
   return last === null ? null : (
     <span key={last.to} className="flash rounded px-1 font-medium text-ink">
-      +{formatInteger(last.count)} {verb}
+      +{formatInteger(last.count)} {label}
     </span>
   );
 }

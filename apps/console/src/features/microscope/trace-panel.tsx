@@ -15,10 +15,10 @@ interface Trace {
   readonly state: TraceState | null;
   readonly stages: readonly TraceStage[];
   readonly isRunning: boolean;
-  readonly fault: string | null;
+  readonly error: string | null;
 }
 
-const idle: Trace = { state: null, stages: [], isRunning: false, fault: null };
+const idle: Trace = { state: null, stages: [], isRunning: false, error: null };
 
 function useTrace(topic: string, partition: number) {
   const [trace, setTrace] = useState<Trace>(idle);
@@ -46,7 +46,7 @@ function useTrace(topic: string, partition: number) {
         control.signal,
       );
     } catch (error) {
-      change(() => ({ fault: explain(error).text }));
+      change(() => ({ error: explain(error).text }));
     }
     change(() => ({ isRunning: false }));
   };
@@ -58,8 +58,8 @@ export function TracePanel({ topic, partition, leader }: { topic: string; partit
   const { trace, start, stop } = useTrace(topic, partition);
   const { state, isRunning } = trace;
   const stages = inOrder(trace.stages);
-  const answeredMs = stages.findLast(({ stage }) => stage === "answered" || stage === "readable")?.ms;
-  const scaleMs = answeredMs ?? stages.at(-1)?.ms ?? 0;
+  const acknowledgedMs = stages.findLast(({ stage }) => stage === "answered" || stage === "readable")?.ms;
+  const scaleMs = acknowledgedMs ?? stages.at(-1)?.ms ?? 0;
   return (
     <Panel
       title="Record trace"
@@ -85,7 +85,7 @@ export function TracePanel({ topic, partition, leader }: { topic: string; partit
     >
       <div className="flex flex-col gap-3">
         <p role="status" className="text-sm text-ink-2" data-testid="trace-state" data-state={state?.state ?? "idle"}>
-          {trace.fault ?? describeState(state, { isRunning, hasCome: stages.length > 0 })}
+          {trace.error ?? describeState(state, { isRunning, hasArrived: stages.length > 0 })}
         </p>
         {stages.length > 0 && (
           <ol className="flex flex-col">
@@ -123,7 +123,7 @@ export function TracePanel({ topic, partition, leader }: { topic: string; partit
 
 function describeState(
   state: TraceState | null,
-  { isRunning, hasCome }: { readonly isRunning: boolean; readonly hasCome: boolean },
+  { isRunning, hasArrived }: { readonly isRunning: boolean; readonly hasArrived: boolean },
 ): string {
   if (state === null)
     return isRunning
@@ -131,7 +131,7 @@ function describeState(
       : "Traces the next record produced to this partition: through each replica's log and disk to the " +
           "acknowledgement, then to its consumers and their offset commits.";
   const offset = formatInteger(state.offset);
-  if (hasCome) return `Record at offset ${offset}${isRunning ? "; still watching for fetches and commits" : ""}`;
+  if (hasArrived) return `Record at offset ${offset}${isRunning ? "; still watching for fetches and commits" : ""}`;
   if (state.state === "moved") return "The partition's leader changed. Start the trace again.";
   if (state.state === "nothing") return "No record was produced within a minute.";
   return isRunning ? `Waiting for the next record, at offset ${offset}.` : "Stopped before a record arrived.";

@@ -3,7 +3,7 @@ import { useMemo } from "react";
 import { formatByteRate, formatInteger, formatRate } from "../../format/numbers.ts";
 import { useRows } from "../../live/selectors.ts";
 import { TimeChart, type ChartSpec } from "../../ui/charts/time-chart.tsx";
-import { KeptCharts } from "../charts/kept-charts.tsx";
+import { HistoryCharts } from "../charts/kept-charts.tsx";
 import { SpanPicker, useSpan } from "../charts/span-picker.tsx";
 import { samplesOf } from "./metrics.ts";
 
@@ -35,7 +35,7 @@ const charts: readonly ChartSpec<Exclude<keyof MetricsFields, "ts">>[] = [
     testId: "chart-lag",
     minutes,
     format: formatInteger,
-    whole: true,
+    integer: true,
     series: [{ name: "worst_lag", label: "records", colour: "var(--g-purple)" }],
   },
   {
@@ -43,7 +43,7 @@ const charts: readonly ChartSpec<Exclude<keyof MetricsFields, "ts">>[] = [
     testId: "chart-trouble",
     minutes,
     format: formatInteger,
-    whole: true,
+    integer: true,
     series: [
       { name: "urp", label: "under-replicated", colour: "var(--g-orange)" },
       { name: "below_min_isr", label: "under min ISR", colour: "var(--g-purple)", dash: "5 3" },
@@ -58,7 +58,7 @@ export default function Charts() {
   return (
     <div className="flex flex-col gap-3">
       <SpanPicker minutes={minutes} />
-      {span === "minutes" ? <LiveCharts /> : <KeptCharts path="/cluster/metrics" span={span} charts={charts} />}
+      {span === "minutes" ? <LiveCharts /> : <HistoryCharts path="/cluster/metrics" span={span} charts={charts} />}
     </div>
   );
 }

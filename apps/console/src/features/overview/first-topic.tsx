@@ -2,7 +2,7 @@ import { useNavigate } from "@tanstack/react-router";
 import { Boxes, Waves } from "lucide-react";
 import { useStore } from "zustand";
 import { useCreateTopicRequirement, useIsRestricted } from "../../access/use-access.ts";
-import { trafficMaker, trafficRequirement, trafficStore } from "../../live/traffic-maker.ts";
+import { demoTraffic, trafficRequirement, trafficStore } from "../../live/traffic-maker.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { curl } from "../../rest/curl.ts";
@@ -12,7 +12,7 @@ import { Panel } from "../../ui/panel.tsx";
 /** Empty state of a cluster without topics. */
 export function FirstTopic() {
   const id = useClusterId();
-  const { fault } = useStore(trafficStore);
+  const { error } = useStore(trafficStore);
   const navigate = useNavigate();
   const isRestricted = useIsRestricted();
   const createTopic = useCreateTopicRequirement(null);
@@ -26,17 +26,17 @@ export function FirstTopic() {
         action={
           <span className="flex flex-wrap items-center justify-center gap-2">
             <Button
-              act
+              mutates
               tone="primary"
               icon={<Waves aria-hidden size={14} />}
-              onClick={() => void trafficMaker.start()}
+              onClick={() => void demoTraffic.start()}
               requires={trafficRequirement}
               data-testid="traffic-start"
             >
               Generate traffic
             </Button>
             <Button
-              act
+              mutates
               requires={createTopic}
               onClick={() => void navigate({ to: "/c/$id/topics", params: { id }, search: { create: "1" } })}
             >
@@ -45,7 +45,7 @@ export function FirstTopic() {
           </span>
         }
       >
-        {fault ??
+        {error ??
           "Generate demo traffic: this page produces orders and consumes them with two groups, one of which " +
             "falls behind. Or create your own topic."}
       </EmptyState>

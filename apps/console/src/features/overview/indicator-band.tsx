@@ -18,7 +18,7 @@ export function IndicatorBand() {
   const samples = useMemo(() => samplesOf(rows).slice(-lastTwoMinutes), [rows]);
   const now = samples.at(-1);
   const counts = info?.counts;
-  const brokersAway = counts ? counts.brokers - counts.brokers_online : 0;
+  const brokersOffline = counts ? counts.brokers - counts.brokers_online : 0;
   // Without a quorum, no ISR shrinks and no leader is elected, so a count of 0 does not mean healthy.
   const isCurrent = info?.quorum.has === true && info.health_unknown !== true;
   const healthy = isCurrent ? "good" : undefined;
@@ -32,7 +32,7 @@ export function IndicatorBand() {
         testId="indicator-brokers"
         label="Brokers online"
         to="/c/$id/brokers"
-        tone={toneOf(brokersAway, "bad")}
+        tone={toneOf(brokersOffline, "bad")}
       >
         {counts ? `${counts.brokers_online} of ${counts.brokers}` : "\u2013"}
       </Indicator>

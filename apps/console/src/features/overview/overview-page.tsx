@@ -5,7 +5,7 @@ import { Permitted } from "../../access/permitted.tsx";
 import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
 import { useClusterInfo, useEvents, useLiveView } from "../../live/selectors.ts";
-import { useMoment } from "../../live/moment.ts";
+import { usePointInTime } from "../../live/moment.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -14,7 +14,7 @@ import { isInternal } from "../events/event-facts.ts";
 import { EventLine } from "../events/event-line.tsx";
 import { FirstTopic } from "./first-topic.tsx";
 import { IndicatorBand } from "./indicator-band.tsx";
-import { VerdictPanel } from "./verdict-panel.tsx";
+import { HealthPanel } from "./verdict-panel.tsx";
 
 const Charts = lazy(() => import("./charts.tsx"));
 
@@ -24,7 +24,7 @@ export function OverviewPage() {
   useLiveView(seesCluster ? "metrics" : null);
   const id = useClusterId();
   const info = useClusterInfo();
-  const isPast = useMoment() !== null;
+  const isHistorical = usePointInTime() !== null;
   return (
     <Page
       title="Overview"
@@ -42,9 +42,9 @@ export function OverviewPage() {
           The health status and the counts cover only the topics and groups that you can access.
         </Notice>
       )}
-      <VerdictPanel />
+      <HealthPanel />
       <IndicatorBand />
-      {!isPast && info?.counts.topics === 0 && <FirstTopic />}
+      {!isHistorical && info?.counts.topics === 0 && <FirstTopic />}
       <Suspense
         fallback={
           <div className="grid gap-3 md:grid-cols-2">
@@ -77,7 +77,7 @@ const shown = 10;
 
 function LastEvents() {
   const events = useEvents();
-  const untilMs = useMoment()?.ts ?? Infinity;
+  const untilMs = usePointInTime()?.ts ?? Infinity;
   const last = useMemo(
     () =>
       events

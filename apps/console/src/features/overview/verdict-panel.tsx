@@ -4,23 +4,23 @@ import type { LinkOptions } from "@tanstack/react-router";
 import { ArrowRight } from "lucide-react";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
-import { VerdictFrame, VerdictPending } from "../../ui/verdict-frame.tsx";
+import { HealthFrame, HealthPending } from "../../ui/verdict-frame.tsx";
 import { useWorstGroup, WorstGroup } from "./worst-group.tsx";
 
 /** The cluster's health status, with links to its causes and to the least healthy group. */
-export function VerdictPanel() {
+export function HealthPanel() {
   const info = useClusterInfo();
   const id = useClusterId();
   const worst = useWorstGroup();
-  if (!info) return <VerdictPending>Waiting for the cluster status.</VerdictPending>;
+  if (!info) return <HealthPending>Waiting for the cluster status.</HealthPending>;
   const { level, causes } = info.verdict;
   // Omits the "Healthy:" prefix if a group is unhealthy.
-  const isAllWell = worst === null || worst.level === "ok";
-  const text = isAllWell
+  const areGroupsHealthy = worst === null || worst.level === "ok";
+  const text = areGroupsHealthy
     ? info.verdict.text
     : info.verdict.text.replace(/^Healthy: ./, (begin) => begin.slice(-1).toUpperCase());
   return (
-    <VerdictFrame label="Health" level={level} text={text} testId="verdict">
+    <HealthFrame label="Health" level={level} text={text} testId="verdict">
       {causes.length > 0 && (
         <ul className="mt-1.5 flex flex-wrap gap-x-5 gap-y-1">
           {causes.map((cause) => (
@@ -31,7 +31,7 @@ export function VerdictPanel() {
         </ul>
       )}
       {worst !== null && <WorstGroup worst={worst} />}
-    </VerdictFrame>
+    </HealthFrame>
   );
 }
 

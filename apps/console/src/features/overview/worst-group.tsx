@@ -10,7 +10,7 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { toneIcons } from "../../ui/status.tsx";
 import { levelTones } from "../groups/group-state.tsx";
 import { hasHiddenTotals } from "../groups/hidden-totals.ts";
-import { troubleOf } from "../groups/use-group-order.ts";
+import { severityRank } from "../groups/use-group-order.ts";
 
 const colours = { ok: "text-good", warning: "text-warn", critical: "text-bad" } as const;
 
@@ -23,7 +23,7 @@ export function useWorstGroup(): GroupFields | null {
       ({ id, level }) => level !== "ok" && !trafficGroups.includes(id) && !id.endsWith(".redrive"),
     );
     return (real.length > 0 ? real : groups).reduce<GroupFields | null>(
-      (most, group) => (most === null || troubleOf(group) > troubleOf(most) ? group : most),
+      (max, group) => (max === null || severityRank(group) > severityRank(max) ? group : max),
       null,
     );
   }, [rows]);
@@ -33,7 +33,7 @@ export function useWorstGroup(): GroupFields | null {
 export function WorstGroup({ worst }: { worst: GroupFields }) {
   const id = useClusterId();
   const rows = useRows("groups");
-  const troubled = rows.filter((row) => groupColumns.get(row, "level") !== "ok").length;
+  const unhealthy = rows.filter((row) => groupColumns.get(row, "level") !== "ok").length;
   const Icon = toneIcons[levelTones[worst.level]];
   return (
     <div
@@ -62,7 +62,7 @@ export function WorstGroup({ worst }: { worst: GroupFields }) {
       </p>
       <Link to="/c/$id/groups" params={{ id }} className="link">
         {plural(rows.length, "group")}
-        {troubled > 1 && `, ${formatInteger(troubled)} need attention`}
+        {unhealthy > 1 && `, ${formatInteger(unhealthy)} need attention`}
       </Link>
     </div>
   );

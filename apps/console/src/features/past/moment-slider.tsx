@@ -1,21 +1,21 @@
 import { formatSecond } from "../../format/time.ts";
-import { useMoment } from "../../live/moment.ts";
+import { usePointInTime } from "../../live/moment.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
-import { addressOf, placeOf } from "./moments.ts";
+import { atParameterOf, stopIndex } from "./moments.ts";
 import { useStops } from "./use-stops.ts";
 
 /** A slider over the changes in the metadata log. Its right end is the live view. */
-export default function MomentSlider() {
-  const moment = useMoment();
+export default function TimeSlider() {
+  const pointInTime = usePointInTime();
   const zone = usePreference("zone");
   const [, change] = useViewState();
   const steps = useStops();
-  const [first, place] = [steps[0], placeOf(steps, moment)];
-  const step = steps[place];
+  const [first, index] = [steps[0], stopIndex(steps, pointInTime)];
+  const step = steps[index];
   if (first === undefined) return null;
-  const words = step === undefined ? "Now" : `${formatSecond(step.ts, zone)}: ${step.text}`;
+  const label = step === undefined ? "Now" : `${formatSecond(step.ts, zone)}: ${step.text}`;
   return (
     <Panel>
       <p className="flex items-center gap-3 text-xs text-ink-3 num">
@@ -24,10 +24,10 @@ export default function MomentSlider() {
           type="range"
           min={0}
           max={steps.length}
-          value={Math.max(0, place)}
+          value={Math.max(0, index)}
           aria-label="Point in time shown on all pages"
-          aria-valuetext={words}
-          onChange={(event) => change({ at: addressOf(steps, Number(event.target.value)) })}
+          aria-valuetext={label}
+          onChange={(event) => change({ at: atParameterOf(steps, Number(event.target.value)) })}
           className="h-6 min-w-0 flex-1 cursor-pointer accent-[var(--accent)]"
           data-testid="moment-slider"
         />
@@ -36,7 +36,7 @@ export default function MomentSlider() {
       <p className="text-sm text-ink-2" data-testid="moment-words">
         {step === undefined
           ? "Drag the slider or press the left arrow key to view the cluster at an earlier time."
-          : words}
+          : label}
       </p>
     </Panel>
   );

@@ -1,5 +1,5 @@
 import type { HistoryReply, HistoryStep } from "@vitrine/api";
-import type { Moment } from "../../live/moment.ts";
+import type { PointInTime } from "../../live/moment.ts";
 import { plural } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
 
@@ -9,7 +9,7 @@ export interface Stop {
   readonly at: number;
   readonly ts: number;
   /** The value of `?at=`. */
-  readonly address: string;
+  readonly parameter: string;
   readonly text: string;
 }
 
@@ -22,7 +22,7 @@ export function stopsOf(history: Pick<HistoryReply, "data" | "quorum_losses"> | 
   const changes = history.data.map((step) => ({
     at: step.at,
     ts: step.ts,
-    address: String(step.at),
+    parameter: String(step.at),
     text: describeStep(step),
   }));
   const losses = history.quorum_losses
@@ -30,23 +30,23 @@ export function stopsOf(history: Pick<HistoryReply, "data" | "quorum_losses"> | 
     .map(({ at, from, to }) => ({
       at,
       ts: from + electionMs,
-      address: new Date(from + electionMs).toISOString(),
+      parameter: new Date(from + electionMs).toISOString(),
       text: `The controller quorum was lost${to === null ? "" : ` for ${formatDuration(to - from)}`}`,
     }));
   return [...changes, ...losses].toSorted((a, b) => a.at - b.at || a.ts - b.ts);
 }
 
 /** The index of the last stop at or before the time: -1 before the first stop, `stops.length` for the live view. */
-export function placeOf(stops: readonly Stop[], moment: Moment | null): number {
-  if (moment === null) return stops.length;
-  const { offset, ts } = moment;
+export function stopIndex(stops: readonly Stop[], pointInTime: PointInTime | null): number {
+  if (pointInTime === null) return stops.length;
+  const { offset, ts } = pointInTime;
   if (offset === null || ts === null) return -1;
   return stops.findLastIndex((stop) => stop.at < offset || (stop.at === offset && stop.ts <= ts));
 }
 
 /** The value of `?at=` for an index; `now` beyond the last stop. */
-export function addressOf(stops: readonly Stop[], place: number): string {
-  return stops[Math.max(0, place)]?.address ?? "now";
+export function atParameterOf(stops: readonly Stop[], index: number): string {
+  return stops[Math.max(0, index)]?.parameter ?? "now";
 }
 
 export function describeStep({ events, changes }: HistoryStep): string {

@@ -5,7 +5,7 @@ import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 
 /** Replaces data that has no history. Current figures would be misleading in a historical view. */
-export function NotKept({ what }: { what: string }) {
+export function NoHistory({ what }: { what: string }) {
   const [, change] = useViewState();
   return (
     <Panel>

@@ -1,7 +1,7 @@
 import type { HistoryStep } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { isMoment } from "../../live/moment.ts";
-import { addressOf, placeOf, describeStep, stopsOf } from "./moments.ts";
+import { isPointInTime } from "../../live/moment.ts";
+import { atParameterOf, stopIndex, describeStep, stopsOf } from "./moments.ts";
 
 const text = "Topic a was created: 1 partition, replication factor 1";
 const created = {
@@ -15,12 +15,12 @@ const data: readonly HistoryStep[] = [10, 14, 20].map((at) => ({
   events: [created],
 }));
 const steps = stopsOf({ data, quorum_losses: [] }, 0);
-const momentAt = (offset: number) => ({ at: String(offset), offset, ts: offset * 60_000, fault: null });
+const pointAt = (offset: number) => ({ at: String(offset), offset, ts: offset * 60_000, error: null });
 
 test("every point in time maps to a stop, and the live view follows the last stop", () => {
-  expect([9, 10, 13, 14, 25].map((offset) => placeOf(steps, momentAt(offset)))).toEqual([-1, 0, 0, 1, 2]);
-  expect(placeOf(steps, null)).toBe(3);
-  expect([-1, 0, 1, 2, 3].map((place) => addressOf(steps, place))).toEqual(["10", "10", "14", "20", "now"]);
+  expect([9, 10, 13, 14, 25].map((offset) => stopIndex(steps, pointAt(offset)))).toEqual([-1, 0, 0, 1, 2]);
+  expect(stopIndex(steps, null)).toBe(3);
+  expect([-1, 0, 1, 2, 3].map((index) => atParameterOf(steps, index))).toEqual(["10", "10", "14", "20", "now"]);
   expect(describeStep(data[0]!)).toBe(`${text}, and 2 more changes`);
 });
 
@@ -31,7 +31,7 @@ test("a loss of the quorum is a stop between two changes; an ordinary election i
     { at: 20, from: 1_300_000, to: null },
   ];
   const stops = stopsOf({ data, quorum_losses: losses }, 1_400_000);
-  expect(stops.map(({ address }) => address)).toEqual([
+  expect(stops.map(({ parameter }) => parameter)).toEqual([
     "10",
     "14",
     "1970-01-01T00:15:01.000Z",
@@ -39,7 +39,7 @@ test("a loss of the quorum is a stop between two changes; an ordinary election i
     "1970-01-01T00:21:41.000Z",
   ]);
   expect(stops[2]!.text).toBe("The controller quorum was lost for 30 s");
-  expect([placeOf(stops, momentAt(14)), placeOf(stops, { ...momentAt(14), ts: 901_000 })]).toEqual([1, 2]);
+  expect([stopIndex(stops, pointAt(14)), stopIndex(stops, { ...pointAt(14), ts: 901_000 })]).toEqual([1, 2]);
 });
 
 test.each([
@@ -49,4 +49,4 @@ test.each([
   ["e:12@3~ab.4|1763631000000|broker|2", false],
   ["now", false],
   [undefined, false],
-])("?at=%s is a point in time: %s", (at, is) => expect(isMoment(at)).toBe(is));
+])("?at=%s is a point in time: %s", (at, is) => expect(isPointInTime(at)).toBe(is));

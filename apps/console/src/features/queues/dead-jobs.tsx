@@ -154,7 +154,7 @@ function DeadJobDrawer({ detail, job, topic, onClose }: DrawerProps) {
       {recordLabel(record)}
     </Link>
   );
-  const facts = [
+  const details = [
     ["Reason", job.reason ?? unknown],
     ["Deliveries", job.delivery_count],
     ["Failed at", formatDateTime(job.timestamp, zone)],
@@ -166,7 +166,7 @@ function DeadJobDrawer({ detail, job, topic, onClose }: DrawerProps) {
     <Drawer title={`Dead job ${recordLabel(job.source)}`} testId="dead-drawer" onClose={onClose}>
       <DeadJobActions detail={detail} job={job} onDone={onClose} />
       <dl className="grid grid-cols-[6.5rem_1fr] gap-x-3 gap-y-2 text-sm">
-        {facts.map(([label, content]) => (
+        {details.map(([label, content]) => (
           <div key={label} className="contents">
             <dt className="text-ink-3">{label}</dt>
             <dd className="whitespace-pre-wrap wrap-anywhere">{content}</dd>

@@ -4,7 +4,7 @@ import { ProblemError } from "@vitrine/live-client";
 import { useState } from "react";
 import { onGroup, onTopic } from "../../access/permission.ts";
 import { http } from "../../rest/http.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { recordLabel } from "./job-record.tsx";
@@ -23,14 +23,14 @@ export function DeadJobActions({ detail, job, onDone }: { detail: QueueDetail; j
   const path = `${queuePath(detail.queue)}/dead/${job.partition}/${job.offset}`;
   const request = (method: string, suffix: string, outcome: string) => ({
     refresh: QUEUES_KEY,
-    act: () => http.text(method, path + suffix),
+    request: () => http.text(method, path + suffix),
     done: () => `Job ${recordLabel(job.source)} was ${outcome}`,
     onDone,
     showsErrorInline: true,
   });
-  const retry = useAct(request("POST", "/retry", "returned to the queue"));
-  const copy = useAct(request("POST", "/retry?mode=copy", "copied to its topic"));
-  const discard = useAct(request("DELETE", "", "discarded"));
+  const retry = useDialogMutation(request("POST", "/retry", "returned to the queue"));
+  const copy = useDialogMutation(request("POST", "/retry?mode=copy", "copied to its topic"));
+  const discard = useDialogMutation(request("DELETE", "", "discarded"));
   const needsCopy = retry.error instanceof ProblemError && retry.error.problem.type.endsWith("/job-needs-copy");
   const isPending = retry.isPending || copy.isPending || discard.isPending;
   const disabledReason = isOnKafka ? "Apache Kafka cannot change single jobs." : isPending ? IN_PROGRESS : null;
@@ -38,7 +38,7 @@ export function DeadJobActions({ detail, job, onDone }: { detail: QueueDetail; j
     <div className="mb-4 flex flex-col gap-2">
       <div className="flex flex-wrap gap-2">
         <Button
-          act
+          mutates
           size="small"
           requires={needsCopy ? requires.copy : requires.redrive}
           disabledReason={disabledReason}
@@ -48,7 +48,7 @@ export function DeadJobActions({ detail, job, onDone }: { detail: QueueDetail; j
           {needsCopy ? "Retry as a copy" : "Retry"}
         </Button>
         <Button
-          act
+          mutates
           size="small"
           requires={requires.discard}
           disabledReason={disabledReason}
@@ -73,9 +73,9 @@ export function DeadJobActions({ detail, job, onDone }: { detail: QueueDetail; j
 }
 
 export function RunNowButton({ queue, job }: { queue: string; job: OpenJob }) {
-  const run = useAct({
+  const run = useDialogMutation({
     refresh: QUEUES_KEY,
-    act: () => http.text("POST", `${queuePath(queue)}/delayed/${job.topic}/${job.partition}/${job.offset}/run`),
+    request: () => http.text("POST", `${queuePath(queue)}/delayed/${job.topic}/${job.partition}/${job.offset}/run`),
     done: () => `Job ${recordLabel(job)} is waiting for a worker`,
     onDone: () => {},
   });
@@ -83,7 +83,7 @@ export function RunNowButton({ queue, job }: { queue: string; job: OpenJob }) {
     // A click on the row opens the record.
     <span role="presentation" onClick={(event) => event.stopPropagation()}>
       <Button
-        act
+        mutates
         size="small"
         requires={[onGroup("READ", queue), onTopic("READ", job.topic)]}
         disabledReason={run.isPending ? IN_PROGRESS : null}

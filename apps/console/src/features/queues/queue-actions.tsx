@@ -2,7 +2,7 @@ import type { QueueDetail } from "@vitrine/api";
 import { Eraser, Pause, Play, RotateCcw, Settings2, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { http } from "../../rest/http.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { useQueueRequirements } from "./queue-access.ts";
 import { queuePath } from "./queue-http.ts";
@@ -18,9 +18,9 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
   const { queue, dead, settings } = detail;
   const [open, setOpen] = useState<keyof typeof DIALOGS | null>(null);
   const requires = useQueueRequirements(detail);
-  const togglePause = useAct({
+  const togglePause = useDialogMutation({
     refresh: QUEUES_KEY,
-    act: () => http.json<QueueDetail>("PATCH", queuePath(queue), { json: { paused: !settings.paused } }),
+    request: () => http.json<QueueDetail>("PATCH", queuePath(queue), { json: { paused: !settings.paused } }),
     done: (changed) => `Queue ${queue} was ${changed.settings.paused ? "paused" : "resumed"}`,
     onDone: () => {},
   });
@@ -30,7 +30,7 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
   return (
     <>
       <Button
-        act
+        mutates
         size="small"
         icon={<RotateCcw aria-hidden size={13} />}
         requires={requires.redrive}
@@ -41,7 +41,7 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
         Redrive
       </Button>
       <Button
-        act
+        mutates
         size="small"
         icon={<PauseIcon aria-hidden size={13} />}
         requires={requires.change}
@@ -51,7 +51,7 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
         {settings.paused ? "Resume delivery" : "Pause delivery"}
       </Button>
       <Button
-        act
+        mutates
         size="small"
         icon={<Settings2 aria-hidden size={13} />}
         requires={requires.change}
@@ -61,7 +61,7 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
         Settings
       </Button>
       <Button
-        act
+        mutates
         size="small"
         icon={<Eraser aria-hidden size={13} />}
         requires={requires.purge}
@@ -71,7 +71,7 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
         Purge
       </Button>
       <Button
-        act
+        mutates
         size="small"
         icon={<Trash2 aria-hidden size={13} className="text-bad" />}
         requires={requires.delete}

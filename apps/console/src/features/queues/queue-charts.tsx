@@ -11,7 +11,7 @@ const JOBS: ChartSpec<SeriesName> = {
   testId: "chart-queue-jobs",
   minutes: CHART_MINUTES,
   format: formatInteger,
-  whole: true,
+  integer: true,
   series: [
     { name: "waiting", label: "waiting", colour: "var(--g-blue)" },
     { name: "in_flight", label: "in flight", colour: "var(--g-green)", dash: "6 3" },

@@ -1,7 +1,7 @@
 import type { QueueDetail } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { Notice } from "../../ui/notice.tsx";
-import { Fact, Panel } from "../../ui/panel.tsx";
+import { Stat, Panel } from "../../ui/panel.tsx";
 import { type CountName, JOB_COUNTS, JobCount } from "./job-counts.tsx";
 import { NUMBER_SETTINGS, settingText } from "./settings-form.ts";
 
@@ -25,11 +25,11 @@ export function QueueSummaryPanel({ detail }: { detail: QueueDetail }) {
       <Panel flush>
         <dl className="grid grid-cols-3 gap-3 p-4 sm:flex sm:flex-wrap sm:*:min-w-fit sm:*:flex-[1_0_5rem]">
           {(Object.keys(JOB_COUNTS) as CountName[]).map((name) => (
-            <Fact key={name} {...JOB_COUNTS[name]} testId={`queue-${name}`}>
+            <Stat key={name} {...JOB_COUNTS[name]} testId={`queue-${name}`}>
               <span className="sm:text-lg">
                 <JobCount name={name} value={detail[name]} />
               </span>
-            </Fact>
+            </Stat>
           ))}
         </dl>
         <dl className="flex flex-wrap gap-x-5 gap-y-1 border-t border-line px-4 py-2 text-xs">

@@ -35,7 +35,7 @@ export function QueuesPage() {
       meta={all && <span data-testid="queue-count">{shownOf(shown.length, all.length, "queue")}</span>}
       actions={
         <Button
-          act
+          mutates
           tone="primary"
           icon={<Plus aria-hidden size={15} />}
           requires={requires}

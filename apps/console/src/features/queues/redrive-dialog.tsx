@@ -3,12 +3,12 @@ import { useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { Notice } from "../../ui/notice.tsx";
-import { wholeNumber } from "../../url/search.ts";
+import { parseInteger } from "../../url/search.ts";
 import { useIsOnKafka, useQueueRequirements } from "./queue-access.ts";
 import { queuePath } from "./queue-http.ts";
 import { RequestError } from "./request-error.tsx";
@@ -25,12 +25,12 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
   const requires = useQueueRequirements(detail);
   const isOnKafka = useIsOnKafka(detail);
   const [mode, setMode] = useState(isOnKafka ? "copy" : "in_place");
-  const max = wholeNumber(text.trim(), { min: 1, max: REDRIVEN_MAX });
+  const max = parseInteger(text.trim(), { min: 1, max: REDRIVEN_MAX });
   const error = max === null ? `Enter an integer from 1 to ${REDRIVEN_MAX}.` : null;
   const path = `${queuePath(queue)}/redrive?max=${max ?? "N"}&mode=${mode}`;
-  const act = useAct({
+  const mutation = useDialogMutation({
     refresh: QUEUES_KEY,
-    act: () => http.json<RedriveReply>("POST", path),
+    request: () => http.json<RedriveReply>("POST", path),
     done: ({ redriven }) => `${plural(redriven, "job")} redriven`,
     onDone: ({ remaining, skipped }) => {
       if (remaining === 0 && skipped.length === 0) onClose();
@@ -50,10 +50,10 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
       submit={{
         children: "Redrive",
         requires: mode === "copy" ? requires.copy : requires.redrive,
-        disabledReason: act.isPending ? "The request is in progress." : error,
+        disabledReason: mutation.isPending ? "The request is in progress." : error,
         "data-testid": "redrive-confirm",
       }}
-      onSubmit={() => act.mutate()}
+      onSubmit={() => mutation.mutate()}
       onClose={onClose}
     >
       <InputField
@@ -69,8 +69,8 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
         {!isOnKafka && <option value="in_place">Deliver the original records again</option>}
         <option value="copy">Append copies to the topic</option>
       </SelectField>
-      {act.data !== undefined && <RedriveResult result={act.data} />}
-      <RequestError error={act.error} />
+      {mutation.data !== undefined && <RedriveResult result={mutation.data} />}
+      <RequestError error={mutation.error} />
       <CommandLine command={curl({ method: "POST", path })} />
     </FormDialog>
   );

@@ -4,7 +4,7 @@ import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Notice } from "../../ui/notice.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
@@ -19,9 +19,9 @@ interface RemoveDialogProps {
 export function PurgeDialog({ detail, onClose }: RemoveDialogProps) {
   const { queue, lag } = detail;
   const path = `${queuePath(queue)}/purge`;
-  const act = useAct({
+  const mutation = useDialogMutation({
     refresh: QUEUES_KEY,
-    act: () => http.json<PurgeReply>("POST", path),
+    request: () => http.json<PurgeReply>("POST", path),
     done: ({ purged }) => `Purged ${purged === null ? "all jobs" : plural(purged, "job")} from ${queue}`,
     onDone: onClose,
   });
@@ -37,7 +37,7 @@ export function PurgeDialog({ detail, onClose }: RemoveDialogProps) {
       }
       confirm="Purge queue"
       blocked={blocked}
-      act={act}
+      mutation={mutation}
       command={curl({ method: "POST", path })}
       testId="purge-queue"
       onClose={onClose}
@@ -51,8 +51,8 @@ export function DeleteDialog({ detail, onClose }: RemoveDialogProps) {
   const { queue, topics } = detail;
   const id = useClusterId();
   const navigate = useNavigate();
-  const act = useAct({
-    act: () => http.json("DELETE", queuePath(queue)),
+  const mutation = useDialogMutation({
+    request: () => http.json("DELETE", queuePath(queue)),
     done: () => `Queue ${queue} was deleted`,
     onDone: () => void navigate({ to: "/c/$id/queues", params: { id } }),
   });
@@ -65,7 +65,7 @@ export function DeleteDialog({ detail, onClose }: RemoveDialogProps) {
       description="Deletes the queue's progress and settings. Its topics and their records remain."
       confirm="Delete queue"
       blocked={blocked}
-      act={act}
+      mutation={mutation}
       command={curl({ method: "DELETE", path: queuePath(queue) })}
       testId="delete-queue"
       onClose={onClose}

@@ -3,7 +3,7 @@ import type { CreateQueueBody, QueueDetail, QueueSettings, QueueSummary } from "
 import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
@@ -30,13 +30,13 @@ export function CreateQueueDialog({ existing, onClose }: { existing: readonly Qu
     ...(from === "latest" && { from }),
     ...form.changes,
   };
-  const act = useAct({
-    act: () => http.json("PUT", queuePath(queue), { json }),
+  const mutation = useDialogMutation({
+    request: () => http.json("PUT", queuePath(queue), { json }),
     done: () => `Queue ${queue} was created`,
     onDone: () => void navigate({ to: "/c/$id/queues/$queue", params: { id, queue }, replace: true }),
     showsErrorInline: true,
   });
-  const isSent = act.isPending || act.isSuccess;
+  const isSent = mutation.isPending || mutation.isSuccess;
   const nameError = isSent ? null : checkName(queue, existing);
   return (
     <FormDialog
@@ -46,12 +46,12 @@ export function CreateQueueDialog({ existing, onClose }: { existing: readonly Qu
       formId="create-queue-form"
       submit={{
         children: "Create queue",
-        act: true,
+        mutates: true,
         requires,
         disabledReason: queue === "" ? "Enter a name first." : (nameError ?? blockedReason(form, isSent)),
         "data-testid": "create-queue-confirm",
       }}
-      onSubmit={() => act.mutate()}
+      onSubmit={() => mutation.mutate()}
       onClose={onClose}
     >
       <InputField
@@ -76,7 +76,7 @@ export function CreateQueueDialog({ existing, onClose }: { existing: readonly Qu
         </SelectField>
         <SettingsFields form={form} emptyTopic={queue === "" ? "Default" : `${queue}.dead`} />
       </div>
-      <RequestError error={act.error} />
+      <RequestError error={mutation.error} />
       <CommandLine command={curl({ method: "PUT", path: queuePath(queue || "NAME"), json })} />
     </FormDialog>
   );
@@ -91,9 +91,9 @@ function checkName(queue: string, existing: readonly QueueSummary[]): string | n
 export function SettingsDialog({ detail: { queue, settings }, onClose }: { detail: QueueDetail; onClose: () => void }) {
   const form = useSettingsForm(settings);
   const request = { method: "PATCH", path: queuePath(queue), json: form.changes };
-  const act = useAct({
+  const mutation = useDialogMutation({
     refresh: QUEUES_KEY,
-    act: () => http.json(request.method, request.path, { json: request.json }),
+    request: () => http.json(request.method, request.path, { json: request.json }),
     done: () => `The settings of ${queue} were saved`,
     onDone: onClose,
     showsErrorInline: true,
@@ -106,16 +106,16 @@ export function SettingsDialog({ detail: { queue, settings }, onClose }: { detai
       formId="queue-settings-form"
       submit={{
         children: "Save",
-        disabledReason: blockedReason(form, act.isPending) ?? unchanged,
+        disabledReason: blockedReason(form, mutation.isPending) ?? unchanged,
         "data-testid": "queue-settings-confirm",
       }}
-      onSubmit={() => act.mutate()}
+      onSubmit={() => mutation.mutate()}
       onClose={onClose}
     >
       <div className="grid gap-3 sm:grid-cols-2">
         <SettingsFields form={form} emptyTopic="None: failed jobs are discarded" />
       </div>
-      <RequestError error={act.error} />
+      <RequestError error={mutation.error} />
       <CommandLine command={curl(request)} />
     </FormDialog>
   );

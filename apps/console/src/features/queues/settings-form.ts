@@ -1,6 +1,6 @@
 /** Converts between a queue's settings and the text of their form fields. The server checks the ranges. */
 import type { ChangeQueueBody, QueueSettings } from "@vitrine/api";
-import { durationFault, parseDuration } from "../../format/quantities.ts";
+import { durationError, parseDuration } from "../../format/quantities.ts";
 
 export const NUMBER_SETTINGS = [
   { name: "lock_ms", label: "Lock duration", help: "How long a worker holds a job, such as 30 s." },
@@ -40,7 +40,7 @@ export function readDraft(draft: SettingsDraft, current: QueueSettings | null) {
     if (text === undefined || (text === "" && current === null)) continue;
     const isDuration = name.endsWith("_ms");
     const value = isDuration ? parseDuration(text) : /^\d{1,15}$/.test(text) ? Number(text) : null;
-    if (value === null || value < 0) errors[name] = isDuration ? durationFault(text) : "Enter a positive integer.";
+    if (value === null || value < 0) errors[name] = isDuration ? durationError(text) : "Enter a positive integer.";
     else if (value !== current?.[name]) changes[name] = value;
   }
   const topic = draft.dead_letter_topic?.trim();

@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { ProblemError } from "@vitrine/live-client";
 import { serverNow } from "../../live/clock.ts";
 import { useFreshness } from "../../live/selectors.ts";
-import { useLasting } from "../../ui/use-lasting.ts";
+import { useDelayedFlag } from "../../ui/use-lasting.ts";
 
 /** Invalidating this key refreshes everything that is shown about queues. */
 export const QUEUES_KEY = ["queues"] as const;
@@ -54,7 +54,7 @@ export function usePolled<Data>(
     gcTime: 0,
     staleTime: 0,
   });
-  const isOverdue = useLasting(!isPaused && fetchStatus !== "idle", OVERDUE_MS);
+  const isOverdue = useDelayedFlag(!isPaused && fetchStatus !== "idle", OVERDUE_MS);
   const { last = null, error = null } = data ?? {};
   return { last, error, isStale: error !== null || isOverdue };
 }

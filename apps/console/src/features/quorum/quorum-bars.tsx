@@ -2,14 +2,14 @@ import type { QuorumFields } from "@vitrine/api";
 import { formatInteger, known } from "../../format/numbers.ts";
 import { useRowKeys } from "../../live/selectors.ts";
 import { memberName } from "./member-name.ts";
-import { laneWindow, laneX } from "../../lanes/lane-window.ts";
+import { offsetWindow, offsetFraction } from "../../lanes/lane-window.ts";
 
 /** Each member's log end offset as a bar, with the high watermark. The table below has the numbers. */
 export function QuorumBars({ members }: { members: readonly QuorumFields[] }) {
   const nodes = useRowKeys("cluster");
   const ends = members.map((member) => member.leo).filter((leo) => leo >= 0);
   const hw = Math.max(-1, ...members.map((member) => member.hw));
-  const window = laneWindow({ ends, highWatermark: hw });
+  const window = offsetWindow({ ends, highWatermark: hw });
   if (window === null) return <p className="text-sm text-ink-3">No offsets reported.</p>;
   return (
     <div aria-hidden>
@@ -22,14 +22,17 @@ export function QuorumBars({ members }: { members: readonly QuorumFields[] }) {
                 <span
                   className="absolute inset-y-0 left-0 rounded-sm motion-safe:transition-[width]"
                   style={{
-                    width: `${laneX(member.leo, window) * 100}%`,
+                    width: `${offsetFraction(member.leo, window) * 100}%`,
                     background:
                       member.role === "leader" ? "var(--g-blue)" : member.voter ? "var(--g-sky)" : "var(--g-muted)",
                   }}
                 />
               )}
               {hw >= 0 && (
-                <span className="absolute -inset-y-1 w-0.5 bg-ink" style={{ left: `${laneX(hw, window) * 100}%` }} />
+                <span
+                  className="absolute -inset-y-1 w-0.5 bg-ink"
+                  style={{ left: `${offsetFraction(hw, window) * 100}%` }}
+                />
               )}
             </span>
             <span className="text-right num">{formatInteger(known(member.leo))}</span>

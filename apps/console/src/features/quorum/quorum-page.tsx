@@ -9,7 +9,7 @@ import { curl } from "../../rest/curl.ts";
 import { Page } from "../../shell/page.tsx";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
-import { Fact, Panel } from "../../ui/panel.tsx";
+import { Stat, Panel } from "../../ui/panel.tsx";
 import { Status, Tag } from "../../ui/status.tsx";
 import type { Tone } from "../../ui/status.tsx";
 import { memberName } from "./member-name.ts";
@@ -58,21 +58,21 @@ export function QuorumPage() {
                   </Status>
                 </dd>
               </div>
-              <Fact label="Leader" testId="quorum-leader">
+              <Stat label="Leader" testId="quorum-leader">
                 {has && (info?.quorum.leader ?? -1) >= 0 ? `node ${info?.quorum.leader}` : "none"}
-              </Fact>
-              <Fact label="Epoch" testId="quorum-epoch">
+              </Stat>
+              <Stat label="Epoch" testId="quorum-epoch">
                 {formatInteger(info?.quorum.epoch)}
-              </Fact>
-              <Fact label="Voters" testId="quorum-voters">
+              </Stat>
+              <Stat label="Voters" testId="quorum-voters">
                 {`${voters.length} (majority ${Math.floor(voters.length / 2) + 1})`}
-              </Fact>
-              <Fact label="Metadata log end" testId="quorum-log-end">
+              </Stat>
+              <Stat label="Metadata log end" testId="quorum-log-end">
                 {formatInteger(leader && leader.leo >= 0 ? leader.leo : null)}
-              </Fact>
-              <Fact label="High watermark" testId="quorum-high-watermark">
+              </Stat>
+              <Stat label="High watermark" testId="quorum-high-watermark">
                 {formatInteger(leader && leader.hw >= 0 ? leader.hw : null)}
-              </Fact>
+              </Stat>
             </dl>
             {!has && (
               <p className="mt-4 border-t border-line pt-3 text-sm text-ink-2">

@@ -9,27 +9,35 @@ import { Panel } from "../../ui/panel.tsx";
 import { Tag } from "../../ui/status.tsx";
 import { NodeControls } from "../brokers/node-controls.tsx";
 import { ProcessDialog } from "../brokers/process-dialog.tsx";
-import type { ProcessAct } from "../brokers/process-dialog.tsx";
+import type { ProcessRequest } from "../brokers/process-dialog.tsx";
 
 /** Process controls for the voters, the active controller first. */
 export function QuorumProcesses({ voters, leader }: { voters: readonly QuorumFields[]; leader: number }) {
-  const [act, setAct] = useState<ProcessAct | null>(null);
+  const [request, setRequest] = useState<ProcessRequest | null>(null);
   const ordered = voters.toSorted((a, b) => Number(b.node === leader) - Number(a.node === leader) || a.node - b.node);
   return (
     <Panel title="Controller processes" flush>
       <ul className="divide-y divide-line" aria-label="Controller processes">
         {ordered.map(({ node }) => (
           <li key={node}>
-            <ControllerProcess node={node} leads={node === leader} onAct={setAct} />
+            <ControllerProcess node={node} leads={node === leader} onAction={setRequest} />
           </li>
         ))}
       </ul>
-      {act && <ProcessDialog act={act} onClose={() => setAct(null)} />}
+      {request && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
     </Panel>
   );
 }
 
-function ControllerProcess({ node, leads, onAct }: { node: number; leads: boolean; onAct: (act: ProcessAct) => void }) {
+function ControllerProcess({
+  node,
+  leads,
+  onAction,
+}: {
+  node: number;
+  leads: boolean;
+  onAction: (request: ProcessRequest) => void;
+}) {
   const row = useRow("cluster", String(node));
   const fields = row === undefined ? null : nodeColumns.fields(row);
   return (
@@ -45,7 +53,7 @@ function ControllerProcess({ node, leads, onAct }: { node: number; leads: boolea
         </Tag>
       )}
       {fields ? (
-        <NodeControls node={fields} name={`quorum-${node}`} onAct={onAct} className="ml-auto" />
+        <NodeControls node={fields} name={`quorum-${node}`} onAction={onAction} className="ml-auto" />
       ) : (
         <span className="ml-auto text-xs text-ink-3">This gateway has no information about the process.</span>
       )}

@@ -6,17 +6,17 @@ const radius = 84;
 /** The voters on a circle, with a line from the leader to each follower; dashed if it has not fetched recently. */
 export function QuorumRing({ members, leader }: { members: readonly QuorumFields[]; leader: number }) {
   const voters = members.filter((member) => member.voter);
-  const places = voters.map((member, at) => {
+  const positions = voters.map((member, at) => {
     const angle = -Math.PI / 2 + (at / Math.max(1, voters.length)) * 2 * Math.PI;
     return { member, x: size / 2 + radius * Math.cos(angle), y: size / 2 + radius * Math.sin(angle) };
   });
-  const hub = places.find(({ member }) => member.node === leader && member.role === "leader");
+  const hub = positions.find(({ member }) => member.node === leader && member.role === "leader");
   return (
     <figure className="m-0">
       <svg aria-hidden viewBox={`0 -16 ${size} ${size}`} className="mx-auto block w-full max-w-60">
         <circle cx={size / 2} cy={size / 2} r={radius} fill="none" stroke="var(--line)" />
         {hub &&
-          places.map(({ member, x, y }) => {
+          positions.map(({ member, x, y }) => {
             if (member.node === hub.member.node) return null;
             const fresh = isFresh(member);
             return (
@@ -33,17 +33,17 @@ export function QuorumRing({ members, leader }: { members: readonly QuorumFields
               />
             );
           })}
-        {places.map(({ member, x, y }) => {
+        {positions.map(({ member, x, y }) => {
           const leads = member.role === "leader";
-          const heard = member.role !== "unknown";
+          const isReachable = member.role !== "unknown";
           return (
             <g key={member.node} transform={`translate(${x} ${y})`}>
               <circle
                 r={25}
                 fill={leads ? "var(--g-blue)" : "var(--surface)"}
-                stroke={heard ? "var(--g-blue)" : "var(--g-muted)"}
+                stroke={isReachable ? "var(--g-blue)" : "var(--g-muted)"}
                 strokeWidth={2}
-                strokeDasharray={heard ? undefined : "4 4"}
+                strokeDasharray={isReachable ? undefined : "4 4"}
               />
               {leads && <path d="M-9 -29L-11 -42L-4.5 -36.5L0 -45L4.5 -36.5L11 -42L9 -29Z" fill="var(--g-orange)" />}
               <text textAnchor="middle" y={1} fontSize={14} fontWeight={600} fill={leads ? "#fff" : "var(--ink)"}>

@@ -5,7 +5,7 @@ import { Status } from "../../ui/status.tsx";
 
 /** Each broker's replica count before and after a reassignment. */
 export function BrokerShares({ brokers }: { brokers: readonly BrokerShare[] }) {
-  const most = Math.max(1, ...brokers.flatMap((broker) => [broker.replicas_before, broker.replicas_after]));
+  const max = Math.max(1, ...brokers.flatMap((broker) => [broker.replicas_before, broker.replicas_after]));
   return (
     <figure className="m-0">
       <figcaption className="mb-2 flex flex-wrap items-center gap-x-4 gap-y-1 text-xs text-ink-3">
@@ -19,15 +19,15 @@ export function BrokerShares({ brokers }: { brokers: readonly BrokerShare[] }) {
       </figcaption>
       <ul className="flex flex-col gap-3">
         {brokers.map((share) => (
-          <Share key={share.broker} share={share} most={most} />
+          <Share key={share.broker} share={share} max={max} />
         ))}
       </ul>
     </figure>
   );
 }
 
-function Share({ share, most }: { share: BrokerShare; most: number }) {
-  const bar = (count: number) => ({ width: `${(count / most) * 100}%` });
+function Share({ share, max }: { share: BrokerShare; max: number }) {
+  const bar = (count: number) => ({ width: `${(count / max) * 100}%` });
   return (
     <li
       data-testid={`share-${share.broker}`}

@@ -6,14 +6,14 @@ import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
 import { LeaderChanges } from "./leader-changes.tsx";
 import { electionCommand } from "./goal.ts";
 
 /** The partitions that are not led by their preferred replica, in one topic or in all. */
-export function useAwayFromHome(topic?: string) {
+export function useElectionPreview(topic?: string) {
   const enabled = useDenial(ADMINISTRATOR) === null;
   return useQuery({
     enabled,
@@ -27,18 +27,18 @@ export function useAwayFromHome(topic?: string) {
 /** Previews and runs a preferred leader election. */
 export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose: () => void }) {
   const servers = useBootstrapServers() || "127.0.0.1:9092";
-  const away = useAwayFromHome(topic);
-  const elected = away.data?.elected ?? [];
-  const unavailable = away.data?.unavailable ?? [];
-  const elect = useAct({
+  const preview = useElectionPreview(topic);
+  const elected = preview.data?.elected ?? [];
+  const unavailable = preview.data?.unavailable ?? [];
+  const elect = useDialogMutation({
     refresh: ["leaders-away"],
-    act: () => http.electPreferredLeaders({ ...(topic === undefined ? {} : { topic }), dryRun: false }),
+    request: () => http.electPreferredLeaders({ ...(topic === undefined ? {} : { topic }), dryRun: false }),
     done: (reply) => `Elected the preferred leader of ${plural(reply.elected.length, "partition")}`,
     onDone: onClose,
   });
   const reason = elect.isPending
     ? "The election is in progress."
-    : away.isLoading
+    : preview.isLoading
       ? "Checking the partitions."
       : elected.length === 0
         ? "No preferred leaders to elect."
@@ -53,7 +53,7 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
       footer={
         <CancelOrConfirm
           onCancel={onClose}
-          act
+          mutates
           disabledReason={reason}
           onClick={() => elect.mutate()}
           requires={ADMINISTRATOR}
@@ -64,9 +64,9 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
       }
     >
       <div className="flex flex-col gap-4">
-        {away.isError && (
+        {preview.isError && (
           <p role="alert" className="rounded-md bg-bad-soft px-3 py-2 text-sm">
-            {explain(away.error).text}
+            {explain(preview.error).text}
           </p>
         )}
         {unavailable.length > 0 && (
@@ -74,7 +74,7 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
             Skips {plural(unavailable.length, "partition")} whose preferred leader is out of sync or offline.
           </p>
         )}
-        {away.data !== undefined && elected.length === 0 && unavailable.length === 0 && (
+        {preview.data !== undefined && elected.length === 0 && unavailable.length === 0 && (
           <p className="text-sm text-ink-2">Every partition is led by its preferred leader.</p>
         )}
         {elected.length > 0 && <LeaderChanges changes={elected} />}

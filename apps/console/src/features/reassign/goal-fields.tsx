@@ -4,7 +4,7 @@ import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
 import { TopicScopeFields } from "../../ui/topic-scope-fields.tsx";
-import { understoodThrottle, type Goal, type GoalErrors, type GoalForm } from "./goal.ts";
+import { describeThrottle, type Goal, type GoalErrors, type GoalForm } from "./goal.ts";
 
 const goalLabels: readonly (readonly [Goal, string])[] = [
   ["spread", "Balance across all brokers"],
@@ -73,7 +73,7 @@ export function GoalFields({
       <InputField
         label="Throttle"
         error={errors.throttle}
-        help={understoodThrottle(form.throttle)}
+        help={describeThrottle(form.throttle)}
         value={form.throttle}
         onChange={(event) => onChange({ throttle: event.target.value })}
         placeholder="10 MB"

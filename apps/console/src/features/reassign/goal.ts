@@ -3,7 +3,7 @@ import { formatByteRate } from "../../format/numbers.ts";
 import { parsePartitions } from "../../format/partition-numbers.ts";
 import { parseSize } from "../../format/quantities.ts";
 import { connectionOptions } from "../../rest/kafka-tools.ts";
-import { oneOf, wholeNumber, type Search } from "../../url/search.ts";
+import { oneOf, parseInteger, type Search } from "../../url/search.ts";
 
 export const goals = ["spread", "empty", "replication"] as const;
 export type Goal = (typeof goals)[number];
@@ -52,7 +52,7 @@ export function checkGoal(form: GoalForm): GoalErrors {
 
 /** The body of `POST /reassignments` without the throttle. The form must have passed `checkGoal`. */
 export function goalBody(form: GoalForm): ReassignBody {
-  return { ...scopeOf(form), ...whatOf(form), ...(form.fewer ? { fewer_replicas: true } : {}) };
+  return { ...scopeOf(form), ...targetOf(form), ...(form.fewer ? { fewer_replicas: true } : {}) };
 }
 
 function scopeOf({ topic, partitions }: GoalForm): ReassignBody {
@@ -61,7 +61,7 @@ function scopeOf({ topic, partitions }: GoalForm): ReassignBody {
   return numbers === null ? { topics: [topic] } : { partitions: numbers.map((partition) => ({ topic, partition })) };
 }
 
-function whatOf({ goal, broker, factor }: GoalForm): ReassignBody {
+function targetOf({ goal, broker, factor }: GoalForm): ReassignBody {
   switch (goal) {
     case "spread":
       return { spread: true };
@@ -79,17 +79,17 @@ export function throttleOf(text: string): number | null {
 }
 
 /** Help text that shows the parsed throttle. */
-export function understoodThrottle(text: string): string {
+export function describeThrottle(text: string): string {
   const bytes = throttleOf(text);
   return bytes === null ? "Leave empty for no limit" : `At most ${formatByteRate(bytes)} in and out per broker`;
 }
 
 function brokerOf(text: string): number | null {
-  return wholeNumber(text, { min: 0, max: 2_147_483_647 });
+  return parseInteger(text, { min: 0, max: 2_147_483_647 });
 }
 
 function factorOf(text: string): number | null {
-  return wholeNumber(text.trim(), { min: 1, max: 32_767 });
+  return parseInteger(text.trim(), { min: 1, max: 32_767 });
 }
 
 /** Commands that save the plan to a file and execute it with the Kafka CLI. */

@@ -6,28 +6,28 @@ import { ADMINISTRATOR } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
 import { liveStore } from "../../live/store.ts";
 import { Button } from "../../ui/button.tsx";
-import { ElectLeadersDialog, useAwayFromHome } from "./elect-leaders-dialog.tsx";
+import { ElectLeadersDialog, useElectionPreview } from "./elect-leaders-dialog.tsx";
 
 /** Offers an election if preferred leaders are available but not leading. */
-export function ClusterLeadersAway() {
-  return <LeadersAway count={useAwayFromHome().data?.elected.length ?? 0} />;
+export function ClusterLeaderImbalance() {
+  return <LeaderImbalance count={useElectionPreview().data?.elected.length ?? 0} />;
 }
 
 /** Offers an election for one topic, based on its live view. */
-export function TopicLeadersAway({ topic }: { topic: string }) {
+export function TopicLeaderImbalance({ topic }: { topic: string }) {
   const count = useStore(liveStore, ({ views }) => {
-    let away = 0;
+    let imbalanced = 0;
     for (const { row } of views.get(`topic:${topic}`)?.rows.values() ?? []) {
       const preferred = partitionColumns.get(row, "replicas")[0] ?? -1;
-      if (partitionColumns.get(row, "leader") !== preferred && isrOf(row).includes(preferred)) away += 1;
+      if (partitionColumns.get(row, "leader") !== preferred && isrOf(row).includes(preferred)) imbalanced += 1;
     }
-    return away;
+    return imbalanced;
   });
-  return <LeadersAway count={count} topic={topic} />;
+  return <LeaderImbalance count={count} topic={topic} />;
 }
 
 /** Hidden while `count` is 0. */
-function LeadersAway({ count, topic }: { count: number; topic?: string }) {
+function LeaderImbalance({ count, topic }: { count: number; topic?: string }) {
   const [open, setOpen] = useState(false);
   return (
     <>
@@ -41,7 +41,13 @@ function LeadersAway({ count, topic }: { count: number; topic?: string }) {
           <span className="min-w-0 flex-1">
             {plural(count, "partition")} {count === 1 ? "is" : "are"} not led by the preferred leader.
           </span>
-          <Button act size="small" onClick={() => setOpen(true)} requires={ADMINISTRATOR} data-testid="elect-leaders">
+          <Button
+            mutates
+            size="small"
+            onClick={() => setOpen(true)}
+            requires={ADMINISTRATOR}
+            data-testid="elect-leaders"
+          >
             Elect preferred leaders
           </Button>
         </section>

@@ -9,7 +9,7 @@ import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
@@ -19,17 +19,17 @@ import { useViewState } from "../../url/use-search.ts";
 import { ElectLeadersDialog } from "./elect-leaders-dialog.tsx";
 import { checkGoal, goalBody, goalOf, reassignCommand, throttleOf } from "./goal.ts";
 import { GoalFields } from "./goal-fields.tsx";
-import { ClusterLeadersAway } from "./leaders-away.tsx";
+import { ClusterLeaderImbalance } from "./leaders-away.tsx";
 import { PlanView } from "./plan-view.tsx";
-import { UnderWay, useUnderWay } from "./under-way.tsx";
+import { ReassignmentProgress, useReassignments } from "./under-way.tsx";
 
 /** The Reassign page: plans a reassignment, starts it and shows its progress. */
 export function ReassignPage() {
   const [search, change] = useViewState();
   const servers = useBootstrapServers() || "127.0.0.1:9092";
   const info = useClusterInfo();
-  const underWay = useUnderWay();
-  const moving = underWay.data?.partitions ?? 0;
+  const reassignments = useReassignments();
+  const moving = reassignments.data?.partitions ?? 0;
   const form = goalOf(search);
   const errors = checkGoal(form);
   const isReady = errors.partitions === undefined && errors.broker === undefined && errors.factor === undefined;
@@ -45,11 +45,12 @@ export function ReassignPage() {
   });
   const shown = plan.isError || body === null ? undefined : plan.data;
   const throttle = throttleOf(form.throttle);
-  const preferred = throttle === null ? {} : { throttle };
-  const start = useAct({
+  const throttleOption = throttle === null ? {} : { throttle };
+  const start = useDialogMutation({
     refresh: ["reassignments"],
     // Submits the displayed plan rather than the goal, so that the server cannot execute a different one.
-    act: () => http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...preferred }, { dryRun: false }),
+    request: () =>
+      http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...throttleOption }, { dryRun: false }),
     done: ({ partitions }) => `Reassigning ${plural(partitions.length, "partition")}`,
     onDone: () => void plan.refetch(),
   });
@@ -67,14 +68,14 @@ export function ReassignPage() {
       title="Reassign partitions"
       meta="Clients keep producing and consuming while replicas move. Old replicas are removed once the new ones are in sync."
     >
-      <UnderWay answer={underWay} />
-      <ClusterLeadersAway />
+      <ReassignmentProgress query={reassignments} />
+      <ClusterLeaderImbalance />
       {search["elect"] === "1" && <ElectLeadersDialog onClose={() => change({ elect: undefined })} />}
       <Panel title="Plan">
         <div className="flex flex-col gap-5">
           <GoalFields form={form} errors={errors} onChange={change} />
           {denial !== null && <Notice tone="quiet">You cannot plan or start a reassignment. {denial}</Notice>}
-          {plan.isError && body !== null && <PlanRefused error={plan.error} onFewer={() => change({ fewer: "1" })} />}
+          {plan.isError && body !== null && <PlanError error={plan.error} onFewer={() => change({ fewer: "1" })} />}
           {plan.isLoading && (
             <p className="flex items-center gap-2 text-sm text-ink-2">
               <LoaderCircle aria-hidden size={16} className="motion-safe:animate-spin" />
@@ -84,7 +85,7 @@ export function ReassignPage() {
           {shown !== undefined && <PlanView plan={shown} />}
           <div className="flex justify-end">
             <Button
-              act
+              mutates
               tone="primary"
               disabledReason={reason}
               onClick={() => start.mutate()}
@@ -97,7 +98,7 @@ export function ReassignPage() {
           {body !== null && (
             <>
               <CommandLine
-                command={curl({ method: "POST", path: "/reassignments", json: { ...body, ...preferred } })}
+                command={curl({ method: "POST", path: "/reassignments", json: { ...body, ...throttleOption } })}
                 label="Equivalent command (add ?dry_run=1 to preview)"
                 testId="reassign-curl"
               />
@@ -114,7 +115,7 @@ export function ReassignPage() {
   );
 }
 
-function PlanRefused({ error, onFewer }: { error: Error; onFewer: () => void }) {
+function PlanError({ error, onFewer }: { error: Error; onFewer: () => void }) {
   const { title, text } = explain(error);
   const isTooFew = error instanceof ProblemError && error.problem.kafka_error === "INVALID_REPLICATION_FACTOR";
   const detail = isTooFew && error instanceof ProblemError ? `${error.problem.detail}.` : text;

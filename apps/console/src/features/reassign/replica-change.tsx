@@ -11,12 +11,12 @@ export function ReplicaChange({ before, after }: { before: readonly number[]; af
   return (
     <span className="inline-flex items-center gap-1.5">
       <span className="hidden items-center gap-1.5 lg:inline-flex">
-        <Replicas ids={before} others={after} change="goes" />
+        <Replicas ids={before} others={after} change="removed" />
         <ArrowRight aria-label="to" size={12} className="shrink-0 text-ink-3" />
       </span>
-      <Replicas ids={after} others={before} change="comes" />
+      <Replicas ids={after} others={before} change="added" />
       <span className="lg:hidden">
-        <Replicas ids={before.filter((id) => !after.includes(id))} others={after} change="goes" isRest />
+        <Replicas ids={before.filter((id) => !after.includes(id))} others={after} change="removed" isRest />
       </span>
     </span>
   );
@@ -30,13 +30,13 @@ function Replicas({
 }: {
   ids: readonly number[];
   others: readonly number[];
-  change: "goes" | "comes";
+  change: "removed" | "added";
   /** `ids` is a subset, so its first entry is not the preferred leader. */
   isRest?: boolean;
 }) {
-  const Icon = change === "goes" ? Minus : Plus;
+  const Icon = change === "removed" ? Minus : Plus;
   const changed =
-    change === "goes" ? "border-dashed border-g-red text-bad" : "border-transparent bg-accent text-accent-ink";
+    change === "removed" ? "border-dashed border-g-red text-bad" : "border-transparent bg-accent text-accent-ink";
   return (
     <span className="inline-flex gap-1">
       {ids.map((id, at) => {
@@ -46,7 +46,7 @@ function Replicas({
             {isChanged && <Icon aria-hidden size={10} strokeWidth={3} />}
             {id}
             {at === 0 && !isRest && <Crown aria-label="preferred leader" size={10} />}
-            {isChanged && <span className="sr-only">{change === "goes" ? "removed" : "added"}</span>}
+            {isChanged && <span className="sr-only">{change}</span>}
           </span>
         );
       })}

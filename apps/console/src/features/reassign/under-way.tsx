@@ -6,7 +6,7 @@ import { formatByteRate, formatBytes, plural, unknown } from "../../format/numbe
 import { formatDuration } from "../../format/time.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
@@ -15,7 +15,7 @@ import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.
 import { ReplicaChange } from "./replica-change.tsx";
 
 /** Polls the reassignments, every second while any is in progress. No live view has their sizes. */
-export function useUnderWay(): UseQueryResult<ReassignmentsUnderWay> {
+export function useReassignments(): UseQueryResult<ReassignmentsUnderWay> {
   return useQuery({
     queryKey: ["reassignments"],
     queryFn: () => http.reassignments(),
@@ -25,11 +25,11 @@ export function useUnderWay(): UseQueryResult<ReassignmentsUnderWay> {
 }
 
 /** The progress of ongoing reassignments, with a button that cancels them or removes a leftover throttle. */
-export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnderWay> }) {
-  const { data } = answer;
-  const cancel = useAct({
+export function ReassignmentProgress({ query }: { query: UseQueryResult<ReassignmentsUnderWay> }) {
+  const { data } = query;
+  const cancel = useDialogMutation({
     refresh: ["reassignments"],
-    act: () => http.cancelReassignments(),
+    request: () => http.cancelReassignments(),
     done: ({ cancelled }) =>
       cancelled.length === 0
         ? "Throttle removed"
@@ -44,7 +44,7 @@ export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnder
       testId="reassign-under-way"
       aside={
         <Button
-          act
+          mutates
           size="small"
           icon={<Undo2 aria-hidden size={13} />}
           disabledReason={cancel.isPending ? "The request is in progress." : null}

@@ -3,7 +3,7 @@ import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { compatibilityRequest, readOwnConfig, sendInOrder } from "../../rest/subject-admin.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
 import { SelectField } from "../../ui/field.tsx";
@@ -35,9 +35,9 @@ export function CompatibilityDialog({ subject, onClose }: { subject: string | nu
   const [picked, setPicked] = useState<string | null>(null);
   const level = picked ?? current;
   const request = compatibilityRequest(subject, level === inherited ? null : level);
-  const save = useAct({
+  const save = useDialogMutation({
     refresh: ["schemas"],
-    act: () => sendInOrder([request]),
+    request: () => sendInOrder([request]),
     done: () => (level === inherited ? `${subject} uses the default compatibility` : `Compatibility is now ${level}`),
     onDone: onClose,
   });

@@ -10,7 +10,7 @@ import {
   type SchemaType,
   type SchemaVersion,
 } from "../../rest/schemas.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
@@ -43,9 +43,9 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
   const subject = typedSubject.trim();
   const schema = draft ?? formats[schemaType].example;
   const body = { schema, schemaType, ...(references.length > 0 && { references }) };
-  const create = useAct({
+  const create = useDialogMutation({
     refresh: ["schemas"],
-    act: () => registerSchema(subject, body),
+    request: () => registerSchema(subject, body),
     done: (registered) => `Registered ${subject} with schema ID ${registered.id}`,
     onDone: () => void navigate({ to: "/c/$id/schemas/$subject", params: { id, subject } }),
     showsErrorInline: true,

@@ -2,7 +2,7 @@ import { useNavigate } from "@tanstack/react-router";
 import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
 import { deletionRequests, sendInOrder } from "../../rest/subject-admin.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
@@ -24,9 +24,9 @@ export function DeleteSchemaDialog({ subject, versions, onClose }: DeleteSchemaD
   const [isPermanent, setPermanent] = useState(false);
   const requests = deletionRequests(subject, version, isPermanent);
   const target = version === null ? subject : `version ${version} of ${subject}`;
-  const remove = useAct({
+  const remove = useDialogMutation({
     refresh: ["schemas"],
-    act: () => sendInOrder(requests),
+    request: () => sendInOrder(requests),
     done: () => `Deleted ${target}`,
     onDone: () => {
       onClose();
@@ -44,7 +44,7 @@ export function DeleteSchemaDialog({ subject, versions, onClose }: DeleteSchemaD
           : "A soft delete: it is no longer listed or checked against, but existing records can still be decoded."
       }
       confirm={isPermanent ? "Delete permanently" : "Delete"}
-      act={remove}
+      mutation={remove}
       command={requests.map((request) => curl(request)).join(" && ")}
       testId="schema-delete"
       autoFocus={false}

@@ -4,7 +4,7 @@ import { onSubject } from "../../access/permission.ts";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { checkSchema, registerPath, registerSchema, type SchemaVersion } from "../../rest/schemas.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Field } from "../../ui/field.tsx";
@@ -21,9 +21,9 @@ export function NextVersion({ latest, level }: { latest: SchemaVersion; level: s
   // A result holds only for the level that it was checked at.
   const { reset } = check;
   useEffect(() => reset(), [level, reset]);
-  const register = useAct({
+  const register = useDialogMutation({
     refresh: ["schemas"],
-    act: () => registerSchema(subject, body),
+    request: () => registerSchema(subject, body),
     done: ({ id }) => `Registered with schema ID ${id}`,
     onDone: () => check.reset(),
   });
@@ -57,7 +57,7 @@ export function NextVersion({ latest, level }: { latest: SchemaVersion; level: s
             Check
           </Button>
           <Button
-            act
+            mutates
             tone="primary"
             disabledReason={
               unchanged ??

@@ -21,7 +21,7 @@ import { CompatibilityDialog, useOwnConfig } from "./compatibility-dialog.tsx";
 import { CreateSchemaDialog } from "./create-schema-dialog.tsx";
 import { schemaText, typeLabels } from "./schema-labels.ts";
 
-const readAgainMs = 5_000;
+const refetchMs = 5_000;
 
 /** The subjects of the Schema Registry, each with its newest version. */
 export function SchemasPage() {
@@ -31,7 +31,7 @@ export function SchemasPage() {
   const read = useQuery({
     queryKey: ["schemas"],
     queryFn: ({ signal }) => readSubjects(signal),
-    refetchInterval: readAgainMs,
+    refetchInterval: refetchMs,
   });
   const defaultLevel = useOwnConfig(null).data?.compatibilityLevel;
   const [dialog, setDialog] = useState<"create" | "compatibility" | null>(null);
@@ -50,7 +50,7 @@ export function SchemasPage() {
       actions={
         <>
           <Button
-            act
+            mutates
             onClick={() => setDialog("compatibility")}
             requires={{ ...onSubject("ALTER_CONFIGS", "*"), or: ADMINISTRATOR }}
             data-testid="schema-default-compatibility"
@@ -58,7 +58,7 @@ export function SchemasPage() {
             Default compatibility{defaultLevel === undefined ? "" : `: ${defaultLevel}`}
           </Button>
           <Button
-            act
+            mutates
             tone="primary"
             icon={<Plus aria-hidden size={16} />}
             onClick={() => setDialog("create")}

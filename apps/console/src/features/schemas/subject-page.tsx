@@ -11,7 +11,7 @@ import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CopyButton } from "../../ui/command-line.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
-import { Fact, Panel } from "../../ui/panel.tsx";
+import { Stat, Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { CompatibilityDialog } from "./compatibility-dialog.tsx";
 import { DeleteSchemaDialog } from "./delete-schema-dialog.tsx";
@@ -36,7 +36,7 @@ export function SubjectPage() {
   const actions = (
     <>
       <Button
-        act
+        mutates
         onClick={() => setDialog("compatibility")}
         requires={onSubject("ALTER_CONFIGS", subject)}
         data-testid="schema-compatibility"
@@ -44,7 +44,7 @@ export function SubjectPage() {
         Change compatibility
       </Button>
       <Button
-        act
+        mutates
         icon={<Trash2 aria-hidden size={16} />}
         onClick={() => setDialog("delete")}
         requires={onSubject("DELETE", subject)}
@@ -85,17 +85,17 @@ export function SubjectPage() {
         <>
           <Panel>
             <dl className="grid grid-cols-2 gap-4 sm:grid-cols-5">
-              <Fact label="Type">{typeLabels[latest.schemaType ?? "AVRO"]}</Fact>
-              <Fact label="Versions" testId="schema-versions">
+              <Stat label="Type">{typeLabels[latest.schemaType ?? "AVRO"]}</Stat>
+              <Stat label="Versions" testId="schema-versions">
                 {versions.data!.length}
-              </Fact>
-              <Fact label="Latest ID">{latest.id}</Fact>
-              <Fact label="Compatibility" testId="schema-level">
+              </Stat>
+              <Stat label="Latest ID">{latest.id}</Stat>
+              <Stat label="Compatibility" testId="schema-level">
                 {level.data ?? "\u2013"}
-              </Fact>
-              <Fact label="Topic">
+              </Stat>
+              <Stat label="Topic">
                 <TopicLink subject={subject} />
-              </Fact>
+              </Stat>
             </dl>
           </Panel>
           <Versions versions={versions.data!} />
@@ -109,7 +109,7 @@ export function SubjectPage() {
 /** One version, or two side by side. */
 function Versions({ versions }: { versions: readonly SchemaVersion[] }) {
   const [search, change] = useViewState();
-  const find = (said: string | undefined) => versions.find(({ version }) => String(version) === said);
+  const find = (message: string | undefined) => versions.find(({ version }) => String(version) === message);
   const after = find(search["version"]) ?? versions.at(-1)!;
   const before =
     search["with"] === "none" ? undefined : (find(search["with"]) ?? versions[versions.indexOf(after) - 1]);

@@ -5,7 +5,7 @@ import { ADMINISTRATOR } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
 import { userPrincipal } from "../../format/principal.ts";
 import { curl } from "../../rest/curl.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
@@ -80,9 +80,9 @@ interface ConfirmAclsProps {
 /** Shows exactly which ACLs will be added, and adds them. */
 export function ConfirmAclsDialog({ acls, blocked = null, children, onClose }: ConfirmAclsProps) {
   const request = addAclsRequest(acls);
-  const add = useAct({
+  const add = useDialogMutation({
     refresh: SECURITY_QUERIES,
-    act: () => send<AclsReply>(request),
+    request: () => send<AclsReply>(request),
     done: () => `Added ${plural(acls.length, "ACL")}`,
     onDone: onClose,
     showsErrorInline: true,
@@ -96,7 +96,7 @@ export function ConfirmAclsDialog({ acls, blocked = null, children, onClose }: C
       formId="add-acls-form"
       submit={{
         children: acls.length === 0 ? "Add" : `Add ${plural(acls.length, "ACL")}`,
-        act: true,
+        mutates: true,
         requires: ADMINISTRATOR,
         disabledReason: blocked ?? (add.isPending ? "Saving." : null),
         "data-testid": "add-acls-confirm",
@@ -125,9 +125,9 @@ function makesAdministrator({ permission, resource_type, operation }: AclRow): b
 
 export function DeleteAclDialog({ acl, onClose }: { acl: AclRow; onClose: () => void }) {
   const request = deleteAclRequest(acl);
-  const remove = useAct({
+  const remove = useDialogMutation({
     refresh: SECURITY_QUERIES,
-    act: () => send<AclsReply>(request),
+    request: () => send<AclsReply>(request),
     done: ({ acls }) => (acls.length === 0 ? "The ACL was already deleted" : "ACL deleted"),
     onDone: onClose,
     showsErrorInline: true,

@@ -105,7 +105,7 @@ function AclTable({ acls }: { acls: readonly AclRow[] | null }) {
         title={<span data-testid="acl-count">{shownOf(rows.size, acls?.length ?? null, "ACL")}</span>}
         aside={
           <Button
-            act
+            mutates
             requires={ADMINISTRATOR}
             tone="primary"
             icon={<Plus aria-hidden size={15} />}
@@ -184,7 +184,7 @@ function aclColumns(onDelete: (acl: AclRow) => void): readonly Column<AclRow>[] 
       align: "end",
       cell: (acl) => (
         <Button
-          act
+          mutates
           requires={ADMINISTRATOR}
           tone="ghost"
           size="small"

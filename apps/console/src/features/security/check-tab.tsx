@@ -43,7 +43,7 @@ function isComplete({ user, type, name }: Question): boolean {
 /** Checks whether a user may perform an operation. The input is in the URL, so the result can be linked. */
 export function CheckTab() {
   const [search, change] = useViewState();
-  const asked = questionOf(search);
+  const submitted = questionOf(search);
   // The other tabs learn this from their first request, but here the user would fill in the form for nothing.
   if (useIsAttached())
     return (
@@ -54,22 +54,22 @@ export function CheckTab() {
     );
   return (
     <>
-      <QuestionForm asked={asked} onAsk={(question) => change(question, { push: true })} />
-      {isComplete(asked) && <Result question={asked} />}
+      <QuestionForm asked={submitted} onAsk={(question) => change(question, { push: true })} />
+      {isComplete(submitted) && <Result question={submitted} />}
     </>
   );
 }
 
-function QuestionForm({ asked, onAsk }: { asked: Question; onAsk: (question: Question) => void }) {
+function QuestionForm({ asked: submitted, onAsk }: { asked: Question; onAsk: (question: Question) => void }) {
   // Edits belong to the question in the URL, so Back and Forward replace them without moving the focus.
-  const askedKey = JSON.stringify(asked);
-  const [edit, setEdit] = useState({ askedKey, form: asked });
-  if (edit.askedKey !== askedKey) setEdit({ askedKey, form: asked });
+  const submittedKey = JSON.stringify(submitted);
+  const [edit, setEdit] = useState({ submittedKey, form: submitted });
+  if (edit.submittedKey !== submittedKey) setEdit({ submittedKey, form: submitted });
   const { form } = edit;
   const input = (field: keyof Question) => ({
     value: form[field],
     onChange: (event: { target: { value: string } }) =>
-      setEdit({ askedKey, form: questionOf({ ...form, [field]: event.target.value }) }),
+      setEdit({ submittedKey, form: questionOf({ ...form, [field]: event.target.value }) }),
     "data-testid": `check-${field}`,
   });
   const submit = (event: FormEvent) => {

@@ -15,7 +15,7 @@ export function SuggestedAcl({ acl, onAdd }: { acl: AclRow; onAdd: (acl: AclRow)
         </code>
       </span>
       <Button
-        act
+        mutates
         requires={ADMINISTRATOR}
         size="small"
         icon={<Plus aria-hidden size={13} />}

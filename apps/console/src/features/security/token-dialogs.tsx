@@ -2,12 +2,12 @@ import type { ApiTokenRow, CreatedApiToken } from "@vitrine/api";
 import { useState } from "react";
 import { useUser } from "../../access/use-access.ts";
 import { curl } from "../../rest/curl.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Dialog, FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
-import { wholeNumber } from "../../url/search.ts";
+import { parseInteger } from "../../url/search.ts";
 import { Choice } from "../settings/choice.tsx";
 import { grantText } from "./acl-text.ts";
 import { GrantFields } from "./grant-fields.tsx";
@@ -27,13 +27,13 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
   const [daysText, setDaysText] = useState(String(Math.min(DEFAULT_DAYS, maxDays)));
   const [reach, setReach] = useState<"all" | "limited">("all");
   const [form, setForm] = useState(blankGrantForm);
-  const days = wholeNumber(daysText.trim(), { min: 1, max: maxDays });
+  const days = parseInteger(daysText.trim(), { min: 1, max: maxDays });
   const scope = reach === "limited" ? grantsOf(form) : null;
   const json = { name: name.trim(), expires_in_days: days ?? undefined, ...(scope !== null && { scope }) };
   const request = { method: "POST", path: "/tokens", json };
-  const create = useAct({
+  const create = useDialogMutation({
     refresh: SECURITY_QUERIES,
-    act: () => send<CreatedApiToken>(request),
+    request: () => send<CreatedApiToken>(request),
     done: (token) => `Created token ${token.name}`,
     onDone: () => undefined,
     showsErrorInline: true,
@@ -121,9 +121,9 @@ function TokenSecret({ token, onClose }: { token: CreatedApiToken; onClose: () =
 
 export function RevokeTokenDialog({ token, onClose }: { token: ApiTokenRow; onClose: () => void }) {
   const request = { method: "DELETE", path: `/tokens/${encodeURIComponent(token.id)}` };
-  const revoke = useAct({
+  const revoke = useDialogMutation({
     refresh: SECURITY_QUERIES,
-    act: () => send(request),
+    request: () => send(request),
     done: () => `Revoked token ${token.name}`,
     onDone: onClose,
     showsErrorInline: true,

@@ -41,7 +41,7 @@ export function TokensTab() {
         title={<span data-testid="token-count">{shownOf(rows.size, tokens?.length ?? null, "token")}</span>}
         aside={
           <Button
-            act
+            mutates
             tone="primary"
             icon={<Plus aria-hidden size={15} />}
             disabledReason={mayCreate ? null : "Only users with a password on this cluster can create API tokens."}
@@ -121,7 +121,7 @@ function tokenColumns(onRevoke: (token: ApiTokenRow) => void): readonly Column<A
       align: "end",
       cell: (token) => (
         <Button
-          act
+          mutates
           size="small"
           aria-label={`Revoke token ${token.name} of ${token.owner}`}
           onClick={() => onRevoke(token)}

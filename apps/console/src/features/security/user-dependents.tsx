@@ -3,7 +3,7 @@ import type { UserDependents } from "@vitrine/api";
 import { useState } from "react";
 import { userName } from "../../format/principal.ts";
 import { http } from "../../rest/http.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { FormError } from "./request-state.tsx";
@@ -24,9 +24,9 @@ export function Dependents({ name }: { name: string }) {
   const { data, error } = useDependents(name);
   const [typed, setTyped] = useState("");
   const to = userName(typed.trim());
-  const transfer = useAct({
+  const transfer = useDialogMutation({
     refresh: SECURITY_QUERIES,
-    act: () => send({ method: "POST", path: `${userPath(name)}/transfer`, json: { to } }),
+    request: () => send({ method: "POST", path: `${userPath(name)}/transfer`, json: { to } }),
     done: () => `Transferred the queues and queries of ${name} to ${to}`,
     onDone: () => setTyped(""),
     showsErrorInline: true,
@@ -64,7 +64,7 @@ export function Dependents({ name }: { name: string }) {
               }}
               data-testid="transfer-to"
             />
-            <Button act disabledReason={blocked} onClick={() => transfer.mutate()} data-testid="transfer-confirm">
+            <Button mutates disabledReason={blocked} onClick={() => transfer.mutate()} data-testid="transfer-confirm">
               Transfer
             </Button>
           </div>

@@ -5,7 +5,7 @@ import { useUser } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
 import { userName } from "../../format/principal.ts";
 import { curl } from "../../rest/curl.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
@@ -138,9 +138,9 @@ function PutUserDialog({ confirm, done, name, isNew = false, body, blocked, chil
     json: body,
     headers: isNew ? { "If-None-Match": "*" } : {},
   };
-  const save = useAct({
+  const save = useDialogMutation({
     refresh: SECURITY_QUERIES,
-    act: () => send<UserRow>(request),
+    request: () => send<UserRow>(request),
     done: () => done,
     onDone: dialog.onClose,
     showsErrorInline: true,
@@ -203,9 +203,9 @@ export function UserStatusDialog({
 
 export function DeleteUserDialog({ user, onClose }: UserDialogProps) {
   const request = { method: "DELETE", path: userPath(user.name) };
-  const remove = useAct({
+  const remove = useDialogMutation({
     refresh: SECURITY_QUERIES,
-    act: () => send(request),
+    request: () => send(request),
     done: () => `Deleted user ${user.name}`,
     onDone: onClose,
     showsErrorInline: true,
@@ -223,7 +223,7 @@ export function DeleteUserDialog({ user, onClose }: UserDialogProps) {
           : `Deletes ${acls} and all API tokens of this user. Except on an attached cluster, SSO and certificate logins with this name end until you create it again.`
       }
       confirm="Delete user"
-      act={remove}
+      mutation={remove}
       blocked={dependents.isPending ? "Checking what depends on this user." : null}
       command={curl(request)}
       testId="delete-user"

@@ -59,7 +59,7 @@ export function UsersTab() {
         {/* An SSO user whose role comes from a group has no row. */}
         {typedName !== "" && users?.every(({ name }) => name !== typedName) && (
           <Button
-            act
+            mutates
             requires={ADMINISTRATOR}
             onClick={() => setOpen("disable-unlisted")}
             data-testid="disable-unlisted"
@@ -79,7 +79,7 @@ export function UsersTab() {
         title={<span data-testid="user-count">{shownOf(rows.size, users?.length ?? null, "user")}</span>}
         aside={
           <Button
-            act
+            mutates
             requires={ADMINISTRATOR}
             tone="primary"
             icon={<Plus aria-hidden size={15} />}
@@ -196,7 +196,7 @@ function UserActions({ user, onOpen }: { user: UserRow; onOpen: (open: UserActio
       {actions.map((action) => (
         <Button
           key={action.kind}
-          act
+          mutates
           requires={ADMINISTRATOR}
           tone="ghost"
           size="small"

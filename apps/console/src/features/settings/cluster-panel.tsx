@@ -9,11 +9,11 @@ import { colourShades } from "../../prefs/cluster-colours.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { kafkaConfigs } from "../../rest/kafka-tools.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { InputField } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { ShellLines } from "../../ui/shell-lines.tsx";
+import { ShellCommands } from "../../ui/shell-lines.tsx";
 import { Choice } from "./choice.tsx";
 
 /** Edits the cluster's shared name and colour. */
@@ -37,15 +37,15 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
   const [chosen, setChosen] = useState(colour ?? "");
   const wanted = { name: text.trim() || null, colour: (chosen || null) as ClusterColour | null };
   const isSame = wanted.name === name && wanted.colour === colour;
-  const act = useAct({
-    act: () => http.labelCluster(wanted),
+  const mutation = useDialogMutation({
+    request: () => http.labelCluster(wanted),
     done: () => (wanted.name === null ? "Cluster saved with its default name" : `Cluster saved as ${wanted.name}`),
     onDone: () => {},
   });
-  const reason = isSame ? "No changes to save." : act.isPending ? "Saving." : null;
+  const reason = isSame ? "No changes to save." : mutation.isPending ? "Saving." : null;
   const submit = (event: FormEvent) => {
     event.preventDefault();
-    if (reason === null) act.mutate();
+    if (reason === null) mutation.mutate();
   };
   const settings = { "vitrine.cluster.name": wanted.name, "vitrine.cluster.colour": wanted.colour };
   return (
@@ -70,7 +70,7 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
       />
       <div>
         <Button
-          act
+          mutates
           tone="primary"
           type="submit"
           disabledReason={reason}
@@ -80,7 +80,7 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
           Save
         </Button>
       </div>
-      <ShellLines
+      <ShellCommands
         curl={curl({ method: "PATCH", path: "/cluster", json: wanted })}
         kafka={kafkaConfigs(servers, { type: "brokers" }, settings)}
         testId="cluster-label-curl"

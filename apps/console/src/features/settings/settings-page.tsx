@@ -1,6 +1,6 @@
 import { CLUSTER_COLOURS } from "@vitrine/core";
 import { useState } from "react";
-import { hasChoice, useClusters } from "../../clusters/use-clusters.ts";
+import { hasSeveralClusters, useClusters } from "../../clusters/use-clusters.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { isTimeZone, setPreferences, usePreference } from "../../prefs/preferences.ts";
 import type { Density, Theme } from "../../prefs/preferences.ts";
@@ -19,7 +19,7 @@ export function SettingsPage() {
   const density = usePreference("density");
   const shortcuts = usePreference("shortcuts");
   const colour = usePreference("colour");
-  const isOneOfSeveral = hasChoice(useClusters());
+  const isOneOfSeveral = hasSeveralClusters(useClusters());
   const info = useClusterInfo();
   const id = useClusterId();
   return (
@@ -83,12 +83,12 @@ export function SettingsPage() {
           <table className="mt-3 w-full text-sm">
             <caption className="sr-only">Shortcuts</caption>
             <tbody>
-              {shortcutList.map(({ keys, does }) => (
+              {shortcutList.map(({ keys, description }) => (
                 <tr key={keys} className="border-t border-line">
                   <th scope="row" className="w-40 py-1 text-left font-normal">
                     <kbd className="mono rounded border border-line bg-ground px-1.5 py-0.5 text-xs">{keys}</kbd>
                   </th>
-                  <td className="py-1 text-ink-2">{does}</td>
+                  <td className="py-1 text-ink-2">{description}</td>
                 </tr>
               ))}
             </tbody>

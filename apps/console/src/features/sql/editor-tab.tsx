@@ -10,7 +10,7 @@ import { CopyButton } from "../../ui/command-line.tsx";
 import { Options } from "../../ui/options.tsx";
 import { oneOf, stringifySearch } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
-import { isBookkeeping } from "../topics/bookkeeping.ts";
+import { isServiceTopic } from "../topics/bookkeeping.ts";
 import { CatalogSidebar } from "./catalog-sidebar.tsx";
 import type { ScriptError, SqlCatalog } from "./catalog.ts";
 import { ResultsPanel } from "./results-panel.tsx";
@@ -205,7 +205,7 @@ function useTopics(): readonly string[] {
   return useMemo(
     () =>
       all
-        .filter((name) => !isBookkeeping(name, isInternalTopic(name) || name.startsWith("_vitrine-")))
+        .filter((name) => !isServiceTopic(name, isInternalTopic(name) || name.startsWith("_vitrine-")))
         .toSorted((a, b) => a.localeCompare(b)),
     [all],
   );

@@ -6,7 +6,7 @@ import { onTopic } from "../../access/permission.ts";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Button } from "../../ui/button.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
@@ -115,21 +115,22 @@ function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string 
   const [isTerminating, setIsTerminating] = useState(false);
   const isPaused = query.state === "PAUSED";
   const name = formatName(query.id);
-  const toggle = useAct({
+  const toggle = useDialogMutation({
     refresh: CATALOG_KEY,
-    act: () => runStatement(`${isPaused ? "RESUME" : "PAUSE"} ${name};`).then(() => (isPaused ? "Resumed" : "Paused")),
+    request: () =>
+      runStatement(`${isPaused ? "RESUME" : "PAUSE"} ${name};`).then(() => (isPaused ? "Resumed" : "Paused")),
     done: (verb) => `${verb} query ${query.id}`,
     onDone: () => {},
   });
-  const terminate = useAct({
+  const terminate = useDialogMutation({
     refresh: CATALOG_KEY,
-    act: () => runStatement(`TERMINATE ${name};`),
+    request: () => runStatement(`TERMINATE ${name};`),
     done: () => `Terminated query ${query.id}`,
     onDone: () => setIsTerminating(false),
   });
   // Its creator and administrators need no further permission.
   const requires = query.may_control ? undefined : onTopic("DELETE", sinkTopic);
-  const control = { act: true, size: "small", requires } as const;
+  const control = { mutates: true, size: "small", requires } as const;
   const ToggleIcon = isPaused ? Play : Pause;
   return (
     <>
@@ -197,7 +198,7 @@ function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string 
           title={`Terminate query ${query.id}`}
           description={`The query stops permanently and its state is deleted. ${query.sink} and its topic remain.`}
           confirm="Terminate query"
-          act={terminate}
+          mutation={terminate}
           command={curl({ method: "POST", path: "/sql", data: `TERMINATE ${name};` })}
           testId="sql-terminate"
           onClose={() => setIsTerminating(false)}

@@ -9,7 +9,7 @@ import { Drawer } from "../../ui/dialog.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { columnGapPx, tablePaddingPx } from "../../ui/table/visible-columns.ts";
-import { useHeld } from "../../ui/use-held.ts";
+import { useFrozen } from "../../ui/use-held.ts";
 import type { SqlColumn } from "./catalog.ts";
 import { cellText, cellTimeMs, isEpochColumn, isNumeric } from "./cells.ts";
 import type { ResultRow, RowsSnapshot } from "./result-rows.ts";
@@ -33,7 +33,7 @@ export function ResultTable({ shape, data }: { shape: ResultShape; data: RowsSna
   const [openRow, setOpenRow] = useState<ResultRow | null>(null);
   const isStream = shape.kind === "stream";
   const isFollowing = isStream && isAtEnd && openRow === null;
-  const shown = useHeld(data, isStream && !isFollowing);
+  const shown = useFrozen(data, isStream && !isFollowing);
   const columns = useColumns(shape.columns, shown.rows);
   useLayoutEffect(() => {
     const table = frameRef.current?.querySelector("[role=table]");

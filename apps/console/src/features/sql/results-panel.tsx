@@ -6,7 +6,7 @@ import { Button } from "../../ui/button.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status, type Tone } from "../../ui/status.tsx";
-import { useHeld } from "../../ui/use-held.ts";
+import { useFrozen } from "../../ui/use-held.ts";
 import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import type { Axes } from "./chart-data.ts";
@@ -45,7 +45,7 @@ export function ResultsPanel({ run, onReadFromBeginning }: ResultsProps) {
   const [axes, setAxes] = useState<Axes | null>(null);
   const { phase, shape, statements, statementCount } = run;
   const isPaused = useFreshness() === "paused" && phase === "running" && shape?.kind !== "pull";
-  const data = useHeld(run.data, isPaused) ?? run.data;
+  const data = useFrozen(run.data, isPaused) ?? run.data;
   const hasRows = (run.data?.received ?? 0) > 0;
   const notices = run.notices.filter(({ reason }) => !hasRows || !WAITING_REASONS.has(reason));
   const [tone, label] = PHASES[phase];

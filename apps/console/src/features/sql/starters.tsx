@@ -1,6 +1,6 @@
 import { Waves } from "lucide-react";
 import { useStore } from "zustand";
-import { trafficMaker, trafficRequirement, trafficStore, trafficTopic } from "../../live/traffic-maker.ts";
+import { demoTraffic, trafficRequirement, trafficStore, trafficTopic } from "../../live/traffic-maker.ts";
 import { Button } from "../../ui/button.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -45,7 +45,7 @@ SELECT * FROM demo_sales EMIT CHANGES;`,
 
 /** Example queries over the demo traffic. Choosing one only puts it in the editor. */
 export function Starters({ onChoose }: { onChoose: (starter: Starter) => void }) {
-  const { running, fault } = useStore(trafficStore);
+  const { running, error } = useStore(trafficStore);
   return (
     <Panel title="Examples" testId="sql-starters">
       <div className="flex flex-col gap-3">
@@ -57,9 +57,9 @@ export function Starters({ onChoose }: { onChoose: (starter: Starter) => void })
           </p>
           {!running && (
             <Button
-              act
+              mutates
               icon={<Waves aria-hidden size={14} />}
-              onClick={() => void trafficMaker.start()}
+              onClick={() => void demoTraffic.start()}
               requires={trafficRequirement}
               data-testid="sql-traffic"
             >
@@ -67,7 +67,7 @@ export function Starters({ onChoose }: { onChoose: (starter: Starter) => void })
             </Button>
           )}
         </div>
-        {fault !== null && <Notice tone="bad">{fault}</Notice>}
+        {error !== null && <Notice tone="bad">{error}</Notice>}
         <ul className="grid gap-2 sm:grid-cols-2">
           {STARTERS.map((starter) => (
             <li key={starter.title}>

@@ -151,8 +151,8 @@ function typeText({ type, fields, memberSchema, parameters }: Schema): string {
 }
 
 function labelOf(name: string): string {
-  const words = name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-  return LABELS.get(name) ?? words.charAt(0).toUpperCase() + words.slice(1);
+  const label = name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  return LABELS.get(name) ?? label.charAt(0).toUpperCase() + label.slice(1);
 }
 
 function textOf(value: unknown): string {

@@ -5,24 +5,24 @@ import { useClusterInfo, useLinkState, useLiveView } from "../../live/selectors.
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Button } from "../../ui/button.tsx";
 import { connection } from "../../live/connection.ts";
-import { hasChoice, isHere, useClusters } from "../../clusters/use-clusters.ts";
+import { hasSeveralClusters, isCurrentCluster, useClusters } from "../../clusters/use-clusters.ts";
 
 const ClusterChoice = lazy(() => import("../../clusters/cluster-choice.tsx"));
 
 /** Redirects to the cluster's overview once its id is known. */
-export function ToTheCluster() {
+export function ClusterRedirect() {
   useLiveView("cluster");
   const info = useClusterInfo();
   const link = useLinkState();
   const clusters = useClusters();
-  const here = clusters.find(isHere);
+  const here = clusters.find(isCurrentCluster);
   if (info) return <Navigate to="/c/$id" params={{ id: info.cluster_id }} replace />;
   if (here?.state === "down")
     return (
       <main className="grid min-h-dvh place-items-center">
         <EmptyState icon={Database} title={`${here.name} is not responding`} testId="cluster-down">
           <p>Retrying automatically.</p>
-          {hasChoice(clusters) && (
+          {hasSeveralClusters(clusters) && (
             <div className="mt-4 text-left">
               <Suspense fallback={null}>
                 <ClusterChoice clusters={clusters} />

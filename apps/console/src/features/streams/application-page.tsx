@@ -8,7 +8,7 @@ import { Page } from "../../shell/page.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Notice } from "../../ui/notice.tsx";
-import { Fact, Panel } from "../../ui/panel.tsx";
+import { Stat, Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { ApplicationState } from "./application-state.tsx";
 import { DropTable, instanceName, InstanceTable, TaskTable } from "./application-tables.tsx";
@@ -58,24 +58,24 @@ function Application({ detail, isStale }: { detail: StreamsDetail; isStale: bool
     <div className={classNames("flex flex-col gap-4", isStale && "stale-values")}>
       <Panel>
         <dl className="grid grid-cols-3 gap-3 sm:grid-cols-6">
-          <Fact label="State" testId="application-state">
+          <Stat label="State" testId="application-state">
             <ApplicationState state={detail.state} />
-          </Fact>
-          <Fact label="Live instances" testId="application-instances">
+          </Stat>
+          <Stat label="Live instances" testId="application-instances">
             {detail.live_instances}
-          </Fact>
-          <Fact label="Records/s" testId="application-rate" hint="Read from the input topics">
+          </Stat>
+          <Stat label="Records/s" testId="application-rate" hint="Read from the input topics">
             {formatRate(detail.input_rate)}
-          </Fact>
-          <Fact label="Lag" testId="application-lag" hint="Unprocessed offsets of the input and repartition topics">
+          </Stat>
+          <Stat label="Lag" testId="application-lag" hint="Unprocessed offsets of the input and repartition topics">
             {formatInteger(detail.lag)}
-          </Fact>
-          <Fact label="Dropped" testId="application-dropped">
+          </Stat>
+          <Stat label="Dropped" testId="application-dropped">
             <span className={detail.dropped > 0 ? "text-warn" : ""}>{formatInteger(detail.dropped)}</span>
-          </Fact>
-          <Fact label="State size" hint="Including standby tasks">
+          </Stat>
+          <Stat label="State size" hint="Including standby tasks">
             {formatBytes(detail.state_bytes)}
-          </Fact>
+          </Stat>
         </dl>
       </Panel>
       {detail.instances.map(

@@ -3,7 +3,7 @@ import type { StreamsOperator } from "@vitrine/api";
 import { formatInteger, formatRate, plural } from "../../format/numbers.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Drawer } from "../../ui/dialog.tsx";
-import { Fact } from "../../ui/panel.tsx";
+import { Stat } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { dropReason } from "./drop-reasons.ts";
 
@@ -21,9 +21,9 @@ export function OperatorDrawer({ operator, repartitionTopics, onClose }: Operato
     <Drawer title={label} description={name} onClose={onClose} testId="operator-drawer">
       <div className="flex flex-col gap-4">
         <dl className="grid grid-cols-3 gap-3">
-          <Fact label="Records in">{formatInteger(operator.processed)}</Fact>
-          <Fact label="In per second">{formatRate(operator.processed_rate)}</Fact>
-          {kind !== "sink" && <Fact label="Out per second">{formatRate(operator.forwarded_rate)}</Fact>}
+          <Stat label="Records in">{formatInteger(operator.processed)}</Stat>
+          <Stat label="In per second">{formatRate(operator.processed_rate)}</Stat>
+          {kind !== "sink" && <Stat label="Out per second">{formatRate(operator.forwarded_rate)}</Stat>}
         </dl>
         {stores.length > 0 && (
           <dl>

@@ -3,7 +3,7 @@ import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { kafkaDeleteTopics } from "../../rest/kafka-tools.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
@@ -12,9 +12,9 @@ export function DeleteTopicDialog({ topic, what, onClose }: { topic: string; wha
   const id = useClusterId();
   const navigate = useNavigate();
   const servers = useBootstrapServers();
-  const act = useAct({
+  const mutation = useDialogMutation({
     refresh: ["topic", topic],
-    act: () => http.deleteTopic(topic),
+    request: () => http.deleteTopic(topic),
     done: () => `Topic ${topic} was deleted`,
     onDone: () => void navigate({ to: "/c/$id/topics", params: { id } }),
   });
@@ -25,7 +25,7 @@ export function DeleteTopicDialog({ topic, what, onClose }: { topic: string; wha
       title={`Delete ${topic}`}
       description={`${what} will be deleted from all brokers. This cannot be undone.`}
       confirm="Delete topic"
-      act={act}
+      mutation={mutation}
       command={curl({ method: "DELETE", path: `/topics/${topic}` })}
       kafka={kafkaDeleteTopics(servers, [topic])}
       testId="delete-topic"

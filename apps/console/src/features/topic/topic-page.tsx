@@ -5,26 +5,26 @@ import { lazy, Suspense, useState } from "react";
 import { ADMINISTRATOR, onTopic, onTopicOrCluster } from "../../access/permission.ts";
 import { Permitted } from "../../access/permitted.tsx";
 import { Breadcrumb } from "../../shell/breadcrumb.tsx";
-import { useLasting } from "../../ui/use-lasting.ts";
+import { useDelayedFlag } from "../../ui/use-lasting.ts";
 import { formatByteRate, formatBytes, formatInteger, formatRate, plural } from "../../format/numbers.ts";
 import { useClusterInfo, useLiveView, useRow } from "../../live/selectors.ts";
-import { useMoment } from "../../live/moment.ts";
+import { usePointInTime } from "../../live/moment.ts";
 import { curl } from "../../rest/curl.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
-import { Fact, Panel } from "../../ui/panel.tsx";
+import { Stat, Panel } from "../../ui/panel.tsx";
 import { TabBar } from "../../ui/tab-bar.tsx";
 import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
-import { TopicLeadersAway } from "../reassign/leaders-away.tsx";
-import { NotKept } from "../past/not-kept.tsx";
+import { TopicLeaderImbalance } from "../reassign/leaders-away.tsx";
+import { NoHistory } from "../past/not-kept.tsx";
 import { topicQuerySearch } from "../sql/topic-query.ts";
 import { IsrState } from "../topics/isr-state.tsx";
 import { AddPartitionsDialog } from "./partitions/add-partitions-dialog.tsx";
-import { CompactionFacts } from "./config/compaction-facts.tsx";
+import { CompactionStats } from "./config/compaction-facts.tsx";
 import { ConfigTab } from "./config/config-tab.tsx";
 import { DamagedReplicas } from "./partitions/damaged-replicas.tsx";
 import { DeleteRecordsDialog } from "./messages/delete-records-dialog.tsx";
@@ -50,7 +50,7 @@ const tabs = [
 ] as const;
 
 /** Tabs that are unavailable in historical views, with the name of their data. */
-const unkept: ReadonlyMap<string, string> = new Map([
+const liveOnlyTabs: ReadonlyMap<string, string> = new Map([
   ["messages", "records"],
   ["produce", "records"],
   ["groups", "consumer groups"],
@@ -59,7 +59,7 @@ const unkept: ReadonlyMap<string, string> = new Map([
 /** A new topic appears only with the next view update, so it is not reported as missing immediately. */
 const absentAfterMs = 2_500;
 
-type Act = "add-partitions" | "delete-records" | "delete-topic";
+type DialogName = "add-partitions" | "delete-records" | "delete-topic";
 
 /** A topic's page, with its summary, actions and tabs. */
 export function TopicPage() {
@@ -71,15 +71,15 @@ export function TopicPage() {
   const row = useRow("topics", topic);
   const info = useClusterInfo();
   const [search, change] = useViewState();
-  const [act, setAct] = useState<Act | null>(null);
+  const [dialog, setDialog] = useState<DialogName | null>(null);
   const tab = oneOf(search["tab"], ["partitions", "map", "messages", "produce", "groups", "traffic", "config"]);
-  const isPast = useMoment() !== null;
+  const isHistorical = usePointInTime() !== null;
   const fields = row === undefined ? null : topicColumns.fields(row);
   const noQuorum =
     info !== null && !info.quorum.has ? "No controller quorum: metadata cannot change until a majority is back." : null;
   const internal = fields?.internal === true ? "Internal topics are managed by the cluster." : null;
 
-  if (useLasting(ready && fields === null, absentAfterMs))
+  if (useDelayedFlag(ready && fields === null, absentAfterMs))
     return (
       <Panel>
         <EmptyState
@@ -117,7 +117,7 @@ export function TopicPage() {
           <Button
             size="small"
             icon={<FileUp aria-hidden size={13} />}
-            act
+            mutates
             onClick={() => change({ import: "1" })}
             disabledReason={internal}
             requires={onTopic("WRITE", topic)}
@@ -128,8 +128,8 @@ export function TopicPage() {
           <Button
             size="small"
             icon={<Plus aria-hidden size={13} />}
-            act
-            onClick={() => setAct("add-partitions")}
+            mutates
+            onClick={() => setDialog("add-partitions")}
             disabledReason={noQuorum ?? internal}
             requires={onTopic("ALTER", topic)}
             data-testid="add-partitions"
@@ -148,8 +148,8 @@ export function TopicPage() {
           <Button
             size="small"
             icon={<Eraser aria-hidden size={13} />}
-            act
-            onClick={() => setAct("delete-records")}
+            mutates
+            onClick={() => setDialog("delete-records")}
             disabledReason={internal}
             requires={onTopic("DELETE", topic)}
             data-testid="delete-records"
@@ -159,8 +159,8 @@ export function TopicPage() {
           <Button
             size="small"
             icon={<Trash2 aria-hidden size={13} className="text-bad" />}
-            act
-            onClick={() => setAct("delete-topic")}
+            mutates
+            onClick={() => setDialog("delete-topic")}
             disabledReason={noQuorum ?? internal}
             requires={onTopicOrCluster("DELETE", topic)}
             data-testid="delete-topic"
@@ -179,33 +179,33 @@ export function TopicPage() {
               {fields ? <IsrState topic={fields} testId="topic-isr-state" /> : "\u2013"}
             </dd>
           </div>
-          <Fact label="Partitions" testId="topic-partitions">
+          <Stat label="Partitions" testId="topic-partitions">
             {formatInteger(fields?.partitions)}
-          </Fact>
-          <Fact label="Replication" hint="Replication factor" testId="topic-rf">
+          </Stat>
+          <Stat label="Replication" hint="Replication factor" testId="topic-rf">
             {formatInteger(fields?.rf)}
-          </Fact>
-          <Fact
+          </Stat>
+          <Stat
             label="Min ISR"
             hint="min.insync.replicas: the in-sync replicas required to accept a write with acks=all"
             testId="topic-min-isr"
           >
             {formatInteger(fields?.min_isr)}
-          </Fact>
-          <Fact label="Records" testId="topic-records" hint="Offsets between log start and high watermark">
+          </Stat>
+          <Stat label="Records" testId="topic-records" hint="Offsets between log start and high watermark">
             {formatInteger(fields?.records)}
-          </Fact>
-          <Fact label="Size" testId="topic-size">
+          </Stat>
+          <Stat label="Size" testId="topic-size">
             {formatBytes(fields?.size)}
-          </Fact>
-          <Fact label="Records / s" testId="topic-in-msgs">
+          </Stat>
+          <Stat label="Records / s" testId="topic-in-msgs">
             {formatRate(fields?.in_msgs)}
-          </Fact>
-          <Fact label="Bytes in" testId="topic-in-bytes" isWide>
+          </Stat>
+          <Stat label="Bytes in" testId="topic-in-bytes" isWide>
             {formatByteRate(fields?.in_bytes)}
-          </Fact>
+          </Stat>
         </dl>
-        <CompactionFacts topic={topic} />
+        <CompactionStats topic={topic} />
       </section>
       <DamagedReplicas topic={topic} />
       <div>
@@ -218,11 +218,11 @@ export function TopicPage() {
           }
         />
         <div role="tabpanel" id={`panel-${tab}`} aria-labelledby={`tab-${tab}`} className="pt-4">
-          {isPast && unkept.has(tab) && <NotKept what={unkept.get(tab) ?? ""} />}
+          {isHistorical && liveOnlyTabs.has(tab) && <NoHistory what={liveOnlyTabs.get(tab) ?? ""} />}
           {tab === "partitions" && (
             <div className="flex flex-col gap-3">
               <Leaderless topic={topic} />
-              {!isPast && <TopicLeadersAway topic={topic} />}
+              {!isHistorical && <TopicLeaderImbalance topic={topic} />}
               <PartitionsTab topic={topic} />
             </div>
           )}
@@ -231,15 +231,15 @@ export function TopicPage() {
               <TopicMap topic={topic} />
             </Suspense>
           )}
-          {!isPast && tab === "messages" && (
+          {!isHistorical && tab === "messages" && (
             <Permitted requires={onTopic("READ", topic)} what="the records of this topic">
               <MessagesTab key={topic} topic={topic} partitions={fields?.partitions ?? 1} />
             </Permitted>
           )}
-          {!isPast && tab === "produce" && (
+          {!isHistorical && tab === "produce" && (
             <ProduceTab key={topic} topic={topic} partitions={fields?.partitions ?? 1} />
           )}
-          {!isPast && tab === "groups" && <GroupsTab topic={topic} />}
+          {!isHistorical && tab === "groups" && <GroupsTab topic={topic} />}
           {tab === "traffic" && (
             <Suspense fallback={null}>
               <TopicCharts topic={topic} />
@@ -252,7 +252,7 @@ export function TopicPage() {
           )}
         </div>
       </div>
-      {search["import"] === "1" && !isPast && internal === null && (
+      {search["import"] === "1" && !isHistorical && internal === null && (
         <Suspense fallback={null}>
           <ImportDialog
             key={topic}
@@ -262,15 +262,15 @@ export function TopicPage() {
           />
         </Suspense>
       )}
-      {act === "add-partitions" && (
-        <AddPartitionsDialog topic={topic} present={fields?.partitions ?? 1} onClose={() => setAct(null)} />
+      {dialog === "add-partitions" && (
+        <AddPartitionsDialog topic={topic} present={fields?.partitions ?? 1} onClose={() => setDialog(null)} />
       )}
-      {act === "delete-records" && <DeleteRecordsDialog topic={topic} onClose={() => setAct(null)} />}
-      {act === "delete-topic" && (
+      {dialog === "delete-records" && <DeleteRecordsDialog topic={topic} onClose={() => setDialog(null)} />}
+      {dialog === "delete-topic" && (
         <DeleteTopicDialog
           topic={topic}
           what={`${plural(fields?.records ?? 0, "record")} in ${plural(fields?.partitions ?? 0, "partition")}`}
-          onClose={() => setAct(null)}
+          onClose={() => setDialog(null)}
         />
       )}
     </Page>

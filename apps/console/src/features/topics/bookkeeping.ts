@@ -1,7 +1,12 @@
 /** The default names of the topics of Kafka Connect and the Schema Registry. */
-const ofServices: ReadonlySet<string> = new Set(["_schemas", "connect-configs", "connect-offsets", "connect-status"]);
+const serviceTopics: ReadonlySet<string> = new Set([
+  "_schemas",
+  "connect-configs",
+  "connect-offsets",
+  "connect-status",
+]);
 
 /** Whether the topic is internal to Kafka or stores a service's state. */
-export function isBookkeeping(name: string, isInternal: boolean): boolean {
-  return isInternal || ofServices.has(name) || name.startsWith("_vitrine-sql-");
+export function isServiceTopic(name: string, isInternal: boolean): boolean {
+  return isInternal || serviceTopics.has(name) || name.startsWith("_vitrine-sql-");
 }

@@ -5,7 +5,7 @@ import { toast } from "sonner";
 import { refreshSession } from "../../access/session.ts";
 import { useCreateTopicRequirement } from "../../access/use-access.ts";
 import { useClusterInfo, useRowKeys } from "../../live/selectors.ts";
-import { leadingSetting } from "../../format/setting-labels.ts";
+import { commonSetting } from "../../format/setting-labels.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
@@ -15,7 +15,7 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
-import { ShellLines } from "../../ui/shell-lines.tsx";
+import { ShellCommands } from "../../ui/shell-lines.tsx";
 import { blankTopic, checkNewTopic, describeNewSetting, newTopicBody } from "./new-topic.ts";
 import type { NewTopic } from "./new-topic.ts";
 import { useTopicDefaults } from "./topic-defaults.ts";
@@ -40,7 +40,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
     path: `/topics/${form.name || "NAME"}`,
     ...(Object.keys(body).length === 0 ? {} : { json: body }),
   });
-  const words = (name: string, typed: string) => describeNewSetting(name, typed, { defaults, form });
+  const helpText = (name: string, typed: string) => describeNewSetting(name, typed, { defaults, form });
   const create = useMutation({
     mutationFn: () => http.createTopic(form.name, body),
     onSuccess: async () => {
@@ -70,7 +70,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
       noValidate
       submit={{
         children: create.isPending ? "Creating" : "Create",
-        act: true,
+        mutates: true,
         requires,
         disabledReason: create.isPending ? "The topic is being created." : null,
         "data-testid": "create-topic-submit",
@@ -112,7 +112,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
         <InputField
           label="Retention time"
           error={shown.retention}
-          help={words("retention.ms", form.retention)}
+          help={helpText("retention.ms", form.retention)}
           value={form.retention}
           onChange={set("retention")}
           placeholder="7d, 12 h, forever"
@@ -120,7 +120,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
         />
         <SelectField
           label="Cleanup policy"
-          help={words("cleanup.policy", form.cleanup)}
+          help={helpText("cleanup.policy", form.cleanup)}
           value={form.cleanup}
           onChange={set("cleanup")}
           data-testid="create-topic-cleanup"
@@ -133,7 +133,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
         <InputField
           label="Min in-sync replicas"
           error={shown.minIsr}
-          help={words("min.insync.replicas", form.minIsr)}
+          help={helpText("min.insync.replicas", form.minIsr)}
           inputMode="numeric"
           value={form.minIsr}
           onChange={set("minIsr")}
@@ -143,7 +143,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
         <InputField
           label="Max message size"
           error={shown.maxMessage}
-          help={words("max.message.bytes", form.maxMessage)}
+          help={helpText("max.message.bytes", form.maxMessage)}
           value={form.maxMessage}
           onChange={set("maxMessage")}
           placeholder="1MB"
@@ -151,16 +151,20 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
         />
         <SelectField
           label="Compression"
-          help={words("compression.type", form.compression)}
+          help={helpText("compression.type", form.compression)}
           value={form.compression}
           onChange={set("compression")}
           data-testid="create-topic-compression"
         >
           <option value="">Cluster default</option>
-          <Options of={leadingSetting("compression.type")?.choices ?? []} />
+          <Options of={commonSetting("compression.type")?.choices ?? []} />
         </SelectField>
       </div>
-      <ShellLines curl={line} kafka={kafkaCreateTopic(servers, form.name || "NAME", body)} testId="create-topic-curl" />
+      <ShellCommands
+        curl={line}
+        kafka={kafkaCreateTopic(servers, form.name || "NAME", body)}
+        testId="create-topic-curl"
+      />
     </FormDialog>
   );
 }

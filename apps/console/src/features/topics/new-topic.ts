@@ -1,6 +1,6 @@
 import { checkTopicName, metricTopicName } from "@vitrine/core";
-import { durationFault, parseDuration, parseSize } from "../../format/quantities.ts";
-import { leadingSetting, settingFault, settingValue } from "../../format/setting-labels.ts";
+import { durationError, parseDuration, parseSize } from "../../format/quantities.ts";
+import { commonSetting, settingError, settingValue } from "../../format/setting-labels.ts";
 
 /** The raw form input. */
 export interface NewTopic {
@@ -30,19 +30,20 @@ export type NewTopicErrors = Partial<Record<keyof NewTopic, string>>;
 /** All validation errors of the form. The server validates the topic again. */
 export function checkNewTopic(form: NewTopic, known: { brokers: number; topics: ReadonlySet<string> }): NewTopicErrors {
   const errors: NewTopicErrors = {};
-  const name = nameFault(form.name, known.topics);
+  const name = nameError(form.name, known.topics);
   if (name !== null) errors.name = name;
-  if (form.partitions !== "" && !wholeBetween(form.partitions, 1, 10_000))
+  if (form.partitions !== "" && !isIntegerBetween(form.partitions, 1, 10_000))
     errors.partitions = "Enter an integer from 1 to 10,000.";
-  if (form.replication !== "" && !wholeBetween(form.replication, 1, 32_767))
+  if (form.replication !== "" && !isIntegerBetween(form.replication, 1, 32_767))
     errors.replication = "Enter an integer of at least 1.";
   else if (form.replication !== "" && known.brokers > 0 && Number(form.replication) > known.brokers)
     errors.replication = `The replication factor cannot exceed the number of brokers (${known.brokers}).`;
-  if (form.minIsr !== "" && !wholeBetween(form.minIsr, 1, 32_767)) errors.minIsr = "Enter an integer of at least 1.";
+  if (form.minIsr !== "" && !isIntegerBetween(form.minIsr, 1, 32_767))
+    errors.minIsr = "Enter an integer of at least 1.";
   else if (form.minIsr !== "" && form.replication !== "" && Number(form.minIsr) > Number(form.replication))
     errors.minIsr = "Exceeds the replication factor: writes with acks=all would always be rejected.";
   if (form.retention !== "" && parseDuration(form.retention) === null)
-    errors.retention = `${durationFault(form.retention)} For no limit, enter forever.`;
+    errors.retention = `${durationError(form.retention)} For no limit, enter forever.`;
   if (form.maxMessage !== "" && parseSize(form.maxMessage) === null)
     errors.maxMessage = "Enter a size such as 1MB, 512kB or 1048588.";
   return errors;
@@ -55,22 +56,22 @@ export function describeNewSetting(
   { defaults, form }: { defaults: ReadonlyMap<string, string>; form: NewTopic },
 ): string | undefined {
   const value = typed === "" ? defaults.get(name) : settingValue(name, typed);
-  if (value === undefined || (typed !== "" && settingFault(name, typed) !== null)) return undefined;
+  if (value === undefined || (typed !== "" && settingError(name, typed) !== null)) return undefined;
   const rf = Number(form.replication || defaults.get("replication")) || null;
   const cleanup = form.cleanup || (defaults.get("cleanup.policy") ?? "delete");
-  return leadingSetting(name)?.words(value, { rf, cleanup });
+  return commonSetting(name)?.describe(value, { rf, cleanup });
 }
 
-function nameFault(name: string, topics: ReadonlySet<string>): string | null {
+function nameError(name: string, topics: ReadonlySet<string>): string | null {
   if (name === "") return "Enter a topic name.";
-  const fault = checkTopicName(name);
-  if (fault !== null) return `${fault.replace("Topic name is invalid: ", "")}.`;
+  const error = checkTopicName(name);
+  if (error !== null) return `${error.replace("Topic name is invalid: ", "")}.`;
   if (topics.has(name)) return "A topic with this name already exists.";
   const twin = [...topics].find((other) => metricTopicName(other) === metricTopicName(name));
   return twin === undefined ? null : `Collides with ${twin}: metric names do not distinguish dots from underscores.`;
 }
 
-function wholeBetween(text: string, min: number, max: number): boolean {
+function isIntegerBetween(text: string, min: number, max: number): boolean {
   return /^\d{1,9}$/.test(text.trim()) && Number(text) >= min && Number(text) <= max;
 }
 

@@ -8,21 +8,21 @@ import { plural } from "../../format/numbers.ts";
 import { liveStore } from "../../live/store.ts";
 import { Button } from "../../ui/button.tsx";
 import { PickedBar } from "../../ui/table/picked-bar.tsx";
-import type { TopicActKind } from "./many/topic-act.ts";
+import type { TopicActionKind } from "./many/topic-act.ts";
 
-const ManyTopicsDialog = lazy(async () => {
-  const { ManyTopicsDialog: dialog } = await import("./many/many-topics-dialog.tsx");
+const BulkActionDialog = lazy(async () => {
+  const { BulkActionDialog: dialog } = await import("./many/many-topics-dialog.tsx");
   return { default: dialog };
 });
 
-const acts: readonly (readonly [kind: TopicActKind, label: string, icon: LucideIcon])[] = [
+const actions: readonly (readonly [kind: TopicActionKind, label: string, icon: LucideIcon])[] = [
   ["config", "Configure", SlidersHorizontal],
   ["partitions", "Add partitions", Plus],
   ["empty", "Empty", Eraser],
   ["delete", "Delete", Trash2],
 ];
 
-const permissions: Readonly<Record<TopicActKind, (topic: string) => Permission>> = {
+const permissions: Readonly<Record<TopicActionKind, (topic: string) => Permission>> = {
   config: (topic) => onTopic("ALTER_CONFIGS", topic),
   partitions: (topic) => onTopic("ALTER", topic),
   empty: (topic) => onTopic("DELETE", topic),
@@ -40,7 +40,7 @@ export function PickedTopics({
   noQuorum: string | null;
   onPick: (picked: ReadonlySet<string>) => void;
 }) {
-  const [open, setOpen] = useState<{ kind: TopicActKind; topics: readonly TopicFields[] } | null>(null);
+  const [open, setOpen] = useState<{ kind: TopicActionKind; topics: readonly TopicFields[] } | null>(null);
   const close = (done: readonly string[]) => {
     setOpen(null);
     // Failed topics stay selected for a retry.
@@ -55,9 +55,9 @@ export function PickedTopics({
           onNone={() => onPick(new Set())}
           testId="picked-topics"
         >
-          {acts.map(([kind, label, Icon]) => (
+          {actions.map(([kind, label, Icon]) => (
             <Button
-              act
+              mutates
               key={kind}
               size="small"
               icon={<Icon aria-hidden size={13} className={kind === "delete" ? "text-bad" : ""} />}
@@ -73,7 +73,7 @@ export function PickedTopics({
       )}
       {open && (
         <Suspense fallback={null}>
-          <ManyTopicsDialog kind={open.kind} topics={open.topics} onClose={close} />
+          <BulkActionDialog kind={open.kind} topics={open.topics} onClose={close} />
         </Suspense>
       )}
     </>

@@ -51,7 +51,7 @@ export function TopicsPage() {
   const create = (
     <Button
       tone="primary"
-      act
+      mutates
       icon={<Plus aria-hidden size={15} />}
       onClick={() => change({ create: "1" }, { push: true })}
       disabledReason={noQuorum}

@@ -1,6 +1,6 @@
 import { topicColumns } from "@vitrine/api";
 import type { SortedRows } from "../../ui/table/use-sorted-rows.ts";
-import { isBookkeeping } from "./bookkeeping.ts";
+import { isServiceTopic } from "./bookkeeping.ts";
 import type { Row, TopicFields } from "@vitrine/api";
 import { useMemo } from "react";
 import { useRows } from "../../live/selectors.ts";
@@ -9,7 +9,7 @@ import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-ro
 const get = (name: Exclude<keyof TopicFields, "topic_id" | "cleanup">) => (row: Row) => topicColumns.get(row, name);
 
 /** Sort key: offline partitions, then those under min ISR, then under-replicated ones. */
-function troubleOf(row: Row): number {
+function severityRank(row: Row): number {
   return (
     topicColumns.get(row, "offline") * 1e12 +
     topicColumns.get(row, "below_min_isr") * 1e6 +
@@ -21,7 +21,7 @@ const columns: readonly SortableColumn<Row>[] = [
   { id: "name", value: get("name"), text: true },
   { id: "partitions", value: get("partitions") },
   { id: "rf", value: get("rf") },
-  { id: "isr", value: troubleOf },
+  { id: "isr", value: severityRank },
   { id: "in_msgs", value: get("in_msgs") },
   { id: "in_bytes", value: get("in_bytes") },
   { id: "records", value: get("records") },
@@ -46,13 +46,13 @@ const nameOf = get("name") as (row: Row) => string;
 /** The names of the topics that match the filter, sorted. Recomputed on each view update (1 Hz). */
 export function useTopicOrder({ text, internal }: TopicFilter): SortedRows & { total: number } {
   const rows = useRows("topics");
-  const passing = useMemo(() => {
+  const matching = useMemo(() => {
     const wanted = text.trim().toLowerCase();
     return rows.filter(
       (row) =>
-        (internal || !isBookkeeping(topicColumns.get(row, "name"), topicColumns.get(row, "internal"))) &&
+        (internal || !isServiceTopic(topicColumns.get(row, "name"), topicColumns.get(row, "internal"))) &&
         (wanted === "" || topicColumns.get(row, "name").toLowerCase().includes(wanted)),
     );
   }, [rows, text, internal]);
-  return { ...useSortedRows(passing, columns, nameOf, { id: "name", desc: false }), total: rows.length };
+  return { ...useSortedRows(matching, columns, nameOf, { id: "name", desc: false }), total: rows.length };
 }

@@ -3,26 +3,26 @@ import { useQuery } from "@tanstack/react-query";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useAct } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-act.ts";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
 /** A transaction that a coordinator knows, or a hanging transaction in one partition. */
-export type Abortable =
+export type AbortTarget =
   | { readonly kind: "transaction"; readonly id: string }
   | { readonly kind: "hanging"; readonly topic: string; readonly partition: number; readonly producer: number };
 
 /** Confirms aborting a transaction, and shows the impact that the server reports. */
-export function AbortDialog({ what, onClose }: { what: Abortable; onClose: () => void }) {
-  const { name, noun, path, title } = errorMessageOf(what);
+export function AbortDialog({ what, onClose }: { what: AbortTarget; onClose: () => void }) {
+  const { name, noun, path, title } = describeTarget(what);
   const preview = useQuery({
     queryKey: ["abort", path],
     queryFn: () => abort(what, true),
     staleTime: 0,
     gcTime: 0,
   });
-  const act = useAct({
+  const mutation = useDialogMutation({
     refresh: ["producers"],
-    act: () => abort(what, false),
+    request: () => abort(what, false),
     done: () => `${title}: done`,
     onDone: onClose,
   });
@@ -34,7 +34,7 @@ export function AbortDialog({ what, onClose }: { what: Abortable; onClose: () =>
       description="read_committed consumers never see the transaction's records and continue after them."
       confirm="Abort transaction"
       blocked={preview.isPending ? "Checking the impact." : null}
-      act={act}
+      mutation={mutation}
       command={curl({ method: "POST", path })}
       testId="abort"
       onClose={onClose}
@@ -54,13 +54,13 @@ export function AbortDialog({ what, onClose }: { what: Abortable; onClose: () =>
   );
 }
 
-function abort(what: Abortable, dryRun: boolean): Promise<AbortTransactionReply | AbortHangingReply> {
+function abort(what: AbortTarget, dryRun: boolean): Promise<AbortTransactionReply | AbortHangingReply> {
   return what.kind === "transaction"
     ? http.abortTransaction(what.id, { dryRun })
     : http.abortHanging(what.topic, what.partition, what.producer, { dryRun });
 }
 
-function errorMessageOf(what: Abortable): { name: string; noun: string; path: string; title: string } {
+function describeTarget(what: AbortTarget): { name: string; noun: string; path: string; title: string } {
   if (what.kind === "transaction")
     return {
       name: what.id,

@@ -16,7 +16,7 @@ export function AgeBar({
   return (
     <span aria-hidden className="relative block h-2.5 w-full overflow-hidden rounded-sm bg-hover">
       <span
-        className={`lane-moving block h-full origin-left rounded-sm ${late ? "bg-g-orange" : "bg-g-blue"}`}
+        className={`animated-bar block h-full origin-left rounded-sm ${late ? "bg-g-orange" : "bg-g-blue"}`}
         style={{ transform: `scaleX(${age})` }}
       />
       {timeoutMs !== null && (

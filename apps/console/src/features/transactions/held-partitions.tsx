@@ -4,18 +4,18 @@ import { formatInteger } from "../../format/numbers.ts";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
-import { useLasting } from "../../ui/use-lasting.ts";
-import { holdersOf } from "./holders.ts";
-import type { Holder } from "./holders.ts";
+import { useDelayedFlag } from "../../ui/use-lasting.ts";
+import { blockersOf } from "./holders.ts";
+import type { Blocker } from "./holders.ts";
 
-interface HeldCell extends HeldPartition {
-  readonly holders: readonly Holder[];
+interface BlockedRow extends HeldPartition {
+  readonly blockers: readonly Blocker[];
   /** The largest number of blocked records in any partition, which is the full length of the bar. */
-  readonly most: number;
+  readonly max: number;
 }
 
 /** The partitions that open transactions block, with the number of blocked records. */
-export function HeldPartitions({
+export function BlockedPartitions({
   held,
   transactions,
   onActivate,
@@ -25,11 +25,11 @@ export function HeldPartitions({
   onActivate: (partition: string) => void;
 }) {
   const cells = useMemo(() => {
-    const most = held.reduce((longest, { lso, hw }) => Math.max(longest, hw - lso), 1);
+    const max = held.reduce((longest, { lso, hw }) => Math.max(longest, hw - lso), 1);
     return new Map(
-      held.map((at): [string, HeldCell] => [
+      held.map((at): [string, BlockedRow] => [
         `${at.topic}/${at.p}`,
-        { ...at, most, holders: holdersOf(at, transactions) },
+        { ...at, max, blockers: blockersOf(at, transactions) },
       ]),
     );
   }, [held, transactions]);
@@ -52,15 +52,15 @@ const lateMs = 4_000;
 const idOf = ({ topic, p }: HeldPartition) => `held-${topic}-${p}`;
 
 /** From the last stable offset to the high watermark; a line where each open transaction began. */
-function HeldBar({ partition: { lso, hw, most, holders } }: { partition: HeldCell }) {
+function BlockedBar({ partition: { lso, hw, max, blockers } }: { partition: BlockedRow }) {
   const waiting = hw - lso;
   return (
     <span aria-hidden className="block h-3.5 w-full rounded-sm bg-hover">
       <span
         className="relative block h-full overflow-hidden rounded-sm border border-g-red hatched"
-        style={{ width: `max(6px, ${(waiting / most) * 100}%)` }}
+        style={{ width: `max(6px, ${(waiting / max) * 100}%)` }}
       >
-        {holders.map(({ id, firstOffset }) => (
+        {blockers.map(({ id, firstOffset }) => (
           <span
             key={id}
             className="absolute inset-y-0 w-0.5 bg-ink"
@@ -74,7 +74,7 @@ function HeldBar({ partition: { lso, hw, most, holders } }: { partition: HeldCel
 
 /** A transaction can be reported shortly after its records. If it stays unknown, it is hanging. */
 function Unknown() {
-  return useLasting(true, lateMs) ? (
+  return useDelayedFlag(true, lateMs) ? (
     <Status tone="bad">
       <span title="No coordinator knows this transaction, so it never times out. Open the partition to abort it.">
         hanging
@@ -85,18 +85,18 @@ function Unknown() {
   );
 }
 
-function HeldBy({ partition: { holders } }: { partition: HeldCell }) {
-  const [first] = holders;
+function BlockedBy({ partition: { blockers } }: { partition: BlockedRow }) {
+  const [first] = blockers;
   if (first === undefined) return <Unknown />;
   return (
-    <span title={holders.map(({ id, firstOffset }) => `${id} from offset ${firstOffset}`).join("\n")}>
+    <span title={blockers.map(({ id, firstOffset }) => `${id} from offset ${firstOffset}`).join("\n")}>
       {first.id}
-      {holders.length > 1 && <span className="text-ink-3">{` and ${formatInteger(holders.length - 1)} more`}</span>}
+      {blockers.length > 1 && <span className="text-ink-3">{` and ${formatInteger(blockers.length - 1)} more`}</span>}
     </span>
   );
 }
 
-const columns: readonly Column<HeldCell>[] = [
+const columns: readonly Column<BlockedRow>[] = [
   {
     id: "partition",
     header: "Partition",
@@ -116,7 +116,7 @@ const columns: readonly Column<HeldCell>[] = [
       </span>
     ),
   },
-  { id: "bar", header: "", min: 90, grow: 1.6, priority: 2, cell: (at) => <HeldBar partition={at} /> },
+  { id: "bar", header: "", min: 90, grow: 1.6, priority: 2, cell: (at) => <BlockedBar partition={at} /> },
   {
     id: "lso",
     header: "Last stable",
@@ -144,7 +144,7 @@ const columns: readonly Column<HeldCell>[] = [
     hint: "The oldest open transaction; consumers continue when it ends",
     cell: (at) => (
       <span data-testid={`${idOf(at)}-by`}>
-        <HeldBy partition={at} />
+        <BlockedBy partition={at} />
       </span>
     ),
   },

@@ -8,27 +8,27 @@ import { explain } from "../../rest/problem-error.ts";
 import { Button } from "../../ui/button.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { Status } from "../../ui/status.tsx";
-import { wholeNumber } from "../../url/search.ts";
-import type { Abortable } from "./abort-dialog.tsx";
+import { parseInteger } from "../../url/search.ts";
+import type { AbortTarget } from "./abort-dialog.tsx";
 
-const readAgainMs = 2_000;
+const refetchMs = 2_000;
 
 /**
  * The open transactions in one partition, including hanging ones, as its leader reports them. `wanted` has the form
  * `orders/3`.
  */
-export function HoldersDrawer({
+export function BlockersDrawer({
   wanted,
   onAbort,
   onClose,
 }: {
   wanted: string | undefined;
-  onAbort: (what: Abortable) => void;
+  onAbort: (what: AbortTarget) => void;
   onClose: () => void;
 }) {
   const slash = wanted?.lastIndexOf("/") ?? -1;
   const topic = wanted?.slice(0, slash) ?? "";
-  const partition = wholeNumber(wanted?.slice(slash + 1), { min: 0, max: 999_999_999 });
+  const partition = parseInteger(wanted?.slice(slash + 1), { min: 0, max: 999_999_999 });
   if (slash <= 0 || partition === null) return null;
   return (
     <Drawer
@@ -38,25 +38,25 @@ export function HoldersDrawer({
       description="Open transactions in this partition, as reported by its leader"
     >
       <Permitted requires={onTopic("READ", topic)} what="the producers of this partition">
-        <Holders topic={topic} partition={partition} onAbort={onAbort} />
+        <Blockers topic={topic} partition={partition} onAbort={onAbort} />
       </Permitted>
     </Drawer>
   );
 }
 
-function Holders({
+function Blockers({
   topic,
   partition,
   onAbort,
 }: {
   topic: string;
   partition: number;
-  onAbort: (what: Abortable) => void;
+  onAbort: (what: AbortTarget) => void;
 }) {
   const producers = useQuery({
     queryKey: ["producers", topic, partition],
     queryFn: () => http.partitionProducers(topic, partition),
-    refetchInterval: readAgainMs,
+    refetchInterval: refetchMs,
     staleTime: 0,
   });
   if (producers.data === undefined)
@@ -80,9 +80,9 @@ function Holders({
     <ul aria-label="Open transactions" className="divide-y divide-line rounded-md border border-line">
       {open.map((producer) => (
         <li key={producer.producer_id} className="flex items-start gap-3 px-3 py-2.5">
-          <HolderFacts producer={producer} />
+          <BlockerDetails producer={producer} />
           <Button
-            act
+            mutates
             size="small"
             aria-label={`Abort the transaction of producer ${producer.producer_id}`}
             disabledReason={
@@ -110,7 +110,7 @@ function Holders({
   );
 }
 
-function HolderFacts({ producer }: { producer: PartitionProducer }) {
+function BlockerDetails({ producer }: { producer: PartitionProducer }) {
   const { producer_id: id, producer_epoch: epoch, first_offset: first, transactional_id: transaction } = producer;
   return (
     <div className="min-w-0 flex-1 text-sm" data-testid={`holder-${id}`}>

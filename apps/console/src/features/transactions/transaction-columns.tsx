@@ -7,8 +7,8 @@ import { Button } from "../../ui/button.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { AgeBar } from "./age-bar.tsx";
-import { heldBackBy, openMs, partitionText } from "./holders.ts";
-import { endsItself, TransactionState } from "./transaction-state.tsx";
+import { blockedRecordCount, openMs, partitionText } from "./holders.ts";
+import { abortDisabledReason, TransactionState } from "./transaction-state.tsx";
 
 export interface TransactionCell extends TransactionFields {
   readonly nowMs: number;
@@ -75,7 +75,7 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       hint: "Records hidden from read_committed consumers until the transaction ends, summed over its partitions",
       cell: (transaction) => (
         <span className="font-medium" data-testid={`transaction-${transaction.id}-held`}>
-          {formatInteger(heldBackBy(transaction))}
+          {formatInteger(blockedRecordCount(transaction))}
         </span>
       ),
     },
@@ -127,11 +127,11 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       align: "end",
       cell: ({ id, state }) => (
         <Button
-          act
+          mutates
           size="small"
           icon={<Ban aria-hidden size={12} className="text-bad" />}
           aria-label={`Abort ${id}`}
-          disabledReason={endsItself(state)}
+          disabledReason={abortDisabledReason(state)}
           onClick={() => onAbort(id)}
           requires={onTransactionalId("WRITE", id)}
           data-testid={`transaction-${id}-abort`}

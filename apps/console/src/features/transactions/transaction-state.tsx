@@ -3,21 +3,21 @@ import type { LucideIcon } from "lucide-react";
 import { Status } from "../../ui/status.tsx";
 import type { Tone } from "../../ui/status.tsx";
 
-interface Look {
+interface StateStyle {
   readonly tone: Tone;
   readonly icon: LucideIcon;
   readonly label: string;
-  readonly means: string;
+  readonly description: string;
 }
 
-const looks: ReadonlyMap<string, Look> = new Map([
+const styles: ReadonlyMap<string, StateStyle> = new Map([
   [
     "Ongoing",
     {
       tone: "accent",
       icon: PencilLine,
       label: "ongoing",
-      means: "The producer is writing, or has stopped without ending the transaction.",
+      description: "The producer is writing, or has stopped without ending the transaction.",
     },
   ],
   [
@@ -26,7 +26,7 @@ const looks: ReadonlyMap<string, Look> = new Map([
       tone: "good",
       icon: Check,
       label: "committing",
-      means: "The commit is decided; markers are being written to the partitions.",
+      description: "The commit is decided; markers are being written to the partitions.",
     },
   ],
   [
@@ -35,24 +35,24 @@ const looks: ReadonlyMap<string, Look> = new Map([
       tone: "warn",
       icon: Ban,
       label: "aborting",
-      means: "The abort is decided; markers are being written to the partitions.",
+      description: "The abort is decided; markers are being written to the partitions.",
     },
   ],
 ]);
 
 export function TransactionState({ state, testId }: { state: string; testId?: string }) {
-  const look = looks.get(state);
+  const style = styles.get(state);
   return (
-    <span title={look?.means ?? state} className="inline-flex max-w-full min-w-0 align-middle">
-      <Status tone={look?.tone ?? "quiet"} icon={look?.icon} testId={testId}>
-        {look?.label ?? state}
+    <span title={style?.description ?? state} className="inline-flex max-w-full min-w-0 align-middle">
+      <Status tone={style?.tone ?? "quiet"} icon={style?.icon} testId={testId}>
+        {style?.label ?? state}
       </Status>
     </span>
   );
 }
 
 /** Null if the transaction can still be aborted. */
-export function endsItself(state: string): string | null {
+export function abortDisabledReason(state: string): string | null {
   if (state === "PrepareCommit") return "The transaction is already committing.";
   return state === "PrepareAbort" ? "The transaction is already aborting." : null;
 }

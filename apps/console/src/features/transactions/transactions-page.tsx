@@ -15,10 +15,10 @@ import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { AbortDialog } from "./abort-dialog.tsx";
-import type { Abortable } from "./abort-dialog.tsx";
-import { HeldPartitions } from "./held-partitions.tsx";
+import type { AbortTarget } from "./abort-dialog.tsx";
+import { BlockedPartitions } from "./held-partitions.tsx";
 import { openMs } from "./holders.ts";
-import { HoldersDrawer } from "./holders-drawer.tsx";
+import { BlockersDrawer } from "./holders-drawer.tsx";
 import { transactionTableColumns } from "./transaction-columns.tsx";
 import type { TransactionCell } from "./transaction-columns.tsx";
 import { useTransactionOrder } from "./use-transaction-order.ts";
@@ -30,9 +30,9 @@ export function TransactionsPage() {
   const rows = useRows("transactions");
   const transactions = useMemo(() => rows.map((row) => transactionColumns.fields(row)), [rows]);
   const [search, change] = useViewState();
-  const [act, setAct] = useState<Abortable | null>(null);
+  const [abortTarget, setAbortTarget] = useState<AbortTarget | null>(null);
   const { keys: ids, sort } = useTransactionOrder(rows);
-  const columns = useMemo(() => transactionTableColumns((id) => setAct({ kind: "transaction", id })), []);
+  const columns = useMemo(() => transactionTableColumns((id) => setAbortTarget({ kind: "transaction", id })), []);
   const isRestricted = useIsRestricted();
   const scaleMs = useScale(transactions);
   const useTransaction = useMemo(() => rowHook(scaleMs), [scaleMs]);
@@ -60,14 +60,14 @@ export function TransactionsPage() {
                 : "None. read_committed consumers can read everything up to the high watermark."}
           </p>
         ) : (
-          <HeldPartitions
+          <BlockedPartitions
             held={info.held}
             transactions={transactions}
             onActivate={(partition) => change({ held: partition }, { push: true })}
           />
         )}
       </Panel>
-      <Panel title="Open transactions" flush className="lanes-smooth">
+      <Panel title="Open transactions" flush className="animated-bars">
         {ids.length === 0 ? (
           <EmptyState
             icon={ArrowLeftRight}
@@ -101,8 +101,8 @@ export function TransactionsPage() {
           />
         )}
       </Panel>
-      <HoldersDrawer wanted={search["held"]} onAbort={setAct} onClose={() => change({ held: undefined })} />
-      {act && <AbortDialog what={act} onClose={() => setAct(null)} />}
+      <BlockersDrawer wanted={search["held"]} onAbort={setAbortTarget} onClose={() => change({ held: undefined })} />
+      {abortTarget && <AbortDialog what={abortTarget} onClose={() => setAbortTarget(null)} />}
     </Page>
   );
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { heldBackBy, holdersOf, openMs, partitionText } from "./holders.ts";
+import { blockedRecordCount, blockersOf, openMs, partitionText } from "./holders.ts";
 
 test("blocking transactions are sorted by first offset, excluding those at or above the high watermark", () => {
   const held = { topic: "orders", p: 1, lso: 5, hw: 20 };
@@ -10,16 +10,16 @@ test("blocking transactions are sorted by first offset, excluding those at or ab
     { id: "silent", partitions: ["orders/1"], first_offsets: [-1] },
     { id: "elsewhere", partitions: ["orders/11"], first_offsets: [2] },
   ];
-  expect(holdersOf(held, open)).toEqual([
+  expect(blockersOf(held, open)).toEqual([
     { id: "first", firstOffset: 5 },
     { id: "second", firstOffset: 9 },
   ]);
 });
 
 test("unknown counts and ages are null", () => {
-  expect(heldBackBy({ held_back: [3, -1, 4] })).toBe(7);
-  expect(heldBackBy({ held_back: [] })).toBe(0);
-  expect(heldBackBy({ held_back: [-1] })).toBeNull();
+  expect(blockedRecordCount({ held_back: [3, -1, 4] })).toBe(7);
+  expect(blockedRecordCount({ held_back: [] })).toBe(0);
+  expect(blockedRecordCount({ held_back: [-1] })).toBeNull();
   expect(openMs({ since: null }, 9_000)).toBeNull();
   expect(openMs({ since: 9_500 }, 9_000)).toBe(0);
   expect(partitionText("a-b/12")).toBe("a-b-12");

@@ -2,7 +2,7 @@ import { transactionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
 import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
 import type { SortedRows } from "../../ui/table/use-sorted-rows.ts";
-import { heldBackBy } from "./holders.ts";
+import { blockedRecordCount } from "./holders.ts";
 
 const columns: readonly SortableColumn<Row>[] = [
   { id: "id", value: (row) => transactionColumns.get(row, "id"), text: true },
@@ -12,7 +12,7 @@ const columns: readonly SortableColumn<Row>[] = [
     value: (row) => Number.MAX_SAFE_INTEGER - (transactionColumns.get(row, "since") ?? Number.MAX_SAFE_INTEGER),
   },
   { id: "state", value: (row) => transactionColumns.get(row, "state"), text: true },
-  { id: "held", value: (row) => heldBackBy(transactionColumns.fields(row)) },
+  { id: "held", value: (row) => blockedRecordCount(transactionColumns.fields(row)) },
   { id: "partitions", value: (row) => transactionColumns.get(row, "partitions_count") },
   { id: "coordinator", value: (row) => transactionColumns.get(row, "coordinator") },
 ];

@@ -6,9 +6,9 @@ const longSteps = [1, 2, 4, 8, 24, 48].map((hours) => hours * 3_600);
 const intervals = 3;
 
 /** Ticks from zero to at least the given maximum. */
-export function secondTicks(most: number): readonly number[] {
-  let step = [...steps, ...longSteps].find((one) => one * intervals >= most) ?? 96 * 3_600;
-  while (step * intervals < most) step *= 2;
+export function secondTicks(max: number): readonly number[] {
+  let step = [...steps, ...longSteps].find((one) => one * intervals >= max) ?? 96 * 3_600;
+  while (step * intervals < max) step *= 2;
   return Array.from({ length: intervals + 1 }, (_, at) => at * step);
 }
 

@@ -35,7 +35,7 @@ export interface ChartSpec<Name extends string> {
   readonly testId: string;
   readonly series: readonly Series<Name>[];
   readonly format: (value: number) => string;
-  readonly whole?: boolean;
+  readonly integer?: boolean;
   /** The values are seconds. */
   readonly seconds?: boolean;
   /** Minutes from the left edge to now. */
@@ -74,8 +74,8 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
   const zone = usePreference("zone");
   const now = samples.at(-1);
   const end = endMs ?? now?.ts ?? 0;
-  const ticks = chart.seconds === true ? secondTicks(mostOf(chart, samples)) : null;
-  const words = chart.series
+  const ticks = chart.seconds === true ? secondTicks(maxOf(chart, samples)) : null;
+  const description = chart.series
     .map(
       ({ name, label }) =>
         `${label} ${summary(
@@ -117,7 +117,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
           onClick={() => setAsTable(!asTable)}
         />
       </header>
-      <p className="sr-only">{`Last ${spanText(chart.minutes)}: ${words}.`}</p>
+      <p className="sr-only">{`Last ${spanText(chart.minutes)}: ${description}.`}</p>
       <div className="h-[180px] px-2 pb-2">
         {asTable ? (
           <SampleTable chart={chart} samples={samples} />
@@ -145,7 +145,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
                 />
                 <YAxis
                   width={62}
-                  allowDecimals={!chart.whole}
+                  allowDecimals={!chart.integer}
                   domain={[0, ticks?.at(-1) ?? "auto"]}
                   tickCount={4}
                   {...(ticks === null ? {} : { ticks })}
@@ -241,8 +241,8 @@ function spanText(minutes: number): string {
   return minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`;
 }
 
-function mostOf<Name extends string>({ series }: ChartSpec<Name>, samples: readonly Sample<Name>[]): number {
-  return samples.reduce((most, sample) => Math.max(most, ...series.map(({ name }) => sample[name] ?? 0)), 0);
+function maxOf<Name extends string>({ series }: ChartSpec<Name>, samples: readonly Sample<Name>[]): number {
+  return samples.reduce((max, sample) => Math.max(max, ...series.map(({ name }) => sample[name] ?? 0)), 0);
 }
 
 function valueText<Name extends string>(chart: ChartSpec<Name>, value: number | null | undefined): string {

@@ -10,7 +10,7 @@ export interface ColumnShare {
   readonly grow?: number;
 }
 
-const leastPx = 48;
+const minPx = 48;
 
 /**
  * Column widths in pixels for a table of `widthPx`. Spare room first goes to columns whose longest text (`textPx`)
@@ -25,15 +25,15 @@ export function columnWidths(
   const widths = columns.map(({ min }) => min);
   const gaps = columnGapPx * Math.max(0, columns.length - 1) + tablePaddingPx;
   let sparePx = widthPx - gaps - widths.reduce((sum, width) => sum + width, 0);
-  const giveUpTo = (mostOf: (column: ColumnShare) => number) => {
-    const lacks = columns
+  const giveUpTo = (maxOf: (column: ColumnShare) => number) => {
+    const shortfalls = columns
       .map((column, index) => ({
         index,
-        px: Math.ceil(Math.min(mostOf(column), textPx.get(column.id) ?? 0) - widths[index]!),
+        px: Math.ceil(Math.min(maxOf(column), textPx.get(column.id) ?? 0) - widths[index]!),
       }))
       .filter(({ px }) => px > 0)
       .toSorted((a, b) => a.px - b.px);
-    for (const { index, px } of lacks) {
+    for (const { index, px } of shortfalls) {
       const given = Math.max(0, Math.min(px, sparePx));
       widths[index]! += given;
       sparePx -= given;
@@ -44,7 +44,7 @@ export function columnWidths(
   if (sparePx < 0) {
     // The table is narrower than its mandatory columns, so the widest one shrinks.
     const widest = widths.indexOf(Math.max(...widths));
-    widths[widest] = Math.max(leastPx, widths[widest]! + sparePx);
+    widths[widest] = Math.max(minPx, widths[widest]! + sparePx);
   }
   if (sparePx <= 0) return widths;
   const shares = columns.map(({ grow }) => grow ?? 0);

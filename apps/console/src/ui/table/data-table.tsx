@@ -193,9 +193,9 @@ function nextSorting<T>(sorted: Sorting | null, column: Column<T>): Sorting | nu
 }
 
 function allState(keys: readonly string[], { picked, canPick }: Picking): "on" | "off" | "some" {
-  const able = keys.filter(canPick);
-  const count = able.filter((key) => picked.has(key)).length;
-  return count === 0 ? "off" : count === able.length ? "on" : "some";
+  const eligible = keys.filter(canPick);
+  const count = eligible.filter((key) => picked.has(key)).length;
+  return count === 0 ? "off" : count === eligible.length ? "on" : "some";
 }
 
 /** Handles row selection. A range starts at the last row that was toggled individually. */

@@ -30,6 +30,6 @@ export function pickRow(
 
 /** Selects all selectable rows, or clears the selection if they are already selected. */
 export function pickAll({ picked, canPick }: Pick<Picking, "picked" | "canPick">, keys: readonly string[]) {
-  const able = keys.filter(canPick);
-  return able.every((key) => picked.has(key)) ? new Set<string>() : new Set(able);
+  const eligible = keys.filter(canPick);
+  return eligible.every((key) => picked.has(key)) ? new Set<string>() : new Set(eligible);
 }

@@ -19,8 +19,8 @@ export function tableLayout(
   textPx: ReadonlyMap<string, number>,
 ): TableLayout {
   const widths = columnWidths(columns, widthPx, textPx);
-  const isCut = columns.some(({ id }, index) => (textPx.get(id) ?? 0) > widths[index]!);
-  if (widthPx > narrowPx || !isCut) return { widths, lines: 1 };
+  const isTruncated = columns.some(({ id }, index) => (textPx.get(id) ?? 0) > widths[index]!);
+  if (widthPx > narrowPx || !isTruncated) return { widths, lines: 1 };
   const halves = new Map([...textPx].map(([id, px]) => [id, px * halfOfText]));
   return { widths: columnWidths(columns, widthPx, halves), lines: 2 };
 }

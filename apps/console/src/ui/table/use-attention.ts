@@ -2,8 +2,8 @@ import type { FocusEvent, PointerEvent } from "react";
 import { useCallback, useState } from "react";
 
 /** Whether the user is interacting with a live table, whose rows must then stay still. */
-export interface Attention {
-  readonly isAttended: boolean;
+export interface Interaction {
+  readonly isInteracting: boolean;
   /** For the element around the table. */
   readonly handlers: {
     onPointerMove(event: PointerEvent): void;
@@ -18,22 +18,22 @@ export interface Attention {
 }
 
 /** Tracks whether the user hovers over a table, has focused a row, or has scrolled away from the newest rows. */
-export function useAttention(): Attention {
-  const [isPointed, setPointed] = useState(false);
+export function useInteraction(): Interaction {
+  const [isHovered, setHovered] = useState(false);
   const [isFocused, setFocused] = useState(false);
   const [isScrolled, setScrolled] = useState(false);
   return {
-    isAttended: isPointed || isFocused || isScrolled,
+    isInteracting: isHovered || isFocused || isScrolled,
     handlers: {
       // Touch input scrolls and does not count as hovering.
-      onPointerMove: (event) => setPointed(event.pointerType === "mouse"),
-      onPointerLeave: () => setPointed(false),
+      onPointerMove: (event) => setHovered(event.pointerType === "mouse"),
+      onPointerLeave: () => setHovered(false),
       onFocus: (event) => setFocused(event.target.matches(":focus-visible")),
       onBlur: () => setFocused(false),
     },
     watch: useCallback(
       () => () => {
-        setPointed(false);
+        setHovered(false);
         setFocused(false);
         setScrolled(false);
       },

@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState } from "react";
 
-const lookEveryMs = 1_000;
+const measureIntervalMs = 1_000;
 /** Widths are rounded up, so that columns do not move with every added digit. */
 const stepPx = 8;
 
@@ -13,21 +13,21 @@ export function useTextWidths(
   const [known, setKnown] = useState<ReadonlyMap<string, number>>(new Map());
   const latest = useRef(known);
   useLayoutEffect(() => {
-    const look = () => {
-      const longer = table.current === null ? null : withCutTexts(table.current, latest.current);
+    const measure = () => {
+      const longer = table.current === null ? null : measureTruncated(table.current, latest.current);
       if (longer === null) return;
       latest.current = longer;
       setKnown(longer);
     };
-    look();
-    const timer = setInterval(look, lookEveryMs);
+    measure();
+    const timer = setInterval(measure, measureIntervalMs);
     return () => clearInterval(timer);
   }, [table, columns, rows]);
   return known;
 }
 
 /** Returns the updated widths; null if none grew. */
-function withCutTexts(table: HTMLElement, known: ReadonlyMap<string, number>): ReadonlyMap<string, number> | null {
+function measureTruncated(table: HTMLElement, known: ReadonlyMap<string, number>): ReadonlyMap<string, number> | null {
   const longer = new Map(known);
   const range = document.createRange();
   for (const cell of table.querySelectorAll<HTMLElement>("[data-column]")) {

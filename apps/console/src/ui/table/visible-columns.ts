@@ -3,11 +3,11 @@
  * equals. Low-priority columns are also hidden to give other columns their preferred width.
  */
 export function visibleColumns<C extends ColumnRoom>(columns: readonly C[], widthPx: number): C[] {
-  const needed = without(columns, { widthPx, roomOf: ({ min }) => min, leastPriority: 1 });
+  const needed = without(columns, { widthPx, roomOf: ({ min }) => min, minPriority: 1 });
   return without(needed, {
     widthPx,
     roomOf: ({ min, preferred = min }) => preferred,
-    leastPriority: priorityBelowPreferredWidths,
+    minPriority: priorityBelowPreferredWidths,
   });
 }
 
@@ -28,7 +28,7 @@ function without<C extends ColumnRoom>(
   room: {
     readonly widthPx: number;
     readonly roomOf: (column: ColumnRoom) => number;
-    readonly leastPriority: number;
+    readonly minPriority: number;
   },
 ): C[] {
   const shown = [...columns];
@@ -38,7 +38,7 @@ function without<C extends ColumnRoom>(
     tablePaddingPx;
   while (need() > room.widthPx) {
     const worst = Math.max(...shown.map(({ priority = 0 }) => priority));
-    if (worst < room.leastPriority) break;
+    if (worst < room.minPriority) break;
     shown.splice(
       shown.findLastIndex(({ priority = 0 }) => priority === worst),
       1,

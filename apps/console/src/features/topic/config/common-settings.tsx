@@ -1,6 +1,6 @@
 import type { ConfigEntry } from "@vitrine/api";
 import { type Requirement } from "../../../access/permission.ts";
-import { leadingSettings, type TopicFacts } from "../../../format/setting-labels.ts";
+import { commonSettings, type TopicContext } from "../../../format/setting-labels.ts";
 import { readableSetting } from "../../../format/settings.ts";
 import { Button } from "../../../ui/button.tsx";
 import { Panel } from "../../../ui/panel.tsx";
@@ -14,7 +14,7 @@ export function CommonSettings({
   onChange,
 }: {
   entries: ReadonlyMap<string, ConfigEntry>;
-  topic: TopicFacts;
+  topic: TopicContext;
   /** What editing a setting requires. */
   requires: Requirement;
   onChange: (entry: ConfigEntry) => void;
@@ -22,7 +22,7 @@ export function CommonSettings({
   return (
     <Panel title="Common settings" flush>
       <ul className="grid overflow-hidden lg:grid-cols-2" data-testid="leading-settings">
-        {leadingSettings.map(({ name, label, words }) => {
+        {commonSettings.map(({ name, label, describe }) => {
           const entry = entries.get(name);
           if (!entry || entry.value === null) return null;
           const isOwn = entry.source === "topic";
@@ -37,11 +37,11 @@ export function CommonSettings({
                   <Tag tone={isOwn ? "accent" : "quiet"}>{isOwn ? "topic override" : entry.source}</Tag>
                 </p>
                 <p className="mt-0.5 text-sm text-ink-2" data-testid={`leading-${name}-words`}>
-                  {words(entry.value, topic)}
+                  {describe(entry.value, topic)}
                 </p>
               </div>
               <Button
-                act
+                mutates
                 size="small"
                 aria-label={`Edit ${name}`}
                 onClick={() => onChange(entry)}

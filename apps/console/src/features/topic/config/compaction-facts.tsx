@@ -2,16 +2,16 @@ import type { Compaction } from "@vitrine/api";
 import { formatBytes, plural } from "../../../format/numbers.ts";
 import { formatDuration } from "../../../format/time.ts";
 import { useServerSecond, useTopicInfo } from "../../../live/selectors.ts";
-import { Fact } from "../../../ui/panel.tsx";
+import { Stat } from "../../../ui/panel.tsx";
 import { Status } from "../../../ui/status.tsx";
 
 /** A compacted topic's dirty ratio and compaction statistics. Renders nothing for other topics. */
-export function CompactionFacts({ topic }: { topic: string }) {
+export function CompactionStats({ topic }: { topic: string }) {
   const compaction = useTopicInfo(topic)?.compaction ?? null;
-  return compaction === null ? null : <Facts compaction={compaction} />;
+  return compaction === null ? null : <Stats compaction={compaction} />;
 }
 
-function Facts({ compaction }: { compaction: Compaction }) {
+function Stats({ compaction }: { compaction: Compaction }) {
   const now = useServerSecond();
   const { dirty_ratio, due_ratio, last_run_ms, won_bytes, uncleanable } = compaction;
   return (
@@ -32,16 +32,16 @@ function Facts({ compaction }: { compaction: Compaction }) {
             </span>
           </dd>
         </div>
-        <Fact label="Last compaction" testId="compaction-last">
+        <Stat label="Last compaction" testId="compaction-last">
           {last_run_ms === null ? "never" : `${formatDuration(now - last_run_ms)} ago`}
-        </Fact>
-        <Fact
+        </Stat>
+        <Stat
           label="Space reclaimed"
           testId="compaction-won"
           hint="Bytes removed by compaction since the brokers started"
         >
           {formatBytes(won_bytes)}
-        </Fact>
+        </Stat>
       </dl>
       {last_run_ms === null && compaction.clean_bytes + compaction.dirty_bytes === 0 && (
         <p data-testid="compaction-newest" className="mt-2 text-sm text-ink-3">
@@ -65,7 +65,7 @@ function DirtyBar({ ratio, due }: { ratio: number; due: number }) {
   return (
     <span aria-hidden className="relative block h-2.5 w-full max-w-80 overflow-hidden rounded-sm bg-hover">
       <span
-        className={`lane-moving block h-full origin-left rounded-sm ${ratio > due ? "bg-g-orange" : "bg-g-blue"}`}
+        className={`animated-bar block h-full origin-left rounded-sm ${ratio > due ? "bg-g-orange" : "bg-g-blue"}`}
         style={{ transform: `scaleX(${ratio})` }}
       />
       <span className="absolute inset-y-0 w-0.5 bg-ink-2" style={{ left: `calc(${Math.min(1, due) * 100}% - 2px)` }} />

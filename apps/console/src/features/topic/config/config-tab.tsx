@@ -34,7 +34,7 @@ export function ConfigTab({ topic }: { topic: string }) {
   });
   const row = useRow("topics", topic);
   const entries = useMemo(() => new Map((config.data?.data ?? []).map((entry) => [entry.name, entry])), [config.data]);
-  const facts = {
+  const context = {
     rf: row === undefined ? null : topicColumns.get(row, "rf"),
     cleanup: entries.get("cleanup.policy")?.value ?? "delete",
   };
@@ -72,7 +72,7 @@ export function ConfigTab({ topic }: { topic: string }) {
       {entries.size > 0 && text === "" && !own && (
         <CommonSettings
           entries={entries}
-          topic={facts}
+          topic={context}
           requires={requires}
           onChange={(entry) => setEditing({ entry, reset: false })}
         />
@@ -115,7 +115,7 @@ export function ConfigTab({ topic }: { topic: string }) {
       {editing && (
         <EditConfigDialog
           topic={topic}
-          facts={facts}
+          context={context}
           entry={editing.entry}
           reset={editing.reset}
           onClose={() => setEditing(null)}
@@ -124,7 +124,7 @@ export function ConfigTab({ topic }: { topic: string }) {
       {editing === null && linked && (
         <EditConfigDialog
           topic={topic}
-          facts={facts}
+          context={context}
           entry={linked}
           proposed={search["to"]}
           reset={search["to"] === undefined}
@@ -201,7 +201,7 @@ function columnsFor(
         <span className="inline-flex gap-1">
           <Button
             tone="ghost"
-            act
+            mutates
             size="small"
             aria-label={`Edit ${entry.name}`}
             icon={<Pencil aria-hidden size={13} />}
@@ -213,7 +213,7 @@ function columnsFor(
           {entry.source === "topic" && (
             <Button
               tone="ghost"
-              act
+              mutates
               size="small"
               aria-label={`Reset ${entry.name} to its default`}
               icon={<RotateCcw aria-hidden size={13} />}

@@ -2,28 +2,28 @@ import type { ConfigEntry } from "@vitrine/api";
 import { useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
 import { plural } from "../../../format/numbers.ts";
-import { settingFault, settingValue, type TopicFacts } from "../../../format/setting-labels.ts";
+import { settingError, settingValue, type TopicContext } from "../../../format/setting-labels.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { kafkaConfigs } from "../../../rest/kafka-tools.ts";
-import { useAct } from "../../../rest/use-act.ts";
+import { useDialogMutation } from "../../../rest/use-act.ts";
 import { FormDialog } from "../../../ui/dialog.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
-import { ShellLines } from "../../../ui/shell-lines.tsx";
+import { ShellCommands } from "../../../ui/shell-lines.tsx";
 import { RetentionLossNote, useRetentionLoss } from "./retention-loss.tsx";
 
 /** Changes or resets one setting, and previews the records that a shorter retention would delete. */
 export function EditConfigDialog({
   topic,
-  facts,
+  context,
   entry,
   proposed,
   reset,
   onClose,
 }: {
   topic: string;
-  facts: TopicFacts;
+  context: TopicContext;
   entry: ConfigEntry;
   /** The field's initial value, instead of the current one. */
   proposed?: string | undefined;
@@ -35,25 +35,25 @@ export function EditConfigDialog({
   const servers = useBootstrapServers();
   const value = reset ? null : settingValue(name, typed);
   const isSame = reset ? entry.source !== "topic" : value === entry.value;
-  const loss = useRetentionLoss(topic, name, isSame || settingFault(name, typed) !== null ? "" : value);
+  const loss = useRetentionLoss(topic, name, isSame || settingError(name, typed) !== null ? "" : value);
   const lost = loss.state === "known" ? loss.loss.records : 0;
   const change = { [name]: value };
-  const act = useAct({
+  const mutation = useDialogMutation({
     refresh: ["topic", topic],
-    act: () => http.setTopicConfig(topic, change),
+    request: () => http.setTopicConfig(topic, change),
     done: () => (reset ? `Reset ${name} of ${topic} to its default` : `Set ${name} of ${topic} to ${value}`),
     onDone: onClose,
   });
   const reason = isSame
     ? "No changes to save."
-    : !reset && settingFault(name, typed) !== null
-      ? settingFault(name, typed)
-      : act.isPending
+    : !reset && settingError(name, typed) !== null
+      ? settingError(name, typed)
+      : mutation.isPending
         ? "Saving."
-        : loss.state === "asking"
+        : loss.state === "loading"
           ? "Still counting the records that this change would delete."
           : null;
-  const does = reset ? "Reset to default" : "Save";
+  const submitLabel = reset ? "Reset to default" : "Save";
   return (
     <FormDialog
       onClose={onClose}
@@ -62,13 +62,13 @@ export function EditConfigDialog({
       testId="config-dialog"
       formId="config-form"
       submit={{
-        children: lost > 0 ? `${does} and delete ${plural(lost, "record")}` : does,
+        children: lost > 0 ? `${submitLabel} and delete ${plural(lost, "record")}` : submitLabel,
         requires: onTopic("ALTER_CONFIGS", topic),
         tone: lost > 0 ? "danger" : "primary",
         disabledReason: reason,
         "data-testid": "config-save",
       }}
-      onSubmit={() => act.mutate()}
+      onSubmit={() => mutation.mutate()}
     >
       {reset ? (
         <p className="text-sm text-ink-2">
@@ -80,13 +80,13 @@ export function EditConfigDialog({
           name={name}
           type={entry.type}
           value={typed}
-          topic={facts}
+          topic={context}
           onChange={setTyped}
           testId="config-value"
         />
       )}
       <RetentionLossNote found={loss} />
-      <ShellLines
+      <ShellCommands
         curl={curl({ method: "PATCH", path: `/topics/${topic}/config`, json: change })}
         kafka={kafkaConfigs(servers, { type: "topics", name: topic }, change)}
       />

@@ -6,44 +6,44 @@ import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
 
 const retention = ["retention.ms", "retention.bytes", "cleanup.policy"];
-const mostShown = 8;
+const shownMax = 8;
 
 export type RetentionLoss =
   | { readonly state: "none" }
-  | { readonly state: "asking" }
-  | { readonly state: "refused"; readonly why: string }
+  | { readonly state: "loading" }
+  | { readonly state: "rejected"; readonly message: string }
   | { readonly state: "known"; readonly loss: WouldDelete };
 
 /** Previews the records that a setting would delete. The state is "none" for settings that cannot delete records. */
 export function useRetentionLoss(topic: string, name: string, value: string | null): RetentionLoss {
-  const asked = useDeferredValue(value);
+  const deferred = useDeferredValue(value);
   const isRetention = retention.includes(name);
   const preview = useQuery({
-    queryKey: ["retention", topic, name, asked],
-    queryFn: () => http.previewTopicConfig(topic, { [name]: asked }),
-    enabled: isRetention && asked !== "",
+    queryKey: ["retention", topic, name, deferred],
+    queryFn: () => http.previewTopicConfig(topic, { [name]: deferred }),
+    enabled: isRetention && deferred !== "",
     staleTime: 5_000,
     retry: false,
   });
-  if (!isRetention || asked === "") return { state: "none" };
-  if (preview.isError) return { state: "refused", why: explain(preview.error).text };
-  if (preview.data === undefined || asked !== value) return { state: "asking" };
+  if (!isRetention || deferred === "") return { state: "none" };
+  if (preview.isError) return { state: "rejected", message: explain(preview.error).text };
+  if (preview.data === undefined || deferred !== value) return { state: "loading" };
   return preview.data.would_delete === null ? { state: "none" } : { state: "known", loss: preview.data.would_delete };
 }
 
 /** How many records a setting deletes as soon as it is saved, and in which partitions. */
 export function RetentionLossNote({ found }: { found: RetentionLoss }) {
   if (found.state === "none") return null;
-  if (found.state === "asking")
+  if (found.state === "loading")
     return (
       <p className="text-sm text-ink-3" data-testid="retention-loss" data-records="">
         Counting the records that this change would delete.
       </p>
     );
-  if (found.state === "refused")
+  if (found.state === "rejected")
     return (
       <p role="alert" className="rounded-md bg-bad-soft px-3 py-2.5 text-sm" data-testid="retention-refused">
-        {found.why}
+        {found.message}
       </p>
     );
   const { records, bytes, partitions, unavailable } = found.loss;
@@ -72,7 +72,7 @@ export function RetentionLossNote({ found }: { found: RetentionLoss }) {
           </tr>
         </thead>
         <tbody>
-          {partitions.slice(0, mostShown).map((row) => (
+          {partitions.slice(0, shownMax).map((row) => (
             <tr key={row.partition}>
               <td>{row.partition}</td>
               <td className="text-right">{formatInteger(row.would_start - row.log_start)}</td>
@@ -82,8 +82,8 @@ export function RetentionLossNote({ found }: { found: RetentionLoss }) {
           ))}
         </tbody>
       </table>
-      {partitions.length > mostShown && (
-        <p className="mt-1 text-ink-2">and {plural(partitions.length - mostShown, "more partition")}</p>
+      {partitions.length > shownMax && (
+        <p className="mt-1 text-ink-2">and {plural(partitions.length - shownMax, "more partition")}</p>
       )}
     </div>
   );

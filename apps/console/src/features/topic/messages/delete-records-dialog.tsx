@@ -6,11 +6,11 @@ import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { kafkaDeleteRecords } from "../../../rest/kafka-tools.ts";
-import { useAct } from "../../../rest/use-act.ts";
+import { useDialogMutation } from "../../../rest/use-act.ts";
 import { InputField, SelectField } from "../../../ui/field.tsx";
 import { Options } from "../../../ui/options.tsx";
 import { TypedConfirmDialog } from "../../../ui/typed-confirm-dialog.tsx";
-import { wholeNumber } from "../../../url/search.ts";
+import { parseInteger } from "../../../url/search.ts";
 
 const ALL = "all";
 
@@ -23,14 +23,14 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
   const [text, setText] = useState("");
   const isAll = partition === ALL;
   const rows = useRows(view);
-  const held = rows.reduce(
+  const recordCount = rows.reduce(
     (sum, one) => sum + partitionColumns.get(one, "hw") - partitionColumns.get(one, "log_start"),
     0,
   );
   const row = useRow(view, partition);
   const start = row ? partitionColumns.get(row, "log_start") : 0;
   const end = row ? partitionColumns.get(row, "hw") : Number.MAX_SAFE_INTEGER;
-  const before = text === "" ? null : wholeNumber(text, { min: 0, max: Number.MAX_SAFE_INTEGER });
+  const before = text === "" ? null : parseInteger(text, { min: 0, max: Number.MAX_SAFE_INTEGER });
   const error =
     text === ""
       ? null
@@ -45,12 +45,12 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
   const servers = useBootstrapServers();
   const where = isAll ? "" : `/partitions/${partition}`;
   const path = `/topics/${encodeURIComponent(topic)}${where}/records${isAll ? "" : `?before=${before ?? end}`}`;
-  const doomed = isAll
+  const deletions = isAll
     ? partitions.map((one) => ({ topic, partition: Number(one), before: -1 }))
     : [{ topic, partition: Number(partition), before: before ?? end }];
-  const act = useAct({
+  const mutation = useDialogMutation({
     refresh: ["topic", topic],
-    act: async () => {
+    request: async () => {
       if (!isAll) {
         const { log_start: from } = await http.deleteRecords(topic, Number(partition), before ?? start);
         return `${topic}-${partition} now starts at ${formatInteger(from)}`;
@@ -58,7 +58,7 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
       await http.emptyTopic(topic);
       return `Deleted all records of ${topic}`;
     },
-    done: (said) => said,
+    done: (message) => message,
     onDone: onClose,
   });
   return (
@@ -67,11 +67,11 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
       noun="topic"
       title={`Delete records from ${topic}`}
       description="Advances the log start offset. Earlier records are permanently deleted from all replicas."
-      confirm={`Delete ${isAll ? plural(held, "record") : before !== null && error === null ? plural(before - start, "record") : "records"}`}
+      confirm={`Delete ${isAll ? plural(recordCount, "record") : before !== null && error === null ? plural(before - start, "record") : "records"}`}
       blocked={isReady ? null : "Enter an offset."}
-      act={act}
+      mutation={mutation}
       command={curl({ method: "DELETE", path })}
-      kafka={kafkaDeleteRecords(servers, doomed)}
+      kafka={kafkaDeleteRecords(servers, deletions)}
       testId="delete-records"
       autoFocus={false}
       onClose={onClose}
@@ -81,7 +81,7 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
           label="Partition"
           help={
             isAll
-              ? `${plural(held, "record")} in total`
+              ? `${plural(recordCount, "record")} in total`
               : row
                 ? `Start offset ${formatInteger(start)}, end offset ${formatInteger(end)}`
                 : undefined

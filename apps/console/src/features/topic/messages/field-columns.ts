@@ -36,9 +36,9 @@ export function fieldCell(record: Source, column: string): { readonly json: stri
   const part = column.startsWith("key") ? "key" : "value";
   const document = documentsOf(record)[part];
   const json = document === null ? undefined : fieldAt(document, column.slice(part.length));
-  const isCut = part === "value" && record.cutFromBytes !== null && record.encoding !== "base64";
-  if (json === undefined) return isCut ? "truncated" : "missing";
-  return isCut && json.includes(TRUNCATION_MARK) ? "truncated" : { json };
+  const isTruncated = part === "value" && record.cutFromBytes !== null && record.encoding !== "base64";
+  if (json === undefined) return isTruncated ? "truncated" : "missing";
+  return isTruncated && json.includes(TRUNCATION_MARK) ? "truncated" : { json };
 }
 
 const cache = new WeakMap<Source, Documents>();
@@ -53,8 +53,8 @@ function documentsOf(record: Source): Documents {
   return documents;
 }
 
-function documentOf(text: string | null, isCut: boolean): string | null {
+function documentOf(text: string | null, isTruncated: boolean): string | null {
   if (text === null || !/^\s*[{[]/.test(text)) return null;
-  const json = isCut ? closeTruncated(text) : text;
+  const json = isTruncated ? closeTruncated(text) : text;
   return isJson(json) ? json : null;
 }

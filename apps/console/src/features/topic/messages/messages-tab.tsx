@@ -13,16 +13,16 @@ import { EmptyState } from "../../../ui/empty-state.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { Status } from "../../../ui/status.tsx";
 import type { Tone } from "../../../ui/status.tsx";
-import { wholeNumber } from "../../../url/search.ts";
+import { parseInteger } from "../../../url/search.ts";
 import { useViewState } from "../../../url/use-search.ts";
-import { BlockingTransactions, useHeldPartitions } from "../partitions/blocking-transactions.tsx";
+import { BlockingTransactions, useBlockedPartitions } from "../partitions/blocking-transactions.tsx";
 import { ColumnPicker } from "./column-picker.tsx";
 import { RecordDrawer } from "../record/record-drawer.tsx";
 import { cursorOf, parseStart, rangeOf, type Start } from "./start-choice.ts";
 import { SearchResults } from "./search-results.tsx";
 import { StartPicker, useStartForm } from "./start-picker.tsx";
 import { TailTable } from "./tail-table.tsx";
-import { useHeldTail } from "./use-held-tail.ts";
+import { useFrozenTail } from "./use-held-tail.ts";
 
 const none: TailState = { version: 0, status: "opening", records: [], dropped: 0, gaps: [], problem: null };
 
@@ -34,12 +34,12 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const [search, change] = useViewState();
   const { from: fromText, until } = search;
   const start = useMemo(() => parseStart(fromText), [fromText]);
-  const wanted = wholeNumber(search["p"], { min: 0, max: 999_999 });
+  const wanted = parseInteger(search["p"], { min: 0, max: 999_999 });
   const partition = start.kind === "offset" ? (wanted ?? 0) : wanted;
   const from = cursorOf(start, partition);
   const range = useMemo(() => rangeOf(start, until, partition), [start, until, partition]);
   const form = useStartForm(start, range);
-  const held = useHeldPartitions(topic, partition);
+  const held = useBlockedPartitions(topic, partition);
   const isMerged = start.kind === "time" || (start.kind === "earliest" && partition === null);
   const hasColumns = search["cols"] !== undefined;
   const [hasLongPreviews, setLongPreviews] = useState(hasColumns);
@@ -53,19 +53,19 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
     state.records.some(({ cutFromBytes }) => cutFromBytes !== null)
   )
     setLongPreviews(true);
-  const [isHeld, setHeld] = useState(false);
-  const [isAttended, setAttended] = useState(false);
+  const [isListPaused, setListPaused] = useState(false);
+  const [isInteracting, setInteracting] = useState(false);
   const [jumps, setJumps] = useState(0);
-  useEffect(() => setHeld(false), [session]);
+  useEffect(() => setListPaused(false), [session]);
   const isPaused = useFreshness() === "paused";
   const openKey = search["record"] ?? null;
   // Only a live tail pauses automatically. The user requests history explicitly.
-  const isWatched = state.status === "live" && (isAttended || openKey !== null);
-  const standsStill = isHeld || isPaused || isWatched;
+  const isWatched = state.status === "live" && (isInteracting || openKey !== null);
+  const isFrozen = isListPaused || isPaused || isWatched;
   const {
     shown: { records },
     fresh,
-  } = useHeldTail(state, standsStill);
+  } = useFrozenTail(state, isFrozen);
   const typed = search["q"] ?? "";
   const filter = useDeferredValue(typed);
   const parsed = useMemo(() => parseRecordFilter(filter), [filter]);
@@ -127,7 +127,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
               typed.trim() === ""
                 ? "Enter text or a condition to search for."
                 : parsed.ok
-                  ? form.fault
+                  ? form.error
                   : `${upperFirst(parsed.detail)}.`
             }
             data-testid="tail-search"
@@ -139,15 +139,15 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           <>
             <ColumnPicker records={shown} onOpen={() => setWantsFields(true)} />
             <Button
-              aria-pressed={isHeld}
-              icon={isHeld ? <Play aria-hidden size={14} /> : <Pause aria-hidden size={14} />}
-              onClick={() => setHeld(!isHeld)}
+              aria-pressed={isListPaused}
+              icon={isListPaused ? <Play aria-hidden size={14} /> : <Pause aria-hidden size={14} />}
+              onClick={() => setListPaused(!isListPaused)}
               data-testid="tail-pause"
             >
-              {isHeld ? (fresh > 0 ? `Resume (${formatInteger(fresh)} new)` : "Resume") : "Pause list"}
+              {isListPaused ? (fresh > 0 ? `Resume (${formatInteger(fresh)} new)` : "Resume") : "Pause list"}
             </Button>
-            <TailStatus status={isHeld || isPaused ? "paused" : state.status} />
-            {isWatched && !isHeld && !isPaused && fresh > 0 && (
+            <TailStatus status={isListPaused || isPaused ? "paused" : state.status} />
+            {isWatched && !isListPaused && !isPaused && fresh > 0 && (
               <Button
                 tone="primary"
                 icon={<ArrowDownToLine aria-hidden size={14} />}
@@ -217,14 +217,14 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
             <TailTable
               topic={topic}
               records={shown}
-              follow={!standsStill && state.status === "live"}
+              follow={!isFrozen && state.status === "live"}
               selected={openKey}
               jumps={jumps}
-              onAttended={setAttended}
+              onInteraction={setInteracting}
               onOpen={(key) => change({ record: key }, { push: true })}
             />
           )}
-          {state.status === "full" && !isHeld && !isPaused && (
+          {state.status === "full" && !isListPaused && !isPaused && (
             <div className="flex flex-wrap items-center justify-center gap-3 border-t border-line px-4 py-2">
               <span className="text-xs text-ink-3">More records are available.</span>
               <Button
@@ -285,7 +285,7 @@ function filtered({ partition, offset, key, keyJson, value, headers, schema }: T
   });
 }
 
-const statusLooks: Partial<Record<TailState["status"] | "paused", readonly [Tone, string]>> = {
+const statusStyles: Partial<Record<TailState["status"] | "paused", readonly [Tone, string]>> = {
   paused: ["note", "paused"],
   live: ["good", "live"],
   full: ["quiet", "page loaded"],
@@ -294,7 +294,7 @@ const statusLooks: Partial<Record<TailState["status"] | "paused", readonly [Tone
 };
 
 function TailStatus({ status }: { status: TailState["status"] | "paused" }) {
-  const [tone, text] = statusLooks[status] ?? ["accent", "loading"];
+  const [tone, text] = statusStyles[status] ?? ["accent", "loading"];
   return (
     <Status tone={tone} soft testId="tail-status">
       {text}

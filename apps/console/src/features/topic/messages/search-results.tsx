@@ -6,7 +6,7 @@ import { formatDuration } from "../../../format/time.ts";
 import { recordKey } from "../../../live/tail-record.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
 import { curl } from "../../../rest/curl.ts";
-import { foundPath, type SearchRange, searchPath } from "../../../rest/search-records.ts";
+import { downloadPath, type SearchRange, searchPath } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { DownloadLink } from "../../../ui/download-link.tsx";
@@ -39,15 +39,15 @@ export function SearchResults({
   onOpen: (key: string | undefined) => void;
   onClose: () => void;
 }) {
-  const question = useMemo(() => ({ topic, filter, ...range }), [topic, filter, range]);
+  const query = useMemo(() => ({ topic, filter, ...range }), [topic, filter, range]);
   const scope = rangeText(range, usePreference("zone"));
-  const { search, stop, goOn } = useTopicSearch(question);
+  const { search, stop, resume } = useTopicSearch(query);
   const [isSending, setSending] = useState(false);
   const { state, records, looked, total, end } = search;
-  const matched = end === null ? null : { ...question, end };
-  const isLooking = state === "looking";
+  const matched = end === null ? null : { ...query, end };
+  const isScanning = state === "looking";
   const share = total === 0 ? 0 : looked / total;
-  const line = curl({ method: "GET", path: searchPath(question) });
+  const line = curl({ method: "GET", path: searchPath(query) });
   return (
     <div className="flex flex-col gap-3">
       <Panel flush>
@@ -62,13 +62,13 @@ export function SearchResults({
               <span className="text-warn">; {plural(search.undecoded, "record")} could not be decoded in time</span>
             )}
           </p>
-          {isLooking ? (
+          {isScanning ? (
             <Button size="small" icon={<Square aria-hidden size={12} />} onClick={stop} data-testid="search-stop">
               Stop
             </Button>
           ) : (
             state !== "done" && (
-              <Button size="small" icon={<Play aria-hidden size={12} />} onClick={goOn} data-testid="search-more">
+              <Button size="small" icon={<Play aria-hidden size={12} />} onClick={resume} data-testid="search-more">
                 {state === "limit" ? "Find more" : "Resume"}
               </Button>
             )
@@ -76,14 +76,14 @@ export function SearchResults({
           {records.length > 0 && matched !== null && (
             <>
               <ColumnPicker records={records} size="small" />
-              <DownloadLink path={foundPath(matched, "csv")} testId="search-csv">
+              <DownloadLink path={downloadPath(matched, "csv")} testId="search-csv">
                 CSV
               </DownloadLink>
-              <DownloadLink path={foundPath(matched, "ndjson")} testId="search-ndjson">
+              <DownloadLink path={downloadPath(matched, "ndjson")} testId="search-ndjson">
                 NDJSON
               </DownloadLink>
               <Button
-                act
+                mutates
                 size="small"
                 icon={<Send aria-hidden size={12} />}
                 onClick={() => setSending(true)}
@@ -102,7 +102,7 @@ export function SearchResults({
               Searching only {scope}.
             </p>
           )}
-          {isLooking && (
+          {isScanning && (
             <div
               role="progressbar"
               aria-label="Search progress"
@@ -123,11 +123,11 @@ export function SearchResults({
             selected={openKey}
             jumps={0}
             onOpen={onOpen}
-            onAttended={ignore}
+            onInteraction={ignore}
           />
-        ) : search.fault !== null ? (
-          <EmptyState icon={CircleX} title={search.fault.title} testId="search-fault">
-            {search.fault.text}
+        ) : search.error !== null ? (
+          <EmptyState icon={CircleX} title={search.error.title} testId="search-fault">
+            {search.error.text}
           </EmptyState>
         ) : (
           state === "done" && (

@@ -4,8 +4,8 @@ import { useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
 import { plural } from "../../../format/numbers.ts";
 import type { TailRecord } from "../../../live/tail-record.ts";
-import { wholeLine } from "../../../rest/found-envelopes.ts";
-import { addressCharacters, foundPath } from "../../../rest/search-records.ts";
+import { inlineProduceCommand } from "../../../rest/found-envelopes.ts";
+import { urlCharactersMax, downloadPath } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CopyButton } from "../../../ui/command-line.tsx";
 import { DownloadLink } from "../../../ui/download-link.tsx";
@@ -25,20 +25,20 @@ export function SelectedRecords({
   onNone: () => void;
 }) {
   const [isSending, setSending] = useState(false);
-  const places = formatRecordPlaces(records);
-  const search = { topic, filter: "", partition: null, places };
+  const positions = formatRecordPlaces(records);
+  const search = { topic, filter: "", partition: null, positions };
   const count = plural(records.length, "record");
   return (
     <>
       <PickedBar label="Selected records" count={count} onNone={onNone} testId="picked-records" className="my-2">
-        {places.length > addressCharacters ? (
+        {positions.length > urlCharactersMax ? (
           <span className="text-xs text-ink-2">
             The selection is too scattered for one request. Use a search instead.
           </span>
         ) : (
           <>
             <Button
-              act
+              mutates
               size="small"
               icon={<Send aria-hidden size={12} />}
               onClick={() => setSending(true)}
@@ -47,16 +47,16 @@ export function SelectedRecords({
             >
               Resend
             </Button>
-            <DownloadLink path={foundPath(search, "csv")} testId="picked-csv">
+            <DownloadLink path={downloadPath(search, "csv")} testId="picked-csv">
               CSV
             </DownloadLink>
-            <DownloadLink path={foundPath(search, "ndjson")} testId="picked-ndjson">
+            <DownloadLink path={downloadPath(search, "ndjson")} testId="picked-ndjson">
               NDJSON
             </DownloadLink>
             <CopyButton
               label="Copy as curl"
               isLabelShown
-              text={() => wholeLine(search, AbortSignal.timeout(readMs))}
+              text={() => inlineProduceCommand(search, AbortSignal.timeout(readMs))}
               testId="picked-curl"
             />
           </>

@@ -1,7 +1,7 @@
 import { formatInteger } from "../../../format/numbers.ts";
 import { formatDateTime } from "../../../format/time.ts";
 import type { SearchRange } from "../../../rest/search-records.ts";
-import { wholeNumber } from "../../../url/search.ts";
+import { parseInteger } from "../../../url/search.ts";
 
 /** The start position. In the URL it is `latest`, `last`, `earliest`, an offset, or `@` and an ISO or epoch time. */
 export type Start =
@@ -18,7 +18,7 @@ export const lastCount = 50;
 export function parseStart(text: string | undefined): Start {
   if (text === "latest") return { kind: "latest" };
   if (text === "earliest") return { kind: "earliest" };
-  const offset = wholeNumber(text, { min: 0, max: Number.MAX_SAFE_INTEGER });
+  const offset = parseInteger(text, { min: 0, max: Number.MAX_SAFE_INTEGER });
   if (offset !== null) return { kind: "offset", offset };
   if (text !== undefined && text.startsWith("@")) {
     const written = text.slice(1);

@@ -1,10 +1,10 @@
 import { useEffect, useState } from "react";
-import { MOMENT_EXAMPLES, describeMoment, parseMoment, type TypedAt } from "../../../format/moment.ts";
+import { TIME_EXAMPLES, describeTime, parseTime, type TimeContext } from "../../../format/moment.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
 import type { SearchRange } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
 import { Options } from "../../../ui/options.tsx";
-import { wholeNumber } from "../../../url/search.ts";
+import { parseInteger } from "../../../url/search.ts";
 import { lastCount, startText } from "./start-choice.ts";
 import type { Start } from "./start-choice.ts";
 
@@ -35,30 +35,30 @@ export function useStartForm(start: Start, { partition, untilMs }: SearchRange) 
   const hasEnd = kind === "time" && until.trim() !== "";
   const end = hasEnd ? timeStart(until, at) : null;
   const p = partition === null ? undefined : String(partition);
-  let fault: string | null = null;
-  if (next === null && kind === "offset") fault = "The offset must be an integer.";
+  let error: string | null = null;
+  if (next === null && kind === "offset") error = "The offset must be an integer.";
   else if (next === null || (hasEnd && end === null))
-    fault = `Enter a time such as ${MOMENT_EXAMPLES}, or an epoch timestamp.`;
+    error = `Enter a time such as ${TIME_EXAMPLES}, or an epoch timestamp.`;
   else if (next.kind === "time" && end !== null && end.timeMs <= next.timeMs)
-    fault = "The end must be after the start.";
+    error = "The end must be after the start.";
   const change: RangeChange | null =
-    next === null || fault !== null
+    next === null || error !== null
       ? null
       : {
           from: startText(next),
           until: end === null ? undefined : startText(end),
           p: kind === "offset" ? (p ?? "0") : p,
         };
-  const understood = [next, end]
-    .flatMap((one) => (one?.kind === "time" ? describeMoment(one.timeMs, at) : []))
+  const description = [next, end]
+    .flatMap((one) => (one?.kind === "time" ? describeTime(one.timeMs, at) : []))
     .join(" to ");
-  return { fields, setFields, change, fault, understood, p };
+  return { fields, setFields, change, error, description, p };
 }
 
 /** Selects the start position and the partition. An offset or time applies when the form is submitted. */
 export function StartPicker({
   start,
-  form: { fields, setFields, change, fault, understood, p },
+  form: { fields, setFields, change, error, description, p },
   partitions,
   onChange,
 }: {
@@ -114,12 +114,12 @@ export function StartPicker({
               />
             </label>
           )}
-          <Button type="submit" disabledReason={fault} data-testid="tail-start-go">
+          <Button type="submit" disabledReason={error} data-testid="tail-start-go">
             Go
           </Button>
-          {understood !== "" && (
+          {description !== "" && (
             <span className="order-last text-xs text-ink-3" data-testid="tail-start-understood">
-              {understood}
+              {description}
             </span>
           )}
         </>
@@ -147,11 +147,11 @@ function initialText(start: Start): string {
 }
 
 function offsetStart(text: string): Start | null {
-  const offset = wholeNumber(text.replaceAll(",", "").trim(), { min: 0, max: Number.MAX_SAFE_INTEGER });
+  const offset = parseInteger(text.replaceAll(",", "").trim(), { min: 0, max: Number.MAX_SAFE_INTEGER });
   return offset === null ? null : { kind: "offset", offset };
 }
 
-function timeStart(text: string, at: TypedAt): Extract<Start, { kind: "time" }> | null {
-  const timeMs = parseMoment(text, at);
+function timeStart(text: string, at: TimeContext): Extract<Start, { kind: "time" }> | null {
+  const timeMs = parseTime(text, at);
   return timeMs === null ? null : { kind: "time", timeMs };
 }

@@ -7,7 +7,7 @@ import { usePreference } from "../../../prefs/preferences.ts";
 import { type Column } from "../../../ui/table/data-table.tsx";
 import { Tag } from "../../../ui/status.tsx";
 import { MapTable } from "../../../ui/table/map-table.tsx";
-import { useAttention } from "../../../ui/table/use-attention.ts";
+import { useInteraction } from "../../../ui/table/use-attention.ts";
 import { useViewState } from "../../../url/use-search.ts";
 import { fieldCell, parseFieldColumns } from "./field-columns.ts";
 import { SelectedRecords } from "./selected-records.tsx";
@@ -23,7 +23,7 @@ export function TailTable({
   selected,
   jumps,
   onOpen,
-  onAttended,
+  onInteraction,
 }: {
   topic: string;
   records: readonly TailRecord[];
@@ -33,7 +33,7 @@ export function TailTable({
   jumps: number;
   onOpen: (key: string) => void;
   /** Must have a stable identity. */
-  onAttended: (isAttended: boolean) => void;
+  onInteraction: (isInteracting: boolean) => void;
 }) {
   const byKey = useMemo(() => new Map(records.map((record) => [recordKey(record), record])), [records]);
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
@@ -49,19 +49,19 @@ export function TailTable({
     setPickedAt(jumps);
   };
   const hasHeaders = useMemo(() => records.some(({ headers }) => headers.length > 0), [records]);
-  const hasCut = useMemo(() => records.some(({ cutFromBytes }) => cutFromBytes !== null), [records]);
+  const hasTruncated = useMemo(() => records.some(({ cutFromBytes }) => cutFromBytes !== null), [records]);
   const [{ cols }] = useViewState();
   const shown = useMemo(() => {
     // Empty columns would take room from the values.
-    const filled = columns.filter(({ id }) => (id !== "headers" || hasHeaders) && (id !== "size" || hasCut));
+    const filled = columns.filter(({ id }) => (id !== "headers" || hasHeaders) && (id !== "size" || hasTruncated));
     return withFieldColumns(filled, parseFieldColumns(cols));
-  }, [hasHeaders, hasCut, cols]);
+  }, [hasHeaders, hasTruncated, cols]);
   const boxRef = useRef<HTMLDivElement>(null);
   const atBottom = useRef(true);
-  const { isAttended, handlers, setScrolled } = useAttention();
-  const mustStay = isAttended || (pickedRecords.length > 0 && pickedAt === jumps);
-  useEffect(() => onAttended(mustStay), [mustStay, onAttended]);
-  useEffect(() => () => onAttended(false), [onAttended]);
+  const { isInteracting, handlers, setScrolled } = useInteraction();
+  const mustStay = isInteracting || (pickedRecords.length > 0 && pickedAt === jumps);
+  useEffect(() => onInteraction(mustStay), [mustStay, onInteraction]);
+  useEffect(() => () => onInteraction(false), [onInteraction]);
   useEffect(() => {
     const table = boxRef.current?.querySelector<HTMLElement>("[role=table]");
     if (!table) return undefined;

@@ -20,10 +20,10 @@ export interface TopicSearchState {
   readonly rate: number;
   /** Where the searched range ends; null: not known yet. */
   readonly end: string | null;
-  readonly fault: { readonly title: string; readonly text: string } | null;
+  readonly error: { readonly title: string; readonly text: string } | null;
 }
 
-const nothing: TopicSearchState = {
+const empty: TopicSearchState = {
   records: [],
   state: "looking",
   looked: 0,
@@ -33,28 +33,28 @@ const nothing: TopicSearchState = {
   isIndexed: false,
   rate: 0,
   end: null,
-  fault: null,
+  error: null,
 };
 
 const previewBytes = 16_384;
 
 /**
- * Runs a search that can be stopped and resumed, and restarts it when `question` changes. `question` must be memoized.
+ * Runs a search that can be stopped and resumed, and restarts it when `query` changes. `query` must be memoized.
  */
-export function useTopicSearch(question: Search) {
-  const [search, setSearch] = useState<TopicSearchState>(nothing);
+export function useTopicSearch(query: Search) {
+  const [search, setSearch] = useState<TopicSearchState>(empty);
   const running = useRef<AbortController | null>(null);
   /** Where the search resumes, and the number of offsets scanned before that. */
-  const place = useRef<{ cursor: string | null; looked: number }>({ cursor: null, looked: 0 });
+  const position = useRef<{ cursor: string | null; looked: number }>({ cursor: null, looked: 0 });
 
-  const goOn = useCallback(() => {
+  const resume = useCallback(() => {
     running.current?.abort();
     const stop = new AbortController();
     running.current = stop;
     const startedMs = performance.now();
-    const before = place.current.looked;
-    setSearch((known) => ({ ...known, state: "looking", fault: null }));
-    const failed = (fault: TopicSearchState["fault"]) => setSearch((known) => ({ ...known, state: "failed", fault }));
+    const before = position.current.looked;
+    setSearch((known) => ({ ...known, state: "looking", error: null }));
+    const failed = (error: TopicSearchState["error"]) => setSearch((known) => ({ ...known, state: "failed", error }));
     const progress = ({
       state,
       looked,
@@ -66,7 +66,7 @@ export function useTopicSearch(question: Search) {
       end,
       problem,
     }: SearchProgress) => {
-      place.current = { cursor: next, looked: before + looked };
+      position.current = { cursor: next, looked: before + looked };
       const rate = (looked * 1_000) / Math.max(1, performance.now() - startedMs);
       setSearch((known) => ({
         ...known,
@@ -88,27 +88,27 @@ export function useTopicSearch(question: Search) {
         return { ...known, records: [...known.records, ...records.filter((record) => !seen.has(recordKey(record)))] };
       });
     searchRecords(
-      question,
-      { order: "newest", cursor: place.current.cursor, previewBytes },
+      query,
+      { order: "newest", cursor: position.current.cursor, previewBytes },
       { found, progress },
       stop.signal,
     ).catch((error: unknown) => {
       if (!stop.signal.aborted) failed(explain(error));
     });
-  }, [question]);
+  }, [query]);
 
   useEffect(() => {
-    place.current = { cursor: null, looked: 0 };
-    setSearch(nothing);
-    goOn();
+    position.current = { cursor: null, looked: 0 };
+    setSearch(empty);
+    resume();
     return () => running.current?.abort();
-  }, [goOn]);
+  }, [resume]);
 
   const stop = useCallback(() => {
     running.current?.abort();
     setSearch((known) => ({ ...known, state: "stopped" }));
   }, []);
-  return { search, stop, goOn };
+  return { search, stop, resume };
 }
 
 function errorMessageOf({ title, detail }: Problem): { title: string; text: string } {

@@ -6,11 +6,11 @@ import { http } from "../../../rest/http.ts";
 import { kafkaAddPartitions } from "../../../rest/kafka-tools.ts";
 import { FormDialog } from "../../../ui/dialog.tsx";
 import { InputField } from "../../../ui/field.tsx";
-import { ShellLines } from "../../../ui/shell-lines.tsx";
-import { wholeNumber } from "../../../url/search.ts";
-import { useAct } from "../../../rest/use-act.ts";
+import { ShellCommands } from "../../../ui/shell-lines.tsx";
+import { parseInteger } from "../../../url/search.ts";
+import { useDialogMutation } from "../../../rest/use-act.ts";
 
-const most = 10_000;
+const partitionsMax = 10_000;
 
 /** Increases a topic's partition count, and warns that keys may map to other partitions. */
 export function AddPartitionsDialog({
@@ -24,16 +24,16 @@ export function AddPartitionsDialog({
 }) {
   const servers = useBootstrapServers();
   const [text, setText] = useState(String(present + 1));
-  const count = wholeNumber(text, { min: 1, max: most });
+  const count = parseInteger(text, { min: 1, max: partitionsMax });
   const error =
     count === null
-      ? `Enter an integer up to ${most.toLocaleString("en-US")}.`
+      ? `Enter an integer up to ${partitionsMax.toLocaleString("en-US")}.`
       : count <= present
         ? `Enter more than the current ${present}. The partition count can only increase.`
         : null;
-  const act = useAct({
+  const mutation = useDialogMutation({
     refresh: ["topic", topic],
-    act: () => http.setPartitions(topic, count ?? present),
+    request: () => http.setPartitions(topic, count ?? present),
     done: () => `Topic ${topic} now has ${plural(count ?? 0, "partition")}`,
     onDone: onClose,
   });
@@ -46,7 +46,7 @@ export function AddPartitionsDialog({
       testId="add-partitions-dialog"
       formId="add-partitions-form"
       submit={{ children: `Add ${added}`, disabledReason: error, "data-testid": "add-partitions-submit" }}
-      onSubmit={() => !act.isPending && act.mutate()}
+      onSubmit={() => !mutation.isPending && mutation.mutate()}
     >
       <InputField
         label="New partition count"
@@ -58,7 +58,7 @@ export function AddPartitionsDialog({
         onChange={(event) => setText(event.target.value)}
         data-testid="add-partitions-count"
       />
-      <ShellLines
+      <ShellCommands
         curl={curl({ method: "PATCH", path: `/topics/${topic}`, json: { partitions: count ?? present + 1 } })}
         kafka={kafkaAddPartitions(servers, [topic], count ?? present + 1)}
       />

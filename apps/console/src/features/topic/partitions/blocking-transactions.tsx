@@ -3,15 +3,15 @@ import { Link } from "@tanstack/react-router";
 import { formatInteger, plural } from "../../../format/numbers.ts";
 import { useLiveView, useRows, useTransactionsInfo } from "../../../live/selectors.ts";
 import { useClusterId } from "../../../shell/cluster-id.ts";
-import { useLasting } from "../../../ui/use-lasting.ts";
-import { holdersOf } from "../../transactions/holders.ts";
+import { useDelayedFlag } from "../../../ui/use-lasting.ts";
+import { blockersOf } from "../../transactions/holders.ts";
 
 const shownMax = 3;
 /** A busy transactional producer always has a transaction open; only one that stays open is worth a notice. */
-const lastingMs = 1_500;
+const noticeDelayMs = 1_500;
 
 /** Partitions of a topic in which an open transaction hides records. `partition` null: all. */
-export function useHeldPartitions(topic: string, partition: number | null): readonly HeldPartition[] {
+export function useBlockedPartitions(topic: string, partition: number | null): readonly HeldPartition[] {
   useLiveView("transactions");
   return (useTransactionsInfo()?.held ?? []).filter((held) => held.topic === topic && (partition ?? held.p) === held.p);
 }
@@ -29,11 +29,11 @@ export function BlockingTransactions({ held }: { held: readonly HeldPartition[] 
 
 function Blocked({ held, others }: { held: HeldPartition; others: number }) {
   const id = useClusterId();
-  const [holder] = holdersOf(
+  const [blocker] = blockersOf(
     held,
     useRows("transactions").map((row) => transactionColumns.fields(row)),
   );
-  if (!useLasting(true, lastingMs)) return null;
+  if (!useDelayedFlag(true, noticeDelayMs)) return null;
   const { topic, p, lso } = held;
   return (
     <li>
@@ -44,7 +44,7 @@ function Blocked({ held, others }: { held: HeldPartition; others: number }) {
         search={{ held: `${topic}/${p}` }}
         className="link font-medium underline"
       >
-        {holder === undefined ? "an open transaction" : `transaction ${holder.id}`}
+        {blocker === undefined ? "an open transaction" : `transaction ${blocker.id}`}
       </Link>{" "}
       commits or aborts.{others > 0 && ` Also blocked: ${plural(others, "more partition")}.`}
     </li>

@@ -4,7 +4,7 @@ import { Crown } from "lucide-react";
 import { formatBytes, formatCompact, formatInteger, formatRate, known } from "../../../format/numbers.ts";
 import { useOfflineNodes } from "../../../nodes/offline-nodes.ts";
 import { ReplicaChip } from "../../../lanes/replica-chip.tsx";
-import { ReplicaLanes, type LaneReplica } from "../../../lanes/replica-lanes.tsx";
+import { ReplicaBars, type ReplicaPosition } from "../../../lanes/replica-lanes.tsx";
 import { classNames } from "../../../ui/class-names.ts";
 import { ChangedMark } from "../../../ui/table/changed-mark.tsx";
 import type { Column } from "../../../ui/table/data-table.tsx";
@@ -36,13 +36,13 @@ function Replicas({ partition }: { partition: PartitionRow }) {
   );
 }
 
-function Lanes({ partition }: { partition: PartitionRow }) {
+function LogBars({ partition }: { partition: PartitionRow }) {
   const offline = useOfflineNodes();
-  const replicas: LaneReplica[] = replicasOf(partition.row).map((replica) => ({
+  const replicas: ReplicaPosition[] = replicasOf(partition.row).map((replica) => ({
     ...replica,
     offline: offline.has(replica.node),
   }));
-  return <ReplicaLanes replicas={replicas} highWatermark={get(partition, "hw")} />;
+  return <ReplicaBars replicas={replicas} highWatermark={get(partition, "hw")} />;
 }
 
 function Leader({ partition }: { partition: PartitionRow }) {
@@ -135,7 +135,7 @@ export const partitionTableColumns: readonly Column<PartitionRow>[] = [
     grow: 2,
     priority: 3,
     hint: "One bar per replica, scaled per partition. The solid part is on disk. The vertical line is the high watermark.",
-    cell: (partition) => <Lanes partition={partition} />,
+    cell: (partition) => <LogBars partition={partition} />,
   },
   {
     id: "start",

@@ -47,7 +47,7 @@ export function PartitionDrawer({
         <p className="text-sm text-ink-2">{ready ? "This partition does not exist." : "Loading the partition."}</p>
       ) : (
         <div className="flex flex-col gap-5">
-          <PartitionFacts fields={partitionColumns.fields(row)} />
+          <PartitionDetails fields={partitionColumns.fields(row)} />
           <Link
             to="/c/$id/topics/$topic/p/$partition"
             params={{ id, topic, partition: String(partition) }}
@@ -72,8 +72,8 @@ export function PartitionDrawer({
   );
 }
 
-export function PartitionFacts({ fields }: { fields: PartitionFields }) {
-  const facts: readonly (readonly [label: string, value: string])[] = [
+export function PartitionDetails({ fields }: { fields: PartitionFields }) {
+  const details: readonly (readonly [label: string, value: string])[] = [
     ["Leader", fields.leader < 0 ? "none" : `broker ${fields.leader}`],
     ["Leader epoch", formatInteger(fields.epoch)],
     ["Log start", formatInteger(known(fields.log_start))],
@@ -85,7 +85,7 @@ export function PartitionFacts({ fields }: { fields: PartitionFields }) {
   ];
   return (
     <dl className="grid grid-cols-[9rem_1fr] gap-x-3 gap-y-1.5 text-sm">
-      {facts.map(([label, value]) => (
+      {details.map(([label, value]) => (
         <div key={label} className="contents">
           <dt className="text-ink-3">{label}</dt>
           <dd className="live-value num">{value}</dd>

@@ -2,7 +2,7 @@ import { useMemo } from "react";
 import { useLiveView, useRow, useRowKeys } from "../../../live/selectors.ts";
 import { DataTable } from "../../../ui/table/data-table.tsx";
 import { Panel } from "../../../ui/panel.tsx";
-import { wholeNumber } from "../../../url/search.ts";
+import { parseInteger } from "../../../url/search.ts";
 import { useViewState } from "../../../url/use-search.ts";
 import { PartitionDrawer } from "./partition-drawer.tsx";
 import { partitionTableColumns } from "./partition-columns.tsx";
@@ -18,10 +18,10 @@ export function PartitionsTab({ topic }: { topic: string }) {
   const keys = useMemo(() => unsorted.toSorted((a, b) => Number(a) - Number(b)), [unsorted]);
   const [search, change] = useViewState();
   const selected = search["partition"];
-  const partition = wholeNumber(selected, { min: 0, max: 999_999_999 });
+  const partition = parseInteger(selected, { min: 0, max: 999_999_999 });
   const useRowOfView = useMemo(() => rowHook(view), [view]);
   return (
-    <Panel flush {...(keys.length <= smoothMax ? { className: "lanes-smooth" } : {})}>
+    <Panel flush {...(keys.length <= smoothMax ? { className: "animated-bars" } : {})}>
       <DataTable
         label={`Partitions of ${topic}`}
         testId="partition-table"

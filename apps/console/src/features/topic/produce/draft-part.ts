@@ -111,17 +111,17 @@ export function withTyped(part: Part, typed: string): Part {
 }
 
 /** The part's validation error, or null. The server validates it against its schema. */
-export function partFault(part: Part): string | null {
+export function partError(part: Part): string | null {
   const { format, text, schema } = part;
   if (isUntouched(part)) return null;
   if (format === "base64")
     return /^[A-Za-z0-9+/]*={0,2}$/.test(text) && text.length % 4 === 0 ? null : "This is not valid base64.";
   if (format === "schema" && schema === null) return "Select a schema.";
-  return format === "json" || format === "schema" ? jsonFault(text) : null;
+  return format === "json" || format === "schema" ? jsonError(text) : null;
 }
 
 /** Null if the text is valid JSON. */
-export function jsonFault(text: string): string | null {
+export function jsonError(text: string): string | null {
   if (text.trim() === "") return "An empty value is not valid JSON. Enter null for a JSON null.";
   try {
     JSON.parse(text);

@@ -10,6 +10,6 @@ test.each([
   ['{"value":1}\n{"value":', /^Line 2 is not valid JSON: /],
   ['{"value":1}\n\n[1]', /^Line 3 is not a record/],
   ["\n", /^Enter at least one record/],
-])("invalid input reports its line and error: %j", (text, fault) =>
-  expect(readEnvelopes(text)).toEqual({ ok: false, fault: expect.stringMatching(fault) }),
+])("invalid input reports its line and error: %j", (text, message) =>
+  expect(readEnvelopes(text)).toEqual({ ok: false, message: expect.stringMatching(message) }),
 );

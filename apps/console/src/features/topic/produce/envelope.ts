@@ -1,4 +1,4 @@
-import { isUntouched, newPart, type Part, partFault } from "./draft-part.ts";
+import { isUntouched, newPart, type Part, partError } from "./draft-part.ts";
 
 /** The raw input of the produce form. */
 export interface Draft {
@@ -28,14 +28,14 @@ export interface DraftErrors {
 /** Validates edited parts. Parts read from a record are always valid. */
 export function checkDraft({ key, headers, value }: Draft): DraftErrors {
   const deletesNothing = value.format === "null" && key.format === "null" && !(isUntouched(key) && isUntouched(value));
-  const headerFaults = headers.map(({ name, value: part }, at) => {
-    const fault = name === "" && part.original === null ? "Enter a name." : partFault(part);
-    return fault === null ? null : `Header ${at + 1}: ${fault}`;
+  const headerErrors = headers.map(({ name, value: part }, at) => {
+    const error = name === "" && part.original === null ? "Enter a name." : partError(part);
+    return error === null ? null : `Header ${at + 1}: ${error}`;
   });
   return {
-    key: deletesNothing ? "A tombstone requires a key." : partFault(key),
-    headers: headerFaults.find((fault) => fault !== null) ?? null,
-    value: partFault(value),
+    key: deletesNothing ? "A tombstone requires a key." : partError(key),
+    headers: headerErrors.find((error) => error !== null) ?? null,
+    value: partError(value),
   };
 }
 

@@ -17,7 +17,7 @@ import { Panel } from "../../../ui/panel.tsx";
 import { isUntouched, newPart, type Part, type PartFormat, withFormat } from "./draft-part.ts";
 import { blankDraft, checkDraft, envelopeText } from "./envelope.ts";
 import type { Draft } from "./envelope.ts";
-import { keepDraft, keptDraft } from "./stored-drafts.ts";
+import { saveDraft, loadDraft } from "./stored-drafts.ts";
 import { FormatSelect, PartText, PartWarning, SchemaSelect } from "./part-fields.tsx";
 import { type Receipt, Receipts } from "./produce-receipts.tsx";
 import { encodePart, withEncoded } from "./record-draft.ts";
@@ -26,7 +26,7 @@ import { useEncodedPart } from "./use-encoded-part.ts";
 /** Shorter than Kafka's 30 s, because a user is waiting for the result. */
 const ackTimeout = "10s";
 
-const receiptsKept = 50;
+const receiptsMax = 50;
 
 const kinds: readonly { id: string; format: PartFormat; label: string }[] = [
   { id: "text", format: "text", label: "Text" },
@@ -38,9 +38,9 @@ const kinds: readonly { id: string; format: PartFormat; label: string }[] = [
 
 /** Produces one record at a time, and shows the result and the equivalent curl command. */
 export function ProduceTab({ topic, partitions }: { topic: string; partitions: number }) {
-  const [draft, setTyped] = useState<Draft>(() => keptDraft(topic));
+  const [draft, setTyped] = useState<Draft>(() => loadDraft(topic));
   const setDraft = (typed: Draft) => {
-    keepDraft(topic, typed);
+    saveDraft(topic, typed);
     setTyped(typed);
   };
   const [acks, setAcks] = useState("all");
@@ -72,11 +72,11 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
       return { outcome, at: Date.now(), tookMs: performance.now() - started };
     },
     onSuccess: (receipt) =>
-      setReceipts((before) => [{ n: (before[0]?.n ?? 0) + 1, ...receipt }, ...before].slice(0, receiptsKept)),
+      setReceipts((before) => [{ n: (before[0]?.n ?? 0) + 1, ...receipt }, ...before].slice(0, receiptsMax)),
   });
   const denial = useDenial(onTopic("WRITE", topic));
   const reason =
-    useReadOnlyReason() ?? denial ?? errors.key ?? errors.headers ?? errors.value ?? key.fault ?? value.fault;
+    useReadOnlyReason() ?? denial ?? errors.key ?? errors.headers ?? errors.value ?? key.error ?? value.error;
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (reason === null && !send.isPending) send.mutate();
@@ -117,7 +117,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
           <div className="grid gap-4 sm:grid-cols-[1fr_7rem_9rem]">
             <Field
               label="Key"
-              error={errors.key ?? key.fault}
+              error={errors.key ?? key.error}
               help={
                 draft.partition === ""
                   ? "Records with the same key go to the same partition"
@@ -256,7 +256,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
                 A null value. On a compacted topic, a tombstone deletes the earlier records with its key.
               </p>
             ) : (
-              <Field label="Value" error={draft.value.text === "" ? null : (errors.value ?? value.fault)}>
+              <Field label="Value" error={draft.value.text === "" ? null : (errors.value ?? value.error)}>
                 {(aria) => (
                   <PartText
                     {...aria}
@@ -278,7 +278,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
           </div>
           <div className="flex items-center gap-3">
             <Button
-              act
+              mutates
               tone="primary"
               type="submit"
               icon={<Send aria-hidden size={14} />}

@@ -8,7 +8,7 @@ import {
   schemaHeaderName,
   schemaSelector,
 } from "../../../rest/schemas.ts";
-import { jsonFault, newPart, type Part, storedPart } from "./draft-part.ts";
+import { jsonError, newPart, type Part, storedPart } from "./draft-part.ts";
 import { type Draft, needsEncoding } from "./envelope.ts";
 import { type Header, headerBase64, schemaHeaderOf, textAsBase64 } from "../record/stored-headers.ts";
 
@@ -24,7 +24,7 @@ export async function readDraft(topic: string, partition: number, offset: number
     decodeForEdit(topic, "value", [{ base64: value, header: schemaHeaderOf(headers, "value") }]),
   ]);
   const part = storedPart(value, decodedValue);
-  const asJson = part.format === "text" && jsonFault(part.text) === null ? ({ format: "json" } as const) : {};
+  const asJson = part.format === "text" && jsonError(part.text) === null ? ({ format: "json" } as const) : {};
   return {
     key: storedPart(key, decodedKey),
     headers: headers.map((header) => ({ name: header[0], value: storedPart(headerBase64(header)) })),

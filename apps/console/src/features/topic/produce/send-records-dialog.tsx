@@ -3,7 +3,7 @@ import { useEffect, useMemo, useRef, useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
 import { formatInteger, plural } from "../../../format/numbers.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
-import { fewEnvelopes, foundEnvelopes, sendLine, writeLine } from "../../../rest/found-envelopes.ts";
+import { collectEnvelopes, searchEnvelopes, resendCommand, produceCommand } from "../../../rest/found-envelopes.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import type { Search } from "../../../rest/search-records.ts";
 import { type Sent, sendEnvelopes } from "../../../rest/send-envelopes.ts";
@@ -19,9 +19,9 @@ import { usePartitionCount } from "../use-partition-count.ts";
 
 type Run =
   | { readonly state: "ready" | "sending" | "sent" | "stopped" }
-  | { readonly state: "failed"; readonly why: string };
+  | { readonly state: "failed"; readonly message: string };
 
-const none: Sent = { written: 0, refused: 0, reason: null };
+const none: Sent = { written: 0, rejected: 0, reason: null };
 const ready: Run = { state: "ready" };
 
 /** Produces all matching records to a topic, optionally after editing. Used to replay a dead letter queue. */
@@ -48,7 +48,7 @@ export function SendRecordsDialog({
   const [sent, setSent] = useState(none);
   /** The edited records; null to send them unchanged. */
   const [text, setText] = useState<string | null>(null);
-  const [editFault, setEditFault] = useState<string | null>(null);
+  const [editError, setEditError] = useState<string | null>(null);
   const edited = useMemo(() => (text === null ? null : readEnvelopes(text)), [text]);
   const running = useRef<AbortController | null>(null);
   useEffect(() => () => running.current?.abort(), []);
@@ -62,31 +62,32 @@ export function SendRecordsDialog({
   const send = async () => {
     const signal = begin();
     setSent(none);
-    setEditFault(null);
+    setEditError(null);
     setRun({ state: "sending" });
     let envelopes;
     try {
       envelopes =
-        edited?.ok === true ? [await encodeEnvelopes(target, edited.lines, signal)] : foundEnvelopes(search, signal);
+        edited?.ok === true ? [await encodeEnvelopes(target, edited.lines, signal)] : searchEnvelopes(search, signal);
     } catch (error) {
-      if (!signal.aborted) setEditFault(`Nothing was sent. ${explain(error).text}`);
+      if (!signal.aborted) setEditError(`Nothing was sent. ${explain(error).text}`);
       return setRun(ready);
     }
     sendEnvelopes(envelopes, target, setSent, signal).then(
       () => setRun({ state: "sent" }),
-      (error: unknown) => setRun(signal.aborted ? { state: "stopped" } : { state: "failed", why: explain(error).text }),
+      (error: unknown) =>
+        setRun(signal.aborted ? { state: "stopped" } : { state: "failed", message: explain(error).text }),
     );
   };
   const edit = async () => {
     const signal = begin();
-    setEditFault(null);
+    setEditError(null);
     try {
-      const lines = await fewEnvelopes(search, signal);
+      const lines = await collectEnvelopes(search, signal);
       if (lines === null)
-        setEditFault("Too many records to edit here. Download them as NDJSON, edit the file and import it.");
+        setEditError("Too many records to edit here. Download them as NDJSON, edit the file and import it.");
       else setText((await decodeEnvelopes(search.topic, lines, signal)).join("\n"));
     } catch (error) {
-      if (!signal.aborted) setEditFault(explain(error).text);
+      if (!signal.aborted) setEditError(explain(error).text);
     }
   };
   return (
@@ -113,7 +114,7 @@ export function SendRecordsDialog({
               target === ""
                 ? "Select a target topic."
                 : edited?.ok === false
-                  ? edited.fault
+                  ? edited.message
                   : run.state === "sent"
                     ? "The records have been sent."
                     : null
@@ -136,9 +137,9 @@ export function SendRecordsDialog({
       )}
       <div className="flex flex-wrap items-center gap-2">
         <TargetTopic
-          here={search.topic}
+          currentTopic={search.topic}
           value={target}
-          isFixed={isSending || text !== null}
+          disabled={isSending || text !== null}
           onChange={(topic) => {
             setTarget(topic);
             setRun(ready);
@@ -176,7 +177,7 @@ export function SendRecordsDialog({
           help={
             hasSchemas ? "Keys and values next to key_schema or value_schema are encoded with that schema." : undefined
           }
-          error={edited?.ok === false ? edited.fault : null}
+          error={edited?.ok === false ? edited.message : null}
           className="mt-3 flex flex-col gap-1"
         >
           {(aria) => (
@@ -208,25 +209,25 @@ export function SendRecordsDialog({
                 : ", and possibly some that were in flight. Sending again creates duplicates."}
           </p>
         )}
-        {run.state !== "ready" && sent.refused > 0 && (
+        {run.state !== "ready" && sent.rejected > 0 && (
           <p className="text-bad">
-            {formatInteger(sent.refused)} rejected: {sent.reason}
+            {formatInteger(sent.rejected)} rejected: {sent.reason}
           </p>
         )}
-        {run.state === "sent" && text === null && count !== null && sent.written + sent.refused < count && (
+        {run.state === "sent" && text === null && count !== null && sent.written + sent.rejected < count && (
           <p className="text-warn">
-            {plural(count - sent.written - sent.refused, "record")} could no longer be found in {search.topic}.
+            {plural(count - sent.written - sent.rejected, "record")} could no longer be found in {search.topic}.
           </p>
         )}
-        {run.state === "failed" && <p className="text-bad">{run.why}</p>}
-        {editFault !== null && <p className="text-bad">{editFault}</p>}
+        {run.state === "failed" && <p className="text-bad">{run.message}</p>}
+        {editError !== null && <p className="text-bad">{editError}</p>}
       </div>
       {text === null ? (
-        <CommandLine command={sendLine(search, target || "TOPIC")} />
+        <CommandLine command={resendCommand(search, target || "TOPIC")} />
       ) : (
         !hasSchemas && (
           <CommandLine
-            command={writeLine(target || "TOPIC", "records.ndjson")}
+            command={produceCommand(target || "TOPIC", "records.ndjson")}
             label="Equivalent command, with these lines in a file"
           />
         )

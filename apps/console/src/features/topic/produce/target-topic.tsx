@@ -6,18 +6,18 @@ const topicsMax = 1_000;
 
 /** The topic that records are sent to. */
 export function TargetTopic({
-  here,
+  currentTopic,
   value,
   onChange,
-  isFixed = false,
+  disabled = false,
   className,
   testId,
 }: {
   /** The current topic, which is offered even beyond `topicsMax`. */
-  here: string;
+  currentTopic: string;
   value: string;
   onChange: (topic: string) => void;
-  isFixed?: boolean;
+  disabled?: boolean;
   className?: string;
   testId: string;
 }) {
@@ -27,13 +27,13 @@ export function TargetTopic({
     <select
       aria-label="Target topic"
       value={value}
-      disabled={isFixed}
+      disabled={disabled}
       onChange={(event) => onChange(event.target.value)}
       className={classNames("field", className)}
       data-testid={testId}
     >
       {value === "" && <option value="">Select a topic</option>}
-      <Options of={[...new Set([here, ...topics.slice(0, topicsMax)])].sort()} />
+      <Options of={[...new Set([currentTopic, ...topics.slice(0, topicsMax)])].sort()} />
     </select>
   );
 }

@@ -1,7 +1,7 @@
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { explain } from "../../../rest/problem-error.ts";
 import type { RecordPart } from "../../../rest/schemas.ts";
-import { partFault } from "./draft-part.ts";
+import { partError } from "./draft-part.ts";
 import { type Draft, needsEncoding } from "./envelope.ts";
 import { type EncodedPart, encodePart, partOf } from "./record-draft.ts";
 
@@ -10,9 +10,9 @@ export function useEncodedPart(
   topic: string,
   draft: Draft,
   name: RecordPart,
-): { readonly encoded: EncodedPart | null; readonly fault: string | null } {
+): { readonly encoded: EncodedPart | null; readonly error: string | null } {
   const { part, isInHeader } = partOf(draft, name);
-  const isWanted = needsEncoding(part) && partFault(part) === null;
+  const isWanted = needsEncoding(part) && partError(part) === null;
   const { data, error, isPlaceholderData } = useQuery({
     queryKey: ["encoded", topic, name, isInHeader, part.schema, isWanted ? part.text : null],
     queryFn: ({ signal }) => encodePart(topic, draft, name, signal),
@@ -21,8 +21,8 @@ export function useEncodedPart(
     gcTime: 0,
     retry: false,
   });
-  if (!isWanted) return { encoded: needsEncoding(part) ? null : { part, header: null }, fault: null };
-  if (error !== null) return { encoded: null, fault: explain(error).text };
-  if (data === undefined || !("fault" in data)) return { encoded: data ?? null, fault: null };
-  return { encoded: null, fault: isPlaceholderData ? null : data.fault };
+  if (!isWanted) return { encoded: needsEncoding(part) ? null : { part, header: null }, error: null };
+  if (error !== null) return { encoded: null, error: explain(error).text };
+  if (data === undefined || !("fault" in data)) return { encoded: data ?? null, error: null };
+  return { encoded: null, error: isPlaceholderData ? null : data.fault };
 }

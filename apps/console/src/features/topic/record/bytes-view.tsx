@@ -1,9 +1,9 @@
 import { useEffect, useMemo, useState } from "react";
-import { bytesOf, type BytesReading, type BytesText, likelyReading, readBytes } from "../../../format/read-bytes.ts";
+import { bytesOf, type BytesFormat, type BytesText, detectBytesFormat, readBytes } from "../../../format/read-bytes.ts";
 import { Options } from "../../../ui/options.tsx";
 import { ValueText } from "./value-text.tsx";
 
-const readings: readonly (readonly [BytesReading, string])[] = [
+const formats: readonly (readonly [BytesFormat, string])[] = [
   ["hex", "Hex"],
   ["base64", "Base64"],
   ["text", "Text"],
@@ -13,36 +13,36 @@ const readings: readonly (readonly [BytesReading, string])[] = [
 ];
 
 /** Shows a binary value in a selectable format. */
-export default function BytesView({ base64, isCut }: { base64: string; isCut: boolean }) {
-  const [chosen, choose] = useState<BytesReading | null>(null);
+export default function BytesView({ base64, isTruncated }: { base64: string; isTruncated: boolean }) {
+  const [chosen, choose] = useState<BytesFormat | null>(null);
   const [read, setRead] = useState<BytesText | null>(null);
   const bytes = useMemo(() => bytesOf(base64), [base64]);
-  const reading = chosen ?? likelyReading(bytes);
+  const format = chosen ?? detectBytesFormat(bytes);
   useEffect(() => {
     let isCurrent = true;
-    void readBytes(bytes, reading).then((text) => {
+    void readBytes(bytes, format).then((text) => {
       if (isCurrent) setRead(text);
     });
     return () => {
       isCurrent = false;
     };
-  }, [bytes, reading]);
+  }, [bytes, format]);
   return (
     <>
       <select
         aria-label="Display format"
-        value={reading}
-        onChange={(event) => choose(event.target.value as BytesReading)}
+        value={format}
+        onChange={(event) => choose(event.target.value as BytesFormat)}
         className="field mb-2 h-6 w-auto py-0 text-xs"
         data-testid="record-reading"
       >
-        <Options of={readings} />
+        <Options of={formats} />
       </select>
       {read !== null && read.text !== "" && <ValueText>{read.text}</ValueText>}
-      {read?.fault != null && (
+      {read?.error != null && (
         <p className="mt-1 text-xs text-warn" role="status" data-testid="record-reading-fault">
-          {read.fault}
-          {isCut && " Only the start of the value is loaded; select Load full value."}
+          {read.error}
+          {isTruncated && " Only the start of the value is loaded; select Load full value."}
         </p>
       )}
     </>

@@ -8,7 +8,7 @@ import { explain } from "../../../rest/problem-error.ts";
 import { useClusterId } from "../../../shell/cluster-id.ts";
 import { Button } from "../../../ui/button.tsx";
 import { useViewState } from "../../../url/use-search.ts";
-import { keepDraft } from "../produce/stored-drafts.ts";
+import { saveDraft } from "../produce/stored-drafts.ts";
 import { readDraft } from "../produce/record-draft.ts";
 import { TargetTopic } from "../produce/target-topic.tsx";
 import { usePartitionCount } from "../use-partition-count.ts";
@@ -21,14 +21,14 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
   const [target, setTarget] = useState(topic);
   const [edge, setEdge] = useState<"first" | "last" | null>(null);
   const { partition, offset } = record;
-  const [fault, setFault] = useState<string | null>(null);
-  const act = (run: () => Promise<void>) => {
-    setFault(null);
-    run().catch((error: unknown) => setFault(explain(error).text));
+  const [error, setError] = useState<string | null>(null);
+  const runAction = (run: () => Promise<void>) => {
+    setError(null);
+    run().catch((error: unknown) => setError(explain(error).text));
   };
   const step = async (where: "before" | "after") => {
-    const place = { topic, partition, offset, signal: AbortSignal.timeout(10_000) };
-    const next = await (where === "after" ? recordAfter(place) : recordBefore(place));
+    const position = { topic, partition, offset, signal: AbortSignal.timeout(10_000) };
+    const next = await (where === "after" ? recordAfter(position) : recordBefore(position));
     if (next === null) setEdge(where === "after" ? "last" : "first");
     else change({ record: recordKey(next) });
   };
@@ -36,7 +36,7 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
   const keepsPartition = usePartitionCount(topic) === usePartitionCount(target);
   const send = async () => {
     const draft = await readDraft(topic, partition, offset);
-    keepDraft(target, keepsPartition ? draft : { ...draft, partition: "" });
+    saveDraft(target, keepsPartition ? draft : { ...draft, partition: "" });
     await navigate({ to: "/c/$id/topics/$topic", params: { id, topic: target }, search: { tab: "produce" } });
   };
   return (
@@ -45,7 +45,7 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
         size="small"
         icon={<ArrowLeft aria-hidden size={13} />}
         disabledReason={edge === "first" ? "This is the first record in the partition." : null}
-        onClick={() => act(() => step("before"))}
+        onClick={() => runAction(() => step("before"))}
         data-testid="record-before"
       >
         Previous
@@ -54,33 +54,33 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
         size="small"
         icon={<ArrowRight aria-hidden size={13} />}
         disabledReason={edge === "last" ? "This is the latest record in the partition." : null}
-        onClick={() => act(() => step("after"))}
+        onClick={() => runAction(() => step("after"))}
         data-testid="record-after"
       >
         Next
       </Button>
       <span className="ml-auto flex items-center gap-2">
         <TargetTopic
-          here={topic}
+          currentTopic={topic}
           value={target}
           onChange={setTarget}
           className="h-6 max-w-40 py-0 text-xs"
           testId="record-target"
         />
         <Button
-          act
+          mutates
           size="small"
           icon={<PencilLine aria-hidden size={13} />}
-          onClick={() => act(send)}
+          onClick={() => runAction(send)}
           requires={onTopic("WRITE", target)}
           data-testid="record-again"
         >
           Edit and resend
         </Button>
       </span>
-      {fault !== null && (
+      {error !== null && (
         <p role="alert" className="w-full text-xs text-bad">
-          {fault}
+          {error}
         </p>
       )}
     </div>

@@ -23,7 +23,7 @@ import { ValueText } from "./value-text.tsx";
 
 const BytesView = lazy(() => import("./bytes-view.tsx"));
 
-const wholeMax = 262_144; // characters; longer values must be downloaded
+const displayedMax = 262_144; // characters; longer values must be downloaded
 
 /** Details of one record. If the list does not hold it, it is read by its offset. */
 export function RecordDrawer({
@@ -39,15 +39,15 @@ export function RecordDrawer({
 }) {
   // The list holds decoded values, so a record with a schema is read again for its raw bytes.
   const record = listed?.schema === null ? listed : null;
-  const place = /^(\d+):(\d+)$/.exec(wanted ?? "");
-  const partition = Number(place?.[1] ?? -1);
-  const offset = Number(place?.[2] ?? -1);
+  const position = /^(\d+):(\d+)$/.exec(wanted ?? "");
+  const partition = Number(position?.[1] ?? -1);
+  const offset = Number(position?.[2] ?? -1);
   const read = useQuery({
     queryKey: ["record", topic, partition, offset],
-    enabled: place !== null && record === null,
+    enabled: position !== null && record === null,
     queryFn: ({ signal }) => readRecords({ topic, partition, offset, limit: 1, signal }),
   });
-  if (place === null) return null;
+  if (position === null) return null;
   const shown = record ?? read.data?.find((found) => found.offset === offset) ?? null;
   return (
     <Drawer
@@ -78,7 +78,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
   const zone = usePreference("zone");
   const [pretty, setPretty] = useState(true);
   const path = `/topics/${encodeURIComponent(topic)}/partitions/${record.partition}/records/${record.offset}/value`;
-  const whole = useQuery({
+  const fullValue = useQuery({
     queryKey: ["value", topic, record.partition, record.offset],
     enabled: false,
     // A binary value is loaded as base64, like its preview.
@@ -89,20 +89,21 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
       return found?.value ?? "";
     },
   });
-  const readWhole = async () => {
-    const { data, error } = await whole.refetch();
+  const readFullValue = async () => {
+    const { data, error } = await fullValue.refetch();
     if (data === undefined) throw error ?? new Error("the value was not read");
     return data;
   };
-  const text = whole.data ?? record.value;
-  const looksJson = record.encoding === "json" || (whole.data !== undefined && /^\s*[[{]/.test(whole.data));
-  const body = text === null ? null : (looksJson && pretty ? prettyJson(text) : text).slice(0, wholeMax);
-  const isCut =
-    text !== null && (whole.data === undefined ? record.cutFromBytes !== null : whole.data.length > wholeMax);
+  const text = fullValue.data ?? record.value;
+  const looksJson = record.encoding === "json" || (fullValue.data !== undefined && /^\s*[[{]/.test(fullValue.data));
+  const body = text === null ? null : (looksJson && pretty ? prettyJson(text) : text).slice(0, displayedMax);
+  const isTruncated =
+    text !== null &&
+    (fullValue.data === undefined ? record.cutFromBytes !== null : fullValue.data.length > displayedMax);
   const asWritten = (written: string) =>
     record.encoding === "base64" ? (
       <Suspense>
-        <BytesView base64={text ?? ""} isCut={isCut} />
+        <BytesView base64={text ?? ""} isTruncated={isTruncated} />
       </Suspense>
     ) : (
       <ValueText>{looksJson && pretty ? <JsonView text={written} /> : written}</ValueText>
@@ -147,11 +148,11 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
         <div className="mb-1 flex items-center gap-2">
           <h3 className="text-xs font-medium text-ink-3">Value</h3>
           {record.value !== null && <Tag>{record.encoding}</Tag>}
-          {isCut && record.cutFromBytes !== null && (
+          {isTruncated && record.cutFromBytes !== null && (
             <span className="text-xs text-warn">
-              the first {formatBytes(new Blob([whole.data?.slice(0, wholeMax) ?? record.value ?? ""]).size)} of{" "}
+              the first {formatBytes(new Blob([fullValue.data?.slice(0, displayedMax) ?? record.value ?? ""]).size)} of{" "}
               {formatBytes(record.cutFromBytes)}
-              {whole.data !== undefined && "; download the full value"}
+              {fullValue.data !== undefined && "; download the full value"}
             </span>
           )}
           <span className="ml-auto flex items-center gap-1">
@@ -162,7 +163,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
             )}
             {text !== null && (
               <CopyButton
-                text={whole.data === undefined && record.cutFromBytes !== null ? readWhole : text}
+                text={fullValue.data === undefined && record.cutFromBytes !== null ? readFullValue : text}
                 label="Copy value"
               />
             )}
@@ -185,12 +186,12 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
         )}
         {record.value !== null && (
           <div className="mt-2 flex flex-wrap gap-2">
-            {record.cutFromBytes !== null && whole.data === undefined && (
+            {record.cutFromBytes !== null && fullValue.data === undefined && (
               <Button
                 size="small"
                 icon={<FileText aria-hidden size={13} />}
-                disabledReason={whole.isFetching ? "Loading." : null}
-                onClick={() => void whole.refetch()}
+                disabledReason={fullValue.isFetching ? "Loading." : null}
+                onClick={() => void fullValue.refetch()}
                 data-testid="record-whole"
               >
                 Load full value

@@ -6,7 +6,7 @@ import { SchemaName, useDecodedRecord } from "./schema-value.tsx";
 
 /** The key's rows in the record details, decoded if the key has a schema. */
 export function RecordKey({ topic, record }: { topic: string; record: TailRecord }) {
-  const { schema = null, fault = null, text: json = "" } = useDecodedRecord(topic, record, "key").data ?? {};
+  const { schema = null, error = null, text: json = "" } = useDecodedRecord(topic, record, "key").data ?? {};
   const text = schema === null ? record.key : json;
   const isBase64 = schema === null && record.keyBase64;
   return (
@@ -30,7 +30,7 @@ export function RecordKey({ topic, record }: { topic: string; record: TailRecord
           <SchemaName schema={schema} />
         </dd>
       )}
-      {fault !== null && <dd className="col-start-2 text-xs text-warn">Schema decoding failed: {fault}</dd>}
+      {error !== null && <dd className="col-start-2 text-xs text-warn">Schema decoding failed: {error}</dd>}
       {text !== null && !isBase64 && (
         <dd className="col-start-2">
           <SameKey topic={topic} record={record} text={text} />

@@ -11,8 +11,8 @@ import { useViewState } from "../../../url/use-search.ts";
 const WAIT_TIMEOUT_MS = 60_000;
 
 const DIRECTIONS = {
-  back: { label: "Previous", testId: "record-key-previous", none: "This is the first record with this key." },
-  on: { label: "Next", testId: "record-key-next", none: "This is the latest record with this key." },
+  previous: { label: "Previous", testId: "record-key-previous", none: "This is the first record with this key." },
+  next: { label: "Next", testId: "record-key-next", none: "This is the latest record with this key." },
 } as const;
 type Direction = keyof typeof DIRECTIONS;
 
@@ -20,35 +20,35 @@ type Direction = keyof typeof DIRECTIONS;
 export function SameKey({ topic, record, text }: { topic: string; record: TailRecord; text: string }) {
   const [, change] = useViewState();
   const [ends, setEnds] = useState<readonly Direction[]>([]);
-  const [asked, setAsked] = useState<Direction | null>(null);
-  const [fault, setFault] = useState<string | null>(null);
+  const [pending, setPending] = useState<Direction | null>(null);
+  const [error, setError] = useState<string | null>(null);
   const filter = `key = ${quotedWord(text)}`;
   const { partition, offset } = record;
   const go = async (direction: Direction) => {
-    setAsked(direction);
-    setFault(null);
+    setPending(direction);
+    setError(null);
     try {
-      const place = { topic, key: text, partition, offset };
-      const found = await nextOfKey(place, direction, AbortSignal.timeout(WAIT_TIMEOUT_MS));
+      const position = { topic, key: text, partition, offset };
+      const found = await nextOfKey(position, direction, AbortSignal.timeout(WAIT_TIMEOUT_MS));
       if (found === null) setEnds((known) => [...known, direction]);
       else change({ record: recordKey(found) });
     } catch (error) {
-      setFault(explain(error).text);
+      setError(explain(error).text);
     }
-    setAsked(null);
+    setPending(null);
   };
   const tooLong = filter.length > FILTER_CHARS_MAX ? "The key is too long to search for." : null;
   return (
     <div className="flex flex-wrap items-center gap-2" role="group" aria-label="Records with this key">
-      {(["back", "on"] as const).map((direction) => {
+      {(["previous", "next"] as const).map((direction) => {
         const { label, testId, none } = DIRECTIONS[direction];
-        const Icon = direction === "back" ? ChevronUp : ChevronDown;
+        const Icon = direction === "previous" ? ChevronUp : ChevronDown;
         return (
           <Button
             key={direction}
             size="small"
             icon={<Icon aria-hidden size={13} />}
-            disabledReason={tooLong ?? (ends.includes(direction) ? none : asked === null ? null : "Searching.")}
+            disabledReason={tooLong ?? (ends.includes(direction) ? none : pending === null ? null : "Searching.")}
             aria-label={`${label} record with this key`}
             onClick={() => void go(direction)}
             data-testid={testId}
@@ -67,9 +67,9 @@ export function SameKey({ topic, record, text }: { topic: string; record: TailRe
       >
         All with this key
       </Button>
-      {fault !== null && (
+      {error !== null && (
         <p role="alert" className="w-full text-xs text-bad">
-          {fault}
+          {error}
         </p>
       )}
     </div>

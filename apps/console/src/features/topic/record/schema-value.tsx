@@ -34,14 +34,14 @@ export function useDecodedRecord(topic: string, record: TailRecord, part: Record
 export function SchemaValue({ topic, record, children }: { topic: string; record: TailRecord; children: ReactNode }) {
   const read = useDecodedRecord(topic, record, "value");
   if (read.isPending) return <p className="text-sm text-ink-2">Loading the schema.</p>;
-  const fault = read.isError ? explain(read.error).text : read.data.fault;
+  const error = read.isError ? explain(read.error).text : read.data.error;
   const { schema = null, text = "" } = read.data ?? {};
   if (schema === null)
     return (
       <>
-        {fault !== null && (
+        {error !== null && (
           <p className="mb-2 text-xs text-warn" role="status" data-testid="record-schema-fault">
-            Schema decoding failed: {fault}
+            Schema decoding failed: {error}
           </p>
         )}
         {children}

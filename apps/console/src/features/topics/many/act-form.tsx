@@ -1,17 +1,17 @@
 import type { TopicFields } from "@vitrine/api";
-import { leadingSettings, settingFault, settingValue } from "../../../format/setting-labels.ts";
+import { commonSettings, settingError, settingValue } from "../../../format/setting-labels.ts";
 import { Field, InputField } from "../../../ui/field.tsx";
 import { FilterSwitch } from "../../../ui/filter-bar.tsx";
 import { Options } from "../../../ui/options.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
-import { wholeNumber } from "../../../url/search.ts";
-import type { TopicAct, TopicActKind } from "./topic-act.ts";
+import { parseInteger } from "../../../url/search.ts";
+import type { TopicAction, TopicActionKind } from "./topic-act.ts";
 
 const partitionsMax = 10_000;
 
 /** The raw form input. */
-export interface ActDraft {
-  readonly kind: TopicActKind;
+export interface ActionDraft {
+  readonly kind: TopicActionKind;
   readonly setting: string;
   readonly value: string;
   /** Resets the setting to its default. */
@@ -19,39 +19,39 @@ export interface ActDraft {
   readonly partitions: string;
 }
 
-export function blankDraft(kind: TopicActKind, topics: readonly TopicFields[]): ActDraft {
-  const most = Math.max(...topics.map(({ partitions }) => partitions));
-  return { kind, setting: "retention.ms", value: "", isReset: false, partitions: String(most + 1) };
+export function blankDraft(kind: TopicActionKind, topics: readonly TopicFields[]): ActionDraft {
+  const max = Math.max(...topics.map(({ partitions }) => partitions));
+  return { kind, setting: "retention.ms", value: "", isReset: false, partitions: String(max + 1) };
 }
 
 /** The action that the form describes; null if the form is invalid. */
-export function draftOf(draft: ActDraft): TopicAct | null {
+export function actionOf(draft: ActionDraft): TopicAction | null {
   if (draft.kind === "delete" || draft.kind === "empty") return { kind: draft.kind };
-  if (draftFault(draft) !== null) return null;
+  if (draftError(draft) !== null) return null;
   if (draft.kind === "partitions") return { kind: "partitions", count: Number(draft.partitions) };
   const name = draft.setting.trim();
   return { kind: "config", name, value: draft.isReset ? null : settingValue(name, draft.value) };
 }
 
 /** The form's validation error, or null. */
-export function draftFault(draft: ActDraft): string | null {
+export function draftError(draft: ActionDraft): string | null {
   if (draft.kind === "partitions")
-    return wholeNumber(draft.partitions, { min: 1, max: partitionsMax }) === null
+    return parseInteger(draft.partitions, { min: 1, max: partitionsMax }) === null
       ? "Enter a partition count from 1 to 10,000."
       : null;
   if (draft.kind !== "config") return null;
   if (draft.setting.trim() === "") return "Enter a setting name.";
   if (draft.isReset) return null;
-  return draft.value === "" ? "Enter a value." : settingFault(draft.setting, draft.value);
+  return draft.value === "" ? "Enter a value." : settingError(draft.setting, draft.value);
 }
 
 /** The action's input fields, if it has any. */
-export function ActForm({ draft, onChange }: { draft: ActDraft; onChange: (draft: ActDraft) => void }) {
+export function ActionForm({ draft, onChange }: { draft: ActionDraft; onChange: (draft: ActionDraft) => void }) {
   if (draft.kind === "partitions")
     return (
       <InputField
         label="New partition count of each topic"
-        error={draftFault(draft)}
+        error={draftError(draft)}
         autoFocus
         inputMode="numeric"
         className="field w-32"
@@ -76,7 +76,7 @@ export function ActForm({ draft, onChange }: { draft: ActDraft; onChange: (draft
               data-testid="many-topics-setting"
             />
             <datalist id="topic-settings">
-              <Options of={leadingSettings.map(({ name, label }) => [name, label])} />
+              <Options of={commonSettings.map(({ name, label }) => [name, label])} />
             </datalist>
           </>
         )}

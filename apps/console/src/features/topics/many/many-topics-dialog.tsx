@@ -9,24 +9,24 @@ import { explain } from "../../../rest/problem-error.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CancelOrConfirm, Dialog } from "../../../ui/dialog.tsx";
 import { InputField } from "../../../ui/field.tsx";
-import { ShellLines } from "../../../ui/shell-lines.tsx";
-import { ActForm, blankDraft, draftFault, draftOf } from "./act-form.tsx";
+import { ShellCommands } from "../../../ui/shell-lines.tsx";
+import { ActionForm, blankDraft, draftError, actionOf } from "./act-form.tsx";
 import { runAll } from "./run-all.ts";
 import type { Outcome } from "./run-all.ts";
-import { actOn, actTitles, curlForAll, kafkaForAll, whyNot } from "./topic-act.ts";
-import type { TopicActKind } from "./topic-act.ts";
+import { applyAction, actionTitles, curlForAll, kafkaForAll, inapplicableReason } from "./topic-act.ts";
+import type { TopicActionKind } from "./topic-act.ts";
 import { TopicList } from "./topic-list.tsx";
 import { useConfigLoss } from "./use-config-loss.ts";
 
-const atOnce = 4; // the controller serializes the requests anyway
+const concurrency = 4; // the controller serializes the requests anyway
 
 /** Confirms a bulk action on topics, runs it and shows each topic's result. */
-export function ManyTopicsDialog({
+export function BulkActionDialog({
   kind,
   topics: opened,
   onClose,
 }: {
-  kind: TopicActKind;
+  kind: TopicActionKind;
   /** A snapshot from when the dialog opened, so that deleted topics stay listed. */
   topics: readonly TopicFields[];
   /** `done` lists the topics for which the action succeeded. */
@@ -37,23 +37,23 @@ export function ManyTopicsDialog({
   const [draft, setDraft] = useState(() => blankDraft(kind, opened));
   const [typed, setTyped] = useState("");
   const [outcomes, setOutcomes] = useState<ReadonlyMap<string, Outcome>>(new Map());
-  const [phase, setPhase] = useState<"asking" | "running" | "over">("asking");
-  const [begun, setBegun] = useState<readonly TopicFields[] | null>(null);
+  const [phase, setPhase] = useState<"confirming" | "running" | "over">("confirming");
+  const [startedTopics, setStartedTopics] = useState<readonly TopicFields[] | null>(null);
   const rows = useRows("topics");
   // Record counts stay live until the action starts.
-  const topics = begun ?? asTheyAre(opened, rows);
+  const topics = startedTopics ?? withLiveValues(opened, rows);
   const stop = useRef<AbortController | null>(null);
   useEffect(() => () => stop.current?.abort(), []);
-  const act = draftOf(draft);
-  const fault = draftFault(draft);
-  const able = act === null ? topics : topics.filter((topic) => whyNot(act, topic) === null);
-  const loss = useConfigLoss(fault === null && act?.kind === "config" ? act : null, topics);
-  const lost = kind === "delete" || kind === "empty" ? sumOf(able) : loss;
+  const action = actionOf(draft);
+  const error = draftError(draft);
+  const eligible = action === null ? topics : topics.filter((topic) => inapplicableReason(action, topic) === null);
+  const loss = useConfigLoss(error === null && action?.kind === "config" ? action : null, topics);
+  const lost = kind === "delete" || kind === "empty" ? sumOf(eligible) : loss;
   const losesData = kind === "delete" || kind === "empty" || lost.records > 0;
-  const phrase = `${kind === "config" ? "change" : kind} ${plural(able.length, "topic")}`;
+  const phrase = `${kind === "config" ? "change" : kind} ${plural(eligible.length, "topic")}`;
   const reason =
-    fault ??
-    (able.length === 0
+    error ??
+    (eligible.length === 0
       ? "This action applies to none of the selected topics."
       : loss.isPending
         ? "Still counting the records that this change would delete."
@@ -64,16 +64,16 @@ export function ManyTopicsDialog({
             : null);
   const submit = (event: FormEvent) => {
     event.preventDefault();
-    if (reason !== null || act === null || phase !== "asking") return;
+    if (reason !== null || action === null || phase !== "confirming") return;
     const stopping = new AbortController();
     stop.current = stopping;
     setPhase("running");
-    setBegun(topics);
-    void runAll(able, {
-      act: (topic) => actOn(act, topic),
+    setStartedTopics(topics);
+    void runAll(eligible, {
+      execute: (topic) => applyAction(action, topic),
       explain: (error) => explain(error).text,
       onOutcome: ({ name }, outcome) => setOutcomes((before) => new Map(before).set(name, outcome)),
-      atOnce,
+      concurrency,
       signal: stopping.signal,
     }).then(() => {
       setPhase("over");
@@ -84,16 +84,16 @@ export function ManyTopicsDialog({
   const failed = [...outcomes.values()].filter(({ state }) => state === "failed").length;
   // Closing during a run stops it, but keeps the results visible.
   const close = () => (phase === "running" ? stop.current?.abort() : onClose(ended.map(([name]) => name)));
-  const button = buttonText(kind, able.length, lost.records);
+  const button = buttonText(kind, eligible.length, lost.records);
   return (
     <Dialog
       onClose={close}
       width="wide"
-      title={`${actTitles[kind]} ${plural(topics.length, "topic")}`}
+      title={`${actionTitles[kind]} ${plural(topics.length, "topic")}`}
       description={descriptions[kind]}
       testId="many-topics-dialog"
       footer={
-        phase === "asking" ? (
+        phase === "confirming" ? (
           <CancelOrConfirm
             onCancel={close}
             tone={losesData ? "danger" : "primary"}
@@ -107,8 +107,8 @@ export function ManyTopicsDialog({
         ) : (
           <>
             <p className="mr-auto text-sm" role="status" data-testid="many-topics-progress" data-phase={phase}>
-              {ended.length} of {plural(able.length, "topic")} done{failed > 0 ? `, ${failed} failed` : ""}
-              {phase === "over" && outcomes.size < able.length ? ", the rest were not started" : ""}
+              {ended.length} of {plural(eligible.length, "topic")} done{failed > 0 ? `, ${failed} failed` : ""}
+              {phase === "over" && outcomes.size < eligible.length ? ", the rest were not started" : ""}
             </p>
             {phase === "running" ? (
               <Button onClick={close} data-testid="many-topics-stop">
@@ -124,16 +124,16 @@ export function ManyTopicsDialog({
       }
     >
       <form id="many-topics-form" onSubmit={submit} className="flex flex-col gap-4">
-        {phase === "asking" && <ActForm draft={draft} onChange={setDraft} />}
-        <TopicList topics={topics} act={act} outcomes={outcomes} losses={loss.byTopic} />
-        {phase === "asking" && losesData && (
+        {phase === "confirming" && <ActionForm draft={draft} onChange={setDraft} />}
+        <TopicList topics={topics} action={action} outcomes={outcomes} losses={loss.byTopic} />
+        {phase === "confirming" && losesData && (
           <p className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="many-topics-loss">
             {plural(lost.records, "record")}
             {lost.bytes === null ? "" : ` (${formatBytes(lost.bytes)})`} will be deleted from all brokers. This cannot
             be undone.
           </p>
         )}
-        {phase === "asking" && losesData && (
+        {phase === "confirming" && losesData && (
           <InputField
             label={`Type ${phrase} to confirm`}
             autoFocus={kind !== "config"}
@@ -144,22 +144,26 @@ export function ManyTopicsDialog({
             data-testid="many-topics-typed"
           />
         )}
-        {act && able.length > 0 && (
-          <ShellLines curl={curlForAll(act, able)} kafka={kafkaForAll(act, able, servers)} testId="many-topics-curl" />
+        {action && eligible.length > 0 && (
+          <ShellCommands
+            curl={curlForAll(action, eligible)}
+            kafka={kafkaForAll(action, eligible, servers)}
+            testId="many-topics-curl"
+          />
         )}
       </form>
     </Dialog>
   );
 }
 
-const descriptions: Readonly<Record<TopicActKind, string>> = {
+const descriptions: Readonly<Record<TopicActionKind, string>> = {
   delete: "Deletes the topics with all their records and configs.",
   empty: "Deletes all records. The topics remain, and their offsets are not reset.",
   config: "Sets the same value on all selected topics. Other settings are not changed.",
   partitions: "New records may go to a different partition than existing records with the same key.",
 };
 
-function buttonText(kind: TopicActKind, topics: number, records: number): string {
+function buttonText(kind: TopicActionKind, topics: number, records: number): string {
   const count = plural(topics, "topic");
   if (kind === "delete") return `Delete ${count}`;
   if (kind === "empty") return `Empty ${count}`;
@@ -168,7 +172,7 @@ function buttonText(kind: TopicActKind, topics: number, records: number): string
 }
 
 /** A deleted topic keeps the values from the snapshot. */
-function asTheyAre(topics: readonly TopicFields[], rows: readonly Row[]): readonly TopicFields[] {
+function withLiveValues(topics: readonly TopicFields[], rows: readonly Row[]): readonly TopicFields[] {
   const now = new Map(rows.map((row) => [topicColumns.get(row, "name"), row]));
   return topics.map((topic) => {
     const row = now.get(topic.name);

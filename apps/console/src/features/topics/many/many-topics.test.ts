@@ -2,10 +2,10 @@ import { topicColumns } from "@vitrine/api";
 import type { TopicFields } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { pickAll, pickRow } from "../../../ui/table/picking.ts";
-import { blankDraft, draftFault, draftOf } from "./act-form.tsx";
+import { blankDraft, draftError, actionOf } from "./act-form.tsx";
 import { runAll } from "./run-all.ts";
 import type { Outcome } from "./run-all.ts";
-import { curlForAll, kafkaForAll, whyNot } from "./topic-act.ts";
+import { curlForAll, kafkaForAll, inapplicableReason } from "./topic-act.ts";
 
 function topic(name: string, change: Partial<TopicFields> = {}): TopicFields {
   const zeros = Object.fromEntries(topicColumns.cols.map((column) => [column, 0])) as unknown as TopicFields;
@@ -30,11 +30,11 @@ test("rows are selected singly, by range or all at once, skipping unselectable r
 test("a bulk run limits concurrency, continues after a failure and starts nothing after a stop", async () => {
   const outcomes = new Map<number, Outcome>();
   const stop = new AbortController();
-  let [running, most] = [0, 0];
+  let [running, max] = [0, 0];
   const run = (items: readonly number[], stopAt: number) =>
     runAll(items, {
-      act: async (item) => {
-        most = Math.max(most, ++running);
+      execute: async (item) => {
+        max = Math.max(max, ++running);
         await Promise.resolve();
         running--;
         if (item === stopAt) stop.abort();
@@ -43,12 +43,12 @@ test("a bulk run limits concurrency, continues after a failure and starts nothin
       },
       explain: (error) => (error as Error).message,
       onOutcome: (item, outcome) => outcomes.set(item, outcome),
-      atOnce: 3,
+      concurrency: 3,
       signal: stop.signal,
     });
   await run([1, 2, 3, 4, 5], -1);
   expect([...outcomes.values()].map(({ text }) => text)).toEqual(["did 1", "no", "did 3", "did 4", "did 5"]);
-  expect(most).toBe(3);
+  expect(max).toBe(3);
   outcomes.clear();
   await run([10, 11, 12, 13, 14, 15, 16], 10);
   expect([...outcomes.keys()]).toEqual([10, 11, 12]);
@@ -56,18 +56,18 @@ test("a bulk run limits concurrency, continues after a failure and starts nothin
 
 test("an action reports the topics that it does not apply to", () => {
   const compacted = topic("c", { cleanup: "compact", partitions: 8 });
-  expect(whyNot({ kind: "empty" }, compacted)).toContain("cleanup.policy is compact");
-  expect(whyNot({ kind: "partitions", count: 4 }, compacted)).toContain("8");
-  expect(whyNot({ kind: "partitions", count: 9 }, compacted)).toBeNull();
-  expect(whyNot({ kind: "delete" }, compacted)).toBeNull();
+  expect(inapplicableReason({ kind: "empty" }, compacted)).toContain("cleanup.policy is compact");
+  expect(inapplicableReason({ kind: "partitions", count: 4 }, compacted)).toContain("8");
+  expect(inapplicableReason({ kind: "partitions", count: 9 }, compacted)).toBeNull();
+  expect(inapplicableReason({ kind: "delete" }, compacted)).toBeNull();
 });
 
 test("a setting is converted to Kafka's unit, and an invalid duration is rejected", () => {
   const draft = { ...blankDraft("config", [topic("a")]), value: "12h" };
-  expect(draftOf(draft)).toEqual({ kind: "config", name: "retention.ms", value: "43200000" });
-  expect(draftOf({ ...draft, isReset: true })).toEqual({ kind: "config", name: "retention.ms", value: null });
-  expect(draftFault({ ...draft, value: "soon" })).toContain("duration");
-  expect(draftOf(blankDraft("partitions", [topic("a"), topic("b", { partitions: 5 })]))).toEqual({
+  expect(actionOf(draft)).toEqual({ kind: "config", name: "retention.ms", value: "43200000" });
+  expect(actionOf({ ...draft, isReset: true })).toEqual({ kind: "config", name: "retention.ms", value: null });
+  expect(draftError({ ...draft, value: "soon" })).toContain("duration");
+  expect(actionOf(blankDraft("partitions", [topic("a"), topic("b", { partitions: 5 })]))).toEqual({
     kind: "partitions",
     count: 6,
   });

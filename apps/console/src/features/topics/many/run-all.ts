@@ -6,10 +6,10 @@ export interface Outcome {
 
 interface Run<Item> {
   /** Processes one item and returns its result message. Rejects on failure. */
-  readonly act: (item: Item) => Promise<string>;
+  readonly execute: (item: Item) => Promise<string>;
   readonly explain: (error: unknown) => string;
   readonly onOutcome: (item: Item, outcome: Outcome) => void;
-  readonly atOnce: number;
+  readonly concurrency: number;
   /** Stops starting new items. Those in progress finish. */
   readonly signal: AbortSignal;
 }
@@ -22,11 +22,11 @@ export async function runAll<Item>(items: readonly Item[], run: Run<Item>): Prom
       if (run.signal.aborted) return;
       run.onOutcome(item, { state: "running", text: "" });
       try {
-        run.onOutcome(item, { state: "done", text: await run.act(item) });
+        run.onOutcome(item, { state: "done", text: await run.execute(item) });
       } catch (error) {
         run.onOutcome(item, { state: "failed", text: run.explain(error) });
       }
     }
   };
-  await Promise.all(Array.from({ length: Math.min(run.atOnce, items.length) }, worker));
+  await Promise.all(Array.from({ length: Math.min(run.concurrency, items.length) }, worker));
 }

@@ -5,14 +5,14 @@ import { http } from "../../../rest/http.ts";
 import { kafkaAddPartitions, kafkaConfigs, kafkaDeleteRecords, kafkaDeleteTopics } from "../../../rest/kafka-tools.ts";
 
 /** A bulk action on the selected topics. */
-export type TopicAct =
+export type TopicAction =
   | { readonly kind: "delete" | "empty" }
   | { readonly kind: "config"; readonly name: string; readonly value: string | null }
   | { readonly kind: "partitions"; readonly count: number };
 
-export type TopicActKind = TopicAct["kind"];
+export type TopicActionKind = TopicAction["kind"];
 
-export const actTitles: Readonly<Record<TopicActKind, string>> = {
+export const actionTitles: Readonly<Record<TopicActionKind, string>> = {
   delete: "Delete",
   empty: "Empty",
   config: "Configure",
@@ -20,18 +20,18 @@ export const actTitles: Readonly<Record<TopicActKind, string>> = {
 };
 
 /** Why the action does not apply to this topic; null if no reason is known. */
-export function whyNot(act: TopicAct, topic: TopicFields): string | null {
-  if (act.kind === "partitions" && topic.partitions > act.count)
+export function inapplicableReason(action: TopicAction, topic: TopicFields): string | null {
+  if (action.kind === "partitions" && topic.partitions > action.count)
     return `already has ${topic.partitions}; the partition count can only increase`;
-  if (act.kind === "partitions" && topic.partitions === act.count) return `already has ${topic.partitions}`;
-  if (act.kind === "empty" && topic.cleanup === "compact")
+  if (action.kind === "partitions" && topic.partitions === action.count) return `already has ${topic.partitions}`;
+  if (action.kind === "empty" && topic.cleanup === "compact")
     return "cleanup.policy is compact: records can only be deleted by key";
   return null;
 }
 
 /** Applies the action to one topic and returns its result message. */
-export async function actOn(act: TopicAct, topic: TopicFields): Promise<string> {
-  switch (act.kind) {
+export async function applyAction(action: TopicAction, topic: TopicFields): Promise<string> {
+  switch (action.kind) {
     case "delete":
       await http.deleteTopic(topic.name);
       return "deleted";
@@ -39,35 +39,35 @@ export async function actOn(act: TopicAct, topic: TopicFields): Promise<string> 
       await http.emptyTopic(topic.name);
       return "emptied";
     case "config":
-      await http.setTopicConfig(topic.name, { [act.name]: act.value });
-      return act.value === null ? `${act.name} reset to its default` : `${act.name} set to ${act.value}`;
+      await http.setTopicConfig(topic.name, { [action.name]: action.value });
+      return action.value === null ? `${action.name} reset to its default` : `${action.name} set to ${action.value}`;
     case "partitions": {
-      const { partitions } = await http.setPartitions(topic.name, act.count);
+      const { partitions } = await http.setPartitions(topic.name, action.count);
       return `has ${plural(partitions.length, "partition")}`;
     }
   }
 }
 
 /** One curl command for all topics, using curl's `{a,b}` URL globbing. */
-export function curlForAll(act: TopicAct, topics: readonly TopicFields[]): string {
+export function curlForAll(action: TopicAction, topics: readonly TopicFields[]): string {
   const names = topics.map(({ name }) => name);
   const path = `/topics/${names.length === 1 ? names[0] : `{${names.join(",")}}`}`;
-  switch (act.kind) {
+  switch (action.kind) {
     case "delete":
       return curl({ method: "DELETE", path });
     case "empty":
       return curl({ method: "DELETE", path: `${path}/records` });
     case "config":
-      return curl({ method: "PATCH", path: `${path}/config`, json: { [act.name]: act.value } });
+      return curl({ method: "PATCH", path: `${path}/config`, json: { [action.name]: action.value } });
     case "partitions":
-      return curl({ method: "PATCH", path, json: { partitions: act.count } });
+      return curl({ method: "PATCH", path, json: { partitions: action.count } });
   }
 }
 
 /** The Kafka CLI command for all topics. `kafka-configs.sh` takes one topic at a time, so it runs in a loop. */
-export function kafkaForAll(act: TopicAct, topics: readonly TopicFields[], servers: string): string {
+export function kafkaForAll(action: TopicAction, topics: readonly TopicFields[], servers: string): string {
   const names = topics.map(({ name }) => name);
-  switch (act.kind) {
+  switch (action.kind) {
     case "delete":
       return kafkaDeleteTopics(servers, names);
     case "empty":
@@ -78,11 +78,11 @@ export function kafkaForAll(act: TopicAct, topics: readonly TopicFields[], serve
         ),
       );
     case "config": {
-      const change = { [act.name]: act.value };
+      const change = { [action.name]: action.value };
       const line = kafkaConfigs(servers, { type: "topics", name: names.length === 1 ? names[0]! : "TOPIC" }, change);
       return names.length === 1 ? line : `for t in ${names.join(" ")}; do ${line.replace("TOPIC", '"$t"')}; done`;
     }
     case "partitions":
-      return kafkaAddPartitions(servers, names, act.count);
+      return kafkaAddPartitions(servers, names, action.count);
   }
 }

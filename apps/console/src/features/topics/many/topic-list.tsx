@@ -3,19 +3,19 @@ import { formatBytes, formatInteger, formatRate, plural } from "../../../format/
 import { Status } from "../../../ui/status.tsx";
 import type { Tone } from "../../../ui/status.tsx";
 import type { Outcome } from "./run-all.ts";
-import { whyNot } from "./topic-act.ts";
-import type { TopicAct } from "./topic-act.ts";
+import { inapplicableReason } from "./topic-act.ts";
+import type { TopicAction } from "./topic-act.ts";
 import type { ConfigLoss } from "./use-config-loss.ts";
 
 /** The topics of a bulk action, with their size and usage, and later their results. */
 export function TopicList({
   topics,
-  act,
+  action,
   outcomes,
   losses,
 }: {
   topics: readonly TopicFields[];
-  act: TopicAct | null;
+  action: TopicAction | null;
   outcomes: ReadonlyMap<string, Outcome>;
   losses: ReadonlyMap<string, ConfigLoss>;
 }) {
@@ -42,7 +42,7 @@ export function TopicList({
               <td className="px-3 py-1 text-right num">{formatInteger(topic.records)}</td>
               <td className="px-3 py-1 text-right num max-sm:hidden">{formatBytes(topic.size)}</td>
               <td className="px-3 py-1">
-                <Note topic={topic} act={act} outcome={outcomes.get(topic.name)} loss={losses.get(topic.name)} />
+                <Note topic={topic} action={action} outcome={outcomes.get(topic.name)} loss={losses.get(topic.name)} />
               </td>
             </tr>
           ))}
@@ -61,12 +61,12 @@ const tones: Readonly<Record<Outcome["state"], Tone>> = {
 
 function Note({
   topic,
-  act,
+  action,
   outcome,
   loss,
 }: {
   topic: TopicFields;
-  act: TopicAct | null;
+  action: TopicAction | null;
   outcome: Outcome | undefined;
   loss: ConfigLoss | undefined;
 }) {
@@ -78,9 +78,9 @@ function Note({
         </Status>
       </span>
     );
-  const against = act && whyNot(act, topic);
-  if (against) return <Status tone="warn">{against}</Status>;
-  if (loss && "refused" in loss) return <Status tone="bad">{loss.refused}</Status>;
+  const reason = action && inapplicableReason(action, topic);
+  if (reason) return <Status tone="warn">{reason}</Status>;
+  if (loss && "message" in loss) return <Status tone="bad">{loss.message}</Status>;
   if (loss && loss.records > 0) return <Status tone="warn">{`loses ${plural(loss.records, "record")}`}</Status>;
   const uses = [
     ...(topic.in_msgs > 0 ? [`receiving ${formatRate(topic.in_msgs)} records/s`] : []),

@@ -4,13 +4,13 @@ import { useDeferredValue } from "react";
 import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { runAll } from "./run-all.ts";
-import type { TopicAct } from "./topic-act.ts";
+import type { TopicAction } from "./topic-act.ts";
 
-const atOnce = 4;
+const concurrency = 4;
 const unknownLoss = "cannot count the records to delete: a leader is not responding";
 
 /** The data that a config change would delete from a topic, or the error of its dry run. */
-export type ConfigLoss = { readonly records: number; readonly bytes: number | null } | { readonly refused: string };
+export type ConfigLoss = { readonly records: number; readonly bytes: number | null } | { readonly message: string };
 
 interface ConfigLosses {
   readonly isPending: boolean;
@@ -21,25 +21,25 @@ interface ConfigLosses {
   readonly byTopic: ReadonlyMap<string, ConfigLoss>;
 }
 
-const nothing: ConfigLosses = { isPending: false, isIncomplete: false, records: 0, bytes: 0, byTopic: new Map() };
+const empty: ConfigLosses = { isPending: false, isIncomplete: false, records: 0, bytes: 0, byTopic: new Map() };
 
-/** Previews the records that a config change would delete from each topic. `act` is null until the form is valid. */
+/** Previews the records that a config change would delete from each topic. `action` is null until the form is valid. */
 export function useConfigLoss(
-  act: (TopicAct & { readonly kind: "config" }) | null,
+  action: (TopicAction & { readonly kind: "config" }) | null,
   topics: readonly TopicFields[],
 ): ConfigLosses {
-  const key = act === null ? "" : JSON.stringify([act.name, act.value]);
-  const asked = useDeferredValue(key);
+  const key = action === null ? "" : JSON.stringify([action.name, action.value]);
+  const deferred = useDeferredValue(key);
   const names = topics.map(({ name }) => name);
   const losses = useQuery({
-    queryKey: ["config-loss", asked, names],
-    queryFn: ({ signal }) => lossesOf(names, JSON.parse(asked) as [string, string | null], signal),
-    enabled: asked !== "",
+    queryKey: ["config-loss", deferred, names],
+    queryFn: ({ signal }) => lossesOf(names, JSON.parse(deferred) as [string, string | null], signal),
+    enabled: deferred !== "",
     staleTime: 5_000,
     retry: false,
   });
-  if (key === "") return nothing;
-  if (losses.data === undefined || asked !== key) return { ...nothing, isPending: true };
+  if (key === "") return empty;
+  if (losses.data === undefined || deferred !== key) return { ...empty, isPending: true };
   const known = [...losses.data.values()].filter((loss) => "records" in loss);
   return {
     isPending: false,
@@ -57,7 +57,7 @@ async function lossesOf(
 ): Promise<ReadonlyMap<string, ConfigLoss>> {
   const byTopic = new Map<string, ConfigLoss>();
   await runAll(topics, {
-    act: async (topic) => {
+    execute: async (topic) => {
       const { would_delete: loss } = await http.previewTopicConfig(topic, { [setting]: value });
       if (loss !== null && loss.unavailable.length > 0) throw new Error(unknownLoss);
       byTopic.set(topic, { records: loss?.records ?? 0, bytes: loss === null ? 0 : loss.bytes });
@@ -65,9 +65,9 @@ async function lossesOf(
     },
     explain: (error) => (error instanceof Error && error.message === unknownLoss ? unknownLoss : explain(error).text),
     onOutcome: (topic, { state, text }) => {
-      if (state === "failed") byTopic.set(topic, { refused: text });
+      if (state === "failed") byTopic.set(topic, { message: text });
     },
-    atOnce,
+    concurrency,
     signal,
   });
   return byTopic;
