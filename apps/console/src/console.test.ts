@@ -1,13 +1,13 @@
 import type { LiveEvent, ViewEvent } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
 import { actionsShown, actionDisabledReason } from "./features/brokers/process-actions.ts";
-import { mergeMarkers } from "./features/events/cluster-marks.ts";
-import { matchesFilter } from "./features/events/event-facts.ts";
-import { collapseEvents } from "./features/events/folded-events.ts";
+import { mergeMarkers } from "./features/events/timeline-markers.ts";
+import { matchesFilter } from "./features/events/event-attributes.ts";
+import { collapseEvents } from "./features/events/collapsed-events.ts";
 import { samplesOf } from "./features/overview/metrics.ts";
 import { blankTopic, checkNewTopic, newTopicBody } from "./features/topics/new-topic.ts";
-import { offsetWindow, offsetFraction } from "./lanes/lane-window.ts";
-import { replicaState } from "./lanes/replica-state.ts";
+import { offsetWindow, offsetFraction } from "./replicas/offset-window.ts";
+import { replicaState } from "./replicas/replica-state.ts";
 import { defaultPreferences, parsePreferences } from "./prefs/preferences.ts";
 import { curl } from "./rest/curl.ts";
 import { summariseEvents } from "./shell/announcement.ts";

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { jsonLines, jsonParts } from "./json-lines.ts";
 import { formatByteRate, formatBytes, formatCompact, formatInteger, formatRate, plural, shownOf } from "./numbers.ts";
 import { prettyJson } from "./pretty-json.ts";
-import { describeTime, parseTime } from "./moment.ts";
+import { describeTime, parseTime } from "./parse-time.ts";
 import { durationError, parseDuration, parseSize } from "./quantities.ts";
 import { readableSetting } from "./settings.ts";
 import { formatAge, formatDateTime, formatDuration, formatRetention, formatTime } from "./time.ts";

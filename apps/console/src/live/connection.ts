@@ -9,8 +9,8 @@ import type { LiveStatus, RecordsGap, RecordsHandle } from "@vitrine/live-client
 import { currentUser, refreshSession } from "../access/session.ts";
 import { address } from "../url/root.ts";
 import { recordServerTime } from "./clock.ts";
-import { pointInTimeStore } from "./moment.ts";
-import { readHistoricalView } from "./past-view.ts";
+import { pointInTimeStore } from "./point-in-time.ts";
+import { readHistoricalView } from "./historical-view.ts";
 import { startSampler } from "./sampler.ts";
 import { foldFrames, forgetView, liveStore, publish } from "./store.ts";
 import type { LinkState, TaggedFrame } from "./store.ts";

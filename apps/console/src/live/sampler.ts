@@ -1,6 +1,6 @@
 import { groupColumns, nodeColumns } from "@vitrine/api";
 import { groupHistory, groupSeriesMax, history } from "./history.ts";
-import { pointInTimeStore } from "./moment.ts";
+import { pointInTimeStore } from "./point-in-time.ts";
 import { liveStore } from "./store.ts";
 
 const intervalMs = 1_000;

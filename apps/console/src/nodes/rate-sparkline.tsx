@@ -1,6 +1,6 @@
 import { useStore } from "zustand";
 import { history } from "../live/history.ts";
-import { usePointInTime } from "../live/moment.ts";
+import { usePointInTime } from "../live/point-in-time.ts";
 import { nodeSeriesName } from "../live/sampler.ts";
 import type { NodeSeries } from "../live/sampler.ts";
 import { liveStore } from "../live/store.ts";

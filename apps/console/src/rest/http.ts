@@ -1,7 +1,7 @@
 import { httpProblem } from "@vitrine/api";
 import { HttpClient } from "@vitrine/live-client";
 import { sessionFetch } from "../access/session.ts";
-import { pointInTimeStore, historicalReason } from "../live/moment.ts";
+import { pointInTimeStore, historicalReason } from "../live/point-in-time.ts";
 import { root } from "../url/root.ts";
 
 /** Longer than the server's default timeout of 30 s, so that the server's error arrives first. */

@@ -1,5 +1,5 @@
 import { colourShades } from "../prefs/cluster-colours.ts";
-import { useClusterLabel } from "./cluster-mark.ts";
+import { useClusterLabel } from "./cluster-label.ts";
 
 /** Names the cluster in a dialog. Renders nothing for an unnamed cluster. */
 export function InCluster() {

@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { useEffect } from "react";
-import { useClusterLabel } from "./cluster-mark.ts";
+import { useClusterLabel } from "./cluster-label.ts";
 
 interface PageProps {
   title: ReactNode;

@@ -14,11 +14,11 @@ import { ProcessDialog, type ProcessRequest } from "../features/brokers/process-
 import { actionButtons, actionsShown, actionDisabledReason } from "../features/brokers/process-actions.ts";
 import { useQueueCommands } from "../features/queues/use-queue-commands.ts";
 import { topicQuerySearch } from "../features/sql/topic-query.ts";
-import { isServiceTopic } from "../features/topics/bookkeeping.ts";
+import { isServiceTopic } from "../features/topics/service-topics.ts";
 import { connection } from "../live/connection.ts";
 import { useClusterInfo, useRowKeys } from "../live/selectors.ts";
 import { liveStore } from "../live/store.ts";
-import { demoTraffic, trafficRequirement, trafficStore } from "../live/traffic-maker.ts";
+import { demoTraffic, trafficRequirement, trafficStore } from "../live/demo-traffic.ts";
 import { useBootstrapServers } from "../nodes/bootstrap-servers.ts";
 import { useBrokerIds } from "../nodes/broker-ids.ts";
 import { setPreferences } from "../prefs/preferences.ts";

@@ -5,7 +5,7 @@ import { toast, Toaster } from "sonner";
 import { pageAccess } from "../access/page-access.ts";
 import { NotPermitted } from "../access/permitted.tsx";
 import { useDenial } from "../access/use-access.ts";
-import { NoHistory } from "../features/past/not-kept.tsx";
+import { NoHistory } from "../features/history/no-history.tsx";
 import { useClusterInfo, useLiveView } from "../live/selectors.ts";
 import { usePreference } from "../prefs/preferences.ts";
 import { ModalContent } from "../ui/modal-content.tsx";
@@ -15,12 +15,12 @@ import { ConnectionBanner } from "./connection-banner.tsx";
 import { Nav, navSections } from "./nav.tsx";
 import { Page } from "./page.tsx";
 import { Palette } from "./palette.tsx";
-import { useUrlPointInTime } from "./use-moment-of-address.ts";
+import { useUrlPointInTime } from "./use-url-point-in-time.ts";
 import { useShortcuts } from "./shortcuts.ts";
 import { TicketBanner } from "./ticket-banner.tsx";
 import { TopBar } from "./top-bar.tsx";
 
-const HistoryBanner = lazy(() => import("../features/past/past-band.tsx"));
+const HistoryBanner = lazy(() => import("../features/history/history-banner.tsx"));
 
 /** Pages that are unavailable in historical views, with the name of their data. */
 const liveOnlyPages: ReadonlyMap<string, string> = new Map([

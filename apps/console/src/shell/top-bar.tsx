@@ -5,7 +5,7 @@ import { ClusterSwitch } from "../clusters/cluster-switch.tsx";
 import { ReadOnlyBadge } from "../clusters/read-only.tsx";
 import { formatAge } from "../format/time.ts";
 import { connection } from "../live/connection.ts";
-import { usePointInTime } from "../live/moment.ts";
+import { usePointInTime } from "../live/point-in-time.ts";
 import { useFreshness } from "../live/selectors.ts";
 import { colourShades } from "../prefs/cluster-colours.ts";
 import { setPreferences, usePreference } from "../prefs/preferences.ts";
@@ -15,7 +15,7 @@ import { classNames } from "../ui/class-names.ts";
 import { Hint } from "../ui/hint.tsx";
 import { Options } from "../ui/options.tsx";
 import { useClusterId } from "./cluster-id.ts";
-import { clusterIcon, useClusterLabel, useClusterFavicon } from "./cluster-mark.ts";
+import { clusterIcon, useClusterLabel, useClusterFavicon } from "./cluster-label.ts";
 import { TrafficChip } from "./traffic-chip.tsx";
 
 const UserMenu = lazy(() => import("../features/account/user-menu.tsx"));

@@ -2,7 +2,7 @@ import { Link } from "@tanstack/react-router";
 import { Square } from "lucide-react";
 import { useStore } from "zustand";
 import { formatCompact } from "../format/numbers.ts";
-import { demoTraffic, trafficStore, trafficTopic } from "../live/traffic-maker.ts";
+import { demoTraffic, trafficStore, trafficTopic } from "../live/demo-traffic.ts";
 import { Button } from "../ui/button.tsx";
 import { useClusterId } from "./cluster-id.ts";
 

@@ -2,7 +2,7 @@ import type { ButtonHTMLAttributes, MouseEvent, ReactNode } from "react";
 import { type Requirement } from "../access/permission.ts";
 import { useDenial } from "../access/use-access.ts";
 import { useReadOnlyReason } from "../clusters/read-only.tsx";
-import { useHistoricalReason } from "../live/moment.ts";
+import { useHistoricalReason } from "../live/point-in-time.ts";
 import { classNames } from "./class-names.ts";
 import { Hint } from "./hint.tsx";
 

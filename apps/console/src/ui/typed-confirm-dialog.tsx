@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { useState } from "react";
 import { FormDialog } from "./dialog.tsx";
 import { InputField } from "./field.tsx";
-import { ShellCommands } from "./shell-lines.tsx";
+import { ShellCommands } from "./shell-commands.tsx";
 
 interface TypedConfirmDialogProps {
   /** The name that the user must type; `noun` is its kind, such as "topic". */

@@ -4,7 +4,7 @@ import { Tooltip } from "radix-ui";
 import { type FormEvent, useEffect } from "react";
 import { SESSION_ENDED_HASH, signIn } from "../../access/session.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { clusterIcon } from "../../shell/cluster-mark.ts";
+import { clusterIcon } from "../../shell/cluster-label.ts";
 import { Button } from "../../ui/button.tsx";
 import { InputField } from "../../ui/field.tsx";
 import { Notice } from "../../ui/notice.tsx";

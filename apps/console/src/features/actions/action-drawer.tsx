@@ -8,7 +8,7 @@ import { curl } from "../../rest/curl.ts";
 import { kafkaCreateTopic } from "../../rest/kafka-tools.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Drawer } from "../../ui/dialog.tsx";
-import { ShellCommands } from "../../ui/shell-lines.tsx";
+import { ShellCommands } from "../../ui/shell-commands.tsx";
 import { actionTitle, recreateTopicBody, canRevert } from "./action-labels.ts";
 
 const recreateCommandsMax = 3; // more commands would fill the drawer

@@ -8,7 +8,7 @@ import { useDenial } from "../../access/use-access.ts";
 import { formatByteRate, formatBytes, formatInteger, formatRate, plural, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration } from "../../format/time.ts";
 import { useNodeAge, useRow } from "../../live/selectors.ts";
-import { usePointInTime } from "../../live/moment.ts";
+import { usePointInTime } from "../../live/point-in-time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { NodeStateBadge } from "../../nodes/node-state.tsx";
 import { RateSparkline } from "../../nodes/rate-sparkline.tsx";

@@ -1,6 +1,6 @@
 import type { NodeFields } from "@vitrine/api";
 import { classNames } from "../../ui/class-names.ts";
-import { longestStage, type WriteTimeline, writeTimeline, type WriteSpan } from "./write-lanes.ts";
+import { longestStage, type WriteTimeline, writeTimeline, type WriteSpan } from "./write-timeline.ts";
 
 /** A waiting stage has a lighter shade of the stage that it waits for. */
 const styles: Record<WriteSpan["part"], { readonly label: string; readonly colour: string }> = {

@@ -1,4 +1,4 @@
-import { usePointInTime } from "../../live/moment.ts";
+import { usePointInTime } from "../../live/point-in-time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";

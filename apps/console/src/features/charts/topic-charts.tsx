@@ -1,6 +1,6 @@
 import { formatByteRate, formatRate } from "../../format/numbers.ts";
 import type { ChartSpec } from "../../ui/charts/time-chart.tsx";
-import { HistoryCharts } from "./kept-charts.tsx";
+import { HistoryCharts } from "./history-charts.tsx";
 import { SpanPicker, useSpan } from "./span-picker.tsx";
 
 const charts: readonly ChartSpec<"in_msgs" | "in_bytes">[] = [

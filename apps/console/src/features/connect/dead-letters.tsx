@@ -5,7 +5,7 @@ import { useState } from "react";
 import { plural } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { sendEnvelopes, type Sent } from "../../rest/send-envelopes.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { type DeadLetter, envelopesOf, readDeadLetters } from "./read-dead-letters.ts";
 

@@ -1,5 +1,5 @@
 import { memberSlices } from "@vitrine/live-client";
-import { searchEnvelopes } from "../../rest/found-envelopes.ts";
+import { searchEnvelopes } from "../../rest/search-envelopes.ts";
 import { http } from "../../rest/http.ts";
 import type { Header } from "../topic/record/stored-headers.ts";
 

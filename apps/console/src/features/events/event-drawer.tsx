@@ -7,7 +7,7 @@ import { curl } from "../../rest/curl.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { CommandLine, CopyButton } from "../../ui/command-line.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
-import { typeLabels } from "./event-facts.ts";
+import { typeLabels } from "./event-attributes.ts";
 
 /** Details of one event, with its cursor and link. */
 export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; onClose: () => void }) {

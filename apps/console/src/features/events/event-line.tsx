@@ -6,7 +6,7 @@ import { formatTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { classNames } from "../../ui/class-names.ts";
 import { toneText } from "../../ui/status.tsx";
-import { toneOf, typeLabels } from "./event-facts.ts";
+import { toneOf, typeLabels } from "./event-attributes.ts";
 
 const icons: Record<LiveEvent["type"], LucideIcon> = {
   leader: Crown,

@@ -5,7 +5,7 @@ import { lazy, Suspense, useDeferredValue, useMemo, useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatTime } from "../../format/time.ts";
 import { eventKey, eventLog } from "../../live/event-log.ts";
-import { isPointInTime } from "../../live/moment.ts";
+import { isPointInTime } from "../../live/point-in-time.ts";
 import { useEvents, useRowKeys } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
@@ -14,17 +14,17 @@ import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch, FilterSelect, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { useInteraction } from "../../ui/table/use-attention.ts";
-import { useFrozen } from "../../ui/use-held.ts";
+import { useInteraction } from "../../ui/table/use-interaction.ts";
+import { useFrozen } from "../../ui/use-frozen.ts";
 import { parseInteger } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { EventDrawer } from "./event-drawer.tsx";
-import { nodesOf, matchesFilter, subjectOf, typeLabels } from "./event-facts.ts";
-import { EventTimeline } from "./event-lanes.tsx";
+import { nodesOf, matchesFilter, subjectOf, typeLabels } from "./event-attributes.ts";
+import { EventTimeline } from "./event-timeline.tsx";
 import { EventIcon } from "./event-line.tsx";
-import { collapseEvents, type CollapsedEvents } from "./folded-events.ts";
+import { collapseEvents, type CollapsedEvents } from "./collapsed-events.ts";
 
-const TimeSlider = lazy(() => import("../past/moment-slider.tsx"));
+const TimeSlider = lazy(() => import("../history/time-slider.tsx"));
 
 /** The Events page, newest event first. */
 export function EventsPage() {

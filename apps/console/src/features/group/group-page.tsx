@@ -11,22 +11,22 @@ import { Breadcrumb } from "../../shell/breadcrumb.tsx";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { Stat, Panel } from "../../ui/panel.tsx";
-import { useDelayedFlag } from "../../ui/use-lasting.ts";
-import { HealthFrame, HealthPending } from "../../ui/verdict-frame.tsx";
+import { useDelayedFlag } from "../../ui/use-delayed-flag.ts";
+import { HealthFrame, HealthPending } from "../../ui/health-frame.tsx";
 import { GroupStateBadge } from "../groups/group-state.tsx";
 import { hasHiddenTotals } from "../groups/hidden-totals.ts";
 import { NoGroups } from "../groups/no-groups.tsx";
 import { RedriveGroupNote, ShareGroupRedirect } from "../queues/queue-links.tsx";
-import { CoordinatorStat } from "./coordinator-fact.tsx";
+import { CoordinatorStat } from "./coordinator-stat.tsx";
 import { DeleteGroupDialog } from "./delete-group-dialog.tsx";
 import { GroupPartitions } from "./group-partitions.tsx";
-import { BlockedNote } from "./held-back-note.tsx";
+import { BlockedNote } from "./blocked-note.tsx";
 import { MembersList } from "./members-list.tsx";
 import { nextOwners } from "./ownership.ts";
 import { RebalanceTimeline } from "./rebalance-timeline.tsx";
 import { ResetOffsetsDialog } from "./reset-offsets-dialog.tsx";
 import { useMemberNumbers } from "./use-member-numbers.ts";
-import { AssignmentPanel } from "./who-reads-what.tsx";
+import { AssignmentPanel } from "./assignment-panel.tsx";
 
 const LagCharts = lazy(() => import("./lag-charts.tsx"));
 

@@ -3,13 +3,13 @@ import type { GroupEvent, GroupFields, GroupPartitionFields, LiveEvent, SnapFram
 import { describe, expect, test } from "vitest";
 import { eventKey } from "../../live/event-log.ts";
 import { foldFrames, viewState } from "../../live/store.ts";
-import { matchesFilter } from "../events/event-facts.ts";
-import { shortHealthText } from "../groups/short-verdict.ts";
+import { matchesFilter } from "../events/event-attributes.ts";
+import { shortHealthText } from "../groups/short-health-text.ts";
 import { severityRank } from "../groups/use-group-order.ts";
 import { topicLagOf } from "../topic/topic-lag.ts";
-import { PartitionMoveTracker } from "./hand-overs.ts";
+import { PartitionMoveTracker } from "./partition-moves.ts";
 import { displayedLag, lagShare } from "./lag-share.ts";
-import { memberRowsOf } from "./member-lanes.ts";
+import { memberRowsOf } from "./member-rows.ts";
 import { MemberNumbers, memberColour } from "./member-numbers.ts";
 import { awaitedBy, drawnPartitions, nextOwners, ownershipOf, partitionsText } from "./ownership.ts";
 import { describeRebalance, groupEventsOf, rebalancesOf, stateIntervals } from "./rebalances.ts";

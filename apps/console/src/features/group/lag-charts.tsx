@@ -2,7 +2,7 @@ import { useMemo } from "react";
 import { formatInteger } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
 import { useGroupInfo } from "../../live/selectors.ts";
-import { HistoryCharts } from "../charts/kept-charts.tsx";
+import { HistoryCharts } from "../charts/history-charts.tsx";
 import { SpanPicker, useSpan } from "../charts/span-picker.tsx";
 import { TimeChart, type ChartSpec } from "../../ui/charts/time-chart.tsx";
 

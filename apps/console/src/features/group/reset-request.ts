@@ -1,5 +1,5 @@
 import type { ResetOffsetsBody } from "@vitrine/api";
-import { TIME_EXAMPLES, describeTime, parseTime, type TimeContext } from "../../format/moment.ts";
+import { TIME_EXAMPLES, describeTime, parseTime, type TimeContext } from "../../format/parse-time.ts";
 import { parsePartitions } from "../../format/partition-numbers.ts";
 import { durationError, parseDuration } from "../../format/quantities.ts";
 import { formatDuration } from "../../format/time.ts";

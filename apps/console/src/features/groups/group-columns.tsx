@@ -11,7 +11,7 @@ import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { Status } from "../../ui/status.tsx";
 import { GroupStateBadge, levelTones } from "./group-state.tsx";
 import { hasHiddenTotals } from "./hidden-totals.ts";
-import { shortHealthText } from "./short-verdict.ts";
+import { shortHealthText } from "./short-health-text.ts";
 
 export function NameCell({ group }: { group: GroupFields }) {
   const id = useClusterId();

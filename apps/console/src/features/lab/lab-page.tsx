@@ -6,9 +6,9 @@ import { classNames } from "../../ui/class-names.ts";
 import { Status } from "../../ui/status.tsx";
 import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
-import { isRunActive, labStore } from "./lab-player.ts";
+import { isRunActive, labStore } from "./lab-runner.ts";
 import { ScenarioPanel } from "./scenario-panel.tsx";
-import { RunProgress } from "./story.tsx";
+import { RunProgress } from "./run-progress.tsx";
 
 /** The Lab page: failure scenarios with their expected and measured results. */
 export function LabPage() {

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { activityOf, lastActivityMs } from "./beats.ts";
-import { isRunActive, withLine } from "./lab-player.ts";
-import type { LabRun } from "./lab-player.ts";
-import { runDisabledReason } from "./why-not-now.ts";
+import { activityOf, lastActivityMs } from "./activity.ts";
+import { isRunActive, withLine } from "./lab-runner.ts";
+import type { LabRun } from "./lab-runner.ts";
+import { runDisabledReason } from "./run-disabled-reason.ts";
 
 const run: LabRun = {
   scenario: "split",

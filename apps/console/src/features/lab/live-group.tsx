@@ -4,7 +4,7 @@ import { useMemo } from "react";
 import { useGroupInfo, useLiveView, useRows } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { nextOwners } from "../group/ownership.ts";
-import { AssignmentChart } from "../group/ownership-lanes.tsx";
+import { AssignmentChart } from "../group/assignment-chart.tsx";
 import { useMemberNumbers } from "../group/use-member-numbers.ts";
 
 const noMembers: readonly GroupMemberInfo[] = [];

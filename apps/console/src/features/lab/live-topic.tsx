@@ -1,8 +1,8 @@
 import { partitionColumns, replicasOf } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
-import { ReplicaChip } from "../../lanes/replica-chip.tsx";
-import { ReplicaBars } from "../../lanes/replica-lanes.tsx";
+import { ReplicaChip } from "../../replicas/replica-chip.tsx";
+import { ReplicaBars } from "../../replicas/replica-bars.tsx";
 import { useLiveView, useRows } from "../../live/selectors.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";

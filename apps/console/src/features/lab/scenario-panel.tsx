@@ -13,8 +13,8 @@ import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
-import { isRunActive, labStore, runScenario, stopScenario } from "./lab-player.ts";
-import { runDisabledReason } from "./why-not-now.ts";
+import { isRunActive, labStore, runScenario, stopScenario } from "./lab-runner.ts";
+import { runDisabledReason } from "./run-disabled-reason.ts";
 
 /** The dry run is repeated, because brokers may recover and producers may stop. */
 const refetchMs = 4_000;

@@ -1,13 +1,13 @@
 import { maskOf, newClusterView, partitionColumns } from "@vitrine/api";
 import type { LeaderEpochs, LeaderEvent, LiveEvent, PartitionFields, Row, ViewEvent } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
-import { offsetFraction } from "../../lanes/lane-window.ts";
-import { RowTween } from "./lane-glide.ts";
-import { mapRowOf } from "./lane-positions.ts";
+import { offsetFraction } from "../../replicas/offset-window.ts";
+import { RowTween } from "./row-tween.ts";
+import { mapRowOf } from "./row-positions.ts";
 import { describeOutage, lastOutage } from "./leader-moves.ts";
 import { lostRecords, startOfEpoch } from "./lost-records.ts";
 import { rowHeight, visibleRows, mapColumns } from "./map-columns.ts";
-import { HighWatermarkTracker } from "./readable-ends.ts";
+import { HighWatermarkTracker } from "./high-watermark-tracker.ts";
 import { emptyWindow, topicWindows } from "./topic-windows.ts";
 
 function partitionRow(fields: Partial<PartitionFields>): Row {

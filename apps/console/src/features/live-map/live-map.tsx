@@ -1,7 +1,7 @@
 import { useNavigate } from "@tanstack/react-router";
 import { useMemo, useRef, useState } from "react";
 import { plural } from "../../format/numbers.ts";
-import { usePointInTime } from "../../live/moment.ts";
+import { usePointInTime } from "../../live/point-in-time.ts";
 import { useLiveView, useRow } from "../../live/selectors.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
@@ -11,11 +11,11 @@ import { ProcessDialog } from "../brokers/process-dialog.tsx";
 import type { ProcessRequest } from "../brokers/process-dialog.tsx";
 import { QueueLinks } from "../queues/queue-links.tsx";
 import { partitionTableColumns, type PartitionRow } from "../topic/partitions/partition-columns.tsx";
-import { OutageSummary } from "./departure-line.tsx";
-import { MapCanvas } from "./lane-canvas.tsx";
+import { OutageSummary } from "./outage-summary.tsx";
+import { MapCanvas } from "./map-canvas.tsx";
 import type { MapScene } from "./map-animation.ts";
 import { rowHeight, mapColumns } from "./map-columns.ts";
-import { BrokerHeader, GroupHeader } from "./map-heads.tsx";
+import { BrokerHeader, GroupHeader } from "./map-headers.tsx";
 import {
   topicOfKey,
   useBrokerIds,

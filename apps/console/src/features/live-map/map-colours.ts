@@ -1,4 +1,4 @@
-import type { ReplicaState } from "../../lanes/replica-state.ts";
+import type { ReplicaState } from "../../replicas/replica-state.ts";
 
 /** The theme's colours, resolved for a canvas. */
 export interface MapColours {

@@ -1,7 +1,7 @@
 import { partitionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
-import { offsetWindow } from "../../lanes/lane-window.ts";
-import type { OffsetWindow } from "../../lanes/lane-window.ts";
+import { offsetWindow } from "../../replicas/offset-window.ts";
+import type { OffsetWindow } from "../../replicas/offset-window.ts";
 
 export const emptyWindow: OffsetWindow = { from: 0, to: 40 };
 

@@ -3,8 +3,8 @@ import { useEffect, useLayoutEffect, useMemo, useState } from "react";
 import { useStore } from "zustand";
 import { useRowKeys } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
-import { isServiceTopic } from "../topics/bookkeeping.ts";
-import { HighWatermarkTracker } from "./readable-ends.ts";
+import { isServiceTopic } from "../topics/service-topics.ts";
+import { HighWatermarkTracker } from "./high-watermark-tracker.ts";
 
 /** Which partitions the map shows. */
 export interface MapFilter {

@@ -3,7 +3,7 @@ import { useMemo } from "react";
 import { formatByteRate, formatInteger, formatRate } from "../../format/numbers.ts";
 import { useRows } from "../../live/selectors.ts";
 import { TimeChart, type ChartSpec } from "../../ui/charts/time-chart.tsx";
-import { HistoryCharts } from "../charts/kept-charts.tsx";
+import { HistoryCharts } from "../charts/history-charts.tsx";
 import { SpanPicker, useSpan } from "../charts/span-picker.tsx";
 import { samplesOf } from "./metrics.ts";
 

@@ -2,7 +2,7 @@ import { useNavigate } from "@tanstack/react-router";
 import { Boxes, Waves } from "lucide-react";
 import { useStore } from "zustand";
 import { useCreateTopicRequirement, useIsRestricted } from "../../access/use-access.ts";
-import { demoTraffic, trafficRequirement, trafficStore } from "../../live/traffic-maker.ts";
+import { demoTraffic, trafficRequirement, trafficStore } from "../../live/demo-traffic.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { curl } from "../../rest/curl.ts";

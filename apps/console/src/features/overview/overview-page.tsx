@@ -5,16 +5,16 @@ import { Permitted } from "../../access/permitted.tsx";
 import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
 import { useClusterInfo, useEvents, useLiveView } from "../../live/selectors.ts";
-import { usePointInTime } from "../../live/moment.ts";
+import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { isInternal } from "../events/event-facts.ts";
+import { isInternal } from "../events/event-attributes.ts";
 import { EventLine } from "../events/event-line.tsx";
 import { FirstTopic } from "./first-topic.tsx";
 import { IndicatorBand } from "./indicator-band.tsx";
-import { HealthPanel } from "./verdict-panel.tsx";
+import { HealthPanel } from "./health-panel.tsx";
 
 const Charts = lazy(() => import("./charts.tsx"));
 

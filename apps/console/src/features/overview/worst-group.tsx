@@ -5,7 +5,7 @@ import { useMemo } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
 import { useRows } from "../../live/selectors.ts";
-import { trafficGroups } from "../../live/traffic-maker.ts";
+import { trafficGroups } from "../../live/demo-traffic.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { toneIcons } from "../../ui/status.tsx";
 import { levelTones } from "../groups/group-state.tsx";

@@ -4,7 +4,7 @@ import { ProblemError } from "@vitrine/live-client";
 import { useState } from "react";
 import { onGroup, onTopic } from "../../access/permission.ts";
 import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { recordLabel } from "./job-record.tsx";

@@ -2,7 +2,7 @@ import type { QueueDetail } from "@vitrine/api";
 import { Eraser, Pause, Play, RotateCcw, Settings2, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { useQueueRequirements } from "./queue-access.ts";
 import { queuePath } from "./queue-http.ts";

@@ -3,7 +3,7 @@ import type { CreateQueueBody, QueueDetail, QueueSettings, QueueSummary } from "
 import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";

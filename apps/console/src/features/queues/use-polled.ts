@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { ProblemError } from "@vitrine/live-client";
 import { serverNow } from "../../live/clock.ts";
 import { useFreshness } from "../../live/selectors.ts";
-import { useDelayedFlag } from "../../ui/use-lasting.ts";
+import { useDelayedFlag } from "../../ui/use-delayed-flag.ts";
 
 /** Invalidating this key refreshes everything that is shown about queues. */
 export const QUEUES_KEY = ["queues"] as const;

@@ -2,7 +2,7 @@ import type { QuorumFields } from "@vitrine/api";
 import { formatInteger, known } from "../../format/numbers.ts";
 import { useRowKeys } from "../../live/selectors.ts";
 import { memberName } from "./member-name.ts";
-import { offsetWindow, offsetFraction } from "../../lanes/lane-window.ts";
+import { offsetWindow, offsetFraction } from "../../replicas/offset-window.ts";
 
 /** Each member's log end offset as a bar, with the high watermark. The table below has the numbers. */
 export function QuorumBars({ members }: { members: readonly QuorumFields[] }) {

@@ -9,7 +9,7 @@ import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
@@ -19,9 +19,9 @@ import { useViewState } from "../../url/use-search.ts";
 import { ElectLeadersDialog } from "./elect-leaders-dialog.tsx";
 import { checkGoal, goalBody, goalOf, reassignCommand, throttleOf } from "./goal.ts";
 import { GoalFields } from "./goal-fields.tsx";
-import { ClusterLeaderImbalance } from "./leaders-away.tsx";
+import { ClusterLeaderImbalance } from "./leader-imbalance.tsx";
 import { PlanView } from "./plan-view.tsx";
-import { ReassignmentProgress, useReassignments } from "./under-way.tsx";
+import { ReassignmentProgress, useReassignments } from "./reassignment-progress.tsx";
 
 /** The Reassign page: plans a reassignment, starts it and shows its progress. */
 export function ReassignPage() {

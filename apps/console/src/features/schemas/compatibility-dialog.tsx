@@ -3,7 +3,7 @@ import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { compatibilityRequest, readOwnConfig, sendInOrder } from "../../rest/subject-admin.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
 import { SelectField } from "../../ui/field.tsx";

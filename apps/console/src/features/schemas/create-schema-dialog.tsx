@@ -10,7 +10,7 @@ import {
   type SchemaType,
   type SchemaVersion,
 } from "../../rest/schemas.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";

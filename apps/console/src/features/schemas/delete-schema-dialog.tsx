@@ -2,7 +2,7 @@ import { useNavigate } from "@tanstack/react-router";
 import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
 import { deletionRequests, sendInOrder } from "../../rest/subject-admin.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";

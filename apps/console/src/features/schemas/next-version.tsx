@@ -4,7 +4,7 @@ import { onSubject } from "../../access/permission.ts";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { checkSchema, registerPath, registerSchema, type SchemaVersion } from "../../rest/schemas.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Field } from "../../ui/field.tsx";

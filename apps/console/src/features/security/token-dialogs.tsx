@@ -2,7 +2,7 @@ import type { ApiTokenRow, CreatedApiToken } from "@vitrine/api";
 import { useState } from "react";
 import { useUser } from "../../access/use-access.ts";
 import { curl } from "../../rest/curl.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Dialog, FormDialog } from "../../ui/dialog.tsx";

@@ -3,7 +3,7 @@ import type { UserDependents } from "@vitrine/api";
 import { useState } from "react";
 import { userName } from "../../format/principal.ts";
 import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { FormError } from "./request-state.tsx";

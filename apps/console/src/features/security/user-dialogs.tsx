@@ -5,7 +5,7 @@ import { useUser } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
 import { userName } from "../../format/principal.ts";
 import { curl } from "../../rest/curl.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";

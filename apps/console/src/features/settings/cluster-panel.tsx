@@ -9,11 +9,11 @@ import { colourShades } from "../../prefs/cluster-colours.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { kafkaConfigs } from "../../rest/kafka-tools.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { InputField } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { ShellCommands } from "../../ui/shell-lines.tsx";
+import { ShellCommands } from "../../ui/shell-commands.tsx";
 import { Choice } from "./choice.tsx";
 
 /** Edits the cluster's shared name and colour. */

@@ -10,7 +10,7 @@ import { CopyButton } from "../../ui/command-line.tsx";
 import { Options } from "../../ui/options.tsx";
 import { oneOf, stringifySearch } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
-import { isServiceTopic } from "../topics/bookkeeping.ts";
+import { isServiceTopic } from "../topics/service-topics.ts";
 import { CatalogSidebar } from "./catalog-sidebar.tsx";
 import type { ScriptError, SqlCatalog } from "./catalog.ts";
 import { ResultsPanel } from "./results-panel.tsx";

@@ -6,7 +6,7 @@ import { onTopic } from "../../access/permission.ts";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Button } from "../../ui/button.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";

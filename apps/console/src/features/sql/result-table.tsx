@@ -9,7 +9,7 @@ import { Drawer } from "../../ui/dialog.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { columnGapPx, tablePaddingPx } from "../../ui/table/visible-columns.ts";
-import { useFrozen } from "../../ui/use-held.ts";
+import { useFrozen } from "../../ui/use-frozen.ts";
 import type { SqlColumn } from "./catalog.ts";
 import { cellText, cellTimeMs, isEpochColumn, isNumeric } from "./cells.ts";
 import type { ResultRow, RowsSnapshot } from "./result-rows.ts";

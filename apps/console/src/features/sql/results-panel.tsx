@@ -6,7 +6,7 @@ import { Button } from "../../ui/button.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status, type Tone } from "../../ui/status.tsx";
-import { useFrozen } from "../../ui/use-held.ts";
+import { useFrozen } from "../../ui/use-frozen.ts";
 import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import type { Axes } from "./chart-data.ts";

@@ -1,6 +1,6 @@
 import { Waves } from "lucide-react";
 import { useStore } from "zustand";
-import { demoTraffic, trafficRequirement, trafficStore, trafficTopic } from "../../live/traffic-maker.ts";
+import { demoTraffic, trafficRequirement, trafficStore, trafficTopic } from "../../live/demo-traffic.ts";
 import { Button } from "../../ui/button.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";

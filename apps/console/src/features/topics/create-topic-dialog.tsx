@@ -15,7 +15,7 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
-import { ShellCommands } from "../../ui/shell-lines.tsx";
+import { ShellCommands } from "../../ui/shell-commands.tsx";
 import { blankTopic, checkNewTopic, describeNewSetting, newTopicBody } from "./new-topic.ts";
 import type { NewTopic } from "./new-topic.ts";
 import { useTopicDefaults } from "./topic-defaults.ts";

@@ -8,10 +8,10 @@ import { plural } from "../../format/numbers.ts";
 import { liveStore } from "../../live/store.ts";
 import { Button } from "../../ui/button.tsx";
 import { PickedBar } from "../../ui/table/picked-bar.tsx";
-import type { TopicActionKind } from "./many/topic-act.ts";
+import type { TopicActionKind } from "./bulk/topic-action.ts";
 
 const BulkActionDialog = lazy(async () => {
-  const { BulkActionDialog: dialog } = await import("./many/many-topics-dialog.tsx");
+  const { BulkActionDialog: dialog } = await import("./bulk/bulk-action-dialog.tsx");
   return { default: dialog };
 });
 

@@ -1,6 +1,6 @@
 import { topicColumns } from "@vitrine/api";
 import type { SortedRows } from "../../ui/table/use-sorted-rows.ts";
-import { isServiceTopic } from "./bookkeeping.ts";
+import { isServiceTopic } from "./service-topics.ts";
 import type { Row, TopicFields } from "@vitrine/api";
 import { useMemo } from "react";
 import { useRows } from "../../live/selectors.ts";

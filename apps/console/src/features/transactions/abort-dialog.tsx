@@ -3,7 +3,7 @@ import { useQuery } from "@tanstack/react-query";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useDialogMutation } from "../../rest/use-act.ts";
+import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
 /** A transaction that a coordinator knows, or a hanging transaction in one partition. */

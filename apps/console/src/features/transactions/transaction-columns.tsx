@@ -7,7 +7,7 @@ import { Button } from "../../ui/button.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { AgeBar } from "./age-bar.tsx";
-import { blockedRecordCount, openMs, partitionText } from "./holders.ts";
+import { blockedRecordCount, openMs, partitionText } from "./blockers.ts";
 import { abortDisabledReason, TransactionState } from "./transaction-state.tsx";
 
 export interface TransactionCell extends TransactionFields {

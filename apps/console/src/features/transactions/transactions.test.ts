@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { blockedRecordCount, blockersOf, openMs, partitionText } from "./holders.ts";
+import { blockedRecordCount, blockersOf, openMs, partitionText } from "./blockers.ts";
 
 test("blocking transactions are sorted by first offset, excluding those at or above the high watermark", () => {
   const held = { topic: "orders", p: 1, lso: 5, hw: 20 };

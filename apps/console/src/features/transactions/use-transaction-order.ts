@@ -2,7 +2,7 @@ import { transactionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
 import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
 import type { SortedRows } from "../../ui/table/use-sorted-rows.ts";
-import { blockedRecordCount } from "./holders.ts";
+import { blockedRecordCount } from "./blockers.ts";
 
 const columns: readonly SortableColumn<Row>[] = [
   { id: "id", value: (row) => transactionColumns.get(row, "id"), text: true },

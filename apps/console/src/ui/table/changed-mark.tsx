@@ -1,4 +1,4 @@
-import { useIsChanged } from "../../live/moment.ts";
+import { useIsChanged } from "../../live/point-in-time.ts";
 
 /** Marks a row that changed at the time of a historical view. `small` shows a dot, for narrow cells. */
 export function ChangedMark({ view, row, small = false }: { view: string; row: string; small?: boolean }) {

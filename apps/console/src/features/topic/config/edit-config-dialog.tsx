@@ -7,10 +7,10 @@ import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { kafkaConfigs } from "../../../rest/kafka-tools.ts";
-import { useDialogMutation } from "../../../rest/use-act.ts";
+import { useDialogMutation } from "../../../rest/use-dialog-mutation.ts";
 import { FormDialog } from "../../../ui/dialog.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
-import { ShellCommands } from "../../../ui/shell-lines.tsx";
+import { ShellCommands } from "../../../ui/shell-commands.tsx";
 import { RetentionLossNote, useRetentionLoss } from "./retention-loss.tsx";
 
 /** Changes or resets one setting, and previews the records that a shorter retention would delete. */

@@ -6,7 +6,7 @@ import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { kafkaDeleteRecords } from "../../../rest/kafka-tools.ts";
-import { useDialogMutation } from "../../../rest/use-act.ts";
+import { useDialogMutation } from "../../../rest/use-dialog-mutation.ts";
 import { InputField, SelectField } from "../../../ui/field.tsx";
 import { Options } from "../../../ui/options.tsx";
 import { TypedConfirmDialog } from "../../../ui/typed-confirm-dialog.tsx";

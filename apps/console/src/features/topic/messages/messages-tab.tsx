@@ -22,7 +22,7 @@ import { cursorOf, parseStart, rangeOf, type Start } from "./start-choice.ts";
 import { SearchResults } from "./search-results.tsx";
 import { StartPicker, useStartForm } from "./start-picker.tsx";
 import { TailTable } from "./tail-table.tsx";
-import { useFrozenTail } from "./use-held-tail.ts";
+import { useFrozenTail } from "./use-frozen-tail.ts";
 
 const none: TailState = { version: 0, status: "opening", records: [], dropped: 0, gaps: [], problem: null };
 

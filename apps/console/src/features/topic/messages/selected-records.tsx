@@ -4,7 +4,7 @@ import { useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
 import { plural } from "../../../format/numbers.ts";
 import type { TailRecord } from "../../../live/tail-record.ts";
-import { inlineProduceCommand } from "../../../rest/found-envelopes.ts";
+import { inlineProduceCommand } from "../../../rest/search-envelopes.ts";
 import { urlCharactersMax, downloadPath } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CopyButton } from "../../../ui/command-line.tsx";

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "react";
-import { TIME_EXAMPLES, describeTime, parseTime, type TimeContext } from "../../../format/moment.ts";
+import { TIME_EXAMPLES, describeTime, parseTime, type TimeContext } from "../../../format/parse-time.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
 import type { SearchRange } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";

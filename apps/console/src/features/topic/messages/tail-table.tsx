@@ -7,7 +7,7 @@ import { usePreference } from "../../../prefs/preferences.ts";
 import { type Column } from "../../../ui/table/data-table.tsx";
 import { Tag } from "../../../ui/status.tsx";
 import { MapTable } from "../../../ui/table/map-table.tsx";
-import { useInteraction } from "../../../ui/table/use-attention.ts";
+import { useInteraction } from "../../../ui/table/use-interaction.ts";
 import { useViewState } from "../../../url/use-search.ts";
 import { fieldCell, parseFieldColumns } from "./field-columns.ts";
 import { SelectedRecords } from "./selected-records.tsx";

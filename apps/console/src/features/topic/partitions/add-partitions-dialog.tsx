@@ -6,9 +6,9 @@ import { http } from "../../../rest/http.ts";
 import { kafkaAddPartitions } from "../../../rest/kafka-tools.ts";
 import { FormDialog } from "../../../ui/dialog.tsx";
 import { InputField } from "../../../ui/field.tsx";
-import { ShellCommands } from "../../../ui/shell-lines.tsx";
+import { ShellCommands } from "../../../ui/shell-commands.tsx";
 import { parseInteger } from "../../../url/search.ts";
-import { useDialogMutation } from "../../../rest/use-act.ts";
+import { useDialogMutation } from "../../../rest/use-dialog-mutation.ts";
 
 const partitionsMax = 10_000;
 

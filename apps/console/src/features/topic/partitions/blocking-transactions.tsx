@@ -3,8 +3,8 @@ import { Link } from "@tanstack/react-router";
 import { formatInteger, plural } from "../../../format/numbers.ts";
 import { useLiveView, useRows, useTransactionsInfo } from "../../../live/selectors.ts";
 import { useClusterId } from "../../../shell/cluster-id.ts";
-import { useDelayedFlag } from "../../../ui/use-lasting.ts";
-import { blockersOf } from "../../transactions/holders.ts";
+import { useDelayedFlag } from "../../../ui/use-delayed-flag.ts";
+import { blockersOf } from "../../transactions/blockers.ts";
 
 const shownMax = 3;
 /** A busy transactional producer always has a transaction open; only one that stays open is worth a notice. */

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useRef, useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
 import { formatInteger, plural } from "../../../format/numbers.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
-import { collectEnvelopes, searchEnvelopes, resendCommand, produceCommand } from "../../../rest/found-envelopes.ts";
+import { collectEnvelopes, searchEnvelopes, resendCommand, produceCommand } from "../../../rest/search-envelopes.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import type { Search } from "../../../rest/search-records.ts";
 import { type Sent, sendEnvelopes } from "../../../rest/send-envelopes.ts";

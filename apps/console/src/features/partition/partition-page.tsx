@@ -1,0 +1,75 @@
+import { partitionColumns } from "@vitrine/api";
+import { Link, useParams } from "@tanstack/react-router";
+import { ChevronRight, Microscope } from "lucide-react";
+import { useLiveView, usePartitionInfo, useRow } from "../../live/selectors.ts";
+import { useClusterId } from "../../shell/cluster-id.ts";
+import { Page } from "../../shell/page.tsx";
+import { EmptyState } from "../../ui/empty-state.tsx";
+import { Panel } from "../../ui/panel.tsx";
+import { useDelayedFlag } from "../../ui/use-delayed-flag.ts";
+import { parseInteger } from "../../url/search.ts";
+import { PartitionDetails, Producers } from "../topic/partitions/partition-drawer.tsx";
+import { LeaderEpochsTable } from "./leader-epochs.tsx";
+import { ReplicaCellGrid } from "./replica-cells.tsx";
+import { TracePanel } from "./trace-panel.tsx";
+
+const absentAfterMs = 2_500;
+
+/** The partition detail page: the latest offsets of each replica, and the record trace. */
+export function PartitionPage() {
+  const params = useParams({ from: "/c/$id/topics/$topic/p/$partition" });
+  const { topic } = params;
+  const partition = parseInteger(params.partition, { min: 0, max: 999_999_999 }) ?? -1;
+  const id = useClusterId();
+  const view = partition < 0 ? null : `partition:${topic}/${partition}`;
+  const ready = useLiveView(view);
+  const row = useRow(view ?? "", String(partition));
+  const info = usePartitionInfo(topic, partition);
+  const isAbsent = useDelayedFlag((ready || view === null) && row === undefined, absentAfterMs);
+  const fields = row === undefined ? null : partitionColumns.fields(row);
+  const logEnd = fields === null ? null : (fields.leo[fields.replicas.indexOf(fields.leader)] ?? null);
+  return (
+    <Page
+      documentTitle={`${topic}-${params.partition}`}
+      title={
+        <span className="flex min-w-0 items-center gap-1">
+          <Link to="/c/$id/topics/$topic" params={{ id, topic }} className="link truncate font-medium">
+            {topic}
+          </Link>
+          <ChevronRight aria-hidden size={16} className="shrink-0 text-ink-3" />
+          <span className="shrink-0">Partition {params.partition}</span>
+        </span>
+      }
+    >
+      {row === undefined || fields === null ? (
+        <Panel>
+          <EmptyState icon={Microscope} title={isAbsent ? "This partition does not exist" : "Loading the partition"} />
+        </Panel>
+      ) : (
+        <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,2fr)_minmax(0,1fr)]">
+          <div className="flex min-w-0 flex-col gap-4">
+            <Panel title="Latest offsets per replica">
+              <ReplicaCellGrid row={row} />
+              <p className="mt-3 text-xs text-ink-3">
+                Each cell is an offset. Solid: on the replica&rsquo;s disk. Light: in its log but not yet on disk. The
+                vertical line is the high watermark, up to which consumers can read.
+              </p>
+            </Panel>
+            <TracePanel key={`${topic}/${partition}`} topic={topic} partition={partition} leader={fields.leader} />
+          </div>
+          <div className="flex min-w-0 flex-col gap-4">
+            <Panel title="Current state">
+              <PartitionDetails fields={fields} />
+            </Panel>
+            <Panel title="Leader epochs">
+              <LeaderEpochsTable topic={topic} partition={partition} epoch={fields.epoch} logEnd={logEnd} />
+            </Panel>
+            <Panel title="Producers">
+              <Producers topic={topic} producers={info?.producers} partition={partition} />
+            </Panel>
+          </div>
+        </div>
+      )}
+    </Page>
+  );
+}

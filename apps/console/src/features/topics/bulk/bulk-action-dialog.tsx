@@ -1,0 +1,188 @@
+import { type Row, topicColumns, type TopicFields } from "@vitrine/api";
+import { useQueryClient } from "@tanstack/react-query";
+import type { FormEvent } from "react";
+import { useEffect, useRef, useState } from "react";
+import { formatBytes, plural } from "../../../format/numbers.ts";
+import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
+import { useRows } from "../../../live/selectors.ts";
+import { explain } from "../../../rest/problem-error.ts";
+import { Button } from "../../../ui/button.tsx";
+import { CancelOrConfirm, Dialog } from "../../../ui/dialog.tsx";
+import { InputField } from "../../../ui/field.tsx";
+import { ShellCommands } from "../../../ui/shell-commands.tsx";
+import { ActionForm, blankDraft, draftError, actionOf } from "./action-form.tsx";
+import { runAll } from "./run-all.ts";
+import type { Outcome } from "./run-all.ts";
+import { applyAction, actionTitles, curlForAll, kafkaForAll, inapplicableReason } from "./topic-action.ts";
+import type { TopicActionKind } from "./topic-action.ts";
+import { TopicList } from "./topic-list.tsx";
+import { useConfigLoss } from "./use-config-loss.ts";
+
+const concurrency = 4; // the controller serializes the requests anyway
+
+/** Confirms a bulk action on topics, runs it and shows each topic's result. */
+export function BulkActionDialog({
+  kind,
+  topics: opened,
+  onClose,
+}: {
+  kind: TopicActionKind;
+  /** A snapshot from when the dialog opened, so that deleted topics stay listed. */
+  topics: readonly TopicFields[];
+  /** `done` lists the topics for which the action succeeded. */
+  onClose: (done: readonly string[]) => void;
+}) {
+  const servers = useBootstrapServers();
+  const queries = useQueryClient();
+  const [draft, setDraft] = useState(() => blankDraft(kind, opened));
+  const [typed, setTyped] = useState("");
+  const [outcomes, setOutcomes] = useState<ReadonlyMap<string, Outcome>>(new Map());
+  const [phase, setPhase] = useState<"confirming" | "running" | "over">("confirming");
+  const [startedTopics, setStartedTopics] = useState<readonly TopicFields[] | null>(null);
+  const rows = useRows("topics");
+  // Record counts stay live until the action starts.
+  const topics = startedTopics ?? withLiveValues(opened, rows);
+  const stop = useRef<AbortController | null>(null);
+  useEffect(() => () => stop.current?.abort(), []);
+  const action = actionOf(draft);
+  const error = draftError(draft);
+  const eligible = action === null ? topics : topics.filter((topic) => inapplicableReason(action, topic) === null);
+  const loss = useConfigLoss(error === null && action?.kind === "config" ? action : null, topics);
+  const lost = kind === "delete" || kind === "empty" ? sumOf(eligible) : loss;
+  const losesData = kind === "delete" || kind === "empty" || lost.records > 0;
+  const phrase = `${kind === "config" ? "change" : kind} ${plural(eligible.length, "topic")}`;
+  const reason =
+    error ??
+    (eligible.length === 0
+      ? "This action applies to none of the selected topics."
+      : loss.isPending
+        ? "Still counting the records that this change would delete."
+        : loss.isIncomplete
+          ? "The change cannot be applied to all topics. The list shows why."
+          : losesData && typed !== phrase
+            ? `Type ${phrase} first.`
+            : null);
+  const submit = (event: FormEvent) => {
+    event.preventDefault();
+    if (reason !== null || action === null || phase !== "confirming") return;
+    const stopping = new AbortController();
+    stop.current = stopping;
+    setPhase("running");
+    setStartedTopics(topics);
+    void runAll(eligible, {
+      execute: (topic) => applyAction(action, topic),
+      explain: (error) => explain(error).text,
+      onOutcome: ({ name }, outcome) => setOutcomes((before) => new Map(before).set(name, outcome)),
+      concurrency,
+      signal: stopping.signal,
+    }).then(() => {
+      setPhase("over");
+      void queries.invalidateQueries({ queryKey: ["topic"] });
+    });
+  };
+  const ended = [...outcomes].filter(([, { state }]) => state === "done");
+  const failed = [...outcomes.values()].filter(({ state }) => state === "failed").length;
+  // Closing during a run stops it, but keeps the results visible.
+  const close = () => (phase === "running" ? stop.current?.abort() : onClose(ended.map(([name]) => name)));
+  const button = buttonText(kind, eligible.length, lost.records);
+  return (
+    <Dialog
+      onClose={close}
+      width="wide"
+      title={`${actionTitles[kind]} ${plural(topics.length, "topic")}`}
+      description={descriptions[kind]}
+      testId="many-topics-dialog"
+      footer={
+        phase === "confirming" ? (
+          <CancelOrConfirm
+            onCancel={close}
+            tone={losesData ? "danger" : "primary"}
+            type="submit"
+            form="many-topics-form"
+            disabledReason={reason}
+            data-testid="many-topics-confirm"
+          >
+            {button}
+          </CancelOrConfirm>
+        ) : (
+          <>
+            <p className="mr-auto text-sm" role="status" data-testid="many-topics-progress" data-phase={phase}>
+              {ended.length} of {plural(eligible.length, "topic")} done{failed > 0 ? `, ${failed} failed` : ""}
+              {phase === "over" && outcomes.size < eligible.length ? ", the rest were not started" : ""}
+            </p>
+            {phase === "running" ? (
+              <Button onClick={close} data-testid="many-topics-stop">
+                Stop
+              </Button>
+            ) : (
+              <Button tone="primary" onClick={close} data-testid="many-topics-close">
+                Close
+              </Button>
+            )}
+          </>
+        )
+      }
+    >
+      <form id="many-topics-form" onSubmit={submit} className="flex flex-col gap-4">
+        {phase === "confirming" && <ActionForm draft={draft} onChange={setDraft} />}
+        <TopicList topics={topics} action={action} outcomes={outcomes} losses={loss.byTopic} />
+        {phase === "confirming" && losesData && (
+          <p className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="many-topics-loss">
+            {plural(lost.records, "record")}
+            {lost.bytes === null ? "" : ` (${formatBytes(lost.bytes)})`} will be deleted from all brokers. This cannot
+            be undone.
+          </p>
+        )}
+        {phase === "confirming" && losesData && (
+          <InputField
+            label={`Type ${phrase} to confirm`}
+            autoFocus={kind !== "config"}
+            autoComplete="off"
+            spellCheck={false}
+            value={typed}
+            onChange={(event) => setTyped(event.target.value)}
+            data-testid="many-topics-typed"
+          />
+        )}
+        {action && eligible.length > 0 && (
+          <ShellCommands
+            curl={curlForAll(action, eligible)}
+            kafka={kafkaForAll(action, eligible, servers)}
+            testId="many-topics-curl"
+          />
+        )}
+      </form>
+    </Dialog>
+  );
+}
+
+const descriptions: Readonly<Record<TopicActionKind, string>> = {
+  delete: "Deletes the topics with all their records and configs.",
+  empty: "Deletes all records. The topics remain, and their offsets are not reset.",
+  config: "Sets the same value on all selected topics. Other settings are not changed.",
+  partitions: "New records may go to a different partition than existing records with the same key.",
+};
+
+function buttonText(kind: TopicActionKind, topics: number, records: number): string {
+  const count = plural(topics, "topic");
+  if (kind === "delete") return `Delete ${count}`;
+  if (kind === "empty") return `Empty ${count}`;
+  if (kind === "partitions") return `Add partitions to ${count}`;
+  return records > 0 ? `Change ${count} and delete ${plural(records, "record")}` : `Change ${count}`;
+}
+
+/** A deleted topic keeps the values from the snapshot. */
+function withLiveValues(topics: readonly TopicFields[], rows: readonly Row[]): readonly TopicFields[] {
+  const now = new Map(rows.map((row) => [topicColumns.get(row, "name"), row]));
+  return topics.map((topic) => {
+    const row = now.get(topic.name);
+    return row === undefined ? topic : topicColumns.fields(row);
+  });
+}
+
+function sumOf(topics: readonly TopicFields[]): { records: number; bytes: number | null } {
+  return {
+    records: topics.reduce((sum, { records }) => sum + records, 0),
+    bytes: topics.reduce((sum, { size }) => sum + size, 0),
+  };
+}
