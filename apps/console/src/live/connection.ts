@@ -1,7 +1,7 @@
 /**
  * The console's single connection to the gateway, outside React. Incoming frames are queued and applied to the store in
  * batches, at most every 100 ms, inside an animation frame. The queue is not drained while the view is paused. A hidden
- * tab asks the server to pause.
+ * tab pauses its subscriptions on the server.
  */
 import type { Problem } from "@vitrine/api";
 import { LiveSocket } from "@vitrine/live-client";

@@ -26,7 +26,7 @@ export function offsetWindow({
   return { from: to - span, to };
 }
 
-/** Where an offset lies in the window, 0 to 1. */
+/** An offset's position in the window, from 0 to 1. */
 export function offsetFraction(offset: number, { from, to }: OffsetWindow): number {
   return Math.min(1, Math.max(0, (offset - from) / (to - from)));
 }

@@ -13,7 +13,7 @@ export interface SchemaReference {
   readonly version: number;
 }
 
-/** What is sent to be checked or registered. */
+/** The body of a compatibility check or a registration. */
 export interface SchemaBody {
   readonly schema: string;
   /** Absent: Avro. */

@@ -16,7 +16,7 @@ interface DeleteSchemaDialogProps {
   onClose: () => void;
 }
 
-/** Deletes a subject or one of its versions; a soft delete unless the user asks for a permanent one. */
+/** Deletes a subject or one of its versions. The default is a soft delete. */
 export function DeleteSchemaDialog({ subject, versions, onClose }: DeleteSchemaDialogProps) {
   const id = useClusterId();
   const navigate = useNavigate();

@@ -27,16 +27,22 @@ import { SuggestedAcl } from "./suggested-acl.tsx";
 import { UserInput } from "./user-input.tsx";
 
 /** The field names are also the URL's query parameters. */
-type Question = Readonly<{ user: string; operation: AclOperation; type: AclResourceType; name: string; host: string }>;
+type AccessQuery = Readonly<{
+  user: string;
+  operation: AclOperation;
+  type: AclResourceType;
+  name: string;
+  host: string;
+}>;
 
-function questionOf({ user = "", name = "", host = "", ...search }: Search): Question {
+function questionOf({ user = "", name = "", host = "", ...search }: Search): AccessQuery {
   const type = oneOf(search["type"], RESOURCE_TYPES);
   const operations = OPERATIONS_OF[type];
   const operation = operations.find((one) => one === search["operation"]) ?? operations[0]!;
   return { user, operation, type, name, host };
 }
 
-function isComplete({ user, type, name }: Question): boolean {
+function isComplete({ user, type, name }: AccessQuery): boolean {
   return user.trim() !== "" && (type === "CLUSTER" || name !== "");
 }
 
@@ -54,19 +60,19 @@ export function CheckTab() {
     );
   return (
     <>
-      <QuestionForm asked={submitted} onAsk={(question) => change(question, { push: true })} />
+      <QuestionForm submitted={submitted} onCheck={(question) => change(question, { push: true })} />
       {isComplete(submitted) && <Result question={submitted} />}
     </>
   );
 }
 
-function QuestionForm({ asked: submitted, onAsk }: { asked: Question; onAsk: (question: Question) => void }) {
+function QuestionForm({ submitted, onCheck }: { submitted: AccessQuery; onCheck: (question: AccessQuery) => void }) {
   // Edits belong to the question in the URL, so Back and Forward replace them without moving the focus.
   const submittedKey = JSON.stringify(submitted);
   const [edit, setEdit] = useState({ submittedKey, form: submitted });
   if (edit.submittedKey !== submittedKey) setEdit({ submittedKey, form: submitted });
   const { form } = edit;
-  const input = (field: keyof Question) => ({
+  const input = (field: keyof AccessQuery) => ({
     value: form[field],
     onChange: (event: { target: { value: string } }) =>
       setEdit({ submittedKey, form: questionOf({ ...form, [field]: event.target.value }) }),
@@ -74,7 +80,7 @@ function QuestionForm({ asked: submitted, onAsk }: { asked: Question; onAsk: (qu
   });
   const submit = (event: FormEvent) => {
     event.preventDefault();
-    onAsk(form);
+    onCheck(form);
   };
   return (
     <Panel>
@@ -104,7 +110,7 @@ function QuestionForm({ asked: submitted, onAsk }: { asked: Question; onAsk: (qu
   );
 }
 
-function Result({ question }: { question: Question }) {
+function Result({ question }: { question: AccessQuery }) {
   const { user, operation, type, name, host } = question;
   const query = new URLSearchParams({
     principal: userPrincipal(user),

@@ -22,7 +22,7 @@ interface ChartPoint {
 }
 
 export interface ChartData {
-  readonly isOverTime: boolean;
+  readonly isTimeSeries: boolean;
   readonly series: readonly string[];
   readonly points: readonly ChartPoint[];
   /** What the chart leaves out. */
@@ -54,11 +54,11 @@ export function defaultAxes(columns: readonly SqlColumn[]): Axes | null {
 const compareLabels = new Intl.Collator("en", { numeric: true }).compare;
 
 export function chartData(columns: readonly SqlColumn[], rows: Iterable<ResultRow>, axes: Axes): ChartData {
-  const isOverTime = isTimeColumn(columns[axes.x]!);
+  const isTimeSeries = isTimeColumn(columns[axes.x]!);
   const bySeries = new Map<string, Map<number | string, string>>();
   let hasDuplicates = false;
   for (const row of rows) {
-    const x = isOverTime ? cellTimeMs(row.cell(axes.x)) : cellText(row.cell(axes.x));
+    const x = isTimeSeries ? cellTimeMs(row.cell(axes.x)) : cellText(row.cell(axes.x));
     const text = row.cell(axes.y);
     if (x === null || !Number.isFinite(Number(text))) continue;
     const name = axes.series.map((index) => cellText(row.cell(index))).join(", ") || columns[axes.y]!.name;
@@ -73,17 +73,17 @@ export function chartData(columns: readonly SqlColumn[], rows: Iterable<ResultRo
     x,
     texts: drawn.map((values) => values.get(x)),
   }));
-  const points = isOverTime ? all.sort((a, b) => Number(a.x) - Number(b.x)).slice(-TIMES_MAX) : largestBars(all);
+  const points = isTimeSeries ? all.sort((a, b) => Number(a.x) - Number(b.x)).slice(-TIMES_MAX) : largestBars(all);
   const omissions = [];
   if (bySeries.size > series.length)
     omissions.push(`Showing the first ${series.length} of ${bySeries.size} series by name.`);
   if (all.length > points.length)
     omissions.push(
-      `Showing the ${isOverTime ? "latest" : "largest"} ${points.length} of ${all.length} values of ${columns[axes.x]!.name}.`,
+      `Showing the ${isTimeSeries ? "latest" : "largest"} ${points.length} of ${all.length} values of ${columns[axes.x]!.name}.`,
     );
   if (hasDuplicates)
     omissions.push("Where rows share a position, the last one is drawn. Use GROUP BY to combine them.");
-  return { isOverTime, series, points, omissions };
+  return { isTimeSeries, series, points, omissions };
 }
 
 function largestBars(points: readonly ChartPoint[]): ChartPoint[] {

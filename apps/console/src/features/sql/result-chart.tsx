@@ -48,7 +48,7 @@ export default function ResultChart({ columns, rows, chosenAxes, onAxes }: Chart
     <div
       className="flex flex-col gap-2 px-4 py-3"
       data-testid="sql-chart"
-      data-kind={data.isOverTime ? "lines" : "bars"}
+      data-kind={data.isTimeSeries ? "lines" : "bars"}
     >
       <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
         <AxisSelect
@@ -124,8 +124,8 @@ function Legend({ data }: { data: ChartData }) {
             <path
               d="M0 4H18"
               stroke={COLOURS[index % SERIES_MAX]}
-              strokeWidth={data.isOverTime ? 2.5 : 8}
-              strokeDasharray={data.isOverTime ? DASHES[index] : ""}
+              strokeWidth={data.isTimeSeries ? 2.5 : 8}
+              strokeDasharray={data.isTimeSeries ? DASHES[index] : ""}
             />
           </svg>
           <span className="max-w-40 truncate">{name}</span>
@@ -135,7 +135,7 @@ function Legend({ data }: { data: ChartData }) {
   );
 }
 
-const Plot = memo(function Plot({ data: { isOverTime, series, points } }: { data: ChartData }) {
+const Plot = memo(function Plot({ data: { isTimeSeries, series, points } }: { data: ChartData }) {
   const zone = usePreference("zone");
   const drawn = points.map((point) => ({
     ...point,
@@ -148,7 +148,7 @@ const Plot = memo(function Plot({ data: { isOverTime, series, points } }: { data
           <CartesianGrid vertical={false} stroke="var(--line)" />
           <XAxis
             dataKey="x"
-            {...(isOverTime && {
+            {...(isTimeSeries && {
               type: "number",
               domain: ["dataMin", "dataMax"],
               ticks: points.map(({ x }) => x),
@@ -178,7 +178,7 @@ const Plot = memo(function Plot({ data: { isOverTime, series, points } }: { data
           {series.map((name, index) => {
             const common = { name, dataKey: `values.${index}`, isAnimationActive: false };
             const colour = COLOURS[index]!;
-            return isOverTime ? (
+            return isTimeSeries ? (
               <Line
                 key={name}
                 {...common}

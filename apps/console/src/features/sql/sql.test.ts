@@ -85,7 +85,7 @@ test("a chart orders times, skips what is not a number, and reports what it leav
       axes,
     );
   expect(draw(['["b",20,1.50]', '["a",10,2]', '["a",20,null]', '["a",30,"NaN"]'])).toEqual({
-    isOverTime: true,
+    isTimeSeries: true,
     series: ["a", "b"],
     points: [
       { x: 10, texts: ["2", undefined] },

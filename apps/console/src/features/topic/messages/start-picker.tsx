@@ -18,7 +18,7 @@ const kinds: readonly { readonly id: Start["kind"]; readonly label: string }[] =
 
 type RangeChange = Record<"from" | "until" | "p", string | undefined>;
 
-/** What is typed into the picker. A search reads it too, so that it never ignores a time that is visible. */
+/** The picker's form state. A search reads it too, so that it never ignores a visible time. */
 export function useStartForm(start: Start, { partition, untilMs }: SearchRange) {
   const initial = {
     kind: start.kind,

@@ -95,8 +95,8 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
     return data;
   };
   const text = fullValue.data ?? record.value;
-  const looksJson = record.encoding === "json" || (fullValue.data !== undefined && /^\s*[[{]/.test(fullValue.data));
-  const body = text === null ? null : (looksJson && pretty ? prettyJson(text) : text).slice(0, displayedMax);
+  const isJson = record.encoding === "json" || (fullValue.data !== undefined && /^\s*[[{]/.test(fullValue.data));
+  const body = text === null ? null : (isJson && pretty ? prettyJson(text) : text).slice(0, displayedMax);
   const isTruncated =
     text !== null &&
     (fullValue.data === undefined ? record.cutFromBytes !== null : fullValue.data.length > displayedMax);
@@ -106,7 +106,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
         <BytesView base64={text ?? ""} isTruncated={isTruncated} />
       </Suspense>
     ) : (
-      <ValueText>{looksJson && pretty ? <JsonView text={written} /> : written}</ValueText>
+      <ValueText>{isJson && pretty ? <JsonView text={written} /> : written}</ValueText>
     );
   return (
     <div className="flex flex-col gap-4">
@@ -156,7 +156,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
             </span>
           )}
           <span className="ml-auto flex items-center gap-1">
-            {looksJson && (
+            {isJson && (
               <Button size="small" tone="ghost" aria-pressed={pretty} onClick={() => setPretty(!pretty)}>
                 {pretty ? "Raw" : "Formatted"}
               </Button>
